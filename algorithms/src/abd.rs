@@ -2,10 +2,12 @@
 //!
 //! Differences from the papers:
 //!
-//! - Every process is a replica and a client. An operation takes one phase, and the operations of one phase are concurrent.
+//! - Every process is a replica and a client. An operation takes one phase, and the operations of
+//!   one phase are concurrent.
 //! - Replicas broadcast their versions and tags instead of answering each client.
-//! - An operation that misses a majority is abandoned, not resumed. Its version may still spread. A writer therefore stores its version
-//!   at once, which keeps it from using the tag again for another value.
+//! - An operation that misses a majority is abandoned, not resumed. Its version may still spread. A
+//!   writer therefore stores its version at once, which keeps it from using the tag again for
+//!   another value.
 
 use heardof::prelude::*;
 
@@ -36,8 +38,9 @@ pub enum Operation {
     Write(u64),
 }
 
-/// The register of [Attiya, Bar-Noy, Dolev, Sharing memory robustly in message-passing systems, JACM 42(1), 1995] with the tags for several
-/// writers of [Lynch, Shvartsman, FTCS 1997]. It tolerates fewer than n/2 benign faults.
+/// The register of [Attiya, Bar-Noy, Dolev, Sharing memory robustly in message-passing systems,
+/// JACM 42(1), 1995] with the tags for several writers of [Lynch, Shvartsman, FTCS 1997]. It
+/// tolerates fewer than n/2 benign faults.
 #[derive(State)]
 #[requests(Operation)]
 pub struct Abd {
@@ -65,9 +68,11 @@ impl Process for Abd {
     }
 }
 
-/// A client learns the latest version of a majority. A read takes it, and a write takes a greater tag.
+/// A client learns the latest version of a majority. A read takes it, and a write takes a greater
+/// tag.
 pub struct Query;
-/// Clients send their versions to the replicas: also readers, so that no later read returns an older one.
+/// Clients send their versions to the replicas: also readers, so that no later read returns an
+/// older one.
 pub struct Store;
 /// An operation completes when a majority has its version or a later one.
 pub struct Acknowledge;
@@ -83,7 +88,8 @@ impl Round<Abd> for Query {
         if 2 * mailbox.len() <= ctx.n() {
             return;
         }
-        let mut version = *mailbox.max_by_key(|version| version.tag).expect("a majority is not empty");
+        let mut version =
+            *mailbox.max_by_key(|version| version.tag).expect("a majority is not empty");
         if let Operation::Write(value) = operation {
             let counter = version.tag.counter.max(p.stored.tag.counter) + 1;
             version = Version { tag: Tag { counter, writer: ctx.id() }, value };
@@ -126,15 +132,19 @@ impl Round<Abd> for Acknowledge {
     }
 }
 
-/// Together the properties make the register linearisable: order the operations by tag, and each write before its reads.
+/// Together the properties make the register linearisable: order the operations by tag, and each
+/// write before its reads.
 #[spec]
 impl Abd {
-    /// An operation that begins after another has completed has no smaller tag, and a greater one if it writes.
+    /// An operation that begins after another has completed has no smaller tag, and a greater one
+    /// if it writes.
     #[property]
     pub fn real_time_order(old: &System<Self>, new: &System<Self>) -> bool {
         new.forall_pairs(|i, j| match (old[i].pending, new[i].pending, old[j].returned) {
             (None, Some((Operation::Read, version)), Some(earlier)) => version.tag >= earlier.tag,
-            (None, Some((Operation::Write(_), version)), Some(earlier)) => version.tag > earlier.tag,
+            (None, Some((Operation::Write(_), version)), Some(earlier)) => {
+                version.tag > earlier.tag
+            }
             _ => true,
         })
     }
@@ -146,18 +156,27 @@ impl Abd {
     /// No tag is used for a second value.
     #[property]
     pub fn unique_tags(old: &System<Self>, new: &System<Self>) -> bool {
-        new.forall(|i| old[i].written.iter().all(|(counter, value)| new[i].written.get(counter) == Some(value)))
+        new.forall(|i| {
+            old[i].written.iter().all(|(counter, value)| new[i].written.get(counter) == Some(value))
+        })
     }
 
     /// Whether this is the initial value, or its writer has written it.
     pub fn is_written(s: &System<Self>, version: Version) -> bool {
         let Tag { counter, writer } = version.tag;
-        if counter == 0 { version.value == 0 } else { s[writer].written.get(&counter) == Some(&version.value) }
+        if counter == 0 {
+            version.value == 0
+        } else {
+            s[writer].written.get(&counter) == Some(&version.value)
+        }
     }
     /// A majority has the version of a completed operation, or a later one.
     #[invariant(always)]
     pub fn at_a_majority(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].returned.is_none_or(|version| 2 * s.count(|j| s[j].stored.tag >= version.tag) > s.n()))
+        s.forall(|i| {
+            s[i].returned
+                .is_none_or(|version| 2 * s.count(|j| s[j].stored.tag >= version.tag) > s.n())
+        })
     }
     /// A replica never goes back to a smaller tag.
     #[lemma(rounds(Query, Store))]
@@ -172,7 +191,9 @@ impl Abd {
     /// `unique_tags`, as a step of the induction.
     #[lemma(rounds(Query))]
     pub fn writes_stay(old: &System<Self>, new: &System<Self>) -> bool {
-        new.forall(|i| old[i].written.iter().all(|(counter, value)| new[i].written.get(counter) == Some(value)))
+        new.forall(|i| {
+            old[i].written.iter().all(|(counter, value)| new[i].written.get(counter) == Some(value))
+        })
     }
     /// A stored version changes only by a write.
     #[lemma(rounds(Query))]

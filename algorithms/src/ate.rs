@@ -13,8 +13,9 @@ pub struct Thresholds {
     pub alpha: usize,
 }
 
-/// A(T, E, α) [Biely, Charron-Bost, Gaillard, Hutle, Schiper, Widder: Tolerating corrupted communication. PODC 2007, Algorithm 1]:
-/// consensus with less than n/4 corrupted messages per process and round, one round a phase.
+/// A(T, E, α) [Biely, Charron-Bost, Gaillard, Hutle, Schiper, Widder: Tolerating corrupted
+/// communication. PODC 2007, Algorithm 1]: consensus with less than n/4 corrupted messages per
+/// process and round, one round a phase.
 #[derive(State)]
 #[parameters(Thresholds)]
 pub struct Ate<V> {
@@ -79,18 +80,26 @@ impl<V: Value + Ord> Ate<V> {
     /// More than E − α hold what is decided.
     #[invariant]
     pub fn locked(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].decision.is_none() || s.count(|j| s[i].decision.is(&s[j].x)) + s.parameters().alpha > s.parameters().e)
+        s.forall(|i| {
+            s[i].decision.is_none()
+                || s.count(|j| s[i].decision.is(&s[j].x)) + s.parameters().alpha > s.parameters().e
+        })
     }
     /// If all started with one value, all hold it, and nothing else is decided.
     #[invariant]
     pub fn unanimous(s: &System<Self>) -> bool {
         s.exists(|i| s.exists(|j| s.initially(i).x != s.initially(j).x))
-            || s.forall(|i| s[i].x == s.initially(i).x && implies(s[i].decision.is_some(), s[i].decision.is(&s[i].x)))
+            || s.forall(|i| {
+                s[i].x == s.initially(i).x
+                    && implies(s[i].decision.is_some(), s[i].decision.is(&s[i].x))
+            })
     }
     /// More than T messages reach everybody, the same ones, and none of them is corrupted.
     #[liveness(stage = 1)]
     pub fn clean(ho: &HeardOf<Self>) -> bool {
-        ho.uniform() && ho.min_len() > ho.parameters().t && ho.forall(|p| ho.of(p).is_subset(ho.safe(p)))
+        ho.uniform()
+            && ho.min_len() > ho.parameters().t
+            && ho.forall(|p| ho.of(p).is_subset(ho.safe(p)))
     }
     /// Everybody hears more than T messages, more than E of them as they were sent.
     #[liveness(stage = 2)]

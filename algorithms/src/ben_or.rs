@@ -2,8 +2,9 @@
 
 use heardof::prelude::*;
 
-/// Ben-Or's randomised binary consensus [Ben-Or, PODC 1983], benign faults, n > 2f, two rounds a phase; with the correction that one
-/// vote is enough to adopt a value (asking for two breaks agreement from n = 3 on).
+/// Ben-Or's randomised binary consensus [Ben-Or, PODC 1983], benign faults, n > 2f, two rounds a
+/// phase; with the correction that one vote is enough to adopt a value (asking for two breaks
+/// agreement from n = 3 on).
 #[derive(State)]
 pub struct BenOr {
     /// The estimate.
@@ -44,7 +45,8 @@ impl Round<BenOr> for Report {
         if p.can_decide {
             p.decision = Some(p.x);
         } else {
-            let backed = mailbox.pick(|(x, sure)| *sure || 2 * mailbox.count(|(y, _)| y == x) > ctx.n());
+            let backed =
+                mailbox.pick(|(x, sure)| *sure || 2 * mailbox.count(|(y, _)| y == x) > ctx.n());
             p.vote = backed.map(|(x, _)| *x);
             p.can_decide = mailbox.any(|(_, sure)| *sure);
         }
@@ -101,13 +103,22 @@ impl BenOr {
     #[invariant(before(Vote))]
     pub fn one_vote(s: &System<Self>) -> bool {
         s.forall_pairs(|i, j| {
-            s[i].decision.is_some() || s[j].decision.is_some() || s[i].vote.is_none() || s[j].vote.is_none() || s[i].vote == s[j].vote
+            s[i].decision.is_some()
+                || s[j].decision.is_some()
+                || s[i].vote.is_none()
+                || s[j].vote.is_none()
+                || s[i].vote == s[j].vote
         })
     }
     /// Once anybody is sure, all that go on vote for its value.
     #[invariant(before(Vote))]
     pub fn all_vote(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| implies(s[i].can_decide || s[i].decision.is_some(), s[j].decision.is_some() || s[j].vote.is(&s[i].x)))
+        s.forall_pairs(|i, j| {
+            implies(
+                s[i].can_decide || s[i].decision.is_some(),
+                s[j].decision.is_some() || s[j].vote.is(&s[i].x),
+            )
+        })
     }
     /// Who is sure was sure, or has heard somebody who was.
     #[lemma(rounds(Report))]
@@ -115,7 +126,9 @@ impl BenOr {
         new.forall(|i| {
             implies(
                 new[i].can_decide || new[i].decision.is_some(),
-                old.exists(|j| (old[j].can_decide || old[j].decision.is_some()) && old[j].x == new[i].x),
+                old.exists(|j| {
+                    (old[j].can_decide || old[j].decision.is_some()) && old[j].x == new[i].x
+                }),
             )
         })
     }
@@ -123,24 +136,31 @@ impl BenOr {
     #[lemma(rounds(Report))]
     pub fn all_follow(old: &System<Self>, new: &System<Self>) -> bool {
         new.forall_pairs(|i, j| {
-            implies(old[i].can_decide || old[i].decision.is_some(), new[j].decision.is_some() || new[j].vote.is(&old[i].x))
+            implies(
+                old[i].can_decide || old[i].decision.is_some(),
+                new[j].decision.is_some() || new[j].vote.is(&old[i].x),
+            )
         })
     }
-    /// Estimates are inputs: unless the inputs differ, and any value is one, all hold the only one there is.
+    /// Estimates are inputs: unless the inputs differ, and any value is one, all hold the only one
+    /// there is.
     #[invariant(always)]
     pub fn from_inputs(s: &System<Self>) -> bool {
-        s.exists(|i| s.exists(|j| s.initially(i).x != s.initially(j).x)) || s.forall(|i| s[i].x == s.initially(i).x)
+        s.exists(|i| s.exists(|j| s.initially(i).x != s.initially(j).x))
+            || s.forall(|i| s[i].x == s.initially(i).x)
     }
     /// Unless the estimates differ, all vote for the one there is, and nobody needs a coin.
     #[invariant(before(Vote))]
     pub fn unanimous(s: &System<Self>) -> bool {
-        s.exists(|i| s.exists(|j| s[i].x != s[j].x)) || s.forall(|i| s[i].decision.is_some() || s[i].vote.is(&s[i].x))
+        s.exists(|i| s.exists(|j| s[i].x != s[j].x))
+            || s.forall(|i| s[i].decision.is_some() || s[i].vote.is(&s[i].x))
     }
-    /// The coins agree with each other and with the votes. The votes are out before the coins are tossed, so this has probability at
-    /// least 2^-n whatever the adversary does.
+    /// The coins agree with each other and with the votes. The votes are out before the coins are
+    /// tossed, so this has probability at least 2^-n whatever the adversary does.
     #[liveness(rounds(Vote))]
     pub fn lucky(s: &System<Self>, ho: &HeardOf<Self>) -> bool {
-        ho.forall_pairs(|p, q| ho.coin(p) == ho.coin(q)) && ho.forall(|p| s.forall(|q| s[q].vote.is_none_or(|w| ho.coin(p) == w)))
+        ho.forall_pairs(|p, q| ho.coin(p) == ho.coin(q))
+            && ho.forall(|p| s.forall(|q| s[q].vote.is_none_or(|w| ho.coin(p) == w)))
     }
     /// All estimates are equal.
     #[progress(stage = 1)]
@@ -150,7 +170,8 @@ impl BenOr {
     /// Everybody knows that a majority voted for the common estimate.
     #[progress(stage = 2)]
     pub fn all_sure(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].x == s[j].x) && s.forall(|i| s[i].can_decide || s[i].decision.is_some())
+        s.forall_pairs(|i, j| s[i].x == s[j].x)
+            && s.forall(|i| s[i].can_decide || s[i].decision.is_some())
     }
     /// Everybody has decided.
     #[progress(stage = 3)]

@@ -9,9 +9,11 @@ pub struct Faulty {
     pub t: usize,
 }
 
-/// Bosco [Song, van Renesse, DISC 2008, Algorithm 1]: one round in front of any Byzantine consensus. Whoever hears more than (n + 3t)/2 for a
-/// value decides at once; whoever hears more than (n − t)/2 hands it over to the consensus that follows. With n > 3t nobody hands over anything
-/// else than what was decided; with n > 5t processes that agree from the start decide in this one round.
+/// Bosco [Song, van Renesse, DISC 2008, Algorithm 1]: one round in front of any Byzantine
+/// consensus. Whoever hears more than (n + 3t)/2 for a value decides at once; whoever hears more
+/// than (n − t)/2 hands it over to the consensus that follows. With n > 3t nobody hands over
+/// anything else than what was decided; with n > 5t processes that agree from the start decide in
+/// this one round.
 #[derive(State)]
 #[parameters(Faulty)]
 pub struct Bosco<V> {
@@ -95,7 +97,8 @@ impl<V: Value + Ord> Bosco<V> {
     /// If all started with one value, all hold it.
     #[invariant]
     pub fn unanimous(s: &System<Self>) -> bool {
-        s.exists(|i| s.exists(|j| s.initially(i).x != s.initially(j).x)) || s.forall(|i| s[i].x == s.initially(i).x)
+        s.exists(|i| s.exists(|j| s.initially(i).x != s.initially(j).x))
+            || s.forall(|i| s[i].x == s.initially(i).x)
     }
     /// All that follow the text agree from the start, and hear each other.
     #[liveness]

@@ -11,8 +11,9 @@ pub struct Sending {
     pub f: usize,
 }
 
-/// Reliable broadcast [Bracha, Asynchronous Byzantine agreement protocols, 1987], n > 3f, three rounds a phase: all that follow the text deliver the
-/// same or nothing, even if the sender tells everybody something else.
+/// Reliable broadcast [Bracha, Asynchronous Byzantine agreement protocols, 1987], n > 3f, three
+/// rounds a phase: all that follow the text deliver the same or nothing, even if the sender tells
+/// everybody something else.
 #[derive(State)]
 #[parameters(Sending)]
 pub struct BrachaBroadcast<V> {
@@ -60,9 +61,14 @@ impl<V: Value + Ord> Round<BrachaBroadcast<V>> for Initial {
             p.echo = mailbox.from(ctx.coordinator()).cloned();
         }
     }
-    /// Who has heard the sender waits as well: it would draw those who have not past the sender's next try.
+    /// Who has heard the sender waits as well: it would draw those who have not past the sender's
+    /// next try.
     fn ready(_p: &BrachaBroadcast<V>, mailbox: &Mailbox<V>, ctx: &Context<Sending>) -> Progress {
-        if mailbox.from(ctx.coordinator()).is_some() { Progress::GoAhead } else { Progress::Deadline }
+        if mailbox.from(ctx.coordinator()).is_some() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -129,17 +135,25 @@ impl<V: Value + Ord> BrachaBroadcast<V> {
     /// If the sender follows the text, everybody echoes its message.
     #[invariant(always)]
     pub fn from_the_sender(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| i != s.coordinator() || s[j].echo.is_none() || s[j].echo.is(&s[i].message))
+        s.forall_pairs(|i, j| {
+            i != s.coordinator() || s[j].echo.is_none() || s[j].echo.is(&s[i].message)
+        })
     }
-    /// Fewer than (n − f)/2 of those who follow the text echo anything else than what anybody is ready for, or nothing yet.
+    /// Fewer than (n − f)/2 of those who follow the text echo anything else than what anybody is
+    /// ready for, or nothing yet.
     #[invariant(always)]
     pub fn backed(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].ready.is_none() || 2 * s.count(|j| s[j].echo != s[i].ready) + s.parameters().f < s.n())
+        s.forall(|i| {
+            s[i].ready.is_none()
+                || 2 * s.count(|j| s[j].echo != s[i].ready) + s.parameters().f < s.n()
+        })
     }
     /// All that are ready are ready for the same.
     #[invariant(always)]
     pub fn one_ready(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].ready.is_none() || s[j].ready.is_none() || s[i].ready == s[j].ready)
+        s.forall_pairs(|i, j| {
+            s[i].ready.is_none() || s[j].ready.is_none() || s[i].ready == s[j].ready
+        })
     }
     /// What is delivered somebody is ready for.
     #[invariant(always)]

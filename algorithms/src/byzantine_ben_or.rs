@@ -9,8 +9,8 @@ pub struct Faulty {
     pub t: usize,
 }
 
-/// Ben-Or's randomised binary consensus [Ben-Or: Another advantage of free choice. PODC 1983, Protocol B], at most t Byzantine processes,
-/// n > 5t, two rounds a phase.
+/// Ben-Or's randomised binary consensus [Ben-Or: Another advantage of free choice. PODC 1983,
+/// Protocol B], at most t Byzantine processes, n > 5t, two rounds a phase.
 #[derive(State)]
 #[parameters(Faulty)]
 pub struct ByzantineBenOr {
@@ -37,7 +37,8 @@ impl Process for ByzantineBenOr {
 
 /// Estimates go to all; whoever hears more than (n + t)/2 for a value votes for it.
 pub struct Report;
-/// Votes go to all; more than t for a value are believed, more than (n + t)/2 decide, and whoever believes none tosses a coin.
+/// Votes go to all; more than t for a value are believed, more than (n + t)/2 decide, and whoever
+/// believes none tosses a coin.
 pub struct Vote;
 
 #[round]
@@ -56,7 +57,11 @@ impl Round<ByzantineBenOr> for Report {
         };
     }
     fn ready(_p: &ByzantineBenOr, mailbox: &Mailbox<bool>, ctx: &Context<Faulty>) -> Progress {
-        if mailbox.len() + ctx.parameters().t >= ctx.n() { Progress::Deadline } else { Progress::Block }
+        if mailbox.len() + ctx.parameters().t >= ctx.n() {
+            Progress::Deadline
+        } else {
+            Progress::Block
+        }
     }
 }
 
@@ -84,8 +89,16 @@ impl Round<ByzantineBenOr> for Vote {
         }
         p.vote = None;
     }
-    fn ready(_p: &ByzantineBenOr, mailbox: &Mailbox<Option<bool>>, ctx: &Context<Faulty>) -> Progress {
-        if mailbox.len() + ctx.parameters().t >= ctx.n() { Progress::Deadline } else { Progress::Block }
+    fn ready(
+        _p: &ByzantineBenOr,
+        mailbox: &Mailbox<Option<bool>>,
+        ctx: &Context<Faulty>,
+    ) -> Progress {
+        if mailbox.len() + ctx.parameters().t >= ctx.n() {
+            Progress::Deadline
+        } else {
+            Progress::Block
+        }
     }
 }
 
@@ -132,21 +145,29 @@ impl ByzantineBenOr {
     pub fn unanimous(s: &System<Self>) -> bool {
         s.exists(|i| s.exists(|j| s[i].x != s[j].x)) || s.forall(|i| s[i].vote.is(&s[i].x))
     }
-    /// Estimates are inputs: unless the inputs differ, and any value is one, all hold the only one there is.
+    /// Estimates are inputs: unless the inputs differ, and any value is one, all hold the only one
+    /// there is.
     #[invariant(always)]
     pub fn from_inputs(s: &System<Self>) -> bool {
-        s.exists(|i| s.exists(|j| s.initially(i).x != s.initially(j).x)) || s.forall(|i| s[i].x == s.initially(i).x)
+        s.exists(|i| s.exists(|j| s.initially(i).x != s.initially(j).x))
+            || s.forall(|i| s[i].x == s.initially(i).x)
     }
-    /// Where all vote for one value, all adopt it: all but 2t of these votes are heard, and at most t of anything else.
+    /// Where all vote for one value, all adopt it: all but 2t of these votes are heard, and at most
+    /// t of anything else.
     #[lemma(rounds(Vote))]
     pub fn adopted(old: &System<Self>, new: &System<Self>) -> bool {
-        new.forall_pairs(|i, j| old[j].vote.is_none() || old.exists(|k| old[k].vote != old[j].vote) || old[j].vote.is(&new[i].x))
+        new.forall_pairs(|i, j| {
+            old[j].vote.is_none()
+                || old.exists(|k| old[k].vote != old[j].vote)
+                || old[j].vote.is(&new[i].x)
+        })
     }
-    /// The coins agree with each other and with the votes. The votes are out before the coins are tossed, so this has probability at
-    /// least 2^-n whatever the adversary does.
+    /// The coins agree with each other and with the votes. The votes are out before the coins are
+    /// tossed, so this has probability at least 2^-n whatever the adversary does.
     #[liveness(rounds(Vote))]
     pub fn lucky(s: &System<Self>, ho: &HeardOf<Self>) -> bool {
-        ho.forall_pairs(|p, q| ho.coin(p) == ho.coin(q)) && ho.forall(|p| s.forall(|q| s[q].vote.is_none_or(|w| ho.coin(p) == w)))
+        ho.forall_pairs(|p, q| ho.coin(p) == ho.coin(q))
+            && ho.forall(|p| s.forall(|q| s[q].vote.is_none_or(|w| ho.coin(p) == w)))
     }
     /// All estimates are equal.
     #[progress(stage = 1)]

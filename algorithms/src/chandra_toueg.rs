@@ -2,9 +2,10 @@
 
 use heardof::prelude::*;
 
-/// Consensus with a rotating coordinator and the failure detector ◇S [Chandra, Toueg, JACM 1996, Figure 6], fewer than n/2 benign faults, four
-/// rounds a phase. To suspect the coordinator is not to hear it; the reliable broadcast of the decision is that whoever has decided says so
-/// in every phase.
+/// Consensus with a rotating coordinator and the failure detector ◇S [Chandra, Toueg, JACM 1996,
+/// Figure 6], fewer than n/2 benign faults, four rounds a phase. To suspect the coordinator is not
+/// to hear it; the reliable broadcast of the decision is that whoever has decided says so in every
+/// phase.
 #[derive(State)]
 pub struct ChandraToueg<V> {
     /// The estimate.
@@ -31,7 +32,8 @@ impl<V: Value> Process for ChandraToueg<V> {
 pub struct Estimate;
 /// The coordinator proposes an estimate with the largest timestamp.
 pub struct Propose;
-/// Everybody says whether it has adopted the proposal; the coordinator decides if a majority answers, and all of it yes.
+/// Everybody says whether it has adopted the proposal; the coordinator decides if a majority
+/// answers, and all of it yes.
 pub struct Reply;
 /// Whoever has decided says so.
 pub struct Decide;
@@ -51,7 +53,11 @@ impl<V: Value> Round<ChandraToueg<V>> for Estimate {
         }
     }
     fn ready(_p: &ChandraToueg<V>, mailbox: &Mailbox<Self::Message>, ctx: &Context) -> Progress {
-        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() { Progress::GoAhead } else { Progress::Deadline }
+        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -68,7 +74,11 @@ impl<V: Value> Round<ChandraToueg<V>> for Propose {
         }
     }
     fn ready(_p: &ChandraToueg<V>, mailbox: &Mailbox<V>, ctx: &Context) -> Progress {
-        if mailbox.from(ctx.coordinator()).is_some() { Progress::GoAhead } else { Progress::Deadline }
+        if mailbox.from(ctx.coordinator()).is_some() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -85,7 +95,11 @@ impl<V: Value> Round<ChandraToueg<V>> for Reply {
         p.vote = None;
     }
     fn ready(_p: &ChandraToueg<V>, mailbox: &Mailbox<bool>, ctx: &Context) -> Progress {
-        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() { Progress::GoAhead } else { Progress::Deadline }
+        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -139,7 +153,10 @@ impl<V: Value> ChandraToueg<V> {
         s.forall(|i| {
             s.exists(|j| s[i].x == s.initially(j).x)
                 && implies(s[i].vote.is_some(), s.exists(|j| s[i].vote.is(&s.initially(j).x)))
-                && implies(s[i].decision.is_some(), s.exists(|j| s[i].decision.is(&s.initially(j).x)))
+                && implies(
+                    s[i].decision.is_some(),
+                    s.exists(|j| s[i].decision.is(&s.initially(j).x)),
+                )
         })
     }
     /// Nobody proposes.
@@ -160,7 +177,10 @@ impl<V: Value> ChandraToueg<V> {
     /// What was adopted in this phase is what the coordinator proposes.
     #[invariant(before(Reply))]
     pub fn adopted(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].ts <= Some(s.phase()) && implies(s[i].ts == Some(s.phase()), s[s.coordinator()].vote.is(&s[i].x)))
+        s.forall(|i| {
+            s[i].ts <= Some(s.phase())
+                && implies(s[i].ts == Some(s.phase()), s[s.coordinator()].vote.is(&s[i].x))
+        })
     }
     /// No timestamp is of a later phase.
     #[invariant(before(Decide))]

@@ -2,8 +2,9 @@
 
 use heardof::prelude::*;
 
-/// Coordinated UniformVoting [CBS09, Section 5.2]: UniformVoting after a round in which a coordinator makes the estimates equal, three rounds a
-/// phase. It needs no uniform round, only that everybody hears the coordinator once.
+/// Coordinated UniformVoting [CBS09, Section 5.2]: UniformVoting after a round in which a
+/// coordinator makes the estimates equal, three rounds a phase. It needs no uniform round, only
+/// that everybody hears the coordinator once.
 #[derive(State)]
 pub struct CoordinatedUniformVoting<V> {
     /// The estimate.
@@ -24,7 +25,8 @@ impl<V: Value + Ord> Process for CoordinatedUniformVoting<V> {
     }
 }
 
-/// Whoever hears the coordinator adopts its estimate. The others speak as well, so that waiting for a majority works here, too.
+/// Whoever hears the coordinator adopts its estimate. The others speak as well, so that waiting for
+/// a majority works here, too.
 pub struct Lead;
 /// Estimates go to all; whoever hears only one value votes for it.
 pub struct Agree;
@@ -78,7 +80,11 @@ impl<V: Value + Ord> Round<CoordinatedUniformVoting<V>> for Vote {
     fn send(p: &CoordinatedUniformVoting<V>, _ctx: &Context) -> Outbox<Self::Message> {
         broadcast((p.x.clone(), p.vote.clone()))
     }
-    fn update(p: &mut CoordinatedUniformVoting<V>, mailbox: &Mailbox<Self::Message>, _ctx: &Context) {
+    fn update(
+        p: &mut CoordinatedUniformVoting<V>,
+        mailbox: &Mailbox<Self::Message>,
+        _ctx: &Context,
+    ) {
         if let Some((_, Some(v))) = mailbox.pick(|(_, vote)| vote.is_some()) {
             p.x = v.clone();
             if mailbox.all(|(_, vote)| vote.is(v)) {
@@ -89,7 +95,11 @@ impl<V: Value + Ord> Round<CoordinatedUniformVoting<V>> for Vote {
         }
         p.vote = None;
     }
-    fn ready(_p: &CoordinatedUniformVoting<V>, mailbox: &Mailbox<Self::Message>, ctx: &Context) -> Progress {
+    fn ready(
+        _p: &CoordinatedUniformVoting<V>,
+        mailbox: &Mailbox<Self::Message>,
+        ctx: &Context,
+    ) -> Progress {
         if 2 * mailbox.len() > ctx.n() { Progress::GoAhead } else { Progress::Block }
     }
 }
@@ -107,7 +117,8 @@ impl<V: Value + Ord> Consensus for CoordinatedUniformVoting<V> {
 
 #[spec(Consensus)]
 impl<V: Value + Ord> CoordinatedUniformVoting<V> {
-    /// No split: any two processes hear a common one. Majorities meet, so waiting for one is enough.
+    /// No split: any two processes hear a common one. Majorities meet, so waiting for one is
+    /// enough.
     #[safety]
     pub fn no_split(ho: &HeardOf<Self>) -> bool {
         ho.forall_pairs(|p, q| !ho.of(p).intersection(ho.of(q)).is_empty())
@@ -123,7 +134,10 @@ impl<V: Value + Ord> CoordinatedUniformVoting<V> {
         s.forall(|i| {
             s.exists(|j| s[i].x == s.initially(j).x)
                 && implies(s[i].vote.is_some(), s.exists(|j| s[i].vote.is(&s.initially(j).x)))
-                && implies(s[i].decision.is_some(), s.exists(|j| s[i].decision.is(&s.initially(j).x)))
+                && implies(
+                    s[i].decision.is_some(),
+                    s.exists(|j| s[i].decision.is(&s.initially(j).x)),
+                )
         })
     }
     /// Votes last for one round.
@@ -135,7 +149,9 @@ impl<V: Value + Ord> CoordinatedUniformVoting<V> {
     #[invariant(before(Vote))]
     pub fn one_vote(s: &System<Self>) -> bool {
         s.forall(|i| implies(s[i].vote.is_some(), s[i].vote.is(&s[i].x)))
-            && s.forall_pairs(|i, j| implies(s[i].vote.is_some() && s[j].vote.is_some(), s[i].vote == s[j].vote))
+            && s.forall_pairs(|i, j| {
+                implies(s[i].vote.is_some() && s[j].vote.is_some(), s[i].vote == s[j].vote)
+            })
     }
     /// Once anybody decided, everybody votes for the decision.
     #[invariant(before(Vote))]

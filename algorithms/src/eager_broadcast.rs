@@ -9,8 +9,9 @@ pub struct Sender {
     pub sender: Pid,
 }
 
-/// Eager reliable broadcast [Hadzilacos, Toueg, A modular approach to fault-tolerant broadcasts, 1994, Figure 3]: whoever gets the message sends
-/// it to all before delivering it, so that it does not die with its sender.
+/// Eager reliable broadcast [Hadzilacos, Toueg, A modular approach to fault-tolerant broadcasts,
+/// 1994, Figure 3]: whoever gets the message sends it to all before delivering it, so that it does
+/// not die with its sender.
 #[derive(State)]
 #[parameters(Sender)]
 pub struct EagerBroadcast<V> {
@@ -26,7 +27,10 @@ impl<V: Value> Process for EagerBroadcast<V> {
     type Input = V;
     type Rounds = (Relay,);
     fn init(input: V, ctx: &Context<Sender>) -> Self {
-        Self { message: if ctx.id() == ctx.parameters().sender { Some(input) } else { None }, delivered: None }
+        Self {
+            message: if ctx.id() == ctx.parameters().sender { Some(input) } else { None },
+            delivered: None,
+        }
     }
 }
 
@@ -44,7 +48,11 @@ impl<V: Value> Round<EagerBroadcast<V>> for Relay {
         p.message = p.message.clone().or(mailbox.pick(|_| true).cloned());
     }
     fn ready(p: &EagerBroadcast<V>, mailbox: &Mailbox<V>, _ctx: &Context<Sender>) -> Progress {
-        if p.message.is_some() || !mailbox.is_empty() { Progress::GoAhead } else { Progress::Deadline }
+        if p.message.is_some() || !mailbox.is_empty() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -68,8 +76,10 @@ impl<V: Value> EagerBroadcast<V> {
     #[invariant]
     pub fn from_the_sender(s: &System<Self>) -> bool {
         s.forall(|i| {
-            implies(s[i].message.is_some(), s[i].message == s.initially(s.parameters().sender).message)
-                && implies(s[i].delivered.is_some(), s[i].delivered == s[i].message)
+            implies(
+                s[i].message.is_some(),
+                s[i].message == s.initially(s.parameters().sender).message,
+            ) && implies(s[i].delivered.is_some(), s[i].delivered == s[i].message)
         })
     }
     /// The sender knows it.

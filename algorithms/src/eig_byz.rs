@@ -9,8 +9,10 @@ pub struct Faulty {
     pub f: usize,
 }
 
-/// EIGByz [Pease, Shostak, Lamport, Reaching agreement in the presence of faults, JACM 27(2), 1980; Charron-Bost, Schiper 2009, Section 6] for one faulty process, n > 3, two synchronous rounds: everybody says what it
-/// proposes, then what it heard from each. Of each process that is taken for said what most report, and of what all said what comes most often.
+/// EIGByz [Pease, Shostak, Lamport, Reaching agreement in the presence of faults, JACM 27(2), 1980;
+/// Charron-Bost, Schiper 2009, Section 6] for one faulty process, n > 3, two synchronous rounds:
+/// everybody says what it proposes, then what it heard from each. Of each process that is taken for
+/// said what most report, and of what all said what comes most often.
 #[derive(State)]
 #[parameters(Faulty)]
 pub struct EigByz<V> {
@@ -60,15 +62,24 @@ impl<V: Value + Ord> Round<EigByz<V>> for Relay {
     }
     fn update(p: &mut EigByz<V>, mailbox: &Mailbox<Self::Message>, ctx: &Context<Faulty>) {
         if p.decision.is_none() {
-            // What this process said itself, and of the others what more than half of the rest report.
+            // What this process said itself, and of the others what more than half of the rest
+            // report.
             let said = Map::on(&ctx.processes(), |q| {
                 let others = mailbox.senders().filter(|r| r != q);
-                let reports = Map::on(&others, |r| mailbox.from(*r).and_then(|m| m.get(q).cloned()));
-                let most = reports.values().filter(|v| 2 * others.count(|r| reports.get(r) == Some(v)) + 1 > ctx.n());
-                if *q == ctx.id() { Some(p.x.clone()) } else { most.first().cloned().unwrap_or(None) }
+                let reports =
+                    Map::on(&others, |r| mailbox.from(*r).and_then(|m| m.get(q).cloned()));
+                let most = reports
+                    .values()
+                    .filter(|v| 2 * others.count(|r| reports.get(r) == Some(v)) + 1 > ctx.n());
+                if *q == ctx.id() {
+                    Some(p.x.clone())
+                } else {
+                    most.first().cloned().unwrap_or(None)
+                }
             });
             let known = said.values().filter(|v| v.is_some());
-            let most = known.filter(|v| 2 * ctx.processes().count(|q| said.get(q) == Some(v)) > ctx.n());
+            let most =
+                known.filter(|v| 2 * ctx.processes().count(|q| said.get(q) == Some(v)) > ctx.n());
             p.decision = most.first().or(known.first()).cloned().unwrap_or(None);
         }
     }

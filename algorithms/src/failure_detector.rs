@@ -9,8 +9,9 @@ pub struct Patience {
     pub rounds: usize,
 }
 
-/// An eventually strong failure detector [Chandra, Toueg, Unreliable failure detectors for reliable distributed systems, JACM 43(2), 1996]: processes suspect whom
-/// they have not heard for some time, and believe each other's suspicions of those they miss themselves.
+/// An eventually strong failure detector [Chandra, Toueg, Unreliable failure detectors for reliable
+/// distributed systems, JACM 43(2), 1996]: processes suspect whom they have not heard for some
+/// time, and believe each other's suspicions of those they miss themselves.
 #[derive(State)]
 #[parameters(Patience)]
 pub struct FailureDetector {

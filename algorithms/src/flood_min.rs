@@ -9,7 +9,8 @@ pub struct Crashes {
     pub f: usize,
 }
 
-/// FloodMin [Lynch, Distributed Algorithms, ch. 6; as rounds in CBS09]: consensus in f + 1 synchronous rounds with at most f crashes.
+/// FloodMin [Lynch, Distributed Algorithms, ch. 6; as rounds in CBS09]: consensus in f + 1
+/// synchronous rounds with at most f crashes.
 #[derive(State)]
 #[parameters(Crashes)]
 pub struct FloodMin<V> {
@@ -38,7 +39,8 @@ impl<V: Value + Ord> Round<FloodMin<V>> for Flood {
     fn send(p: &FloodMin<V>, _ctx: &Context<Crashes>) -> Outbox<V> {
         broadcast(p.x.clone())
     }
-    /// The smallest value *heard*: whom nobody hears does not hear itself, and would otherwise keep a value that is lost.
+    /// The smallest value *heard*: whom nobody hears does not hear itself, and would otherwise keep
+    /// a value that is lost.
     fn update(p: &mut FloodMin<V>, mailbox: &Mailbox<V>, ctx: &Context<Crashes>) {
         p.x = mailbox.min().unwrap_or(&p.x).clone();
         if ctx.round() == ctx.parameters().f {
@@ -65,10 +67,13 @@ impl<V: Value + Ord> FloodMin<V> {
     pub fn a_survivor(n: usize, p: &Crashes) -> bool {
         n > p.f
     }
-    /// Synchronous crashes [CBS09, Table 1]: whom somebody missed nobody hears again; at most f are missed.
+    /// Synchronous crashes [CBS09, Table 1]: whom somebody missed nobody hears again; at most f are
+    /// missed.
     #[safety]
     pub fn crashes(ho: &HeardOf<Self>) -> bool {
-        ho.forall(|p| ho.of(p).is_subset(ho.kernel_before()) && ho.of(p).len() + ho.parameters().f >= ho.n())
+        ho.forall(|p| {
+            ho.of(p).is_subset(ho.kernel_before()) && ho.of(p).len() + ho.parameters().f >= ho.n()
+        })
     }
     /// As long as the estimates differ, somebody was missed in every round.
     #[invariant]
@@ -79,7 +84,12 @@ impl<V: Value + Ord> FloodMin<V> {
     #[invariant]
     pub fn decided_late(s: &System<Self>) -> bool {
         s.forall(|i| {
-            implies(s[i].decision.is_some(), s.round() > s.parameters().f && s[i].decision.is(&s[i].x) && s.forall(|j| s[j].x == s[i].x))
+            implies(
+                s[i].decision.is_some(),
+                s.round() > s.parameters().f
+                    && s[i].decision.is(&s[i].x)
+                    && s.forall(|j| s[j].x == s[i].x),
+            )
         })
     }
     /// After round f everybody has decided.

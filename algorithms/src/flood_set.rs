@@ -9,8 +9,9 @@ pub struct Crashes {
     pub f: usize,
 }
 
-/// FloodSet [Lynch, Distributed Algorithms, Section 6.2.1]: after f + 1 synchronous rounds with at most f crashes all know the same. What is collected
-/// may be of any join-semilattice: the set of all inputs, from which everybody then decides the same, or a vector of them.
+/// FloodSet [Lynch, Distributed Algorithms, Section 6.2.1]: after f + 1 synchronous rounds with at
+/// most f crashes all know the same. What is collected may be of any join-semilattice: the set of
+/// all inputs, from which everybody then decides the same, or a vector of them.
 #[derive(State)]
 #[parameters(Crashes)]
 pub struct FloodSet<L> {
@@ -39,7 +40,8 @@ impl<L: JoinSemilattice> Round<FloodSet<L>> for Flood {
     fn send(p: &FloodSet<L>, _ctx: &Context<Crashes>) -> Outbox<L> {
         broadcast(p.known.clone())
     }
-    /// What was *heard*: whom nobody hears does not hear itself, and would otherwise keep what is lost.
+    /// What was *heard*: whom nobody hears does not hear itself, and would otherwise keep what is
+    /// lost.
     fn update(p: &mut FloodSet<L>, mailbox: &Mailbox<L>, ctx: &Context<Crashes>) {
         if let Some(known) = mailbox.join(|m| m.clone()) {
             p.known = known;
@@ -57,20 +59,26 @@ impl<L: JoinSemilattice> FloodSet<L> {
     pub fn a_survivor(n: usize, p: &Crashes) -> bool {
         n > p.f
     }
-    /// Synchronous crashes [CBS09, Table 1]: whom somebody missed nobody hears again; at most f are missed.
+    /// Synchronous crashes [CBS09, Table 1]: whom somebody missed nobody hears again; at most f are
+    /// missed.
     #[safety]
     pub fn crashes(ho: &HeardOf<Self>) -> bool {
-        ho.forall(|p| ho.of(p).is_subset(ho.kernel_before()) && ho.of(p).len() + ho.parameters().f >= ho.n())
+        ho.forall(|p| {
+            ho.of(p).is_subset(ho.kernel_before()) && ho.of(p).len() + ho.parameters().f >= ho.n()
+        })
     }
     /// All know the same.
     #[property]
     pub fn agreement(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].decision.is_none() || s[j].decision.is_none() || s[i].decision == s[j].decision)
+        s.forall_pairs(|i, j| {
+            s[i].decision.is_none() || s[j].decision.is_none() || s[i].decision == s[j].decision
+        })
     }
     /// Nobody knows what nobody knew.
     #[property]
     pub fn validity(s: &System<Self>) -> bool {
-        s.join(|j| s.initially(j).known.clone()).is_some_and(|all| s.forall(|i| s[i].decision.as_ref().is_none_or(|d| d.leq(&all))))
+        s.join(|j| s.initially(j).known.clone())
+            .is_some_and(|all| s.forall(|i| s[i].decision.as_ref().is_none_or(|d| d.leq(&all))))
     }
     /// Who decided never changes its decision.
     #[property]
@@ -90,17 +98,20 @@ impl<L: JoinSemilattice> FloodSet<L> {
     /// Unless somebody was missed for the first time, nobody knows more than anybody else.
     #[lemma]
     pub fn crashed_or_level(old: &System<Self>, new: &System<Self>) -> bool {
-        new.exists(|q| old.kernel().contains(&q) && !new.kernel().contains(&q)) || new.forall_pairs(|i, j| new[i].known.leq(&new[j].known))
+        new.exists(|q| old.kernel().contains(&q) && !new.kernel().contains(&q))
+            || new.forall_pairs(|i, j| new[i].known.leq(&new[j].known))
     }
     /// Once f are missed, no more are.
     #[lemma]
     pub fn all_crashed(old: &System<Self>, new: &System<Self>) -> bool {
-        old.kernel().len() + old.parameters().f > old.n() || new.forall(|q| !old.kernel().contains(&q) || new.kernel().contains(&q))
+        old.kernel().len() + old.parameters().f > old.n()
+            || new.forall(|q| !old.kernel().contains(&q) || new.kernel().contains(&q))
     }
     /// Where all know the same, they learn nothing.
     #[lemma]
     pub fn stays(old: &System<Self>, new: &System<Self>) -> bool {
-        old.exists(|i| old.exists(|j| old[i].known != old[j].known)) || new.forall(|i| new[i].known == old[i].known)
+        old.exists(|i| old.exists(|j| old[i].known != old[j].known))
+            || new.forall(|i| new[i].known == old[i].known)
     }
     /// Decisions come after round f, when all know the same.
     #[invariant]
@@ -108,14 +119,17 @@ impl<L: JoinSemilattice> FloodSet<L> {
         s.forall(|i| {
             implies(
                 s[i].decision.is_some(),
-                s.round() > s.parameters().f && s[i].decision.is(&s[i].known) && s.forall(|j| s[j].known == s[i].known),
+                s.round() > s.parameters().f
+                    && s[i].decision.is(&s[i].known)
+                    && s.forall(|j| s[j].known == s[i].known),
             )
         })
     }
     /// Nobody has heard of anything else than inputs.
     #[invariant]
     pub fn from_inputs(s: &System<Self>) -> bool {
-        s.join(|j| s.initially(j).known.clone()).is_some_and(|all| s.forall(|i| s[i].known.leq(&all)))
+        s.join(|j| s.initially(j).known.clone())
+            .is_some_and(|all| s.forall(|i| s[i].known.leq(&all)))
     }
     /// Round f: every run has one, whatever the network does.
     #[liveness]

@@ -9,8 +9,9 @@ pub struct Crashes {
     pub f: usize,
 }
 
-/// Atomic commit by flooding [after Babaoğlu, Toueg, Understanding non-blocking atomic commitment, 1993]: f + 1 synchronous rounds with at most f
-/// crashes, and nobody ever waits for anybody. One `no`, or one vote that is missing at the start, spreads until all know.
+/// Atomic commit by flooding [after Babaoğlu, Toueg, Understanding non-blocking atomic commitment,
+/// 1993]: f + 1 synchronous rounds with at most f crashes, and nobody ever waits for anybody. One
+/// `no`, or one vote that is missing at the start, spreads until all know.
 #[derive(State)]
 #[parameters(Crashes)]
 pub struct FloodingCommit {
@@ -65,22 +66,30 @@ impl FloodingCommit {
     pub fn a_survivor(n: usize, p: &Crashes) -> bool {
         n > p.f
     }
-    /// Synchronous crashes [CBS09, Table 1]: whom somebody missed nobody hears again; at most f are missed.
+    /// Synchronous crashes [CBS09, Table 1]: whom somebody missed nobody hears again; at most f are
+    /// missed.
     #[safety]
     pub fn crashes(ho: &HeardOf<Self>) -> bool {
-        ho.forall(|p| ho.of(p).is_subset(ho.kernel_before()) && ho.of(p).len() + ho.parameters().f >= ho.n())
+        ho.forall(|p| {
+            ho.of(p).is_subset(ho.kernel_before()) && ho.of(p).len() + ho.parameters().f >= ho.n()
+        })
     }
     /// Without a crash a unanimous vote commits.
     #[property]
     pub fn commits_if_it_can(s: &System<Self>) -> bool {
-        s.kernel().len() < s.n() || s.exists(|i| !s.initially(i).yes) || s.forall(|i| !s[i].decision.is(&false))
+        s.kernel().len() < s.n()
+            || s.exists(|i| !s.initially(i).yes)
+            || s.forall(|i| !s[i].decision.is(&false))
     }
     /// Then nobody knows of anything against it.
     #[invariant]
     pub fn nothing_against(s: &System<Self>) -> bool {
-        s.kernel().len() < s.n() || s.exists(|i| !s.initially(i).yes) || s.forall(|i| s[i].yes && !s[i].decision.is(&false))
+        s.kernel().len() < s.n()
+            || s.exists(|i| !s.initially(i).yes)
+            || s.forall(|i| s[i].yes && !s[i].decision.is(&false))
     }
-    /// As long as some know of something against it and some do not, somebody was missed in every round.
+    /// As long as some know of something against it and some do not, somebody was missed in every
+    /// round.
     #[invariant]
     pub fn equal_or_crashed(s: &System<Self>) -> bool {
         s.forall_pairs(|i, j| s[i].yes == s[j].yes) || s.kernel().len() + s.round() <= s.n()
@@ -100,7 +109,9 @@ impl FloodingCommit {
         s.forall(|i| {
             implies(
                 s[i].decision.is_some(),
-                s.round() > s.parameters().f && s[i].decision.is(&s[i].yes) && s.forall(|j| s[j].yes == s[i].yes),
+                s.round() > s.parameters().f
+                    && s[i].decision.is(&s[i].yes)
+                    && s.forall(|j| s[j].yes == s[i].yes),
             )
         })
     }

@@ -9,8 +9,9 @@ pub struct Torus {
     pub width: usize,
 }
 
-/// Conway's Game of Life on a torus [Gardner, Scientific American 223, 1970]: not a fault-tolerant algorithm, but one that is nothing without lock-step. Every cell waits for all around it, so that
-/// each generation is the right one, however slow the network.
+/// Conway's Game of Life on a torus [Gardner, Scientific American 223, 1970]: not a fault-tolerant
+/// algorithm, but one that is nothing without lock-step. Every cell waits for all around it, so
+/// that each generation is the right one, however slow the network.
 #[derive(State)]
 #[parameters(Torus)]
 pub struct GameOfLife {
@@ -36,7 +37,9 @@ pub fn near(a: usize, b: usize, size: usize) -> bool {
 /// Whether `q` is one of the cells around `p`, on a torus of `n` cells.
 #[pure]
 pub fn around(p: Pid, q: Pid, width: usize, n: usize) -> bool {
-    p != q && near(p.index() % width, q.index() % width, width) && near(p.index() / width, q.index() / width, n / width)
+    p != q
+        && near(p.index() % width, q.index() % width, width)
+        && near(p.index() / width, q.index() / width, n / width)
 }
 
 /// Every cell tells those around it whether it lives.
@@ -46,14 +49,19 @@ pub struct Generation;
 impl Round<GameOfLife> for Generation {
     type Message = bool;
     fn send(p: &GameOfLife, ctx: &Context<Torus>) -> Outbox<bool> {
-        to_all(&ctx.processes().filter(|q| around(ctx.id(), *q, ctx.parameters().width, ctx.n())), p.alive)
+        to_all(
+            &ctx.processes().filter(|q| around(ctx.id(), *q, ctx.parameters().width, ctx.n())),
+            p.alive,
+        )
     }
     fn update(p: &mut GameOfLife, mailbox: &Mailbox<bool>, _ctx: &Context<Torus>) {
         let living = mailbox.count(|alive| *alive);
         p.alive = living == 3 || (p.alive && living == 2);
     }
     fn ready(_p: &GameOfLife, mailbox: &Mailbox<bool>, ctx: &Context<Torus>) -> Progress {
-        if mailbox.len() == ctx.processes().count(|q| around(ctx.id(), *q, ctx.parameters().width, ctx.n())) {
+        if mailbox.len()
+            == ctx.processes().count(|q| around(ctx.id(), *q, ctx.parameters().width, ctx.n()))
+        {
             Progress::GoAhead
         } else {
             Progress::Block
@@ -71,14 +79,18 @@ impl GameOfLife {
     /// Everybody hears all around it.
     #[safety]
     pub fn neighbours(ho: &HeardOf<Self>) -> bool {
-        ho.forall_pairs(|p, q| !around(p, q, ho.parameters().width, ho.n()) || ho.of(p).contains(&q))
+        ho.forall_pairs(|p, q| {
+            !around(p, q, ho.parameters().width, ho.n()) || ho.of(p).contains(&q)
+        })
     }
     /// Whatever changes, changes by the rules; a cell that has crashed stays as it is.
     #[property]
     pub fn rules(old: &System<Self>, new: &System<Self>) -> bool {
         new.forall(|i| {
-            let living = old.count(|j| around(i, j, old.parameters().width, old.n()) && old[j].alive);
-            new[i].alive == old[i].alive || new[i].alive == (living == 3 || (old[i].alive && living == 2))
+            let living =
+                old.count(|j| around(i, j, old.parameters().width, old.n()) && old[j].alive);
+            new[i].alive == old[i].alive
+                || new[i].alive == (living == 3 || (old[i].alive && living == 2))
         })
     }
 }

@@ -9,8 +9,9 @@ pub struct Bound {
     pub k: usize,
 }
 
-/// k-set agreement without synchrony [after the examples of Drăgoi, Henzinger, Zufferey, PSync, POPL 2016]: everybody collects who proposed what. Once
-/// more than n − k processes know the same, that is what the smallest value is taken from.
+/// k-set agreement without synchrony [after the examples of Drăgoi, Henzinger, Zufferey, PSync,
+/// POPL 2016]: everybody collects who proposed what. Once more than n − k processes know the same,
+/// that is what the smallest value is taken from.
 #[derive(State)]
 #[parameters(Bound)]
 pub struct KSetCollect<V> {
@@ -32,7 +33,12 @@ impl<V: Value + Ord> Process for KSetCollect<V> {
     /// There may be k decisions, and each process keeps to one.
     const TRANSFERABLE: bool = false;
     fn init(input: V, ctx: &Context<Bound>) -> Self {
-        Self { known: Map::on(&Set::of([ctx.id()]), |_| input.clone()), x: input, settled: false, decision: None }
+        Self {
+            known: Map::on(&Set::of([ctx.id()]), |_| input.clone()),
+            x: input,
+            settled: false,
+            decision: None,
+        }
     }
 }
 
@@ -89,14 +95,20 @@ impl<V: Value + Ord> KSetCollect<V> {
     /// Who has settled knows a proposal, and misses fewer than k.
     #[invariant]
     pub fn knows_enough(s: &System<Self>) -> bool {
-        s.forall(|i| !s[i].settled || (!s[i].known.is_empty() && s.count(|q| !s[i].known.contains_key(&q)) < s.parameters().k))
+        s.forall(|i| {
+            !s[i].settled
+                || (!s[i].known.is_empty()
+                    && s.count(|q| !s[i].known.contains_key(&q)) < s.parameters().k)
+        })
     }
     /// A decision is the smallest proposal that its process has settled on.
     #[invariant]
     pub fn smallest(s: &System<Self>) -> bool {
         s.forall(|i| {
             s[i].decision.as_ref().is_none_or(|d| {
-                s[i].settled && s.exists(|q| s[i].known.get(&q) == Some(d)) && s.forall(|q| s[i].known.get(&q).is_none_or(|v| d <= v))
+                s[i].settled
+                    && s.exists(|q| s[i].known.get(&q) == Some(d))
+                    && s.forall(|q| s[i].known.get(&q).is_none_or(|v| d <= v))
             })
         })
     }
@@ -108,27 +120,46 @@ impl<V: Value + Ord> KSetCollect<V> {
     /// A decision is a proposal.
     #[lemma]
     pub fn proposed(old: &System<Self>, new: &System<Self>) -> bool {
-        new.forall(|i| new[i].decision.as_ref().is_none_or(|d| old.exists(|q| *d == old.initially(q).x)))
+        new.forall(|i| {
+            new[i].decision.as_ref().is_none_or(|d| old.exists(|q| *d == old.initially(q).x))
+        })
     }
     /// All decisions but the greatest are proposals below it.
     #[lemma]
     pub fn one_value_more(old: &System<Self>, new: &System<Self>) -> bool {
         let decisions = new.image(|i| new[i].decision.clone());
         decisions.last().is_none_or(|d| {
-            decisions.len() <= old.image(|q| if old.initially(q).x < *d { Some(old.initially(q).x.clone()) } else { None }).len() + 1
+            decisions.len()
+                <= old
+                    .image(|q| {
+                        if old.initially(q).x < *d {
+                            Some(old.initially(q).x.clone())
+                        } else {
+                            None
+                        }
+                    })
+                    .len()
+                    + 1
         })
     }
     /// A process has missed every proposal below its decision.
     #[lemma]
     pub fn smaller_missed(old: &System<Self>, new: &System<Self>) -> bool {
         new.forall_pairs(|i, q| {
-            new[i].decision.as_ref().is_none_or(|d| old[i].settled && implies(old.initially(q).x < *d, !old[i].known.contains_key(&q)))
+            new[i].decision.as_ref().is_none_or(|d| {
+                old[i].settled && implies(old.initially(q).x < *d, !old[i].known.contains_key(&q))
+            })
         })
     }
     /// So fewer than k processes proposed less than a decision.
     #[lemma]
     pub fn few_below(old: &System<Self>, new: &System<Self>) -> bool {
-        new.forall(|i| new[i].decision.as_ref().is_none_or(|d| old.count(|q| old.initially(q).x < *d) < old.parameters().k))
+        new.forall(|i| {
+            new[i]
+                .decision
+                .as_ref()
+                .is_none_or(|d| old.count(|q| old.initially(q).x < *d) < old.parameters().k)
+        })
     }
     /// If there is a greatest decision, there are at most k.
     #[lemma]

@@ -11,12 +11,14 @@ pub struct Bounds {
     pub f: usize,
 }
 
-/// Early-stopping k-set agreement [Raynal, Travers, Synchronous set agreement: a concise guide, PRDC 2006, Section 5]: with f' ≤ f crashes that happen,
-/// not f rounds count but f'. Who misses fewer than k processes more than in the round before holds one of the k smallest values, and says so. If all hear
-/// that, all do.
+/// Early-stopping k-set agreement [Raynal, Travers, Synchronous set agreement: a concise guide,
+/// PRDC 2006, Section 5]: with f' ≤ f crashes that happen, not f rounds count but f'. Who misses
+/// fewer than k processes more than in the round before holds one of the k smallest values, and
+/// says so. If all hear that, all do.
 ///
-/// A process that crashed while it spoke must not decide, and here it lives on unheard. So who spoke waits until it hears itself again: one round
-/// more than the source, which knows who is alive.
+/// A process that crashed while it spoke must not decide, and here it lives on unheard. So who
+/// spoke waits until it hears itself again: one round more than the source, which knows who is
+/// alive.
 #[derive(State)]
 #[parameters(Bounds)]
 pub struct KSetEarlyStopping<V> {
@@ -59,11 +61,15 @@ impl<V: Value + Ord> Round<KSetEarlyStopping<V>> for Flood {
     fn update(p: &mut KSetEarlyStopping<V>, mailbox: &Mailbox<(V, bool)>, ctx: &Context<Bounds>) {
         p.x = p.decision.as_ref().unwrap_or(mailbox.min().map_or(&p.x, |(v, _)| v)).clone();
         p.needed += ctx.parameters().k;
-        if p.decision.is_none() && (p.needed > ctx.parameters().f || (p.told && mailbox.from(ctx.id()).is_some())) {
+        if p.decision.is_none()
+            && (p.needed > ctx.parameters().f || (p.told && mailbox.from(ctx.id()).is_some()))
+        {
             p.decision = Some(p.x.clone());
         }
         p.told = p.early;
-        p.early = p.early || mailbox.any(|(_, early)| *early) || p.heard < mailbox.len() + ctx.parameters().k;
+        p.early = p.early
+            || mailbox.any(|(_, early)| *early)
+            || p.heard < mailbox.len() + ctx.parameters().k;
         p.heard = mailbox.len();
     }
 }
@@ -89,25 +95,32 @@ impl<V: Value + Ord> KSetEarlyStopping<V> {
     pub fn a_survivor(n: usize, b: &Bounds) -> bool {
         n > b.f && b.k > 0
     }
-    /// Synchronous crashes [CBS09, Table 1]: whom somebody missed nobody hears again; at most f are missed.
+    /// Synchronous crashes [CBS09, Table 1]: whom somebody missed nobody hears again; at most f are
+    /// missed.
     #[safety]
     pub fn crashes(ho: &HeardOf<Self>) -> bool {
-        ho.forall(|p| ho.of(p).is_subset(ho.kernel_before())) && ho.kernel().len() + ho.parameters().f >= ho.n()
+        ho.forall(|p| ho.of(p).is_subset(ho.kernel_before()))
+            && ho.kernel().len() + ho.parameters().f >= ho.n()
     }
     /// All have counted the same rounds, and who has decided keeps its estimate.
     #[invariant]
     pub fn in_step(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].needed == s[j].needed && implies(s[i].decision.is_some(), s[i].decision.is(&s[i].x)))
+        s.forall_pairs(|i, j| {
+            s[i].needed == s[j].needed
+                && implies(s[i].decision.is_some(), s[i].decision.is(&s[i].x))
+        })
     }
     /// All but f have been heard by everybody in every round.
     #[invariant]
     pub fn few_crashed(s: &System<Self>) -> bool {
         s.kernel().len() + s.parameters().f >= s.n() && s.forall(|i| s[i].heard >= s.kernel().len())
     }
-    /// At most k values are left, or in every round so far at least k processes were missed for the first time.
+    /// At most k values are left, or in every round so far at least k processes were missed for the
+    /// first time.
     #[invariant]
     pub fn few_or_crashed(s: &System<Self>) -> bool {
-        s.image(|i| Some(s[i].x.clone())).len() <= s.parameters().k || s.forall(|i| s.kernel().len() + s[i].needed <= s.n())
+        s.image(|i| Some(s[i].x.clone())).len() <= s.parameters().k
+            || s.forall(|i| s.kernel().len() + s[i].needed <= s.n())
     }
     /// Who says that it holds one of the k smallest values does, or there are no others.
     #[invariant]
@@ -116,11 +129,14 @@ impl<V: Value + Ord> KSetEarlyStopping<V> {
             implies(
                 s[i].early && s.kernel().contains(&i),
                 s.image(|j| Some(s[j].x.clone())).len() <= s.parameters().k
-                    || s.image(|j| if s[j].x <= s[i].x { Some(s[j].x.clone()) } else { None }).len() <= s.parameters().k,
+                    || s.image(|j| if s[j].x <= s[i].x { Some(s[j].x.clone()) } else { None })
+                        .len()
+                        <= s.parameters().k,
             )
         })
     }
-    /// At most k values are left, or nobody has decided, and none of those that are heard has told all.
+    /// At most k values are left, or nobody has decided, and none of those that are heard has told
+    /// all.
     #[invariant]
     pub fn few_are_left(s: &System<Self>) -> bool {
         s.image(|i| Some(s[i].x.clone())).len() <= s.parameters().k
@@ -134,17 +150,27 @@ impl<V: Value + Ord> KSetEarlyStopping<V> {
     /// Those that are missed for the first time have one value each.
     #[lemma]
     pub fn one_value_each(old: &System<Self>, new: &System<Self>) -> bool {
-        old.image(|q| if old.kernel().contains(&q) && !new.kernel().contains(&q) { Some(old[q].x.clone()) } else { None }).len()
+        old.image(|q| {
+            if old.kernel().contains(&q) && !new.kernel().contains(&q) {
+                Some(old[q].x.clone())
+            } else {
+                None
+            }
+        })
+        .len()
             + new.kernel().len()
             <= old.kernel().len()
     }
-    /// If somebody is left with less than another, because not everybody heard a process that had it.
+    /// If somebody is left with less than another, because not everybody heard a process that had
+    /// it.
     #[lemma]
     pub fn not_heard_by_all(old: &System<Self>, new: &System<Self>) -> bool {
         new.forall_pairs(|i, j| {
             implies(
                 old[i].decision.is_none() && old[j].decision.is_none() && new[i].x < new[j].x,
-                old.exists(|q| old.kernel().contains(&q) && !new.kernel().contains(&q) && old[q].x == new[i].x),
+                old.exists(|q| {
+                    old.kernel().contains(&q) && !new.kernel().contains(&q) && old[q].x == new[i].x
+                }),
             )
         })
     }
@@ -152,7 +178,8 @@ impl<V: Value + Ord> KSetEarlyStopping<V> {
     #[lemma]
     pub fn one_value_more(old: &System<Self>, new: &System<Self>) -> bool {
         old.exists(|i| old[i].decision.is_some())
-            || new.image(|i| Some(new[i].x.clone())).len() + new.kernel().len() <= old.kernel().len() + 1
+            || new.image(|i| Some(new[i].x.clone())).len() + new.kernel().len()
+                <= old.kernel().len() + 1
     }
     /// Everybody has what somebody had.
     #[lemma]
@@ -170,7 +197,14 @@ impl<V: Value + Ord> KSetEarlyStopping<V> {
         new.forall(|i| {
             implies(
                 old[i].decision.is_none(),
-                old.image(|q| if old.kernel().contains(&q) && old[q].x < new[i].x { Some(old[q].x.clone()) } else { None }).len()
+                old.image(|q| {
+                    if old.kernel().contains(&q) && old[q].x < new[i].x {
+                        Some(old[q].x.clone())
+                    } else {
+                        None
+                    }
+                })
+                .len()
                     + new[i].heard
                     <= old.kernel().len(),
             )
@@ -181,8 +215,18 @@ impl<V: Value + Ord> KSetEarlyStopping<V> {
     pub fn smaller_were_said(old: &System<Self>, new: &System<Self>) -> bool {
         old.exists(|i| old[i].decision.is_some())
             || new.forall(|i| {
-                new.image(|j| if new[j].x <= new[i].x { Some(new[j].x.clone()) } else { None }).len()
-                    <= old.image(|q| if old.kernel().contains(&q) && old[q].x < new[i].x { Some(old[q].x.clone()) } else { None }).len() + 1
+                new.image(|j| if new[j].x <= new[i].x { Some(new[j].x.clone()) } else { None })
+                    .len()
+                    <= old
+                        .image(|q| {
+                            if old.kernel().contains(&q) && old[q].x < new[i].x {
+                                Some(old[q].x.clone())
+                            } else {
+                                None
+                            }
+                        })
+                        .len()
+                        + 1
             })
     }
     /// Nobody makes small values up.
@@ -190,7 +234,9 @@ impl<V: Value + Ord> KSetEarlyStopping<V> {
     pub fn no_new_small_value(old: &System<Self>, new: &System<Self>) -> bool {
         old.forall(|j| {
             new.image(|q| if new[q].x <= old[j].x { Some(new[q].x.clone()) } else { None }).len()
-                <= old.image(|q| if old[q].x <= old[j].x { Some(old[q].x.clone()) } else { None }).len()
+                <= old
+                    .image(|q| if old[q].x <= old[j].x { Some(old[q].x.clone()) } else { None })
+                    .len()
         })
     }
     /// Who has less has no more below it.
@@ -199,15 +245,20 @@ impl<V: Value + Ord> KSetEarlyStopping<V> {
         new.forall_pairs(|i, j| {
             implies(
                 new[i].x <= old[j].x,
-                new.image(|q| if new[q].x <= new[i].x { Some(new[q].x.clone()) } else { None }).len()
-                    <= new.image(|q| if new[q].x <= old[j].x { Some(new[q].x.clone()) } else { None }).len(),
+                new.image(|q| if new[q].x <= new[i].x { Some(new[q].x.clone()) } else { None })
+                    .len()
+                    <= new
+                        .image(|q| if new[q].x <= old[j].x { Some(new[q].x.clone()) } else { None })
+                        .len(),
             )
         })
     }
     /// Whoever is heard by all leaves nobody with more than it had.
     #[lemma]
     pub fn heard_by_all(old: &System<Self>, new: &System<Self>) -> bool {
-        new.forall_pairs(|i, j| implies(new.kernel().contains(&i) && old[j].decision.is_none(), new[j].x <= old[i].x))
+        new.forall_pairs(|i, j| {
+            implies(new.kernel().contains(&i) && old[j].decision.is_none(), new[j].x <= old[i].x)
+        })
     }
     /// So only what is not larger is left.
     #[lemma]
@@ -216,7 +267,9 @@ impl<V: Value + Ord> KSetEarlyStopping<V> {
             implies(
                 new.kernel().contains(&i) && old.forall(|j| old[j].decision.is_none()),
                 new.image(|q| Some(new[q].x.clone())).len()
-                    <= new.image(|q| if new[q].x <= old[i].x { Some(new[q].x.clone()) } else { None }).len(),
+                    <= new
+                        .image(|q| if new[q].x <= old[i].x { Some(new[q].x.clone()) } else { None })
+                        .len(),
             )
         })
     }
@@ -227,7 +280,9 @@ impl<V: Value + Ord> KSetEarlyStopping<V> {
             implies(
                 new[i].early && new.kernel().contains(&i) && old[i].decision.is_none(),
                 old[i].heard < new[i].heard + new.parameters().k
-                    || old.exists(|j| old[j].early && old.kernel().contains(&j) && new[i].x <= old[j].x),
+                    || old.exists(|j| {
+                        old[j].early && old.kernel().contains(&j) && new[i].x <= old[j].x
+                    }),
             )
         })
     }

@@ -11,9 +11,11 @@ pub struct Bounds {
     pub f: usize,
 }
 
-/// FloodMin [Lynch, Distributed Algorithms, ch. 7]: k-set agreement in ⌊f / k⌋ + 1 synchronous rounds with at most f crashes.
+/// FloodMin [Lynch, Distributed Algorithms, ch. 7]: k-set agreement in ⌊f / k⌋ + 1 synchronous
+/// rounds with at most f crashes.
 ///
-/// More than k values survive a round only if k processes crash in it; f do not suffice for that in every round.
+/// More than k values survive a round only if k processes crash in it; f do not suffice for that in
+/// every round.
 #[derive(State)]
 #[parameters(Bounds)]
 pub struct KSetFloodMin<V> {
@@ -46,7 +48,8 @@ impl<V: Value + Ord> Round<KSetFloodMin<V>> for Flood {
     fn send(p: &KSetFloodMin<V>, _ctx: &Context<Bounds>) -> Outbox<V> {
         broadcast(p.x.clone())
     }
-    /// The smallest value *heard*, as in FloodMin. Once f crashes do not suffice, the value is decided.
+    /// The smallest value *heard*, as in FloodMin. Once f crashes do not suffice, the value is
+    /// decided.
     fn update(p: &mut KSetFloodMin<V>, mailbox: &Mailbox<V>, ctx: &Context<Bounds>) {
         if p.decision.is_none() {
             if let Some(v) = mailbox.min() {
@@ -81,17 +84,20 @@ impl<V: Value + Ord> KSetFloodMin<V> {
     pub fn a_survivor(n: usize, b: &Bounds) -> bool {
         n > b.f && b.k > 0
     }
-    /// Synchronous crashes [CBS09, Table 1]: whom somebody missed nobody hears again; at most f are missed.
+    /// Synchronous crashes [CBS09, Table 1]: whom somebody missed nobody hears again; at most f are
+    /// missed.
     #[safety]
     pub fn crashes(ho: &HeardOf<Self>) -> bool {
-        ho.forall(|p| ho.of(p).is_subset(ho.kernel_before())) && ho.kernel().len() + ho.parameters().f >= ho.n()
+        ho.forall(|p| ho.of(p).is_subset(ho.kernel_before()))
+            && ho.kernel().len() + ho.parameters().f >= ho.n()
     }
     /// All decide together, as soon as more crashes are needed than there may be.
     #[invariant]
     pub fn in_step(s: &System<Self>) -> bool {
         s.forall_pairs(|i, j| s[i].needed == s[j].needed)
             && s.forall(|i| {
-                s[i].decision.is_some() == (s[i].needed > s.parameters().f) && implies(s[i].decision.is_some(), s[i].decision.is(&s[i].x))
+                s[i].decision.is_some() == (s[i].needed > s.parameters().f)
+                    && implies(s[i].decision.is_some(), s[i].decision.is(&s[i].x))
             })
     }
     /// All but f have been heard by everybody in every round.
@@ -99,10 +105,12 @@ impl<V: Value + Ord> KSetFloodMin<V> {
     pub fn few_crashed(s: &System<Self>) -> bool {
         s.kernel().len() + s.parameters().f >= s.n()
     }
-    /// At most k values are left, or in every round so far at least k processes were missed for the first time.
+    /// At most k values are left, or in every round so far at least k processes were missed for the
+    /// first time.
     #[invariant]
     pub fn few_or_crashed(s: &System<Self>) -> bool {
-        s.image(|i| Some(s[i].x.clone())).len() <= s.parameters().k || s.forall(|i| s.kernel().len() + s[i].needed <= s.n())
+        s.image(|i| Some(s[i].x.clone())).len() <= s.parameters().k
+            || s.forall(|i| s.kernel().len() + s[i].needed <= s.n())
     }
     /// Estimates are inputs.
     #[invariant]
@@ -112,17 +120,27 @@ impl<V: Value + Ord> KSetFloodMin<V> {
     /// Those that are missed for the first time have one value each.
     #[lemma]
     pub fn one_value_each(old: &System<Self>, new: &System<Self>) -> bool {
-        old.image(|q| if old.kernel().contains(&q) && !new.kernel().contains(&q) { Some(old[q].x.clone()) } else { None }).len()
+        old.image(|q| {
+            if old.kernel().contains(&q) && !new.kernel().contains(&q) {
+                Some(old[q].x.clone())
+            } else {
+                None
+            }
+        })
+        .len()
             + new.kernel().len()
             <= old.kernel().len()
     }
-    /// If somebody is left with less than another, because not everybody heard a process that had it.
+    /// If somebody is left with less than another, because not everybody heard a process that had
+    /// it.
     #[lemma]
     pub fn not_heard_by_all(old: &System<Self>, new: &System<Self>) -> bool {
         new.forall_pairs(|i, j| {
             implies(
                 old[j].decision.is_none() && new[i].x < new[j].x,
-                old.exists(|q| old.kernel().contains(&q) && !new.kernel().contains(&q) && old[q].x == new[i].x),
+                old.exists(|q| {
+                    old.kernel().contains(&q) && !new.kernel().contains(&q) && old[q].x == new[i].x
+                }),
             )
         })
     }
@@ -130,7 +148,8 @@ impl<V: Value + Ord> KSetFloodMin<V> {
     #[lemma]
     pub fn one_value_more(old: &System<Self>, new: &System<Self>) -> bool {
         new.forall(|i| old[i].decision.is_some())
-            || new.image(|i| Some(new[i].x.clone())).len() + new.kernel().len() <= old.kernel().len() + 1
+            || new.image(|i| Some(new[i].x.clone())).len() + new.kernel().len()
+                <= old.kernel().len() + 1
     }
     /// Nobody makes values up.
     #[lemma]

@@ -9,8 +9,9 @@ pub struct Bound {
     pub k: usize,
 }
 
-/// [`KSetCollect`](crate::KSetCollect) without its maps: everybody holds the smallest value that it has heard, and keeps it once more than n − k processes hold the
-/// same. The others are fewer than k, so no more than k values are left then, and nobody makes up another one.
+/// [`KSetCollect`](crate::KSetCollect) without its maps: everybody holds the smallest value that it
+/// has heard, and keeps it once more than n − k processes hold the same. The others are fewer than
+/// k, so no more than k values are left then, and nobody makes up another one.
 #[derive(State)]
 #[parameters(Bound)]
 pub struct KSetSmallest<V> {
@@ -97,7 +98,8 @@ impl<V: Value + Ord> KSetSmallest<V> {
     #[lemma]
     pub fn one_value_each(old: &System<Self>, _new: &System<Self>) -> bool {
         old.forall(|i| {
-            old.image(|q| if old[q].x == old[i].x { None } else { Some(old[q].x.clone()) }).len() + old.count(|q| old[q].x == old[i].x)
+            old.image(|q| if old[q].x == old[i].x { None } else { Some(old[q].x.clone()) }).len()
+                + old.count(|q| old[q].x == old[i].x)
                 <= old.n()
         })
     }
@@ -106,7 +108,10 @@ impl<V: Value + Ord> KSetSmallest<V> {
     pub fn one_value_more(old: &System<Self>, _new: &System<Self>) -> bool {
         old.forall(|i| {
             old.image(|q| Some(old[q].x.clone())).len()
-                <= old.image(|q| if old[q].x == old[i].x { None } else { Some(old[q].x.clone()) }).len() + 1
+                <= old
+                    .image(|q| if old[q].x == old[i].x { None } else { Some(old[q].x.clone()) })
+                    .len()
+                    + 1
         })
     }
     /// Nobody makes values up.

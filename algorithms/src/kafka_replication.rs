@@ -2,14 +2,17 @@
 //!
 //! Differences from Kafka:
 //!
-//! - An epoch is a phase, and the controller makes the coordinator its leader. The leader appends one record, which is its epoch.
+//! - An epoch is a phase, and the controller makes the coordinator its leader. The leader appends
+//!   one record, which is its epoch.
 //! - All replicas stay in the in-sync set.
-//! - The leader broadcasts its log, and each follower looks up the answers to its requests for offsets and records there. A follower that
-//!   would need a second truncation waits for the next epoch.
+//! - The leader broadcasts its log, and each follower looks up the answers to its requests for
+//!   offsets and records there. A follower that would need a second truncation waits for the next
+//!   epoch.
 
 use heardof::prelude::*;
 
-/// A broker after [KIP-101](https://github.com/apache/kafka/pull/2808) and its [correction](https://github.com/apache/kafka/pull/4882).
+/// A broker after [KIP-101](https://github.com/apache/kafka/pull/2808) and its
+/// [correction](https://github.com/apache/kafka/pull/4882).
 #[derive(State)]
 pub struct KafkaReplication {
     /// The epoch of the record at each offset.
@@ -42,7 +45,8 @@ pub fn end_of(log: &[Phase], epoch: Option<&Phase>) -> usize {
 pub struct Truncate;
 /// Followers append the records that they lack, and learn the high watermark.
 pub struct Fetch;
-/// The leader acknowledges what all replicas have. Followers learn of it only with their next fetch.
+/// The leader acknowledges what all replicas have. Followers learn of it only with their next
+/// fetch.
 pub struct Advance;
 
 #[round]

@@ -7,11 +7,13 @@ use heardof::prelude::*;
 pub struct Leader {
     /// The coordinator of phase 0; phase φ is led by the φ-th process after it.
     pub first: Pid,
-    /// In phase 0 nobody has voted yet, so any value may be proposed: its coordinator proposes its own, and nobody sends it estimates.
+    /// In phase 0 nobody has voted yet, so any value may be proposed: its coordinator proposes its
+    /// own, and nobody sends it estimates.
     pub shortcut: bool,
 }
 
-/// LastVoting [CBS09, Algorithm 4], Paxos in rounds: consensus with fewer than n/2 benign faults, four rounds a phase.
+/// LastVoting [CBS09, Algorithm 4], Paxos in rounds: consensus with fewer than n/2 benign faults,
+/// four rounds a phase.
 #[derive(State)]
 #[parameters(Leader)]
 pub struct LastVoting<V> {
@@ -53,7 +55,11 @@ pub struct Decide;
 impl<V: Value> Round<LastVoting<V>> for Collect {
     type Message = (V, Option<Phase>);
     fn send(p: &LastVoting<V>, ctx: &Context<Leader>) -> Outbox<Self::Message> {
-        if ctx.parameters().shortcut && ctx.phase().is_first() { silent() } else { to(ctx.coordinator(), (p.x.clone(), p.ts)) }
+        if ctx.parameters().shortcut && ctx.phase().is_first() {
+            silent()
+        } else {
+            to(ctx.coordinator(), (p.x.clone(), p.ts))
+        }
     }
     fn update(p: &mut LastVoting<V>, mailbox: &Mailbox<Self::Message>, ctx: &Context<Leader>) {
         if ctx.is_coordinator() && ctx.parameters().shortcut && ctx.phase().is_first() {
@@ -63,9 +69,17 @@ impl<V: Value> Round<LastVoting<V>> for Collect {
             p.vote = latest.map(|(v, _)| v.clone());
         }
     }
-    fn ready(_p: &LastVoting<V>, mailbox: &Mailbox<Self::Message>, ctx: &Context<Leader>) -> Progress {
+    fn ready(
+        _p: &LastVoting<V>,
+        mailbox: &Mailbox<Self::Message>,
+        ctx: &Context<Leader>,
+    ) -> Progress {
         let skips = ctx.parameters().shortcut && ctx.phase().is_first();
-        if skips || !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() { Progress::GoAhead } else { Progress::Deadline }
+        if skips || !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -82,7 +96,11 @@ impl<V: Value> Round<LastVoting<V>> for Propose {
         }
     }
     fn ready(_p: &LastVoting<V>, mailbox: &Mailbox<V>, ctx: &Context<Leader>) -> Progress {
-        if mailbox.from(ctx.coordinator()).is_some() { Progress::GoAhead } else { Progress::Deadline }
+        if mailbox.from(ctx.coordinator()).is_some() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -96,7 +114,11 @@ impl<V: Value> Round<LastVoting<V>> for Acknowledge {
         p.ready = ctx.is_coordinator() && 2 * mailbox.len() > ctx.n();
     }
     fn ready(_p: &LastVoting<V>, mailbox: &Mailbox<()>, ctx: &Context<Leader>) -> Progress {
-        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() { Progress::GoAhead } else { Progress::Deadline }
+        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -114,7 +136,11 @@ impl<V: Value> Round<LastVoting<V>> for Decide {
         p.ready = false;
     }
     fn ready(_p: &LastVoting<V>, mailbox: &Mailbox<V>, ctx: &Context<Leader>) -> Progress {
-        if mailbox.from(ctx.coordinator()).is_some() { Progress::GoAhead } else { Progress::Deadline }
+        if mailbox.from(ctx.coordinator()).is_some() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -131,7 +157,8 @@ impl<V: Value> Consensus for LastVoting<V> {
 
 #[spec(Consensus)]
 impl<V: Value> LastVoting<V> {
-    /// A decided value is held by a majority since some phase t, and nobody votes for another since.
+    /// A decided value is held by a majority since some phase t, and nobody votes for another
+    /// since.
     #[invariant(always)]
     pub fn anchored(s: &System<Self>) -> bool {
         s.forall(|i| s[i].decision.is_none())
@@ -152,7 +179,10 @@ impl<V: Value> LastVoting<V> {
         s.forall(|i| {
             s.exists(|j| s[i].x == s.initially(j).x)
                 && implies(s[i].vote.is_some(), s.exists(|j| s[i].vote.is(&s.initially(j).x)))
-                && implies(s[i].decision.is_some(), s.exists(|j| s[i].decision.is(&s.initially(j).x)))
+                && implies(
+                    s[i].decision.is_some(),
+                    s.exists(|j| s[i].decision.is(&s.initially(j).x)),
+                )
         })
     }
     /// Between phases nobody proposes.
@@ -178,13 +208,21 @@ impl<V: Value> LastVoting<V> {
     /// Who voted in this phase voted for what the coordinator proposes.
     #[invariant(before(Acknowledge, Decide))]
     pub fn adopted(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].ts <= Some(s.phase()) && implies(s[i].ts == Some(s.phase()), s[s.coordinator()].vote.is(&s[i].x)))
+        s.forall(|i| {
+            s[i].ts <= Some(s.phase())
+                && implies(s[i].ts == Some(s.phase()), s[s.coordinator()].vote.is(&s[i].x))
+        })
     }
     /// Ready means: a majority voted in this phase.
     #[invariant(before(Decide))]
     pub fn acknowledged(s: &System<Self>) -> bool {
         s.forall(|i| {
-            implies(s[i].ready, i == s.coordinator() && s[i].vote.is_some() && 2 * s.count(|j| s[j].ts == Some(s.phase())) > s.n())
+            implies(
+                s[i].ready,
+                i == s.coordinator()
+                    && s[i].vote.is_some()
+                    && 2 * s.count(|j| s[j].ts == Some(s.phase())) > s.n(),
+            )
         })
     }
     /// The coordinator hears a majority.

@@ -9,8 +9,9 @@ pub struct Crashes {
     pub f: usize,
 }
 
-/// Leader election by flooding [Lynch, Distributed Algorithms, Sections 4.1 and 6.2]: of the identifiers that are left after f + 1 synchronous rounds with
-/// at most f crashes the largest leads.
+/// Leader election by flooding [Lynch, Distributed Algorithms, Sections 4.1 and 6.2]: of the
+/// identifiers that are left after f + 1 synchronous rounds with at most f crashes the largest
+/// leads.
 #[derive(State)]
 #[parameters(Crashes)]
 pub struct LeaderElection<I> {
@@ -39,7 +40,8 @@ impl<I: Value + Ord> Round<LeaderElection<I>> for Flood {
     fn send(p: &LeaderElection<I>, _ctx: &Context<Crashes>) -> Outbox<I> {
         broadcast(p.largest.clone())
     }
-    /// The largest *heard*: whom nobody hears does not hear itself, and would otherwise elect itself.
+    /// The largest *heard*: whom nobody hears does not hear itself, and would otherwise elect
+    /// itself.
     fn update(p: &mut LeaderElection<I>, mailbox: &Mailbox<I>, ctx: &Context<Crashes>) {
         if let Some(identifier) = mailbox.max() {
             p.largest = identifier.clone();
@@ -68,10 +70,13 @@ impl<I: Value + Ord> LeaderElection<I> {
     pub fn a_survivor(n: usize, p: &Crashes) -> bool {
         n > p.f
     }
-    /// Synchronous crashes [CBS09, Table 1]: whom somebody missed nobody hears again; at most f are missed.
+    /// Synchronous crashes [CBS09, Table 1]: whom somebody missed nobody hears again; at most f are
+    /// missed.
     #[safety]
     pub fn crashes(ho: &HeardOf<Self>) -> bool {
-        ho.forall(|p| ho.of(p).is_subset(ho.kernel_before()) && ho.of(p).len() + ho.parameters().f >= ho.n())
+        ho.forall(|p| {
+            ho.of(p).is_subset(ho.kernel_before()) && ho.of(p).len() + ho.parameters().f >= ho.n()
+        })
     }
     /// As long as the largest differ, somebody was missed in every round.
     #[invariant]
@@ -84,7 +89,9 @@ impl<I: Value + Ord> LeaderElection<I> {
         s.forall(|i| {
             implies(
                 s[i].leader.is_some(),
-                s.round() > s.parameters().f && s[i].leader.is(&s[i].largest) && s.forall(|j| s[j].largest == s[i].largest),
+                s.round() > s.parameters().f
+                    && s[i].leader.is(&s[i].largest)
+                    && s.forall(|j| s[j].largest == s[i].largest),
             )
         })
     }

@@ -1,4 +1,5 @@
-//! Every algorithm written once, each file with its specification and invariants. The catalogue makes a program of them.
+//! Every algorithm written once, each file with its specification and invariants. The catalogue
+//! makes a program of them.
 
 pub mod abd;
 pub mod ate;

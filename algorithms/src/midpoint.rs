@@ -11,8 +11,9 @@ pub struct Range {
     pub epsilon: usize,
 }
 
-/// The midpoint algorithm [Charron-Bost, Függer, Nowak, Approximate consensus in highly dynamic networks, ICALP 2015]: everybody goes to the middle of
-/// what it hears. As long as any two processes hear a common one, the range of the values halves in every round.
+/// The midpoint algorithm [Charron-Bost, Függer, Nowak, Approximate consensus in highly dynamic
+/// networks, ICALP 2015]: everybody goes to the middle of what it hears. As long as any two
+/// processes hear a common one, the range of the values halves in every round.
 #[derive(State)]
 #[parameters(Range)]
 pub struct Midpoint {
@@ -33,7 +34,11 @@ impl Process for Midpoint {
     const TRANSFERABLE: bool = false;
     /// What is out of range counts as its end.
     fn init(input: usize, ctx: &Context<Range>) -> Self {
-        Self { x: input.min(ctx.parameters().largest), width: ctx.parameters().largest, decision: None }
+        Self {
+            x: input.min(ctx.parameters().largest),
+            width: ctx.parameters().largest,
+            decision: None,
+        }
     }
 }
 
@@ -78,7 +83,8 @@ impl Midpoint {
     pub fn some_distance(_n: usize, range: &Range) -> bool {
         range.epsilon >= 1
     }
-    /// No split: any two processes hear a common one. Majorities meet, so waiting for one is enough.
+    /// No split: any two processes hear a common one. Majorities meet, so waiting for one is
+    /// enough.
     #[safety]
     pub fn no_split(ho: &HeardOf<Self>) -> bool {
         ho.forall_pairs(|p, q| !ho.of(p).intersection(ho.of(q)).is_empty())
@@ -86,7 +92,9 @@ impl Midpoint {
     /// All know the same width, and decide in the same round.
     #[invariant]
     pub fn in_step(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].width == s[j].width && s[i].decision.is_some() == s[j].decision.is_some())
+        s.forall_pairs(|i, j| {
+            s[i].width == s[j].width && s[i].decision.is_some() == s[j].decision.is_some()
+        })
     }
     /// It is the width.
     #[invariant]
@@ -96,7 +104,10 @@ impl Midpoint {
     /// Decisions are near each other.
     #[invariant]
     pub fn decided_near(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].decision.is_none_or(|a| s[j].decision.is_none_or(|b| a <= b + s.parameters().epsilon)))
+        s.forall_pairs(|i, j| {
+            s[i].decision
+                .is_none_or(|a| s[j].decision.is_none_or(|b| a <= b + s.parameters().epsilon))
+        })
     }
     /// Values and decisions are between inputs.
     #[invariant]
@@ -104,7 +115,9 @@ impl Midpoint {
         s.forall(|i| {
             s.exists(|j| s.initially(j).x <= s[i].x)
                 && s.exists(|j| s[i].x <= s.initially(j).x)
-                && s[i].decision.is_none_or(|d| s.exists(|j| s.initially(j).x <= d) && s.exists(|j| d <= s.initially(j).x))
+                && s[i].decision.is_none_or(|d| {
+                    s.exists(|j| s.initially(j).x <= d) && s.exists(|j| d <= s.initially(j).x)
+                })
         })
     }
     /// Every process hears the majority that `ready` waits for.
@@ -112,7 +125,8 @@ impl Midpoint {
     pub fn rounds_end(ho: &HeardOf<Self>) -> bool {
         2 * ho.min_len() > ho.n()
     }
-    /// The round in which values get near enough. Every run has one, after as many rounds as the range can be halved.
+    /// The round in which values get near enough. Every run has one, after as many rounds as the
+    /// range can be halved.
     #[liveness]
     pub fn last_round(s: &System<Self>, _ho: &HeardOf<Self>) -> bool {
         s.forall(|i| s[i].width <= 2 * s.parameters().epsilon)

@@ -2,10 +2,12 @@
 //!
 //! Differences from the paper:
 //!
-//! - A ballot is a phase, and its leader is the coordinator. Acceptors store no promise, because a message of an earlier phase is never
-//!   delivered.
-//! - A leader proposes once: all slots that it has recovered, and one new slot. Acceptors accept all of them or none.
-//! - The command for the new slot is the leader's input. There are no clients, no no-ops and no changes of the membership.
+//! - A ballot is a phase, and its leader is the coordinator. Acceptors store no promise, because a
+//!   message of an earlier phase is never delivered.
+//! - A leader proposes once: all slots that it has recovered, and one new slot. Acceptors accept
+//!   all of them or none.
+//! - The command for the new slot is the leader's input. There are no clients, no no-ops and no
+//!   changes of the membership.
 
 use heardof::prelude::*;
 
@@ -21,7 +23,8 @@ pub struct Vote<V> {
     pub command: V,
 }
 
-/// Multi-Paxos [Lamport, Paxos made simple, 2001, Section 3]: consensus on every slot of a log with fewer than n/2 benign faults.
+/// Multi-Paxos [Lamport, Paxos made simple, 2001, Section 3]: consensus on every slot of a log with
+/// fewer than n/2 benign faults.
 #[derive(State)]
 pub struct MultiPaxos<V> {
     /// What this process appends whenever it leads.
@@ -68,7 +71,9 @@ impl<V: Value> Round<MultiPaxos<V>> for Promise {
         slots.insert(free);
         p.proposals = Some(Map::on(&slots, |slot| {
             let latest = mailbox.max_by_key(|votes| votes.get(slot).map(|vote| vote.ballot));
-            latest.and_then(|votes| votes.get(slot)).map_or(p.command.clone(), |vote| vote.command.clone())
+            latest
+                .and_then(|votes| votes.get(slot))
+                .map_or(p.command.clone(), |vote| vote.command.clone())
         }));
     }
 }
@@ -125,7 +130,9 @@ impl<V: Value> MultiPaxos<V> {
     /// A slot keeps its command.
     #[property]
     pub fn irrevocability(old: &System<Self>, new: &System<Self>) -> bool {
-        new.forall(|i| old[i].chosen.iter().all(|(slot, command)| new[i].chosen.get(slot) == Some(command)))
+        new.forall(|i| {
+            old[i].chosen.iter().all(|(slot, command)| new[i].chosen.get(slot) == Some(command))
+        })
     }
 
     /// Whether some process has started with this command.
@@ -141,7 +148,8 @@ impl<V: Value> MultiPaxos<V> {
     pub fn one_command(s: &System<Self>) -> bool {
         s.forall_pairs(|i, j| compatible(&s[i].chosen, &s[j].chosen))
     }
-    /// A process has voted for the chosen command, or a majority has voted later: no leader adopts another command.
+    /// A process has voted for the chosen command, or a majority has voted later: no leader adopts
+    /// another command.
     #[invariant(always)]
     pub fn outvoted(s: &System<Self>) -> bool {
         s.forall_pairs(|i, j| {
@@ -164,15 +172,21 @@ impl<V: Value> MultiPaxos<V> {
     /// A proposal for a chosen slot repeats its command.
     #[invariant(before(Accept, Learn))]
     pub fn leader_complete(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[j].proposals.as_ref().is_none_or(|proposals| compatible(&s[i].chosen, proposals)))
+        s.forall_pairs(|i, j| {
+            s[j].proposals.as_ref().is_none_or(|proposals| compatible(&s[i].chosen, proposals))
+        })
     }
-    /// Who has accepted in this ballot has voted for all its proposals. All other votes for their slots are older.
+    /// Who has accepted in this ballot has voted for all its proposals. All other votes for their
+    /// slots are older.
     #[invariant(before(Learn))]
     pub fn one_ballot(s: &System<Self>) -> bool {
         s.forall_pairs(|i, j| {
             s[i].proposals.as_ref().is_none_or(|proposals| {
                 proposals.iter().all(|(slot, command)| match &s[j].proposals {
-                    Some(_) => s[j].votes.get(slot) == Some(&Vote { ballot: s.phase(), command: command.clone() }),
+                    Some(_) => {
+                        s[j].votes.get(slot)
+                            == Some(&Vote { ballot: s.phase(), command: command.clone() })
+                    }
                     None => Self::ballot(s, j, slot) < Some(s.phase()),
                 })
             })
@@ -189,7 +203,9 @@ impl<V: Value> MultiPaxos<V> {
         s.forall(|i| {
             s[i].command == s.initially(i).command
                 && s[i].votes.iter().all(|(_, vote)| Self::is_input(s, &vote.command))
-                && s[i].proposals.as_ref().is_none_or(|proposals| proposals.iter().all(|(_, command)| Self::is_input(s, command)))
+                && s[i].proposals.as_ref().is_none_or(|proposals| {
+                    proposals.iter().all(|(_, command)| Self::is_input(s, command))
+                })
                 && s[i].chosen.iter().all(|(_, command)| Self::is_input(s, command))
         })
     }

@@ -2,8 +2,9 @@
 
 use heardof::prelude::*;
 
-/// The New Algorithm [Marić, Sprenger, Basin, DSN 2015]: consensus without coordinator, fewer than n/2 benign faults, three rounds a phase. As
-/// safe as Paxos, whatever the network does, and nobody needs to know a leader.
+/// The New Algorithm [Marić, Sprenger, Basin, DSN 2015]: consensus without coordinator, fewer than
+/// n/2 benign faults, three rounds a phase. As safe as Paxos, whatever the network does, and nobody
+/// needs to know a leader.
 #[derive(State)]
 pub struct NewAlgorithm<V> {
     /// The estimate.
@@ -28,7 +29,8 @@ impl<V: Value + Ord> Process for NewAlgorithm<V> {
     }
 }
 
-/// Estimates and timestamps go to all; whoever hears a majority chooses the latest, and the largest of these.
+/// Estimates and timestamps go to all; whoever hears a majority chooses the latest, and the largest
+/// of these.
 pub struct Collect;
 /// Candidates go to all; what a majority chose is voted for.
 pub struct Agree;
@@ -100,7 +102,8 @@ impl<V: Value + Ord> Consensus for NewAlgorithm<V> {
 
 #[spec(Consensus)]
 impl<V: Value + Ord> NewAlgorithm<V> {
-    /// A decided value is held by a majority since some phase t, and nobody chooses or votes for another since.
+    /// A decided value is held by a majority since some phase t, and nobody chooses or votes for
+    /// another since.
     #[invariant(always)]
     pub fn anchored(s: &System<Self>) -> bool {
         s.forall(|i| s[i].decision.is_none())
@@ -120,8 +123,14 @@ impl<V: Value + Ord> NewAlgorithm<V> {
     pub fn from_inputs(s: &System<Self>) -> bool {
         s.forall(|i| {
             s.exists(|j| s[i].x == s.initially(j).x)
-                && implies(s[i].candidate.is_some(), s.exists(|j| s[i].candidate.is(&s.initially(j).x)))
-                && implies(s[i].decision.is_some(), s.exists(|j| s[i].decision.is(&s.initially(j).x)))
+                && implies(
+                    s[i].candidate.is_some(),
+                    s.exists(|j| s[i].candidate.is(&s.initially(j).x)),
+                )
+                && implies(
+                    s[i].decision.is_some(),
+                    s.exists(|j| s[i].decision.is(&s.initially(j).x)),
+                )
         })
     }
     /// Candidates last for one round.
@@ -142,9 +151,12 @@ impl<V: Value + Ord> NewAlgorithm<V> {
     /// All vote for the same, and hold it since this phase.
     #[invariant(before(Vote))]
     pub fn one_vote(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].ts <= Some(s.phase()) && (s[i].ts == Some(s.phase())) == s[i].vote.is_some())
-            && s.forall(|i| s[i].vote.is_none() || s[i].vote.is(&s[i].x))
-            && s.forall_pairs(|i, j| s[i].vote.is_none() || s[j].vote.is_none() || s[i].vote == s[j].vote)
+        s.forall(|i| {
+            s[i].ts <= Some(s.phase()) && (s[i].ts == Some(s.phase())) == s[i].vote.is_some()
+        }) && s.forall(|i| s[i].vote.is_none() || s[i].vote.is(&s[i].x))
+            && s.forall_pairs(|i, j| {
+                s[i].vote.is_none() || s[j].vote.is_none() || s[i].vote == s[j].vote
+            })
     }
     /// All hear the same.
     #[liveness(rounds(Collect))]

@@ -2,7 +2,8 @@
 
 use heardof::prelude::*;
 
-/// One-Third Rule [CBS09, Algorithm 1]: consensus with fewer than n/3 benign faults, one round a phase.
+/// One-Third Rule [CBS09, Algorithm 1]: consensus with fewer than n/3 benign faults, one round a
+/// phase.
 #[derive(State)]
 pub struct OneThirdRule<V> {
     /// The estimate.
@@ -60,25 +61,35 @@ impl<V: Value + Ord> OneThirdRule<V> {
     pub fn locked(s: &System<Self>) -> bool {
         s.forall(|i| s[i].decision.is_none())
             || s.exists_value(|v| {
-                3 * s.count(|i| s[i].x == *v) > 2 * s.n() && s.forall(|i| implies(s[i].decision.is_some(), s[i].decision.is(v)))
+                3 * s.count(|i| s[i].x == *v) > 2 * s.n()
+                    && s.forall(|i| implies(s[i].decision.is_some(), s[i].decision.is(v)))
             })
     }
     /// Estimates and decisions are inputs.
     #[invariant]
     pub fn from_inputs(s: &System<Self>) -> bool {
         s.forall(|i| {
-            s.exists(|j| s[i].x == s.initially(j).x) && implies(s[i].decision.is_some(), s.exists(|j| s[i].decision.is(&s.initially(j).x)))
+            s.exists(|j| s[i].x == s.initially(j).x)
+                && implies(
+                    s[i].decision.is_some(),
+                    s.exists(|j| s[i].decision.is(&s.initially(j).x)),
+                )
         })
     }
     /// Who decides decides what more than 2n/3 hold.
     #[lemma]
     pub fn decided_by_many(old: &System<Self>, new: &System<Self>) -> bool {
-        new.forall(|i| new[i].decision == old[i].decision || 3 * old.count(|j| new[i].decision.is(&old[j].x)) > 2 * old.n())
+        new.forall(|i| {
+            new[i].decision == old[i].decision
+                || 3 * old.count(|j| new[i].decision.is(&old[j].x)) > 2 * old.n()
+        })
     }
     /// Who holds what more than 2n/3 hold keeps it: whoever hears enough hears it most often.
     #[lemma]
     pub fn kept(old: &System<Self>, new: &System<Self>) -> bool {
-        new.forall(|i| 3 * old.count(|j| old[j].x == old[i].x) <= 2 * old.n() || new[i].x == old[i].x)
+        new.forall(|i| {
+            3 * old.count(|j| old[j].x == old[i].x) <= 2 * old.n() || new[i].x == old[i].x
+        })
     }
     /// A space-uniform round with more than 2n/3 processes.
     #[liveness]

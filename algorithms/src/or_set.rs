@@ -1,9 +1,12 @@
-//! An observed-remove set without tombstones: a replicated set in which an add wins over a concurrent remove.
+//! An observed-remove set without tombstones: a replicated set in which an add wins over a
+//! concurrent remove.
 //!
 //! Differences from the paper:
 //!
-//! - Replicas exchange whole states, never operations. They take turns: in each phase the coordinator sends its state.
-//! - A remove advances the clock, too. A clock therefore identifies the operations that a replica knows, which the specification uses.
+//! - Replicas exchange whole states, never operations. They take turns: in each phase the
+//!   coordinator sends its state.
+//! - A remove advances the clock, too. A clock therefore identifies the operations that a replica
+//!   knows, which the specification uses.
 //! - An add replaces all entries of its element, not only those of the same replica.
 
 use heardof::prelude::*;
@@ -58,11 +61,14 @@ impl<E: Value> Replica<E> {
         let mut entries = self.entries.merge(&other.entries);
         entries.retain(|dot, _| !self.has_removed(dot) && !other.has_removed(dot));
         self.entries = entries;
-        self.clock = Map::on(&self.clock.keys().union(&other.clock.keys()), |q| self.known(*q).max(other.known(*q)));
+        self.clock = Map::on(&self.clock.keys().union(&other.clock.keys()), |q| {
+            self.known(*q).max(other.known(*q))
+        });
     }
 }
 
-/// The optimised OR-Set [Bieniusa et al., An optimized conflict-free replicated set, 2012]. It needs no quorum.
+/// The optimised OR-Set [Bieniusa et al., An optimized conflict-free replicated set, 2012]. It
+/// needs no quorum.
 #[derive(State)]
 #[requests(Operation<E>)]
 pub struct OrSet<E> {
@@ -81,7 +87,11 @@ impl<E: Value> Process for OrSet<E> {
     type Input = ();
     type Rounds = (Execute, Gossip);
     fn init(_input: (), _ctx: &Context<(), Operation<E>>) -> Self {
-        Self { set: Replica { entries: Map::new(), clock: Map::new() }, added: Map::new(), undone: Map::new() }
+        Self {
+            set: Replica { entries: Map::new(), clock: Map::new() },
+            added: Map::new(),
+            undone: Map::new(),
+        }
     }
 }
 
@@ -135,16 +145,19 @@ impl<E: Value> OrSet<E> {
     /// Replicas that know the same operations have the same entries.
     #[property]
     pub fn convergence(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s.exists(|q| s[i].set.known(q) != s[j].set.known(q)) || s[i].set.entries == s[j].set.entries)
+        s.forall_pairs(|i, j| {
+            s.exists(|q| s[i].set.known(q) != s[j].set.known(q))
+                || s[i].set.entries == s[j].set.entries
+        })
     }
-    /// An element is in the set if the replica knows an add of it, and no operation that has observed and undone this add.
+    /// An element is in the set if the replica knows an add of it, and no operation that has
+    /// observed and undone this add.
     #[property]
     pub fn add_wins(s: &System<Self>) -> bool {
         s.forall_pairs(|i, replica| {
-            s[replica]
-                .added
-                .iter()
-                .all(|(&counter, element)| implies(Self::is_in_effect(s, i, &Dot { replica, counter }), s[i].set.has(element)))
+            s[replica].added.iter().all(|(&counter, element)| {
+                implies(Self::is_in_effect(s, i, &Dot { replica, counter }), s[i].set.has(element))
+            })
         })
     }
     /// An element is in the set only by such an add.
@@ -152,9 +165,11 @@ impl<E: Value> OrSet<E> {
     pub fn removed_stays_removed(s: &System<Self>) -> bool {
         s.forall(|i| {
             let entries = &s[i].set.entries;
-            entries
-                .iter()
-                .all(|(_, element)| entries.keys().any(|dot| Self::added(s, dot) == Some(element.clone()) && Self::is_in_effect(s, i, dot)))
+            entries.iter().all(|(_, element)| {
+                entries.keys().any(|dot| {
+                    Self::added(s, dot) == Some(element.clone()) && Self::is_in_effect(s, i, dot)
+                })
+            })
         })
     }
 
@@ -164,7 +179,8 @@ impl<E: Value> OrSet<E> {
     }
     /// Whether `i` knows this operation, and none that has undone it.
     pub fn is_in_effect(s: &System<Self>, i: Pid, dot: &Dot) -> bool {
-        s[i].set.has_seen(dot) && s.forall(|j| s[j].undone.get(dot).is_none_or(|counter| *counter > s[i].set.known(j)))
+        s[i].set.has_seen(dot)
+            && s.forall(|j| s[j].undone.get(dot).is_none_or(|counter| *counter > s[i].set.known(j)))
     }
     /// Every add that is in effect has its entry.
     #[invariant(always)]
@@ -180,13 +196,19 @@ impl<E: Value> OrSet<E> {
     #[invariant(always)]
     pub fn nothing_stale(s: &System<Self>) -> bool {
         s.forall(|i| {
-            s[i].set.entries.iter().all(|(dot, element)| Self::added(s, dot) == Some(element.clone()) && Self::is_in_effect(s, i, dot))
+            s[i].set.entries.iter().all(|(dot, element)| {
+                Self::added(s, dot) == Some(element.clone()) && Self::is_in_effect(s, i, dot)
+            })
         })
     }
     /// Who knows an operation knows the adds that it has undone.
     #[invariant(always)]
     pub fn causal(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[j].undone.iter().all(|(dot, counter)| implies(*counter <= s[i].set.known(j), s[i].set.has_seen(dot))))
+        s.forall_pairs(|i, j| {
+            s[j].undone.iter().all(|(dot, counter)| {
+                implies(*counter <= s[i].set.known(j), s[i].set.has_seen(dot))
+            })
+        })
     }
     /// No replica knows more operations of another than that one has executed.
     #[invariant(always)]

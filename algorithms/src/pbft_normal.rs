@@ -11,9 +11,9 @@ pub struct View {
     pub f: usize,
 }
 
-/// PBFT, normal case [Castro, Liskov, OSDI 1999, Section 4.2]: one request in one view, n > 3f, three rounds a phase. Nobody that follows the text
-/// commits another request than the others, even if the primary tells everybody something else. A primary that tells nothing takes a view
-/// change.
+/// PBFT, normal case [Castro, Liskov, OSDI 1999, Section 4.2]: one request in one view, n > 3f,
+/// three rounds a phase. Nobody that follows the text commits another request than the others, even
+/// if the primary tells everybody something else. A primary that tells nothing takes a view change.
 #[derive(State)]
 #[parameters(View)]
 pub struct PbftNormal<V> {
@@ -61,9 +61,14 @@ impl<V: Value + Ord> Round<PbftNormal<V>> for PrePrepare {
             p.accepted = mailbox.from(ctx.coordinator()).cloned();
         }
     }
-    /// Who has accepted a request waits as well: it would draw those who have not past the primary's next try.
+    /// Who has accepted a request waits as well: it would draw those who have not past the
+    /// primary's next try.
     fn ready(_p: &PbftNormal<V>, mailbox: &Mailbox<V>, ctx: &Context<View>) -> Progress {
-        if mailbox.from(ctx.coordinator()).is_some() { Progress::GoAhead } else { Progress::Deadline }
+        if mailbox.from(ctx.coordinator()).is_some() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -126,28 +131,39 @@ impl<V: Value + Ord> PbftNormal<V> {
     /// If the primary follows the text, everybody accepts its request.
     #[invariant(always)]
     pub fn from_the_primary(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| i != s.coordinator() || s[j].accepted.is_none() || s[j].accepted.is(&s[i].request))
+        s.forall_pairs(|i, j| {
+            i != s.coordinator() || s[j].accepted.is_none() || s[j].accepted.is(&s[i].request)
+        })
     }
-    /// Fewer than (n − f)/2 of those who follow the text accepted anything else than what anybody has prepared, or nothing yet.
+    /// Fewer than (n − f)/2 of those who follow the text accepted anything else than what anybody
+    /// has prepared, or nothing yet.
     #[invariant(always)]
     pub fn backed(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].prepared.is_none() || 2 * s.count(|j| s[j].accepted != s[i].prepared) + s.parameters().f < s.n())
+        s.forall(|i| {
+            s[i].prepared.is_none()
+                || 2 * s.count(|j| s[j].accepted != s[i].prepared) + s.parameters().f < s.n()
+        })
     }
     /// All have prepared the same.
     #[invariant(always)]
     pub fn one_prepared(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].prepared.is_none() || s[j].prepared.is_none() || s[i].prepared == s[j].prepared)
+        s.forall_pairs(|i, j| {
+            s[i].prepared.is_none() || s[j].prepared.is_none() || s[i].prepared == s[j].prepared
+        })
     }
     /// What is committed somebody has prepared.
     #[invariant(always)]
     pub fn committed_if_prepared(s: &System<Self>) -> bool {
         s.forall(|i| s[i].committed.is_none() || s.exists(|j| s[j].prepared == s[i].committed))
     }
-    /// And a quorum has: fewer than (n − f)/2 of those who follow the text have prepared anything else, or nothing yet. That is what a view
-    /// change can tell.
+    /// And a quorum has: fewer than (n − f)/2 of those who follow the text have prepared anything
+    /// else, or nothing yet. That is what a view change can tell.
     #[invariant(always)]
     pub fn quorum_prepared(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].committed.is_none() || 2 * s.count(|j| s[j].prepared != s[i].committed) + s.parameters().f < s.n())
+        s.forall(|i| {
+            s[i].committed.is_none()
+                || 2 * s.count(|j| s[j].prepared != s[i].committed) + s.parameters().f < s.n()
+        })
     }
     /// The primary follows the text, and all that do hear each other.
     #[liveness]

@@ -12,12 +12,13 @@ pub struct Past<V> {
     pub prepared: Option<V>,
 }
 
-/// PBFT, view change [Castro, Liskov, ACM TOCS 20(4), 2002, Section 4.5], n > 3f, four rounds a phase. What a quorum had prepared may have been
-/// committed. So everybody tells what it had prepared, and the new primary may propose only what a quorum does not contradict. Everybody judges that by
-/// the reports it has heard itself: nothing needs to be signed.
+/// PBFT, view change [Castro, Liskov, ACM TOCS 20(4), 2002, Section 4.5], n > 3f, four rounds a
+/// phase. What a quorum had prepared may have been committed. So everybody tells what it had
+/// prepared, and the new primary may propose only what a quorum does not contradict. Everybody
+/// judges that by the reports it has heard itself: nothing needs to be signed.
 ///
-/// Lies cannot make two processes commit different values, but they can make a process refuse what the primary may well propose; the next view change
-/// helps then.
+/// Lies cannot make two processes commit different values, but they can make a process refuse what
+/// the primary may well propose; the next view change helps then.
 #[derive(State)]
 #[parameters(View)]
 pub struct PbftViewChange<V> {
@@ -43,7 +44,15 @@ impl<V: Value + Ord> Process for PbftViewChange<V> {
     type Input = Past<V>;
     type Rounds = (Report, NewView, Prepare, Commit);
     fn init(past: Past<V>, _ctx: &Context<View>) -> Self {
-        Self { request: past.request, before: past.prepared, free: false, proposal: None, accepted: None, prepared: None, committed: None }
+        Self {
+            request: past.request,
+            before: past.prepared,
+            free: false,
+            proposal: None,
+            accepted: None,
+            prepared: None,
+            committed: None,
+        }
     }
     fn coordinator(_phase: Phase, _n: usize, view: &View) -> Pid {
         view.primary
@@ -60,7 +69,8 @@ impl<V: Value + Ord> Then<PbftViewChange<V>> for PbftNormal<V> {
     }
 }
 
-/// Everybody says what it had prepared; more than (n + f)/2 that do not contradict a value are a quorum for it.
+/// Everybody says what it had prepared; more than (n + f)/2 that do not contradict a value are a
+/// quorum for it.
 pub struct Report;
 /// The new primary proposes.
 pub struct NewView;
@@ -79,9 +89,10 @@ impl<V: Value + Ord> Round<PbftViewChange<V>> for Report {
         let silent = mailbox.count(|m| m.is_none());
         p.free = 2 * silent > ctx.n() + ctx.parameters().f;
         p.proposal = if p.free { Some(p.request.clone()) } else { None };
-        if let Some(Some(v)) =
-            mailbox.pick(|m| m.is_some() && 2 * (silent + mailbox.count(|other| other == m)) > ctx.n() + ctx.parameters().f)
-        {
+        if let Some(Some(v)) = mailbox.pick(|m| {
+            m.is_some()
+                && 2 * (silent + mailbox.count(|other| other == m)) > ctx.n() + ctx.parameters().f
+        }) {
             p.proposal = Some(v.clone());
         }
     }
@@ -95,13 +106,18 @@ impl<V: Value + Ord> Round<PbftViewChange<V>> for NewView {
     }
     fn update(p: &mut PbftViewChange<V>, mailbox: &Mailbox<V>, ctx: &Context<View>) {
         if p.accepted.is_none() {
-            p.accepted = mailbox.from(ctx.coordinator()).filter(|v| p.free || p.proposal.is(v)).cloned();
+            p.accepted =
+                mailbox.from(ctx.coordinator()).filter(|v| p.free || p.proposal.is(v)).cloned();
         }
         p.free = false;
         p.proposal = None;
     }
     fn ready(_p: &PbftViewChange<V>, mailbox: &Mailbox<V>, ctx: &Context<View>) -> Progress {
-        if mailbox.from(ctx.coordinator()).is_some() { Progress::GoAhead } else { Progress::Deadline }
+        if mailbox.from(ctx.coordinator()).is_some() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -142,22 +158,30 @@ impl<V: Value + Ord> PbftViewChange<V> {
     pub fn enough(n: usize, view: &View) -> bool {
         n > 3 * view.f
     }
-    /// In the view before, nobody prepared another value than the others: `one_prepared` of the normal case.
+    /// In the view before, nobody prepared another value than the others: `one_prepared` of the
+    /// normal case.
     #[initial]
     pub fn one_before(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].before.is_none() || s[j].before.is_none() || s[i].before == s[j].before)
+        s.forall_pairs(|i, j| {
+            s[i].before.is_none() || s[j].before.is_none() || s[i].before == s[j].before
+        })
     }
     /// Nobody commits another value than the others.
     #[property]
     pub fn agreement(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].committed.is_none() || s[j].committed.is_none() || s[i].committed == s[j].committed)
+        s.forall_pairs(|i, j| {
+            s[i].committed.is_none() || s[j].committed.is_none() || s[i].committed == s[j].committed
+        })
     }
-    /// Nor than what may have been committed in the view before, because a quorum had prepared it: `quorum_prepared` of the normal case.
+    /// Nor than what may have been committed in the view before, because a quorum had prepared it:
+    /// `quorum_prepared` of the normal case.
     #[property]
     pub fn kept(s: &System<Self>) -> bool {
         s.forall_pairs(|i, j| {
             s.initially(i).before.is_none()
-                || 2 * s.count(|k| s.initially(k).before != s.initially(i).before) + s.parameters().f >= s.n()
+                || 2 * s.count(|k| s.initially(k).before != s.initially(i).before)
+                    + s.parameters().f
+                    >= s.n()
                 || s[j].committed.is_none()
                 || s[j].committed == s.initially(i).before
         })
@@ -172,7 +196,9 @@ impl<V: Value + Ord> PbftViewChange<V> {
     pub fn remembered(s: &System<Self>) -> bool {
         s.forall(|i| s[i].before == s.initially(i).before)
             && s.forall_pairs(|i, j| {
-                s.initially(i).before.is_none() || s.initially(j).before.is_none() || s.initially(i).before == s.initially(j).before
+                s.initially(i).before.is_none()
+                    || s.initially(j).before.is_none()
+                    || s.initially(i).before == s.initially(j).before
             })
     }
     /// Whoever contradicts what a quorum had prepared is refused.
@@ -180,21 +206,29 @@ impl<V: Value + Ord> PbftViewChange<V> {
     pub fn bound(s: &System<Self>) -> bool {
         s.forall_pairs(|i, j| {
             s.initially(i).before.is_none()
-                || 2 * s.count(|k| s.initially(k).before != s.initially(i).before) + s.parameters().f >= s.n()
+                || 2 * s.count(|k| s.initially(k).before != s.initially(i).before)
+                    + s.parameters().f
+                    >= s.n()
                 || (!s[j].free
                     && (s[j].proposal.is_none() || s[j].proposal == s.initially(i).before)
                     && (s[j].accepted.is_none() || s[j].accepted == s.initially(i).before))
         })
     }
-    /// Fewer than (n − f)/2 of those who follow the text accepted anything else than what anybody has prepared, or nothing yet.
+    /// Fewer than (n − f)/2 of those who follow the text accepted anything else than what anybody
+    /// has prepared, or nothing yet.
     #[invariant(always)]
     pub fn backed(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].prepared.is_none() || 2 * s.count(|j| s[j].accepted != s[i].prepared) + s.parameters().f < s.n())
+        s.forall(|i| {
+            s[i].prepared.is_none()
+                || 2 * s.count(|j| s[j].accepted != s[i].prepared) + s.parameters().f < s.n()
+        })
     }
     /// All have prepared the same.
     #[invariant(always)]
     pub fn one_prepared(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].prepared.is_none() || s[j].prepared.is_none() || s[i].prepared == s[j].prepared)
+        s.forall_pairs(|i, j| {
+            s[i].prepared.is_none() || s[j].prepared.is_none() || s[i].prepared == s[j].prepared
+        })
     }
     /// What is committed somebody has prepared.
     #[invariant(always)]
@@ -215,7 +249,9 @@ impl<V: Value + Ord> PbftViewChange<V> {
     #[progress(stage = 1, before(NewView))]
     pub fn admitted(s: &System<Self>) -> bool {
         s.forall_pairs(|i, j| {
-            s[j].accepted.is_none() && (i != s.coordinator() || s[i].proposal.is_some() && (s[j].free || s[j].proposal == s[i].proposal))
+            s[j].accepted.is_none()
+                && (i != s.coordinator()
+                    || s[i].proposal.is_some() && (s[j].free || s[j].proposal == s[i].proposal))
         })
     }
     /// Everybody has accepted it.

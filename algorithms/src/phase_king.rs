@@ -9,8 +9,9 @@ pub struct Faulty {
     pub f: usize,
 }
 
-/// Phase King [Berman, Garay, Perry, FOCS 1989; Attiya, Welch, Distributed Computing, Section 5.2.5], n > 4f, two synchronous rounds a phase, f + 1
-/// phases. One of so many kings follows the text; from its phase on all hold the same.
+/// Phase King [Berman, Garay, Perry, FOCS 1989; Attiya, Welch, Distributed Computing, Section
+/// 5.2.5], n > 4f, two synchronous rounds a phase, f + 1 phases. One of so many kings follows the
+/// text; from its phase on all hold the same.
 #[derive(State)]
 #[parameters(Faulty)]
 pub struct PhaseKing<V> {
@@ -99,7 +100,8 @@ impl<V: Value + Ord> PhaseKing<V> {
     /// If all started with one value, all hold it.
     #[invariant(always)]
     pub fn unanimous(s: &System<Self>) -> bool {
-        s.exists(|i| s.exists(|j| s.initially(i).x != s.initially(j).x)) || s.forall(|i| s[i].x == s.initially(i).x)
+        s.exists(|i| s.exists(|j| s.initially(i).x != s.initially(j).x))
+            || s.forall(|i| s[i].x == s.initially(i).x)
     }
     /// Who is firm has heard its estimate so often that all have taken it.
     #[invariant(before(King))]
@@ -129,7 +131,11 @@ impl<V: Value + Ord> PhaseKing<V> {
     /// A decision comes after f + 1 phases, and is the estimate.
     #[invariant(always)]
     pub fn decided_late(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].decision.as_ref().is_none_or(|v| *v == s[i].x && s.phase().number() > s.parameters().f))
+        s.forall(|i| {
+            s[i].decision
+                .as_ref()
+                .is_none_or(|v| *v == s[i].x && s.phase().number() > s.parameters().f)
+        })
     }
     /// The last phase: every run has one.
     #[liveness(rounds(King))]

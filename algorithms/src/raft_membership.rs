@@ -2,9 +2,12 @@
 //!
 //! Differences from the dissertation:
 //!
-//! - A term is a phase, and its only candidate is the coordinator. A leader sends its whole log, twice in its term.
-//! - Every entry is a configuration. An entry that repeats the members is a no-op. Initially all processes are members.
-//! - A leader does not remove itself, and a new server does not catch up before it joins. Only leaders learn what is committed.
+//! - A term is a phase, and its only candidate is the coordinator. A leader sends its whole log,
+//!   twice in its term.
+//! - Every entry is a configuration. An entry that repeats the members is a no-op. Initially all
+//!   processes are members.
+//! - A leader does not remove itself, and a new server does not catch up before it joins. Only
+//!   leaders learn what is committed.
 
 use heardof::prelude::*;
 
@@ -20,8 +23,9 @@ pub struct Entry {
 /// The last term and the length of a log. The greater is more up to date.
 pub type Position = (Option<Phase>, usize);
 
-/// Single-server changes [Ongaro, Consensus: bridging theory and practice, 2014, Section 4.1] with the
-/// [correction](https://github.com/atomix/copycat/issues/23) of 2015. A request names the server to add or to remove.
+/// Single-server changes [Ongaro, Consensus: bridging theory and practice, 2014, Section 4.1] with
+/// the [correction](https://github.com/atomix/copycat/issues/23) of 2015. A request names the
+/// server to add or to remove.
 #[derive(State)]
 #[requests(Pid)]
 pub struct RaftMembership {
@@ -61,7 +65,8 @@ impl Process for RaftMembership {
 pub struct Elect;
 /// Followers take the log of the leader.
 pub struct Append;
-/// The leader commits what a majority of the latest configuration has. Then it may begin the next change.
+/// The leader commits what a majority of the latest configuration has. Then it may begin the next
+/// change.
 pub struct Commit;
 
 #[round]
@@ -72,9 +77,11 @@ impl Round<RaftMembership> for Elect {
     }
     fn update(p: &mut RaftMembership, mailbox: &Mailbox<Position>, ctx: &Context<(), Pid>) {
         let members = p.members(ctx);
-        let votes = members.count(|q| mailbox.from(*q).is_some_and(|position| *position <= p.position()));
+        let votes =
+            members.count(|q| mailbox.from(*q).is_some_and(|position| *position <= p.position()));
         p.leader = members.contains(&ctx.id()) && 2 * votes > members.len();
-        // The no-op has to be committed before the first change. That disables the uncommitted changes of earlier leaders.
+        // The no-op has to be committed before the first change. That disables the uncommitted
+        // changes of earlier leaders.
         if p.leader {
             p.log.push(Entry { term: ctx.phase(), members });
         }
@@ -85,7 +92,11 @@ impl Round<RaftMembership> for Elect {
 impl Round<RaftMembership> for Append {
     type Message = Vec<Entry>;
     fn send(p: &RaftMembership, ctx: &Context<(), Pid>) -> Outbox<Vec<Entry>> {
-        if p.leader && p.position().0 == Some(ctx.phase()) { broadcast(p.log.clone()) } else { silent() }
+        if p.leader && p.position().0 == Some(ctx.phase()) {
+            broadcast(p.log.clone())
+        } else {
+            silent()
+        }
     }
     fn update(p: &mut RaftMembership, mailbox: &Mailbox<Vec<Entry>>, ctx: &Context<(), Pid>) {
         if let Some(log) = mailbox.from(ctx.coordinator()) {

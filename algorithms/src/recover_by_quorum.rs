@@ -11,14 +11,17 @@ pub struct Disk<V> {
     pub lost: bool,
 }
 
-/// Recovery by a quorum [after Liskov, Cowling, Viewstamped Replication Revisited, MIT 2012, Section 4.3]: who has lost its disk takes the latest record that more
-/// than n/2 processes tell. So it knows what a majority had written, its own records included: all that counts of what it said.
+/// Recovery by a quorum [after Liskov, Cowling, Viewstamped Replication Revisited, MIT 2012,
+/// Section 4.3]: who has lost its disk takes the latest record that more than n/2 processes tell.
+/// So it knows what a majority had written, its own records included: all that counts of what it
+/// said.
 #[derive(State)]
 pub struct RecoverByQuorum<V> {
     /// What was on the disk before anything was lost. Nobody reads it.
     #[ghost]
     pub written: V,
-    /// The latest record this process knows; it may take part in other algorithms as soon as it has one.
+    /// The latest record this process knows; it may take part in other algorithms as soon as it has
+    /// one.
     #[output]
     pub record: Option<V>,
 }
@@ -28,7 +31,10 @@ impl<V: Value + Ord> Process for RecoverByQuorum<V> {
     type Input = Disk<V>;
     type Rounds = (Tell,);
     fn init(input: Disk<V>, _ctx: &Context) -> Self {
-        Self { record: if input.lost { None } else { Some(input.written.clone()) }, written: input.written }
+        Self {
+            record: if input.lost { None } else { Some(input.written.clone()) },
+            written: input.written,
+        }
     }
 }
 
@@ -47,7 +53,11 @@ impl<V: Value + Ord> Round<RecoverByQuorum<V>> for Tell {
         }
     }
     fn ready(p: &RecoverByQuorum<V>, mailbox: &Mailbox<V>, ctx: &Context) -> Progress {
-        if p.record.is_some() || 2 * mailbox.len() > ctx.n() { Progress::GoAhead } else { Progress::Deadline }
+        if p.record.is_some() || 2 * mailbox.len() > ctx.n() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -57,7 +67,8 @@ impl<V: Value + Ord> RecoverByQuorum<V> {
     #[invariant]
     pub fn remembered(s: &System<Self>) -> bool {
         s.forall_value(|v: &V| {
-            2 * s.count(|j| s[j].written >= *v) <= s.n() || s.forall(|i| s[i].record.clone().is_none_or(|r| r >= *v || r == s[i].written))
+            2 * s.count(|j| s[j].written >= *v) <= s.n()
+                || s.forall(|i| s[i].record.clone().is_none_or(|r| r >= *v || r == s[i].written))
         })
     }
     /// Nothing is made up.

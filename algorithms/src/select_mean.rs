@@ -11,9 +11,10 @@ pub struct Range {
     pub f: usize,
 }
 
-/// The asynchronous algorithm of [Dolev, Lynch, Pinter, Stark, Weihl, Reaching approximate agreement in the presence of faults, JACM 1986, section 5]: of
-/// what it hears everybody leaves out the f smallest and the f largest, and goes to the mean of every 2f-th of the others. In every round the
-/// range of the values is divided by as many as are taken.
+/// The asynchronous algorithm of [Dolev, Lynch, Pinter, Stark, Weihl, Reaching approximate
+/// agreement in the presence of faults, JACM 1986, section 5]: of what it hears everybody leaves
+/// out the f smallest and the f largest, and goes to the mean of every 2f-th of the others. In
+/// every round the range of the values is divided by as many as are taken.
 #[derive(State)]
 #[parameters(Range)]
 pub struct SelectMean {
@@ -34,7 +35,11 @@ impl Process for SelectMean {
     const TRANSFERABLE: bool = false;
     /// What is out of range counts as its end.
     fn init(input: usize, ctx: &Context<Range>) -> Self {
-        Self { x: input.min(ctx.parameters().largest), width: ctx.parameters().largest, decision: None }
+        Self {
+            x: input.min(ctx.parameters().largest),
+            width: ctx.parameters().largest,
+            decision: None,
+        }
     }
     fn faults(p: &Range) -> Faults {
         Faults::Byzantine { at_most: p.f }
@@ -64,7 +69,11 @@ impl Round<SelectMean> for Exchange {
         }
     }
     fn ready(_p: &SelectMean, mailbox: &Mailbox<usize>, ctx: &Context<Range>) -> Progress {
-        if mailbox.len() + ctx.parameters().f >= ctx.n() { Progress::GoAhead } else { Progress::Block }
+        if mailbox.len() + ctx.parameters().f >= ctx.n() {
+            Progress::GoAhead
+        } else {
+            Progress::Block
+        }
     }
 }
 
@@ -99,7 +108,8 @@ impl SelectMean {
     pub fn near(s: &System<Self>) -> bool {
         s.forall_pairs(|i, j| s[i].width == s[j].width && s[i].x <= s[j].x + s[j].width)
     }
-    /// The round in which values get near enough. Every run has one, after as many rounds as the range can be divided.
+    /// The round in which values get near enough. Every run has one, after as many rounds as the
+    /// range can be divided.
     #[liveness]
     pub fn last_round(s: &System<Self>, _ho: &HeardOf<Self>) -> bool {
         s.forall(|i| s[i].width <= 2)

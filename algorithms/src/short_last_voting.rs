@@ -2,8 +2,9 @@
 
 use heardof::prelude::*;
 
-/// LastVoting with three rounds a phase instead of four: acknowledgements go to all, and whoever hears a majority of them decides. More
-/// messages, and one delay less [after Paxos with learners: Lamport, Paxos made simple, 2001, Section 2.3].
+/// LastVoting with three rounds a phase instead of four: acknowledgements go to all, and whoever
+/// hears a majority of them decides. More messages, and one delay less [after Paxos with learners:
+/// Lamport, Paxos made simple, 2001, Section 2.3].
 #[derive(State)]
 pub struct ShortLastVoting<V> {
     /// The estimate.
@@ -48,7 +49,11 @@ impl<V: Value> Round<ShortLastVoting<V>> for Collect {
         }
     }
     fn ready(_p: &ShortLastVoting<V>, mailbox: &Mailbox<Self::Message>, ctx: &Context) -> Progress {
-        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() { Progress::GoAhead } else { Progress::Deadline }
+        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -66,7 +71,11 @@ impl<V: Value> Round<ShortLastVoting<V>> for Propose {
         p.vote = None;
     }
     fn ready(_p: &ShortLastVoting<V>, mailbox: &Mailbox<V>, ctx: &Context) -> Progress {
-        if mailbox.from(ctx.coordinator()).is_some() { Progress::GoAhead } else { Progress::Deadline }
+        if mailbox.from(ctx.coordinator()).is_some() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -101,7 +110,8 @@ impl<V: Value> Consensus for ShortLastVoting<V> {
 
 #[spec(Consensus)]
 impl<V: Value> ShortLastVoting<V> {
-    /// A decided value is held by a majority since some phase t, and nobody votes for another since.
+    /// A decided value is held by a majority since some phase t, and nobody votes for another
+    /// since.
     #[invariant(always)]
     pub fn anchored(s: &System<Self>) -> bool {
         s.forall(|i| s[i].decision.is_none())
@@ -122,7 +132,10 @@ impl<V: Value> ShortLastVoting<V> {
         s.forall(|i| {
             s.exists(|j| s[i].x == s.initially(j).x)
                 && implies(s[i].vote.is_some(), s.exists(|j| s[i].vote.is(&s.initially(j).x)))
-                && implies(s[i].decision.is_some(), s.exists(|j| s[i].decision.is(&s.initially(j).x)))
+                && implies(
+                    s[i].decision.is_some(),
+                    s.exists(|j| s[i].decision.is(&s.initially(j).x)),
+                )
         })
     }
     /// Proposals last for one round.
@@ -144,7 +157,9 @@ impl<V: Value> ShortLastVoting<V> {
     #[invariant(before(Acknowledge))]
     pub fn one_vote(s: &System<Self>) -> bool {
         s.forall(|i| s[i].ts <= Some(s.phase()))
-            && s.forall_pairs(|i, j| implies(s[i].ts == Some(s.phase()) && s[j].ts == Some(s.phase()), s[i].x == s[j].x))
+            && s.forall_pairs(|i, j| {
+                implies(s[i].ts == Some(s.phase()) && s[j].ts == Some(s.phase()), s[i].x == s[j].x)
+            })
     }
     /// The coordinator hears a majority.
     #[liveness(rounds(Collect))]

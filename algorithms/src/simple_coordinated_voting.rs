@@ -2,8 +2,8 @@
 
 use heardof::prelude::*;
 
-/// Simplified coordinated UniformVoting [CBS09, Section 5.2]: where all know the same coordinator, its value can be voted for at once, two rounds a
-/// phase.
+/// Simplified coordinated UniformVoting [CBS09, Section 5.2]: where all know the same coordinator,
+/// its value can be voted for at once, two rounds a phase.
 #[derive(State)]
 pub struct SimpleCoordinatedVoting<V> {
     /// The estimate.
@@ -24,7 +24,8 @@ impl<V: Value> Process for SimpleCoordinatedVoting<V> {
     }
 }
 
-/// Whoever hears the coordinator votes for its estimate. The others speak as well, so that waiting for a majority works here, too.
+/// Whoever hears the coordinator votes for its estimate. The others speak as well, so that waiting
+/// for a majority works here, too.
 pub struct Lead;
 /// Votes go to all; whoever hears one adopts it, and whoever hears nothing else decides.
 pub struct Vote;
@@ -64,7 +65,11 @@ impl<V: Value> Round<SimpleCoordinatedVoting<V>> for Vote {
         }
         p.vote = None;
     }
-    fn ready(_p: &SimpleCoordinatedVoting<V>, mailbox: &Mailbox<Option<V>>, ctx: &Context) -> Progress {
+    fn ready(
+        _p: &SimpleCoordinatedVoting<V>,
+        mailbox: &Mailbox<Option<V>>,
+        ctx: &Context,
+    ) -> Progress {
         if 2 * mailbox.len() > ctx.n() { Progress::GoAhead } else { Progress::Block }
     }
 }
@@ -82,7 +87,8 @@ impl<V: Value> Consensus for SimpleCoordinatedVoting<V> {
 
 #[spec(Consensus)]
 impl<V: Value> SimpleCoordinatedVoting<V> {
-    /// No split: any two processes hear a common one. Majorities meet, so waiting for one is enough.
+    /// No split: any two processes hear a common one. Majorities meet, so waiting for one is
+    /// enough.
     #[safety]
     pub fn no_split(ho: &HeardOf<Self>) -> bool {
         ho.forall_pairs(|p, q| !ho.of(p).intersection(ho.of(q)).is_empty())

@@ -2,7 +2,8 @@
 
 use heardof::prelude::*;
 
-/// Who leads phase 0, and whether phase 0 may skip the collection of estimates, as of [`LastVoting`](crate::LastVoting).
+/// Who leads phase 0, and whether phase 0 may skip the collection of estimates, as of
+/// [`LastVoting`](crate::LastVoting).
 #[derive(Data)]
 pub struct Leader {
     /// The coordinator of phase 0; phase φ is led by the φ-th process after it.
@@ -11,8 +12,9 @@ pub struct Leader {
     pub shortcut: bool,
 }
 
-/// LastVoting [CBS09, Algorithm 4] in which a decision carries no value, as in Multi-Paxos. Who has adopted the proposal of the phase knows
-/// it; who has not is told later, as anybody who missed the decision. With `shortcut` the values of a log travel once.
+/// LastVoting [CBS09, Algorithm 4] in which a decision carries no value, as in Multi-Paxos. Who has
+/// adopted the proposal of the phase knows it; who has not is told later, as anybody who missed the
+/// decision. With `shortcut` the values of a log travel once.
 #[derive(State)]
 #[parameters(Leader)]
 pub struct SlotVoting<V> {
@@ -54,7 +56,11 @@ pub struct Decide;
 impl<V: Value> Round<SlotVoting<V>> for Collect {
     type Message = (V, Option<Phase>);
     fn send(p: &SlotVoting<V>, ctx: &Context<Leader>) -> Outbox<Self::Message> {
-        if ctx.parameters().shortcut && ctx.phase().is_first() { silent() } else { to(ctx.coordinator(), (p.x.clone(), p.ts)) }
+        if ctx.parameters().shortcut && ctx.phase().is_first() {
+            silent()
+        } else {
+            to(ctx.coordinator(), (p.x.clone(), p.ts))
+        }
     }
     fn update(p: &mut SlotVoting<V>, mailbox: &Mailbox<Self::Message>, ctx: &Context<Leader>) {
         if ctx.is_coordinator() && ctx.parameters().shortcut && ctx.phase().is_first() {
@@ -66,9 +72,17 @@ impl<V: Value> Round<SlotVoting<V>> for Collect {
             p.vote = Some(v.clone());
         }
     }
-    fn ready(_p: &SlotVoting<V>, mailbox: &Mailbox<Self::Message>, ctx: &Context<Leader>) -> Progress {
+    fn ready(
+        _p: &SlotVoting<V>,
+        mailbox: &Mailbox<Self::Message>,
+        ctx: &Context<Leader>,
+    ) -> Progress {
         let skips = ctx.parameters().shortcut && ctx.phase().is_first();
-        if skips || !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() { Progress::GoAhead } else { Progress::Deadline }
+        if skips || !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -85,7 +99,11 @@ impl<V: Value> Round<SlotVoting<V>> for Propose {
         }
     }
     fn ready(_p: &SlotVoting<V>, mailbox: &Mailbox<V>, ctx: &Context<Leader>) -> Progress {
-        if mailbox.from(ctx.coordinator()).is_some() { Progress::GoAhead } else { Progress::Deadline }
+        if mailbox.from(ctx.coordinator()).is_some() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -101,7 +119,11 @@ impl<V: Value> Round<SlotVoting<V>> for Acknowledge {
         }
     }
     fn ready(_p: &SlotVoting<V>, mailbox: &Mailbox<()>, ctx: &Context<Leader>) -> Progress {
-        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() { Progress::GoAhead } else { Progress::Deadline }
+        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -120,7 +142,11 @@ impl<V: Value> Round<SlotVoting<V>> for Decide {
     }
     /// Who has not adopted the proposal has nothing to wait for.
     fn ready(p: &SlotVoting<V>, mailbox: &Mailbox<()>, ctx: &Context<Leader>) -> Progress {
-        if p.ts != Some(ctx.phase()) || mailbox.from(ctx.coordinator()).is_some() { Progress::GoAhead } else { Progress::Deadline }
+        if p.ts != Some(ctx.phase()) || mailbox.from(ctx.coordinator()).is_some() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -137,7 +163,8 @@ impl<V: Value> Consensus for SlotVoting<V> {
 
 #[spec(Consensus)]
 impl<V: Value> SlotVoting<V> {
-    /// A decided value is held by a majority since some phase t, and nobody votes for another since.
+    /// A decided value is held by a majority since some phase t, and nobody votes for another
+    /// since.
     #[invariant(always)]
     pub fn anchored(s: &System<Self>) -> bool {
         s.forall(|i| s[i].decision.is_none())
@@ -158,7 +185,10 @@ impl<V: Value> SlotVoting<V> {
         s.forall(|i| {
             s.exists(|j| s[i].x == s.initially(j).x)
                 && implies(s[i].vote.is_some(), s.exists(|j| s[i].vote.is(&s.initially(j).x)))
-                && implies(s[i].decision.is_some(), s.exists(|j| s[i].decision.is(&s.initially(j).x)))
+                && implies(
+                    s[i].decision.is_some(),
+                    s.exists(|j| s[i].decision.is(&s.initially(j).x)),
+                )
         })
     }
     /// Between phases nobody proposes.
@@ -184,13 +214,21 @@ impl<V: Value> SlotVoting<V> {
     /// Who voted in this phase voted for what the coordinator proposes.
     #[invariant(before(Acknowledge, Decide))]
     pub fn adopted(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].ts <= Some(s.phase()) && implies(s[i].ts == Some(s.phase()), s[s.coordinator()].vote.is(&s[i].x)))
+        s.forall(|i| {
+            s[i].ts <= Some(s.phase())
+                && implies(s[i].ts == Some(s.phase()), s[s.coordinator()].vote.is(&s[i].x))
+        })
     }
     /// Ready means: a majority voted in this phase.
     #[invariant(before(Decide))]
     pub fn acknowledged(s: &System<Self>) -> bool {
         s.forall(|i| {
-            implies(s[i].ready, i == s.coordinator() && s[i].vote.is_some() && 2 * s.count(|j| s[j].ts == Some(s.phase())) > s.n())
+            implies(
+                s[i].ready,
+                i == s.coordinator()
+                    && s[i].vote.is_some()
+                    && 2 * s.count(|j| s[j].ts == Some(s.phase())) > s.n(),
+            )
         })
     }
     /// The coordinator hears a majority.
@@ -216,7 +254,9 @@ impl<V: Value> SlotVoting<V> {
     /// The coordinator knows, and everybody can tell the decision from its mark.
     #[progress(stage = 1, before(Decide))]
     pub fn is_ready(s: &System<Self>) -> bool {
-        s[s.coordinator()].vote.is_some() && s[s.coordinator()].ready && s.forall(|i| s[i].ts == Some(s.phase()))
+        s[s.coordinator()].vote.is_some()
+            && s[s.coordinator()].ready
+            && s.forall(|i| s[i].ts == Some(s.phase()))
     }
     /// Everybody has decided.
     #[progress(stage = 1)]

@@ -28,14 +28,16 @@ pub enum Proposal<V> {
     Valid(Certificate<Vote<V>>),
 }
 
-/// Tendermint [Buchman, Kwon, Milosevic, "The latest gossip on BFT consensus", 2018, Algorithm 1]: consensus on one value with n > 3f,
-/// three rounds a phase. A phase is a round of the paper.
+/// Tendermint [Buchman, Kwon, Milosevic, "The latest gossip on BFT consensus", 2018, Algorithm 1]:
+/// consensus on one value with n > 3f, three rounds a phase. A phase is a round of the paper.
 ///
 /// Differences from the paper:
-/// - There is no gossip layer. A proposal carries its polka, and every process repeats its lock in `Precommit`.
+/// - There is no gossip layer. A proposal carries its polka, and every process repeats its lock in
+///   `Precommit`.
 /// - Silence replaces a vote for nil, and a process locks only a value that it has prevoted.
 /// - Precommits are not signed, because no process forwards them.
-/// - A quorum is more than (n + f)/2 processes, which is 2f + 1 for n = 3f + 1. Every value is valid.
+/// - A quorum is more than (n + f)/2 processes, which is 2f + 1 for n = 3f + 1. Every value is
+///   valid.
 #[derive(State)]
 #[parameters(Faulty)]
 pub struct Tendermint<V: Value + Ord> {
@@ -104,13 +106,23 @@ impl<V: Value + Ord> Round<Tendermint<V>> for Propose {
                 Proposal::Fresh(value) => (value.clone(), None),
                 Proposal::Valid(polka) => (polka.value().value.clone(), Some(polka.value().phase)),
             };
-            if p.lock.as_ref().is_none_or(|lock| lock.value().value == value || Some(lock.value().phase) <= valid_in) {
+            if p.lock.as_ref().is_none_or(|lock| {
+                lock.value().value == value || Some(lock.value().phase) <= valid_in
+            }) {
                 p.prevote = Some(p.key.sign(Vote { phase: ctx.phase(), value }, ctx));
             }
         }
     }
-    fn ready(_p: &Tendermint<V>, mailbox: &Mailbox<Self::Message>, ctx: &Context<Faulty>) -> Progress {
-        if mailbox.from(ctx.coordinator()).is_some() { Progress::GoAhead } else { Progress::Deadline }
+    fn ready(
+        _p: &Tendermint<V>,
+        mailbox: &Mailbox<Self::Message>,
+        ctx: &Context<Faulty>,
+    ) -> Progress {
+        if mailbox.from(ctx.coordinator()).is_some() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -127,7 +139,11 @@ impl<V: Value + Ord> Round<Tendermint<V>> for Prevote {
         }
         p.prevote = None;
     }
-    fn ready(p: &Tendermint<V>, mailbox: &Mailbox<Self::Message>, ctx: &Context<Faulty>) -> Progress {
+    fn ready(
+        p: &Tendermint<V>,
+        mailbox: &Mailbox<Self::Message>,
+        ctx: &Context<Faulty>,
+    ) -> Progress {
         if p.polka(mailbox, ctx).is_some() { Progress::GoAhead } else { Progress::Deadline }
     }
 }
@@ -147,20 +163,40 @@ impl<V: Value + Ord> Round<Tendermint<V>> for Precommit {
             p.decided_in = Some(ctx.phase());
         }
     }
-    fn ready(_p: &Tendermint<V>, mailbox: &Mailbox<Self::Message>, ctx: &Context<Faulty>) -> Progress {
-        if Tendermint::committed(mailbox, ctx).is_some() { Progress::GoAhead } else { Progress::Deadline }
+    fn ready(
+        _p: &Tendermint<V>,
+        mailbox: &Mailbox<Self::Message>,
+        ctx: &Context<Faulty>,
+    ) -> Progress {
+        if Tendermint::committed(mailbox, ctx).is_some() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
 #[pure]
 impl<V: Value + Ord> Tendermint<V> {
     /// The polka for the own prevote, if a quorum has sent that prevote.
-    fn polka(&self, mailbox: &Mailbox<Signed<Vote<V>>>, ctx: &Context<Faulty>) -> Option<Certificate<Vote<V>>> {
+    fn polka(
+        &self,
+        mailbox: &Mailbox<Signed<Vote<V>>>,
+        ctx: &Context<Faulty>,
+    ) -> Option<Certificate<Vote<V>>> {
         self.prevote.as_ref().and_then(|prevote| Certificate::of(prevote.value(), mailbox, ctx))
     }
     /// The polka that a quorum has precommitted.
-    fn committed(mailbox: &Mailbox<Certificate<Vote<V>>>, ctx: &Context<Faulty>) -> Option<Certificate<Vote<V>>> {
-        mailbox.most_often().filter(|polka| polka.value().phase == ctx.phase() && ctx.is_quorum(mailbox.count(|m| m == *polka))).cloned()
+    fn committed(
+        mailbox: &Mailbox<Certificate<Vote<V>>>,
+        ctx: &Context<Faulty>,
+    ) -> Option<Certificate<Vote<V>>> {
+        mailbox
+            .most_often()
+            .filter(|polka| {
+                polka.value().phase == ctx.phase() && ctx.is_quorum(mailbox.count(|m| m == *polka))
+            })
+            .cloned()
     }
 }
 
@@ -174,7 +210,9 @@ impl<V: Value + Ord> Tendermint<V> {
     /// Correct processes do not decide differently.
     #[property]
     pub fn agreement(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].decision.is_none() || s[j].decision.is_none() || s[i].decision == s[j].decision)
+        s.forall_pairs(|i, j| {
+            s[i].decision.is_none() || s[j].decision.is_none() || s[i].decision == s[j].decision
+        })
     }
     /// A decision is final.
     #[property]
@@ -190,7 +228,10 @@ impl<V: Value + Ord> Tendermint<V> {
     /// A decision has a phase, which is over.
     #[invariant(always)]
     pub fn decided_earlier(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].decision.is_some() == s[i].decided_in.is_some() && s[i].decided_in < Some(s.phase()))
+        s.forall(|i| {
+            s[i].decision.is_some() == s[i].decided_in.is_some()
+                && s[i].decided_in < Some(s.phase())
+        })
     }
     /// No process has prevoted in this phase yet.
     #[invariant(before(Propose))]
@@ -202,7 +243,11 @@ impl<V: Value + Ord> Tendermint<V> {
     pub fn votes_once(s: &System<Self>) -> bool {
         s.forall(|i| {
             let signed = s[i].key.signed();
-            signed.all(|a| a.phase <= s.phase() && signed.all(|b| a.phase != s.phase() || b.phase != s.phase() || a.value == b.value))
+            signed.all(|a| {
+                a.phase <= s.phase()
+                    && signed
+                        .all(|b| a.phase != s.phase() || b.phase != s.phase() || a.value == b.value)
+            })
         })
     }
     /// Prevotes are held for one round.
@@ -213,33 +258,52 @@ impl<V: Value + Ord> Tendermint<V> {
     /// A prevote is the process's own, and of this phase.
     #[invariant(before(Prevote))]
     pub fn own_prevote(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].prevote.as_ref().is_none_or(|vote| vote.signer() == i && vote.value().phase == s.phase()))
+        s.forall(|i| {
+            s[i].prevote
+                .as_ref()
+                .is_none_or(|vote| vote.signer() == i && vote.value().phase == s.phase())
+        })
     }
     /// A process has prevoted its lock, which is its latest precommit.
     #[invariant(always)]
     pub fn latest_lock(s: &System<Self>) -> bool {
         s.forall(|i| {
-            s[i].lock.as_ref().is_none_or(|lock| s[i].key.has_signed(lock.value()) && s[i].locked_in.contains(&lock.value().phase))
-        }) && s.forall(|i| s[i].locked_in.all(|phase| s[i].lock.as_ref().is_some_and(|lock| *phase <= lock.value().phase)))
+            s[i].lock.as_ref().is_none_or(|lock| {
+                s[i].key.has_signed(lock.value()) && s[i].locked_in.contains(&lock.value().phase)
+            })
+        }) && s.forall(|i| {
+            s[i].locked_in
+                .all(|phase| s[i].lock.as_ref().is_some_and(|lock| *phase <= lock.value().phase))
+        })
     }
-    /// The processes that have precommitted in the phase of a decision are a quorum, together with the Byzantine ones.
+    /// The processes that have precommitted in the phase of a decision are a quorum, together with
+    /// the Byzantine ones.
     #[invariant(always)]
     pub fn quorum_precommitted(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].decided_in.is_none_or(|d| 2 * s.count(|j| !s[j].locked_in.contains(&d)) + s.parameters().f < s.n()))
+        s.forall(|i| {
+            s[i].decided_in.is_none_or(|d| {
+                2 * s.count(|j| !s[j].locked_in.contains(&d)) + s.parameters().f < s.n()
+            })
+        })
     }
     /// From that phase on, they prevote only the decided value. So no other value gets a polka.
     #[invariant(always)]
     pub fn loyal(s: &System<Self>) -> bool {
         s.forall_pairs(|i, j| {
             s[i].decided_in.is_none_or(|d| {
-                !s[j].locked_in.contains(&d) || s[j].key.signed().all(|vote| vote.phase < d || s[i].decision.is(&vote.value))
+                !s[j].locked_in.contains(&d)
+                    || s[j].key.signed().all(|vote| vote.phase < d || s[i].decision.is(&vote.value))
             })
         })
     }
     /// Locks of this phase have the same value.
     #[invariant(before(Precommit))]
     pub fn one_polka(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| !s[i].locked_in.contains(&s.phase()) || !s[j].locked_in.contains(&s.phase()) || s[i].lock == s[j].lock)
+        s.forall_pairs(|i, j| {
+            !s[i].locked_in.contains(&s.phase())
+                || !s[j].locked_in.contains(&s.phase())
+                || s[i].lock == s[j].lock
+        })
     }
 
     /// From some phase on, the correct processes hear each other.
@@ -255,12 +319,19 @@ impl<V: Value + Ord> Tendermint<V> {
     /// Every process knows a polka that is as recent as every lock.
     #[progress(stage = 1)]
     pub fn locks_known(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[j].lock.as_ref().map(|lock| lock.value().phase) <= s[i].valid.as_ref().map(|polka| polka.value().phase))
+        s.forall_pairs(|i, j| {
+            s[j].lock.as_ref().map(|lock| lock.value().phase)
+                <= s[i].valid.as_ref().map(|polka| polka.value().phase)
+        })
     }
     /// All prevote the same.
     #[progress(stage = 2, before(Prevote))]
     pub fn all_prevoted(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].prevote.as_ref().is_some_and(|a| s[j].prevote.as_ref().is_some_and(|b| a.value() == b.value())))
+        s.forall_pairs(|i, j| {
+            s[i].prevote
+                .as_ref()
+                .is_some_and(|a| s[j].prevote.as_ref().is_some_and(|b| a.value() == b.value()))
+        })
     }
     /// All have locked in this phase.
     #[progress(stage = 2, before(Precommit))]

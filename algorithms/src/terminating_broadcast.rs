@@ -20,8 +20,8 @@ pub enum Delivery<V> {
     Nothing,
 }
 
-/// Terminating reliable broadcast [Hadzilacos, Toueg, 1994, Section 6], in f + 1 synchronous rounds with at most f crashes: all deliver the message, or
-/// all know that nobody does.
+/// Terminating reliable broadcast [Hadzilacos, Toueg, 1994, Section 6], in f + 1 synchronous rounds
+/// with at most f crashes: all deliver the message, or all know that nobody does.
 #[derive(State)]
 #[parameters(Sending)]
 pub struct TerminatingBroadcast<V> {
@@ -37,7 +37,10 @@ impl<V: Value> Process for TerminatingBroadcast<V> {
     type Input = V;
     type Rounds = (Flood,);
     fn init(input: V, ctx: &Context<Sending>) -> Self {
-        Self { message: if ctx.id() == ctx.parameters().sender { Some(input) } else { None }, delivered: None }
+        Self {
+            message: if ctx.id() == ctx.parameters().sender { Some(input) } else { None },
+            delivered: None,
+        }
     }
     fn coordinator(_phase: Phase, _n: usize, p: &Sending) -> Pid {
         p.sender
@@ -53,8 +56,13 @@ impl<V: Value> Round<TerminatingBroadcast<V>> for Flood {
     fn send(p: &TerminatingBroadcast<V>, _ctx: &Context<Sending>) -> Outbox<Option<V>> {
         broadcast(p.message.clone())
     }
-    /// What was *heard*: whom nobody hears does not hear itself, and would otherwise keep a message that is lost.
-    fn update(p: &mut TerminatingBroadcast<V>, mailbox: &Mailbox<Option<V>>, ctx: &Context<Sending>) {
+    /// What was *heard*: whom nobody hears does not hear itself, and would otherwise keep a message
+    /// that is lost.
+    fn update(
+        p: &mut TerminatingBroadcast<V>,
+        mailbox: &Mailbox<Option<V>>,
+        ctx: &Context<Sending>,
+    ) {
         if let Some(Some(v)) = mailbox.pick(|m| m.is_some()) {
             p.message = Some(v.clone());
         } else if !mailbox.is_empty() {
@@ -76,15 +84,20 @@ impl<V: Value> TerminatingBroadcast<V> {
     pub fn a_survivor(n: usize, p: &Sending) -> bool {
         n > p.f
     }
-    /// Synchronous crashes [CBS09, Table 1]: whom somebody missed nobody hears again; at most f are missed.
+    /// Synchronous crashes [CBS09, Table 1]: whom somebody missed nobody hears again; at most f are
+    /// missed.
     #[safety]
     pub fn crashes(ho: &HeardOf<Self>) -> bool {
-        ho.forall(|p| ho.of(p).is_subset(ho.kernel_before()) && ho.of(p).len() + ho.parameters().f >= ho.n())
+        ho.forall(|p| {
+            ho.of(p).is_subset(ho.kernel_before()) && ho.of(p).len() + ho.parameters().f >= ho.n()
+        })
     }
     /// All deliver the same.
     #[property]
     pub fn agreement(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].delivered.is_none() || s[j].delivered.is_none() || s[i].delivered == s[j].delivered)
+        s.forall_pairs(|i, j| {
+            s[i].delivered.is_none() || s[j].delivered.is_none() || s[i].delivered == s[j].delivered
+        })
     }
     /// What is delivered was sent.
     #[property]
@@ -97,7 +110,8 @@ impl<V: Value> TerminatingBroadcast<V> {
     /// The message of a sender that has not crashed is delivered.
     #[property]
     pub fn validity(s: &System<Self>) -> bool {
-        !s.kernel().contains(&s.coordinator()) || s.forall(|i| !s[i].delivered.is(&Delivery::Nothing))
+        !s.kernel().contains(&s.coordinator())
+            || s.forall(|i| !s[i].delivered.is(&Delivery::Nothing))
     }
     /// Nothing else is delivered later.
     #[property]
@@ -114,16 +128,19 @@ impl<V: Value> TerminatingBroadcast<V> {
     pub fn from_the_sender(s: &System<Self>) -> bool {
         s.forall(|i| s[i].message.is_none() || s[i].message == s.initially(s.coordinator()).message)
     }
-    /// As long as the sender has not crashed, it knows its message, and after the first round all do.
+    /// As long as the sender has not crashed, it knows its message, and after the first round all
+    /// do.
     #[invariant]
     pub fn known(s: &System<Self>) -> bool {
         !s.kernel().contains(&s.coordinator())
-            || s[s.coordinator()].message.is_some() && (s.round() == 0 || s.forall(|i| s[i].message.is_some()))
+            || s[s.coordinator()].message.is_some()
+                && (s.round() == 0 || s.forall(|i| s[i].message.is_some()))
     }
     /// As long as some know the message and some do not, somebody was missed in every round.
     #[invariant]
     pub fn equal_or_crashed(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].message.is_some() == s[j].message.is_some()) || s.kernel().len() + s.round() <= s.n()
+        s.forall_pairs(|i, j| s[i].message.is_some() == s[j].message.is_some())
+            || s.kernel().len() + s.round() <= s.n()
     }
     /// Deliveries come after round f, when all know the same.
     #[invariant]

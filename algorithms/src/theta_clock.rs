@@ -9,8 +9,10 @@ pub struct Faulty {
     pub f: usize,
 }
 
-/// The round synchroniser of the Θ-model [Widder, Schmid, The Theta-Model: achieving synchrony without clocks, Distributed Computing 22(1), 2009, after Srikanth and Toueg]: a process
-/// ticks when n − f are where it is, and takes over what f + 1 say, for one of them follows the text. No clock is read.
+/// The round synchroniser of the Θ-model [Widder, Schmid, The Theta-Model: achieving synchrony
+/// without clocks, Distributed Computing 22(1), 2009, after Srikanth and Toueg]: a process ticks
+/// when n − f are where it is, and takes over what f + 1 say, for one of them follows the text. No
+/// clock is read.
 #[derive(State)]
 #[parameters(Faulty)]
 pub struct ThetaClock {
@@ -41,7 +43,9 @@ impl Round<ThetaClock> for Tick {
     }
     fn update(p: &mut ThetaClock, mailbox: &Mailbox<usize>, ctx: &Context<Faulty>) {
         let here = p.tick;
-        if mailbox.count(|m| *m > here) > ctx.parameters().f || mailbox.count(|m| *m >= here) + ctx.parameters().f >= ctx.n() {
+        if mailbox.count(|m| *m > here) > ctx.parameters().f
+            || mailbox.count(|m| *m >= here) + ctx.parameters().f >= ctx.n()
+        {
             p.tick = here + 1;
         }
     }
@@ -54,10 +58,14 @@ impl ThetaClock {
     pub fn enough(n: usize, p: &Faulty) -> bool {
         n > 3 * p.f
     }
-    /// Nobody runs away: whoever is at a tick, n − 2f that follow the text have been at the one before.
+    /// Nobody runs away: whoever is at a tick, n − 2f that follow the text have been at the one
+    /// before.
     #[invariant]
     pub fn together(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].tick == 0 || s.count(|j| s[j].tick + 1 >= s[i].tick) + 2 * s.parameters().f >= s.n())
+        s.forall(|i| {
+            s[i].tick == 0
+                || s.count(|j| s[j].tick + 1 >= s[i].tick) + 2 * s.parameters().f >= s.n()
+        })
     }
     /// Clocks never go back.
     #[property]

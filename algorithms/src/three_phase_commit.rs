@@ -2,8 +2,9 @@
 
 use heardof::prelude::*;
 
-/// Enhanced three-phase commit [Keidar, Dolev, Increasing the resilience of distributed and replicated database systems, JCSS 57, 1998]: between the
-/// votes and the outcome there is a phase in which a majority learns what it will be, and any coordinator may finish what another began.
+/// Enhanced three-phase commit [Keidar, Dolev, Increasing the resilience of distributed and
+/// replicated database systems, JCSS 57, 1998]: between the votes and the outcome there is a phase
+/// in which a majority learns what it will be, and any coordinator may finish what another began.
 #[derive(State)]
 pub struct ThreePhaseCommit {
     /// Whether this process can commit; from the first attempt on, what was attempted last.
@@ -28,7 +29,8 @@ impl Process for ThreePhaseCommit {
 
 /// Votes, or the last attempts, go to the coordinator.
 pub struct Votes;
-/// The coordinator goes on with the last attempt; without one it commits only if everybody is there and says yes.
+/// The coordinator goes on with the last attempt; without one it commits only if everybody is there
+/// and says yes.
 pub struct Prepare;
 /// Who is prepared says so.
 pub struct Acknowledge;
@@ -65,7 +67,11 @@ impl Round<ThreePhaseCommit> for Prepare {
         }
     }
     fn ready(_p: &ThreePhaseCommit, mailbox: &Mailbox<bool>, ctx: &Context) -> Progress {
-        if mailbox.from(ctx.coordinator()).is_some() { Progress::GoAhead } else { Progress::Deadline }
+        if mailbox.from(ctx.coordinator()).is_some() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -82,7 +88,11 @@ impl Round<ThreePhaseCommit> for Acknowledge {
         p.attempt = None;
     }
     fn ready(_p: &ThreePhaseCommit, mailbox: &Mailbox<()>, ctx: &Context) -> Progress {
-        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() { Progress::GoAhead } else { Progress::Deadline }
+        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -114,7 +124,8 @@ impl AtomicCommit for ThreePhaseCommit {
 
 #[spec(AtomicCommit)]
 impl ThreePhaseCommit {
-    /// A decision is what a majority was prepared for since some phase t, and nobody attempts anything else since.
+    /// A decision is what a majority was prepared for since some phase t, and nobody attempts
+    /// anything else since.
     #[invariant(always)]
     pub fn anchored(s: &System<Self>) -> bool {
         s.forall(|i| s[i].decision.is_none())
@@ -134,7 +145,10 @@ impl ThreePhaseCommit {
     pub fn unanimous(s: &System<Self>) -> bool {
         s.forall(|i| {
             implies(s[i].attempted.is_none(), s[i].commits == s.initially(i).commits)
-                && implies(s[i].attempted.is_some() && s[i].commits, s.forall(|j| s.initially(j).commits))
+                && implies(
+                    s[i].attempted.is_some() && s[i].commits,
+                    s.forall(|j| s.initially(j).commits),
+                )
                 && implies(s[i].attempt.is(&true), s.forall(|j| s.initially(j).commits))
                 && implies(s[i].decision.is(&true), s.forall(|j| s.initially(j).commits))
         })
@@ -158,7 +172,11 @@ impl ThreePhaseCommit {
     #[invariant(before(Acknowledge))]
     pub fn prepared(s: &System<Self>) -> bool {
         s.forall(|i| {
-            s[i].attempted <= Some(s.phase()) && implies(s[i].attempted == Some(s.phase()), s[s.coordinator()].attempt.is(&s[i].commits))
+            s[i].attempted <= Some(s.phase())
+                && implies(
+                    s[i].attempted == Some(s.phase()),
+                    s[s.coordinator()].attempt.is(&s[i].commits),
+                )
         })
     }
     /// No attempt is of a later phase.

@@ -2,9 +2,11 @@
 
 use heardof::prelude::*;
 
-/// Mutual exclusion on a ring that mends itself [Dijkstra, Self-stabilizing systems in spite of distributed control, CACM 1974, the K-state machines]:
-/// every process compares its counter with that of the one before it, and whoever finds what entitles it to move has the token. However the counters
-/// start, in the end there is one token; and where there is one, there stays one, whatever the network does.
+/// Mutual exclusion on a ring that mends itself [Dijkstra, Self-stabilizing systems in spite of
+/// distributed control, CACM 1974, the K-state machines]: every process compares its counter with
+/// that of the one before it, and whoever finds what entitles it to move has the token. However the
+/// counters start, in the end there is one token; and where there is one, there stays one, whatever
+/// the network does.
 #[derive(State)]
 pub struct TokenRing {
     /// The counter, from 0 to n.

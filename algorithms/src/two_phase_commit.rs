@@ -9,8 +9,9 @@ pub struct Manager {
     pub manager: Pid,
 }
 
-/// Two-phase commit [Gray 1978] with a fixed manager: prepare, votes, outcome. A participant that misses the outcome hears it in a
-/// later phase; while the manager is down it stays undecided, as two-phase commit must.
+/// Two-phase commit [Gray 1978] with a fixed manager: prepare, votes, outcome. A participant that
+/// misses the outcome hears it in a later phase; while the manager is down it stays undecided, as
+/// two-phase commit must.
 #[derive(State)]
 #[parameters(Manager)]
 pub struct TwoPhaseCommit {
@@ -48,7 +49,11 @@ impl Round<TwoPhaseCommit> for Prepare {
     }
     fn update(_p: &mut TwoPhaseCommit, _mailbox: &Mailbox<()>, _ctx: &Context<Manager>) {}
     fn ready(_p: &TwoPhaseCommit, mailbox: &Mailbox<()>, ctx: &Context<Manager>) -> Progress {
-        if mailbox.from(ctx.coordinator()).is_some() { Progress::GoAhead } else { Progress::Deadline }
+        if mailbox.from(ctx.coordinator()).is_some() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -65,7 +70,11 @@ impl Round<TwoPhaseCommit> for Votes {
     }
     /// One `no` settles it; the participants have nothing to wait for.
     fn ready(_p: &TwoPhaseCommit, mailbox: &Mailbox<bool>, ctx: &Context<Manager>) -> Progress {
-        if !ctx.is_coordinator() || mailbox.any(|yes| !*yes) || mailbox.len() == ctx.n() { Progress::GoAhead } else { Progress::Deadline }
+        if !ctx.is_coordinator() || mailbox.any(|yes| !*yes) || mailbox.len() == ctx.n() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -78,9 +87,14 @@ impl Round<TwoPhaseCommit> for Outcome {
     fn update(p: &mut TwoPhaseCommit, mailbox: &Mailbox<bool>, ctx: &Context<Manager>) {
         p.decision = mailbox.from(ctx.coordinator()).copied().or(p.decision);
     }
-    /// Not `Block`: a participant would wait for ever on a crashed manager inside one round instead of asking again in the next phase.
+    /// Not `Block`: a participant would wait for ever on a crashed manager inside one round instead
+    /// of asking again in the next phase.
     fn ready(_p: &TwoPhaseCommit, mailbox: &Mailbox<bool>, ctx: &Context<Manager>) -> Progress {
-        if mailbox.from(ctx.coordinator()).is_some() { Progress::GoAhead } else { Progress::Deadline }
+        if mailbox.from(ctx.coordinator()).is_some() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 

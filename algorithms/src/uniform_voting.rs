@@ -2,7 +2,8 @@
 
 use heardof::prelude::*;
 
-/// UniformVoting [CBS09, Algorithm 3]: consensus in which any two processes hear a common one, two rounds a phase.
+/// UniformVoting [CBS09, Algorithm 3]: consensus in which any two processes hear a common one, two
+/// rounds a phase.
 #[derive(State)]
 pub struct UniformVoting<V> {
     /// The estimate.
@@ -111,7 +112,10 @@ impl<V: Value + Ord> UniformVoting<V> {
         s.forall(|i| {
             s.exists(|j| s[i].x == s.initially(j).x)
                 && implies(s[i].vote.is_some(), s.exists(|j| s[i].vote.is(&s.initially(j).x)))
-                && implies(s[i].decision.is_some(), s.exists(|j| s[i].decision.is(&s.initially(j).x)))
+                && implies(
+                    s[i].decision.is_some(),
+                    s.exists(|j| s[i].decision.is(&s.initially(j).x)),
+                )
         })
     }
     /// Votes last for one phase.
@@ -123,7 +127,9 @@ impl<V: Value + Ord> UniformVoting<V> {
     #[invariant(before(Vote))]
     pub fn one_vote(s: &System<Self>) -> bool {
         s.forall(|i| implies(s[i].vote.is_some(), s[i].vote.is(&s[i].x)))
-            && s.forall_pairs(|i, j| implies(s[i].vote.is_some() && s[j].vote.is_some(), s[i].vote == s[j].vote))
+            && s.forall_pairs(|i, j| {
+                implies(s[i].vote.is_some() && s[j].vote.is_some(), s[i].vote == s[j].vote)
+            })
     }
     /// Once anybody decided, everybody votes for the decision.
     #[invariant(before(Vote))]

@@ -15,8 +15,9 @@ pub struct Bounds<V> {
     pub v0: V,
 }
 
-/// U(T, E, α) [Biely, Charron-Bost, Gaillard, Hutle, Schiper, Widder: Tolerating corrupted communication. PODC 2007, Algorithm 2]:
-/// consensus with less than n/2 corrupted messages per process and round, two rounds a phase.
+/// U(T, E, α) [Biely, Charron-Bost, Gaillard, Hutle, Schiper, Widder: Tolerating corrupted
+/// communication. PODC 2007, Algorithm 2]: consensus with less than n/2 corrupted messages per
+/// process and round, two rounds a phase.
 #[derive(State)]
 #[parameters(Bounds<V>)]
 pub struct Ute<V> {
@@ -116,7 +117,8 @@ impl<V: Value + Ord> Ute<V> {
     pub fn thresholds(n: usize, p: &Bounds<V>) -> bool {
         2 * p.e >= n + 2 * p.alpha && 2 * p.t >= n + 2 * p.alpha && p.t < n && p.e < n
     }
-    /// Enough arrives as it was sent: |SHO| > T, and so, by the thresholds, more than n + 2α − E − 1 and more than α.
+    /// Enough arrives as it was sent: |SHO| > T, and so, by the thresholds, more than n + 2α − E −
+    /// 1 and more than α.
     #[safety]
     pub fn enough(ho: &HeardOf<Self>) -> bool {
         ho.forall(|p| ho.safe(p).len() > ho.parameters().t)
@@ -134,7 +136,10 @@ impl<V: Value + Ord> Ute<V> {
     /// More than T − α hold what is voted for.
     #[invariant(before(Vote))]
     pub fn voted(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].vote.is_none() || s.count(|j| s[i].vote.is(&s[j].x)) + s.parameters().alpha > s.parameters().t)
+        s.forall(|i| {
+            s[i].vote.is_none()
+                || s.count(|j| s[i].vote.is(&s[j].x)) + s.parameters().alpha > s.parameters().t
+        })
     }
     /// All votes are equal.
     #[invariant(before(Vote))]
@@ -149,7 +154,8 @@ impl<V: Value + Ord> Ute<V> {
     /// If all started with one value, all hold it.
     #[invariant(always)]
     pub fn unanimous(s: &System<Self>) -> bool {
-        s.exists(|i| s.exists(|j| s.initially(i).x != s.initially(j).x)) || s.forall(|i| s[i].x == s.initially(i).x)
+        s.exists(|i| s.exists(|j| s.initially(i).x != s.initially(j).x))
+            || s.forall(|i| s[i].x == s.initially(i).x)
     }
     /// Unless the estimates differ, all vote for the one there is.
     #[invariant(before(Vote))]
@@ -161,19 +167,23 @@ impl<V: Value + Ord> Ute<V> {
     pub fn decided_by_many(old: &System<Self>, new: &System<Self>) -> bool {
         new.forall(|i| {
             new[i].decision == old[i].decision
-                || old.count(|j| old[j].vote == new[i].decision) + old.parameters().alpha > old.parameters().e
+                || old.count(|j| old[j].vote == new[i].decision) + old.parameters().alpha
+                    > old.parameters().e
         })
     }
-    /// What more than E − α vote for all adopt: more than α of them are heard, and anything else at most α times.
+    /// What more than E − α vote for all adopt: more than α of them are heard, and anything else at
+    /// most α times.
     #[lemma(rounds(Vote))]
     pub fn adopted(old: &System<Self>, new: &System<Self>) -> bool {
         new.forall_pairs(|i, j| {
             old[j].vote.is_none()
-                || old.count(|k| old[k].vote == old[j].vote) + old.parameters().alpha <= old.parameters().e
+                || old.count(|k| old[k].vote == old[j].vote) + old.parameters().alpha
+                    <= old.parameters().e
                 || old[j].vote.is(&new[i].x)
         })
     }
-    /// Everybody hears the T + α + 1 processes that `ready` waits for. With T + α ≥ n no round ends, so there is no good phase.
+    /// Everybody hears the T + α + 1 processes that `ready` waits for. With T + α ≥ n no round
+    /// ends, so there is no good phase.
     #[liveness]
     pub fn rounds_end(ho: &HeardOf<Self>) -> bool {
         ho.forall(|p| ho.of(p).len() > ho.parameters().t + ho.parameters().alpha)

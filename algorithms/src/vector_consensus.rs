@@ -2,8 +2,10 @@
 
 use heardof::prelude::*;
 
-/// Vector consensus from n copies of [One-Third Rule](super::one_third_rule), one for what each process proposed, all in the same messages: [Doudou, Schiper, Muteness detectors for
-/// consensus with Byzantine processes, PODC 1998] has the problem. Where nothing was heard of a proposal in time, ⊥ is agreed on.
+/// Vector consensus from n copies of [One-Third Rule](super::one_third_rule), one for what each
+/// process proposed, all in the same messages: [Doudou, Schiper, Muteness detectors for consensus
+/// with Byzantine processes, PODC 1998] has the problem. Where nothing was heard of a proposal in
+/// time, ⊥ is agreed on.
 #[derive(State)]
 pub struct VectorConsensus<V> {
     /// What this process proposed.
@@ -20,7 +22,8 @@ impl<V: Value + Ord> Process for VectorConsensus<V> {
     type Input = V;
     type Rounds = (Exchange,);
     fn init(input: V, ctx: &Context) -> Self {
-        let estimates = Map::on(&ctx.processes(), |q| if *q == ctx.id() { Some(input.clone()) } else { None });
+        let estimates =
+            Map::on(&ctx.processes(), |q| if *q == ctx.id() { Some(input.clone()) } else { None });
         Self { x: input, estimates, decision: None }
     }
 }
@@ -37,9 +40,13 @@ impl<V: Value + Ord> Round<VectorConsensus<V>> for Exchange {
     fn update(p: &mut VectorConsensus<V>, mailbox: &Mailbox<Self::Message>, ctx: &Context) {
         if ctx.round() == 0 {
             // Everybody speaks for itself.
-            p.estimates = Map::on(&ctx.processes(), |q| mailbox.from(*q).and_then(|m| m.get(q).cloned().unwrap_or(None)));
+            p.estimates = Map::on(&ctx.processes(), |q| {
+                mailbox.from(*q).and_then(|m| m.get(q).cloned().unwrap_or(None))
+            });
         } else if 3 * mailbox.len() > 2 * ctx.n() {
-            let estimates = Map::on(&ctx.processes(), |q| mailbox.map(|m| m.get(q).cloned()).most_often().cloned().unwrap_or(None));
+            let estimates = Map::on(&ctx.processes(), |q| {
+                mailbox.map(|m| m.get(q).cloned()).most_often().cloned().unwrap_or(None)
+            });
             if 3 * mailbox.count(|m| *m == estimates) > 2 * ctx.n() {
                 p.decision = Some(estimates.clone());
             }
@@ -53,12 +60,18 @@ impl<V: Value + Ord> VectorConsensus<V> {
     /// No two processes decide differently.
     #[property]
     pub fn agreement(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].decision.is_none() || s[j].decision.is_none() || s[i].decision == s[j].decision)
+        s.forall_pairs(|i, j| {
+            s[i].decision.is_none() || s[j].decision.is_none() || s[i].decision == s[j].decision
+        })
     }
     /// Who is in the decision proposed what it says.
     #[property]
     pub fn validity(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].decision.clone().is_none_or(|d| d.get(&j).is_none_or(|v| v.is_none() || v.is(&s.initially(j).x))))
+        s.forall_pairs(|i, j| {
+            s[i].decision
+                .clone()
+                .is_none_or(|d| d.get(&j).is_none_or(|v| v.is_none() || v.is(&s.initially(j).x)))
+        })
     }
     /// Who decided never changes its decision.
     #[property]
@@ -68,12 +81,19 @@ impl<V: Value + Ord> VectorConsensus<V> {
     /// Estimates and decisions have an entry for every process.
     #[invariant]
     pub fn complete(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, q| s[i].estimates.contains_key(&q) && s[i].decision.as_ref().is_none_or(|d| d.contains_key(&q)))
+        s.forall_pairs(|i, q| {
+            s[i].estimates.contains_key(&q)
+                && s[i].decision.as_ref().is_none_or(|d| d.contains_key(&q))
+        })
     }
     /// More than 2n/3 hold each entry of a decision.
     #[invariant]
     pub fn locked(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, q| s[i].decision.as_ref().is_none_or(|d| 3 * s.count(|j| s[j].estimates.get(&q) == d.get(&q)) > 2 * s.n()))
+        s.forall_pairs(|i, q| {
+            s[i].decision
+                .as_ref()
+                .is_none_or(|d| 3 * s.count(|j| s[j].estimates.get(&q) == d.get(&q)) > 2 * s.n())
+        })
     }
     /// Nobody decides before the proposals were exchanged.
     #[invariant]
@@ -83,31 +103,40 @@ impl<V: Value + Ord> VectorConsensus<V> {
     /// An estimate is ⊥ or the proposal.
     #[invariant]
     pub fn from_inputs(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, q| s[i].estimates.get(&q).is_none_or(|v| v.is_none() || v.is(&s.initially(q).x)))
+        s.forall_pairs(|i, q| {
+            s[i].estimates.get(&q).is_none_or(|v| v.is_none() || v.is(&s.initially(q).x))
+        })
     }
     /// After the first round, every new estimate is an old one.
     #[lemma]
     pub fn nothing_new(old: &System<Self>, new: &System<Self>) -> bool {
-        old.round() == 0 || new.forall_pairs(|i, q| old.exists(|j| new[i].estimates.get(&q) == old[j].estimates.get(&q)))
+        old.round() == 0
+            || new.forall_pairs(|i, q| {
+                old.exists(|j| new[i].estimates.get(&q) == old[j].estimates.get(&q))
+            })
     }
     /// More than 2n/3 held each entry of a decision before the round.
     #[lemma]
     pub fn decided_by_many(old: &System<Self>, new: &System<Self>) -> bool {
         new.forall_pairs(|i, q| {
-            new[i]
-                .decision
-                .as_ref()
-                .is_none_or(|d| old.round() > 0 && 3 * old.count(|j| old[j].estimates.get(&q) == d.get(&q)) > 2 * old.n())
+            new[i].decision.as_ref().is_none_or(|d| {
+                old.round() > 0
+                    && 3 * old.count(|j| old[j].estimates.get(&q) == d.get(&q)) > 2 * old.n()
+            })
         })
     }
     /// Who holds an entry of a decision keeps it: whoever hears enough hears it most often.
     #[lemma]
     pub fn kept(old: &System<Self>, new: &System<Self>) -> bool {
         new.forall_pairs(|i, q| {
-            new[i]
-                .decision
-                .as_ref()
-                .is_none_or(|d| new.forall(|j| implies(old[j].estimates.get(&q) == d.get(&q), new[j].estimates.get(&q) == d.get(&q))))
+            new[i].decision.as_ref().is_none_or(|d| {
+                new.forall(|j| {
+                    implies(
+                        old[j].estimates.get(&q) == d.get(&q),
+                        new[j].estimates.get(&q) == d.get(&q),
+                    )
+                })
+            })
         })
     }
     /// A space-uniform round with more than 2n/3 processes.

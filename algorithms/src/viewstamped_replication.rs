@@ -2,8 +2,10 @@
 
 use heardof::prelude::*;
 
-/// Viewstamped Replication [Oki, Liskov, PODC 1988; Liskov, Cowling, VR revisited, 2012, Section 4] for one place of the log, fewer than n/2 crashes, four
-/// rounds a view. Unlike Paxos, replicas know nothing until the primary has told them: an operation that nobody remembers is the primary's to choose.
+/// Viewstamped Replication [Oki, Liskov, PODC 1988; Liskov, Cowling, VR revisited, 2012, Section 4]
+/// for one place of the log, fewer than n/2 crashes, four rounds a view. Unlike Paxos, replicas
+/// know nothing until the primary has told them: an operation that nobody remembers is the
+/// primary's to choose.
 #[derive(State)]
 pub struct ViewstampedReplication<V> {
     /// What this replica's client wants.
@@ -28,7 +30,8 @@ impl<V: Value> Process for ViewstampedReplication<V> {
     }
 }
 
-/// Replicas tell the primary of the new view their logs; it takes the one of the latest view, or its client's request if all are empty.
+/// Replicas tell the primary of the new view their logs; it takes the one of the latest view, or
+/// its client's request if all are empty.
 pub struct DoViewChange;
 /// The primary tells all the log.
 pub struct StartView;
@@ -51,8 +54,16 @@ impl<V: Value> Round<ViewstampedReplication<V>> for DoViewChange {
             p.new_log = if log.is_some() { log.clone() } else { Some(p.request.clone()) };
         }
     }
-    fn ready(_p: &ViewstampedReplication<V>, mailbox: &Mailbox<Self::Message>, ctx: &Context) -> Progress {
-        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() { Progress::GoAhead } else { Progress::Deadline }
+    fn ready(
+        _p: &ViewstampedReplication<V>,
+        mailbox: &Mailbox<Self::Message>,
+        ctx: &Context,
+    ) -> Progress {
+        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -69,7 +80,11 @@ impl<V: Value> Round<ViewstampedReplication<V>> for StartView {
         }
     }
     fn ready(_p: &ViewstampedReplication<V>, mailbox: &Mailbox<V>, ctx: &Context) -> Progress {
-        if mailbox.from(ctx.coordinator()).is_some() { Progress::GoAhead } else { Progress::Deadline }
+        if mailbox.from(ctx.coordinator()).is_some() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -86,7 +101,11 @@ impl<V: Value> Round<ViewstampedReplication<V>> for PrepareOk {
         p.new_log = None;
     }
     fn ready(_p: &ViewstampedReplication<V>, mailbox: &Mailbox<()>, ctx: &Context) -> Progress {
-        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() { Progress::GoAhead } else { Progress::Deadline }
+        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -119,7 +138,8 @@ impl<V: Value> Consensus for ViewstampedReplication<V> {
 
 #[spec(Consensus)]
 impl<V: Value> ViewstampedReplication<V> {
-    /// A committed operation is in the logs of a majority since some view t, and no primary starts with another since.
+    /// A committed operation is in the logs of a majority since some view t, and no primary starts
+    /// with another since.
     #[invariant(always)]
     pub fn anchored(s: &System<Self>) -> bool {
         s.forall(|i| s[i].committed.is_none())
@@ -140,8 +160,14 @@ impl<V: Value> ViewstampedReplication<V> {
         s.forall(|i| {
             s[i].request == s.initially(i).request
                 && implies(s[i].log.is_some(), s.exists(|j| s[i].log.is(&s.initially(j).request)))
-                && implies(s[i].new_log.is_some(), s.exists(|j| s[i].new_log.is(&s.initially(j).request)))
-                && implies(s[i].committed.is_some(), s.exists(|j| s[i].committed.is(&s.initially(j).request)))
+                && implies(
+                    s[i].new_log.is_some(),
+                    s.exists(|j| s[i].new_log.is(&s.initially(j).request)),
+                )
+                && implies(
+                    s[i].committed.is_some(),
+                    s.exists(|j| s[i].committed.is(&s.initially(j).request)),
+                )
         })
     }
     /// Nobody starts a view.
@@ -164,7 +190,10 @@ impl<V: Value> ViewstampedReplication<V> {
     pub fn same_log(s: &System<Self>) -> bool {
         s.forall(|i| {
             s[i].last_normal <= Some(s.phase())
-                && implies(s[i].last_normal == Some(s.phase()), s[i].log.is_some() && s[i].log == s[s.coordinator()].new_log)
+                && implies(
+                    s[i].last_normal == Some(s.phase()),
+                    s[i].log.is_some() && s[i].log == s[s.coordinator()].new_log,
+                )
         })
     }
     /// Nobody is in a later view.

@@ -2,8 +2,10 @@
 
 use heardof::prelude::*;
 
-/// Zab [Junqueira, Reed, Serafini, DSN 2011], fewer than n/2 crashes, four rounds an epoch: discovery, synchronisation and the broadcast of what the new
-/// leader adds. Unlike Paxos for each place of a log, whole histories are agreed on: what is committed later contains what was committed before.
+/// Zab [Junqueira, Reed, Serafini, DSN 2011], fewer than n/2 crashes, four rounds an epoch:
+/// discovery, synchronisation and the broadcast of what the new leader adds. Unlike Paxos for each
+/// place of a log, whole histories are agreed on: what is committed later contains what was
+/// committed before.
 ///
 /// A history is of any join-semilattice, a set of transactions say.
 #[derive(State)]
@@ -32,7 +34,8 @@ impl<L: JoinSemilattice> Process for Zab<L> {
     }
 }
 
-/// The leader takes a history of the latest epoch that a majority knows of, and adds its own transactions.
+/// The leader takes a history of the latest epoch that a majority knows of, and adds its own
+/// transactions.
 pub struct Discover;
 /// Everybody takes over the leader's history.
 pub struct Synchronise;
@@ -54,7 +57,11 @@ impl<L: JoinSemilattice> Round<Zab<L>> for Discover {
         }
     }
     fn ready(_p: &Zab<L>, mailbox: &Mailbox<Self::Message>, ctx: &Context) -> Progress {
-        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() { Progress::GoAhead } else { Progress::Deadline }
+        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -71,7 +78,11 @@ impl<L: JoinSemilattice> Round<Zab<L>> for Synchronise {
         }
     }
     fn ready(_p: &Zab<L>, mailbox: &Mailbox<L>, ctx: &Context) -> Progress {
-        if mailbox.from(ctx.coordinator()).is_some() { Progress::GoAhead } else { Progress::Deadline }
+        if mailbox.from(ctx.coordinator()).is_some() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -87,7 +98,11 @@ impl<L: JoinSemilattice> Round<Zab<L>> for Acknowledge {
         }
     }
     fn ready(_p: &Zab<L>, mailbox: &Mailbox<()>, ctx: &Context) -> Progress {
-        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() { Progress::GoAhead } else { Progress::Deadline }
+        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -104,7 +119,11 @@ impl<L: JoinSemilattice> Round<Zab<L>> for Commit {
         p.proposal = None;
     }
     fn ready(_p: &Zab<L>, mailbox: &Mailbox<L>, ctx: &Context) -> Progress {
-        if mailbox.from(ctx.coordinator()).is_some() { Progress::GoAhead } else { Progress::Deadline }
+        if mailbox.from(ctx.coordinator()).is_some() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 
@@ -121,19 +140,30 @@ impl<L: JoinSemilattice> Zab<L> {
         Self::comparable(s)
     }
     fn comparable(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].committed.as_ref().is_none_or(|a| s[j].committed.as_ref().is_none_or(|b| a.leq(b) || b.leq(a))))
+        s.forall_pairs(|i, j| {
+            s[i].committed
+                .as_ref()
+                .is_none_or(|a| s[j].committed.as_ref().is_none_or(|b| a.leq(b) || b.leq(a)))
+        })
     }
     /// What is committed stays committed.
     #[property]
     pub fn grows(old: &System<Self>, new: &System<Self>) -> bool {
-        new.forall(|i| old[i].committed.as_ref().is_none_or(|a| new[i].committed.as_ref().is_some_and(|b| a.leq(b))))
+        new.forall(|i| {
+            old[i]
+                .committed
+                .as_ref()
+                .is_none_or(|a| new[i].committed.as_ref().is_some_and(|b| a.leq(b)))
+        })
     }
     /// Nothing is committed that nobody asked for.
     #[property]
     pub fn integrity(s: &System<Self>) -> bool {
-        s.join(|j| s.initially(j).request.clone()).is_some_and(|all| s.forall(|i| s[i].committed.as_ref().is_none_or(|c| c.leq(&all))))
+        s.join(|j| s.initially(j).request.clone())
+            .is_some_and(|all| s.forall(|i| s[i].committed.as_ref().is_none_or(|c| c.leq(&all))))
     }
-    /// What is committed is in the histories of a majority since some epoch t, and every leader since then starts with it.
+    /// What is committed is in the histories of a majority since some epoch t, and every leader
+    /// since then starts with it.
     #[invariant(always)]
     pub fn anchored(s: &System<Self>) -> bool {
         s.forall(|i| {
@@ -141,7 +171,8 @@ impl<L: JoinSemilattice> Zab<L> {
                 s.exists_phase(|t| {
                     2 * s.count(|j| s[j].epoch >= Some(t)) > s.n()
                         && s.forall(|j| {
-                            implies(s[j].epoch >= Some(t), c.leq(&s[j].history)) && s[j].proposal.as_ref().is_none_or(|h| c.leq(h))
+                            implies(s[j].epoch >= Some(t), c.leq(&s[j].history))
+                                && s[j].proposal.as_ref().is_none_or(|h| c.leq(h))
                         })
                 })
             })
@@ -151,7 +182,11 @@ impl<L: JoinSemilattice> Zab<L> {
     #[invariant(always)]
     pub fn from_requests(s: &System<Self>) -> bool {
         s.join(|j| s.initially(j).request.clone()).is_some_and(|all| {
-            s.forall(|i| s[i].request.leq(&all) && s[i].history.leq(&all) && s[i].proposal.as_ref().is_none_or(|h| h.leq(&all)))
+            s.forall(|i| {
+                s[i].request.leq(&all)
+                    && s[i].history.leq(&all)
+                    && s[i].proposal.as_ref().is_none_or(|h| h.leq(&all))
+            })
         })
     }
     /// Between epochs nobody proposes.
@@ -173,13 +208,18 @@ impl<L: JoinSemilattice> Zab<L> {
     #[invariant(before(Acknowledge, Commit))]
     pub fn synchronised(s: &System<Self>) -> bool {
         s.forall_pairs(|i, j| {
-            s[i].epoch <= Some(s.phase()) && (s[i].epoch != Some(s.phase()) || s[j].proposal.is_none() || s[j].proposal.is(&s[i].history))
+            s[i].epoch <= Some(s.phase())
+                && (s[i].epoch != Some(s.phase())
+                    || s[j].proposal.is_none()
+                    || s[j].proposal.is(&s[i].history))
         })
     }
     /// What the leader announces a majority has.
     #[invariant(before(Commit))]
     pub fn acknowledged(s: &System<Self>) -> bool {
-        s.forall(|i| implies(s[i].proposal.is_some(), 2 * s.count(|j| s[j].epoch == Some(s.phase())) > s.n()))
+        s.forall(|i| {
+            implies(s[i].proposal.is_some(), 2 * s.count(|j| s[j].epoch == Some(s.phase())) > s.n())
+        })
     }
     /// The leader hears a majority.
     #[liveness(rounds(Discover, Acknowledge))]

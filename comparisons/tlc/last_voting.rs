@@ -83,11 +83,15 @@ impl Round<LastVoting> for Decide {
 impl LastVoting {
     #[property]
     pub fn agreement(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].decision.is_none() || s[j].decision.is_none() || s[i].decision == s[j].decision)
+        s.forall_pairs(|i, j| {
+            s[i].decision.is_none() || s[j].decision.is_none() || s[i].decision == s[j].decision
+        })
     }
     #[property]
     pub fn validity(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].decision.is_none() || s.exists(|j| s[i].decision == Some(s.initially(j).x)))
+        s.forall(|i| {
+            s[i].decision.is_none() || s.exists(|j| s[i].decision == Some(s.initially(j).x))
+        })
     }
     #[property]
     pub fn irrevocability(old: &System<Self>, new: &System<Self>) -> bool {

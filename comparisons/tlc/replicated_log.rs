@@ -1,5 +1,5 @@
-//! A replicated log with the same states and properties as `ReplicatedLog.tla`. The leader of each phase takes over the latest log of a
-//! majority and appends one entry.
+//! A replicated log with the same states and properties as `ReplicatedLog.tla`. The leader of each
+//! phase takes over the latest log of a majority and appends one entry.
 
 use heardof::prelude::*;
 
@@ -106,7 +106,10 @@ impl ReplicatedLog {
     }
     #[property]
     pub fn state_machine_safety(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].commit > s[j].commit || prefix(&s[i].log, s[i].commit) == prefix(&s[j].log, s[i].commit))
+        s.forall_pairs(|i, j| {
+            s[i].commit > s[j].commit
+                || prefix(&s[i].log, s[i].commit) == prefix(&s[j].log, s[i].commit)
+        })
     }
     #[property]
     pub fn agreement(s: &System<Self>) -> bool {
@@ -114,7 +117,10 @@ impl ReplicatedLog {
     }
     #[property]
     pub fn append_only(old: &System<Self>, new: &System<Self>) -> bool {
-        new.forall(|i| old[i].commit <= new[i].commit && prefix(&old[i].log, old[i].commit) == prefix(&new[i].log, old[i].commit))
+        new.forall(|i| {
+            old[i].commit <= new[i].commit
+                && prefix(&old[i].log, old[i].commit) == prefix(&new[i].log, old[i].commit)
+        })
     }
     #[property]
     pub fn irrevocability(old: &System<Self>, new: &System<Self>) -> bool {

@@ -1,4 +1,5 @@
-//! The example as its users see it: three servers, of which the leader's is killed while clients add and reserve.
+//! The example as its users see it: three servers, of which the leader's is killed while clients
+//! add and reserve.
 
 mod http;
 
@@ -15,11 +16,18 @@ const AFTER: usize = 60;
 
 /// Starts them, and waits until all take requests.
 fn start(http: &[SocketAddr], peers: &[SocketAddr], clients: &[SocketAddr]) -> Servers {
-    let list = |of: &[SocketAddr]| of.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",");
+    let list =
+        |of: &[SocketAddr]| of.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",");
     let mut servers = Servers(vec![]);
     for (me, http) in http.iter().enumerate() {
         let words = [http.to_string(), me.to_string(), list(peers), list(clients)];
-        servers.0.push(Command::new(env!("CARGO_BIN_EXE_inventory")).args(words).stdout(Stdio::piped()).spawn().expect("it starts"));
+        servers.0.push(
+            Command::new(env!("CARGO_BIN_EXE_inventory"))
+                .args(words)
+                .stdout(Stdio::piped())
+                .spawn()
+                .expect("it starts"),
+        );
     }
     servers.0.iter_mut().for_each(await_start);
     servers
@@ -52,7 +60,12 @@ impl Object for Stock {
 }
 
 /// What a client sees that goes to the next server when one does not answer.
-fn client(http: &[SocketAddr], first: usize, start: Instant, stop: &AtomicBool) -> Vec<Operation<Stock>> {
+fn client(
+    http: &[SocketAddr],
+    first: usize,
+    start: Instant,
+    stop: &AtomicBool,
+) -> Vec<Operation<Stock>> {
     let (mut at, mut history, mut after, until) = (first, vec![], 0, now() + 2 * PATIENCE);
     for k in first.. {
         if after == AFTER {
@@ -78,7 +91,12 @@ fn client(http: &[SocketAddr], first: usize, start: Instant, stop: &AtomicBool) 
             }
         };
         after += usize::from(output.is_some() && stop.load(Relaxed));
-        history.push(Operation { key, input: request, called, returned: output.map(|output| (nanos(), output)) });
+        history.push(Operation {
+            key,
+            input: request,
+            called,
+            returned: output.map(|output| (nanos(), output)),
+        });
     }
     history
 }

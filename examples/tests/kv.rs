@@ -1,5 +1,5 @@
-//! The key-value service under load, while its processes are killed and restarted: the history is linearizable, and the recordings replay.
-//! `KILLS=100` makes a campaign of it.
+//! The key-value service under load, while its processes are killed and restarted: the history is
+//! linearizable, and the recordings replay. `KILLS=100` makes a campaign of it.
 
 mod http;
 
@@ -13,7 +13,8 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Instant;
 
 const CLIENTS: u64 = 4;
-/// How many operations of a client use the same key. The search for a linearization is exponential in the unanswered ones of a key.
+/// How many operations of a client use the same key. The search for a linearization is exponential
+/// in the unanswered ones of a key.
 const OPERATIONS_PER_KEY: u64 = 40;
 
 #[derive(Debug)]
@@ -46,16 +47,28 @@ fn call(server: SocketAddr, key: u64, request: Request, start: Instant) -> Opera
         Request::Get => ("GET", String::new()),
     };
     let called = start.elapsed().as_nanos() as u64;
-    let output = ask(server, method, &format!("/{key}"), &body).and_then(|(status, body)| match status {
-        200 | 404 => Some(body.parse().ok()),
-        503 => None,
-        _ => panic!("{status} {body}"),
-    });
-    Operation { key, input: request, called, returned: output.map(|output| (start.elapsed().as_nanos() as u64, output)) }
+    let output =
+        ask(server, method, &format!("/{key}"), &body).and_then(|(status, body)| match status {
+            200 | 404 => Some(body.parse().ok()),
+            503 => None,
+            _ => panic!("{status} {body}"),
+        });
+    Operation {
+        key,
+        input: request,
+        called,
+        returned: output.map(|output| (start.elapsed().as_nanos() as u64, output)),
+    }
 }
 
-/// A client changes its server with each key, and when one does not answer. It then only reads until one does.
-fn client(http: &[SocketAddr], me: u64, start: Instant, stop: &AtomicBool) -> Vec<Operation<Register>> {
+/// A client changes its server with each key, and when one does not answer. It then only reads
+/// until one does.
+fn client(
+    http: &[SocketAddr],
+    me: u64,
+    start: Instant,
+    stop: &AtomicBool,
+) -> Vec<Operation<Register>> {
     let (mut history, mut k, mut failures, mut has_failed) = (vec![], 0, 0, false);
     while !stop.load(Relaxed) {
         let key = k / OPERATIONS_PER_KEY;
@@ -68,17 +81,21 @@ fn client(http: &[SocketAddr], me: u64, start: Instant, stop: &AtomicBool) -> Ve
         let operation = call(http[(me + key + failures) as usize % 3], key, request, start);
         has_failed = operation.returned.is_none();
         (k, failures) = (k + u64::from(!has_failed), failures + u64::from(has_failed));
-        history.extend(Some(operation).filter(|operation| !has_failed || operation.input != Request::Get));
+        history.extend(
+            Some(operation).filter(|operation| !has_failed || operation.input != Request::Get),
+        );
     }
     history
 }
 
 #[test]
 fn kills_and_restarts_lose_nothing_and_the_recordings_replay() {
-    let kills: usize = std::env::var("KILLS").map_or(4, |kills| kills.parse().expect("KILLS is a number"));
+    let kills: usize =
+        std::env::var("KILLS").map_or(4, |kills| kills.parse().expect("KILLS is a number"));
     let addresses = reserve_addresses(6).expect("there are free ports").leak();
     let (http, peers) = addresses.split_at(3);
-    let data = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(format!("kv-{}", std::process::id()));
+    let data =
+        PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(format!("kv-{}", std::process::id()));
     std::fs::create_dir_all(&data).unwrap();
     let cluster = (0..3).fold(include_str!("../kv/cluster.toml").to_string(), |text, k| {
         text.replace(&format!("\"127.0.0.1:730{k}\""), &format!("\"{}\"", peers[k]))
@@ -86,21 +103,35 @@ fn kills_and_restarts_lose_nothing_and_the_recordings_replay() {
     std::fs::write(data.join("cluster.toml"), cluster).unwrap();
     let start = |id: usize| {
         let words = ["cluster.toml", &id.to_string(), ".", &http[id].to_string()];
-        Command::new(env!("CARGO_BIN_EXE_kv")).args(words).current_dir(&data).stdout(Stdio::piped()).spawn().expect("it starts")
+        Command::new(env!("CARGO_BIN_EXE_kv"))
+            .args(words)
+            .current_dir(&data)
+            .stdout(Stdio::piped())
+            .spawn()
+            .expect("it starts")
     };
     let mut servers = Servers((0..3).map(start).collect());
     servers.0.iter_mut().for_each(await_start);
     let (began, stop) = (now(), &AtomicBool::new(false));
-    let serves = |id: usize| (0..25).for_each(|_| assert_eq!(ask(http[id], "GET", "/none", "").map(|(status, _)| status), Some(404)));
+    let serves = |id: usize| {
+        (0..25).for_each(|_| {
+            assert_eq!(ask(http[id], "GET", "/none", "").map(|(status, _)| status), Some(404))
+        })
+    };
     let mut history: Vec<Operation<Register>> = std::thread::scope(|scope| {
-        let clients: Vec<_> = (0..CLIENTS).map(|me| scope.spawn(move || client(http, me, began, stop))).collect();
+        let clients: Vec<_> =
+            (0..CLIENTS).map(|me| scope.spawn(move || client(http, me, began, stop))).collect();
         let stop = Stop(stop);
         for kill in 0..kills {
             // Every fourth time, all processes are killed.
             let victims = if kill % 4 == 3 { 0..3 } else { kill % 4..kill % 4 + 1 };
             serves(victims.start);
-            servers.0[victims.clone()].iter_mut().for_each(|server| server.kill().expect("it runs"));
-            servers.0[victims.clone()].iter_mut().for_each(|server| _ = server.wait().expect("it ends"));
+            servers.0[victims.clone()]
+                .iter_mut()
+                .for_each(|server| server.kill().expect("it runs"));
+            servers.0[victims.clone()]
+                .iter_mut()
+                .for_each(|server| _ = server.wait().expect("it ends"));
             (0..3).filter(|id| !victims.contains(id)).for_each(serves);
             victims.clone().for_each(|id| servers.0[id] = start(id));
             servers.0[victims].iter_mut().for_each(await_start);
@@ -114,12 +145,21 @@ fn kills_and_restarts_lose_nothing_and_the_recordings_replay() {
     history.extend((0..=keys).map(|key| call(http[key as usize % 3], key, Request::Get, began)));
     drop(servers);
     let answered = history.iter().filter(|operation| operation.returned.is_some()).count();
-    assert!(answered > 25 * kills && began.elapsed() < PATIENCE * kills as u32, "{answered} answers");
+    assert!(
+        answered > 25 * kills && began.elapsed() < PATIENCE * kills as u32,
+        "{answered} answers"
+    );
     assert_eq!(broken(&history), None);
 
     let mut replay = Command::new(env!("CARGO_BIN_EXE_kv-tools"));
-    let replay = replay.args(["replay", "p0.trace", "p1.trace", "p2.trace"]).current_dir(&data).output().expect("it starts");
-    let report = [replay.stdout, replay.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).concat();
+    let replay = replay
+        .args(["replay", "p0.trace", "p1.trace", "p2.trace"])
+        .current_dir(&data)
+        .output()
+        .expect("it starts");
+    let report = [replay.stdout, replay.stderr]
+        .map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
+        .concat();
     assert!(replay.status.success() && report.contains(" 0 mismatches"), "{report}");
     println!("{kills} kills, {answered} of {} operations answered\n{report}", history.len());
     std::fs::remove_dir_all(data).unwrap();

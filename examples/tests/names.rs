@@ -1,4 +1,5 @@
-//! Every public item of commit 4b19c3d still has its path. This test fails by not compiling; no name may be removed from it.
+//! Every public item of commit 4b19c3d still has its path. This test fails by not compiling; no
+//! name may be removed from it.
 #![allow(deprecated, unused_imports)]
 
 macro_rules! exported {

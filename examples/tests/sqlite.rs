@@ -1,4 +1,5 @@
-//! The SQLite service while its processes are killed. `MEGABYTES=2000 KILLS=50` and `LEADERS=100` make campaigns of these tests.
+//! The SQLite service while its processes are killed. `MEGABYTES=2000 KILLS=50` and `LEADERS=100`
+//! make campaigns of these tests.
 
 #[path = "../sqlite/src/database.rs"]
 mod database;
@@ -20,16 +21,21 @@ use std::time::{Duration, Instant};
 const CLIENTS: usize = 4;
 const DOCUMENT_BYTES: usize = 250_000;
 const MAX_MEMORY_MB: u64 = 300;
-/// How many operations of a client use the same counter. The search for a linearization is exponential in the unanswered ones.
+/// How many operations of a client use the same counter. The search for a linearization is
+/// exponential in the unanswered ones.
 const OPERATIONS_PER_KEY: usize = 40;
 
 #[test]
 fn the_database_passes_the_test_kit() {
     const NAMES: [&str; 3] = ["a", "b", "c"];
-    let rows = |db: &rusqlite::Connection| NAMES.map(|name| (tables::document(db, name), tables::counter(db, name)));
+    let rows = |db: &rusqlite::Connection| {
+        NAMES.map(|name| (tables::document(db, name), tables::counter(db, name)))
+    };
     Kit::on_disk(database::Database::open, move |database| rows(&database.connection))
         .generate(|random| match random.pick(&NAMES).into() {
-            name if random.one_in(2) => tables::Command::Put { name, text: random.below(100).to_string() },
+            name if random.one_in(2) => {
+                tables::Command::Put { name, text: random.below(100).to_string() }
+            }
             name => tables::Command::Add { name, amount: random.pick(&[1, -7, i64::MAX]) },
         })
         .seeds(0..1)
@@ -38,7 +44,8 @@ fn the_database_passes_the_test_kit() {
 }
 
 fn setting(name: &str, default: usize) -> usize {
-    std::env::var(name).map_or(default, |text| text.parse().unwrap_or_else(|_| panic!("{name} is a number")))
+    std::env::var(name)
+        .map_or(default, |text| text.parse().unwrap_or_else(|_| panic!("{name} is a number")))
 }
 
 fn until<T>(what: &str, mut attempt: impl FnMut() -> Option<T>) -> T {
@@ -52,7 +59,8 @@ fn until<T>(what: &str, mut attempt: impl FnMut() -> Option<T>) -> T {
     }
 }
 
-/// Three servers. The fourth set of addresses is for one that replaces the first, at its HTTP address.
+/// Three servers. The fourth set of addresses is for one that replaces the first, at its HTTP
+/// address.
 struct Cluster {
     servers: Servers,
     http: &'static [SocketAddr],
@@ -66,35 +74,70 @@ struct Cluster {
 
 impl Cluster {
     fn start() -> Cluster {
-        let addresses = &*reserve_addresses(11).expect("there are free ports").leak().to_vec().leak();
-        let data = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("the directory is writable");
+        let addresses =
+            &*reserve_addresses(11).expect("there are free ports").leak().to_vec().leak();
+        let data =
+            tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("the directory is writable");
         let (http, peers, clients) = (&addresses[..3], &addresses[3..7], &addresses[7..]);
-        let mut cluster = Cluster { servers: Servers(vec![]), http, peers, clients, is_replaced: false, memory: 0, data };
+        let mut cluster = Cluster {
+            servers: Servers(vec![]),
+            http,
+            peers,
+            clients,
+            is_replaced: false,
+            memory: 0,
+            data,
+        };
         cluster.servers.0 = (0..3).map(|id| cluster.spawn(id)).collect();
         cluster.servers.0.iter_mut().for_each(await_start);
         cluster
     }
 
     fn spawn(&self, id: usize) -> Child {
-        let list = |of: &[SocketAddr]| of.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",");
+        let list =
+            |of: &[SocketAddr]| of.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",");
         let words = match id {
             0 if self.is_replaced => {
-                vec!["3".into(), "0".into(), list(&self.peers[3..]), list(&self.clients[3..]), list(&self.clients[1..2])]
+                vec![
+                    "3".into(),
+                    "0".into(),
+                    list(&self.peers[3..]),
+                    list(&self.clients[3..]),
+                    list(&self.clients[1..2]),
+                ]
             }
-            _ => vec![id.to_string(), id.to_string(), list(&self.peers[..3]), list(&self.clients[..3])],
+            _ => vec![
+                id.to_string(),
+                id.to_string(),
+                list(&self.peers[..3]),
+                list(&self.clients[..3]),
+            ],
         };
         let mut command = Command::new(env!("CARGO_BIN_EXE_sqlite"));
-        let events = if std::env::var_os("EVENTS").is_some() { Stdio::inherit() } else { Stdio::null() };
-        command.arg(self.http[id].to_string()).args(words).current_dir(&self.data).stdout(Stdio::piped()).stderr(events);
+        let events =
+            if std::env::var_os("EVENTS").is_some() { Stdio::inherit() } else { Stdio::null() };
+        command
+            .arg(self.http[id].to_string())
+            .args(words)
+            .current_dir(&self.data)
+            .stdout(Stdio::piped())
+            .stderr(events);
         command.spawn().expect("it starts")
     }
 
     fn kill(&mut self, id: usize) {
         let server = &mut self.servers.0[id];
-        assert_eq!(server.try_wait().expect("it has a status"), None, "server {id} has stopped; `EVENTS=1` shows why");
+        assert_eq!(
+            server.try_wait().expect("it has a status"),
+            None,
+            "server {id} has stopped; `EVENTS=1` shows why"
+        );
         if cfg!(target_os = "linux") {
-            let status = std::fs::read_to_string(format!("/proc/{}/status", server.id())).expect("it runs");
-            let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.split_whitespace().next()?.parse::<u64>().ok());
+            let status =
+                std::fs::read_to_string(format!("/proc/{}/status", server.id())).expect("it runs");
+            let peak = status.lines().find_map(|line| {
+                line.strip_prefix("VmHWM:")?.split_whitespace().next()?.parse::<u64>().ok()
+            });
             self.memory = self.memory.max(peak.expect("Linux reports it") * 1024 / 1_000_000);
         }
         server.kill().expect("it runs");
@@ -111,11 +154,16 @@ impl Cluster {
     }
 
     fn counter(&self, id: usize, name: &str) -> i64 {
-        until("a server answers", || number(ask(self.http[id], "GET", &format!("/counters/{name}"), "")))
+        until("a server answers", || {
+            number(ask(self.http[id], "GET", &format!("/counters/{name}"), ""))
+        })
     }
 
     fn leader(&self) -> usize {
-        let leads = |id: &usize| ask(self.http[*id], "GET", "/metrics", "").is_some_and(|(_, text)| text.contains("\nheardof_leads 1\n"));
+        let leads = |id: &usize| {
+            ask(self.http[*id], "GET", "/metrics", "")
+                .is_some_and(|(_, text)| text.contains("\nheardof_leads 1\n"))
+        };
         until("a server leads", || (0..3).find(leads))
     }
 
@@ -123,18 +171,27 @@ impl Cluster {
     fn replace_first(&mut self) -> Duration {
         self.kill(0);
         std::fs::remove_dir_all(self.data.path().join("0")).expect("it has data");
-        let admin = Admin::new(&Access::of("", None).expect("no certificate is needed"), self.clients[1].into());
+        let admin = Admin::new(
+            &Access::of("", None).expect("no certificate is needed"),
+            self.clients[1].into(),
+        );
         admin.remove(&self.peers[0].to_string()).expect("the others agree");
         // After a snapshot and a restart, their log does not go back to the beginning.
         for id in 1..3 {
-            let admin = Admin::new(&Access::of("", None).expect("no certificate is needed"), self.clients[id].into());
+            let admin = Admin::new(
+                &Access::of("", None).expect("no certificate is needed"),
+                self.clients[id].into(),
+            );
             until("it writes a snapshot", || admin.snapshot().ok());
             self.kill(id);
             self.restart(id..id + 1);
         }
         self.is_replaced = true;
         let time = self.restart(0..1);
-        assert!(!self.data.path().join("3/sqlite/state.0").exists(), "the new replica has installed a snapshot");
+        assert!(
+            !self.data.path().join("3/sqlite/state.0").exists(),
+            "the new replica has installed a snapshot"
+        );
         time
     }
 }
@@ -166,18 +223,33 @@ impl Object for Counter {
 }
 
 fn call(server: SocketAddr, key: usize, amount: i64, start: Instant) -> Operation<Counter> {
-    let (method, path) = if amount == 0 { ("GET", format!("/counters/{key}")) } else { ("POST", format!("/counters/{key}/{amount}")) };
+    let (method, path) = if amount == 0 {
+        ("GET", format!("/counters/{key}"))
+    } else {
+        ("POST", format!("/counters/{key}/{amount}"))
+    };
     let called = start.elapsed().as_nanos() as u64;
-    let returned = number(ask(server, method, &path, "")).map(|sum| (start.elapsed().as_nanos() as u64, sum));
+    let returned =
+        number(ask(server, method, &path, "")).map(|sum| (start.elapsed().as_nanos() as u64, sum));
     Operation { key: key as u64, input: amount, called, returned }
 }
 
-/// A client changes its server with each counter, and when one does not answer. It then only reads until one does.
-fn client(http: &[SocketAddr], me: usize, start: Instant, stop: &AtomicBool) -> Vec<Operation<Counter>> {
+/// A client changes its server with each counter, and when one does not answer. It then only reads
+/// until one does.
+fn client(
+    http: &[SocketAddr],
+    me: usize,
+    start: Instant,
+    stop: &AtomicBool,
+) -> Vec<Operation<Counter>> {
     let (mut history, mut k, mut failures, mut has_failed) = (vec![], 0, 0, false);
     while !stop.load(Relaxed) {
         let key = k / OPERATIONS_PER_KEY;
-        let amount = if has_failed || (k + me).is_multiple_of(3) { 0 } else { (1 + k * CLIENTS + me) as i64 };
+        let amount = if has_failed || (k + me).is_multiple_of(3) {
+            0
+        } else {
+            (1 + k * CLIENTS + me) as i64
+        };
         let operation = call(http[(me + key + failures) % 3], key, amount, start);
         has_failed = operation.returned.is_none();
         (k, failures) = (k + usize::from(!has_failed), failures + usize::from(has_failed));
@@ -191,22 +263,30 @@ fn kills_and_a_replaced_replica_lose_nothing() {
     let (megabytes, kills) = (setting("MEGABYTES", 2), setting("KILLS", 4));
     let (mut cluster, documents) = (Cluster::start(), megabytes * 1_000_000 / DOCUMENT_BYTES);
     let (http, began, stop) = (cluster.http, now(), &AtomicBool::new(false));
-    let put =
-        |k: usize| until("a document is stored", || ask(http[0], "PUT", &format!("/documents/{k}"), &document(k)).filter(|it| it.0 == 200));
+    let put = |k: usize| {
+        until("a document is stored", || {
+            ask(http[0], "PUT", &format!("/documents/{k}"), &document(k)).filter(|it| it.0 == 200)
+        })
+    };
     std::thread::scope(|scope| {
-        (0..CLIENTS).for_each(|me| _ = scope.spawn(move || (me..documents).step_by(CLIENTS).for_each(|k| _ = put(k))))
+        (0..CLIENTS).for_each(|me| {
+            _ = scope.spawn(move || (me..documents).step_by(CLIENTS).for_each(|k| _ = put(k)))
+        })
     });
     println!("{megabytes} MB are stored after {:.0?}", began.elapsed());
     let mut restarts = vec![];
     let mut history: Vec<_> = std::thread::scope(|scope| {
-        let clients: Vec<_> = (0..CLIENTS).map(|me| scope.spawn(move || client(http, me, began, stop))).collect();
+        let clients: Vec<_> =
+            (0..CLIENTS).map(|me| scope.spawn(move || client(http, me, began, stop))).collect();
         let stop = Stop(stop);
         for kill in 0..kills {
             // Every fourth time, all processes are killed.
             let victims = if kill % 4 == 3 { 0..3 } else { kill % 4..kill % 4 + 1 };
             (0..25).for_each(|_| _ = cluster.counter(victims.start, "none"));
             victims.clone().for_each(|id| cluster.kill(id));
-            (0..3).filter(|id| !victims.contains(id)).for_each(|id| _ = cluster.counter(id, "none"));
+            (0..3)
+                .filter(|id| !victims.contains(id))
+                .for_each(|id| _ = cluster.counter(id, "none"));
             let time = cluster.restart(victims.clone());
             restarts.extend((victims.len() == 1).then_some(time));
             if kill == (kills / 2).max(2) {
@@ -218,27 +298,48 @@ fn kills_and_a_replaced_replica_lose_nothing() {
     });
     let answered = history.iter().filter(|operation| operation.returned.is_some()).count();
     // A write that a later kill has lost shows only now.
-    let keys = history.iter().map(|operation| operation.key as usize).max().expect("there were operations");
-    let read =
-        |(id, key): (usize, usize)| until("a server answers", || Some(call(http[id], key, 0, began)).filter(|it| it.returned.is_some()));
+    let keys = history
+        .iter()
+        .map(|operation| operation.key as usize)
+        .max()
+        .expect("there were operations");
+    let read = |(id, key): (usize, usize)| {
+        until("a server answers", || {
+            Some(call(http[id], key, 0, began)).filter(|it| it.returned.is_some())
+        })
+    };
     history.extend((0..3).flat_map(|id| (0..=keys).map(move |key| (id, key))).map(read));
     assert_eq!(broken(&history), None);
     for (id, k) in (0..3).flat_map(|id| (0..documents).map(move |k| (id, k))) {
-        let found = until("a server answers", || ask(http[id], "GET", &format!("/documents/{k}"), "").filter(|it| it.0 != 503));
+        let found = until("a server answers", || {
+            ask(http[id], "GET", &format!("/documents/{k}"), "").filter(|it| it.0 != 503)
+        });
         assert!(found == (200, document(k)), "document {k} at server {id}");
     }
     (0..3).for_each(|id| cluster.kill(id));
     restarts.sort();
-    let (median, longest, memory) = (restarts[restarts.len() / 2], restarts[restarts.len() - 1], cluster.memory);
-    println!("{kills} kills, {answered} operations answered; restart: median {median:.2?}, longest {longest:.2?}; memory: {memory} MB");
+    let (median, longest, memory) =
+        (restarts[restarts.len() / 2], restarts[restarts.len() - 1], cluster.memory);
+    println!(
+        "{kills} kills, {answered} operations answered; restart: median {median:.2?}, longest \
+         {longest:.2?}; memory: {memory} MB"
+    );
     assert!(answered > 10 * kills && memory <= MAX_MEMORY_MB);
 }
 
-/// Adds amounts that no other client has, each until it is answered. Returns the sum after each, and how many needed a retry.
-fn retrying_client(http: &[SocketAddr], me: usize, stop: &AtomicBool) -> (BTreeMap<i64, i64>, usize) {
+/// Adds amounts that no other client has, each until it is answered. Returns the sum after each,
+/// and how many needed a retry.
+fn retrying_client(
+    http: &[SocketAddr],
+    me: usize,
+    stop: &AtomicBool,
+) -> (BTreeMap<i64, i64>, usize) {
     let (mut sums, mut server, mut retried) = (BTreeMap::new(), me, 0);
     for sequence in (0..).take_while(|_| !stop.load(Relaxed)) {
-        let (amount, id) = ((1 + sequence * CLIENTS + me) as i64, format!("request-id: client{me}/{sequence}\r\n"));
+        let (amount, id) = (
+            (1 + sequence * CLIENTS + me) as i64,
+            format!("request-id: client{me}/{sequence}\r\n"),
+        );
         let mut add = |attempts: &mut usize| {
             (server, *attempts) = (server + 1, *attempts + 1);
             number(ask_with(http[server % 3], "POST", &format!("/counters/sum/{amount}"), &id, ""))
@@ -247,22 +348,37 @@ fn retrying_client(http: &[SocketAddr], me: usize, stop: &AtomicBool) -> (BTreeM
         let sum = until("a retry is answered", || add(&mut attempts));
         retried += usize::from(attempts > 1);
         if sequence % 8 == 0 {
-            assert_eq!(until("a retry is answered", || add(&mut attempts)), sum, "a retry gets the first answer");
+            assert_eq!(
+                until("a retry is answered", || add(&mut attempts)),
+                sum,
+                "a retry gets the first answer"
+            );
         }
         sums.insert(amount, sum);
     }
     (sums, retried)
 }
 
-/// Follows the changes at any server that has them, until they add up to `end`. Returns each amount with the sum after it.
-fn subscriber(http: &[SocketAddr], seen: &AtomicI64, end: &AtomicI64, has_failed: &AtomicBool) -> Vec<(i64, i64)> {
+/// Follows the changes at any server that has them, until they add up to `end`. Returns each amount
+/// with the sum after it.
+fn subscriber(
+    http: &[SocketAddr],
+    seen: &AtomicI64,
+    end: &AtomicI64,
+    has_failed: &AtomicBool,
+) -> Vec<(i64, i64)> {
     let (mut sums, mut after, mut sum, mut server) = (vec![], 0, 0, 0);
     while sum < end.load(Relaxed) && !has_failed.load(Relaxed) {
         server += 1;
-        let (_, lines) = ask(http[server % 3], "GET", &format!("/changes/{after}"), "").filter(|it| it.0 == 200).unwrap_or_default();
+        let (_, lines) = ask(http[server % 3], "GET", &format!("/changes/{after}"), "")
+            .filter(|it| it.0 == 200)
+            .unwrap_or_default();
         for line in lines.lines() {
-            let [index, "add", "\"sum\"", amount] = line.split(' ').collect::<Vec<_>>()[..] else { panic!("{line}") };
-            let (index, amount): (u64, i64) = (index.parse().expect("an index"), amount.parse().expect("an amount"));
+            let [index, "add", "\"sum\"", amount] = line.split(' ').collect::<Vec<_>>()[..] else {
+                panic!("{line}")
+            };
+            let (index, amount): (u64, i64) =
+                (index.parse().expect("an index"), amount.parse().expect("an amount"));
             assert!(index > after, "indices increase");
             (after, sum) = (index, sum + amount);
             sums.push((amount, sum));
@@ -279,11 +395,14 @@ fn killed_leaders_repeat_no_increment_and_no_entry() {
     let (http, stop, has_failed) = (cluster.http, &AtomicBool::new(false), &AtomicBool::new(false));
     let (seen, end) = (&AtomicI64::new(0), &AtomicI64::new(i64::MAX));
     let (answers, entries) = std::thread::scope(|scope| {
-        let clients: Vec<_> = (0..CLIENTS).map(|me| scope.spawn(move || retrying_client(http, me, stop))).collect();
-        let (subscriber, _guard, stop) = (scope.spawn(|| subscriber(http, seen, end, has_failed)), Stop(has_failed), Stop(stop));
+        let clients: Vec<_> =
+            (0..CLIENTS).map(|me| scope.spawn(move || retrying_client(http, me, stop))).collect();
+        let (subscriber, _guard, stop) =
+            (scope.spawn(|| subscriber(http, seen, end, has_failed)), Stop(has_failed), Stop(stop));
         let mut restarted = 0;
         for _ in 0..leaders {
-            // A restarted replica has no earlier entries, so the subscriber must not stay behind all restarts.
+            // A restarted replica has no earlier entries, so the subscriber must not stay behind
+            // all restarts.
             let sum = cluster.counter(restarted, "sum");
             until("the subscriber follows", || (seen.load(Relaxed) > sum).then_some(()));
             restarted = cluster.leader();
@@ -292,7 +411,8 @@ fn killed_leaders_repeat_no_increment_and_no_entry() {
             cluster.restart(restarted..restarted + 1);
         }
         drop(stop);
-        let answers: Vec<_> = clients.into_iter().map(|client| client.join().expect("its answers")).collect();
+        let answers: Vec<_> =
+            clients.into_iter().map(|client| client.join().expect("its answers")).collect();
         let sum = cluster.counter(0, "sum");
         end.store(sum, Relaxed);
         until("the subscriber follows", || (seen.load(Relaxed) >= sum).then_some(()));
@@ -302,8 +422,17 @@ fn killed_leaders_repeat_no_increment_and_no_entry() {
     let mut answered: Vec<(i64, i64)> = answers.into_iter().flat_map(|(sums, _)| sums).collect();
     answered.sort_by_key(|(_, sum)| *sum);
     let total: i64 = answered.iter().map(|(amount, _)| amount).sum();
-    assert_eq!([0, 1, 2].map(|id| cluster.counter(id, "sum")), [total; 3], "every increment is counted once");
-    assert!(entries == answered, "the subscriber has seen {} entries of {}, or another order", entries.len(), answered.len());
+    assert_eq!(
+        [0, 1, 2].map(|id| cluster.counter(id, "sum")),
+        [total; 3],
+        "every increment is counted once"
+    );
+    assert!(
+        entries == answered,
+        "the subscriber has seen {} entries of {}, or another order",
+        entries.len(),
+        answered.len()
+    );
     println!("{leaders} leaders killed, {} increments, {retried} of them retried", answered.len());
     assert!(retried > 0);
 }

@@ -1,5 +1,5 @@
-//! The service that `heardof new` creates, as the book runs it: three processes answer requests, also while one is killed and after it
-//! has restarted.
+//! The service that `heardof new` creates, as the book runs it: three processes answer requests,
+//! also while one is killed and after it has restarted.
 
 use heardof_net::reserve_addresses;
 use std::fs;
@@ -16,12 +16,21 @@ struct Server(Child);
 impl Server {
     fn start(directory: &Path, id: usize, clients: SocketAddr) -> Server {
         let words = ["serve".to_string(), id.to_string(), clients.to_string()];
-        Server(Command::new(PROGRAM).args(words).current_dir(directory).stdout(Stdio::piped()).spawn().expect("it starts"))
+        Server(
+            Command::new(PROGRAM)
+                .args(words)
+                .current_dir(directory)
+                .stdout(Stdio::piped())
+                .spawn()
+                .expect("it starts"),
+        )
     }
 
     fn wait_until_ready(&mut self) {
         let mut line = String::new();
-        BufReader::new(self.0.stdout.as_mut().expect("it is piped")).read_line(&mut line).expect("it prints text");
+        BufReader::new(self.0.stdout.as_mut().expect("it is piped"))
+            .read_line(&mut line)
+            .expect("it prints text");
         assert!(line.contains("serves clients on"), "{line}");
     }
 }
@@ -36,7 +45,11 @@ impl Drop for Server {
 
 /// What `send` prints.
 fn send(server: SocketAddr, request: &str) -> String {
-    let output = Command::new(PROGRAM).args(["send", &server.to_string()]).args(request.split(' ')).output().expect("it runs");
+    let output = Command::new(PROGRAM)
+        .args(["send", &server.to_string()])
+        .args(request.split(' '))
+        .output()
+        .expect("it runs");
     assert_eq!(output.status.success(), output.stderr.is_empty());
     String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).trim_end().to_string()
 }
@@ -49,10 +62,13 @@ fn three_processes_answer_and_survive_kills() {
     fs::create_dir_all(&directory).expect("the target directory is writable");
     let addresses = reserve_addresses(6).expect("there are free ports");
     let (peers, clients) = addresses.split_at(3);
-    let cluster = (0..3).fold(CLUSTER.to_string(), |text, id| text.replace(&format!("127.0.0.1:740{id}\""), &format!("{}\"", peers[id])));
+    let cluster = (0..3).fold(CLUSTER.to_string(), |text, id| {
+        text.replace(&format!("127.0.0.1:740{id}\""), &format!("{}\"", peers[id]))
+    });
     fs::write(directory.join("cluster.toml"), cluster).expect("the directory is writable");
     let start = |ids: &[usize]| {
-        let mut servers: Vec<Server> = ids.iter().map(|id| Server::start(&directory, *id, clients[*id])).collect();
+        let mut servers: Vec<Server> =
+            ids.iter().map(|id| Server::start(&directory, *id, clients[*id])).collect();
         servers.iter_mut().for_each(Server::wait_until_ready);
         servers
     };

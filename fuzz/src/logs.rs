@@ -4,9 +4,10 @@
 //! input    which u8 | bytes
 //! ```
 //!
-//! Even: what follows the header of a log, as it is. Odd: entries of one batch, `kind u8 | instance u8 | round u8 | length u8 | bytes`, written as
-//! they should be, so that damage is in what they say. Instances come back from them into a live node; an algorithm may stumble over a state
-//! that it never was in, the node must not.
+//! Even: what follows the header of a log, as it is. Odd: entries of one batch,
+//! `kind u8 | instance u8 | round u8 | length u8 | bytes`, written as they should be, so that
+//! damage is in what they say. Instances come back from them into a live node; an algorithm may
+//! stumble over a state that it never was in, the node must not.
 
 use heardof_algorithms::last_voting::Leader;
 use heardof_algorithms::{BenOr, LastVoting, OneThirdRule};
@@ -65,7 +66,14 @@ fn entries(mut bytes: &[u8]) -> Vec<(u64, Entry)> {
 /// A node with whatever comes back goes through some rounds.
 fn start<P: Process>(n: usize, entries: &BTreeMap<u64, Entry>) {
     let timing = Timing { round_timeout: 50 * MS, grace: 0, gather: 0 };
-    let config = Config { timing, park: true, record: true, tell: true, farewell: true, ..Config::new("logs", 2, Pid::new(0), n) };
+    let config = Config {
+        timing,
+        park: true,
+        record: true,
+        tell: true,
+        farewell: true,
+        ..Config::new("logs", 2, Pid::new(0), n)
+    };
     let mut node = Node::<P>::new(config).expect("a node");
     for (instance, entry) in entries {
         // An error is an answer: the process does not start.
@@ -88,14 +96,27 @@ fn start<P: Process>(n: usize, entries: &BTreeMap<u64, Entry>) {
 
 /// Records as nodes write them.
 pub fn seeds() -> Vec<(&'static str, Vec<u8>)> {
-    let entry = |kind: u8, round: u8, bytes: &[u8]| [&[kind, 1, round, bytes.len() as u8][..], bytes].concat();
+    let entry = |kind: u8, round: u8, bytes: &[u8]| {
+        [&[kind, 1, round, bytes.len() as u8][..], bytes].concat()
+    };
     // Parameters, coin, request; the state; the messages of earlier rounds.
     let leader = Leader { first: Pid::new(0), shortcut: true };
-    let paxos = LastVoting::<u64> { x: 5, ts: Some(Phase::new(0)), vote: Some(5), ready: true, decision: None };
-    let paxos = [encoded(&leader), encoded(&(false, None::<()>)), encoded(&paxos), vec![0]].concat();
+    let paxos = LastVoting::<u64> {
+        x: 5,
+        ts: Some(Phase::new(0)),
+        vote: Some(5),
+        ready: true,
+        decision: None,
+    };
+    let paxos =
+        [encoded(&leader), encoded(&(false, None::<()>)), encoded(&paxos), vec![0]].concat();
     let third = OneThirdRule::<u64> { x: 5, decision: Some(5) };
     let third_runs = [encoded(&(false, None::<()>)), encoded(&third), vec![0]].concat();
-    let coin = [encoded(&(true, None::<()>)), encoded(&BenOr { x: true, can_decide: false, vote: Some(true), decision: None })].concat();
+    let coin = [
+        encoded(&(true, None::<()>)),
+        encoded(&BenOr { x: true, can_decide: false, vote: Some(true), decision: None }),
+    ]
+    .concat();
     let debt = [&[1][..], &encoded(&2u64), &[1], &encoded(&1u64), &encoded(&true)].concat();
     let (mut batch, mut log) = (vec![], storage::create(&owner()).1);
     for round in [3, 4] {

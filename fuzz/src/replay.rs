@@ -8,7 +8,9 @@ pub fn replay(target: &str, seeds: Vec<(&'static str, Vec<u8>)>, run: fn(&[u8]))
     for (name, bytes) in &seeds {
         let path = folder.join(name);
         if std::env::var_os("BLESS").is_some() {
-            std::fs::create_dir_all(&folder).and_then(|()| std::fs::write(&path, bytes)).expect("written");
+            std::fs::create_dir_all(&folder)
+                .and_then(|()| std::fs::write(&path, bytes))
+                .expect("written");
         }
         assert_eq!(
             std::fs::read(&path).ok().as_ref(),

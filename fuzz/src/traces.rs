@@ -1,7 +1,8 @@
 //! Recordings, read and replayed.
 //!
-//! The input is text. Its lines get the checksums that they should have, so that damage is in what they say; an empty line ends the recording
-//! of one process. The text as it is, too, must be read or refused.
+//! The input is text. Its lines get the checksums that they should have, so that damage is in what
+//! they say; an empty line ends the recording of one process. The text as it is, too, must be read
+//! or refused.
 
 use heardof_algorithms::OneThirdRule;
 use heardof_core::trace::{Trace, replay};
@@ -26,20 +27,33 @@ pub fn run(data: &[u8]) {
         }
     }
     if let Ok(found) = replay::<OneThirdRule<u64>>(&traces, PRINT) {
-        assert!(found.mismatches.len() <= found.mismatch_count && found.outcomes.len() == traces.len());
+        assert!(
+            found.mismatches.len() <= found.mismatch_count && found.outcomes.len() == traces.len()
+        );
     }
 }
 
 /// Two processes that decide, and one that came back.
 pub fn seeds() -> Vec<(&'static str, Vec<u8>)> {
-    let header =
-        |p: u8, n: u8| format!("heardof-trace 1 one_third_rule {PRINT:016x}\ncluster \"x\"\nprocess p{p} of {n}\nparameters ()\ninput 7\n");
+    let header = |p: u8, n: u8| {
+        format!(
+            "heardof-trace 1 one_third_rule {PRINT:016x}\ncluster \"x\"\nprocess p{p} of \
+             {n}\nparameters ()\ninput 7\n"
+        )
+    };
     let heard = "heard p0:0000000000000001,p1:0000000000000002";
-    let rounds =
-        format!("round 0 state 00000000000000aa coin - {heard} request -\nround 1 state 00000000000000bb coin - heard - request -\n");
-    let both = format!("{}{rounds}retired 2\n\n{}{rounds}forwarded 2 decision Some(7)\nretired 2", header(0, 2), header(1, 2));
+    let rounds = format!(
+        "round 0 state 00000000000000aa coin - {heard} request -\nround 1 state 00000000000000bb \
+         coin - heard - request -\n"
+    );
+    let both = format!(
+        "{}{rounds}retired 2\n\n{}{rounds}forwarded 2 decision Some(7)\nretired 2",
+        header(0, 2),
+        header(1, 2)
+    );
     let back = format!(
-        "{}sending 0 coin true request -\nrecovered 0\nround 0 state 00000000000000aa coin true heard p0:0000000000000001 request -\nstopped 1",
+        "{}sending 0 coin true request -\nrecovered 0\nround 0 state 00000000000000aa coin true \
+         heard p0:0000000000000001 request -\nstopped 1",
         header(0, 1)
     );
     vec![("both", both.into()), ("back", back.into())]

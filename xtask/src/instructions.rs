@@ -1,15 +1,19 @@
-//! What a decided instance costs, in instructions: the engine of the node under callgrind, which counts the same on every machine.
+//! What a decided instance costs, in instructions: the engine of the node under callgrind, which
+//! counts the same on every machine.
 //!
-//! The difference of two runs of different length, so that neither the start nor the filling of memory counts. The bar is kept in
-//! continuous integration; raising it needs a sentence that says why.
+//! The difference of two runs of different length, so that neither the start nor the filling of
+//! memory counts. The bar is kept in continuous integration; raising it needs a sentence that says
+//! why.
 
 use std::path::Path;
 use std::process::Command;
 
-/// The most instructions for an instance of LastVoting that all three processes decide, all three together, 1 000 in flight.
+/// The most instructions for an instance of LastVoting that all three processes decide, all three
+/// together, 1 000 in flight.
 const BAR: u64 = 8_000;
 const IN_FLIGHT: &str = "1000";
-/// How many instances the two runs decide. The first is long enough for every place to have been used.
+/// How many instances the two runs decide. The first is long enough for every place to have been
+/// used.
 const RUNS: [u64; 2] = [8_000, 18_000];
 
 /// What was measured.
@@ -35,7 +39,8 @@ pub fn run(root: &Path) -> Result<Measured, String> {
     if !built.success() {
         return Err("the example `engine` of heardof-node does not build".into());
     }
-    let target = std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| root.join("target"), Into::into);
+    let target =
+        std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| root.join("target"), Into::into);
     let engine = target.join("release").join("examples").join("engine");
     let [short, long] = RUNS;
     let each = (count(&engine, &target, long)? - count(&engine, &target, short)?) / (long - short);
@@ -51,6 +56,9 @@ fn count(engine: &Path, target: &Path, instances: u64) -> Result<u64, String> {
         .output()
         .map_err(|e| format!("valgrind: {e}"))?;
     let said = String::from_utf8_lossy(&output.stderr).into_owned();
-    let collected = said.lines().find_map(|line| line.split_once("Collected : ")?.1.trim().parse().ok());
-    collected.filter(|_| output.status.success()).ok_or_else(|| format!("expected `Collected : NUMBER` from callgrind, found:\n{said}"))
+    let collected =
+        said.lines().find_map(|line| line.split_once("Collected : ")?.1.trim().parse().ok());
+    collected
+        .filter(|_| output.status.success())
+        .ok_or_else(|| format!("expected `Collected : NUMBER` from callgrind, found:\n{said}"))
 }

@@ -1,6 +1,7 @@
-//! House-keeping: `tidy` tests the invariants that ARCHITECTURE.md states and Cargo cannot enforce, `solver` sets up what the prover
-//! needs, `instructions` keeps the engine as fast as it is, `production` builds what runs for long. `earlier` and `semver` compare
-//! this tree with earlier releases.
+//! House-keeping: `tidy` tests the invariants that ARCHITECTURE.md states and Cargo cannot enforce,
+//! `solver` sets up what the prover needs, `instructions` keeps the engine as fast as it is,
+//! `production` builds what runs for long. `earlier` and `semver` compare this tree with earlier
+//! releases.
 
 mod earlier;
 mod history;
@@ -20,12 +21,18 @@ House-keeping of the project.
 Usage: cargo run -p xtask -- <COMMAND>
 
 Commands:
-  tidy    Tests the architecture invariants; prints each violation as `file:line: what`, exit 1 if there is any
-  solver  Makes sure that there is an SMT solver: z3 on the PATH, else one that pip fetches into target/solver
-  instructions  Counts the instructions of a decided instance (needs valgrind); exit 1 above the limit, 3 without valgrind
-  production  Builds heardof-store into target/production with profile-guided optimization (10 minutes)
-  earlier Builds the programs of earlier releases for the rolling-upgrade tests, and prints their directory
-  semver  Checks that no published library breaks the API of the baseline release; exit 1 if one does
+  tidy    Tests the architecture invariants; prints each violation as `file:line: what`, exit 1 if \
+                    there is any
+  solver  Makes sure that there is an SMT solver: z3 on the PATH, else one that pip fetches into \
+                    target/solver
+  instructions  Counts the instructions of a decided instance (needs valgrind); exit 1 above the \
+                    limit, 3 without valgrind
+  production  Builds heardof-store into target/production with profile-guided optimization (10 \
+                    minutes)
+  earlier Builds the programs of earlier releases for the rolling-upgrade tests, and prints their \
+                    directory
+  semver  Checks that no published library breaks the API of the baseline release; exit 1 if one \
+                    does
   help    Prints this
 
 Example: cargo run -p xtask -- tidy";
@@ -60,7 +67,10 @@ fn main() -> ExitCode {
         },
         Some("instructions") => match instructions::run(&root) {
             Ok(Measured::Kept(each)) => {
-                println!("instructions: {each} per decided instance of LastVoting, three processes together, 1 000 in flight");
+                println!(
+                    "instructions: {each} per decided instance of LastVoting, three processes \
+                     together, 1 000 in flight"
+                );
                 ExitCode::SUCCESS
             }
             Ok(Measured::Broken(each, bar)) => {
@@ -68,7 +78,10 @@ fn main() -> ExitCode {
                 ExitCode::from(1)
             }
             Ok(Measured::NoValgrind) => {
-                eprintln!("instructions: NOTHING WAS MEASURED: valgrind is not installed (`apt-get install valgrind`)");
+                eprintln!(
+                    "instructions: NOTHING WAS MEASURED: valgrind is not installed (`apt-get \
+                     install valgrind`)"
+                );
                 ExitCode::from(3)
             }
             Err(error) => {
@@ -102,7 +115,11 @@ fn main() -> ExitCode {
                 ExitCode::SUCCESS
             }
             Ok(failed) => {
-                println!("semver: not compatible with {}: {}", history::BASELINE_RELEASE, failed.join(", "));
+                println!(
+                    "semver: not compatible with {}: {}",
+                    history::BASELINE_RELEASE,
+                    failed.join(", ")
+                );
                 ExitCode::from(1)
             }
             Err(error) => {
@@ -116,7 +133,8 @@ fn main() -> ExitCode {
         }
         Some(other) => {
             eprintln!(
-                "unknown command `{other}`; expected `tidy`, `solver`, `instructions`, `production`, `earlier` or `semver`\n\n{HELP}"
+                "unknown command `{other}`; expected `tidy`, `solver`, `instructions`, \
+                 `production`, `earlier` or `semver`\n\n{HELP}"
             );
             ExitCode::from(2)
         }

@@ -1,10 +1,12 @@
-//! `production`: builds `heardof-store` as it should run for long (profile-guided optimisation, docs/reasons/service.md).
+//! `production`: builds `heardof-store` as it should run for long (profile-guided optimisation,
+//! docs/reasons/service.md).
 //!
 //! ```text
 //!   build, counting ──► three replicas at work ──► build, knowing what they do all the time, and what hardly ever
 //! ```
 //!
-//! The replica for benchmarks, `examples/peer.rs`, is built in the same way: what is compiled for each state machine is counted for each.
+//! The replica for benchmarks, `examples/peer.rs`, is built in the same way: what is compiled for
+//! each state machine is counted for each.
 
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -15,7 +17,8 @@ use std::{env, fs};
 
 const REPLICAS: usize = 3;
 /// What the replicas are asked: so many commands at once, with so many bytes, so often.
-const LESSONS: [(usize, usize, usize); 4] = [(1, 16, 20_000), (1, 1024, 5_000), (64, 128, 5_000), (512, 16, 2_000)];
+const LESSONS: [(usize, usize, usize); 4] =
+    [(1, 16, 20_000), (1, 1024, 5_000), (64, 128, 5_000), (512, 16, 2_000)];
 /// How often a replica is called until it answers, a [`PAUSE`] apart.
 const CALLS: u32 = 2_000;
 const PAUSE: Duration = Duration::from_millis(10);
@@ -40,7 +43,10 @@ pub fn run(root: &Path) -> Result<PathBuf, String> {
     // What the build has run of its own was counted, too.
     let _ = fs::remove_dir_all(&counts);
     let folder = counting.join("production");
-    for (program, path) in [(Program::Store, folder.join("heardof-store")), (Program::Peer, folder.join("examples").join("peer"))] {
+    for (program, path) in [
+        (Program::Store, folder.join("heardof-store")),
+        (Program::Peer, folder.join("examples").join("peer")),
+    ] {
         for (storage, with) in [(None, "without"), (Some(&*storage), "with")] {
             println!("production: profiling {}, {with} disks", path.display());
             teach(program, &path, storage)?;
@@ -57,11 +63,19 @@ pub fn run(root: &Path) -> Result<PathBuf, String> {
 
 /// The program of the compiler's that merges counts. It is a component of its own.
 fn merger() -> Result<PathBuf, String> {
-    let said = Command::new("rustc").args(["--print", "target-libdir"]).output().map_err(|error| format!("rustc: {error}"))?;
-    let merger = Path::new(String::from_utf8_lossy(&said.stdout).trim()).with_file_name("bin").join("llvm-profdata");
+    let said = Command::new("rustc")
+        .args(["--print", "target-libdir"])
+        .output()
+        .map_err(|error| format!("rustc: {error}"))?;
+    let merger = Path::new(String::from_utf8_lossy(&said.stdout).trim())
+        .with_file_name("bin")
+        .join("llvm-profdata");
     if !merger.exists() {
-        finish(Command::new("rustup").args(["component", "add", "llvm-tools"]))
-            .map_err(|error| format!("{} is missing, and rustup could not fetch it: {error}", merger.display()))?;
+        finish(Command::new("rustup").args(["component", "add", "llvm-tools"])).map_err(
+            |error| {
+                format!("{} is missing, and rustup could not fetch it: {error}", merger.display())
+            },
+        )?;
     }
     Ok(merger)
 }
@@ -71,8 +85,25 @@ fn build(root: &Path, target: &Path, flag: &str) -> Result<(), String> {
     // In this form flags may have spaces.
     let flags: Vec<&str> = given.split_whitespace().chain([flag]).collect();
     let mut cargo = Command::new(env!("CARGO"));
-    cargo.args(["build", "--profile", "production", "--locked", "-p", "heardof-log", "-p", "heardof-store", "--bins", "--examples"]);
-    finish(cargo.arg("--target-dir").arg(target).env("CARGO_ENCODED_RUSTFLAGS", flags.join("\u{1f}")).current_dir(root))
+    cargo.args([
+        "build",
+        "--profile",
+        "production",
+        "--locked",
+        "-p",
+        "heardof-log",
+        "-p",
+        "heardof-store",
+        "--bins",
+        "--examples",
+    ]);
+    finish(
+        cargo
+            .arg("--target-dir")
+            .arg(target)
+            .env("CARGO_ENCODED_RUSTFLAGS", flags.join("\u{1f}"))
+            .current_dir(root),
+    )
 }
 
 pub fn finish(command: &mut Command) -> Result<(), String> {
@@ -95,8 +126,10 @@ impl Drop for Replicas {
 
 /// Three replicas do what they are asked, and end: then they write down what they have counted.
 fn teach(program: Program, path: &Path, storage: Option<&Path>) -> Result<(), String> {
-    let free = (0..2 * REPLICAS).map(|_| TcpListener::bind("127.0.0.1:0")).collect::<Result<Vec<_>, _>>();
-    let addresses = free.and_then(|free| free.iter().map(TcpListener::local_addr).collect::<Result<Vec<_>, _>>());
+    let free =
+        (0..2 * REPLICAS).map(|_| TcpListener::bind("127.0.0.1:0")).collect::<Result<Vec<_>, _>>();
+    let addresses = free
+        .and_then(|free| free.iter().map(TcpListener::local_addr).collect::<Result<Vec<_>, _>>());
     let addresses = addresses.map_err(|error| format!("no free port: {error}"))?;
     let mut replicas = Replicas(vec![]);
     for me in 0..REPLICAS {
@@ -107,14 +140,27 @@ fn teach(program: Program, path: &Path, storage: Option<&Path>) -> Result<(), St
             // A replica goes on with what it finds.
             let _ = fs::remove_dir_all(&own);
             fs::create_dir_all(&own).map_err(|error| format!("{}: {error}", own.display()))?;
-            command.args(if program == Program::Store { &["--storage"][..] } else { &["--mode", "fsync", "--dir"] }).arg(own);
+            command
+                .args(if program == Program::Store {
+                    &["--storage"][..]
+                } else {
+                    &["--mode", "fsync", "--dir"]
+                })
+                .arg(own);
         }
-        replicas.0.push(command.stdout(Stdio::null()).spawn().map_err(|error| format!("{command:?}: {error}"))?);
+        replicas.0.push(
+            command
+                .stdout(Stdio::null())
+                .spawn()
+                .map_err(|error| format!("{command:?}: {error}"))?,
+        );
     }
     let mut client = connect(addresses[REPLICAS])?;
     for (together, bytes, times) in LESSONS {
         for time in 0..times {
-            let commands: Vec<_> = (time * together..(time + 1) * together).map(|k| program.command(k, bytes)).collect();
+            let commands: Vec<_> = (time * together..(time + 1) * together)
+                .map(|k| program.command(k, bytes))
+                .collect();
             let mut heard = vec![0; commands.iter().map(|(_, answer)| answer).sum()];
             let requests: Vec<u8> = commands.into_iter().flat_map(|(request, _)| request).collect();
             client
@@ -124,11 +170,17 @@ fn teach(program: Program, path: &Path, storage: Option<&Path>) -> Result<(), St
         }
     }
     // All at once: one alone would wait for others to hand over to.
-    replicas.0.iter().try_for_each(|replica| finish(Command::new("kill").arg(replica.id().to_string())))?;
+    replicas
+        .0
+        .iter()
+        .try_for_each(|replica| finish(Command::new("kill").arg(replica.id().to_string())))?;
     for replica in &mut replicas.0 {
         let status = replica.wait().map_err(|error| format!("{}: {error}", path.display()))?;
         if !status.success() {
-            return Err(format!("{}: expected a clean exit on request, found {status}", path.display()));
+            return Err(format!(
+                "{}: expected a clean exit on request, found {status}",
+                path.display()
+            ));
         }
     }
     Ok(())
@@ -139,22 +191,36 @@ fn connect(address: SocketAddr) -> Result<TcpStream, String> {
     let mut calls = (0..CALLS).map(|_| {
         #[expect(
             clippy::disallowed_methods,
-            reason = "a program that has just been started is not there yet, and nothing tells when it is"
+            reason = "a program that has just been started is not there yet, and nothing tells \
+                      when it is"
         )]
         std::thread::sleep(PAUSE);
         TcpStream::connect(address)
     });
-    let client = calls.find_map(Result::ok).ok_or(format!("{address}: cannot connect to the replica"))?;
-    client.set_nodelay(true).and_then(|()| client.set_read_timeout(Some(PATIENCE))).map_err(|error| format!("{address}: {error}"))?;
+    let client =
+        calls.find_map(Result::ok).ok_or(format!("{address}: cannot connect to the replica"))?;
+    client
+        .set_nodelay(true)
+        .and_then(|()| client.set_read_timeout(Some(PATIENCE)))
+        .map_err(|error| format!("{address}: {error}"))?;
     Ok(client)
 }
 
 impl Program {
     fn options(self, me: usize, addresses: &[SocketAddr]) -> [String; 6] {
-        let list = |part: &[SocketAddr]| part.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",");
+        let list = |part: &[SocketAddr]| {
+            part.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",")
+        };
         let (peers, client_addresses) = addresses.split_at(REPLICAS);
         let id = me + usize::from(self == Program::Peer);
-        ["--id".into(), id.to_string(), "--peers".into(), list(peers), "--clients".into(), list(client_addresses)]
+        [
+            "--id".into(),
+            id.to_string(),
+            "--peers".into(),
+            list(peers),
+            "--clients".into(),
+            list(client_addresses),
+        ]
     }
 
     /// The `k`th command, and how long the answer is.
@@ -163,11 +229,17 @@ impl Program {
         match self {
             Program::Peer => {
                 let id = (k as u64).to_le_bytes();
-                ([&(id.len() as u32 + bytes as u32).to_le_bytes(), &id[..], value.as_bytes()].concat(), id.len())
+                (
+                    [&(id.len() as u32 + bytes as u32).to_le_bytes(), &id[..], value.as_bytes()]
+                        .concat(),
+                    id.len(),
+                )
             }
-            Program::Store if k.is_multiple_of(2) => {
-                (format!("*3\r\n$3\r\nSET\r\n$5\r\n{:05}\r\n${bytes}\r\n{value}\r\n", k % 10_000).into_bytes(), "+OK\r\n".len())
-            }
+            Program::Store if k.is_multiple_of(2) => (
+                format!("*3\r\n$3\r\nSET\r\n$5\r\n{:05}\r\n${bytes}\r\n{value}\r\n", k % 10_000)
+                    .into_bytes(),
+                "+OK\r\n".len(),
+            ),
             // What was written just now.
             Program::Store => {
                 let request = format!("*2\r\n$3\r\nGET\r\n$5\r\n{:05}\r\n", (k - 1) % 10_000);

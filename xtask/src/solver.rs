@@ -18,7 +18,9 @@ pub fn run(root: &Path) -> Result<String, String> {
     let own = fetch::program(&folder);
     if version(&own.to_string_lossy()).is_none() {
         std::fs::create_dir_all(root.join("target")).map_err(|error| error.to_string())?;
-        fetch::fetch(&folder).map_err(|why| format!("no z3 on the PATH, and {why}; `apt-get install z3` installs one"))?;
+        fetch::fetch(&folder).map_err(|why| {
+            format!("no z3 on the PATH, and {why}; `apt-get install z3` installs one")
+        })?;
     }
     match version(&own.to_string_lossy()) {
         Some(version) => Ok(format!("z3 {} in target/solver", text(version))),

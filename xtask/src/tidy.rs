@@ -1,7 +1,7 @@
 //! The architecture invariants as tests on the text of the project.
 //!
-//! Each rule looks at one file or manifest and returns findings; [`run`] walks the tree. A rule that cannot fail is worthless, so the
-//! tests below feed every rule a text that breaks it.
+//! Each rule looks at one file or manifest and returns findings; [`run`] walks the tree. A rule
+//! that cannot fail is worthless, so the tests below feed every rule a text that breaks it.
 
 mod profiles;
 mod structure;
@@ -42,7 +42,10 @@ const ARROWS: [(&str, &[&str]); 27] = [
     ("check", &["heardof-core", "heardof-parallel"]),
     ("logic", &[]),
     ("prove", &["heardof-core", "heardof-logic", "heardof-parallel"]),
-    ("infer", &["heardof-core", "heardof-check", "heardof-logic", "heardof-prove", "heardof-syntax"]),
+    (
+        "infer",
+        &["heardof-core", "heardof-check", "heardof-logic", "heardof-prove", "heardof-syntax"],
+    ),
     ("certify", &[]),
     (
         "../testing/campaign",
@@ -61,7 +64,10 @@ const ARROWS: [(&str, &[&str]); 27] = [
     ("node", &["heardof-core"]),
     ("net", &["heardof-core", "heardof-node"]),
     ("sim", &["heardof-core", "heardof-node", "heardof-parallel"]),
-    ("log", &["heardof-core", "heardof-algorithms", "heardof-node", "heardof-net", "heardof-linear"]),
+    (
+        "log",
+        &["heardof-core", "heardof-algorithms", "heardof-node", "heardof-net", "heardof-linear"],
+    ),
     (
         "cli",
         &[
@@ -119,7 +125,16 @@ const AT_HOME: [(&str, &[&str], &str); 7] = [
         ],
         "only net opens sockets",
     ),
-    ("TcpStream", &["crates/net/", "crates/cli/template/", "crates/log/examples/", "crates/runtime/examples/"], "only net opens sockets"),
+    (
+        "TcpStream",
+        &[
+            "crates/net/",
+            "crates/cli/template/",
+            "crates/log/examples/",
+            "crates/runtime/examples/",
+        ],
+        "only net opens sockets",
+    ),
     ("UdpSocket", &["crates/net/"], "only net opens sockets"),
     (
         "Instant::now",
@@ -148,27 +163,47 @@ const AT_HOME: [(&str, &[&str], &str); 7] = [
         ],
         "only the command line and the drivers of solvers and rustc start processes",
     ),
-    ("SystemTime", &["crates/net/src/clock.rs"], "wall clocks jump, so use them only for calendar time"),
+    (
+        "SystemTime",
+        &["crates/net/src/clock.rs"],
+        "wall clocks jump, so use them only for calendar time",
+    ),
     ("todo!(", &[], "no placeholders"),
 ];
 
 /// Crates that are tools of this project, and no packages.
-const NO_PACKAGES: [&str; 7] =
-    ["testing/campaign/", "testing/canaries/", "testing/test-support/", "testing/upgrade/", "testing/stripped/", "examples/", "xtask/"];
+const NO_PACKAGES: [&str; 7] = [
+    "testing/campaign/",
+    "testing/canaries/",
+    "testing/test-support/",
+    "testing/upgrade/",
+    "testing/stripped/",
+    "examples/",
+    "xtask/",
+];
 
 /// What core must not even name.
-const NOT_IN_CORE: [&str; 6] = ["std::time", "std::thread", "std::net", "std::fs", "std::io", "std::env"];
+const NOT_IN_CORE: [&str; 6] =
+    ["std::time", "std::thread", "std::net", "std::fs", "std::io", "std::env"];
 
 /// The modules of core that make up the model, and the tools' modules, which they must not use.
-const MODEL: [&str; 10] = ["context", "datum", "heard_of", "lockstep", "mailbox", "pid", "process", "set", "system", "value"];
-const NOT_IN_MODEL: [&str; 7] = ["ir::Algorithm", "ir::Expr", "typed::", "program::", "machine::", "semantics::", "describe::"];
+const MODEL: [&str; 10] = [
+    "context", "datum", "heard_of", "lockstep", "mailbox", "pid", "process", "set", "system",
+    "value",
+];
+const NOT_IN_MODEL: [&str; 7] =
+    ["ir::Algorithm", "ir::Expr", "typed::", "program::", "machine::", "semantics::", "describe::"];
 
 /// All findings in the project at `root`.
 pub fn run(root: &Path) -> io::Result<Vec<Finding>> {
     let mut findings = vec![];
     for (name, allowed) in ARROWS {
         let manifest = root.join("crates").join(name).join("Cargo.toml");
-        findings.extend(arrows(&relative(root, &manifest), &fs::read_to_string(&manifest)?, allowed));
+        findings.extend(arrows(
+            &relative(root, &manifest),
+            &fs::read_to_string(&manifest)?,
+            allowed,
+        ));
     }
     for folder in ARROWS.map(|(name, _)| name).iter().chain(&[
         "..",
@@ -204,7 +239,13 @@ fn relative(root: &Path, file: &Path) -> String {
 
 fn rust_files(root: &Path) -> io::Result<Vec<PathBuf>> {
     let mut found = vec![];
-    let mut folders = vec![root.join("crates"), root.join("testing"), root.join("algorithms"), root.join("xtask"), root.join("examples")];
+    let mut folders = vec![
+        root.join("crates"),
+        root.join("testing"),
+        root.join("algorithms"),
+        root.join("xtask"),
+        root.join("examples"),
+    ];
     while let Some(folder) = folders.pop() {
         if !folder.is_dir() {
             continue;
@@ -222,7 +263,8 @@ fn rust_files(root: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(found)
 }
 
-/// The dependencies of a manifest on crates of the project, against those allowed; core has no third-party dependency.
+/// The dependencies of a manifest on crates of the project, against those allowed; core has no
+/// third-party dependency.
 fn arrows(file: &str, manifest: &str, allowed: &[&str]) -> Vec<Finding> {
     let mut section = "";
     let mut findings = vec![];
@@ -237,26 +279,43 @@ fn arrows(file: &str, manifest: &str, allowed: &[&str]) -> Vec<Finding> {
         let ours = name.starts_with("heardof");
         let core = file.starts_with("crates/core/");
         if (ours || core) && !allowed.contains(&name) {
-            findings.push(Finding { file: file.into(), line: k + 1, what: format!("ARCHITECTURE.md allows no dependency on `{name}`") });
+            findings.push(Finding {
+                file: file.into(),
+                line: k + 1,
+                what: format!("ARCHITECTURE.md allows no dependency on `{name}`"),
+            });
         }
     }
     findings
 }
 
-/// Only the crate that searches for injected bugs may enable them: Cargo unifies features across all crates of a build.
+/// Only the crate that searches for injected bugs may enable them: Cargo unifies features across
+/// all crates of a build.
 fn injects(file: &str, manifest: &str) -> Vec<Finding> {
-    let wants = |line: &str| line.contains("\"canaries\"") || line.contains("heardof-node/canaries");
-    let wanting = manifest.lines().enumerate().filter(|(_, line)| wants(line) && !file.starts_with("testing/canaries/"));
-    wanting.map(|(k, _)| Finding { file: file.into(), line: k + 1, what: "only `testing/canaries` injects bugs".into() }).collect()
+    let wants =
+        |line: &str| line.contains("\"canaries\"") || line.contains("heardof-node/canaries");
+    let wanting = manifest
+        .lines()
+        .enumerate()
+        .filter(|(_, line)| wants(line) && !file.starts_with("testing/canaries/"));
+    wanting
+        .map(|(k, _)| Finding {
+            file: file.into(),
+            line: k + 1,
+            what: "only `testing/canaries` injects bugs".into(),
+        })
+        .collect()
 }
 
 /// The rules for one Rust file.
 fn source(file: &str, text: &str) -> Vec<Finding> {
     let is_test = file.contains("/tests/") || file.contains("/testdata/");
-    let is_algorithm =
-        file.starts_with("algorithms/src/") && !["lib.rs", "main.rs"].iter().any(|f| file.ends_with(f)) && !file.contains("/bin/");
+    let is_algorithm = file.starts_with("algorithms/src/")
+        && !["lib.rs", "main.rs"].iter().any(|f| file.ends_with(f))
+        && !file.contains("/bin/");
     let mut findings = vec![];
-    let mut report = |line: usize, what: String| findings.push(Finding { file: file.into(), line, what });
+    let mut report =
+        |line: usize, what: String| findings.push(Finding { file: file.into(), line, what });
     let lines = text.lines().count();
     let limit = if is_algorithm { ALGORITHM_LINES } else { MODULE_LINES };
     if lines > limit && !is_test {
@@ -265,48 +324,82 @@ fn source(file: &str, text: &str) -> Vec<Finding> {
     for (k, line) in text.lines().enumerate() {
         let code = line.split("//").next().unwrap_or_default();
         for (word, homes, why) in AT_HOME {
-            if code.contains(word) && !homes.iter().any(|h| file.starts_with(h)) && !is_test && !file.starts_with("xtask/") {
+            if code.contains(word)
+                && !homes.iter().any(|h| file.starts_with(h))
+                && !is_test
+                && !file.starts_with("xtask/")
+            {
                 report(k + 1, format!("`{word}`: {why}"));
             }
         }
         if file.starts_with("crates/core/src/") {
             for word in NOT_IN_CORE.iter().filter(|w| code.contains(**w)) {
-                report(k + 1, format!("`{word}` in core, which has no clock, thread, file or socket"));
+                report(
+                    k + 1,
+                    format!("`{word}` in core, which has no clock, thread, file or socket"),
+                );
             }
         }
-        if MODEL.iter().any(|module| file == format!("crates/core/src/{module}.rs")) && NOT_IN_MODEL.iter().any(|w| code.contains(w)) {
+        if MODEL.iter().any(|module| file == format!("crates/core/src/{module}.rs"))
+            && NOT_IN_MODEL.iter().any(|w| code.contains(w))
+        {
             report(k + 1, "the model does not use the tools' representation".into());
         }
-        if file.starts_with("crates/macros/src/") && code.contains("::heardof::") && !code.contains("::heardof::__private") {
+        if file.starts_with("crates/macros/src/")
+            && code.contains("::heardof::")
+            && !code.contains("::heardof::__private")
+        {
             report(k + 1, "macros emit only paths under `::heardof::__private`".into());
         }
         // One algorithm may go on where another ends.
         let is_ours = |code: &str| {
-            code == "use heardof::prelude::*;" || ["use crate::", "use heardof::signatures::"].iter().any(|start| code.starts_with(start))
+            code == "use heardof::prelude::*;"
+                || ["use crate::", "use heardof::signatures::"]
+                    .iter()
+                    .any(|start| code.starts_with(start))
         };
         if is_algorithm && code.trim_start().starts_with("use ") && !is_ours(code.trim()) {
-            report(k + 1, "an algorithm imports `heardof::prelude::*`, `heardof::signatures`, other algorithms, and nothing else".into());
+            report(
+                k + 1,
+                "an algorithm imports `heardof::prelude::*`, `heardof::signatures`, other \
+                 algorithms, and nothing else"
+                    .into(),
+            );
         }
         let names_them = file.starts_with("xtask/");
-        if !names_them && (code.contains("#[ignore") || (is_test && code.contains("thread::sleep"))) {
+        if !names_them && (code.contains("#[ignore") || (is_test && code.contains("thread::sleep")))
+        {
             report(k + 1, "no ignored tests, no sleeping tests".into());
         }
-        if !names_them && code.contains("NOT TESTED") && !file.starts_with("testing/test-support/") {
+        if !names_them && code.contains("NOT TESTED") && !file.starts_with("testing/test-support/")
+        {
             report(k + 1, "skip a test with `heardof_test_support`, so that it fails in CI".into());
         }
     }
     findings
 }
 
-/// What a file of a package takes from outside of it: the package would not build. Tests are not packaged.
+/// What a file of a package takes from outside of it: the package would not build. Tests are not
+/// packaged.
 fn packaged(file: &str, text: &str) -> Vec<Finding> {
-    let Some((_, inside)) = file.split_once("/src/").filter(|_| !NO_PACKAGES.iter().any(|folder| file.starts_with(folder))) else {
+    let Some((_, inside)) = file
+        .split_once("/src/")
+        .filter(|_| !NO_PACKAGES.iter().any(|folder| file.starts_with(folder)))
+    else {
         return vec![];
     };
     let out = "../".repeat(inside.split('/').count() + 1);
     let ours = text.lines().enumerate().take_while(|(_, line)| !line.starts_with("#[cfg(test)]"));
-    let taken = ours.filter(|(_, line)| (line.contains("include_") || line.starts_with("#[path")) && line.contains(&out));
-    taken.map(|(k, _)| Finding { file: file.into(), line: k + 1, what: "includes a file outside the package".into() }).collect()
+    let taken = ours.filter(|(_, line)| {
+        (line.contains("include_") || line.starts_with("#[path")) && line.contains(&out)
+    });
+    taken
+        .map(|(k, _)| Finding {
+            file: file.into(),
+            line: k + 1,
+            what: "includes a file outside the package".into(),
+        })
+        .collect()
 }
 
 /// The documents every reader looks for.
@@ -346,28 +439,55 @@ mod tests {
         ];
         for (file, text, expected) in cases {
             let findings = source(file, text);
-            assert!(findings.iter().any(|f| f.what.contains(expected)), "{file}: {text}: {findings:?}");
+            assert!(
+                findings.iter().any(|f| f.what.contains(expected)),
+                "{file}: {text}: {findings:?}"
+            );
         }
         assert!(documents(Path::new("no such folder")).iter().any(|f| f.file == "LICENSE-MIT"));
         assert!(!source("crates/core/src/long.rs", &"\n".repeat(MODULE_LINES + 1)).is_empty());
-        assert!(!packaged("crates/cli/src/a.rs", "include_str!(\"../../heardof/src/problems.rs\")").is_empty());
-        assert!(!injects("crates/sim/Cargo.toml", "heardof-node = { workspace = true, features = [\"canaries\"] }").is_empty());
+        assert!(
+            !packaged("crates/cli/src/a.rs", "include_str!(\"../../heardof/src/problems.rs\")")
+                .is_empty()
+        );
+        assert!(
+            !injects(
+                "crates/sim/Cargo.toml",
+                "heardof-node = { workspace = true, features = [\"canaries\"] }"
+            )
+            .is_empty()
+        );
         assert!(!arrows("crates/core/Cargo.toml", "[dependencies]\nserde = \"1\"", &[]).is_empty());
-        assert!(!arrows("crates/check/Cargo.toml", "[dependencies]\nheardof-node.workspace = true", &["heardof-core"]).is_empty());
+        assert!(
+            !arrows(
+                "crates/check/Cargo.toml",
+                "[dependencies]\nheardof-node.workspace = true",
+                &["heardof-core"]
+            )
+            .is_empty()
+        );
     }
 
     #[test]
     fn what_is_allowed_passes() {
-        assert_eq!(source("crates/net/src/a.rs", "let s = UdpSocket::bind(a); // std::process::Command"), []);
+        assert_eq!(
+            source("crates/net/src/a.rs", "let s = UdpSocket::bind(a); // std::process::Command"),
+            []
+        );
         assert_eq!(source("algorithms/src/a.rs", "use crate::b::B;\nuse heardof::prelude::*;"), []);
         assert_eq!(packaged("crates/cli/src/a/b.rs", "include_str!(\"../../testdata/a.txt\")"), []);
-        let manifest = "[dependencies]\nheardof-core.workspace = true\nclap.workspace = true\n[dev-dependencies]\nproptest = \"1\"";
+        let manifest = "[dependencies]\nheardof-core.workspace = true\nclap.workspace = \
+                        true\n[dev-dependencies]\nproptest = \"1\"";
         assert_eq!(arrows("crates/check/Cargo.toml", manifest, &["heardof-core"]), []);
     }
 
     #[test]
     fn the_project_is_tidy() {
         let findings = run(&PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("..")).unwrap();
-        assert!(findings.is_empty(), "{}", findings.iter().map(|f| format!("{f}\n")).collect::<String>());
+        assert!(
+            findings.is_empty(),
+            "{}",
+            findings.iter().map(|f| format!("{f}\n")).collect::<String>()
+        );
     }
 }

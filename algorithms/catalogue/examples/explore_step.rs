@@ -1,7 +1,9 @@
-//! Measures a step of `heardof explore` at round 20 and at round 200, with seven processes, as the page's call sees it.
+//! Measures a step of `heardof explore` at round 20 and at round 200, with seven processes, as the
+//! page's call sees it.
 //!
-//! `cargo run --release -p heardof-catalogue --example explore_step -- raft tendermint`. Each earlier round loses one message. The exit code
-//! is 1 if a step at round 200 takes more than twice as long.
+//! `cargo run --release -p heardof-catalogue --example explore_step -- raft tendermint`. Each
+//! earlier round loses one message. The exit code is 1 if a step at round 200 takes more than twice
+//! as long.
 
 #[path = "../tests/program/explore/client.rs"]
 mod client;
@@ -26,14 +28,18 @@ fn main() -> ExitCode {
     for algorithm in algorithms {
         let mut servers = [20, 200].map(|round| before(&algorithm, round));
         // The samples alternate, so that other load on the machine affects both alike.
-        let samples: Vec<[Duration; 2]> = (0..SAMPLES).map(|_| servers.each_mut().map(step)).collect();
+        let samples: Vec<[Duration; 2]> =
+            (0..SAMPLES).map(|_| servers.each_mut().map(step)).collect();
         let [early, late] = [0, 1].map(|which| {
             let mut times: Vec<Duration> = samples.iter().map(|sample| sample[which]).collect();
             times.sort();
             times[SAMPLES / 2]
         });
         let ratio = late.div_duration_f64(early);
-        println!("{algorithm}: median {early:.2?} at round 20, {late:.2?} at round 200, ratio {ratio:.2}");
+        println!(
+            "{algorithm}: median {early:.2?} at round 20, {late:.2?} at round 200, ratio \
+             {ratio:.2}"
+        );
         is_within &= ratio <= 2.0;
     }
     ExitCode::from(u8::from(!is_within))
@@ -41,7 +47,10 @@ fn main() -> ExitCode {
 
 /// A server whose next step is this round.
 fn before(algorithm: &str, round: usize) -> Server {
-    let mut server = Server::start(Command::new(std::env::current_exe().expect("this program")).args(["explore", algorithm, "-n", "7"]));
+    let mut server = Server::start(
+        Command::new(std::env::current_exe().expect("this program"))
+            .args(["explore", algorithm, "-n", "7"]),
+    );
     for earlier in 1..round {
         server.call(json!({ "do": "next" }));
         server.call(json!({ "do": "toggle", "from": earlier % 7, "to": (earlier + 1) % 7 }));

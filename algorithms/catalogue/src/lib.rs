@@ -1,12 +1,14 @@
-//! The catalogue: the algorithms as the program `heardof` knows them, a row each. They are texts here, which the program reads. Compiled
-//! are only those that `bench` puts under load.
+//! The catalogue: the algorithms as the program `heardof` knows them, a row each. They are texts
+//! here, which the program reads. Compiled are only those that `bench` puts under load.
 
 use heardof::cli::Registry;
 use heardof::cli::bench::Benched;
 use heardof::cli::text::Text;
 use heardof::prelude::Pid;
 
-pub use heardof_algorithms::{LastVoting, OneThirdRule, SlotVoting, last_voting, one_third_rule, slot_voting};
+pub use heardof_algorithms::{
+    LastVoting, OneThirdRule, SlotVoting, last_voting, one_third_rule, slot_voting,
+};
 
 /// The algorithm of a file.
 macro_rules! text {
@@ -18,8 +20,11 @@ macro_rules! text {
 /// A wrong variant, with its name on the command line.
 macro_rules! wrong {
     ($name:literal, $folder:ident::$file:ident) => {
-        Text::new($name, heardof_algorithms::text(concat!(stringify!($folder), "/", stringify!($file))))
-            .wrong(heardof_algorithms::$folder::$file::WHY)
+        Text::new(
+            $name,
+            heardof_algorithms::text(concat!(stringify!($folder), "/", stringify!($file))),
+        )
+        .wrong(heardof_algorithms::$folder::$file::WHY)
     };
 }
 
@@ -58,8 +63,10 @@ const ALGORITHMS: &[Text] = &[
     text!("three_phase_commit").reasons(reasons!("three_phase_commit")),
     text!("flooding_commit").reasons(reasons!("flooding_commit")),
     text!("midpoint").reasons(reasons!("midpoint")),
-    text!("select_mean")
-        .gap("the prover has no sums over a mailbox; checked for n = 2..6, of the largest with every behaviour of one process"),
+    text!("select_mean").gap(
+        "the prover has no sums over a mailbox; checked for n = 2..6, of the largest with every \
+         behaviour of one process",
+    ),
     text!("bosco").reasons(reasons!("bosco")),
     text!("phase_king").reasons(reasons!("phase_king")),
     text!("bracha_broadcast").reasons(reasons!("bracha_broadcast")),
@@ -67,24 +74,35 @@ const ALGORITHMS: &[Text] = &[
     text!("pbft_view_change"),
     text!("tendermint"),
     text!("hotstuff"),
-    text!("token_ring")
-        .reasons(reasons!("token_ring"))
-        .gap("the prover leaves a count of tokens unknown; checked for n = 1..4 from every state that has one token, and from all others"),
+    text!("token_ring").reasons(reasons!("token_ring")).gap(
+        "the prover leaves a count of tokens unknown; checked for n = 1..4 from every state that \
+         has one token, and from all others",
+    ),
     text!("k_set_collect"),
     text!("k_set_smallest"),
     text!("k_set_early_stopping"),
-    text!("eig_byz").gap("it has no inductive invariant yet; checked for n = 1..4 with every behaviour of one process"),
-    text!("vector_consensus").gap("the prover leaves conditions unknown; checked for n = 1..3 under all losses"),
+    text!("eig_byz").gap(
+        "it has no inductive invariant yet; checked for n = 1..4 with every behaviour of one \
+         process",
+    ),
+    text!("vector_consensus")
+        .gap("the prover leaves conditions unknown; checked for n = 1..3 under all losses"),
     text!("theta_clock"),
     text!("failure_detector"),
     text!("recover_by_quorum"),
-    text!("game_of_life").gap("the prover does not model neighbours; checked for n = 1..9 from every first generation"),
+    text!("game_of_life").gap(
+        "the prover does not model neighbours; checked for n = 1..9 from every first generation",
+    ),
     text!("raft"),
     text!("multi_paxos"),
     text!("abd"),
     text!("or_set"),
-    text!("raft_membership").gap("it has no inductive invariant yet; checked for n = 4 and five terms under all losses"),
-    text!("kafka_replication").gap("it has no inductive invariant yet; checked for n = 3 and seven epochs under all losses"),
+    text!("raft_membership").gap(
+        "it has no inductive invariant yet; checked for n = 4 and five terms under all losses",
+    ),
+    text!("kafka_replication").gap(
+        "it has no inductive invariant yet; checked for n = 3 and seven epochs under all losses",
+    ),
 ];
 
 /// Published wrong variants.
@@ -140,8 +158,30 @@ pub fn registry() -> Registry {
         .with_demo(&["check", "one_third_rule", "-n", "1..7"])
         .with_demo(&["check", "last_voting", "-n", "1..4"])
         .with_demo(&["prove", "one_third_rule"])
-        .with_demo(&["cluster", "one_third_rule", "-n", "4", "--transport", "udp", "--loss", "0.2", "--kill", "3@50ms"])
-        .with_demo(&["cluster", "last_voting", "-n", "3", "--transport", "tcp", "--kill", "0@0ms", "--html", "heardof-demo.html"]);
+        .with_demo(&[
+            "cluster",
+            "one_third_rule",
+            "-n",
+            "4",
+            "--transport",
+            "udp",
+            "--loss",
+            "0.2",
+            "--kill",
+            "3@50ms",
+        ])
+        .with_demo(&[
+            "cluster",
+            "last_voting",
+            "-n",
+            "3",
+            "--transport",
+            "tcp",
+            "--kill",
+            "0@0ms",
+            "--html",
+            "heardof-demo.html",
+        ]);
     newcomer(published(benched(registry)))
 }
 
@@ -165,11 +205,23 @@ fn benched(registry: Registry) -> Registry {
     fn digest(decision: &Option<Value>) -> u64 {
         decision.map_or(0, |(a, b)| a ^ b)
     }
-    let registry = registry.with_bench(Benched::new::<SlotVoting<Value>>("slot_voting", LEADER, input, |p| digest(&p.decision)));
+    let registry =
+        registry.with_bench(Benched::new::<SlotVoting<Value>>("slot_voting", LEADER, input, |p| {
+            digest(&p.decision)
+        }));
     #[cfg(not(debug_assertions))]
     let registry = registry
-        .with_bench(Benched::new::<LastVoting<Value>>("last_voting", LEADER, input, |p| digest(&p.decision)))
-        .with_bench(Benched::new::<OneThirdRule<Value>>("one_third_rule", &[], input, |p| digest(&p.decision)))
-        .with_bench(Benched::new::<heardof_algorithms::Hotstuff<Value>>("hotstuff", &[], input, |p| digest(&p.decision)));
+        .with_bench(Benched::new::<LastVoting<Value>>("last_voting", LEADER, input, |p| {
+            digest(&p.decision)
+        }))
+        .with_bench(Benched::new::<OneThirdRule<Value>>("one_third_rule", &[], input, |p| {
+            digest(&p.decision)
+        }))
+        .with_bench(Benched::new::<heardof_algorithms::Hotstuff<Value>>(
+            "hotstuff",
+            &[],
+            input,
+            |p| digest(&p.decision),
+        ));
     registry
 }

@@ -3,7 +3,8 @@
 use heardof::prelude::*;
 
 /// What is wrong.
-pub const WHY: &str = "a lock is never released: correct validators lock on different blocks, and no quorum of them can prepare one again";
+pub const WHY: &str = "a lock is never released: correct validators lock on different blocks, and \
+                       no quorum of them can prepare one again";
 
 /// How many validators may be faulty.
 #[derive(Data)]
@@ -18,8 +19,8 @@ pub fn quorum(count: usize, n: usize, f: usize) -> bool {
     2 * count > n + f
 }
 
-/// A validator that keeps its lock for ever [Saltini, Hyland-Wood, Correctness analysis of IBFT, arXiv:1901.07160]. IBFT 2.0 lets a
-/// prepared certificate of a later round replace it.
+/// A validator that keeps its lock for ever [Saltini, Hyland-Wood, Correctness analysis of IBFT,
+/// arXiv:1901.07160]. IBFT 2.0 lets a prepared certificate of a later round replace it.
 #[derive(State)]
 #[parameters(Faulty)]
 pub struct IbftDeadlock<V> {
@@ -53,10 +54,15 @@ pub struct PrePrepare;
 impl<V: Value + Ord> Round<IbftDeadlock<V>> for PrePrepare {
     type Message = V;
     fn send(p: &IbftDeadlock<V>, ctx: &Context<Faulty>) -> Outbox<V> {
-        if ctx.is_coordinator() { broadcast(p.lock.clone().unwrap_or(p.input.clone())) } else { silent() }
+        if ctx.is_coordinator() {
+            broadcast(p.lock.clone().unwrap_or(p.input.clone()))
+        } else {
+            silent()
+        }
     }
     fn update(p: &mut IbftDeadlock<V>, mailbox: &Mailbox<V>, ctx: &Context<Faulty>) {
-        p.vote = mailbox.from(ctx.coordinator()).cloned().filter(|v| p.lock.is_none() || p.lock.is(v));
+        p.vote =
+            mailbox.from(ctx.coordinator()).cloned().filter(|v| p.lock.is_none() || p.lock.is(v));
     }
 }
 
@@ -70,7 +76,10 @@ impl<V: Value + Ord> Round<IbftDeadlock<V>> for Prepare {
         broadcast_some(&p.vote)
     }
     fn update(p: &mut IbftDeadlock<V>, mailbox: &Mailbox<V>, ctx: &Context<Faulty>) {
-        p.vote = p.vote.clone().filter(|v| quorum(mailbox.count(|m| m == v), ctx.n(), ctx.parameters().f));
+        p.vote = p
+            .vote
+            .clone()
+            .filter(|v| quorum(mailbox.count(|m| m == v), ctx.n(), ctx.parameters().f));
         p.lock = p.vote.clone().or(p.lock.clone());
     }
 }
@@ -104,11 +113,16 @@ impl<V: Value + Ord> IbftDeadlock<V> {
     /// No two validators finalise different blocks.
     #[property]
     pub fn agreement(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].decision.is_none() || s[j].decision.is_none() || s[i].decision == s[j].decision)
+        s.forall_pairs(|i, j| {
+            s[i].decision.is_none() || s[j].decision.is_none() || s[i].decision == s[j].decision
+        })
     }
-    /// Faulty validators may fall silent, so a quorum of correct ones must remain able to prepare one block.
+    /// Faulty validators may fall silent, so a quorum of correct ones must remain able to prepare
+    /// one block.
     #[property]
     pub fn can_proceed(s: &System<Self>) -> bool {
-        s.exists_value(|v| quorum(s.count(|i| s[i].lock.is_none() || s[i].lock.is(v)), s.n(), s.parameters().f))
+        s.exists_value(|v| {
+            quorum(s.count(|i| s[i].lock.is_none() || s[i].lock.is(v)), s.n(), s.parameters().f)
+        })
     }
 }

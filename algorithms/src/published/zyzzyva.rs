@@ -4,7 +4,8 @@ use heardof::prelude::*;
 use heardof::signatures::{Certificate, Signed, SigningKey};
 
 /// What is wrong.
-pub const WHY: &str = "in a view change a commit certificate overrides f + 1 executions of a later view, and a completed request is lost";
+pub const WHY: &str = "in a view change a commit certificate overrides f + 1 executions of a \
+                       later view, and a completed request is lost";
 
 /// How many replicas may be faulty.
 #[derive(Data)]
@@ -33,10 +34,11 @@ pub struct Report<V> {
     pub fresh: V,
 }
 
-/// A replica with the published view change [Abraham et al., Revisiting fast practical Byzantine fault tolerance, arXiv:1712.01367]. A
-/// safe one ranks certificates and executions by their views.
+/// A replica with the published view change [Abraham et al., Revisiting fast practical Byzantine
+/// fault tolerance, arXiv:1712.01367]. A safe one ranks certificates and executions by their views.
 ///
-/// Clients are not modelled. Their commit certificates reach only faulty replicas, and each replica completes a request as a client does.
+/// Clients are not modelled. Their commit certificates reach only faulty replicas, and each replica
+/// completes a request as a client does.
 #[derive(State)]
 #[parameters(Faulty)]
 pub struct Zyzzyva<V: Value + Ord> {
@@ -63,7 +65,8 @@ impl<V: Value + Ord> Process for Zyzzyva<V> {
     }
 }
 
-/// A replica that has n − f reports, with that of the primary, executes the request that they demand.
+/// A replica that has n − f reports, with that of the primary, executes the request that they
+/// demand.
 pub struct Order;
 
 #[round]
@@ -78,9 +81,15 @@ impl<V: Value + Ord> Round<Zyzzyva<V>> for Order {
         if let Some(primary) = mailbox.from(ctx.coordinator())
             && mailbox.len() + f >= ctx.n()
         {
-            let certified = mailbox.map(|m| m.certificate.clone()).max().map(|certificate| certificate.value().request.clone());
+            let certified = mailbox
+                .map(|m| m.certificate.clone())
+                .max()
+                .map(|certificate| certificate.value().request.clone());
             let executed = mailbox.map(|m| m.executed.clone());
-            let common = executed.most_often().filter(|request| executed.count(|other| other == *request) > f).cloned();
+            let common = executed
+                .most_often()
+                .filter(|request| executed.count(|other| other == *request) > f)
+                .cloned();
             // The mistake: the certificate wins, whatever its view is.
             let request = certified.or(common).unwrap_or(primary.fresh.clone());
             p.response = Some(p.key.sign(Response { view: ctx.phase(), request }, ctx));
@@ -115,7 +124,8 @@ impl<V: Value + Ord> Zyzzyva<V> {
     pub fn enough(n: usize, faulty: &Faulty) -> bool {
         n == 3 * faulty.f + 1 && faulty.f > 0
     }
-    /// Keeps the search small: the first primary is faulty, and all correct replicas have the same request.
+    /// Keeps the search small: the first primary is faulty, and all correct replicas have the same
+    /// request.
     #[initial]
     pub fn published_scenario(s: &System<Self>) -> bool {
         s.forall(|i| i != s.coordinator()) && s.forall_pairs(|i, j| s[i].input == s[j].input)
@@ -123,6 +133,8 @@ impl<V: Value + Ord> Zyzzyva<V> {
     /// No two completed requests differ.
     #[property]
     pub fn agreement(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].decision.is_none() || s[j].decision.is_none() || s[i].decision == s[j].decision)
+        s.forall_pairs(|i, j| {
+            s[i].decision.is_none() || s[j].decision.is_none() || s[i].decision == s[j].decision
+        })
     }
 }

@@ -1,7 +1,9 @@
-//! What the replicas of other libraries share: the command line, an event loop, a write-ahead log and the state.
+//! What the replicas of other libraries share: the command line, an event loop, a write-ahead log
+//! and the state.
 //!
-//! A client sends `length 4 │ id 8 │ payload`, in little endian; the length counts the id and the payload. The reply is the id, once a
-//! majority has the command and the leader has applied it. [`ASK_LEADER`] and [`ASK_DIGEST`] are the ids of two questions.
+//! A client sends `length 4 │ id 8 │ payload`, in little endian; the length counts the id and the
+//! payload. The reply is the id, once a majority has the command and the leader has applied it.
+//! [`ASK_LEADER`] and [`ASK_DIGEST`] are the ids of two questions.
 
 pub mod net;
 pub mod wal;
@@ -49,7 +51,8 @@ pub struct NodeArgs {
 impl NodeArgs {
     /// The write-ahead log, if the mode has one.
     pub fn wal(&self) -> Option<wal::Wal> {
-        (self.mode == Mode::Fsync).then(|| wal::Wal::open(&self.dir, "wal").expect("the data directory is writable"))
+        (self.mode == Mode::Fsync)
+            .then(|| wal::Wal::open(&self.dir, "wal").expect("the data directory is writable"))
     }
 }
 
@@ -63,7 +66,9 @@ pub struct Fold {
 impl Fold {
     #[inline]
     pub fn apply(&mut self, payload: &[u8]) {
-        let mix = |fold: u64, word: [u8; 8]| (fold ^ u64::from_le_bytes(word)).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        let mix = |fold: u64, word: [u8; 8]| {
+            (fold ^ u64::from_le_bytes(word)).wrapping_mul(0x9e37_79b9_7f4a_7c15)
+        };
         let (words, rest) = payload.as_chunks();
         self.count += 1;
         self.fold = words.iter().copied().fold(self.fold ^ payload.len() as u64, mix);

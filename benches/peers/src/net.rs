@@ -1,4 +1,5 @@
-//! A single-threaded, level-triggered epoll loop, with one TCP connection for each pair of replicas and any number of clients.
+//! A single-threaded, level-triggered epoll loop, with one TCP connection for each pair of replicas
+//! and any number of clients.
 //!
 //! Each turn handles everything that has arrived, and then writes once to each connection.
 
@@ -61,7 +62,14 @@ impl Net {
         listener.set_nonblocking(true)?;
         let epoll = epoll::create(epoll::CreateFlags::CLOEXEC)?;
         epoll::add(&epoll, &listener, EventData::new_u64(LISTENER), EventFlags::IN)?;
-        let mut net = Net { epoll, events: Vec::with_capacity(64), connections: vec![], links: vec![usize::MAX; n + 1], listener, me };
+        let mut net = Net {
+            epoll,
+            events: Vec::with_capacity(64),
+            connections: vec![],
+            links: vec![usize::MAX; n + 1],
+            listener,
+            me,
+        };
         for id in 1..me {
             let deadline = Instant::now() + CONNECT_TIMEOUT;
             let mut socket = loop {
@@ -106,7 +114,11 @@ impl Net {
     /// Queues a message for a replica. `body` writes it directly into the send buffer.
     #[inline]
     pub fn send(&mut self, to: u64, body: impl FnOnce(&mut Vec<u8>)) {
-        let Some(Some(Connection { output, .. })) = self.connections.get_mut(self.links[to as usize]) else { return };
+        let Some(Some(Connection { output, .. })) =
+            self.connections.get_mut(self.links[to as usize])
+        else {
+            return;
+        };
         let start = output.len();
         output.extend_from_slice(&[0; 4]);
         body(output);
@@ -117,7 +129,9 @@ impl Net {
     /// Queues a reply for a client.
     #[inline]
     pub fn reply(&mut self, connection: u32, id: u64) {
-        if let Some(Some(Connection { kind: Kind::Client, output, .. })) = self.connections.get_mut(connection as usize) {
+        if let Some(Some(Connection { kind: Kind::Client, output, .. })) =
+            self.connections.get_mut(connection as usize)
+        {
             output.extend_from_slice(&id.to_le_bytes());
         }
     }
@@ -138,14 +152,26 @@ impl Net {
         });
         epoll::add(&self.epoll, &socket, EventData::new_u64(index as u64), EventFlags::IN)?;
         let (input, output) = (vec![0; BUFFER_BYTES], Vec::with_capacity(BUFFER_BYTES));
-        self.connections[index] = Some(Connection { socket, kind, input, filled: 0, output, written: 0, awaits_writable: false });
+        self.connections[index] = Some(Connection {
+            socket,
+            kind,
+            input,
+            filled: 0,
+            output,
+            written: 0,
+            awaits_writable: false,
+        });
         Ok(index)
     }
 
     fn poll(&mut self, timeout: Duration, node: &mut impl Node) {
         self.events.clear();
         // After an interrupted wait there are no events.
-        let _ = epoll::wait(&self.epoll, spare_capacity(&mut self.events), timeout.try_into().ok().as_ref());
+        let _ = epoll::wait(
+            &self.epoll,
+            spare_capacity(&mut self.events),
+            timeout.try_into().ok().as_ref(),
+        );
         for k in 0..self.events.len() {
             let Event { flags, data, .. } = self.events[k];
             if data.u64() == LISTENER {
@@ -201,7 +227,9 @@ impl Connection {
             let (id, payload) = frame.split_first_chunk().ok_or(ErrorKind::InvalidData)?;
             match u64::from_le_bytes(*id) {
                 ASK_DIGEST => self.output.extend(node.digest().to_le_bytes()),
-                ASK_LEADER => self.output.extend(if node.is_leader() { ASK_LEADER } else { NOT_LEADER }.to_le_bytes()),
+                ASK_LEADER => self
+                    .output
+                    .extend(if node.is_leader() { ASK_LEADER } else { NOT_LEADER }.to_le_bytes()),
                 id => node.on_client(index as u32, id, payload),
             }
         }

@@ -18,7 +18,12 @@ pub struct Wal {
 impl Wal {
     pub fn open(dir: &Path, name: &str) -> std::io::Result<Wal> {
         std::fs::create_dir_all(dir)?;
-        let file = OpenOptions::new().create(true).truncate(true).read(true).write(true).open(dir.join(name))?;
+        let file = OpenOptions::new()
+            .create(true)
+            .truncate(true)
+            .read(true)
+            .write(true)
+            .open(dir.join(name))?;
         let mut w = Wal { file, buf: Vec::with_capacity(1 << 20), off: 0, end: 0 };
         w.extend()?;
         Ok(w)

@@ -1,7 +1,8 @@
-//! The derived operations. The typed program contains their expansions into primitives, so no tool has to know them.
+//! The derived operations. The typed program contains their expansions into primitives, so no tool
+//! has to know them.
 //!
-//! The rows have the form of those in `table.rs`. The only effect is `ASSIGNS`: the receiver is `&mut self`. The expansions are in
-//! `heardof-core`, in `ir/typed/expand`.
+//! The rows have the form of those in `table.rs`. The only effect is `ASSIGNS`: the receiver is
+//! `&mut self`. The expansions are in `heardof-core`, in `ir/typed/expand`.
 
 use crate::Bound::{Collects, Iterable, Number, Ordered, Same, Storable};
 use crate::Parameter::{Arg, Array, Closure};

@@ -2,7 +2,8 @@
 
 use std::ops::{BitOr, BitOrAssign};
 
-/// A set of effects. Those of an expression include those of its parts and of the functions that it calls.
+/// A set of effects. Those of an expression include those of its parts and of the functions that it
+/// calls.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Effects(u32);
 
@@ -51,7 +52,8 @@ impl Effects {
     pub const NATIVE: Effects = Effects(1 << 19);
     /// Takes an arbitrary element of a set. Only `update` may, and not inside a closure.
     pub const CHOICE: Effects = Effects(1 << 20);
-    /// Lets the adversary choose the coordinator. Only `coordinator` may, with nothing else in its body.
+    /// Lets the adversary choose the coordinator. Only `coordinator` may, with nothing else in its
+    /// body.
     pub const ANY_COORDINATOR: Effects = Effects(1 << 21);
     /// Every effect: what a `#[native]` function may do.
     pub const ALL: Effects = Effects(u32::MAX);

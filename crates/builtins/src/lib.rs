@@ -1,9 +1,10 @@
-//! The built-in operations of the language. Each is declared once, with its Rust signature and its effects: a primitive in
-//! `table.rs`, an operation that expands to primitives in `derived.rs`.
+//! The built-in operations of the language. Each is declared once, with its Rust signature and its
+//! effects: a primitive in `table.rs`, an operation that expands to primitives in `derived.rs`.
 //!
-//! The macros and the reader take names and arities from here, type inference takes the signatures, the analyses take the effects, and
-//! the campaign generates calls from the rows. The evaluator and the prover match on [`Builtin`] without a wildcard, so the compiler
-//! names a missing case. For that reason the enums are exhaustive, and this crate has no stable API.
+//! The macros and the reader take names and arities from here, type inference takes the signatures,
+//! the analyses take the effects, and the campaign generates calls from the rows. The evaluator and
+//! the prover match on [`Builtin`] without a wildcard, so the compiler names a missing case. For
+//! that reason the enums are exhaustive, and this crate has no stable API.
 //!
 //! ```
 //! use heardof_builtins::{Builtin, Effects, HeardOfOp, Owner};
@@ -27,9 +28,11 @@ pub use signature::{Bound, Parameter, Signature, Type};
 pub use table::*;
 
 impl Builtin {
-    /// Whether users call it by its name. The others have syntax, or occur only in mutants and expansions.
+    /// Whether users call it by its name. The others have syntax, or occur only in mutants and
+    /// expansions.
     pub const fn is_public(self) -> bool {
-        !self.signature().is_reserved() && !matches!(self, Builtin::Mailbox(MailboxOp::MostOftenLargest | MailboxOp::MinByKey))
+        !self.signature().is_reserved()
+            && !matches!(self, Builtin::Mailbox(MailboxOp::MostOftenLargest | MailboxOp::MinByKey))
     }
 }
 

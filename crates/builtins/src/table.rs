@@ -1,7 +1,9 @@
-//! The primitive operations, which the evaluator and the prover implement: one row each, grouped by the type of the receiver.
+//! The primitive operations, which the evaluator and the prover implement: one row each, grouped by
+//! the type of the receiver.
 //!
-//! A row is `Variant "name" (parameters) -> result, [bounds], [effects];`. Both lists are mandatory. A name that begins with `$` is
-//! reserved: the source has syntax for the operation, or only expansions of [`Derived`](crate::Derived) operations use it.
+//! A row is `Variant "name" (parameters) -> result, [bounds], [effects];`. Both lists are
+//! mandatory. A name that begins with `$` is reserved: the source has syntax for the operation, or
+//! only expansions of [`Derived`](crate::Derived) operations use it.
 
 use crate::Bound::{Known, Lattice, Number, Ordered, Same, Storable};
 use crate::Parameter::{Arg, Array, Closure};
@@ -235,7 +237,8 @@ table! {
         Sorted "$sorted" (Closure(&[Ref(&A)], B)) -> Seq(&A), [Ordered(B)], [];
     }
 
-    /// The start of an iterator chain. Sets, maps and mailboxes yield in ascending order of their keys.
+    /// The start of an iterator chain. Sets, maps and mailboxes yield in ascending order of their
+    /// keys.
     Source(SourceOp) on None => {
         Range "$range" (Arg(A), Arg(A)) -> Iter(&A), [Number(A)], [];
         RangeInclusive "$range-inclusive" (Arg(A), Arg(A)) -> Iter(&A), [Number(A)], [];
@@ -263,8 +266,8 @@ table! {
         FlatMap "$flat-map" (Closure(&[A], Iter(&B))) -> Iter(&B), [], [];
     }
 
-    /// The end of an iterator chain. Of equal keys, `max_by_key` returns the last and `min_by_key` the first. `$to-map` keeps the first
-    /// value of a key.
+    /// The end of an iterator chain. Of equal keys, `max_by_key` returns the last and `min_by_key`
+    /// the first. `$to-map` keeps the first value of a key.
     Consumer(ConsumerOp) on Some(Iter(&A)) => {
         All "all" (Closure(&[A], Bool)) -> Bool, [], [];
         Any "any" (Closure(&[A], Bool)) -> Bool, [], [];

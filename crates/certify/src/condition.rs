@@ -1,9 +1,11 @@
 //! Checks that a certificate proves the intended condition.
 //!
-//! A certificate with other assumptions may be flawless and still prove nothing about the algorithm. So the caller derives the condition
-//! from the algorithm again, and the certificate may assume only the assumptions of that condition, or pieces of them.
+//! A certificate with other assumptions may be flawless and still prove nothing about the
+//! algorithm. So the caller derives the condition from the algorithm again, and the certificate may
+//! assume only the assumptions of that condition, or pieces of them.
 //!
-//! Worked example: `∀i. if c(i) then x_(i) = v else x_(i) = x(i)` has the pieces `∀i. ¬c(i) ∨ x_(i) = v` and `∀i. c(i) ∨ x_(i) = x(i)`.
+//! Worked example: `∀i. if c(i) then x_(i) = v else x_(i) = x(i)` has the pieces
+//! `∀i. ¬c(i) ∨ x_(i) = v` and `∀i. c(i) ∨ x_(i) = x(i)`.
 
 use crate::Checker;
 use crate::sorts::Names;
@@ -24,22 +26,34 @@ impl Expected {
             let parts = std::iter::once(formula.clone()).chain(pieces(formula));
             parts.map(|part| (label.clone(), part)).collect::<Vec<_>>()
         };
-        let may_assume = condition.labels.iter().zip(&condition.assumptions).flat_map(all).collect();
+        let may_assume =
+            condition.labels.iter().zip(&condition.assumptions).flat_map(all).collect();
         Expected { name: condition.accepted.condition, names: condition.clauses.names, may_assume }
     }
     /// Whether it is the condition's name.
     pub(crate) fn name(&self, found: &str) -> Result<(), String> {
-        if self.name == found { Ok(()) } else { Err(format!("this is a certificate of `{found}`, not of `{}`", self.name)) }
+        if self.name == found {
+            Ok(())
+        } else {
+            Err(format!("this is a certificate of `{found}`, not of `{}`", self.name))
+        }
     }
-    /// Whether a symbol of the condition has the sorts that it has there. Other symbols are free: nothing is assumed about them.
+    /// Whether a symbol of the condition has the sorts that it has there. Other symbols are free:
+    /// nothing is assumed about them.
     pub(crate) fn symbol(&self, name: &str, found: &Names) -> Result<(), String> {
-        let same = self.names.symbols.get(name).is_none_or(|sorts| found.symbols.get(name) == Some(sorts));
+        let same =
+            self.names.symbols.get(name).is_none_or(|sorts| found.symbols.get(name) == Some(sorts));
         if same { Ok(()) } else { Err(format!("`{name}` has different sorts in the condition")) }
     }
     /// Whether the condition assumes it under this name.
     pub(crate) fn assumption(&self, label: &str, formula: &Term) -> Result<(), String> {
-        let known = self.may_assume.iter().any(|(called, known)| called == label && known == formula);
-        if known { Ok(()) } else { Err(format!("the condition does not assume this formula as {label}")) }
+        let known =
+            self.may_assume.iter().any(|(called, known)| called == label && known == formula);
+        if known {
+            Ok(())
+        } else {
+            Err(format!("the condition does not assume this formula as {label}"))
+        }
     }
 }
 
@@ -47,10 +61,16 @@ impl Expected {
 fn pieces(formula: &Term) -> Vec<Term> {
     match (&*formula.head, &formula.list[..]) {
         ("and", parts) => parts.iter().flat_map(pieces).collect(),
-        ("forall", [binders @ .., body]) => pieces(body).into_iter().map(|piece| quantify(true, binders, piece)).collect(),
+        ("forall", [binders @ .., body]) => {
+            pieces(body).into_iter().map(|piece| quantify(true, binders, piece)).collect()
+        }
         ("ite", [c, a, b]) => {
             let under = |guard: Term| move |piece| junction(false, vec![guard.clone(), piece]);
-            pieces(a).into_iter().map(under(not(c.clone()))).chain(pieces(b).into_iter().map(under(c.clone()))).collect()
+            pieces(a)
+                .into_iter()
+                .map(under(not(c.clone())))
+                .chain(pieces(b).into_iter().map(under(c.clone())))
+                .collect()
         }
         _ => vec![formula.clone()],
     }

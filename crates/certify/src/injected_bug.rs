@@ -1,4 +1,5 @@
-//! A bug to inject, which the campaign of random algorithms has to find (`testing/canaries`). This crate depends on no other, so it has its own switch.
+//! A bug to inject, which the campaign of random algorithms has to find (`testing/canaries`). This
+//! crate depends on no other, so it has its own switch.
 
 #[cfg(feature = "canaries")]
 use std::sync::atomic::{AtomicBool, Ordering};

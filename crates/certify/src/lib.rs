@@ -1,23 +1,29 @@
 //! The independent checker of proofs.
 //!
-//! A certificate has a condition (assumptions, the negated goal among them) and the steps of a refutation. Nothing in it is trusted:
+//! A certificate has a condition (assumptions, the negated goal among them) and the steps of a
+//! refutation. Nothing in it is trusted:
 //!
-//! 1. `term`, `sorts`: every term is read with its sorts; an unknown word is an error; `condition`: the assumptions are those of the
-//!    condition that was to be proved;
-//! 2. `normal`, `clauses`: the clauses are derived from the assumptions again; sets that these do not mention may be defined;
-//! 3. here: every ground formula is built, as an instance of a clause, a trivial fact on cardinalities, or by the counting rule below;
+//! 1. `term`, `sorts`: every term is read with its sorts; an unknown word is an error; `condition`:
+//!    the assumptions are those of the condition that was to be proved;
+//! 2. `normal`, `clauses`: the clauses are derived from the assumptions again; sets that these do
+//!    not mention may be defined;
+//! 3. here: every ground formula is built, as an instance of a clause, a trivial fact on
+//!    cardinalities, or by the counting rule below;
 //! 4. `script`: the solver confirms every lemma, and that the ground formulas have no model.
 //!
-//! **The counting rule.** For sets S of processes, integers a and b, and pairwise distinct elements E,
+//! **The counting rule.** For sets S of processes, integers a and b, and pairwise distinct elements
+//! E,
 //!
 //! ```text
 //! Σ a·|S| + Σ_{e ∈ E} (b − Σ a·[e ∈ S]) ≤ b·n   ∨   some w outside E has Σ a·[w ∈ S] > b
 //! ```
 //!
-//! because each element of E contributes its own sum and each other one at most b, or one exceeds it. The number of values is not bounded
-//! by n: for finite sets of values the rule holds with b = 0, as an element in none of the sets contributes nothing. A lemma without
-//! witness replaces the second disjunct by the negation of its guards: the solver confirms that under the guards the clauses exclude such
-//! an element (`any`, of which nothing else is known). A lemma with a witness names the element by a constant that occurs nowhere before.
+//! because each element of E contributes its own sum and each other one at most b, or one exceeds
+//! it. The number of values is not bounded by n: for finite sets of values the rule holds with b =
+//! 0, as an element in none of the sets contributes nothing. A lemma without witness replaces the
+//! second disjunct by the negation of its guards: the solver confirms that under the guards the
+//! clauses exclude such an element (`any`, of which nothing else is known). A lemma with a witness
+//! names the element by a constant that occurs nowhere before.
 //!
 //! Worked example, two majorities meet:
 //!
@@ -33,8 +39,8 @@
 //! (counting ((1 A) (1 B)) 1 (exact) (guards) (witness) (context (2 (any))))
 //! ```
 //!
-//! Sets of values are taken to be finite; images get a clause that says how many elements they have at most (`clauses`). No code is
-//! shared with the prover.
+//! Sets of values are taken to be finite; images get a clause that says how many elements they have
+//! at most (`clauses`). No code is shared with the prover.
 
 mod clauses;
 mod condition;
@@ -80,7 +86,11 @@ pub struct Rejected {
 
 impl fmt::Display for Rejected {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.line == 0 { f.write_str(&self.why) } else { write!(f, "line {}: {}", self.line, self.why) }
+        if self.line == 0 {
+            f.write_str(&self.why)
+        } else {
+            write!(f, "line {}: {}", self.line, self.why)
+        }
     }
 }
 impl std::error::Error for Rejected {}
@@ -93,13 +103,19 @@ pub fn check(certificate: &str, solver: &dyn Solver) -> Result<Accepted, Rejecte
     Checker::new(None).read(certificate)?.conclude(solver)
 }
 
-/// Checks that it is a certificate of this condition, which is written like a certificate without steps. A certificate may assume less:
-/// some of the assumptions, or pieces of them.
+/// Checks that it is a certificate of this condition, which is written like a certificate without
+/// steps. A certificate may assume less: some of the assumptions, or pieces of them.
 ///
 /// # Errors
 /// The first reason not to believe it.
-pub fn check_condition(certificate: &str, condition: &str, solver: &dyn Solver) -> Result<Accepted, Rejected> {
-    let condition = Checker::new(None).read(condition).map_err(|r| Rejected { line: 0, why: format!("in the condition itself, {r}") })?;
+pub fn check_condition(
+    certificate: &str,
+    condition: &str,
+    solver: &dyn Solver,
+) -> Result<Accepted, Rejected> {
+    let condition = Checker::new(None)
+        .read(condition)
+        .map_err(|r| Rejected { line: 0, why: format!("in the condition itself, {r}") })?;
     Checker::new(Some(Expected::new(condition))).read(certificate)?.conclude(solver)
 }
 
@@ -107,18 +123,34 @@ pub fn check_condition(certificate: &str, condition: &str, solver: &dyn Solver) 
 ///
 /// # Errors
 /// When the directory or a file cannot be read.
-pub fn check_directory(directory: &Path, solver: &dyn Solver) -> std::io::Result<Vec<(PathBuf, Result<Accepted, Rejected>)>> {
-    let entries = std::fs::read_dir(directory)?.map(|entry| entry.map(|e| e.path())).collect::<std::io::Result<Vec<PathBuf>>>()?;
-    let mut files: Vec<PathBuf> = entries.into_iter().filter(|path| path.extension().is_some_and(|e| e == "cert")).collect();
+pub fn check_directory(
+    directory: &Path,
+    solver: &dyn Solver,
+) -> std::io::Result<Vec<(PathBuf, Result<Accepted, Rejected>)>> {
+    let entries = std::fs::read_dir(directory)?
+        .map(|entry| entry.map(|e| e.path()))
+        .collect::<std::io::Result<Vec<PathBuf>>>()?;
+    let mut files: Vec<PathBuf> =
+        entries.into_iter().filter(|path| path.extension().is_some_and(|e| e == "cert")).collect();
     files.sort();
-    files.into_iter().map(|path| Ok((path.clone(), check(&std::fs::read_to_string(path)?, solver)))).collect()
+    files
+        .into_iter()
+        .map(|path| Ok((path.clone(), check(&std::fs::read_to_string(path)?, solver))))
+        .collect()
 }
 
 /// The kinds of line, in the order in which they come.
-const STAGES: [&[&str]; 6] =
-    [&["certificate"], &["condition"], &["declare"], &["assume"], &["define"], &["instance", "trivial", "counting"]];
+const STAGES: [&[&str]; 6] = [
+    &["certificate"],
+    &["condition"],
+    &["declare"],
+    &["assume"],
+    &["define"],
+    &["instance", "trivial", "counting"],
+];
 const DECLARE: usize = 2;
-/// From here on the clauses of the assumptions are known. Definitions bring more of them, and symbols; no step may have used their names.
+/// From here on the clauses of the assumptions are known. Definitions bring more of them, and
+/// symbols; no step may have used their names.
 const DEFINE: usize = 4;
 
 /// What was read so far.
@@ -154,7 +186,10 @@ impl Checker {
     }
 
     fn expression(&mut self, line: usize, text: &Term) -> Result<(), String> {
-        let stage = STAGES.iter().position(|words| words.contains(&&*text.head)).ok_or(format!("`{}` is not known", text.head))?;
+        let stage = STAGES
+            .iter()
+            .position(|words| words.contains(&&*text.head))
+            .ok_or(format!("`{}` is not known", text.head))?;
         if stage < self.stage || (self.stage < DECLARE && stage > self.stage) {
             return Err(format!("`{}` does not belong here", text.head));
         }
@@ -170,9 +205,16 @@ impl Checker {
                 return self.expected.as_ref().map_or(Ok(()), |e| e.name(&self.accepted.condition));
             }
             ("declare", [name, arguments, result]) => {
-                let arguments = arguments.items().iter().map(sorts::sort).collect::<Result<Vec<Term>, String>>()?;
+                let arguments = arguments
+                    .items()
+                    .iter()
+                    .map(sorts::sort)
+                    .collect::<Result<Vec<Term>, String>>()?;
                 self.clauses.names.declare(&name.head, arguments, sorts::sort(result)?)?;
-                return self.expected.as_ref().map_or(Ok(()), |e| e.symbol(&name.head, &self.clauses.names));
+                return self
+                    .expected
+                    .as_ref()
+                    .map_or(Ok(()), |e| e.symbol(&name.head, &self.clauses.names));
             }
             ("assume", [label, formula]) => {
                 let formula = self.closed(formula, "Bool")?;
@@ -185,17 +227,30 @@ impl Checker {
                 // That a set has no element is not assumed: the formula only names it.
                 let empty = raw("=", vec![raw("card", vec![set.clone()]), word("0")]);
                 let binders = parameters.items();
-                let named = if binders.is_empty() { empty } else { raw("forall", vec![parameters.clone(), empty]) };
+                let named = if binders.is_empty() {
+                    empty
+                } else {
+                    raw("forall", vec![parameters.clone(), empty])
+                };
                 let named = self.closed(&named, "Bool")?;
-                return if named.has(ANY) { Err(UNKNOWN.into()) } else { self.clauses.name_sets(&named) };
+                return if named.has(ANY) {
+                    Err(UNKNOWN.into())
+                } else {
+                    self.clauses.name_sets(&named)
+                };
             }
             ("instance", [number, terms]) => self.instance(number, terms)?,
             ("trivial", [set]) => self.trivial(set, None)?,
             ("trivial", [set, element]) => self.trivial(set, Some(element))?,
             ("counting", [sets, bound, exact, guards, witness, context])
-                if [exact, guards, witness, context].map(|t| &*t.head) == ["exact", "guards", "witness", "context"] =>
+                if [exact, guards, witness, context].map(|t| &*t.head)
+                    == ["exact", "guards", "witness", "context"] =>
             {
-                self.counting(line, (sets, bound), [exact, guards, witness, context].map(|t| &t.list[..]))?
+                self.counting(
+                    line,
+                    (sets, bound),
+                    [exact, guards, witness, context].map(|t| &t.list[..]),
+                )?
             }
             _ => return Err(format!("`{}` has the wrong arguments", text.head)),
         };
@@ -217,12 +272,18 @@ impl Checker {
     }
 
     fn instance(&mut self, number: &Term, terms: &Term) -> Result<Term, String> {
-        let number = number.int().and_then(|k| usize::try_from(k).ok()).ok_or("expected a clause number")?;
-        let at = terms.items().iter().map(|t| self.clauses.names.read(t, &mut Vec::new())).collect::<Result<Vec<Term>, String>>()?;
+        let number =
+            number.int().and_then(|k| usize::try_from(k).ok()).ok_or("expected a clause number")?;
+        let at = terms
+            .items()
+            .iter()
+            .map(|t| self.clauses.names.read(t, &mut Vec::new()))
+            .collect::<Result<Vec<Term>, String>>()?;
         self.clauses.instance(number, &at)
     }
 
-    /// `0 ≤ |S| ≤ n`; with an element, `e ∈ S ⇒ |S| ≥ 1` and `e ∉ S ⇒ |S| < n`. Of values there may be more than n.
+    /// `0 ≤ |S| ≤ n`; with an element, `e ∈ S ⇒ |S| ≥ 1` and `e ∉ S ⇒ |S| < n`. Of values there may
+    /// be more than n.
     fn trivial(&mut self, set: &Term, element: Option<&Term>) -> Result<Term, String> {
         let set = self.clauses.names.read(set, &mut Vec::new())?;
         let sort = self.clauses.names.sort(&set);
@@ -233,16 +294,26 @@ impl Checker {
             Some(element) => {
                 let element = self.closed(element, &sort.head)?;
                 let inside = self.member(&element, &set);
-                let (some, not_all) = (make("<", vec![int(0), card.clone()]), make("<", vec![card, word("n")]));
-                (junction(false, vec![not(inside.clone()), some]), junction(false, vec![inside, not_all]))
+                let (some, not_all) =
+                    (make("<", vec![int(0), card.clone()]), make("<", vec![card, word("n")]));
+                (
+                    junction(false, vec![not(inside.clone()), some]),
+                    junction(false, vec![inside, not_all]),
+                )
             }
         };
         Ok(if sort.is("Process") { junction(true, vec![lower, upper]) } else { lower })
     }
 
     /// The rule of this crate's header.
-    fn counting(&mut self, line: usize, (sets, bound): (&Term, &Term), parts: [&[Term]; 4]) -> Result<Term, String> {
-        let integer = |t: &Term| t.int().map(|_| t.clone()).ok_or(format!("`{}` is not an integer", t.head));
+    fn counting(
+        &mut self,
+        line: usize,
+        (sets, bound): (&Term, &Term),
+        parts: [&[Term]; 4],
+    ) -> Result<Term, String> {
+        let integer =
+            |t: &Term| t.int().map(|_| t.clone()).ok_or(format!("`{}` is not an integer", t.head));
         let bound = integer(bound)?;
         let [exact, guards, witness, context] = parts;
         let mut weighted = Vec::new();
@@ -251,28 +322,40 @@ impl Checker {
             let set = self.clauses.names.read(set, &mut Vec::new())?;
             weighted.push((integer(&word(&part.head))?, set));
         }
-        let sort = weighted.first().map_or(word("Process"), |(_, set)| self.clauses.names.sort(set));
+        let sort =
+            weighted.first().map_or(word("Process"), |(_, set)| self.clauses.names.sort(set));
         if weighted.iter().any(|(_, set)| self.clauses.names.sort(set) != sort) {
             return Err("the counted sets must have the same sort".into());
         }
         let sort = sorts::element(&sort).cloned().unwrap_or(sort);
         if !sort.is("Process") && (!bound.is("0") || witness.is_empty()) {
-            return Err("the number of values is unknown: a lemma on values needs the bound 0 and a witness".into());
+            return Err("the number of values is unknown: a lemma on values needs the bound 0 \
+                        and a witness"
+                .into());
         }
-        let (exact, mut guards) = (self.all_closed(exact, &sort.head)?, self.all_closed(guards, "Bool")?);
-        let mut sum: Vec<Term> = weighted.iter().map(|(a, set)| make("*", vec![a.clone(), make("card", vec![set.clone()])])).collect();
+        let (exact, mut guards) =
+            (self.all_closed(exact, &sort.head)?, self.all_closed(guards, "Bool")?);
+        let mut sum: Vec<Term> = weighted
+            .iter()
+            .map(|(a, set)| make("*", vec![a.clone(), make("card", vec![set.clone()])]))
+            .collect();
         for e in &exact {
             sum.extend([bound.clone(), make("*", vec![int(-1), self.weight(&weighted, e)])]);
         }
-        let mut formula = vec![make("<=", vec![make("+", sum), make("*", vec![bound.clone(), word("n")])])];
+        let mut formula =
+            vec![make("<=", vec![make("+", sum), make("*", vec![bound.clone(), word("n")])])];
         for (k, e) in exact.iter().enumerate() {
-            formula.extend(exact[k + 1..].iter().map(|other| make("=", vec![e.clone(), other.clone()])));
+            formula.extend(
+                exact[k + 1..].iter().map(|other| make("=", vec![e.clone(), other.clone()])),
+            );
         }
         formula.extend(guards.iter().cloned().map(not));
         match witness {
             [] => {
                 for part in context {
-                    let [terms] = &part.list[..] else { return Err("`(clause (terms))` is missing".into()) };
+                    let [terms] = &part.list[..] else {
+                        return Err("`(clause (terms))` is missing".into());
+                    };
                     guards.push(self.instance(&word(&part.head), terms)?);
                 }
                 guards.push(make("<", vec![bound, self.weight(&weighted, &word(ANY))]));
@@ -280,8 +363,11 @@ impl Checker {
             }
             [name] if guards.is_empty() && context.is_empty() => {
                 self.clauses.names.declare(&name.head, vec![], sort)?;
-                let mut found = vec![make("<", vec![bound, self.weight(&weighted, &word(&name.head))])];
-                found.extend(exact.iter().map(|e| not(make("=", vec![e.clone(), word(&name.head)]))));
+                let mut found =
+                    vec![make("<", vec![bound, self.weight(&weighted, &word(&name.head))])];
+                found.extend(
+                    exact.iter().map(|e| not(make("=", vec![e.clone(), word(&name.head)]))),
+                );
                 formula.push(junction(true, found));
             }
             _ => return Err("a lemma must have either guards and context, or one witness".into()),
@@ -291,32 +377,48 @@ impl Checker {
     }
     /// `Σ a·[e ∈ S]`.
     fn weight(&self, weighted: &[(Term, Term)], e: &Term) -> Term {
-        let part = |(a, set): &(Term, Term)| make("ite", vec![self.member(e, set), a.clone(), int(0)]);
+        let part =
+            |(a, set): &(Term, Term)| make("ite", vec![self.member(e, set), a.clone(), int(0)]);
         make("+", weighted.iter().map(part).collect())
     }
 
     /// One script for all queries and, at its end, for the ground formulas.
     fn conclude(mut self, solver: &dyn Solver) -> Result<Accepted, Rejected> {
         let mut script = script::preamble(&self.clauses.names);
-        let ground = |line: usize, formula: &Term| script::ground(formula).map_err(|why| Rejected { line, why });
+        let ground = |line: usize, formula: &Term| {
+            script::ground(formula).map_err(|why| Rejected { line, why })
+        };
         for (line, query) in &self.queries {
-            script += &format!("(push 1)\n(assert {})\n(check-sat)\n(pop 1)\n", ground(*line, query)?);
+            script +=
+                &format!("(push 1)\n(assert {})\n(check-sat)\n(pop 1)\n", ground(*line, query)?);
         }
         for (line, formula) in &self.formulas {
             script += &format!("(assert {})\n", ground(*line, formula)?);
         }
-        let answers = solver.run(&(script + "(check-sat)\n")).map_err(|why| Rejected { line: 0, why })?;
+        let answers =
+            solver.run(&(script + "(check-sat)\n")).map_err(|why| Rejected { line: 0, why })?;
         let mut answers = answers.split_whitespace();
-        let questions =
-            self.queries.iter().map(|(line, _)| (*line, "an element may exceed the bound")).chain([(0, "the steps do not suffice")]);
+        let questions = self
+            .queries
+            .iter()
+            .map(|(line, _)| (*line, "an element may exceed the bound"))
+            .chain([(0, "the steps do not suffice")]);
         for (line, doubt) in questions {
             match answers.next() {
                 Some("unsat") => {}
-                other => return Err(Rejected { line, why: format!("{doubt}: the solver answered {}", other.unwrap_or("nothing")) }),
+                other => {
+                    return Err(Rejected {
+                        line,
+                        why: format!("{doubt}: the solver answered {}", other.unwrap_or("nothing")),
+                    });
+                }
             }
         }
         if let Some(more) = answers.next() {
-            return Err(Rejected { line: 0, why: format!("the solver gave more answers than there were queries: {more}") });
+            return Err(Rejected {
+                line: 0,
+                why: format!("the solver gave more answers than there were queries: {more}"),
+            });
         }
         self.accepted.assumptions = self.assumptions.len();
         self.accepted.clauses = self.clauses.list.len();
@@ -325,6 +427,7 @@ impl Checker {
     }
 }
 
-/// The arbitrary element of lemmas without witness. It is declared before the first step: no assumption, no definition knows it.
+/// The arbitrary element of lemmas without witness. It is declared before the first step: no
+/// assumption, no definition knows it.
 const ANY: &str = "any";
 const UNKNOWN: &str = "`any` may occur only in the context of a lemma";

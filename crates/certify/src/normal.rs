@@ -1,6 +1,8 @@
-//! Normal forms, without new symbols: negations on quantifier-free parts only, quantifiers as far inside as they go.
+//! Normal forms, without new symbols: negations on quantifier-free parts only, quantifiers as far
+//! inside as they go.
 //!
-//! Worked example: `¬(∀i. p(i) ⇒ q)` is `(∃i. p(i)) ∧ ¬q`. Quantifier-free parts stay as they are: the solver reads any ground formula.
+//! Worked example: `¬(∀i. p(i) ⇒ q)` is `(∃i. p(i)) ∧ ¬q`. Quantifier-free parts stay as they are:
+//! the solver reads any ground formula.
 
 use crate::sorts::Names;
 use crate::term::{Term, junction, make, not, occurring, quantify, raw, word};
@@ -17,14 +19,24 @@ pub(crate) fn normal(names: &Names, formula: &Term, positive: bool) -> Term {
     };
     match (&*formula.head, &formula.list[..]) {
         ("not", [a]) => normal(names, a, !positive),
-        ("and" | "or", parts) => junction(formula.is("and") == positive, parts.iter().map(|p| normal(names, p, positive)).collect()),
-        ("forall" | "exists", [binders @ .., body]) => quantify(formula.is("forall") == positive, binders, normal(names, body, positive)),
+        ("and" | "or", parts) => junction(
+            formula.is("and") == positive,
+            parts.iter().map(|p| normal(names, p, positive)).collect(),
+        ),
+        ("forall" | "exists", [binders @ .., body]) => {
+            quantify(formula.is("forall") == positive, binders, normal(names, body, positive))
+        }
         ("ite", [c, a, b]) => both([not(c.clone()), a.clone(), c.clone(), b.clone()]),
-        ("=", [a, b]) if names.sort(a).is("Bool") => both([not(a.clone()), b.clone(), not(b.clone()), a.clone()]),
+        ("=", [a, b]) if names.sort(a).is("Bool") => {
+            both([not(a.clone()), b.clone(), not(b.clone()), a.clone()])
+        }
         _ => {
             // `x = (if c then a else b)` with a quantified c is `if c then x = a else x = b`.
-            let choice = find_choice(formula).expect("the reader admits quantifiers within atoms in conditions only");
-            let put = |branch: usize| formula.rewrite(&|t| (*t == choice).then(|| choice.list[branch].clone()));
+            let choice = find_choice(formula)
+                .expect("the reader admits quantifiers within atoms in conditions only");
+            let put = |branch: usize| {
+                formula.rewrite(&|t| (*t == choice).then(|| choice.list[branch].clone()))
+            };
             normal(names, &make("ite", vec![choice.list[0].clone(), put(1), put(2)]), positive)
         }
     }
@@ -37,11 +49,16 @@ fn find_choice(term: &Term) -> Option<Term> {
     term.list.iter().find_map(find_choice).or_else(own)
 }
 
-/// Pushes quantifiers inwards: `∀i. a ∧ b(i)` is `a ∧ ∀i. b(i)`, `∀i. a ∨ b(i)` is `a ∨ ∀i. b(i)` where that splits a quantified part.
+/// Pushes quantifiers inwards: `∀i. a ∧ b(i)` is `a ∧ ∀i. b(i)`, `∀i. a ∨ b(i)` is `a ∨ ∀i. b(i)`
+/// where that splits a quantified part.
 pub(crate) fn miniscope(formula: &Term) -> Term {
     match (&*formula.head, &formula.list[..]) {
-        ("and" | "or", parts) if formula.quantified() => formula.over(parts.iter().map(miniscope).collect()),
-        ("forall" | "exists", [binders @ .., body]) => push_inwards(binders, body, formula.is("forall")),
+        ("and" | "or", parts) if formula.quantified() => {
+            formula.over(parts.iter().map(miniscope).collect())
+        }
+        ("forall" | "exists", [binders @ .., body]) => {
+            push_inwards(binders, body, formula.is("forall"))
+        }
         _ => formula.clone(),
     }
 }
@@ -51,9 +68,12 @@ fn push_inwards(binders: &[Term], body: &Term, universal: bool) -> Term {
     let same = body.is(if universal { "and" } else { "or" });
     match &*body.head {
         _ if used.is_empty() => body,
-        "and" | "or" if same => body.over(body.list.iter().map(|p| push_inwards(&used, p, universal)).collect()),
+        "and" | "or" if same => {
+            body.over(body.list.iter().map(|p| push_inwards(&used, p, universal)).collect())
+        }
         "and" | "or" if body.quantified() && !body.list.iter().all(|p| p.has_any(&used)) => {
-            let (inside, mut outside): (Vec<Term>, Vec<Term>) = body.list.iter().cloned().partition(|p| p.has_any(&used));
+            let (inside, mut outside): (Vec<Term>, Vec<Term>) =
+                body.list.iter().cloned().partition(|p| p.has_any(&used));
             outside.push(push_inwards(&used, &body.over(inside), universal));
             body.over(outside)
         }
@@ -61,7 +81,8 @@ fn push_inwards(binders: &[Term], body: &Term, universal: bool) -> Term {
     }
 }
 
-/// The function into sets that a conjunct of an assumption says is constant: `∃S. (∀i. F(i) = S) ∧ ..`, then with S, or `∀i,j. F(i) = F(j)`.
+/// The function into sets that a conjunct of an assumption says is constant:
+/// `∃S. (∀i. F(i) = S) ∧ ..`, then with S, or `∀i,j. F(i) = F(j)`.
 pub(crate) fn constant_function(part: &Term) -> Option<(Rc<str>, Option<Term>)> {
     if let ("exists", [set, body]) = (&*part.head, &part.list[..])
         && set.list[0].is("Set")
@@ -89,12 +110,16 @@ fn equal_sets(formula: &Term) -> Option<[Term; 2]> {
     }
     let (a, b, element) = (&size_a.list[0], &size_b.list[0], word(&e.head));
     let pair = raw("=", vec![a.clone(), b.clone()]);
-    let fits = pair == raw("=", vec![in_a.list[1].clone(), in_b.list[1].clone()]) && !pair.has(&e.head);
+    let fits =
+        pair == raw("=", vec![in_a.list[1].clone(), in_b.list[1].clone()]) && !pair.has(&e.head);
     (fits && in_a.list[0] == element && in_b.list[0] == element).then(|| [a.clone(), b.clone()])
 }
 /// `F(i)` with a process i over which the formula quantifies.
 fn at_variable(formula: &Term, set: &Term) -> Option<(Rc<str>, Rc<str>)> {
     let ([i], "forall") = (&set.list[..], &*formula.head) else { return None };
-    let bound = formula.list.iter().any(|b| b.head == i.head && !b.list.is_empty() && b.list[0].is("Process"));
+    let bound = formula
+        .list
+        .iter()
+        .any(|b| b.head == i.head && !b.list.is_empty() && b.list[0].is("Process"));
     (bound && i.list.is_empty()).then(|| (Rc::clone(&set.head), Rc::clone(&i.head)))
 }

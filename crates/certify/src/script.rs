@@ -1,7 +1,8 @@
 //! Ground formulas as SMT-LIB, and the solver.
 //!
-//! All queries for one certificate form one script: a scope for every query, and the ground formulas at the end. `|S(a)|` is `(card_S a)`,
-//! `e ∈ S(a)` is `(in_S a e)`, any other symbol has `f_` in front.
+//! All queries for one certificate form one script: a scope for every query, and the ground
+//! formulas at the end. `|S(a)|` is `(card_S a)`, `e ∈ S(a)` is `(in_S a e)`, any other symbol has
+//! `f_` in front.
 
 use crate::sorts::Names;
 use crate::term::Term;
@@ -21,8 +22,8 @@ pub trait Solver {
     fn run(&self, script: &str) -> Result<String, String>;
 }
 
-/// A solver's program, which reads SMT-LIB from its standard input. Its process goes on from script to script: to start it takes longer
-/// than to answer most of them.
+/// A solver's program, which reads SMT-LIB from its standard input. Its process goes on from script
+/// to script: to start it takes longer than to answer most of them.
 #[derive(Debug)]
 pub struct SolverProgram {
     path: PathBuf,
@@ -52,13 +53,23 @@ impl SolverProgram {
         SolverProgram::new(path.into(), &["--lang=smt2", "--incremental"], seconds)
     }
     fn new(path: PathBuf, arguments: &'static [&'static str], seconds: u64) -> SolverProgram {
-        SolverProgram { path, arguments, limit: Duration::from_secs(seconds), process: RefCell::new(None) }
+        SolverProgram {
+            path,
+            arguments,
+            limit: Duration::from_secs(seconds),
+            process: RefCell::new(None),
+        }
     }
 
     fn start(&self) -> Result<Running, String> {
         let mut command = Command::new(&self.path);
-        command.args(self.arguments).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
-        let mut child = command.spawn().map_err(|error| format!("{}: {error}", self.path.display()))?;
+        command
+            .args(self.arguments)
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::null());
+        let mut child =
+            command.spawn().map_err(|error| format!("{}: {error}", self.path.display()))?;
         let input = child.stdin.take().ok_or("the solver has no input")?;
         let output = BufReader::new(child.stdout.take().ok_or("the solver has no output")?);
         Ok(Running { child, input, output })
@@ -82,8 +93,11 @@ impl Running {
         let Running { child, input, output } = self;
         std::thread::scope(|scope| {
             let (done, answers) = channel();
-            // A solver that stops reading gives too few answers, which is seen where they are counted.
-            scope.spawn(move || drop(input.write_all(script.as_bytes()).and_then(|()| input.flush())));
+            // A solver that stops reading gives too few answers, which is seen where they are
+            // counted.
+            scope.spawn(move || {
+                drop(input.write_all(script.as_bytes()).and_then(|()| input.flush()))
+            });
             scope.spawn(move || drop(done.send(up_to_end(output))));
             let answers = answers.recv_timeout(limit);
             if !matches!(answers, Ok(Ok(_))) {
@@ -120,21 +134,32 @@ fn up_to_end(output: &mut impl BufRead) -> Result<String, String> {
     }
 }
 
-/// The symbols of a script that knows of at least one process. What takes sets has none: no ground formula may speak of it.
+/// The symbols of a script that knows of at least one process. What takes sets has none: no ground
+/// formula may speak of it.
 pub(crate) fn preamble(names: &Names) -> String {
     let mut text = String::from("(set-logic ALL)\n(declare-sort Process 0)\n");
-    let mut sorts: Vec<&Term> = names.symbols.values().flat_map(|(arguments, result)| arguments.iter().chain([result])).collect();
+    let mut sorts: Vec<&Term> = names
+        .symbols
+        .values()
+        .flat_map(|(arguments, result)| arguments.iter().chain([result]))
+        .collect();
     sorts.sort_by_key(|s| &s.head);
     sorts.dedup_by_key(|s| &s.head);
     for sort in sorts.iter().filter(|s| s.head.starts_with('S') && !s.is("Set")) {
         text += &format!("(declare-sort {} 0)\n", sort.head);
     }
-    for (name, (arguments, result)) in names.symbols.iter().filter(|(_, (arguments, _))| arguments.iter().all(|s| !s.is("Set"))) {
+    for (name, (arguments, result)) in
+        names.symbols.iter().filter(|(_, (arguments, _))| arguments.iter().all(|s| !s.is("Set")))
+    {
         let sorts: Vec<&str> = arguments.iter().map(solver_sort).collect();
         let sorts = sorts.join(" ");
         text += &match result.list.first() {
             None => format!("(declare-fun f_{name} ({sorts}) {})\n", solver_sort(result)),
-            Some(e) => format!("(declare-fun card_{name} ({sorts}) Int)\n(declare-fun in_{name} ({sorts} {}) Bool)\n", solver_sort(e)),
+            Some(e) => format!(
+                "(declare-fun card_{name} ({sorts}) Int)\n(declare-fun in_{name} ({sorts} {}) \
+                 Bool)\n",
+                solver_sort(e)
+            ),
         };
     }
     text + "(assert (< 0 f_n))\n"
@@ -146,12 +171,20 @@ fn solver_sort(sort: &Term) -> &str {
 /// The ground formula as the solver reads it.
 pub(crate) fn ground(term: &Term) -> Result<String, String> {
     let (head, list) = match (&*term.head, &term.list[..]) {
-        ("forall" | "exists" | "set" | "", _) => return Err(format!("not ground: `{}`", term.head)),
-        (variable, _) if variable.starts_with('?') => return Err(format!("not ground: `{variable}`")),
+        ("forall" | "exists" | "set" | "", _) => {
+            return Err(format!("not ground: `{}`", term.head));
+        }
+        (variable, _) if variable.starts_with('?') => {
+            return Err(format!("not ground: `{variable}`"));
+        }
         ("card", [set]) => (format!("card_{}", set.head), set.list.to_vec()),
-        ("in", [element, set]) => (format!("in_{}", set.head), set.list.iter().chain([element]).cloned().collect()),
+        ("in", [element, set]) => {
+            (format!("in_{}", set.head), set.list.iter().chain([element]).cloned().collect())
+        }
         (number, []) if number.starts_with('-') => (format!("(- {})", &number[1..]), vec![]),
-        ("true" | "false" | "not" | "and" | "or" | "ite" | "=" | "<=" | "<" | "+" | "*", list) => (term.head.to_string(), list.to_vec()),
+        ("true" | "false" | "not" | "and" | "or" | "ite" | "=" | "<=" | "<" | "+" | "*", list) => {
+            (term.head.to_string(), list.to_vec())
+        }
         (_, []) if term.int().is_some() => (term.head.to_string(), vec![]),
         (symbol, list) => (format!("f_{symbol}"), list.to_vec()),
     };

@@ -1,11 +1,13 @@
 //! Terms as the certificate writes them, simplified while they are built.
 //!
-//! A term is a head and a list: `(in e S)` is `in` over e and S, a constant is a head alone, `(forall ((v Process)) p)` is `forall` over
-//! the binder `(?v Process)` and p. Heads that begin with `?` are variables; no binder is within another one of the same variable.
+//! A term is a head and a list: `(in e S)` is `in` over e and S, a constant is a head alone,
+//! `(forall ((v Process)) p)` is `forall` over the binder `(?v Process)` and p. Heads that begin
+//! with `?` are variables; no binder is within another one of the same variable.
 //!
-//! The numbers of clauses and sets depend on the order of conjuncts, so the checker simplifies as the prover does: nested conjunctions are
-//! flattened, repeated parts dropped, constants folded, adjacent quantifiers merged. `(and p true (and q p))` is `p ∧ q`. Every
-//! simplification is an equivalence.
+//! The numbers of clauses and sets depend on the order of conjuncts, so the checker simplifies as
+//! the prover does: nested conjunctions are flattened, repeated parts dropped, constants folded,
+//! adjacent quantifiers merged. `(and p true (and q p))` is `p ∧ q`. Every simplification is an
+//! equivalence.
 
 use std::rc::Rc;
 
@@ -18,7 +20,8 @@ pub(crate) struct Term {
     pub(crate) list: Rc<[Term]>,
 }
 
-/// Equations are symmetric: which side the prover writes first depends on which term it built first.
+/// Equations are symmetric: which side the prover writes first depends on which term it built
+/// first.
 impl PartialEq for Term {
     fn eq(&self, other: &Term) -> bool {
         let turned = || &*self.head == "=" && self.list.iter().eq(other.list.iter().rev());
@@ -52,7 +55,8 @@ pub(crate) fn occurring(binders: &[Term], term: &Term) -> Vec<Term> {
     binders.iter().filter(|b| term.has(&b.head)).cloned().collect()
 }
 
-/// The expressions of a text, each with the line on which it begins; or a wrong line with what is wrong.
+/// The expressions of a text, each with the line on which it begins; or a wrong line with what is
+/// wrong.
 pub(crate) fn parse(text: &str) -> Result<Vec<(usize, Term)>, (usize, String)> {
     let (mut open, mut found, mut start) = (Vec::<Vec<Term>>::new(), Vec::new(), 0);
     for (number, line) in (1..).zip(text.lines()) {
@@ -61,13 +65,19 @@ pub(crate) fn parse(text: &str) -> Result<Vec<(usize, Term)>, (usize, String)> {
             let length = match first {
                 '(' | ')' => 1,
                 '"' => closing_quote(rest).ok_or((number, "unterminated string".to_string()))?,
-                _ => rest.find(|c: char| c.is_whitespace() || "();\"".contains(c)).unwrap_or(rest.len()),
+                _ => rest
+                    .find(|c: char| c.is_whitespace() || "();\"".contains(c))
+                    .unwrap_or(rest.len()),
             };
             if first == '(' {
                 start = if open.is_empty() { number } else { start };
                 open.push(Vec::new());
             } else {
-                let done = if first == ')' { open.pop().map(expression) } else { Some(word(&rest[..length])) };
+                let done = if first == ')' {
+                    open.pop().map(expression)
+                } else {
+                    Some(word(&rest[..length]))
+                };
                 match (done, open.last_mut()) {
                     (Some(part), Some(list)) => list.push(part),
                     (Some(part), None) if first == ')' => found.push((start, part)),
@@ -85,7 +95,9 @@ pub(crate) fn parse(text: &str) -> Result<Vec<(usize, Term)>, (usize, String)> {
 /// A list begins with its head, if that is a word.
 fn expression(mut list: Vec<Term>) -> Term {
     match list.first() {
-        Some(first) if first.list.is_empty() && !first.head.is_empty() => Term { head: list.remove(0).head, list: list.into() },
+        Some(first) if first.list.is_empty() && !first.head.is_empty() => {
+            Term { head: list.remove(0).head, list: list.into() }
+        }
         _ => raw("", list),
     }
 }
@@ -117,7 +129,8 @@ impl Term {
     }
     /// Whether a quantifier occurs outside comprehensions.
     pub(crate) fn quantified(&self) -> bool {
-        matches!(&*self.head, "forall" | "exists") || (!self.is("set") && self.list.iter().any(Term::quantified))
+        matches!(&*self.head, "forall" | "exists")
+            || (!self.is("set") && self.list.iter().any(Term::quantified))
     }
     /// Whether the constant or variable occurs; binders do not count.
     pub(crate) fn has(&self, name: &str) -> bool {
@@ -125,7 +138,8 @@ impl Term {
     }
     /// Whether a variable of the text occurs; the checker's own have a `:`.
     pub(crate) fn has_foreign(&self) -> bool {
-        (self.head.starts_with('?') && !self.head.contains(':')) || self.list.iter().any(Term::has_foreign)
+        (self.head.starts_with('?') && !self.head.contains(':'))
+            || self.list.iter().any(Term::has_foreign)
     }
     /// Whether one of the binders' variables occurs.
     pub(crate) fn has_any(&self, binders: &[Term]) -> bool {
@@ -139,7 +153,8 @@ impl Term {
             if new[..] == self.list[..] { self.clone() } else { self.over(new) }
         })
     }
-    /// The same head over other parts. The prover writes the elder side of an equation first: one that did not change.
+    /// The same head over other parts. The prover writes the elder side of an equation first: one
+    /// that did not change.
     pub(crate) fn over(&self, mut list: Vec<Term>) -> Term {
         if self.is("=") && list[0] != self.list[0] && list[1] == self.list[1] {
             list.reverse();
@@ -170,7 +185,9 @@ pub(crate) fn make(head: &str, list: Vec<Term>) -> Term {
         ("and" | "or", ..) => flat_junction(head, &list),
         ("ite", [_, a, _], ["true", ..]) => a.clone(),
         ("ite", [_, _, b], ["false", ..]) => b.clone(),
-        ("ite", [c, a, b], ["not", ..]) => make("ite", vec![c.list[0].clone(), b.clone(), a.clone()]),
+        ("ite", [c, a, b], ["not", ..]) => {
+            make("ite", vec![c.list[0].clone(), b.clone(), a.clone()])
+        }
         ("ite", [_, a, b], _) if a == b => a.clone(),
         ("ite", [c, ..], [_, "true", "false"]) => c.clone(),
         ("ite", [c, ..], [_, "false", "true"]) => not(c.clone()),
@@ -179,9 +196,10 @@ pub(crate) fn make(head: &str, list: Vec<Term>) -> Term {
         ("ite", [c, a, _], [_, _, "true"]) => make("or", vec![not(c.clone()), a.clone()]),
         ("ite", [c, a, _], [_, _, "false"]) => make("and", vec![c.clone(), a.clone()]),
         // If c then (if d then x else b) else b.
-        ("ite", [c, a, b], [_, "ite", _]) if a.list[2] == *b => {
-            make("ite", vec![make("and", vec![c.clone(), a.list[0].clone()]), a.list[1].clone(), b.clone()])
-        }
+        ("ite", [c, a, b], [_, "ite", _]) if a.list[2] == *b => make(
+            "ite",
+            vec![make("and", vec![c.clone(), a.list[0].clone()]), a.list[1].clone(), b.clone()],
+        ),
         ("=" | "<=" | "<", [a, b], _) if a == b => truth(head != "<"),
         ("=" | "<=" | "<", [a, b], _) if a.int().is_some() && b.int().is_some() => {
             truth(if head == "<=" { a.int() <= b.int() } else { head == "<" && a.int() < b.int() })
@@ -203,9 +221,15 @@ pub(crate) fn make(head: &str, list: Vec<Term>) -> Term {
         }
         ("forall" | "exists", ..) => flat_quantifier(head, &list),
         // {e | e ∈ S} is S.
-        ("set", [v, body], [_, "in"]) if body.list[0] == word(&v.head) && !body.list[1].has(&v.head) => body.list[1].clone(),
+        ("set", [v, body], [_, "in"])
+            if body.list[0] == word(&v.head) && !body.list[1].has(&v.head) =>
+        {
+            body.list[1].clone()
+        }
         ("card", [set], ["set"]) if set.list[1].is("false") => int(0),
-        ("card", [set], ["set"]) if set.list[1].is("true") && set.list[0].list[0].is("Process") => word("n"),
+        ("card", [set], ["set"]) if set.list[1].is("true") && set.list[0].list[0].is("Process") => {
+            word("n")
+        }
         _ => raw(head, list),
     }
 }
@@ -238,8 +262,14 @@ fn flat_junction(head: &str, parts: &[Term]) -> Term {
 /// `¬a ∨ (a ∧ b)` is `¬a ∨ b`.
 fn absorb(parts: &mut [Term]) {
     for k in (0..parts.len()).filter(|&k| parts[k].is("and")).collect::<Vec<usize>>() {
-        let excluded: Vec<Term> = parts.iter().enumerate().filter(|(other, _)| *other != k).map(|(_, p)| not(p.clone())).collect();
-        let kept: Vec<Term> = parts[k].list.iter().filter(|c| !excluded.contains(c)).cloned().collect();
+        let excluded: Vec<Term> = parts
+            .iter()
+            .enumerate()
+            .filter(|(other, _)| *other != k)
+            .map(|(_, p)| not(p.clone()))
+            .collect();
+        let kept: Vec<Term> =
+            parts[k].list.iter().filter(|c| !excluded.contains(c)).cloned().collect();
         if !kept.is_empty() && kept.len() < parts[k].list.len() {
             parts[k] = make("and", kept);
         }
@@ -247,7 +277,8 @@ fn absorb(parts: &mut [Term]) {
 }
 fn sum(parts: &[Term]) -> Term {
     let (mut constant, mut flat) = (0i64, Vec::new());
-    for part in parts.iter().flat_map(|p| if p.is("+") { &p.list } else { std::slice::from_ref(p) }) {
+    for part in parts.iter().flat_map(|p| if p.is("+") { &p.list } else { std::slice::from_ref(p) })
+    {
         match part.int().and_then(|k| constant.checked_add(k)) {
             Some(sum) => constant = sum,
             None => flat.push(part.clone()),

@@ -8,8 +8,9 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// Every expression that differs in one place: a word replaced by one of the pool, an integer by its neighbours, a member of a list
-/// dropped, two neighbours in a list exchanged, a list replaced by a list of the pool.
+/// Every expression that differs in one place: a word replaced by one of the pool, an integer by
+/// its neighbours, a member of a list dropped, two neighbours in a list exchanged, a list replaced
+/// by a list of the pool.
 fn corruptions(expression: &Sexp, pool: &[Sexp]) -> Vec<Sexp> {
     let mut found: Vec<Sexp> = pool.to_vec();
     match expression {
@@ -21,7 +22,12 @@ fn corruptions(expression: &Sexp, pool: &[Sexp]) -> Vec<Sexp> {
         Sexp::List(list) => {
             for (k, part) in list.iter().enumerate() {
                 let with = |changed: Sexp| {
-                    Sexp::List(list.iter().enumerate().map(|(l, p)| if l == k { changed.clone() } else { p.clone() }).collect())
+                    Sexp::List(
+                        list.iter()
+                            .enumerate()
+                            .map(|(l, p)| if l == k { changed.clone() } else { p.clone() })
+                            .collect(),
+                    )
                 };
                 found.extend(corruptions(part, pool).into_iter().map(with));
                 let mut without = list.clone();
@@ -42,7 +48,9 @@ fn certificates() -> Vec<(String, Vec<Sexp>)> {
     let mut found: Vec<(String, Vec<Sexp>)> = std::fs::read_dir(&folder)
         .expect("testdata can be read")
         .map(|entry| entry.expect("testdata can be read").path())
-        .map(|path| (path.display().to_string(), read(&std::fs::read_to_string(&path).expect("a text"))))
+        .map(|path| {
+            (path.display().to_string(), read(&std::fs::read_to_string(&path).expect("a text")))
+        })
         .collect();
     found.sort_by(|a, b| a.0.cmp(&b.0));
     found
@@ -62,11 +70,16 @@ fn with(lines: &[Sexp], k: usize, changed: Option<Sexp>) -> Vec<Sexp> {
 
 /// The terms of the steps, and a few words.
 fn pool(lines: &[Sexp]) -> Vec<Sexp> {
-    let mut found: BTreeSet<String> = ["any", "w", "n", "true", "C0", "sk0"].map(String::from).into();
+    let mut found: BTreeSet<String> =
+        ["any", "w", "n", "true", "C0", "sk0"].map(String::from).into();
     for line in lines.iter().filter(|line| line.is_step()) {
         match line.list() {
-            [head, _, terms] if head.head() == "instance" => found.extend(terms.list().iter().map(Sexp::to_string)),
-            [_, sets, ..] => found.extend(sets.list().iter().flat_map(|s| s.list().get(1)).map(Sexp::to_string)),
+            [head, _, terms] if head.head() == "instance" => {
+                found.extend(terms.list().iter().map(Sexp::to_string))
+            }
+            [_, sets, ..] => {
+                found.extend(sets.list().iter().flat_map(|s| s.list().get(1)).map(Sexp::to_string))
+            }
             _ => {}
         }
     }
@@ -78,7 +91,9 @@ fn step_corruptions(lines: &[Sexp]) -> Vec<Vec<Sexp>> {
     let mut found = Vec::new();
     for (k, line) in lines.iter().enumerate().filter(|(_, line)| line.is_step()) {
         found.push(with(lines, k, None));
-        found.extend(corruptions(line, &pool).into_iter().map(|changed| with(lines, k, Some(changed))));
+        found.extend(
+            corruptions(line, &pool).into_iter().map(|changed| with(lines, k, Some(changed))),
+        );
     }
     found
 }
@@ -100,12 +115,14 @@ fn corrupted_assumptions_are_not_refuted_when_they_have_a_model() {
     let (mut models, mut proofs) = (0, 0);
     for (name, lines) in certificates() {
         // There are infinitely many values: quantifiers over them have no finite models.
-        if lines.iter().any(|line| line.head() == "assume" && line.to_string().contains(" Value)")) {
+        if lines.iter().any(|line| line.head() == "assume" && line.to_string().contains(" Value)"))
+        {
             assert_eq!(satisfiable(&lines), None, "{name}");
             continue;
         }
         assert_eq!(satisfiable(&lines), Some(false), "{name}");
-        let pool: Vec<Sexp> = ["true", "false", "0", "1", "n", "v0", "c"].map(|w| Sexp::Word(w.into())).into();
+        let pool: Vec<Sexp> =
+            ["true", "false", "0", "1", "n", "v0", "c"].map(|w| Sexp::Word(w.into())).into();
         for (k, line) in lines.iter().enumerate().filter(|(_, line)| line.head() == "assume") {
             let corrupted = corruptions(line, &pool).into_iter().map(Some).chain([None]);
             for (number, changed) in corrupted.enumerate() {
@@ -116,7 +133,12 @@ fn corrupted_assumptions_are_not_refuted_when_they_have_a_model() {
                     assert!(!accepted(&lines), "{name} is accepted, with {}", lines[k]);
                 } else if number % 3 == 0 && accepted(&lines) {
                     proofs += 1;
-                    assert_eq!(satisfiable(&lines), Some(false), "{name} is accepted, with {}", lines[k]);
+                    assert_eq!(
+                        satisfiable(&lines),
+                        Some(false),
+                        "{name} is accepted, with {}",
+                        lines[k]
+                    );
                 }
             }
         }
@@ -131,14 +153,19 @@ fn corrupted_steps_refute_nothing_that_has_a_model() {
     let mut tried = 0;
     for (name, lines) in certificates() {
         for k in (0..lines.len()).filter(|&k| lines[k].head() == "assume") {
-            // An assumption that says nothing new keeps the numbers of the other clauses where it is a single clause.
+            // An assumption that says nothing new keeps the numbers of the other clauses where it
+            // is a single clause.
             let Sexp::List(parts) = &lines[k] else { continue };
             let weak = read(&format!("({} {} (= n n))", parts[0], parts[1]));
             let weaker = [with(&lines, k, None), with(&lines, k, weak.into_iter().next())];
             for lines in weaker.iter().filter(|lines| satisfiable(lines) == Some(true)) {
                 for corrupted in step_corruptions(lines).iter().skip(k).step_by(7) {
                     tried += 1;
-                    assert!(!accepted(corrupted), "{name} is accepted, with a model:\n{}", write(corrupted));
+                    assert!(
+                        !accepted(corrupted),
+                        "{name} is accepted, with a model:\n{}",
+                        write(corrupted)
+                    );
                 }
             }
         }
@@ -158,7 +185,8 @@ impl Solver for Keeps {
 /// Ground formulas have the same value, in every finite model, as what the solver gets for them.
 #[test]
 fn simplifications_are_equivalences() {
-    let (truths, numbers) = (["true", "false", "p", "(not p)"], ["0", "2", "k", "(+ k 1)", "(* 2 k)"]);
+    let (truths, numbers) =
+        (["true", "false", "p", "(not p)"], ["0", "2", "k", "(+ k 1)", "(* 2 k)"]);
     let mut formulas = Vec::new();
     for a in truths {
         for b in truths {
@@ -174,16 +202,27 @@ fn simplifications_are_equivalences() {
         }
         formulas.extend(["0", "1", "-3"].map(|k| format!("(< (* {k} {a}) (+ k -1))")));
     }
-    let empty = ["(set (v0 Process) false)", "(set (v0 Process) true)", "(set (v0 Process) (in v0 A))", "A"];
+    let empty = [
+        "(set (v0 Process) false)",
+        "(set (v0 Process) true)",
+        "(set (v0 Process) (in v0 A))",
+        "A",
+    ];
     formulas.extend(empty.map(|set| format!("(= (card {set}) 0)")));
     let symbols = "(declare p () Bool) (declare k () Int) (declare A () (Set Process))";
     for formula in &formulas {
         let solver = Keeps(RefCell::new(String::new()));
-        let text = format!("(certificate 1) (condition \"\") {symbols} (assume \"\" {formula}) (instance 0 ())");
+        let text = format!(
+            "(certificate 1) (condition \"\") {symbols} (assume \"\" {formula}) (instance 0 ())"
+        );
         let simplified = match check(&text, &solver) {
-            Ok(_) => {
-                solver.0.borrow().lines().filter_map(|line| line.strip_prefix("(assert ")?.strip_suffix(")")).next_back().map(String::from)
-            }
+            Ok(_) => solver
+                .0
+                .borrow()
+                .lines()
+                .filter_map(|line| line.strip_prefix("(assert ")?.strip_suffix(")"))
+                .next_back()
+                .map(String::from),
             // A clause that is true is none.
             Err(rejected) if rejected.why == "there is no clause 0" => Some("true".into()),
             Err(_) => None,

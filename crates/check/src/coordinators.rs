@@ -1,8 +1,11 @@
-//! An arbitrary coordinator in each phase: the checker explores every sequence of coordinators for the explored phases.
+//! An arbitrary coordinator in each phase: the checker explores every sequence of coordinators for
+//! the explored phases.
 //!
-//! The sequence becomes a part of the parameters (see [`schedule`]), so each one is a system of its own, and a counterexample shows it.
+//! The sequence becomes a part of the parameters (see [`schedule`]), so each one is a system of its
+//! own, and a counterexample shows it.
 //!
-//! Example: three interchangeable processes have five sequences for three phases, up to renaming: 000, 001, 010, 011 and 012.
+//! Example: three interchangeable processes have five sequences for three phases, up to renaming:
+//! 000, 001, 010, 011 and 012.
 
 use crate::error::CheckError;
 use crate::text::{Facts, named};
@@ -14,47 +17,73 @@ use heardof_core::{Datum, Pid};
 /// The most sequences for one number of processes and one value of the parameters.
 pub const MAX_SCHEDULES: usize = 4096;
 
-/// If the coordinator of `algorithm` is arbitrary: the machine that the checker explores instead. The runs of violations are runs of
-/// that machine.
+/// If the coordinator of `algorithm` is arbitrary: the machine that the checker explores instead.
+/// The runs of violations are runs of that machine.
 ///
 /// # Errors
 /// If such an algorithm has a `#[native]` function.
 pub fn scheduled(algorithm: &Algorithm) -> Result<Option<Interpreted>, CheckError> {
-    if algorithm.coordinator.is_none() || !Typed::new(algorithm).is_ok_and(|typed| typed.has_arbitrary_coordinator()) {
+    if algorithm.coordinator.is_none()
+        || !Typed::new(algorithm).is_ok_and(|typed| typed.has_arbitrary_coordinator())
+    {
         return Ok(None);
     }
     if let Some(native) = algorithm.all_functions().find(|function| function.body.is_err()) {
-        return Err(CheckError::Unsupported { what: format!("`any_process` in an algorithm with the native function `{}`", native.name) });
+        return Err(CheckError::Unsupported {
+            what: format!(
+                "`any_process` in an algorithm with the native function `{}`",
+                native.name
+            ),
+        });
     }
-    let scheduled = schedule::scheduled(algorithm).map_err(|error| CheckError::Unsupported { what: error.to_string() })?;
+    let scheduled = schedule::scheduled(algorithm)
+        .map_err(|error| CheckError::Unsupported { what: error.to_string() })?;
     Ok(Some(Interpreted::new(scheduled)))
 }
 
-/// `parameters` with each sequence of coordinators for `phases`, up to renaming; only themselves if the algorithm has no schedule.
-pub(crate) fn schedules(a: &Algorithm, facts: &Facts, n: usize, parameters: &Datum, phases: usize) -> Result<Vec<Datum>, CheckError> {
+/// `parameters` with each sequence of coordinators for `phases`, up to renaming; only themselves if
+/// the algorithm has no schedule.
+pub(crate) fn schedules(
+    a: &Algorithm,
+    facts: &Facts,
+    n: usize,
+    parameters: &Datum,
+    phases: usize,
+) -> Result<Vec<Datum>, CheckError> {
     if !schedule::is_scheduled(a) || !facts.uses_coordinator {
         return Ok(vec![parameters.clone()]);
     }
-    let (given, mut distinguished) = (schedule::given(parameters), vec![facts.asymmetric.is_some(); n]);
-    named(given, &mut |p| distinguished.iter_mut().skip(p.index()).take(1).for_each(|is| *is = true));
+    let (given, mut distinguished) =
+        (schedule::given(parameters), vec![facts.asymmetric.is_some(); n]);
+    named(given, &mut |p| {
+        distinguished.iter_mut().skip(p.index()).take(1).for_each(|is| *is = true)
+    });
     let Some(all) = sequences(&distinguished, facts.coordinated_phases(phases)) else {
-        let (what, size) =
-            (format!("{} with n = {n} and {phases} phases", a.name), format!("more than {MAX_SCHEDULES} sequences of coordinators"));
+        let (what, size) = (
+            format!("{} with n = {n} and {phases} phases", a.name),
+            format!("more than {MAX_SCHEDULES} sequences of coordinators"),
+        );
         return Err(CheckError::TooLarge { what, size, advice: "lower -n or --phases".into() });
     };
     Ok(all.iter().map(|coordinators| schedule::with_schedule(given, coordinators)).collect())
 }
 
-/// The sequences of this length in which the processes that are not `distinguished` first occur in their order; `None` if they are too many.
+/// The sequences of this length in which the processes that are not `distinguished` first occur in
+/// their order; `None` if they are too many.
 fn sequences(distinguished: &[bool], length: usize) -> Option<Vec<Vec<Pid>>> {
     let mut all: Vec<Vec<Pid>> = vec![vec![]];
     for _ in 0..length {
         let extend = |start: &Vec<Pid>| {
-            let (known, new): (Vec<Pid>, Vec<Pid>) =
-                Pid::all(distinguished.len()).partition(|p| distinguished[p.index()] || start.contains(p));
-            known.iter().chain(new.first()).map(|p| [start.as_slice(), &[*p]].concat()).collect::<Vec<_>>()
+            let (known, new): (Vec<Pid>, Vec<Pid>) = Pid::all(distinguished.len())
+                .partition(|p| distinguished[p.index()] || start.contains(p));
+            known
+                .iter()
+                .chain(new.first())
+                .map(|p| [start.as_slice(), &[*p]].concat())
+                .collect::<Vec<_>>()
         };
-        all = Some(all.iter().flat_map(extend).collect::<Vec<_>>()).filter(|longer| longer.len() <= MAX_SCHEDULES)?;
+        all = Some(all.iter().flat_map(extend).collect::<Vec<_>>())
+            .filter(|longer| longer.len() <= MAX_SCHEDULES)?;
     }
     Some(all)
 }
@@ -65,9 +94,13 @@ mod tests {
 
     #[test]
     fn sequences_are_counted_up_to_renaming() {
-        let count = |distinguished: &[bool], length| sequences(distinguished, length).map(|all| all.len());
+        let count =
+            |distinguished: &[bool], length| sequences(distinguished, length).map(|all| all.len());
         // Partitions of the phases into at most three classes.
-        assert_eq!([1, 2, 3, 4, 5].map(|length| count(&[false; 3], length)), [1, 2, 5, 14, 41].map(Some));
+        assert_eq!(
+            [1, 2, 3, 4, 5].map(|length| count(&[false; 3], length)),
+            [1, 2, 5, 14, 41].map(Some)
+        );
         assert_eq!(count(&[true; 3], 4), Some(81));
         assert_eq!(count(&[false, true, false], 2), Some(5));
         assert_eq!([12, 13].map(|length| count(&[true; 2], length)), [Some(MAX_SCHEDULES), None]);

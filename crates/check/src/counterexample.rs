@@ -1,7 +1,8 @@
 //! From a path of canonical states to a run that a person can follow and a machine can replay.
 //!
-//! The exploration keeps states up to renaming. Here the renaming is undone: starting from the inputs, each round picks heard-of sets
-//! that lead to a state which is the next one of the path up to renaming, with as few messages altered and then as many heard as possible.
+//! The exploration keeps states up to renaming. Here the renaming is undone: starting from the
+//! inputs, each round picks heard-of sets that lead to a state which is the next one of the path up
+//! to renaming, with as few messages altered and then as many heard as possible.
 
 mod causes;
 
@@ -32,7 +33,8 @@ pub struct Counterexample {
     pub before: Vec<Datum>,
     /// The rounds.
     pub rounds: Vec<Round>,
-    /// The processes that do not follow the text: what stands for their inputs and states means nothing.
+    /// The processes that do not follow the text: what stands for their inputs and states means
+    /// nothing.
     pub byzantine: Set<Pid>,
     /// A process whose step is stuck after the last round shown, and why.
     pub stuck: Option<(Pid, Stuck)>,
@@ -47,13 +49,15 @@ pub struct Round {
     pub name: String,
     /// The heard-of set of each process; empty for halted ones.
     pub heard: Vec<Set<Pid>>,
-    /// What each process hears instead of what was sent to it, by sender; of Byzantine processes whatever it hears.
+    /// What each process hears instead of what was sent to it, by sender; of Byzantine processes
+    /// whatever it hears.
     pub forged: Vec<Map<Pid, Datum>>,
     /// The coin of each process, where it looked at it.
     pub coins: Vec<Option<bool>>,
     /// What the application asks of each process.
     pub requests: Vec<Option<Datum>>,
-    /// How `pick`, `max_by_key` and `merge` chose among several candidates, in the order of the calls; 0 is the smallest process id.
+    /// How `pick`, `max_by_key` and `merge` chose among several candidates, in the order of the
+    /// calls; 0 is the smallest process id.
     pub ties: Vec<Vec<usize>>,
     /// Whether it belongs to a good phase.
     pub good: bool,
@@ -64,38 +68,62 @@ pub struct Round {
 impl Counterexample {
     /// Runs it again on `machine`; an error names the first state that comes out different.
     pub fn replay(&self, machine: &dyn Machine) -> Result<(), String> {
-        if let Some(scheduled) = crate::coordinators::scheduled(machine.algorithm()).map_err(|e| e.to_string())? {
+        if let Some(scheduled) =
+            crate::coordinators::scheduled(machine.algorithm()).map_err(|e| e.to_string())?
+        {
             return self.replay(&scheduled);
         }
         for (k, round) in self.rounds.iter().enumerate() {
             let scene = Scene::new(machine, self, k)?;
             let mut after = scene.before.to_vec();
             for p in scene.active.iter().copied() {
-                let mailbox = scene.heard(p)?.into_iter().collect::<Mailbox<Datum>>().with_ties(Tape::new(round.ties[p.index()].clone()));
-                after[p.index()] = scene.update(&mailbox, &scene.moment(p)).map_err(|e| format!("{p} in round {}: {e}", round.number))?;
+                let mailbox = scene
+                    .heard(p)?
+                    .into_iter()
+                    .collect::<Mailbox<Datum>>()
+                    .with_ties(Tape::new(round.ties[p.index()].clone()));
+                after[p.index()] = scene
+                    .update(&mailbox, &scene.moment(p))
+                    .map_err(|e| format!("{p} in round {}: {e}", round.number))?;
             }
             if after != round.after {
-                return Err(format!("round {} leads to {after:?}, not to {:?}", round.number, round.after));
+                return Err(format!(
+                    "round {} leads to {after:?}, not to {:?}",
+                    round.number, round.after
+                ));
             }
         }
         Ok(())
     }
 
-    /// The states before the round with index `k` in [`Counterexample::rounds`]; with the number of rounds, the last states.
+    /// The states before the round with index `k` in [`Counterexample::rounds`]; with the number of
+    /// rounds, the last states.
     pub fn states_before(&self, k: usize) -> &[Datum] {
         k.checked_sub(1).map_or(&self.before, |previous| &self.rounds[previous].after)
     }
 
-    /// How many messages were altered, over all rounds; what Byzantine processes say is not counted.
+    /// How many messages were altered, over all rounds; what Byzantine processes say is not
+    /// counted.
     pub fn altered(&self) -> usize {
-        let of = |forged: &Map<Pid, Datum>| forged.iter().filter(|(q, _)| !self.byzantine.contains(q)).count();
+        let of = |forged: &Map<Pid, Datum>| {
+            forged.iter().filter(|(q, _)| !self.byzantine.contains(q)).count()
+        };
         self.rounds.iter().flat_map(|r| &r.forged).map(of).sum()
     }
 
     /// How many messages of processes that still speak were not heard, over all rounds.
     pub fn dropped(&self) -> usize {
         let speak = |r: &Round| r.heard.iter().filter(|h| !h.is_empty()).count();
-        self.rounds.iter().map(|r| r.heard.iter().map(|h| self.n.saturating_sub(h.len())).sum::<usize>().min(speak(r) * self.n)).sum()
+        self.rounds
+            .iter()
+            .map(|r| {
+                r.heard
+                    .iter()
+                    .map(|h| self.n.saturating_sub(h.len()))
+                    .sum::<usize>()
+                    .min(speak(r) * self.n)
+            })
+            .sum()
     }
 }
 
@@ -115,7 +143,8 @@ impl<'a> Scene<'a> {
     fn new(machine: &'a dyn Machine, run: &'a Counterexample, k: usize) -> Result<Self, String> {
         let (round, before) = (&run.rounds[k], run.states_before(k));
         let phase = Phase::new(round.number / machine.algorithm().rounds.len());
-        let coordinator = machine.coordinator(phase, run.n, &run.parameters).map_err(|e| e.to_string())?;
+        let coordinator =
+            machine.coordinator(phase, run.n, &run.parameters).map_err(|e| e.to_string())?;
         let mut active = vec![];
         for p in Pid::all(run.n).filter(|p| !run.byzantine.contains(p)) {
             if !machine.halted(&before[p.index()]).map_err(|e| e.to_string())? {
@@ -146,20 +175,33 @@ impl<'a> Scene<'a> {
 
     /// What `from` sends to `to`.
     fn sent(&self, from: Pid, to: Pid) -> Result<Option<Datum>, String> {
-        let outbox = self.machine.send(self.position(), &self.before[from.index()], &self.moment(from)).map_err(|e| e.to_string())?;
+        let outbox = self
+            .machine
+            .send(self.position(), &self.before[from.index()], &self.moment(from))
+            .map_err(|e| e.to_string())?;
         Ok(outbox.message_to(to).cloned())
     }
 
     /// The messages that `p` receives, by sender.
     fn heard(&self, p: Pid) -> Result<Vec<(Pid, Datum)>, String> {
-        let knowledge = knowledge(self.machine, &self.run.parameters, self.before, &self.run.byzantine);
-        let (mut messages, sort) = (vec![], &self.machine.algorithm().rounds[self.position()].message);
+        let knowledge =
+            knowledge(self.machine, &self.run.parameters, self.before, &self.run.byzantine);
+        let (mut messages, sort) =
+            (vec![], &self.machine.algorithm().rounds[self.position()].message);
         for q in self.round.heard[p.index()].iter().copied() {
             let message = match self.round.forged[p.index()].get(&q) {
                 Some(forged) if knowledge.admits(sort, forged) => Some(forged.clone()),
-                Some(forged) => return Err(format!("round {}: {q} lacks a signature for {forged}", self.round.number)),
+                Some(forged) => {
+                    return Err(format!(
+                        "round {}: {q} lacks a signature for {forged}",
+                        self.round.number
+                    ));
+                }
                 None if self.run.byzantine.contains(&q) => {
-                    return Err(format!("round {}: the message from Byzantine {q} to {p} is missing", self.round.number));
+                    return Err(format!(
+                        "round {}: the message from Byzantine {q} to {p} is missing",
+                        self.round.number
+                    ));
                 }
                 None => self.sent(q, p)?,
             };
@@ -184,7 +226,8 @@ struct Act {
 }
 
 impl Act {
-    /// How little the adversary does here: an altered message weighs more than all that can be lost.
+    /// How little the adversary does here: an altered message weighs more than all that can be
+    /// lost.
     fn calm(&self, byzantine: u64) -> i64 {
         const ALTERED: i64 = (MAX_N * MAX_N) as i64;
         let altered = self.mask & !self.safe & !byzantine;
@@ -200,11 +243,13 @@ pub struct Concrete {
     pub round: Round,
 }
 
-/// How many combinations are looked through for the one with fewest messages altered and most heard.
+/// How many combinations are looked through for the one with fewest messages altered and most
+/// heard.
 const SEARCH_LIMIT: usize = 200_000;
 
 impl Stepper<'_> {
-    /// A round from `row` to a state that `target` is the canonical form of (or, if `exact`, to that very row).
+    /// A round from `row` to a state that `target` is the canonical form of (or, if `exact`, to
+    /// that very row).
     pub fn concrete(
         &mut self,
         row: &[u32],
@@ -218,7 +263,9 @@ impl Stepper<'_> {
         loop {
             let (s, ways) = self.situation(row, way).map_err(|obstacle| match obstacle {
                 Obstacle::Stuck(at) => at.why,
-                Obstacle::Forgeries(_) => Stuck::Sort("a state of the run has too many forged messages".into()),
+                Obstacle::Forgeries(_) => {
+                    Stuck::Sort("a state of the run has too many forged messages".into())
+                }
             })?;
             let found = self.concrete_in(&s, row, firsts, rule, target, exact, good)?;
             way += 1;
@@ -228,23 +275,51 @@ impl Stepper<'_> {
         }
     }
 
-    /// The fewest forged messages with which `update` of `p` is stuck in `row`. Empty if it needs none.
-    pub(crate) fn stopping_forgeries(&mut self, row: &[u32], firsts: &[u32], rule: &Numbered, p: Pid) -> Option<Vec<(Pid, Datum)>> {
+    /// The fewest forged messages with which `update` of `p` is stuck in `row`. Empty if it needs
+    /// none.
+    pub(crate) fn stopping_forgeries(
+        &mut self,
+        row: &[u32],
+        firsts: &[u32],
+        rule: &Numbered,
+        p: Pid,
+    ) -> Option<Vec<(Pid, Datum)>> {
         let (s, _) = self.situation(row, 0).ok().filter(|_| !self.set.fault.is_benign())?;
         let system = self.system(row, firsts);
-        let choices = self.choices(p, &s, row[p.index()], &rule.rule, rule.number, &Viewed { system: Some(&system) }).ok()?;
-        let choice =
-            choices.iter().filter(|choice| choice.stuck.is_some()).min_by_key(|choice| (choice.mask & !choice.safe).count_ones())?;
-        let draws = (0..=self.set.requests.len()).flat_map(|request| [false, true].map(|coin| Draw { coin, request }));
-        let draws: Vec<Draw> =
-            draws.filter(|draw| s.draws[p.index()].contains(*draw) && choice.coin.is_none_or(|c| c == draw.coin)).collect();
-        let (mailboxes, local) = (self.mailboxes(p.index(), &s, choice.mask, choice.safe), self.now(row[p.index()]));
-        let mailbox = mailboxes.iter().find(|mailbox| draws.iter().any(|draw| self.runs(p, &s, local, mailbox, *draw).is_err()))?;
+        let choices = self
+            .choices(
+                p,
+                &s,
+                row[p.index()],
+                &rule.rule,
+                rule.number,
+                &Viewed { system: Some(&system) },
+            )
+            .ok()?;
+        let choice = choices
+            .iter()
+            .filter(|choice| choice.stuck.is_some())
+            .min_by_key(|choice| (choice.mask & !choice.safe).count_ones())?;
+        let draws = (0..=self.set.requests.len())
+            .flat_map(|request| [false, true].map(|coin| Draw { coin, request }));
+        let draws: Vec<Draw> = draws
+            .filter(|draw| {
+                s.draws[p.index()].contains(*draw) && choice.coin.is_none_or(|c| c == draw.coin)
+            })
+            .collect();
+        let (mailboxes, local) =
+            (self.mailboxes(p.index(), &s, choice.mask, choice.safe), self.now(row[p.index()]));
+        let mailbox = mailboxes.iter().find(|mailbox| {
+            draws.iter().any(|draw| self.runs(p, &s, local, mailbox, *draw).is_err())
+        })?;
         let forged = mailbox.iter().filter(|(q, _)| choice.safe >> q & 1 == 0);
         Some(forged.map(|(q, m)| (Pid::new(*q), self.messages.value(m - 1).clone())).collect())
     }
 
-    #[expect(clippy::too_many_arguments, reason = "a situation, a state, a rule, and where the round leads")]
+    #[expect(
+        clippy::too_many_arguments,
+        reason = "a situation, a state, a rule, and where the round leads"
+    )]
     fn concrete_in(
         &mut self,
         s: &Situation,
@@ -269,7 +344,14 @@ impl Stepper<'_> {
             for choice in choices.iter() {
                 for local in choice.outcomes.iter().filter(|_| choice.stuck.is_none()) {
                     let proc = self.moved(row[*p], *local);
-                    mine.push(Act { process: *p, mask: choice.mask, safe: choice.safe, coin: choice.coin, proc, local: *local });
+                    mine.push(Act {
+                        process: *p,
+                        mask: choice.mask,
+                        safe: choice.safe,
+                        coin: choice.coin,
+                        proc,
+                        local: *local,
+                    });
                 }
             }
             mine.sort_by_key(|a| std::cmp::Reverse(a.calm(byzantine)));
@@ -280,24 +362,44 @@ impl Stepper<'_> {
             }
             acts.push(mine);
         }
-        let mut search =
-            Search { stepper: self, s, rule, view: &view, acts: &acts, target, exact, apart, next_round, best: None, budget: SEARCH_LIMIT };
+        let mut search = Search {
+            stepper: self,
+            s,
+            rule,
+            view: &view,
+            acts: &acts,
+            target,
+            exact,
+            apart,
+            next_round,
+            best: None,
+            budget: SEARCH_LIMIT,
+        };
         search.go(&mut vec![], row)?;
         let Some((_, chosen)) = search.best else { return Ok(None) };
         let chosen: Vec<&Act> = chosen.iter().zip(&acts).map(|(k, a)| &a[*k]).collect();
         self.show(row, s, &chosen, good, next_round).map(Some)
     }
 
-    fn show(&mut self, row: &[u32], s: &Situation, chosen: &[&Act], good: bool, next_round: usize) -> Result<Concrete, Stuck> {
+    fn show(
+        &mut self,
+        row: &[u32],
+        s: &Situation,
+        chosen: &[&Act],
+        good: bool,
+        next_round: usize,
+    ) -> Result<Concrete, Stuck> {
         let n = self.set.n;
         let mut next = row.to_vec();
         next[n] = next_round as u32;
         let k = s.round % self.rounds;
         let name = self.set.machine.algorithm().rounds[k].name.clone();
-        let (mut heard, mut coins, mut ties) = (vec![Set::new(); n], vec![None; n], vec![vec![]; n]);
+        let (mut heard, mut coins, mut ties) =
+            (vec![Set::new(); n], vec![None; n], vec![vec![]; n]);
         let (mut forged, mut requests) = (vec![Map::new(); n], vec![None; n]);
         let mut kernel = s.kernel;
-        let draws = (0..=self.set.requests.len()).flat_map(|request| [false, true].map(|coin| Draw { coin, request }));
+        let draws = (0..=self.set.requests.len())
+            .flat_map(|request| [false, true].map(|coin| Draw { coin, request }));
         let draws: Vec<Draw> = draws.collect();
         for act in chosen {
             let p = act.process;
@@ -305,8 +407,11 @@ impl Stepper<'_> {
             kernel &= act.mask;
             heard[p] = set_of(act.mask);
             let mailboxes = self.mailboxes(p, s, act.mask, act.safe);
-            let fits = |draw: &Draw| act.coin.is_none_or(|c| c == draw.coin) && s.draws[p].contains(*draw);
-            let ways = mailboxes.iter().flat_map(|m| draws.iter().filter(|draw| fits(draw)).map(move |draw| (m, *draw)));
+            let fits =
+                |draw: &Draw| act.coin.is_none_or(|c| c == draw.coin) && s.draws[p].contains(*draw);
+            let ways = mailboxes
+                .iter()
+                .flat_map(|m| draws.iter().filter(|draw| fits(draw)).map(move |draw| (m, *draw)));
             for (mailbox, draw) in ways {
                 let (runs, drew) = self.runs(Pid::new(p), s, self.now(row[p]), mailbox, draw)?;
                 if let Some((_, script)) = runs.into_iter().find(|(local, _)| *local == act.local) {
@@ -315,7 +420,9 @@ impl Stepper<'_> {
                     coins[p] = (drew || s.draws[p] != Draws::ALL).then_some(draw.coin);
                     requests[p] = draw.request.checked_sub(1).map(|k| self.set.requests[k].clone());
                     let instead = mailbox.iter().filter(|(q, _)| act.safe >> q & 1 == 0);
-                    forged[p] = instead.map(|(q, m)| (Pid::new(*q), self.messages.value(m - 1).clone())).collect();
+                    forged[p] = instead
+                        .map(|(q, m)| (Pid::new(*q), self.messages.value(m - 1).clone()))
+                        .collect();
                     break;
                 }
             }
@@ -323,8 +430,22 @@ impl Stepper<'_> {
         if self.set.facts.uses_kernel {
             next[n + 1] = kernel as u32;
         }
-        let after = next[..n].iter().map(|proc| self.locals.value(self.now(*proc)).clone()).collect();
-        Ok(Concrete { row: next, round: Round { number: s.round, name, heard, forged, coins, requests, ties, good, after } })
+        let after =
+            next[..n].iter().map(|proc| self.locals.value(self.now(*proc)).clone()).collect();
+        Ok(Concrete {
+            row: next,
+            round: Round {
+                number: s.round,
+                name,
+                heard,
+                forged,
+                coins,
+                requests,
+                ties,
+                good,
+                after,
+            },
+        })
     }
 }
 
@@ -356,7 +477,8 @@ impl Search<'_, '_> {
         let calm: i64 = chosen.iter().zip(self.acts).map(|(c, a)| a[*c].calm(byzantine)).sum();
         for number in 0..self.acts[k].len() {
             let act = &self.acts[k][number];
-            let later = self.acts[k + 1..].iter().map(|a| a.first().map_or(0, |a| a.calm(byzantine)));
+            let later =
+                self.acts[k + 1..].iter().map(|a| a.first().map_or(0, |a| a.calm(byzantine)));
             let most = calm + act.calm(byzantine) + later.sum::<i64>();
             if self.best.as_ref().is_some_and(|(best, _)| most <= *best) {
                 continue;
@@ -366,7 +488,8 @@ impl Search<'_, '_> {
             } else {
                 self.wanted(chosen, act)
             };
-            let uniform = !self.rule.rule.uniform || k == 0 || self.acts[0][chosen[0]].mask == act.mask;
+            let uniform =
+                !self.rule.rule.uniform || k == 0 || self.acts[0][chosen[0]].mask == act.mask;
             if possible && uniform && self.related(chosen, number)? {
                 self.budget = self.budget.saturating_sub(1);
                 chosen.push(number);
@@ -380,8 +503,13 @@ impl Search<'_, '_> {
     /// Whether the target has one more free process in this state than were chosen already.
     fn wanted(&self, chosen: &[usize], act: &Act) -> bool {
         let n = self.stepper.set.n;
-        let taken = chosen.iter().zip(self.acts).filter(|(c, a)| a[**c].proc == act.proc && self.apart >> a[**c].process & 1 == 0).count();
-        let offered = (0..n).filter(|p| self.apart >> p & 1 == 0 && self.target[*p] == act.proc).count();
+        let taken = chosen
+            .iter()
+            .zip(self.acts)
+            .filter(|(c, a)| a[**c].proc == act.proc && self.apart >> a[**c].process & 1 == 0)
+            .count();
+        let offered =
+            (0..n).filter(|p| self.apart >> p & 1 == 0 && self.target[*p] == act.proc).count();
         taken < offered
     }
 
@@ -393,9 +521,19 @@ impl Search<'_, '_> {
         for (c, acts) in chosen.iter().zip(self.acts) {
             let other = &acts[*c];
             let of = |r: usize| if r == act.process { act } else { other };
-            let heard = self.view.heard(self.s, &|r| (of(r).mask, of(r).safe), &|r| of(r).coin == Some(true), &self.stepper.set);
+            let heard = self.view.heard(
+                self.s,
+                &|r| (of(r).mask, of(r).safe),
+                &|r| of(r).coin == Some(true),
+                &self.stepper.set,
+            );
             let view = self.view.with(&heard);
-            if !self.rule.rule.admits_two(self.stepper.set.text, view, Pid::new(other.process), Pid::new(act.process))? {
+            if !self.rule.rule.admits_two(
+                self.stepper.set.text,
+                view,
+                Pid::new(other.process),
+                Pid::new(act.process),
+            )? {
                 return Ok(false);
             }
         }
@@ -421,7 +559,12 @@ impl Search<'_, '_> {
         if !self.rule.rule.whole.is_empty() || !self.rule.rule.kernel.is_empty() {
             let find = |r: usize| acts.iter().find(|a| a.process == r);
             let masks = |r: usize| find(r).map_or((0, 0), |a| (a.mask, a.safe));
-            let heard = self.view.heard(self.s, &masks, &|r| find(r).is_some_and(|a| a.coin == Some(true)), &self.stepper.set);
+            let heard = self.view.heard(
+                self.s,
+                &masks,
+                &|r| find(r).is_some_and(|a| a.coin == Some(true)),
+                &self.stepper.set,
+            );
             if !self.rule.rule.admits_whole(self.stepper.set.text, self.view.with(&heard))? {
                 return Ok(());
             }

@@ -49,11 +49,19 @@ pub enum CheckError {
 impl fmt::Display for CheckError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            CheckError::UnknownParameter { name, known } if known.is_empty() => write!(f, "no parameter `{name}`: there are none"),
-            CheckError::UnknownParameter { name, known } => write!(f, "no parameter `{name}`: there are {}", known.join(", ")),
+            CheckError::UnknownParameter { name, known } if known.is_empty() => {
+                write!(f, "no parameter `{name}`: there are none")
+            }
+            CheckError::UnknownParameter { name, known } => {
+                write!(f, "no parameter `{name}`: there are {}", known.join(", "))
+            }
             CheckError::NoParameters { n } => write!(f, "n = {n}: no admissible parameters"),
             CheckError::Inputs { sort } => {
-                write!(f, "inputs of sort {sort} are not enumerated; give the algorithm a word or an enum as its type parameter")
+                write!(
+                    f,
+                    "inputs of sort {sort} are not enumerated; give the algorithm a word or an \
+                     enum as its type parameter"
+                )
             }
             CheckError::TooLarge { what, size, advice } => write!(f, "{what}: {size}; {advice}"),
             CheckError::Unsupported { what } => write!(f, "not checked: {what}"),

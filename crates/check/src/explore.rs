@@ -31,7 +31,8 @@ pub struct Explored {
     pub depth: usize,
     /// States in which the rule admits no assignment at all.
     pub dead_ends: Vec<usize>,
-    /// The rounds of the phase that are due in some state, and those that are admitted in some, as masks.
+    /// The rounds of the phase that are due in some state, and those that are admitted in some, as
+    /// masks.
     pub due: u64,
     /// See `due`.
     pub admitted: u64,
@@ -108,7 +109,8 @@ pub enum Halt {
     Assignments(u128),
     /// A state with too many successors.
     Successors,
-    /// A state has at least this many forged messages or mailboxes with valid signatures, which are too many.
+    /// A state has at least this many forged messages or mailboxes with valid signatures, which are
+    /// too many.
     Forgeries(u128),
     /// A signal of the stepper was set.
     Interrupted(Limit),
@@ -135,7 +137,8 @@ impl Halt {
     }
 }
 
-/// Explores from `inputs`, under one rule for each round of the phase; `None` if the inputs violate an `#[initial]`.
+/// Explores from `inputs`, under one rule for each round of the phase; `None` if the inputs violate
+/// an `#[initial]`.
 pub fn explore(
     stepper: &mut Stepper<'_>,
     judge: &mut Judge<'_>,
@@ -155,13 +158,19 @@ pub fn explore(
     }
     explored.states.insert(&row);
     explored.parents.push(0);
-    let wanted = |k: &SpecKind| *k == SpecKind::Property || (!reach.goals_only && matches!(k, SpecKind::Invariant(_)));
-    let due: Vec<Together> = (0..stepper.rounds).map(|k| judge.together(k, judge.due(k, wanted))).collect();
-    let steps: Vec<Vec<usize>> = (0..stepper.rounds).map(|k| judge.step_properties(k, !reach.goals_only)).collect();
+    let wanted = |k: &SpecKind| {
+        *k == SpecKind::Property || (!reach.goals_only && matches!(k, SpecKind::Invariant(_)))
+    };
+    let due: Vec<Together> =
+        (0..stepper.rounds).map(|k| judge.together(k, judge.due(k, wanted))).collect();
+    let steps: Vec<Vec<usize>> =
+        (0..stepper.rounds).map(|k| judge.step_properties(k, !reach.goals_only)).collect();
     let (mut next, mut depths, mut visited) = (0, vec![0u32], 0u64);
     while next < explored.states.len() {
         Halt::poll(stepper)?;
-        if explored.states.len() as u64 > reach.states || reach.budget.is_some_and(Budget::overspent) {
+        if explored.states.len() as u64 > reach.states
+            || reach.budget.is_some_and(Budget::overspent)
+        {
             return Err(Halt::States(explored.states.len() as u64));
         }
         row.copy_from_slice(explored.states.row(next));
@@ -171,14 +180,24 @@ pub fn explore(
         let fine = judge.all_hold(stepper, due, &row, &firsts) == Ok(true);
         for spec in due.specs.iter().filter(|_| !fine) {
             let known = explored.found.iter().any(|f| f.what == Broken::Spec(*spec));
-            if !known && !judge.claim_holds(stepper, *spec, (&row, None), &firsts).map_err(|why| Halt::Spec(*spec, why))? {
-                explored.found.push(Found { what: Broken::Spec(*spec), state: next, step_to: None });
+            if !known
+                && !judge
+                    .claim_holds(stepper, *spec, (&row, None), &firsts)
+                    .map_err(|why| Halt::Spec(*spec, why))?
+            {
+                explored.found.push(Found {
+                    what: Broken::Spec(*spec),
+                    state: next,
+                    step_to: None,
+                });
             }
         }
         if reach.hurry && !explored.found.is_empty() {
             break;
         }
-        if !(stepper.set.facts.uses_round && round >= reach.rounds) && reach.depth.is_none_or(|most| depth < most) {
+        if !(stepper.set.facts.uses_round && round >= reach.rounds)
+            && reach.depth.is_none_or(|most| depth < most)
+        {
             let (before, known) = (explored.generated, explored.states.len());
             expand(
                 stepper,
@@ -192,18 +211,31 @@ pub fn explore(
                 &mut depths,
             )?;
             reach.budget.iter().for_each(|budget| budget.spend(explored.generated - before));
-            stepper.signals.meter.iter().for_each(|meter| meter.expanded(explored.generated - before, explored.states.len() - known));
+            stepper.signals.meter.iter().for_each(|meter| {
+                meter.expanded(explored.generated - before, explored.states.len() - known)
+            });
         }
         next += 1;
     }
-    let of_states = due.iter().enumerate().filter(|(k, _)| visited >> k & 1 == 1).flat_map(|(_, due)| &due.specs);
-    let of_steps = steps.iter().enumerate().filter(|(k, _)| explored.admitted >> k & 1 == 1).flat_map(|(_, specs)| specs);
+    let of_states = due
+        .iter()
+        .enumerate()
+        .filter(|(k, _)| visited >> k & 1 == 1)
+        .flat_map(|(_, due)| &due.specs);
+    let of_steps = steps
+        .iter()
+        .enumerate()
+        .filter(|(k, _)| explored.admitted >> k & 1 == 1)
+        .flat_map(|(_, specs)| specs);
     explored.examined = of_states.chain(of_steps).copied().collect();
     explored.depth = depths.iter().copied().max().unwrap_or(0) as usize;
     Ok(Some(explored))
 }
 
-#[expect(clippy::too_many_arguments, reason = "one state of an exploration with all that it touches")]
+#[expect(
+    clippy::too_many_arguments,
+    reason = "one state of an exploration with all that it touches"
+)]
 fn expand(
     stepper: &mut Stepper<'_>,
     judge: &mut Judge<'_>,
@@ -217,10 +249,13 @@ fn expand(
 ) -> Result<(), Halt> {
     let Explored { states, parents, generated, firsts, found, .. } = explored;
     // The steps that two-state properties are still to be looked at for.
-    let mut edges: Vec<u32> = Vec::with_capacity(if steps.is_empty() { 0 } else { BATCH * row.len() });
+    let mut edges: Vec<u32> =
+        Vec::with_capacity(if steps.is_empty() { 0 } else { BATCH * row.len() });
     let mut pending: Vec<u32> = Vec::with_capacity(BATCH * row.len());
 
-    let page = judge.page(stepper, stepper.round(row)).map_err(|why| Halt::Function("coordinator", why))?;
+    let page = judge
+        .page(stepper, stepper.round(row))
+        .map_err(|why| Halt::Function("coordinator", why))?;
     let n = stepper.set.n;
     let (check_steps, local) = (!steps.is_empty(), judge.steps_are_local());
     let mut seen: Vec<(usize, u32)> = vec![];
@@ -273,9 +308,16 @@ fn expand(
         for spec in steps {
             if found.iter().any(|f| f.what == Broken::Spec(*spec)) {
                 fine = false;
-            } else if !judge.claim_holds(stepper, *spec, (row, Some(new)), firsts).map_err(|why| Halt::Spec(*spec, why))? {
+            } else if !judge
+                .claim_holds(stepper, *spec, (row, Some(new)), firsts)
+                .map_err(|why| Halt::Spec(*spec, why))?
+            {
                 fine = false;
-                found.push(Found { what: Broken::Spec(*spec), state: number, step_to: Some(new.to_vec()) });
+                found.push(Found {
+                    what: Broken::Spec(*spec),
+                    state: number,
+                    step_to: Some(new.to_vec()),
+                });
             }
         }
         if fine && local {
@@ -304,13 +346,20 @@ impl Explored {
         }
     }
 
-    /// Whether some run repeats a state, reaches an unexplored one, or ends only after a process has halted.
-    pub fn has_lasting_run(&self, stepper: &mut Stepper<'_>, rules: &[Numbered], rounds: usize) -> Result<bool, Halt> {
+    /// Whether some run repeats a state, reaches an unexplored one, or ends only after a process
+    /// has halted.
+    pub fn has_lasting_run(
+        &self,
+        stepper: &mut Stepper<'_>,
+        rules: &[Numbered],
+        rounds: usize,
+    ) -> Result<bool, Halt> {
         if self.dead_ends.is_empty() {
             return Ok(true);
         }
         let following = ((1u64 << stepper.set.n) - 1) & !stepper.set.fault.byzantine;
-        // A depth-first search. The map tells for each visited state whether it is on the current path.
+        // A depth-first search. The map tells for each visited state whether it is on the current
+        // path.
         let (mut on_path, mut stack) = (FastMap::<usize, bool>::default(), vec![(0, false)]);
         while let Some((state, is_leaving)) = stack.pop() {
             Halt::poll(stepper)?;
@@ -324,14 +373,22 @@ impl Explored {
                 None => on_path.insert(state, true),
             };
             let row = self.states.row(state);
-            let (round, active) = (stepper.round(row), stepper.active(row).map_err(|why| Halt::Function("halted", why))?);
+            let (round, active) = (
+                stepper.round(row),
+                stepper.active(row).map_err(|why| Halt::Function("halted", why))?,
+            );
             if active != following || stepper.set.facts.uses_round && round >= rounds {
                 return Ok(true);
             }
             let mut next = BTreeSet::new();
-            let result = stepper.successors(row, &self.firsts, &rules[round % rules.len()], &mut |_, canonical| {
-                next.insert(self.states.get(canonical));
-            });
+            let result = stepper.successors(
+                row,
+                &self.firsts,
+                &rules[round % rules.len()],
+                &mut |_, canonical| {
+                    next.insert(self.states.get(canonical));
+                },
+            );
             if result.is_err() || next.contains(&None) {
                 return Ok(true);
             }

@@ -1,9 +1,12 @@
-//! What the value of a formula depends on: which fields of the local states, and what else of the system.
+//! What the value of a formula depends on: which fields of the local states, and what else of the
+//! system.
 //!
-//! The checker caches a verdict under these alone, so states that differ only in other fields share it.
+//! The checker caches a verdict under these alone, so states that differ only in other fields share
+//! it.
 //!
-//! Example: `s.forall_pairs(|i, j| s[i].commit <= s[j].log.len())` reads `commit` of the first process and `log` of the second. It is
-//! evaluated once for each commit index and log, whatever the round and the other fields are.
+//! Example: `s.forall_pairs(|i, j| s[i].commit <= s[j].log.len())` reads `commit` of the first
+//! process and `log` of the second. It is evaluated once for each commit index and log, whatever
+//! the round and the other fields are.
 
 use heardof_core::typed::{Effects, Expr, Node, Pattern, Typed, Variable};
 use std::collections::BTreeSet;
@@ -31,7 +34,8 @@ impl Fields {
     }
 }
 
-/// What a formula depends on besides its fields, the number of processes and the parameters. Each variant includes the earlier ones.
+/// What a formula depends on besides its fields, the number of processes and the parameters. Each
+/// variant includes the earlier ones.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Scope {
     /// Nothing.
@@ -45,7 +49,8 @@ pub enum Scope {
 /// What a formula reads.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Footprint {
-    /// The fields of its first argument, and those of all other processes. Without arguments, both are the fields of any process.
+    /// The fields of its first argument, and those of all other processes. Without arguments, both
+    /// are the fields of any process.
     pub fields: [Fields; 2],
     /// What else.
     pub scope: Scope,
@@ -53,26 +58,41 @@ pub struct Footprint {
 
 impl Footprint {
     /// That of a formula about which nothing is known.
-    pub const EVERYTHING: Footprint = Footprint { fields: [Fields::ALL; 2], scope: Scope::Everything };
+    pub const EVERYTHING: Footprint =
+        Footprint { fields: [Fields::ALL; 2], scope: Scope::Everything };
 
-    /// The footprint of `body`, a formula over the processes `arguments`. An effect that is not listed here makes it `EVERYTHING`.
+    /// The footprint of `body`, a formula over the processes `arguments`. An effect that is not
+    /// listed here makes it `EVERYTHING`.
     pub fn of(typed: &Typed, body: &Expr, arguments: &[Variable]) -> Footprint {
-        let timeless = Effects::STATE | Effects::QUANTIFIES | Effects::COUNTS | Effects::PARAMETERS | Effects::ASSIGNS | Effects::NUMBERING;
+        let timeless = Effects::STATE
+            | Effects::QUANTIFIES
+            | Effects::COUNTS
+            | Effects::PARAMETERS
+            | Effects::ASSIGNS
+            | Effects::NUMBERING;
         let timed = Effects::ROUND | Effects::PHASE | Effects::COORDINATOR | Effects::PAST_KERNEL;
         if !(timeless | timed).contains(body.effects()) {
             return Footprint::EVERYTHING;
         }
-        let is_argument = |e: &Expr| e.variable().is_some_and(|variable| arguments.contains(variable));
+        let is_argument =
+            |e: &Expr| e.variable().is_some_and(|variable| arguments.contains(variable));
         let (mut mentions, mut lookups) = (0, 0);
         body.walk(&mut |e| {
             mentions += usize::from(is_argument(e));
             lookups += usize::from(looked_up(e).is_some_and(is_argument));
         });
-        let scope = if body.effects().intersects(timed) || mentions > lookups { Scope::Round } else { Scope::Fields };
+        let scope = if body.effects().intersects(timed) || mentions > lookups {
+            Scope::Round
+        } else {
+            Scope::Fields
+        };
         let fields = match arguments.first() {
             None => [fields_read(typed, body, &|e| looked_up(e).is_some()); 2],
             Some(first) => [true, false].map(|is_first| {
-                fields_read(typed, body, &|e| looked_up(e).is_some_and(|process| (process.variable() == Some(first)) == is_first))
+                fields_read(typed, body, &|e| {
+                    looked_up(e)
+                        .is_some_and(|process| (process.variable() == Some(first)) == is_first)
+                })
             }),
         };
         Footprint { fields, scope }
@@ -80,7 +100,10 @@ impl Footprint {
 
     /// That of two formulas together.
     pub fn union(self, other: Footprint) -> Footprint {
-        Footprint { fields: [0, 1].map(|k| self.fields[k].union(other.fields[k])), scope: self.scope.max(other.scope) }
+        Footprint {
+            fields: [0, 1].map(|k| self.fields[k].union(other.fields[k])),
+            scope: self.scope.max(other.scope),
+        }
     }
 
     /// That of a formula over two processes which is evaluated in both orders.
@@ -94,27 +117,40 @@ fn looked_up(e: &Expr) -> Option<&Expr> {
     if let Node::Index(_, process) = &e.node { Some(process) } else { None }
 }
 
-/// The fields that `body` and its callees read of the expressions that satisfy `is_state`. A state is followed through `let` and into
-/// helpers; any other use than the selection of a field reads all of it.
+/// The fields that `body` and its callees read of the expressions that satisfy `is_state`. A state
+/// is followed through `let` and into helpers; any other use than the selection of a field reads
+/// all of it.
 fn fields_read(typed: &Typed, body: &Expr, is_state: &dyn Fn(&Expr) -> bool) -> Fields {
     let mut callees = vec![];
-    body.walk(&mut |e| callees.extend(if let Node::Call(callee, _) = e.node { Some(typed.function(callee)) } else { None }));
+    body.walk(&mut |e| {
+        callees.extend(if let Node::Call(callee, _) = e.node {
+            Some(typed.function(callee))
+        } else {
+            None
+        })
+    });
     let bodies: Vec<&Expr> = typed.reachable(callees).into_iter().chain([body]).collect();
     // The ids of the variables that may hold such a state.
     let mut aliases = BTreeSet::new();
     loop {
-        let is_tracked = |e: &Expr| is_state(e) || e.variable().is_some_and(|variable| aliases.contains(&variable.id));
+        let is_tracked = |e: &Expr| {
+            is_state(e) || e.variable().is_some_and(|variable| aliases.contains(&variable.id))
+        };
         let (mut fields, mut found) = (Fields::NONE, aliases.clone());
         for body in &bodies {
             if is_tracked(body) {
                 return Fields::ALL;
             }
             body.walk(&mut |e| {
-                for (position, _) in e.children().into_iter().enumerate().filter(|(_, child)| is_tracked(child)) {
+                for (position, _) in
+                    e.children().into_iter().enumerate().filter(|(_, child)| is_tracked(child))
+                {
                     match &e.node {
                         Node::Field(_, member) => fields = fields.union(Fields::only(member.index)),
                         Node::Let(Pattern::Bind(variable), _) => found.extend([variable.id]),
-                        Node::Call(callee, _) => found.extend([typed.function(*callee).params[position].id]),
+                        Node::Call(callee, _) => {
+                            found.extend([typed.function(*callee).params[position].id])
+                        }
                         _ => fields = Fields::ALL,
                     }
                 }

@@ -40,8 +40,9 @@ impl Hasher for Fast {
 #[expect(clippy::disallowed_types, reason = "only the default hasher is random")]
 pub type FastMap<K, V> = std::collections::HashMap<K, V, BuildHasherDefault<Fast>>;
 
-/// An open-addressing index of items that are numbered from 0 and stored elsewhere. A bucket holds 32 bits of the hash and the number
-/// plus one, so that neither a collision nor growth reads an item.
+/// An open-addressing index of items that are numbered from 0 and stored elsewhere. A bucket holds
+/// 32 bits of the hash and the number plus one, so that neither a collision nor growth reads an
+/// item.
 struct Index {
     buckets: Vec<u64>,
     len: usize,
@@ -54,7 +55,8 @@ impl Default for Index {
 }
 
 impl Index {
-    /// The first bucket to probe. It comes from the high bits, so growth writes the new table almost in order.
+    /// The first bucket to probe. It comes from the high bits, so growth writes the new table
+    /// almost in order.
     #[inline]
     fn home(&self, hash: u64) -> usize {
         (((hash >> 32) * self.buckets.len() as u64) >> 32) as usize
@@ -67,7 +69,9 @@ impl Index {
         loop {
             match self.buckets[place] {
                 0 => return Err(place),
-                bucket if (bucket ^ hash) >> 32 == 0 && is_it(bucket as u32 as usize - 1) => return Ok(bucket as u32 as usize - 1),
+                bucket if (bucket ^ hash) >> 32 == 0 && is_it(bucket as u32 as usize - 1) => {
+                    return Ok(bucket as u32 as usize - 1);
+                }
                 _ => place = (place + 1) & (self.buckets.len() - 1),
             }
         }
@@ -87,7 +91,9 @@ impl Index {
 
     fn grow(&mut self) {
         let larger = vec![0; 2 * self.buckets.len()];
-        for bucket in std::mem::replace(&mut self.buckets, larger).into_iter().filter(|bucket| *bucket != 0) {
+        for bucket in
+            std::mem::replace(&mut self.buckets, larger).into_iter().filter(|bucket| *bucket != 0)
+        {
             let (Ok(place) | Err(place)) = self.find(bucket, |_| false);
             self.buckets[place] = bucket;
         }
@@ -111,10 +117,11 @@ impl<T: Eq + Hash> Interner<T> {
     pub fn number(&mut self, value: T) -> u32 {
         let mut hasher = Fast::default();
         value.hash(&mut hasher);
-        let number = self.index.find(hasher.0, |k| self.values[k] == value).unwrap_or_else(|place| {
-            self.values.push(value);
-            self.index.add(place, hasher.0)
-        });
+        let number =
+            self.index.find(hasher.0, |k| self.values[k] == value).unwrap_or_else(|place| {
+                self.values.push(value);
+                self.index.add(place, hasher.0)
+            });
         number as u32
     }
     /// The value of a number.
@@ -127,7 +134,8 @@ impl<T: Eq + Hash> Interner<T> {
     }
 }
 
-/// A set of states, each a row of `width` words, numbered in the order of insertion and stored in one arena.
+/// A set of states, each a row of `width` words, numbered in the order of insertion and stored in
+/// one arena.
 pub struct States {
     width: usize,
     words: Vec<u32>,
@@ -168,9 +176,15 @@ impl States {
         for batch in rows.chunks(BATCH * self.width) {
             let mut hashes = [0; BATCH];
             let hashes = &mut hashes[..batch.len() / self.width];
-            hashes.iter_mut().zip(batch.chunks_exact(self.width)).for_each(|(hash, row)| *hash = hash_of(row));
-            // Most buckets are not in the processor's cache. These reads do not depend on each other, so their misses overlap.
-            std::hint::black_box(hashes.iter().fold(0, |sum, hash| sum ^ self.index.buckets[self.index.home(*hash)]));
+            hashes
+                .iter_mut()
+                .zip(batch.chunks_exact(self.width))
+                .for_each(|(hash, row)| *hash = hash_of(row));
+            // Most buckets are not in the processor's cache. These reads do not depend on each
+            // other, so their misses overlap.
+            std::hint::black_box(
+                hashes.iter().fold(0, |sum, hash| sum ^ self.index.buckets[self.index.home(*hash)]),
+            );
             for (hash, row) in hashes.iter().zip(batch.chunks_exact(self.width)) {
                 self.insert_hashed(row, *hash);
             }
@@ -182,7 +196,8 @@ impl States {
     }
     #[inline]
     fn find(&self, row: &[u32], hash: u64) -> Result<usize, usize> {
-        // Rows are short: comparing word by word is cheaper than the call that `==` on slices makes.
+        // Rows are short: comparing word by word is cheaper than the call that `==` on slices
+        // makes.
         self.index.find(hash, |k| self.row(k).iter().zip(row).all(|(a, b)| a == b))
     }
 }
@@ -215,7 +230,8 @@ mod tests {
         assert!(twin.iter().all(|(row, k)| states.row(*k) == row && states.get(row) == Some(*k)));
         assert_eq!(states.get(&[5000, 0]), None);
         let mut together = States::new(2);
-        together.insert_all(&(0..20_000).flat_map(|k| [k * 7919 % 1009, k % 13]).collect::<Vec<_>>());
+        together
+            .insert_all(&(0..20_000).flat_map(|k| [k * 7919 % 1009, k % 13]).collect::<Vec<_>>());
         assert_eq!(together.words, states.words);
     }
 }

@@ -1,12 +1,15 @@
-//! `check --induction`: every state that satisfies the invariants, reachable or not, through one round.
+//! `check --induction`: every state that satisfies the invariants, reachable or not, through one
+//! round.
 //!
-//! For each round of a phase: whatever satisfies the invariants due before it and takes any admitted step must satisfy the invariants due
-//! before the next round and every two-state property; and whatever satisfies the invariants must satisfy the state properties. The
-//! states are all combinations of local states within the bounds, put together process by process, so that a conjunct that reads one or
-//! two processes cuts off everything below it.
+//! For each round of a phase: whatever satisfies the invariants due before it and takes any
+//! admitted step must satisfy the invariants due before the next round and every two-state
+//! property; and whatever satisfies the invariants must satisfy the state properties. The states
+//! are all combinations of local states within the bounds, put together process by process, so that
+//! a conjunct that reads one or two processes cuts off everything below it.
 //!
-//! Worked example: before LastVoting's first round `no_vote`, `not_ready` and `in_the_past` leave 18 of 144 local states at φ = 2; four
-//! interchangeable processes give 5 985 states to look at instead of 144^4.
+//! Worked example: before LastVoting's first round `no_vote`, `not_ready` and `in_the_past` leave
+//! 18 of 144 local states at φ = 2; four interchangeable processes give 5 985 states to look at
+//! instead of 144^4.
 
 mod search;
 
@@ -37,7 +40,8 @@ pub const LIMIT: u128 = 400_000_000;
 pub struct InductionFigures {
     /// The number of processes.
     pub n: usize,
-    /// States that satisfy the invariants, up to renaming, over all rounds, phases, parameters and first states.
+    /// States that satisfy the invariants, up to renaming, over all rounds, phases, parameters and
+    /// first states.
     pub states: u64,
     /// Successors: products of distinct outcomes.
     pub successors: u128,
@@ -56,25 +60,31 @@ pub struct InductionReport {
     pub notes: Vec<String>,
 }
 
-/// Looks at every state within the bounds; `phases` defaults to 3 here (phases 0, 1 and 2). A report without violations may leave
-/// functions undecided, which its notes name.
+/// Looks at every state within the bounds; `phases` defaults to 3 here (phases 0, 1 and 2). A
+/// report without violations may leave functions undecided, which its notes name.
 pub fn induction(
     machine: &dyn Machine,
     options: &Options,
     progress: &(dyn Fn(usize, usize) + Sync),
 ) -> Result<InductionReport, CheckError> {
     let progress = |news: Progress| progress(news.done, news.total);
-    let mut assessment = assess_induction(machine, options, Monitor::default().on_progress(&progress))?;
+    let mut assessment =
+        assess_induction(machine, options, Monitor::default().on_progress(&progress))?;
     assessment.report.notes.extend(assessment.undecided());
     assessment.into_report()
 }
 
-/// As [`induction`], with a result for each marked function. If a size exceeds a limit, the result is partial: see
-/// [`Assessment::incomplete`].
+/// As [`induction`], with a result for each marked function. If a size exceeds a limit, the result
+/// is partial: see [`Assessment::incomplete`].
 ///
 /// # Errors
-/// If the options are invalid, the algorithm is outside what the checker covers, or a specification function has no result.
-pub fn assess_induction(machine: &dyn Machine, options: &Options, monitor: Monitor<'_>) -> Result<Assessment<InductionReport>, CheckError> {
+/// If the options are invalid, the algorithm is outside what the checker covers, or a specification
+/// function has no result.
+pub fn assess_induction(
+    machine: &dyn Machine,
+    options: &Options,
+    monitor: Monitor<'_>,
+) -> Result<Assessment<InductionReport>, CheckError> {
     if let Some(scheduled) = crate::coordinators::scheduled(machine.algorithm())? {
         return assess_induction(&scheduled, options, monitor);
     }
@@ -82,7 +92,8 @@ pub fn assess_induction(machine: &dyn Machine, options: &Options, monitor: Monit
     let a = machine.algorithm();
     let (facts, text) = (facts(a, options), Interpreted::new(a.clone()));
     let options = Options { phases: Some(options.phases.unwrap_or(3)), ..options.clone() };
-    let (mut report, mut coverage, mut incomplete) = (InductionReport::default(), Coverage::default(), None);
+    let (mut report, mut coverage, mut incomplete) =
+        (InductionReport::default(), Coverage::default(), None);
     let mut any_inputs = false;
     for n in options.n.clone().unwrap_or(2..=4) {
         let mut sum = InductionFigures { n, ..Default::default() };
@@ -95,7 +106,9 @@ pub fn assess_induction(machine: &dyn Machine, options: &Options, monitor: Monit
                 sum.assignments = sum.assignments.saturating_add(figures.assignments);
                 coverage.examined.extend(examined);
                 for violation in violations {
-                    if !report.violations.iter().any(|v| v.property == violation.property && v.explanation == violation.explanation) {
+                    if !report.violations.iter().any(|v| {
+                        v.property == violation.property && v.explanation == violation.explanation
+                    }) {
                         report.violations.push(violation);
                     }
                 }
@@ -112,27 +125,43 @@ pub fn assess_induction(machine: &dyn Machine, options: &Options, monitor: Monit
             (Err(error), None) => return Err(error),
         };
         if options.n.is_none() && !report.figures.is_empty() {
-            report.notes.extend((n..=4).map(|n| LeftOut { n, parameters: Datum::Unit, cause: cause.clone() }.note(0)));
+            report.notes.extend(
+                (n..=4)
+                    .map(|n| LeftOut { n, parameters: Datum::Unit, cause: cause.clone() }.note(0)),
+            );
         } else {
             incomplete = Some(Incomplete { n, cause });
         }
         break;
     }
     if a.rounds.len() > 1 && a.specs.iter().any(|s| matches!(s.kind, SpecKind::Progress { .. })) {
-        report.notes.push("stages of progress are checked from reachable states only (see `check` without --induction)".into());
+        report.notes.push(
+            "stages of progress are checked from reachable states only (see `check` without \
+             --induction)"
+                .into(),
+        );
     }
-    report.notes.extend(report.figures.last().and_then(|last| options.lengths_note(a, &facts, last.n, true)));
+    report.notes.extend(
+        report.figures.last().and_then(|last| options.lengths_note(a, &facts, last.n, true)),
+    );
     coverage.doubt_all(a, |_| incomplete.is_some(), Reason::Incomplete);
     coverage.doubt_all(a, |_| !any_inputs && incomplete.is_none(), Reason::NoInputs);
     let runs_end = incomplete.is_none() && crate::runs_end(machine).is_some();
     coverage.doubt_all(a, |_| runs_end, Reason::RunsEnd);
-    // Each function is inductive relative to all invariants, so one violation undermines the others.
+    // Each function is inductive relative to all invariants, so one violation undermines the
+    // others.
     coverage.doubt_all(a, |_| !report.violations.is_empty(), Reason::Invariants);
-    let violated = |name: &str| report.violations.iter().any(|violation| violation.property == name);
-    let requirements =
-        coverage.requirements(a, violated, |kind| (is_liveness(kind) || *kind == SpecKind::Helper).then_some(Reason::Induction));
+    let violated =
+        |name: &str| report.violations.iter().any(|violation| violation.property == name);
+    let requirements = coverage.requirements(a, violated, |kind| {
+        (is_liveness(kind) || *kind == SpecKind::Helper).then_some(Reason::Induction)
+    });
     let phases = options.phases.filter(|_| facts.uses_round);
-    let scope = report.figures.iter().map(|f| Scope { n: f.n, values: options.values.count(f.n), phases, all_parameters: true }).collect();
+    let scope = report
+        .figures
+        .iter()
+        .map(|f| Scope { n: f.n, values: options.values.count(f.n), phases, all_parameters: true })
+        .collect();
     Ok(Assessment { report, requirements, incomplete, scope })
 }
 
@@ -151,15 +180,30 @@ fn run(
         // After a signal, steps are cut short, and the result means nothing.
         let result = poll(machine.algorithm(), task.n, signals).and(result);
         failed.fetch_or(result.is_err(), Ordering::Relaxed);
-        progress(Progress { n: task.n, done: done.fetch_add(1, Ordering::Relaxed) + 1, total: tasks.len() });
+        progress(Progress {
+            n: task.n,
+            done: done.fetch_add(1, Ordering::Relaxed) + 1,
+            total: tasks.len(),
+        });
         Ok::<_, Infallible>(result)
     };
-    let Ok(results) = heardof_parallel::map(threads, tasks.iter().take_while(|_| !failed.load(Ordering::Relaxed)), || Ok(()), work);
+    let Ok(results) = heardof_parallel::map(
+        threads,
+        tasks.iter().take_while(|_| !failed.load(Ordering::Relaxed)),
+        || Ok(()),
+        work,
+    );
     let error = results.iter().find_map(|result| result.as_ref().err().cloned());
     (results.into_iter().flatten().collect(), error)
 }
 
-fn tasks(machine: &dyn Machine, facts: &Facts, options: &Options, n: usize, signals: Signals<'_>) -> Result<Vec<Task>, CheckError> {
+fn tasks(
+    machine: &dyn Machine,
+    facts: &Facts,
+    options: &Options,
+    n: usize,
+    signals: Signals<'_>,
+) -> Result<Vec<Task>, CheckError> {
     let a = machine.algorithm();
     let (values, phases) = (options.values.count(n), options.phases.unwrap_or(3));
     let bounds = Bounds { n, values, phases, nat: n };
@@ -167,24 +211,42 @@ fn tasks(machine: &dyn Machine, facts: &Facts, options: &Options, n: usize, sign
     let (mut tasks, typed) = (vec![], Typed::new(a));
     for phase in 0..if facts.uses_round { phases } else { 1 } {
         for k in 0..a.rounds.len() {
-            // Parameters that nothing here reads matter only through the coordinator, up to renaming.
-            let interchangeable =
-                facts.asymmetric.is_none() && a.faults.is_none() && typed.as_ref().is_ok_and(|typed| !reads_parameters(typed, k));
+            // Parameters that nothing here reads matter only through the coordinator, up to
+            // renaming.
+            let interchangeable = facts.asymmetric.is_none()
+                && a.faults.is_none()
+                && typed.as_ref().is_ok_and(|typed| !reads_parameters(typed, k));
             let mut leaders = BTreeSet::new();
-            let scheduled: Result<Vec<_>, _> = all.iter().map(|d| crate::coordinators::schedules(a, facts, n, d, phase + 1)).collect();
+            let scheduled: Result<Vec<_>, _> = all
+                .iter()
+                .map(|d| crate::coordinators::schedules(a, facts, n, d, phase + 1))
+                .collect();
             let interchangeable = interchangeable && !heardof_core::ir::schedule::is_scheduled(a);
             for d in &scheduled?.concat() {
                 poll(a, n, signals)?;
                 let stuck = |why| CheckError::Stuck { function: "coordinator".into(), why };
-                let apart = facts.told_apart(machine, n, d, phase * a.rounds.len(), phase + 1).map_err(stuck)?;
+                let apart = facts
+                    .told_apart(machine, n, d, phase * a.rounds.len(), phase + 1)
+                    .map_err(stuck)?;
                 if !leaders.insert(apart) && interchangeable {
                     continue;
                 }
                 for fault in faults(machine, facts, d, &bounds, apart)? {
                     let fault = Arc::new(fault);
                     for inputs in first_states(a, facts, &bounds, fault.byzantine)? {
-                        let (parameters, fault, requests) = (d.clone(), fault.clone(), requests.clone());
-                        tasks.push(Task { n, parameters, fault, phase, k, inputs, requests, values, phases });
+                        let (parameters, fault, requests) =
+                            (d.clone(), fault.clone(), requests.clone());
+                        tasks.push(Task {
+                            n,
+                            parameters,
+                            fault,
+                            phase,
+                            k,
+                            inputs,
+                            requests,
+                            values,
+                            phases,
+                        });
                     }
                     within_limit(tasks.len() as u128, n)?;
                 }
@@ -197,11 +259,20 @@ fn tasks(machine: &dyn Machine, facts: &Facts, options: &Options, n: usize, sign
 fn reads_parameters(a: &Typed, k: usize) -> bool {
     let round = [&a.init, &a.rounds[k].send, &a.rounds[k].update];
     let specs = a.specs.iter().filter(|s| s.kind != SpecKind::Resilience).map(|s| &s.function);
-    round.into_iter().chain(&a.halted).chain(specs).any(|f| f.effects().contains(Effects::PARAMETERS))
+    round
+        .into_iter()
+        .chain(&a.halted)
+        .chain(specs)
+        .any(|f| f.effects().contains(Effects::PARAMETERS))
 }
 
 /// The input vectors whose first states are to be told apart.
-fn first_states(a: &Algorithm, facts: &Facts, bounds: &Bounds, byzantine: u64) -> Result<Vec<Vec<Datum>>, CheckError> {
+fn first_states(
+    a: &Algorithm,
+    facts: &Facts,
+    bounds: &Bounds,
+    byzantine: u64,
+) -> Result<Vec<Vec<Datum>>, CheckError> {
     if !facts.split {
         // First states belong to their processes and are enumerated with them.
         return Ok(vec![vec![values_of("inputs", &a.input, bounds)?.swap_remove(0); bounds.n]]);
@@ -209,7 +280,15 @@ fn first_states(a: &Algorithm, facts: &Facts, bounds: &Bounds, byzantine: u64) -
     let all = Inputs::new(&a.input, bounds, 0, byzantine)?;
     let mut seen = BTreeSet::new();
     let of_followers = |inputs: &[Datum]| -> BTreeSet<Datum> {
-        inputs.iter().enumerate().filter(|(p, _)| byzantine >> p & 1 == 0).map(|(_, input)| input.clone()).collect()
+        inputs
+            .iter()
+            .enumerate()
+            .filter(|(p, _)| byzantine >> p & 1 == 0)
+            .map(|(_, input)| input.clone())
+            .collect()
     };
-    Ok(all.iter().filter(|inputs| !facts.first_as_set || seen.insert(of_followers(inputs))).collect())
+    Ok(all
+        .iter()
+        .filter(|inputs| !facts.first_as_set || seen.insert(of_followers(inputs)))
+        .collect())
 }

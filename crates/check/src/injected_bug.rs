@@ -1,7 +1,9 @@
-//! Bugs to inject: ways in which a checker can be wrong, which the campaign of random algorithms has to find (`testing/canaries`).
+//! Bugs to inject: ways in which a checker can be wrong, which the campaign of random algorithms
+//! has to find (`testing/canaries`).
 
 heardof_core::bugs! {
-    /// First states are explored apart from current ones although a claim asks one process for both.
+    /// First states are explored apart from current ones although a claim asks one process for
+    /// both.
     FirstApart "first-apart",
     /// Processes are renamed although a text names them.
     Renamed "renamed",

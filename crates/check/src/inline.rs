@@ -1,25 +1,33 @@
-//! Inlines the helpers of a specification function, so that moving a part of a formula into a helper does not hide its shape.
+//! Inlines the helpers of a specification function, so that moving a part of a formula into a
+//! helper does not hide its shape.
 //!
 //! Inlining only makes the analyses more precise. A call that remains is analysed by its effects.
 
 use heardof_core::ir::Op;
 use heardof_core::typed::{Effects, Expr, Node, Pattern, Ty, Typed, Variable};
 
-/// The most nodes that inlining adds to one function. Helpers that call each other twice would add exponentially many.
+/// The most nodes that inlining adds to one function. Helpers that call each other twice would add
+/// exponentially many.
 const MAX_ADDED_NODES: usize = 2000;
 
-/// `body` without the calls that pass a system or heard-of sets and whose arguments are all variables.
+/// `body` without the calls that pass a system or heard-of sets and whose arguments are all
+/// variables.
 pub fn inlined(typed: &Typed, body: &Expr) -> Expr {
     expand(typed, body.clone(), &mut { MAX_ADDED_NODES })
 }
 
 fn expand(typed: &Typed, body: Expr, budget: &mut usize) -> Expr {
     body.rewritten(&mut |e| match e.node {
-        Node::Block(mut only) if only.len() == 1 && !matches!(only[0].node, Node::Let(..)) => only.remove(0),
+        Node::Block(mut only) if only.len() == 1 && !matches!(only[0].node, Node::Let(..)) => {
+            only.remove(0)
+        }
         Node::Call(callee, ref args) if args.iter().all(|arg| arg.variable().is_some()) => {
             let function = typed.function(callee);
             let is_queried = |arg: &Expr| matches!(arg.ty, Ty::System | Ty::HeardOf);
-            let Some(body) = function.body.as_ref().ok().filter(|b| args.iter().any(is_queried) && !b.effects().contains(Effects::ASSIGNS))
+            let Some(body) =
+                function.body.as_ref().ok().filter(|b| {
+                    args.iter().any(is_queried) && !b.effects().contains(Effects::ASSIGNS)
+                })
             else {
                 return e;
             };
@@ -28,7 +36,13 @@ fn expand(typed: &Typed, body: Expr, budget: &mut usize) -> Expr {
             let Some(left) = budget.checked_sub(size) else { return e };
             *budget = left;
             // Variable ids are unique in the algorithm, so nothing is captured.
-            let argument = |e: Expr| function.params.iter().position(|param| e.variable() == Some(param)).map_or(e, |k| args[k].clone());
+            let argument = |e: Expr| {
+                function
+                    .params
+                    .iter()
+                    .position(|param| e.variable() == Some(param))
+                    .map_or(e, |k| args[k].clone())
+            };
             expand(typed, body.clone().rewritten(&mut { argument }), budget)
         }
         _ => e,

@@ -20,7 +20,12 @@ pub(crate) struct Inputs {
 
 impl Inputs {
     /// The vectors of `sort` up to renaming of the processes outside `apart`.
-    pub(crate) fn new(sort: &Sort, bounds: &Bounds, apart: u64, byzantine: u64) -> Result<Inputs, CheckError> {
+    pub(crate) fn new(
+        sort: &Sort,
+        bounds: &Bounds,
+        apart: u64,
+        byzantine: u64,
+    ) -> Result<Inputs, CheckError> {
         let values = values_of("inputs", sort, bounds)?;
         let n = bounds.n;
         let following = (0..n).fold(0u64, |mask, p| mask | 1 << p) & !byzantine;
@@ -41,7 +46,8 @@ impl Inputs {
     }
 
     fn after(&self, current: &[usize]) -> Option<Vec<usize>> {
-        let changed = (0..self.n).rfind(|p| self.byzantine >> p & 1 == 0 && current[*p] + 1 < self.values.len())?;
+        let changed = (0..self.n)
+            .rfind(|p| self.byzantine >> p & 1 == 0 && current[*p] + 1 < self.values.len())?;
         let mut next = current.to_vec();
         next[changed] += 1;
         let least_free = (0..=changed).rfind(|p| self.free >> p & 1 == 1).map_or(0, |p| next[p]);
@@ -52,8 +58,13 @@ impl Inputs {
     }
 }
 
-/// Every value that a process may start with: its inputs, or its local states. There is at least one.
-pub(crate) fn values_of(role: &str, sort: &Sort, bounds: &Bounds) -> Result<Vec<Datum>, CheckError> {
+/// Every value that a process may start with: its inputs, or its local states. There is at least
+/// one.
+pub(crate) fn values_of(
+    role: &str,
+    sort: &Sort,
+    bounds: &Bounds,
+) -> Result<Vec<Datum>, CheckError> {
     match limits::values(role, sort, bounds, MAX_VALUES) {
         Ok(values) if !values.is_empty() => Ok(values),
         Err(error @ CheckError::TooLarge { .. }) => Err(error),
@@ -64,7 +75,14 @@ pub(crate) fn values_of(role: &str, sort: &Sort, bounds: &Bounds) -> Result<Vec<
 /// A number of initial configurations with `n` processes, unless it exceeds [`MAX_CONFIGURATIONS`].
 pub(crate) fn within_limit(count: u128, n: usize) -> Result<usize, CheckError> {
     let fitting = usize::try_from(count).ok().filter(|count| *count <= MAX_CONFIGURATIONS);
-    fitting.ok_or_else(|| too_many(format!("inputs with n = {n}"), count, "initial configurations", MAX_CONFIGURATIONS))
+    fitting.ok_or_else(|| {
+        too_many(
+            format!("inputs with n = {n}"),
+            count,
+            "initial configurations",
+            MAX_CONFIGURATIONS,
+        )
+    })
 }
 
 #[cfg(test)]
@@ -76,13 +94,24 @@ mod tests {
     fn the_vectors_are_those_of_the_full_product_that_are_sorted() {
         let (sort, bounds) = (Sort::Word("u8"), Bounds { n: 4, values: 3, phases: 1, nat: 4 });
         let all = product(vec![sort.enumerate(&bounds); 4]);
-        for (apart, byzantine) in (0..16).flat_map(|apart| (0..16).map(move |byzantine| (apart, byzantine))) {
-            let of = |vector: &[Datum], mask: u64| (0..4).filter(|p| mask >> p & 1 == 1).map(|p| vector[p].clone()).collect::<Vec<_>>();
-            let is_listed =
-                |v: &&Vec<Datum>| of(v, !(apart | byzantine)).is_sorted() && of(v, byzantine).iter().all(|d| *d == Datum::Nat(0));
+        for (apart, byzantine) in
+            (0..16).flat_map(|apart| (0..16).map(move |byzantine| (apart, byzantine)))
+        {
+            let of = |vector: &[Datum], mask: u64| {
+                (0..4).filter(|p| mask >> p & 1 == 1).map(|p| vector[p].clone()).collect::<Vec<_>>()
+            };
+            let is_listed = |v: &&Vec<Datum>| {
+                of(v, !(apart | byzantine)).is_sorted()
+                    && of(v, byzantine).iter().all(|d| *d == Datum::Nat(0))
+            };
             let expected: Vec<Vec<Datum>> = all.iter().filter(is_listed).cloned().collect();
-            let inputs = Inputs::new(&sort, &bounds, apart, byzantine).expect("81 vectors are within the limit");
-            assert_eq!((inputs.len(), inputs.iter().collect()), (expected.len(), expected), "{apart:b} {byzantine:b}");
+            let inputs = Inputs::new(&sort, &bounds, apart, byzantine)
+                .expect("81 vectors are within the limit");
+            assert_eq!(
+                (inputs.len(), inputs.iter().collect()),
+                (expected.len(), expected),
+                "{apart:b} {byzantine:b}"
+            );
         }
     }
 }

@@ -1,12 +1,15 @@
-//! Successors of a state: products of outcomes, for rules on single processes and for rules that relate them.
+//! Successors of a state: products of outcomes, for rules on single processes and for rules that
+//! relate them.
 //!
-//! For a rule on single processes the outcomes are independent; interchangeable processes in the same state form a group, and a
-//! successor is a multiset of outcomes for each group. For a rule on pairs or on the kernel, processes are taken one after the other; what
-//! has been chosen so far is carried as (outcomes, what each later process may still choose, kernels), and equal ones are merged with
-//! their number of assignments.
+//! For a rule on single processes the outcomes are independent; interchangeable processes in the
+//! same state form a group, and a successor is a multiset of outcomes for each group. For a rule on
+//! pairs or on the kernel, processes are taken one after the other; what has been chosen so far is
+//! carried as (outcomes, what each later process may still choose, kernels), and equal ones are
+//! merged with their number of assignments.
 //!
-//! Worked example: under no-split with n = 2, process 0 that heard {0} leaves process 1 the choices {0} and {0, 1}; when it heard
-//! {0, 1} all non-empty ones. The two are carried apart only because they leave different choices.
+//! Worked example: under no-split with n = 2, process 0 that heard {0} leaves process 1 the choices
+//! {0} and {0, 1}; when it heard {0, 1} all non-empty ones. The two are carried apart only because
+//! they leave different choices.
 
 mod product;
 mod shapes;
@@ -15,7 +18,10 @@ use crate::hash::FastMap;
 use crate::limits::MAX_SUCCESSORS;
 use crate::options::MAX_N;
 use crate::predicate::{Rule, View};
-use crate::step::{Choice, Draws, Obstacle, STUCK, Situation, Stepper, StuckAt, Viewed, going_on, sort_free, subsets};
+use crate::step::{
+    Choice, Draws, Obstacle, STUCK, Situation, Stepper, StuckAt, Viewed, going_on, sort_free,
+    subsets,
+};
 use crate::work;
 use heardof_core::Pid;
 use heardof_core::machine::Stuck;
@@ -92,8 +98,9 @@ fn at(p: Pid) -> impl Fn(Stuck) -> Trouble {
 }
 
 impl Stepper<'_> {
-    /// Calls `emit` with every successor of `row` under the rule, first as its processes come out of `row`, then in canonical form, and
-    /// returns what they cover. A successor may come more than once. None at all: the rule admits no assignment.
+    /// Calls `emit` with every successor of `row` under the rule, first as its processes come out
+    /// of `row`, then in canonical form, and returns what they cover. A successor may come more
+    /// than once. None at all: the rule admits no assignment.
     pub fn successors(
         &mut self,
         row: &[u32],
@@ -146,7 +153,8 @@ impl Stepper<'_> {
             return Ok(Covered { assignments: 1, products: 1 });
         }
         if self.set.facts.ready_may_panic >> (s.round % self.rounds) & 1 == 1 {
-            // A node calls `ready` while messages arrive, so also on mailboxes that the predicates exclude.
+            // A node calls `ready` while messages arrive, so also on mailboxes that the predicates
+            // exclude.
             for p in Pid::all(n).filter(|p| s.active >> p.index() & 1 == 1) {
                 self.blocking(p, s, self.now(row[p.index()])).map_err(at(p))?;
             }
@@ -154,7 +162,9 @@ impl Stepper<'_> {
         let Some(rule) = self.past_guards(s, rule, &view) else { return Ok(Covered::default()) };
         if rule.rule.is_local() && !with_kernel {
             let (seats, covered) = self.seats(s, row, rule, &view)?;
-            if covered.products > MAX_SUCCESSORS as u128 && count_multisets(&seats) > MAX_SUCCESSORS as u128 {
+            if covered.products > MAX_SUCCESSORS as u128
+                && count_multisets(&seats) > MAX_SUCCESSORS as u128
+            {
                 return Err(Trouble::Successors);
             }
             if covered.assignments > 0 {
@@ -178,9 +188,17 @@ impl Stepper<'_> {
         })
     }
 
-    /// The rule that remains once the conditions on the state alone have been evaluated; `None` if one of them is false.
-    pub(crate) fn past_guards<'r>(&self, s: &Situation, rule: &'r Numbered, view: &Viewed<'_>) -> Option<&'r Numbered> {
-        let Some(rest) = rule.unguarded.as_deref().filter(|_| self.set.facts.shares_results) else { return Some(rule) };
+    /// The rule that remains once the conditions on the state alone have been evaluated; `None` if
+    /// one of them is false.
+    pub(crate) fn past_guards<'r>(
+        &self,
+        s: &Situation,
+        rule: &'r Numbered,
+        view: &Viewed<'_>,
+    ) -> Option<&'r Numbered> {
+        let Some(rest) = rule.unguarded.as_deref().filter(|_| self.set.facts.shares_results) else {
+            return Some(rule);
+        };
         let heard = view.heard(s, &|_| (0, 0), &|_| false, &self.set);
         match rule.rule.admits_one(self.set.text, view.with(&heard), Pid::new(0), true) {
             Ok(holds) => holds.then_some(rest),
@@ -189,9 +207,15 @@ impl Stepper<'_> {
         }
     }
 
-    /// Whether a rule admits that halted processes hear nothing. A condition on each process applies only to active ones; but a predicate
-    /// may refer to a particular process, or to the whole system when no process is active.
-    pub(crate) fn admits_silence(&self, s: &Situation, rule: &Numbered, view: &Viewed<'_>) -> Result<bool, Trouble> {
+    /// Whether a rule admits that halted processes hear nothing. A condition on each process
+    /// applies only to active ones; but a predicate may refer to a particular process, or to the
+    /// whole system when no process is active.
+    pub(crate) fn admits_silence(
+        &self,
+        s: &Situation,
+        rule: &Numbered,
+        view: &Viewed<'_>,
+    ) -> Result<bool, Trouble> {
         let following = ((1 << self.set.n) - 1) & !self.set.fault.byzantine;
         if s.active == following || (s.active != 0 && !rule.rule.names_one()) {
             return Ok(true);
@@ -200,9 +224,15 @@ impl Stepper<'_> {
         rule.rule.admits_absent(self.set.text, view.with(&heard)).map_err(at(Pid::new(0)))
     }
 
-    /// The outcomes of every active process under a rule on single processes; interchangeable processes in the same state one after the
-    /// other.
-    fn seats(&mut self, s: &Situation, row: &[u32], rule: &Numbered, view: &Viewed<'_>) -> Result<(Vec<Seat>, Covered), Trouble> {
+    /// The outcomes of every active process under a rule on single processes; interchangeable
+    /// processes in the same state one after the other.
+    fn seats(
+        &mut self,
+        s: &Situation,
+        row: &[u32],
+        rule: &Numbered,
+        view: &Viewed<'_>,
+    ) -> Result<(Vec<Seat>, Covered), Trouble> {
         let n = self.set.n;
         let apart = self.told_apart(s.round).map_err(at(Pid::new(0)))?;
         let free = |p: usize| apart >> p & 1 == 0;
@@ -210,14 +240,20 @@ impl Stepper<'_> {
         let mut covered = Covered { assignments: 1, products: 1 };
         for p in (0..n).filter(|p| s.active >> p & 1 == 1) {
             let alike = |q: usize| row[q] == row[p] && s.draws[q] == s.draws[p];
-            let like = seats.iter().rposition(|seat| free(p) && alike(seat.process) && free(seat.process));
+            let like =
+                seats.iter().rposition(|seat| free(p) && alike(seat.process) && free(seat.process));
             let outcomes = match like {
                 Some(k) => seats[k].outcomes.clone(),
-                None => self.outcomes(Pid::new(p), s, row[p], &rule.rule, rule.number, view).map_err(at(Pid::new(p)))?,
+                None => self
+                    .outcomes(Pid::new(p), s, row[p], &rule.rule, rule.number, view)
+                    .map_err(at(Pid::new(p)))?,
             };
             covered.assignments = covered.assignments.saturating_mul(outcomes.assignments);
             covered.products = covered.products.saturating_mul(outcomes.procs.len() as u128);
-            seats.insert(like.map_or(seats.len(), |k| k + 1), Seat { process: p, outcomes, follows: like.is_some() });
+            seats.insert(
+                like.map_or(seats.len(), |k| k + 1),
+                Seat { process: p, outcomes, follows: like.is_some() },
+            );
         }
         if covered.assignments == 0 {
             covered.products = 0;
@@ -225,7 +261,8 @@ impl Stepper<'_> {
         Ok((seats, covered))
     }
 
-    /// The outcomes of a rule that relates processes, or where the kernel counts: process numbers and kernel.
+    /// The outcomes of a rule that relates processes, or where the kernel counts: process numbers
+    /// and kernel.
     fn joint(
         &mut self,
         s: &Situation,
@@ -237,25 +274,36 @@ impl Stepper<'_> {
         let active: Vec<usize> = (0..self.set.n).filter(|p| s.active >> p & 1 == 1).collect();
         let mut choices = vec![];
         for p in &active {
-            choices.push(self.choices(Pid::new(*p), s, row[*p], &rule.rule, rule.number, view).map_err(at(Pid::new(*p)))?);
+            choices.push(
+                self.choices(Pid::new(*p), s, row[*p], &rule.rule, rule.number, view)
+                    .map_err(at(Pid::new(*p)))?,
+            );
         }
         let (mut stuck, mut products) = (None, 0);
-        let assignments = self.related(s, row, &active, &choices, rule, view, &mut |outcomes, kernel| match active
-            .iter()
-            .position(|p| outcomes[*p] == STUCK)
-        {
-            Some(k) => stuck = stuck.or(Some(k)),
-            None => {
-                products += 1;
-                emit(outcomes, kernel);
-            }
-        })?;
+        let assignments = self.related(
+            s,
+            row,
+            &active,
+            &choices,
+            rule,
+            view,
+            &mut |outcomes, kernel| match active.iter().position(|p| outcomes[*p] == STUCK) {
+                Some(k) => stuck = stuck.or(Some(k)),
+                None => {
+                    products += 1;
+                    emit(outcomes, kernel);
+                }
+            },
+        )?;
         stuck.map_or(Ok(()), |k| going_on(&choices[k]).map_err(at(Pid::new(active[k]))))?;
         Ok(Covered { assignments, products })
     }
 
     /// The same of these choices; where the rule admits that a process is stuck, it is [`STUCK`].
-    #[expect(clippy::too_many_arguments, reason = "a situation with its choices, the rule, and where results go")]
+    #[expect(
+        clippy::too_many_arguments,
+        reason = "a situation with its choices, the rule, and where results go"
+    )]
     pub(crate) fn related(
         &mut self,
         s: &Situation,
@@ -270,14 +318,19 @@ impl Stepper<'_> {
         if !rule.rule.uniform {
             return self.fold(s, row, active, choices, rule, view, emit);
         }
-        let independent =
-            rule.rule.two.is_empty() && rule.rule.kernel.is_empty() && rule.rule.whole.is_empty() && !self.set.facts.uses_kernel;
+        let independent = rule.rule.two.is_empty()
+            && rule.rule.kernel.is_empty()
+            && rule.rule.whole.is_empty()
+            && !self.set.facts.uses_kernel;
         let mut later: Vec<&[Choice]> = choices.iter().map(|c| c.as_slice()).collect();
         let mut assignments = 0u128;
         let mut product = Product::new(active, &row[..n]);
         for mask in subsets(self.speaking(s)) {
             // Choices come in the order of their masks.
-            let same: Vec<&[Choice]> = later.iter().map(|c| &c[..c.iter().take_while(|c| c.mask == mask).count()]).collect();
+            let same: Vec<&[Choice]> = later
+                .iter()
+                .map(|c| &c[..c.iter().take_while(|c| c.mask == mask).count()])
+                .collect();
             later.iter_mut().zip(&same).for_each(|(later, same)| *later = &later[same.len()..]);
             if same.iter().any(|c| c.is_empty()) {
                 continue;
@@ -285,7 +338,11 @@ impl Stepper<'_> {
             assignments = assignments.saturating_add(if independent {
                 product.clear();
                 for (p, here) in active.iter().zip(&same) {
-                    product.push(here.iter().flat_map(|c| &c.outcomes).map(|local| self.moved(row[*p], *local)));
+                    product.push(
+                        here.iter()
+                            .flat_map(|c| &c.outcomes)
+                            .map(|local| self.moved(row[*p], *local)),
+                    );
                 }
                 product.each(0, self.signals, &mut |row| emit(row, s.kernel));
                 same.iter().fold(1, |product: u128, c| product.saturating_mul(c.len() as u128))
@@ -297,7 +354,10 @@ impl Stepper<'_> {
         Ok(assignments)
     }
 
-    #[expect(clippy::too_many_arguments, reason = "a situation with its choices, the rule, and where results go")]
+    #[expect(
+        clippy::too_many_arguments,
+        reason = "a situation with its choices, the rule, and where results go"
+    )]
     fn fold(
         &mut self,
         s: &Situation,
@@ -315,16 +375,25 @@ impl Stepper<'_> {
         let kernel_counts = self.set.facts.uses_kernel;
         let related = !rule.rule.two.is_empty();
         if related && choices.iter().any(|c| c.len() > 128) {
-            return Err(Trouble::TooLarge { assignments: choices.iter().fold(1, |a: u128, c| a.saturating_mul(c.len() as u128)) });
+            return Err(Trouble::TooLarge {
+                assignments: choices.iter().fold(1, |a: u128, c| a.saturating_mul(c.len() as u128)),
+            });
         }
         let meets = !rule.rule.kernel.is_empty();
         let families = choices.iter().map(|c| if related { ones(c.len()) } else { 0 }).collect();
         let mut front: FastMap<Chosen, u128> = FastMap::default();
-        front.insert(Chosen { outcomes: row[..n].to_vec(), families, kernel: s.kernel, meet: u64::MAX }, 1);
+        front.insert(
+            Chosen { outcomes: row[..n].to_vec(), families, kernel: s.kernel, meet: u64::MAX },
+            1,
+        );
         for (k, p) in active.iter().enumerate() {
             let mut tables = vec![];
             for later in k + 1..active.len() {
-                tables.push(if related { self.pairs(s, rule, view, active, choices, k, later)? } else { Rc::new(vec![]) });
+                tables.push(if related {
+                    self.pairs(s, rule, view, active, choices, k, later)?
+                } else {
+                    Rc::new(vec![])
+                });
             }
             let mut next: FastMap<Chosen, u128> = FastMap::default();
             for (Chosen { outcomes, families, kernel, meet }, count) in front {
@@ -336,8 +405,11 @@ impl Stepper<'_> {
                     if related && families[0] >> c & 1 == 0 {
                         continue;
                     }
-                    let families: Vec<u128> =
-                        if related { tables.iter().zip(&families[1..]).map(|(t, f)| f & t[c]).collect() } else { families[1..].to_vec() };
+                    let families: Vec<u128> = if related {
+                        tables.iter().zip(&families[1..]).map(|(t, f)| f & t[c]).collect()
+                    } else {
+                        families[1..].to_vec()
+                    };
                     if related && families.contains(&0) {
                         continue;
                     }
@@ -348,7 +420,9 @@ impl Stepper<'_> {
                         let mut outcomes = outcomes.clone();
                         outcomes[*p] = self.moved(row[*p], *local);
                         let added = if number == 0 { count } else { 0 };
-                        let total = next.entry(Chosen { outcomes, families: families.clone(), kernel, meet }).or_insert(0);
+                        let total = next
+                            .entry(Chosen { outcomes, families: families.clone(), kernel, meet })
+                            .or_insert(0);
                         *total = total.saturating_add(added);
                     }
                 }
@@ -374,15 +448,26 @@ impl Stepper<'_> {
         Ok(assignments)
     }
 
-    /// Whether a rule on the kernel admits this one: a condition that reads nothing else cannot tell how it came about.
-    fn admits_kernel(&self, s: &Situation, rule: &Numbered, view: &Viewed<'_>, active: &[usize], kernel: u64) -> Result<bool, Trouble> {
+    /// Whether a rule on the kernel admits this one: a condition that reads nothing else cannot
+    /// tell how it came about.
+    fn admits_kernel(
+        &self,
+        s: &Situation,
+        rule: &Numbered,
+        view: &Viewed<'_>,
+        active: &[usize],
+        kernel: u64,
+    ) -> Result<bool, Trouble> {
         let masks = |q: usize| if active.contains(&q) { (kernel, kernel) } else { (0, 0) };
         let heard = view.heard(s, &masks, &|_| false, &self.set);
         rule.rule.admits_whole(self.set.text, view.with(&heard)).map_err(at(Pid::new(0)))
     }
 
     /// For each choice of process number `k`: the choices of the later process that go with it.
-    #[expect(clippy::too_many_arguments, reason = "two processes, their choices, a situation and a rule")]
+    #[expect(
+        clippy::too_many_arguments,
+        reason = "two processes, their choices, a situation and a rule"
+    )]
     fn pairs(
         &mut self,
         s: &Situation,
@@ -394,7 +479,13 @@ impl Stepper<'_> {
         later: usize,
     ) -> Result<Rc<Vec<u128>>, Trouble> {
         let (p, q) = (active[k], active[later]);
-        let key = [(p as u64) << 32 | q as u64, (s.active << 32) | s.round as u64, s.kernel, summed(&choices[k]), summed(&choices[later])];
+        let key = [
+            (p as u64) << 32 | q as u64,
+            (s.active << 32) | s.round as u64,
+            s.kernel,
+            summed(&choices[k]),
+            summed(&choices[later]),
+        ];
         if let Some(found) = rule.pairs.borrow().get(&key).filter(|_| !rule.rule.pairs_read_state) {
             return Ok(found.clone());
         }
@@ -408,7 +499,11 @@ impl Stepper<'_> {
                 let coin = |r: usize| if r == p { a.coin } else { b.coin } == Some(true);
                 let heard = view.heard(s, &masks, &coin, &self.set);
                 let view = view.with(&heard);
-                if rule.rule.admits_two(self.set.text, view, Pid::new(p), Pid::new(q)).map_err(at(Pid::new(p)))? {
+                if rule
+                    .rule
+                    .admits_two(self.set.text, view, Pid::new(p), Pid::new(q))
+                    .map_err(at(Pid::new(p)))?
+                {
                     with |= 1 << number;
                 }
             }
@@ -422,7 +517,10 @@ impl Stepper<'_> {
     }
 
     /// Complete assignments, one by one.
-    #[expect(clippy::too_many_arguments, reason = "a situation with its choices, the rule, and where results go")]
+    #[expect(
+        clippy::too_many_arguments,
+        reason = "a situation with its choices, the rule, and where results go"
+    )]
     fn whole(
         &mut self,
         s: &Situation,
@@ -441,15 +539,21 @@ impl Stepper<'_> {
             let kernel = active.iter().fold(s.kernel, |k, p| k & chosen[*p].map_or(0, |c| c.mask));
             product.clear();
             for p in active {
-                product.push(chosen[*p].iter().flat_map(|c| &c.outcomes).map(|local| self.moved(row[*p], *local)));
+                product.push(
+                    chosen[*p]
+                        .iter()
+                        .flat_map(|c| &c.outcomes)
+                        .map(|local| self.moved(row[*p], *local)),
+                );
             }
             product.each(0, self.signals, &mut |row| emit(row, kernel));
         }
         Ok(admitted.len() as u128)
     }
 
-    /// The numbers of the complete assignments that a rule admits. They depend on the state only if the rule reads it. Otherwise the
-    /// choices of each process follow from the round, the active processes, the kernel and, if all hear the same set, that set.
+    /// The numbers of the complete assignments that a rule admits. They depend on the state only if
+    /// the rule reads it. Otherwise the choices of each process follow from the round, the active
+    /// processes, the kernel and, if all hear the same set, that set.
     fn admitted_wholes(
         &mut self,
         s: &Situation,
@@ -458,16 +562,20 @@ impl Stepper<'_> {
         rule: &Numbered,
         view: &Viewed<'_>,
     ) -> Result<Rc<Vec<u32>>, Trouble> {
-        let size = choices.iter().fold(1, |product: u128, c| product.saturating_mul(c.len() as u128));
+        let size =
+            choices.iter().fold(1, |product: u128, c| product.saturating_mul(c.len() as u128));
         if size > WHOLE_LIMIT {
             return Err(Trouble::TooLarge { assignments: size });
         }
         let same = choices.first().and_then(|c| c.first()).map_or(0, |c| c.mask);
         let key = [s.round as u64, s.active, s.kernel, same];
-        // With fewer than two values to forge it depends on the messages which of them can be altered; what is sent may fix the coins.
+        // With fewer than two values to forge it depends on the messages which of them can be
+        // altered; what is sent may fix the coins.
         let fault = self.set.fault;
         let fixed = s.draws.iter().any(|draws| *draws != Draws::ALL);
-        let lasting = !fixed && !rule.rule.reads_state && (fault.is_benign() || fault.forgeries[s.round % self.rounds].len() > 1);
+        let lasting = !fixed
+            && !rule.rule.reads_state
+            && (fault.is_benign() || fault.forgeries[s.round % self.rounds].len() > 1);
         if let Some(found) = rule.wholes.borrow().get(&key).filter(|_| lasting) {
             return Ok(found.clone());
         }
@@ -476,9 +584,16 @@ impl Stepper<'_> {
             self.signals.poll().map_err(at(Pid::new(0)))?;
             let chosen = assignment(number, self.set.n, active, choices);
             let masks = |q: usize| chosen[q].map_or((0, 0), |c| (c.mask, c.safe));
-            let heard = view.heard(s, &masks, &|q| chosen[q].is_some_and(|c| c.coin == Some(true)), &self.set);
+            let heard = view.heard(
+                s,
+                &masks,
+                &|q| chosen[q].is_some_and(|c| c.coin == Some(true)),
+                &self.set,
+            );
             let seen = view.with(&heard);
-            if rule.rule.admits_whole(self.set.text, seen).map_err(at(Pid::new(0)))? && self.all_pairs(rule, seen, active)? {
+            if rule.rule.admits_whole(self.set.text, seen).map_err(at(Pid::new(0)))?
+                && self.all_pairs(rule, seen, active)?
+            {
                 admitted.push(number);
             }
         }
@@ -489,13 +604,22 @@ impl Stepper<'_> {
         Ok(admitted)
     }
 
-    fn all_pairs(&self, rule: &Numbered, view: View<'_>, active: &[usize]) -> Result<bool, Trouble> {
+    fn all_pairs(
+        &self,
+        rule: &Numbered,
+        view: View<'_>,
+        active: &[usize],
+    ) -> Result<bool, Trouble> {
         if rule.rule.two.is_empty() {
             return Ok(true);
         }
         for p in active {
             for q in active {
-                if !rule.rule.admits_two(self.set.text, view, Pid::new(*p), Pid::new(*q)).map_err(at(Pid::new(*p)))? {
+                if !rule
+                    .rule
+                    .admits_two(self.set.text, view, Pid::new(*p), Pid::new(*q))
+                    .map_err(at(Pid::new(*p)))?
+                {
                     return Ok(false);
                 }
             }
@@ -511,7 +635,12 @@ fn summed(choices: &[Choice]) -> u64 {
 }
 
 /// Complete assignment number so much: a choice for each active process.
-fn assignment<'c>(number: u32, n: usize, active: &[usize], choices: &'c [Rc<Vec<Choice>>]) -> Vec<Option<&'c Choice>> {
+fn assignment<'c>(
+    number: u32,
+    n: usize,
+    active: &[usize],
+    choices: &'c [Rc<Vec<Choice>>],
+) -> Vec<Option<&'c Choice>> {
     let (mut chosen, mut rest) = (vec![None; n], number as usize);
     for (p, c) in active.iter().zip(choices) {
         chosen[*p] = Some(&c[rest % c.len()]);

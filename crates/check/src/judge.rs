@@ -1,9 +1,11 @@
 //! Evaluates specification functions on rows, using cached verdicts where possible.
 //!
-//! Worked example: LastVoting's `adopted` reads a process and the coordinator, so its verdict on a state is n look-ups. Agreement reads two
-//! processes: n (n + 1) / 2 look-ups. `anchored` quantifies over values and phases and counts: it is evaluated, once for each multiset of
-//! local states, and not at all where its first alternative, `s.forall(|i| s[i].decision.is_none())`, holds by look-up. A key contains
-//! only the [`Footprint`] of its formula: agreement is evaluated once for each pair of decisions.
+//! Worked example: LastVoting's `adopted` reads a process and the coordinator, so its verdict on a
+//! state is n look-ups. Agreement reads two processes: n (n + 1) / 2 look-ups. `anchored`
+//! quantifies over values and phases and counts: it is evaluated, once for each multiset of local
+//! states, and not at all where its first alternative, `s.forall(|i| s[i].decision.is_none())`,
+//! holds by look-up. A key contains only the [`Footprint`] of its formula: agreement is evaluated
+//! once for each pair of decisions.
 
 mod projection;
 mod table;
@@ -30,12 +32,14 @@ pub struct Judge<'a> {
     steps: Vec<Option<(Fragment, Footprint)>>,
     /// For each specification function: what all of it depends on.
     footprints: Vec<Footprint>,
-    /// For each specification function: it is or calls native code, so only the machine can evaluate it.
+    /// For each specification function: it is or calls native code, so only the machine can
+    /// evaluate it.
     native: Vec<bool>,
     steps_are_local: bool,
     /// For each specification function: no process has a name of its own in it.
     anonymous: Vec<bool>,
-    /// For each specification function the number of its first table; then the number of the tables for functions taken together.
+    /// For each specification function the number of its first table; then the number of the tables
+    /// for functions taken together.
     tables: Vec<usize>,
     verdicts: Verdicts,
     projections: Projections,
@@ -45,13 +49,16 @@ pub struct Judge<'a> {
     rows_recur: bool,
 }
 
-/// Functions that are due together, so that one table answers for all their conjuncts on one process, and one for those on two.
+/// Functions that are due together, so that one table answers for all their conjuncts on one
+/// process, and one for those on two.
 pub struct Together {
     /// The functions.
     pub specs: Vec<usize>,
-    /// The tables of the conjuncts on one process, on one and the coordinator, and on two, if there are such conjuncts.
+    /// The tables of the conjuncts on one process, on one and the coordinator, and on two, if there
+    /// are such conjuncts.
     tables: [Option<(usize, Footprint)>; 3],
-    /// The function and the conjunct, if only one conjunct is on two processes. Its own table is smaller than a joint one.
+    /// The function and the conjunct, if only one conjunct is on two processes. Its own table is
+    /// smaller than a joint one.
     only_pair: Option<(usize, usize)>,
     /// The functions with conjuncts that read more.
     whole: Vec<usize>,
@@ -90,8 +97,15 @@ impl VerdictKey {
     fn classes(self, p: usize, q: usize) -> (u32, u32) {
         (self.class(p), if p == q { SAME } else { self.class(q) })
     }
-    /// The page and the key of a verdict of `table` on processes of these classes, whose words are already projected.
-    fn locate(self, table: usize, scope: Scope, classes: (u32, u32), words: (u32, u32)) -> (usize, Key) {
+    /// The page and the key of a verdict of `table` on processes of these classes, whose words are
+    /// already projected.
+    fn locate(
+        self,
+        table: usize,
+        scope: Scope,
+        classes: (u32, u32),
+        words: (u32, u32),
+    ) -> (usize, Key) {
         (self.page(scope), key(table, if scope == Scope::Fields { (0, 0) } else { classes }, words))
     }
 }
@@ -102,19 +116,31 @@ impl<'a> Judge<'a> {
         let a = text.algorithm();
         let readable = |k: usize| {
             let program = text.program().ok()?;
-            Some((program, &program.typed().specs[k].function)).filter(|(_, function)| !function.effects().contains(Effects::NATIVE))
+            Some((program, &program.typed().specs[k].function))
+                .filter(|(_, function)| !function.effects().contains(Effects::NATIVE))
         };
-        let (mut parts, mut steps, mut native, mut nameless, mut steps_are_local) = (vec![], vec![], vec![], vec![], true);
+        let (mut parts, mut steps, mut native, mut nameless, mut steps_are_local) =
+            (vec![], vec![], vec![], vec![], true);
         for (k, SpecText { kind, function: written, .. }) in a.specs.iter().enumerate() {
             let function = readable(k);
-            parts.push(function.filter(|_| is_state(kind, &written.params)).map_or(vec![], |(program, f)| conjuncts(program, f)));
-            steps.push(function.filter(|_| is_step(kind, &written.params)).and_then(|(program, f)| each_process(program, f)));
+            parts.push(
+                function
+                    .filter(|_| is_state(kind, &written.params))
+                    .map_or(vec![], |(program, f)| conjuncts(program, f)),
+            );
+            steps.push(
+                function
+                    .filter(|_| is_step(kind, &written.params))
+                    .and_then(|(program, f)| each_process(program, f)),
+            );
             steps_are_local &= !is_step(kind, &written.params) || steps[k].is_some();
             native.push(function.is_none());
             nameless.push(function.is_some_and(|(_, f)| anonymous(f)));
         }
         let footprint = |k: usize| {
-            let of = |(program, f): (&Program, &Function)| Some(Footprint::of(program.typed(), f.body.as_ref().ok()?, &[]));
+            let of = |(program, f): (&Program, &Function)| {
+                Some(Footprint::of(program.typed(), f.body.as_ref().ok()?, &[]))
+            };
             readable(k).and_then(of).unwrap_or(Footprint::EVERYTHING)
         };
         // Two tables for each conjunct: itself, and its first alternative.
@@ -140,7 +166,8 @@ impl<'a> Judge<'a> {
 
     /// From now on these are the first states.
     pub fn begin(&mut self, facts: &Facts, firsts: &[u32], byzantine: u64) {
-        // Where first and current states cannot meet, it does not matter whose first state is which, and perhaps not how often one occurs.
+        // Where first and current states cannot meet, it does not matter whose first state is
+        // which, and perhaps not how often one occurs.
         let following = firsts.iter().enumerate().filter(|(p, _)| byzantine >> p & 1 == 0);
         let mut firsts: Vec<u32> = following.map(|(_, first)| *first).collect();
         if facts.split {
@@ -157,13 +184,15 @@ impl<'a> Judge<'a> {
         self.rows_recur = false;
     }
 
-    /// From now on the first states differ from state to state: a conjunct that reads the first state of another process than those it
-    /// quantifies over is no table over local states any more.
+    /// From now on the first states differ from state to state: a conjunct that reads the first
+    /// state of another process than those it quantifies over is no table over local states any
+    /// more.
     pub fn firsts_vary(&mut self) {
         self.parts.iter_mut().flatten().for_each(Conjunct::firsts_vary);
     }
 
-    /// The functions over one state that are due before round `k` of the phase, with what makes them due.
+    /// The functions over one state that are due before round `k` of the phase, with what makes
+    /// them due.
     pub fn due(&self, k: usize, wanted: impl Fn(&SpecKind) -> bool) -> Vec<usize> {
         let name = &self.algorithm.rounds[k].name;
         let here = |kind: &SpecKind| match kind {
@@ -172,10 +201,16 @@ impl<'a> Judge<'a> {
             _ => true,
         };
         let specs = self.algorithm.specs.iter().enumerate();
-        specs.filter(|(_, s)| wanted(&s.kind) && is_state(&s.kind, &s.function.params) && here(&s.kind)).map(|(k, _)| k).collect()
+        specs
+            .filter(|(_, s)| {
+                wanted(&s.kind) && is_state(&s.kind, &s.function.params) && here(&s.kind)
+            })
+            .map(|(k, _)| k)
+            .collect()
     }
 
-    /// The properties over a state and its successor by round `k`; with `lemmas`, these too: they argue rather than demand.
+    /// The properties over a state and its successor by round `k`; with `lemmas`, these too: they
+    /// argue rather than demand.
     pub fn step_properties(&self, k: usize, lemmas: bool) -> Vec<usize> {
         let name = &self.algorithm.rounds[k].name;
         let due = |s: &SpecText| match &s.kind {
@@ -186,22 +221,35 @@ impl<'a> Judge<'a> {
         specs.filter(|(_, s)| is_step(&s.kind, &s.function.params)).map(|(k, _)| k).collect()
     }
 
-    /// Whether a function has to be evaluated as a whole, or some of it: it reads more than tables know, or it has no text.
+    /// Whether a function has to be evaluated as a whole, or some of it: it reads more than tables
+    /// know, or it has no text.
     pub fn is_whole(&self, spec: usize) -> bool {
         self.native[spec] || self.parts[spec].iter().any(|c| c.reads == Reads::Whole)
     }
 
-    /// These functions, due before round `k`, taken together. There is one set of functions for each round.
+    /// These functions, due before round `k`, taken together. There is one set of functions for
+    /// each round.
     pub fn together(&self, k: usize, specs: Vec<usize>) -> Together {
         let after_all = self.tables[self.parts.len()] + 1;
         let table = |n: usize| {
-            let parts = specs.iter().flat_map(|spec| &self.parts[*spec]).filter(|part| place(part.reads) == Some(n));
-            Some((after_all + 3 * k + n, parts.map(|part| part.footprint).reduce(Footprint::union)?))
+            let parts = specs
+                .iter()
+                .flat_map(|spec| &self.parts[*spec])
+                .filter(|part| place(part.reads) == Some(n));
+            Some((
+                after_all + 3 * k + n,
+                parts.map(|part| part.footprint).reduce(Footprint::union)?,
+            ))
         };
-        let parts = specs.iter().flat_map(|spec| (0..self.parts[*spec].len()).map(move |part| (*spec, part)));
-        let pairs: Vec<_> = parts.filter(|(spec, part)| self.parts[*spec][*part].reads == Reads::Two).collect();
+        let parts = specs
+            .iter()
+            .flat_map(|spec| (0..self.parts[*spec].len()).map(move |part| (*spec, part)));
+        let pairs: Vec<_> =
+            parts.filter(|(spec, part)| self.parts[*spec][*part].reads == Reads::Two).collect();
         let only_pair = if let [only] = pairs[..] { Some(only) } else { None };
-        let two = table(2).filter(|_| only_pair.is_none()).map(|(table, footprint)| (table, footprint.both_ways()));
+        let two = table(2)
+            .filter(|_| only_pair.is_none())
+            .map(|(table, footprint)| (table, footprint.both_ways()));
         let tables = [table(0), table(1), two];
         let whole = specs.iter().copied().filter(|spec| self.is_whole(*spec)).collect();
         Together { specs, tables, only_pair, whole }
@@ -209,7 +257,11 @@ impl<'a> Judge<'a> {
 
     /// Where the verdicts on the rows of a round are kept.
     pub fn page(&mut self, stepper: &mut Stepper<'_>, round: usize) -> Result<VerdictKey, Stuck> {
-        Ok(VerdictKey { pages: self.verdicts.pages(round), apart: stepper.told_apart(round)?, following: following(stepper) })
+        Ok(VerdictKey {
+            pages: self.verdicts.pages(round),
+            apart: stepper.told_apart(round)?,
+            following: following(stepper),
+        })
     }
 
     /// The page and the key of a verdict of `table` on processes of these classes and words.
@@ -241,7 +293,10 @@ impl<'a> Judge<'a> {
         let (facts, n) = (stepper.set.facts, stepper.set.n);
         let Footprint { fields: [fields, _], scope } = usable(stepper, self.footprints[spec]);
         let is_projected = fields != Fields::ALL;
-        let is_nameless = new.is_none() && self.anonymous[spec] && facts.asymmetric.is_none() && !facts.uses_kernel;
+        let is_nameless = new.is_none()
+            && self.anonymous[spec]
+            && facts.asymmetric.is_none()
+            && !facts.uses_kernel;
         if !(is_projected || is_nameless && self.rows_recur) {
             return evaluate();
         }
@@ -266,15 +321,23 @@ impl<'a> Judge<'a> {
     }
 
     /// Whether a function over one state holds in `row`.
-    pub fn holds(&mut self, stepper: &mut Stepper<'_>, spec: usize, row: &[u32], firsts: &[u32]) -> Result<bool, Stuck> {
+    pub fn holds(
+        &mut self,
+        stepper: &mut Stepper<'_>,
+        spec: usize,
+        row: &[u32],
+        firsts: &[u32],
+    ) -> Result<bool, Stuck> {
         if self.is_whole(spec) {
-            return Ok(self.spared(stepper, spec, row, firsts)? && self.others_hold(stepper, spec, row, firsts)?
+            return Ok(self.spared(stepper, spec, row, firsts)?
+                && self.others_hold(stepper, spec, row, firsts)?
                 || self.machine_holds(stepper, spec, row, None, firsts)?);
         }
         self.others_hold(stepper, spec, row, firsts)
     }
 
-    /// Whether a property, an invariant or a lemma holds in `old`, or of the step to `new`. One that panics does not.
+    /// Whether a property, an invariant or a lemma holds in `old`, or of the step to `new`. One
+    /// that panics does not.
     pub fn claim_holds(
         &mut self,
         stepper: &mut Stepper<'_>,
@@ -287,13 +350,27 @@ impl<'a> Judge<'a> {
             None => self.holds(stepper, spec, old, firsts),
         };
         // What is stuck may also be `coordinator`, which the tables ask.
-        result.or_else(|why| if is_panic(&why) && evaluated(stepper, spec, (old, new), firsts) != Ok(true) { Ok(false) } else { Err(why) })
+        result.or_else(|why| {
+            if is_panic(&why) && evaluated(stepper, spec, (old, new), firsts) != Ok(true) {
+                Ok(false)
+            } else {
+                Err(why)
+            }
+        })
     }
 
     /// Whether the conjuncts of `spec` that tables answer hold in `row`.
-    fn others_hold(&mut self, stepper: &mut Stepper<'_>, spec: usize, row: &[u32], firsts: &[u32]) -> Result<bool, Stuck> {
+    fn others_hold(
+        &mut self,
+        stepper: &mut Stepper<'_>,
+        spec: usize,
+        row: &[u32],
+        firsts: &[u32],
+    ) -> Result<bool, Stuck> {
         for part in 0..self.parts[spec].len() {
-            if self.parts[spec][part].reads != Reads::Whole && !self.part_holds(stepper, spec, part, row, firsts)? {
+            if self.parts[spec][part].reads != Reads::Whole
+                && !self.part_holds(stepper, spec, part, row, firsts)?
+            {
                 return Ok(false);
             }
         }
@@ -301,7 +378,13 @@ impl<'a> Judge<'a> {
     }
 
     /// Whether all functions of `due` hold in `row`.
-    pub fn all_hold(&mut self, stepper: &mut Stepper<'_>, due: &Together, row: &[u32], firsts: &[u32]) -> Result<bool, (usize, Stuck)> {
+    pub fn all_hold(
+        &mut self,
+        stepper: &mut Stepper<'_>,
+        due: &Together,
+        row: &[u32],
+        firsts: &[u32],
+    ) -> Result<bool, (usize, Stuck)> {
         let round = stepper.round(row);
         let first = |why| (due.specs.first().copied().unwrap_or(0), why);
         let page = self.page(stepper, round).map_err(first)?;
@@ -310,14 +393,19 @@ impl<'a> Judge<'a> {
         let mut projected = [0; MAX_N];
         let two = two.map(|(table, footprint)| {
             let Footprint { fields: [fields, _], scope } = usable(stepper, footprint);
-            page.processes().for_each(|p| projected[p] = self.projections.number(stepper, fields, row[p]));
+            page.processes()
+                .for_each(|p| projected[p] = self.projections.number(stepper, fields, row[p]));
             (table, scope)
         });
         for p in page.processes() {
             for (shape, table, other) in [(0, one, None), (1, led, leader)] {
                 let Some(table) = table else { continue };
                 let at = self.locate(stepper, page, table, (page.class(p), 0), (row[p], other));
-                if !self.verdicts.get(at).map_or_else(|| self.every(stepper, due, shape, row, firsts, (p, p), at), Ok)? {
+                if !self
+                    .verdicts
+                    .get(at)
+                    .map_or_else(|| self.every(stepper, due, shape, row, firsts, (p, p), at), Ok)?
+                {
                     return Ok(false);
                 }
             }
@@ -326,13 +414,19 @@ impl<'a> Judge<'a> {
                 let (a, b) = (projected[p], projected[q]);
                 let words = if scope == Scope::Fields { (a.min(b), a.max(b)) } else { (a, b) };
                 let at = page.locate(table, scope, page.classes(p, q), words);
-                if !self.verdicts.get(at).map_or_else(|| self.every(stepper, due, 2, row, firsts, (p, q), at), Ok)? {
+                if !self
+                    .verdicts
+                    .get(at)
+                    .map_or_else(|| self.every(stepper, due, 2, row, firsts, (p, q), at), Ok)?
+                {
                     return Ok(false);
                 }
             }
         }
         if let Some((spec, part)) = due.only_pair
-            && !self.pairs_hold(stepper, page, (spec, part), row, firsts).map_err(|why| (spec, why))?
+            && !self
+                .pairs_hold(stepper, page, (spec, part), row, firsts)
+                .map_err(|why| (spec, why))?
         {
             return Ok(false);
         }
@@ -347,8 +441,12 @@ impl<'a> Judge<'a> {
         Ok(true)
     }
 
-    /// Whether the conjuncts of one shape, of all functions of `due`, hold for one process or for two, both ways round; kept at `location`.
-    #[expect(clippy::too_many_arguments, reason = "conjuncts of a shape, a state, two processes and where the verdict goes")]
+    /// Whether the conjuncts of one shape, of all functions of `due`, hold for one process or for
+    /// two, both ways round; kept at `location`.
+    #[expect(
+        clippy::too_many_arguments,
+        reason = "conjuncts of a shape, a state, two processes and where the verdict goes"
+    )]
     fn every(
         &mut self,
         stepper: &mut Stepper<'_>,
@@ -379,8 +477,15 @@ impl<'a> Judge<'a> {
         Ok(all)
     }
 
-    /// Whether every conjunct of `spec` that would have to be evaluated as a whole holds by its first alternative, by table.
-    pub fn spared(&mut self, stepper: &mut Stepper<'_>, spec: usize, row: &[u32], firsts: &[u32]) -> Result<bool, Stuck> {
+    /// Whether every conjunct of `spec` that would have to be evaluated as a whole holds by its
+    /// first alternative, by table.
+    pub fn spared(
+        &mut self,
+        stepper: &mut Stepper<'_>,
+        spec: usize,
+        row: &[u32],
+        firsts: &[u32],
+    ) -> Result<bool, Stuck> {
         if self.native[spec] {
             return Ok(false);
         }
@@ -403,7 +508,14 @@ impl<'a> Judge<'a> {
     }
 
     /// Whether one conjunct holds in `row`.
-    pub fn part_holds(&mut self, stepper: &mut Stepper<'_>, spec: usize, part: usize, row: &[u32], firsts: &[u32]) -> Result<bool, Stuck> {
+    pub fn part_holds(
+        &mut self,
+        stepper: &mut Stepper<'_>,
+        spec: usize,
+        part: usize,
+        row: &[u32],
+        firsts: &[u32],
+    ) -> Result<bool, Stuck> {
         let page = self.page(stepper, stepper.round(row))?;
         match self.parts[spec][part].reads {
             Reads::One | Reads::Leader => {
@@ -436,16 +548,28 @@ impl<'a> Judge<'a> {
             self.projections.replace(stepper, fields, &mut words[..n]);
             words
         });
-        // Processes with equal projections have equal verdicts, unless the conjunct reads their ids.
+        // Processes with equal projections have equal verdicts, unless the conjunct reads their
+        // ids.
         let distinct = |words: &[u32; MAX_N]| {
-            let is_first = |p: &usize| scope != Scope::Fields || page.processes().find(|q| words[*q] == words[*p]) == Some(*p);
+            let is_first = |p: &usize| {
+                scope != Scope::Fields
+                    || page.processes().find(|q| words[*q] == words[*p]) == Some(*p)
+            };
             page.processes().filter(is_first).fold(0, |mask, p| mask | 1 << p)
         };
         let partners = distinct(&right);
         for p in members(distinct(&left)) {
             for q in members(partners) {
-                let at = page.locate(self.tables[spec] + 2 * part, scope, page.classes(p, q), (left[p], right[q]));
-                if !self.verdicts.get_or(at, || on_processes(stepper, body, &[p, q], row, firsts))? {
+                let at = page.locate(
+                    self.tables[spec] + 2 * part,
+                    scope,
+                    page.classes(p, q),
+                    (left[p], right[q]),
+                );
+                if !self
+                    .verdicts
+                    .get_or(at, || on_processes(stepper, body, &[p, q], row, firsts))?
+                {
                     return Ok(false);
                 }
             }
@@ -471,7 +595,8 @@ impl<'a> Judge<'a> {
         };
         let table = (self.tables[spec] + 2 * part, self.parts[spec][part].footprint);
         let at = self.locate(stepper, page, table, (page.class(p), 0), (row[p], leader));
-        self.verdicts.get_or(at, || on_processes(stepper, &self.parts[spec][part].body, &[p], row, firsts))
+        self.verdicts
+            .get_or(at, || on_processes(stepper, &self.parts[spec][part].body, &[p], row, firsts))
     }
 
     /// Whether a conjunct on two processes holds for `p` and `q`, in this order.
@@ -489,22 +614,31 @@ impl<'a> Judge<'a> {
         let page = self.page(stepper, stepper.round(row))?;
         let table = (self.tables[spec] + 2 * part, self.parts[spec][part].footprint);
         let at = self.locate(stepper, page, table, page.classes(p, q), (row[p], Some(row[q])));
-        self.verdicts.get_or(at, || on_processes(stepper, &self.parts[spec][part].body, &[p, q], row, firsts))
+        self.verdicts.get_or(at, || {
+            on_processes(stepper, &self.parts[spec][part].body, &[p, q], row, firsts)
+        })
     }
 
-    /// Whether all two-state properties speak of each process by itself: then a step needs a look only if some process does something
-    /// that was not seen before.
+    /// Whether all two-state properties speak of each process by itself: then a step needs a look
+    /// only if some process does something that was not seen before.
     pub fn steps_are_local(&self) -> bool {
         self.steps_are_local
     }
 
-    /// Whether it is known that all two-state properties, which speak of each process by itself, hold of a step from a row of this page.
+    /// Whether it is known that all two-state properties, which speak of each process by itself,
+    /// hold of a step from a row of this page.
     pub fn steps_known(&self, page: VerdictKey, old: &[u32], new: &[u32]) -> bool {
-        page.processes().all(|p| self.verdicts.get(self.locate_steps(page, p, old, new)) == Some(true))
+        page.processes()
+            .all(|p| self.verdicts.get(self.locate_steps(page, p, old, new)) == Some(true))
     }
 
     fn locate_steps(&self, page: VerdictKey, p: usize, old: &[u32], new: &[u32]) -> (usize, Key) {
-        page.locate(self.tables[self.parts.len()], Scope::Everything, (page.class(p), 0), (old[p], new[p]))
+        page.locate(
+            self.tables[self.parts.len()],
+            Scope::Everything,
+            (page.class(p), 0),
+            (old[p], new[p]),
+        )
     }
 
     /// Keeps for [`Judge::steps_known`] that all two-state properties hold of this step.
@@ -515,15 +649,34 @@ impl<'a> Judge<'a> {
     }
 
     /// Whether a two-state property holds of a step; `new` has its processes in the order of `old`.
-    pub fn step_holds(&mut self, stepper: &mut Stepper<'_>, spec: usize, old: &[u32], new: &[u32], firsts: &[u32]) -> Result<bool, Stuck> {
-        let Some((_, footprint)) = self.steps[spec] else { return self.machine_holds(stepper, spec, old, Some(new), firsts) };
+    pub fn step_holds(
+        &mut self,
+        stepper: &mut Stepper<'_>,
+        spec: usize,
+        old: &[u32],
+        new: &[u32],
+        firsts: &[u32],
+    ) -> Result<bool, Stuck> {
+        let Some((_, footprint)) = self.steps[spec] else {
+            return self.machine_holds(stepper, spec, old, Some(new), firsts);
+        };
         let page = self.page(stepper, stepper.round(old))?;
         for p in page.processes() {
-            let at = self.locate(stepper, page, (self.tables[spec], footprint.both_ways()), (page.class(p), 0), (old[p], Some(new[p])));
+            let at = self.locate(
+                stepper,
+                page,
+                (self.tables[spec], footprint.both_ways()),
+                (page.class(p), 0),
+                (old[p], Some(new[p])),
+            );
             let (body, _) = self.steps[spec].as_ref().expect("it has a footprint");
             let evaluate = || {
                 let systems = (stepper.system(old, firsts), stepper.system(new, firsts));
-                body.holds(stepper.set.text.program()?, Subject::Step(&systems.0, &systems.1), &[Pid::new(p)])
+                body.holds(
+                    stepper.set.text.program()?,
+                    Subject::Step(&systems.0, &systems.1),
+                    &[Pid::new(p)],
+                )
             };
             if !self.verdicts.get_or(at, evaluate)? {
                 return Ok(false);
@@ -534,9 +687,17 @@ impl<'a> Judge<'a> {
 }
 
 /// The value of a function on one row or two, without tables.
-pub fn evaluated(stepper: &Stepper<'_>, spec: usize, (old, new): (&[u32], Option<&[u32]>), firsts: &[u32]) -> Result<bool, Stuck> {
+pub fn evaluated(
+    stepper: &Stepper<'_>,
+    spec: usize,
+    (old, new): (&[u32], Option<&[u32]>),
+    firsts: &[u32],
+) -> Result<bool, Stuck> {
     let (old, new) = (stepper.system(old, firsts), new.map(|new| stepper.system(new, firsts)));
-    stepper.set.machine.holds(spec, new.as_ref().map_or(Subject::State(&old), |new| Subject::Step(&old, new)))
+    stepper
+        .set
+        .machine
+        .holds(spec, new.as_ref().map_or(Subject::State(&old), |new| Subject::Step(&old, new)))
 }
 
 /// The word of the coordinator, unless `coordinator` returns a process that does not exist.
@@ -566,15 +727,28 @@ fn following(stepper: &Stepper<'_>) -> u64 {
 }
 
 /// Evaluates the body of a quantifier on a row, for these processes.
-fn on_processes(stepper: &Stepper<'_>, body: &Fragment, processes: &[usize], row: &[u32], firsts: &[u32]) -> Result<bool, Stuck> {
+fn on_processes(
+    stepper: &Stepper<'_>,
+    body: &Fragment,
+    processes: &[usize],
+    row: &[u32],
+    firsts: &[u32],
+) -> Result<bool, Stuck> {
     let processes: Vec<Pid> = processes.iter().copied().map(Pid::new).collect();
-    body.holds(stepper.set.text.program()?, Subject::State(&stepper.system(row, firsts)), &processes)
+    body.holds(
+        stepper.set.text.program()?,
+        Subject::State(&stepper.system(row, firsts)),
+        &processes,
+    )
 }
 
 fn is_state(kind: &SpecKind, params: &[String]) -> bool {
     match kind {
         SpecKind::Property => params.len() == 1,
-        SpecKind::Invariant(_) | SpecKind::Progress { .. } | SpecKind::Termination | SpecKind::Initial => true,
+        SpecKind::Invariant(_)
+        | SpecKind::Progress { .. }
+        | SpecKind::Termination
+        | SpecKind::Initial => true,
         _ => false,
     }
 }

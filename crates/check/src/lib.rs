@@ -1,11 +1,16 @@
 //! Explicit-state checking of Heard-Of algorithms for small n.
 //!
-//! * [`run`]: `check`, all sizes, parameters and initial configurations; [`options`]: what to check, and what is refused
-//! * [`search()`]: a check that chooses its own bounds; `walk`: its random walks; `work`: its budget
+//! * [`run`]: `check`, all sizes, parameters and initial configurations; [`options`]: what to
+//!   check, and what is refused
+//! * [`search()`]: a check that chooses its own bounds; `walk`: its random walks; `work`: its
+//!   budget
 //! * [`run::onward`]: a search that starts in a given state
-//! * [`requirement`]: the result for each marked function; [`scope`]: the bounds of that result; [`limits`]: time, memory and the size of enumerations
-//! * `text`, `formula`, `predicate`, `quorums`: static analysis of symmetry, formulas, predicates and thresholds
-//! * `step`, `joint`: one round of the whole system, as a product of the distinct outcomes of its processes
+//! * [`requirement`]: the result for each marked function; [`scope`]: the bounds of that result;
+//!   [`limits`]: time, memory and the size of enumerations
+//! * `text`, `formula`, `predicate`, `quorums`: static analysis of symmetry, formulas, predicates
+//!   and thresholds
+//! * `step`, `joint`: one round of the whole system, as a product of the distinct outcomes of its
+//!   processes
 //! * [`induct`]: every state that satisfies the invariants, reachable or not, through one round
 //! * [`fault`]: what may be heard instead of what was sent
 //! * `explore`, `live`: everything reachable; leads-to under good phases
@@ -59,6 +64,7 @@ pub use options::{CheckError, Options, Values};
 pub use requirement::{Assessment, Requirement, Status};
 pub use run::search::{Search, Searched, search};
 pub use run::{
-    Figures, Monitor, Progress, Report, Violation, assess, check, check_reporting, check_until, least_room, least_room_monitored,
+    Figures, Monitor, Progress, Report, Violation, assess, check, check_reporting, check_until,
+    least_room, least_room_monitored,
 };
 pub use sift::{Sifted, sift, sift_monitored};

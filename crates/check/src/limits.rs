@@ -1,10 +1,11 @@
 //! Limits on time, memory and the size of enumerations.
 //!
-//! The checker reads no clock and does not measure memory. Its caller does, and raises an [`Interrupt`]. Every loop whose length depends
-//! on the algorithm polls it. A list is counted before it is built.
+//! The checker reads no clock and does not measure memory. Its caller does, and raises an
+//! [`Interrupt`]. Every loop whose length depends on the algorithm polls it. A list is counted
+//! before it is built.
 //!
-//! Example: with `Input = Set<Pid>`, five processes have 32^5 input vectors. The count exceeds [`MAX_CONFIGURATIONS`], so n = 5 is
-//! refused before the first vector exists.
+//! Example: with `Input = Set<Pid>`, five processes have 32^5 input vectors. The count exceeds
+//! [`MAX_CONFIGURATIONS`], so n = 5 is refused before the first vector exists.
 
 use crate::error::CheckError;
 use crate::work::{Meter, POLL};
@@ -24,7 +25,8 @@ pub const MAX_CONFIGURATIONS: usize = 1 << 20;
 /// The most phases that can be requested.
 pub const MAX_PHASES: usize = 10_000;
 
-/// The most successors of one state, and the most mailboxes that forged messages can make of one heard-of set.
+/// The most successors of one state, and the most mailboxes that forged messages can make of one
+/// heard-of set.
 pub const MAX_SUCCESSORS: usize = 1 << 24;
 
 /// A resource that has run out.
@@ -65,21 +67,23 @@ impl Interrupt {
     }
 }
 
-/// The signals that stop one computation. Once one is set it stays set, and the computation may return anything: its caller polls again
-/// and discards the result.
+/// The signals that stop one computation. Once one is set it stays set, and the computation may
+/// return anything: its caller polls again and discards the result.
 #[derive(Clone, Copy, Default, Debug)]
 pub(crate) struct Signals<'a> {
     pub(crate) interrupt: Option<&'a Interrupt>,
     /// The deadline of sizes that may be left out.
     pub(crate) late: Option<&'a AtomicBool>,
-    /// The work that a search allows. Every poll counts as work, so a loop must poll about once per step of constant cost.
+    /// The work that a search allows. Every poll counts as work, so a loop must poll about once per
+    /// step of constant cost.
     pub(crate) meter: Option<&'a Meter>,
 }
 
 impl Signals<'_> {
     #[inline]
     pub(crate) fn limit(self) -> Option<Limit> {
-        let late = self.late.is_some_and(|late| late.load(Ordering::Relaxed)) || self.meter.is_some_and(|meter| meter.spend(POLL));
+        let late = self.late.is_some_and(|late| late.load(Ordering::Relaxed))
+            || self.meter.is_some_and(|meter| meter.spend(POLL));
         self.interrupt.and_then(Interrupt::raised).or(late.then_some(Limit::Time))
     }
     #[inline]
@@ -105,7 +109,8 @@ impl Signals<'_> {
 pub enum Cause {
     /// An [`Interrupt`] was raised.
     Limit(Limit),
-    /// The size needs more successors than [`Options::limit_asked`](crate::Options::limit_asked), or more than the budget of a search.
+    /// The size needs more successors than [`Options::limit_asked`](crate::Options::limit_asked),
+    /// or more than the budget of a search.
     Budget,
     /// An enumeration is too large: a [`CheckError::TooLarge`].
     TooLarge(CheckError),
@@ -132,16 +137,25 @@ impl fmt::Display for Incomplete {
 }
 
 /// Every value of `sort`, which has this role in the algorithm, such as "inputs".
-pub(crate) fn values(role: &str, sort: &Sort, bounds: &Bounds, limit: usize) -> Result<Vec<Datum>, CheckError> {
+pub(crate) fn values(
+    role: &str,
+    sort: &Sort,
+    bounds: &Bounds,
+    limit: usize,
+) -> Result<Vec<Datum>, CheckError> {
     sort.try_enumerate(bounds, limit).map_err(|error| match error {
-        EnumerationError::TooMany { count } => {
-            too_many(format!("{role} with n = {}", bounds.n), count, &format!("values of {sort}"), limit)
-        }
+        EnumerationError::TooMany { count } => too_many(
+            format!("{role} with n = {}", bounds.n),
+            count,
+            &format!("values of {sort}"),
+            limit,
+        ),
         other => CheckError::Unsupported { what: format!("{role} of sort {sort}: {other}") },
     })
 }
 
-/// The error for a list of `count` items that exceeds `limit`. A count of `u128::MAX` has saturated.
+/// The error for a list of `count` items that exceeds `limit`. A count of `u128::MAX` has
+/// saturated.
 pub(crate) fn too_many(what: String, count: u128, items: &str, limit: usize) -> CheckError {
     let count = if count == u128::MAX { "more than 2^127".into() } else { count.to_string() };
     let size = format!("{count} {items}, and at most {limit} are enumerated");

@@ -1,15 +1,19 @@
 //! Liveness: the sequence of stages (the *ladder*), and exact leads-to under good phases.
 //!
-//! A good phase is one whose rounds satisfy every `#[safety]` predicate and the `#[liveness]` predicates that apply to them. From every
-//! reachable state at a phase boundary: a good phase leads from stage k − 1 to stage k (and through the waypoints of stage k); a stage,
-//! once reached, is stable under any phase; the last stage implies `#[termination]`. Independently of the ladder, consecutive good phases
-//! are run from *all* reachable states until every state has terminated; their number is the reported bound. If states store the
-//! round number, none repeats, and a run that has not terminated at the last explored round is only a suspicion ([`Failure::certain`]).
+//! A good phase is one whose rounds satisfy every `#[safety]` predicate and the `#[liveness]`
+//! predicates that apply to them. From every reachable state at a phase boundary: a good phase
+//! leads from stage k − 1 to stage k (and through the waypoints of stage k); a stage, once reached,
+//! is stable under any phase; the last stage implies `#[termination]`. Independently of the ladder,
+//! consecutive good phases are run from *all* reachable states until every state has terminated;
+//! their number is the reported bound. If states store the round number, none repeats, and a run
+//! that has not terminated at the last explored round is only a suspicion ([`Failure::certain`]).
 //!
-//! The phases between good ones are arbitrary, except that they satisfy the `eventually_always` predicates. If there are no others, good
-//! phases follow each other directly, and stages need not be stable.
+//! The phases between good ones are arbitrary, except that they satisfy the `eventually_always`
+//! predicates. If there are no others, good phases follow each other directly, and stages need not
+//! be stable.
 //!
-//! Worked example: One-Third Rule has two stages, and the measured bound is 2: a good round makes all estimates equal, another decides.
+//! Worked example: One-Third Rule has two stages, and the measured bound is 2: a good round makes
+//! all estimates equal, another decides.
 
 pub(crate) mod cycle;
 mod halted;
@@ -28,7 +32,8 @@ use std::collections::BTreeSet;
 
 /// The rules of a good phase, one for each stage, round by round; and of any phase.
 pub struct Phases {
-    /// The stage numbers that the specification mentions, in order. Other fields refer to a stage by its index in this list.
+    /// The stage numbers that the specification mentions, in order. Other fields refer to a stage
+    /// by its index in this list.
     pub stages: Vec<usize>,
     /// Good phases: `good[stage][k]`.
     pub good: Vec<Vec<Numbered>>,
@@ -48,13 +53,15 @@ impl Phases {
 /// What was found about liveness, over all reachable states of one exploration.
 #[derive(Default)]
 pub struct Liveness {
-    /// The largest number of good phases in a row after which some run had not terminated, plus one.
+    /// The largest number of good phases in a row after which some run had not terminated, plus
+    /// one.
     pub bound: usize,
     /// The stages whose good phase some state admits.
     pub admitted: BTreeSet<usize>,
     /// What was evaluated, and what was left undecided.
     pub(crate) coverage: Coverage,
-    /// States at a phase boundary, not terminated, from which the predicates admit no phase at all: with and without a decision.
+    /// States at a phase boundary, not terminated, from which the predicates admit no phase at all:
+    /// with and without a decision.
     pub blocked: [u64; 2],
     /// What failed.
     pub failures: Vec<Failure>,
@@ -92,7 +99,8 @@ pub enum Failed {
     Termination(usize),
     /// However many good phases, this `#[termination]` does not come.
     Never(usize),
-    /// No good phase can come any more, as too many have halted, and this `#[termination]` does not hold.
+    /// No good phase can come any more, as too many have halted, and this `#[termination]` does not
+    /// hold.
     Left(usize),
     /// `ready` blocks the next good round, and this `#[termination]` does not hold.
     Blocked(usize),
@@ -103,19 +111,28 @@ pub fn marked(a: &Algorithm, wanted: impl Fn(&SpecKind) -> bool) -> Vec<usize> {
     (0..a.specs.len()).filter(|k| wanted(&a.specs[*k].kind)).collect()
 }
 
-/// The progress predicates that hold at the end of the good phase of stage `number`. A stage without any is trivially true.
+/// The progress predicates that hold at the end of the good phase of stage `number`. A stage
+/// without any is trivially true.
 pub fn at_end(a: &Algorithm, number: usize) -> Vec<usize> {
-    marked(a, |kind| matches!(kind, SpecKind::Progress { stage, before } if *stage == number && before.is_empty()))
+    marked(
+        a,
+        |kind| matches!(kind, SpecKind::Progress { stage, before } if *stage == number && before.is_empty()),
+    )
 }
 
 /// The progress predicates that hold before round `k` of the good phase of stage `number`.
 fn waypoints(a: &Algorithm, number: usize, k: usize) -> Vec<usize> {
-    marked(a, |kind| matches!(kind, SpecKind::Progress { stage, before } if *stage == number && before.contains(&a.rounds[k].name)))
+    marked(
+        a,
+        |kind| matches!(kind, SpecKind::Progress { stage, before } if *stage == number && before.contains(&a.rounds[k].name)),
+    )
 }
 
 /// Whether stages of progress argue for termination.
 pub fn has_ladder(a: &Algorithm) -> bool {
-    a.specs.iter().any(|spec| matches!(&spec.kind, SpecKind::Progress { before, .. } if before.is_empty()))
+    a.specs
+        .iter()
+        .any(|spec| matches!(&spec.kind, SpecKind::Progress { before, .. } if before.is_empty()))
 }
 
 /// How far to look.
@@ -149,8 +166,9 @@ impl Liveness {
         let mut live = Liveness::default();
         let a = stepper.set.machine.algorithm();
         let terminations = marked(a, |kind| *kind == SpecKind::Termination);
-        let boundary: Vec<usize> =
-            (0..explored.states.len()).filter(|k| stepper.round(explored.states.row(*k)).is_multiple_of(stepper.rounds)).collect();
+        let boundary: Vec<usize> = (0..explored.states.len())
+            .filter(|k| stepper.round(explored.states.row(*k)).is_multiple_of(stepper.rounds))
+            .collect();
         if reach.ladder {
             live.ladder(stepper, judge, phases, explored, &boundary, reach.rounds)?;
         }
@@ -159,11 +177,14 @@ impl Liveness {
         for spec in &terminations {
             (live.bound, live.blocked) = (0, [0; 2]);
             live.leads_to(stepper, judge, phases, explored, &boundary, &[*spec], reach)?;
-            (bound, blocked) = (bound.max(live.bound), [0, 1].map(|k| blocked[k].max(live.blocked[k])));
+            (bound, blocked) =
+                (bound.max(live.bound), [0, 1].map(|k| blocked[k].max(live.blocked[k])));
         }
         (live.bound, live.blocked) = (bound, blocked);
         // A good phase begins only after the phase before it has ended, good or not.
-        for row in (0..explored.states.len()).filter(|_| reach.ready).map(|k| explored.states.row(k)) {
+        for row in
+            (0..explored.states.len()).filter(|_| reach.ready).map(|k| explored.states.row(k))
+        {
             Halt::poll(stepper)?;
             if !terminations.is_empty() && stepper.is_deadlocked(row).unwrap_or(false) {
                 for spec in &terminations {
@@ -183,15 +204,22 @@ impl Liveness {
                 live.coverage.doubt(spec, Reason::GoodPhasesEnd);
             }
         }
-        let is_blocked = live.failures.iter().any(|failure| matches!(failure.what, Failed::Blocked(_)));
-        live.coverage.doubt_all(a, |kind| is_blocked && matches!(kind, SpecKind::Progress { .. }), Reason::Blocked);
+        let is_blocked =
+            live.failures.iter().any(|failure| matches!(failure.what, Failed::Blocked(_)));
+        live.coverage.doubt_all(
+            a,
+            |kind| is_blocked && matches!(kind, SpecKind::Progress { .. }),
+            Reason::Blocked,
+        );
         // If there was no stage to reach and no process to wait for, no good phase was run.
         for (stage, rules) in phases.good.iter().enumerate() {
             for row in boundary.iter().map(|state| explored.states.row(*state)) {
                 if live.admitted.contains(&stage) {
                     break;
                 }
-                if has_room(stepper, row, reach.rounds) && halted::after_phase(stepper, rules, explored, row)?.len() > 0 {
+                if has_room(stepper, row, reach.rounds)
+                    && halted::after_phase(stepper, rules, explored, row)?.len() > 0
+                {
                     live.admitted.insert(stage);
                 }
             }
@@ -199,7 +227,8 @@ impl Liveness {
         Ok(live)
     }
 
-    /// Checks each stage of progress: a good phase reaches it, every phase keeps it, and the last one implies termination.
+    /// Checks each stage of progress: a good phase reaches it, every phase keeps it, and the last
+    /// one implies termination.
     fn ladder(
         &mut self,
         stepper: &mut Stepper<'_>,
@@ -210,13 +239,29 @@ impl Liveness {
         rounds: usize,
     ) -> Result<(), Halt> {
         let a = stepper.set.machine.algorithm();
-        let has_progress = |number: usize| a.specs.iter().any(|s| matches!(s.kind, SpecKind::Progress { stage, .. } if stage == number));
+        let has_progress = |number: usize| {
+            a.specs
+                .iter()
+                .any(|s| matches!(s.kind, SpecKind::Progress { stage, .. } if stage == number))
+        };
         let with_room = |stepper: &Stepper<'_>, states: &[usize]| -> Vec<usize> {
-            states.iter().copied().filter(|k| has_room(stepper, explored.states.row(*k), rounds)).collect()
+            states
+                .iter()
+                .copied()
+                .filter(|k| has_room(stepper, explored.states.row(*k), rounds))
+                .collect()
         };
         let mut reached = vec![];
-        for (stage, number) in phases.stages.iter().copied().enumerate().filter(|(_, number)| has_progress(*number)) {
-            let from = satisfying(stepper, judge, explored, boundary, &at_end(a, number.saturating_sub(1)))?;
+        for (stage, number) in
+            phases.stages.iter().copied().enumerate().filter(|(_, number)| has_progress(*number))
+        {
+            let from = satisfying(
+                stepper,
+                judge,
+                explored,
+                boundary,
+                &at_end(a, number.saturating_sub(1)),
+            )?;
             let (from, end) = (with_room(stepper, &from), at_end(a, number));
             self.climb(stepper, judge, phases, explored, &from, Some(stage), &end)?;
             reached = satisfying(stepper, judge, explored, boundary, &end)?;
@@ -227,7 +272,8 @@ impl Liveness {
         }
         for spec in marked(a, |kind| *kind == SpecKind::Termination && has_ladder(a)) {
             for state in reached.iter().copied() {
-                if !all_hold(stepper, judge, &[spec], explored.states.row(state), &explored.firsts)? {
+                if !all_hold(stepper, judge, &[spec], explored.states.row(state), &explored.firsts)?
+                {
                     self.fail(Failure::new(Failed::Termination(spec), state, vec![], None));
                 }
             }
@@ -235,7 +281,8 @@ impl Liveness {
         Ok(())
     }
 
-    /// Looks for runs in which good phases come again and again, with others between them, and a termination never does.
+    /// Looks for runs in which good phases come again and again, with others between them, and a
+    /// termination never does.
     fn goes_round(
         &mut self,
         stepper: &mut Stepper<'_>,
@@ -246,17 +293,32 @@ impl Liveness {
         terminations: &[usize],
     ) -> Result<(), Halt> {
         for spec in terminations {
-            if self.failures.iter().any(|f| [Failed::Never(*spec), Failed::Left(*spec), Failed::Blocked(*spec)].contains(&f.what)) {
+            if self.failures.iter().any(|f| {
+                [Failed::Never(*spec), Failed::Left(*spec), Failed::Blocked(*spec)]
+                    .contains(&f.what)
+            }) {
                 continue;
             }
             let mut open = vec![];
             for state in boundary {
-                if !all_hold(stepper, judge, &[*spec], explored.states.row(*state), &explored.firsts)? {
+                if !all_hold(
+                    stepper,
+                    judge,
+                    &[*spec],
+                    explored.states.row(*state),
+                    &explored.firsts,
+                )? {
                     open.push(*state);
                 }
             }
             if let Some(found) = recurring(stepper, phases, explored, &open)? {
-                self.fail(Failure { what: Failed::Never(*spec), state: found.state, rounds: found.rounds, stage: Some(0), certain: true });
+                self.fail(Failure {
+                    what: Failed::Never(*spec),
+                    state: found.state,
+                    rounds: found.rounds,
+                    stage: Some(0),
+                    certain: true,
+                });
             }
         }
         Ok(())
@@ -268,8 +330,12 @@ impl Liveness {
         }
     }
 
-    /// Runs one phase from `from`, checking waypoints on the way if it is a good one, and `end` at its end.
-    #[expect(clippy::too_many_arguments, reason = "a phase, where it starts and what must hold at its end")]
+    /// Runs one phase from `from`, checking waypoints on the way if it is a good one, and `end` at
+    /// its end.
+    #[expect(
+        clippy::too_many_arguments,
+        reason = "a phase, where it starts and what must hold at its end"
+    )]
     fn climb(
         &mut self,
         stepper: &mut Stepper<'_>,
@@ -289,22 +355,38 @@ impl Liveness {
         let mut layers = vec![Layer { rows: first, parents: vec![] }];
         for k in 0..=rules.len() {
             if k > 0 {
-                layers.push(advance(stepper, &layers[k - 1].rows, &explored.firsts, &rules[k - 1])?);
+                layers.push(advance(
+                    stepper,
+                    &layers[k - 1].rows,
+                    &explored.firsts,
+                    &rules[k - 1],
+                )?);
             }
             let rows = &layers[k].rows;
             // With a `#[termination]`, `leads_to` evaluates `ready`.
-            if stage.is_some() && k < rules.len() && !a.specs.iter().any(|spec| spec.kind == SpecKind::Termination) {
+            if stage.is_some()
+                && k < rules.len()
+                && !a.specs.iter().any(|spec| spec.kind == SpecKind::Termination)
+            {
                 for row in (0..rows.len()).map(|row| rows.row(row)) {
                     let reason = match stepper.waiting(row, &explored.firsts, &rules[k]) {
                         Ok(Some(_)) if !halted::passed_on(stepper, row)? => Reason::Blocked,
                         Ok(_) => continue,
                         Err(trouble) => Halt::unless_stuck(trouble).map(|_| Reason::Ready)?,
                     };
-                    self.coverage.doubt_all(a, |kind| matches!(kind, SpecKind::Progress { .. }), reason);
+                    self.coverage.doubt_all(
+                        a,
+                        |kind| matches!(kind, SpecKind::Progress { .. }),
+                        reason,
+                    );
                     break;
                 }
             }
-            let due = if k == rules.len() { end.to_vec() } else { stage.map_or(vec![], |stage| waypoints(a, phases.stages[stage], k)) };
+            let due = if k == rules.len() {
+                end.to_vec()
+            } else {
+                stage.map_or(vec![], |stage| waypoints(a, phases.stages[stage], k))
+            };
             if let (Some(stage), true) = (stage, rows.len() > 0) {
                 self.coverage.examined.extend(&due);
                 self.admitted.extend((k == rules.len()).then_some(stage));
@@ -312,7 +394,11 @@ impl Liveness {
             for row in 0..rows.len() {
                 for spec in &due {
                     if !all_hold(stepper, judge, &[*spec], rows.row(row), &explored.firsts)? {
-                        let what = if stage.is_some() { Failed::Step(*spec) } else { Failed::Stable(*spec) };
+                        let what = if stage.is_some() {
+                            Failed::Step(*spec)
+                        } else {
+                            Failed::Stable(*spec)
+                        };
                         let (start, rounds) = trace(&layers, row);
                         let state = explored.states.get(&start).unwrap_or(0);
                         self.fail(Failure::new(what, state, rounds, stage));
@@ -323,8 +409,12 @@ impl Liveness {
         Ok(())
     }
 
-    /// Records a failure for each termination that does not hold in a row of the last layer from which `ready` blocks the good round.
-    #[expect(clippy::too_many_arguments, reason = "a good round, the rows before it, and what is to come about")]
+    /// Records a failure for each termination that does not hold in a row of the last layer from
+    /// which `ready` blocks the good round.
+    #[expect(
+        clippy::too_many_arguments,
+        reason = "a good round, the rows before it, and what is to come about"
+    )]
     fn blocked_by_ready(
         &mut self,
         stepper: &mut Stepper<'_>,
@@ -346,7 +436,12 @@ impl Liveness {
                         if !all_hold(stepper, judge, &[*spec], rows.row(k), &explored.firsts)? {
                             let (start, rounds) = trace(layers, k);
                             let state = explored.states.get(&start).unwrap_or(0);
-                            self.fail(Failure::new(Failed::Blocked(*spec), state, rounds, Some(stage)));
+                            self.fail(Failure::new(
+                                Failed::Blocked(*spec),
+                                state,
+                                rounds,
+                                Some(stage),
+                            ));
                         }
                     }
                 }
@@ -360,8 +455,8 @@ impl Liveness {
         Ok(())
     }
 
-    /// Counts the dead ends that have not terminated, by whether some process has halted. A dead end is a failure if no process passes on a
-    /// decision.
+    /// Counts the dead ends that have not terminated, by whether some process has halted. A dead
+    /// end is a failure if no process passes on a decision.
     fn count_blocked(
         &mut self,
         stepper: &mut Stepper<'_>,
@@ -371,7 +466,8 @@ impl Liveness {
         waiting: &[usize],
     ) -> Result<(), Halt> {
         let uses_round = stepper.set.facts.uses_round;
-        // States in which no halted process passes on a decision, and whether more phases cannot help them.
+        // States in which no halted process passes on a decision, and whether more phases cannot
+        // help them.
         let (mut untold, mut told) = (vec![], 0);
         for state in waiting {
             match halted::passed_on(stepper, explored.states.row(*state))? {
@@ -386,10 +482,16 @@ impl Liveness {
                 let following = stepper.set.n as u32 - stepper.set.fault.byzantine.count_ones();
                 let nobody_halted = active.count_ones() == following;
                 self.blocked[usize::from(nobody_halted)] += 1;
-                // If `ready` enforces the predicates, a node reaches this state and waits there for ever.
+                // If `ready` enforces the predicates, a node reaches this state and waits there for
+                // ever.
                 let k = stepper.round(&row) % stepper.rounds;
-                let waits = stepper.set.text.program().is_ok_and(|p| p.typed().constructs(&p.typed().rounds[k].ready, Constructor::Block));
-                terminations.iter().filter(|_| nobody_halted && waits).for_each(|spec| self.coverage.doubt(*spec, Reason::RunsEnd));
+                let waits = stepper.set.text.program().is_ok_and(|p| {
+                    p.typed().constructs(&p.typed().rounds[k].ready, Constructor::Block)
+                });
+                terminations
+                    .iter()
+                    .filter(|_| nobody_halted && waits)
+                    .for_each(|spec| self.coverage.doubt(*spec, Reason::RunsEnd));
                 if !nobody_halted && !halted::passed_on(stepper, &row)? {
                     untold.push((*dead, true));
                 }
@@ -402,15 +504,27 @@ impl Liveness {
         untold.sort_by_key(|(_, certain)| !certain);
         for (state, certain) in untold {
             for spec in terminations {
-                if !all_hold(stepper, judge, &[*spec], explored.states.row(state), &explored.firsts)? {
-                    self.fail(Failure { certain, ..Failure::new(Failed::Left(*spec), state, vec![], None) });
+                if !all_hold(
+                    stepper,
+                    judge,
+                    &[*spec],
+                    explored.states.row(state),
+                    &explored.firsts,
+                )? {
+                    self.fail(Failure {
+                        certain,
+                        ..Failure::new(Failed::Left(*spec), state, vec![], None)
+                    });
                 }
             }
         }
         Ok(())
     }
 
-    #[expect(clippy::too_many_arguments, reason = "all reachable states, the phases, and what is to come about")]
+    #[expect(
+        clippy::too_many_arguments,
+        reason = "all reachable states, the phases, and what is to come about"
+    )]
     fn leads_to(
         &mut self,
         stepper: &mut Stepper<'_>,
@@ -430,14 +544,20 @@ impl Liveness {
         let (mut left, mut open) = (States::new(stepper.width()), vec![]);
         for k in boundary {
             let row = explored.states.row(*k);
-            if has_room(stepper, row, rounds) && !all_hold(stepper, judge, terminations, row, &explored.firsts)? {
+            if has_room(stepper, row, rounds)
+                && !all_hold(stepper, judge, terminations, row, &explored.firsts)?
+            {
                 left.insert(row);
                 open.push(*k);
             }
         }
-        let waiting = halted::left_waiting(stepper, judge, phases, explored, &open, terminations, last)?;
+        let waiting =
+            halted::left_waiting(stepper, judge, phases, explored, &open, terminations, last)?;
         self.count_blocked(stepper, judge, explored, terminations, &waiting.states)?;
-        terminations.iter().filter(|_| waiting.gave_up).for_each(|spec| self.coverage.doubt(*spec, Reason::Bounded));
+        terminations
+            .iter()
+            .filter(|_| waiting.gave_up)
+            .for_each(|spec| self.coverage.doubt(*spec, Reason::Bounded));
         // Without stages only the shrinking of the set bounds the number of phases.
         let stages = phases.good.len();
         while left.len() > 0 {
@@ -445,9 +565,22 @@ impl Liveness {
             let mut layers = vec![Layer { rows: left, parents: vec![] }];
             for rule in &phases.good[stage] {
                 if ready {
-                    self.blocked_by_ready(stepper, judge, explored, &layers, rule, stage, terminations)?;
+                    self.blocked_by_ready(
+                        stepper,
+                        judge,
+                        explored,
+                        &layers,
+                        rule,
+                        stage,
+                        terminations,
+                    )?;
                 }
-                let next = advance(stepper, &layers.last().expect("never empty").rows, &explored.firsts, rule)?;
+                let next = advance(
+                    stepper,
+                    &layers.last().expect("never empty").rows,
+                    &explored.firsts,
+                    rule,
+                )?;
                 layers.push(next);
             }
             self.bound += 1;
@@ -464,10 +597,12 @@ impl Liveness {
                     }
                 }
             }
-            // A phase that is good for an early stage need not change anything where that stage is reached.
-            // What stays the same goes round, and so does a path of more phases than there are states.
+            // A phase that is good for an early stage need not change anything where that stage is
+            // reached. What stays the same goes round, and so does a path of more phases than there
+            // are states.
             let before = &layers[0].rows;
-            let same = after.len() == before.len() && (0..after.len()).all(|k| before.get(after.row(k)).is_some());
+            let same = after.len() == before.len()
+                && (0..after.len()).all(|k| before.get(after.row(k)).is_some());
             let settled = self.bound >= stages && (same || self.bound > stages + boundary.len());
             let failed = match witness {
                 Some(_) if uses_round => self.bound >= stages,
@@ -481,7 +616,10 @@ impl Liveness {
                     if !all_hold(stepper, judge, &[*spec], &row, &explored.firsts)? {
                         let state = explored.states.get(&start).unwrap_or(0);
                         let (rounds, stage) = (rounds.clone(), Some(stage));
-                        self.fail(Failure { certain: !uses_round, ..Failure::new(Failed::Never(*spec), state, rounds, stage) });
+                        self.fail(Failure {
+                            certain: !uses_round,
+                            ..Failure::new(Failed::Never(*spec), state, rounds, stage)
+                        });
                     }
                 }
                 return Ok(());
@@ -493,7 +631,12 @@ impl Liveness {
 }
 
 /// The rows one round after those of `rows`.
-fn advance(stepper: &mut Stepper<'_>, rows: &States, firsts: &[u32], rule: &Numbered) -> Result<Layer, Halt> {
+fn advance(
+    stepper: &mut Stepper<'_>,
+    rows: &States,
+    firsts: &[u32],
+    rule: &Numbered,
+) -> Result<Layer, Halt> {
     let mut next = Layer { rows: States::new(stepper.width()), parents: vec![] };
     for k in 0..rows.len() {
         after(stepper, rows.row(k), firsts, rule, &mut |canonical| {
@@ -506,11 +649,22 @@ fn advance(stepper: &mut Stepper<'_>, rows: &States, firsts: &[u32], rule: &Numb
 }
 
 /// Calls `emit` with the rows one round after `row`; a row may come more than once.
-fn after(stepper: &mut Stepper<'_>, row: &[u32], firsts: &[u32], rule: &Numbered, emit: &mut dyn FnMut(&[u32])) -> Result<(), Halt> {
-    if let Err(trouble) = stepper.successors(row, firsts, rule, &mut |_, canonical| emit(canonical)) {
+fn after(
+    stepper: &mut Stepper<'_>,
+    row: &[u32],
+    firsts: &[u32],
+    rule: &Numbered,
+    emit: &mut dyn FnMut(&[u32]),
+) -> Result<(), Halt> {
+    if let Err(trouble) = stepper.successors(row, firsts, rule, &mut |_, canonical| emit(canonical))
+    {
         Halt::poll(stepper)?;
-        // The exploration found no stuck step, but it evaluates neither `#[liveness]` predicates nor rounds after the explored ones.
-        return Err(Halt::Function("a round of the liveness check", Halt::unless_stuck(trouble)?.why));
+        // The exploration found no stuck step, but it evaluates neither `#[liveness]` predicates
+        // nor rounds after the explored ones.
+        return Err(Halt::Function(
+            "a round of the liveness check",
+            Halt::unless_stuck(trouble)?.why,
+        ));
     }
     Halt::poll(stepper)
 }
@@ -537,7 +691,13 @@ fn satisfying(
     Ok(found)
 }
 
-fn all_hold(stepper: &mut Stepper<'_>, judge: &mut Judge<'_>, specs: &[usize], row: &[u32], firsts: &[u32]) -> Result<bool, Halt> {
+fn all_hold(
+    stepper: &mut Stepper<'_>,
+    judge: &mut Judge<'_>,
+    specs: &[usize],
+    row: &[u32],
+    firsts: &[u32],
+) -> Result<bool, Halt> {
     Halt::poll(stepper)?;
     for spec in specs {
         if !judge.holds(stepper, *spec, row, firsts).map_err(|why| Halt::Spec(*spec, why))? {

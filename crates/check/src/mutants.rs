@@ -1,17 +1,22 @@
-//! Mutants: an algorithm with one small mistake, and the matrix of which mistakes the checker finds.
+//! Mutants: an algorithm with one small mistake, and the matrix of which mistakes the checker
+//! finds.
 //!
-//! Mutants test whether a specification rejects wrong algorithms. [`generate`] applies every mutation operator to `init`, `halted`,
-//! `coordinator`, `send` and `update` (and the helpers they call), never to the specification; [`run_matrix`] runs a judge (such as
-//! [`judge_goals`]) on each mutant at each number of processes; [`Reasons`] explains why the survivors are not mistakes.
+//! Mutants test whether a specification rejects wrong algorithms. [`generate`] applies every
+//! mutation operator to `init`, `halted`, `coordinator`, `send` and `update` (and the helpers they
+//! call), never to the specification; [`run_matrix`] runs a judge (such as [`judge_goals`]) on each
+//! mutant at each number of processes; [`Reasons`] explains why the survivors are not mistakes.
 //!
-//! Worked example: in One-Third Rule's `if 3 * mailbox.len() > 2 * ctx.n() && ..` the operator `threshold` makes two thirds a half.
-//! The mutant is called `Exchange.update/threshold#1: 2/3 to 1/2` (the first threshold of that function, counted as it is read), is
-//! described as "the threshold goes from 2/3 to 1/2: 44:12: `3 * mailbox.len() > 2 * ctx.n()` → `2 * mailbox.len() > ctx.n()`", and
-//! violates agreement from n = 7 on.
+//! Worked example: in One-Third Rule's `if 3 * mailbox.len() > 2 * ctx.n() && ..` the operator
+//! `threshold` makes two thirds a half. The mutant is called
+//! `Exchange.update/threshold#1: 2/3 to 1/2` (the first threshold of that function, counted as it
+//! is read), is described as "the threshold goes from 2/3 to 1/2: 44:12:
+//! `3 * mailbox.len() > 2 * ctx.n()` → `2 * mailbox.len() > ctx.n()`", and violates agreement from
+//! n = 7 on.
 //!
-//! Ids are stable: they name the function, the operator and the ordinal of the node it applies to, so a change elsewhere in the file does
-//! not affect them. Two comparisons changed in the same way form a separate mutant (`threshold#1+#2: 2/3 to 1/2`), because such a mistake
-//! is usually made in both places at once.
+//! Ids are stable: they name the function, the operator and the ordinal of the node it applies to,
+//! so a change elsewhere in the file does not affect them. Two comparisons changed in the same way
+//! form a separate mutant (`threshold#1+#2: 2/3 to 1/2`), because such a mistake is usually made in
+//! both places at once.
 
 mod goals;
 mod matrix;
@@ -39,9 +44,11 @@ use std::collections::{BTreeMap, BTreeSet};
 /// An algorithm with a mistake.
 #[derive(Clone, Debug)]
 pub struct Mutant {
-    /// Stable and readable: `Exchange.update/compare#1: > to >=`. Unique among the mutants of an algorithm.
+    /// Stable and readable: `Exchange.update/compare#1: > to >=`. Unique among the mutants of an
+    /// algorithm.
     pub id: String,
-    /// One line: what changes, in words, where (line:column), and before → after in Rust's notation.
+    /// One line: what changes, in words, where (line:column), and before → after in Rust's
+    /// notation.
     pub description: String,
     /// The algorithm with the mistake.
     pub algorithm: Algorithm,
@@ -50,11 +57,17 @@ pub struct Mutant {
 /// Operators whose changes are also made at two places at once.
 const IN_PAIRS: [&str; 2] = ["compare", "threshold"];
 
-/// Every mutant of `algorithm`, in the order of the text. All are well-sorted, differ from the original and from each other in more
-/// than places. Functions that are native have no text and hence no mutants; nor has an ill-typed algorithm.
+/// Every mutant of `algorithm`, in the order of the text. All are well-sorted, differ from the
+/// original and from each other in more than places. Functions that are native have no text and
+/// hence no mutants; nor has an ill-typed algorithm.
 pub fn generate(algorithm: &Algorithm) -> Vec<Mutant> {
     let Ok(resolution) = Resolution::of(algorithm) else { return vec![] };
-    let mut out = Collector { original: algorithm, seen: BTreeSet::new(), ids: BTreeSet::new(), mutants: vec![] };
+    let mut out = Collector {
+        original: algorithm,
+        seen: BTreeSet::new(),
+        ids: BTreeSet::new(),
+        mutants: vec![],
+    };
     for (part, label) in parts(algorithm, &resolution) {
         let Some(function) = function(algorithm, part) else { continue };
         let Ok(body) = &function.body else { continue };
@@ -65,8 +78,12 @@ pub fn generate(algorithm: &Algorithm) -> Vec<Mutant> {
         }
         for (k, first) in found.iter().enumerate() {
             for second in &found[k + 1..] {
-                let alike = first.change.operator == second.change.operator && first.change.change == second.change.change;
-                if alike && IN_PAIRS.contains(&first.change.operator) && !nested(&first.path, &second.path) {
+                let alike = first.change.operator == second.change.operator
+                    && first.change.change == second.change.change;
+                if alike
+                    && IN_PAIRS.contains(&first.change.operator)
+                    && !nested(&first.path, &second.path)
+                {
                     out.add(part, &label, &[first, second]);
                 }
             }
@@ -79,24 +96,41 @@ pub fn generate(algorithm: &Algorithm) -> Vec<Mutant> {
 fn parts(algorithm: &Algorithm, resolution: &Resolution<'_>) -> Vec<(Part, String)> {
     let mut parts = vec![(Part::Init, "init".to_string()), (Part::Halted, "halted".to_string())];
     // An arbitrary coordinator already behaves like each of its mutants.
-    let is_arbitrary = |e: &Expr| resolution.builtin(e).is_some_and(|op| op.effects().contains(Effects::ANY_COORDINATOR));
-    if !algorithm.coordinator.iter().flat_map(|function| &function.body).any(|body| body.any(&is_arbitrary)) {
+    let is_arbitrary = |e: &Expr| {
+        resolution.builtin(e).is_some_and(|op| op.effects().contains(Effects::ANY_COORDINATOR))
+    };
+    if !algorithm
+        .coordinator
+        .iter()
+        .flat_map(|function| &function.body)
+        .any(|body| body.any(&is_arbitrary))
+    {
         parts.push((Part::Coordinator, "coordinator".to_string()));
     }
     for (k, round) in algorithm.rounds.iter().enumerate() {
         parts.push((Part::Send(k), format!("{}.send", round.name)));
         parts.push((Part::Update(k), format!("{}.update", round.name)));
     }
-    let helpers = called(algorithm, resolution, parts.iter().filter_map(|(part, _)| function(algorithm, *part)).collect());
+    let helpers = called(
+        algorithm,
+        resolution,
+        parts.iter().filter_map(|(part, _)| function(algorithm, *part)).collect(),
+    );
     // The library of signatures is a part of the model, not of the algorithm.
     let types = || algorithm.rounds.iter().map(|round| &round.message).chain([&algorithm.state]);
-    let helpers = helpers.into_iter().filter(|k| !signatures::is_library(&algorithm.functions[*k].name, types()));
+    let helpers = helpers
+        .into_iter()
+        .filter(|k| !signatures::is_library(&algorithm.functions[*k].name, types()));
     parts.extend(helpers.map(|k| (Part::Helper(k), algorithm.functions[k].name.clone())));
     parts
 }
 
 /// The helpers that these functions call, directly or not, by number.
-fn called(algorithm: &Algorithm, resolution: &Resolution<'_>, functions: Vec<&Function>) -> BTreeSet<usize> {
+fn called(
+    algorithm: &Algorithm,
+    resolution: &Resolution<'_>,
+    functions: Vec<&Function>,
+) -> BTreeSet<usize> {
     let (mut found, mut open) = (BTreeSet::new(), functions);
     while let Some(function) = open.pop() {
         let Ok(body) = &function.body else { continue };
@@ -150,7 +184,8 @@ fn nested(a: &[usize], b: &[usize]) -> bool {
     a.starts_with(b) || b.starts_with(a)
 }
 
-/// A proposal at a node: the way to it from the body, and its number among the nodes that its operator applies to.
+/// A proposal at a node: the way to it from the body, and its number among the nodes that its
+/// operator applies to.
 struct Site {
     path: Vec<usize>,
     number: usize,
@@ -160,7 +195,8 @@ struct Site {
 }
 
 fn sites<'a>(scope: Scope<'a>, body: &'a Expr) -> Vec<Site> {
-    let mut finder = Finder { scope, path: vec![], at: Pos::default(), numbers: BTreeMap::new(), sites: vec![] };
+    let mut finder =
+        Finder { scope, path: vec![], at: Pos::default(), numbers: BTreeMap::new(), sites: vec![] };
     finder.visit(body, Role::Body);
     finder.sites
 }
@@ -223,8 +259,10 @@ impl<'a> Finder<'a> {
             }
             ExprNode::Set(place, value) => {
                 self.child(0, place, Role::Place);
-                // A whole right side is replaced together with its assignment, parts of it by themselves.
-                let whole = matches!(value.unascribed().node, ExprNode::Var(_) | ExprNode::Field(..));
+                // A whole right side is replaced together with its assignment, parts of it by
+                // themselves.
+                let whole =
+                    matches!(value.unascribed().node, ExprNode::Var(_) | ExprNode::Field(..));
                 self.child(1, value, if whole { Role::Other } else { Role::Value });
             }
             ExprNode::Op(op @ (Op::And | Op::Or), a, b) => {
@@ -257,7 +295,13 @@ impl<'a> Finder<'a> {
         }
         for change in proposals {
             let number = self.numbers[change.operator];
-            self.sites.push(Site { path: self.path.clone(), number, at: self.at, before: e.node.clone(), change });
+            self.sites.push(Site {
+                path: self.path.clone(),
+                number,
+                at: self.at,
+                before: e.node.clone(),
+                change,
+            });
         }
     }
 }
@@ -271,11 +315,22 @@ impl Role {
     /// The role of child `k` of `e`, which has this role.
     fn of_part(self, e: &Expr, k: usize, scope: &Scope<'_>) -> Role {
         if let Some(Builtin::Function(op)) = scope.builtin(e) {
-            let is_message = matches!((op, k), (FunctionOp::Broadcast, 0) | (FunctionOp::To | FunctionOp::ToAll, 1));
-            return if is_message && matches!(scope.part, Part::Send(_)) { Role::Value } else { Role::Other };
+            let is_message = matches!(
+                (op, k),
+                (FunctionOp::Broadcast, 0) | (FunctionOp::To | FunctionOp::ToAll, 1)
+            );
+            return if is_message && matches!(scope.part, Part::Send(_)) {
+                Role::Value
+            } else {
+                Role::Other
+            };
         }
         match &e.node {
-            ExprNode::Variant(..) | ExprNode::Tuple(_) | ExprNode::Struct(..) if matches!(self, Role::Value | Role::Body) => Role::Value,
+            ExprNode::Variant(..) | ExprNode::Tuple(_) | ExprNode::Struct(..)
+                if matches!(self, Role::Value | Role::Body) =>
+            {
+                Role::Value
+            }
             ExprNode::Block(es) if self == Role::Value && k + 1 == es.len() => Role::Value,
             _ => Role::Other,
         }
@@ -293,7 +348,9 @@ impl Collector<'_> {
     /// The mutant with these changes, unless it is ill-sorted or known.
     fn add(&mut self, part: Part, label: &str, sites: &[&Site]) {
         let mut algorithm = self.original.clone();
-        let Some(Ok(body)) = function_mut(&mut algorithm, part).map(|f| &mut f.body) else { return };
+        let Some(Ok(body)) = function_mut(&mut algorithm, part).map(|f| &mut f.body) else {
+            return;
+        };
         for site in sites {
             let node = site.path.iter().fold(&mut *body, |e, k| e.children_mut().swap_remove(*k));
             node.node = site.change.new.clone();
@@ -315,7 +372,10 @@ impl Collector<'_> {
     /// Two changes of one operator at one node that are called the same get a letter.
     fn unique(&mut self, id: String) -> String {
         let letters = ('b'..='z').map(|c| format!("{id} ({c})"));
-        let free = std::iter::once(id.clone()).chain(letters).find(|id| !self.ids.contains(id)).unwrap_or(id);
+        let free = std::iter::once(id.clone())
+            .chain(letters)
+            .find(|id| !self.ids.contains(id))
+            .unwrap_or(id);
         self.ids.insert(free.clone());
         free
     }
@@ -328,8 +388,18 @@ impl Site {
             ExprNode::Unit => "{}".to_string(),
             node => surface(&Expr::new(node.clone())),
         };
-        let (before, after) = self.change.shown.clone().unwrap_or_else(|| (shown(&self.before), shown(&self.change.new)));
-        format!("{}:{}: `{}` → `{}`", self.at.line, self.at.column, shortened(before), shortened(after))
+        let (before, after) = self
+            .change
+            .shown
+            .clone()
+            .unwrap_or_else(|| (shown(&self.before), shown(&self.change.new)));
+        format!(
+            "{}:{}: `{}` → `{}`",
+            self.at.line,
+            self.at.column,
+            shortened(before),
+            shortened(after)
+        )
     }
 }
 
@@ -337,5 +407,9 @@ impl Site {
 const LONGEST: usize = 100;
 
 fn shortened(text: String) -> String {
-    if text.chars().count() <= LONGEST { text } else { text.chars().take(LONGEST - 2).chain(" …".chars()).collect() }
+    if text.chars().count() <= LONGEST {
+        text
+    } else {
+        text.chars().take(LONGEST - 2).chain(" …".chars()).collect()
+    }
 }

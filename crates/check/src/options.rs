@@ -13,10 +13,12 @@ use heardof_core::machine::{Machine, Stuck, Subject};
 use heardof_core::{Datum, Phase, Pid, Sort};
 use std::ops::RangeInclusive;
 
-/// The largest n that is enumerated: heard-of sets are bit masks, and 2^12 of them a process are enough.
+/// The largest n that is enumerated: heard-of sets are bit masks, and 2^12 of them a process are
+/// enough.
 pub const MAX_N: usize = 12;
 
-/// The most requests that a process may choose from: with none, and two coins, they fit into a set of 64.
+/// The most requests that a process may choose from: with none, and two coins, they fit into a set
+/// of 64.
 pub(crate) const MOST_REQUESTS: usize = 31;
 
 /// The largest n that is checked unasked because the first fault needs so many processes.
@@ -44,8 +46,9 @@ impl Values {
 /// What to check.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Options {
-    /// Numbers of processes; `None`: 1..5, or 1..4 where predicates relate processes to each other, and up to the first n with room for a
-    /// fault that is not benign; of these, those that the constraint on parameters admits and that are not too large.
+    /// Numbers of processes; `None`: 1..5, or 1..4 where predicates relate processes to each other,
+    /// and up to the first n with room for a fault that is not benign; of these, those that the
+    /// constraint on parameters admits and that are not too large.
     pub n: Option<RangeInclusive<usize>>,
     /// Values of inputs.
     pub values: Values,
@@ -57,15 +60,16 @@ pub struct Options {
     pub reduce: bool,
     /// Look at liveness.
     pub liveness: bool,
-    /// Check only properties and termination, not the invariants and stages that argue for them. This mode judges mutants: it ignores
-    /// `ready`, and termination that takes more phases than were explored counts as violated.
+    /// Check only properties and termination, not the invariants and stages that argue for them.
+    /// This mode judges mutants: it ignores `ready`, and termination that takes more phases than
+    /// were explored counts as violated.
     pub goals_only: bool,
     /// Worker threads.
     pub threads: usize,
     /// States of one first configuration before it is given up.
     pub limit_states: u64,
-    /// Limit on the successors for one number of processes and one value of the parameters that the user did not request. Beyond it the
-    /// case is left out.
+    /// Limit on the successors for one number of processes and one value of the parameters that the
+    /// user did not request. Beyond it the case is left out.
     pub limit_unasked: u64,
     /// The same for one that was asked for; `None`: it is looked at whatever that takes.
     pub limit_asked: Option<u64>,
@@ -94,16 +98,26 @@ impl Default for Options {
 
 impl Options {
     /// The sizes to check.
-    pub fn sizes(&self, machine: &dyn Machine, facts: &Facts, relating: bool) -> Result<RangeInclusive<usize>, CheckError> {
+    pub fn sizes(
+        &self,
+        machine: &dyn Machine,
+        facts: &Facts,
+        relating: bool,
+    ) -> Result<RangeInclusive<usize>, CheckError> {
         if let Some(n) = &self.n {
             return Ok(n.clone());
         }
         let end = if relating { 4 } else { 5 };
         Ok(1..=self.first_faulty(machine, facts)?.map_or(end, |n| n.max(end)))
     }
-    /// The smallest n at which the constraint on parameters and the predicates of every round admit a fault that is not benign, if it is
-    /// small enough to be looked at unasked: below, nothing can go wrong that could not go wrong without it.
-    pub fn first_faulty(&self, machine: &dyn Machine, facts: &Facts) -> Result<Option<usize>, CheckError> {
+    /// The smallest n at which the constraint on parameters and the predicates of every round admit
+    /// a fault that is not benign, if it is small enough to be looked at unasked: below, nothing
+    /// can go wrong that could not go wrong without it.
+    pub fn first_faulty(
+        &self,
+        machine: &dyn Machine,
+        facts: &Facts,
+    ) -> Result<Option<usize>, CheckError> {
         if machine.algorithm().faults.is_none() {
             return Ok(None);
         }
@@ -125,16 +139,29 @@ impl Options {
     /// Refuses sizes that no check can reach, before any work is done.
     pub(crate) fn validate(&self) -> Result<(), CheckError> {
         if let Some(n) = self.n.clone().and_then(|mut sizes| sizes.find(|n| *n > MAX_N)) {
-            let size = format!("{n} processes have 2^{} heard-of assignments per round", (n as u128).pow(2));
-            return Err(CheckError::TooLarge { what: format!("n = {n}"), size, advice: format!("lower -n to at most {MAX_N}") });
+            let size = format!(
+                "{n} processes have 2^{} heard-of assignments per round",
+                (n as u128).pow(2)
+            );
+            return Err(CheckError::TooLarge {
+                what: format!("n = {n}"),
+                size,
+                advice: format!("lower -n to at most {MAX_N}"),
+            });
         }
         if self.n.as_ref().is_some_and(|sizes| sizes.contains(&0)) {
-            return Err(CheckError::Unsupported { what: "a system has at least one process".into() });
+            return Err(CheckError::Unsupported {
+                what: "a system has at least one process".into(),
+            });
         }
         match self.phases {
             Some(phases) if phases > MAX_PHASES => {
                 let advice = format!("lower --phases to at most {MAX_PHASES}");
-                Err(CheckError::TooLarge { what: format!("{phases} phases"), size: "too many to explore".into(), advice })
+                Err(CheckError::TooLarge {
+                    what: format!("{phases} phases"),
+                    size: "too many to explore".into(),
+                    advice,
+                })
             }
             _ => Ok(()),
         }
@@ -143,8 +170,15 @@ impl Options {
     pub(crate) fn bounds(&self, n: usize, phases: usize) -> Bounds {
         Bounds { n, values: self.values.count(n), phases, nat: n }
     }
-    /// The note on the length of the `Vec`s that are enumerated with `n` processes, if there are any. Induction also enumerates states.
-    pub(crate) fn lengths_note(&self, a: &Algorithm, facts: &Facts, n: usize, with_states: bool) -> Option<String> {
+    /// The note on the length of the `Vec`s that are enumerated with `n` processes, if there are
+    /// any. Induction also enumerates states.
+    pub(crate) fn lengths_note(
+        &self,
+        a: &Algorithm,
+        facts: &Facts,
+        n: usize,
+        with_states: bool,
+    ) -> Option<String> {
         let is_forged = a.faults.is_some() && a.rounds.iter().any(|round| round.message.has_vec());
         let roles = [
             ("states", with_states && a.state.has_vec()),
@@ -153,9 +187,15 @@ impl Options {
             ("parameters", open_fields(schedule::given_sort(a), &self.parameters).has_vec()),
             ("forged messages", is_forged),
         ];
-        let roles: Vec<&str> = roles.into_iter().filter_map(|(role, has_vec)| has_vec.then_some(role)).collect();
+        let roles: Vec<&str> =
+            roles.into_iter().filter_map(|(role, has_vec)| has_vec.then_some(role)).collect();
         let length = self.bounds(n, 1).length();
-        (!roles.is_empty()).then(|| format!("a `Vec` in {} has a length of at most {length} (as --values, up to 3)", roles.join(", ")))
+        (!roles.is_empty()).then(|| {
+            format!(
+                "a `Vec` in {} has a length of at most {length} (as --values, up to 3)",
+                roles.join(", ")
+            )
+        })
     }
     /// The phases to explore with n processes.
     pub fn phases(&self, a: &Algorithm, n: usize) -> usize {
@@ -165,12 +205,20 @@ impl Options {
 
 /// The admissible parameters at `n`, one of each class of equivalent ones.
 ///
-/// Two are equivalent if a renaming of the processes maps one to the other together with the coordinators of all phases explored: so
-/// `Leader { first: p0 }` stands for every choice of `first`.
-pub fn parameters(machine: &dyn Machine, facts: &Facts, options: &Options, n: usize) -> Result<Vec<Datum>, CheckError> {
+/// Two are equivalent if a renaming of the processes maps one to the other together with the
+/// coordinators of all phases explored: so `Leader { first: p0 }` stands for every choice of
+/// `first`.
+pub fn parameters(
+    machine: &dyn Machine,
+    facts: &Facts,
+    options: &Options,
+    n: usize,
+) -> Result<Vec<Datum>, CheckError> {
     let a = machine.algorithm();
     if facts.lacks_schedule {
-        return Err(CheckError::Unsupported { what: "`any_process` here; pass the machine of `coordinators::scheduled`".into() });
+        return Err(CheckError::Unsupported {
+            what: "`any_process` here; pass the machine of `coordinators::scheduled`".into(),
+        });
     }
     let (phases, given) = (options.phases(a, n), schedule::given_sort(a));
     for (name, _) in &options.parameters {
@@ -184,19 +232,25 @@ pub fn parameters(machine: &dyn Machine, facts: &Facts, options: &Options, n: us
     }
     let bounds = options.bounds(n, phases);
     let mut all = parameter_values(given, &bounds, &options.parameters)?;
-    all.iter_mut().filter(|_| schedule::is_scheduled(a)).for_each(|d| *d = schedule::with_schedule(d, &[]));
+    all.iter_mut()
+        .filter(|_| schedule::is_scheduled(a))
+        .for_each(|d| *d = schedule::with_schedule(d, &[]));
     let mut kept = vec![];
     let mut classes: FastMap<(Vec<usize>, Datum), ()> = FastMap::default();
     for d in all {
         let mut admissible = true;
-        for (k, spec) in a.specs.iter().enumerate().filter(|(_, s)| s.kind == SpecKind::Resilience) {
-            let holds = machine.holds(k, Subject::Size(n, &d)).map_err(|why| CheckError::Stuck { function: spec.name.clone(), why })?;
+        for (k, spec) in a.specs.iter().enumerate().filter(|(_, s)| s.kind == SpecKind::Resilience)
+        {
+            let holds = machine
+                .holds(k, Subject::Size(n, &d))
+                .map_err(|why| CheckError::Stuck { function: spec.name.clone(), why })?;
             admissible &= holds;
         }
         if !admissible {
             continue;
         }
-        let class = class(machine, facts, &d, n, phases).map_err(|why| CheckError::Stuck { function: "coordinator".into(), why })?;
+        let class = class(machine, facts, &d, n, phases)
+            .map_err(|why| CheckError::Stuck { function: "coordinator".into(), why })?;
         if classes.insert(class, ()).is_none() {
             kept.push(d);
         }
@@ -204,23 +258,42 @@ pub fn parameters(machine: &dyn Machine, facts: &Facts, options: &Options, n: us
     if kept.is_empty() { Err(CheckError::NoParameters { n }) } else { Ok(kept) }
 }
 
-/// Every value of the parameters within `bounds` that has the `fixed` fields. A fixed value may lie outside the bounds.
-pub fn parameter_values(sort: &Sort, bounds: &Bounds, fixed: &[(String, Datum)]) -> Result<Vec<Datum>, CheckError> {
+/// Every value of the parameters within `bounds` that has the `fixed` fields. A fixed value may lie
+/// outside the bounds.
+pub fn parameter_values(
+    sort: &Sort,
+    bounds: &Bounds,
+    fixed: &[(String, Datum)],
+) -> Result<Vec<Datum>, CheckError> {
     let open = open_fields(sort, fixed);
-    let with_fixed = |d: Datum| fixed.iter().try_fold(d, |d, (name, value)| d.with_field(name, value.clone()));
-    Ok(limits::values("parameters", &open, bounds, MAX_VALUES)?.into_iter().filter_map(with_fixed).collect())
+    let with_fixed =
+        |d: Datum| fixed.iter().try_fold(d, |d, (name, value)| d.with_field(name, value.clone()));
+    Ok(limits::values("parameters", &open, bounds, MAX_VALUES)?
+        .into_iter()
+        .filter_map(with_fixed)
+        .collect())
 }
 
-/// The sort with `()` for each fixed field. Such a field is not enumerated, so it may have any sort.
+/// The sort with `()` for each fixed field. Such a field is not enumerated, so it may have any
+/// sort.
 fn open_fields(sort: &Sort, fixed: &[(String, Datum)]) -> Sort {
     let mut open = sort.clone();
     if let Sort::Struct(_, fields) = &mut open {
-        fields.iter_mut().filter(|(field, _)| fixed.iter().any(|(name, _)| name == field)).for_each(|(_, sort)| *sort = Sort::Unit);
+        fields
+            .iter_mut()
+            .filter(|(field, _)| fixed.iter().any(|(name, _)| name == field))
+            .for_each(|(_, sort)| *sort = Sort::Unit);
     }
     open
 }
 
-fn class(machine: &dyn Machine, facts: &Facts, d: &Datum, n: usize, phases: usize) -> Result<(Vec<usize>, Datum), Stuck> {
+fn class(
+    machine: &dyn Machine,
+    facts: &Facts,
+    d: &Datum,
+    n: usize,
+    phases: usize,
+) -> Result<(Vec<usize>, Datum), Stuck> {
     if facts.asymmetric.is_some() {
         return Ok((vec![], d.clone()));
     }
@@ -248,11 +321,21 @@ fn class(machine: &dyn Machine, facts: &Facts, d: &Datum, n: usize, phases: usiz
 
 /// What the application may ask a process for; nothing where no process looks at that.
 pub fn requests(a: &Algorithm, facts: &Facts, bounds: &Bounds) -> Result<Vec<Datum>, CheckError> {
-    if facts.asks { limits::values("requests", &a.request, bounds, MOST_REQUESTS) } else { Ok(vec![]) }
+    if facts.asks {
+        limits::values("requests", &a.request, bounds, MOST_REQUESTS)
+    } else {
+        Ok(vec![])
+    }
 }
 
-/// Every input vector, up to renaming of the processes outside `apart`. Byzantine processes have no input: the first value stands for it.
-pub fn configurations(sort: &Sort, bounds: &Bounds, apart: u64, byzantine: u64) -> Result<Vec<Vec<Datum>>, CheckError> {
+/// Every input vector, up to renaming of the processes outside `apart`. Byzantine processes have no
+/// input: the first value stands for it.
+pub fn configurations(
+    sort: &Sort,
+    bounds: &Bounds,
+    apart: u64,
+    byzantine: u64,
+) -> Result<Vec<Vec<Datum>>, CheckError> {
     Ok(Inputs::new(sort, bounds, apart, byzantine)?.iter().collect())
 }
 

@@ -1,8 +1,10 @@
-//! Decomposes communication predicates, so that the adversary's choices are filtered process by process.
+//! Decomposes communication predicates, so that the adversary's choices are filtered process by
+//! process.
 //!
-//! Worked example: `ho.uniform() && 3 * ho.min_len() > 2 * ho.n()` is the flag [`Rule::uniform`] and the condition
-//! `3 * ho.of(p).len() > 2 * ho.n()` on each process. `ho.forall_pairs(|p, q| ..)` relates two processes ([`Rule::two`]). What has
-//! another shape is evaluated on complete assignments ([`Rule::whole`]), which is only possible for small n.
+//! Worked example: `ho.uniform() && 3 * ho.min_len() > 2 * ho.n()` is the flag [`Rule::uniform`]
+//! and the condition `3 * ho.of(p).len() > 2 * ho.n()` on each process.
+//! `ho.forall_pairs(|p, q| ..)` relates two processes ([`Rule::two`]). What has another shape is
+//! evaluated on complete assignments ([`Rule::whole`]), which is only possible for small n.
 
 use crate::inline::{conjuncts, fresh, inlined, quantified};
 use crate::partial::may_panic;
@@ -11,7 +13,9 @@ use heardof_core::ir::{Op, Speaks, SpecKind};
 use heardof_core::machine::{Interpreted, Stuck, Subject};
 use heardof_core::program::Fragment;
 use heardof_core::system::SystemData;
-use heardof_core::typed::{Builtin, Effects, Expr, HeardOfOp, Node, Owner, SetOp, Spec, Ty, Typed, Variable};
+use heardof_core::typed::{
+    Builtin, Effects, Expr, HeardOfOp, Node, Owner, SetOp, Spec, Ty, Typed, Variable,
+};
 use heardof_core::{Pid, Program, Set};
 
 /// What restricts the adversary in a round.
@@ -35,9 +39,11 @@ pub struct Rule {
     pub coins: bool,
     /// Some condition reads the state.
     pub reads_state: bool,
-    /// Some condition on two processes reads the state: else which of their choices go together is the same in every state.
+    /// Some condition on two processes reads the state: else which of their choices go together is
+    /// the same in every state.
     pub pairs_read_state: bool,
-    /// If every condition that reads the state reads no heard-of set: the rule without these *guards*. Its results can be cached.
+    /// If every condition that reads the state reads no heard-of set: the rule without these
+    /// *guards*. Its results can be cached.
     pub unguarded: Option<Box<Rule>>,
 }
 
@@ -62,11 +68,21 @@ pub struct Unsupported {
 
 impl Rule {
     /// The rule made of these predicates.
-    pub fn of<'a>(program: &Program, specs: impl Iterator<Item = &'a Spec>) -> Result<Rule, Unsupported> {
+    pub fn of<'a>(
+        program: &Program,
+        specs: impl Iterator<Item = &'a Spec>,
+    ) -> Result<Rule, Unsupported> {
         let specs: Vec<&Spec> = specs.collect();
         let mut rule = Rule::decomposed(program, &specs)?;
         let at = rule.at.iter().flat_map(|(part, process)| [part, process]);
-        let on_choices = rule.one.iter().filter(|part| part.arity > 0).chain(at).chain(&rule.two).chain(&rule.kernel).chain(&rule.whole);
+        let on_choices = rule
+            .one
+            .iter()
+            .filter(|part| part.arity > 0)
+            .chain(at)
+            .chain(&rule.two)
+            .chain(&rule.kernel)
+            .chain(&rule.whole);
         let reading_state = on_choices.filter(|part| part.reads_state).count();
         if rule.reads_state && reading_state == 0 {
             let mut rest = Rule { reads_state: false, ..Rule::decomposed(program, &specs)? };
@@ -80,15 +96,22 @@ impl Rule {
         let mut rule = Rule::default();
         for spec in specs {
             let unsupported = |why: String| Unsupported { predicate: spec.name.clone(), why };
-            let reason = |reason: &String| unsupported(format!("is native ({reason}) and cannot be analysed"));
+            let reason = |reason: &String| {
+                unsupported(format!("is native ({reason}) and cannot be analysed"))
+            };
             let body = spec.function.body.as_ref().map_err(reason)?;
             match spec.speaks {
                 Speaks::Heard => {}
                 Speaks::StateHeard => rule.reads_state = true,
                 Speaks::HeardTwice => {
-                    return Err(unsupported("relates several rounds; write it over one round, or with `kernel_before`".into()));
+                    return Err(unsupported(
+                        "relates several rounds; write it over one round, or with `kernel_before`"
+                            .into(),
+                    ));
                 }
-                Speaks::State | Speaks::Step | Speaks::Size => return Err(unsupported("does not refer to heard-of sets".into())),
+                Speaks::State | Speaks::Step | Speaks::Size => {
+                    return Err(unsupported("does not refer to heard-of sets".into()));
+                }
             }
             let body = inlined(program.typed(), body);
             let make = |vars: &[Variable], body: &Expr, is_guarded| Part {
@@ -118,13 +141,19 @@ impl Rule {
     }
 
     fn add(&mut self, typed: &Typed, part: &Expr, make: &dyn Fn(&[Variable], &Expr) -> Part) {
-        let local = |op| quantified(&on_variable(part, op)?[1]).filter(|(vars, body)| reads_only(body, vars));
+        let local = |op| {
+            quantified(&on_variable(part, op)?[1]).filter(|(vars, body)| reads_only(body, vars))
+        };
         if reads_only(part, &[]) {
             self.one.push(make(&[], part));
         } else if on_variable(part, HeardOfOp::Uniform).is_some() {
             self.uniform = true;
         } else if let Some((vars, body)) = local(HeardOfOp::Forall) {
-            self.one.extend(independent_conjuncts(typed, body).into_iter().map(|conjunct| make(&vars, conjunct)));
+            self.one.extend(
+                independent_conjuncts(typed, body)
+                    .into_iter()
+                    .map(|conjunct| make(&vars, conjunct)),
+            );
         } else if let Some((vars, body)) = local(HeardOfOp::ForallPairs) {
             self.two.push(make(&vars, body));
         } else if is_in_kernel(part) || bounds_min_len(part) {
@@ -138,8 +167,15 @@ impl Rule {
         }
     }
 
-    /// Whether process `p`, hearing what `ho` says it hears, satisfies its conditions: those that read the state, or the others.
-    pub fn admits_one(&self, text: &Interpreted, view: View<'_>, p: Pid, of_state: bool) -> Result<bool, Stuck> {
+    /// Whether process `p`, hearing what `ho` says it hears, satisfies its conditions: those that
+    /// read the state, or the others.
+    pub fn admits_one(
+        &self,
+        text: &Interpreted,
+        view: View<'_>,
+        p: Pid,
+        of_state: bool,
+    ) -> Result<bool, Stuck> {
         let now = |part: &&Part| part.reads_state == of_state;
         for part in self.one.iter().filter(now) {
             if !part.holds(text, view, &[p])? {
@@ -160,8 +196,15 @@ impl Rule {
         Ok(true)
     }
 
-    /// Whether two processes, hearing what `ho` says they hear, satisfy the conditions on pairs, both ways round.
-    pub fn admits_two(&self, text: &Interpreted, view: View<'_>, p: Pid, q: Pid) -> Result<bool, Stuck> {
+    /// Whether two processes, hearing what `ho` says they hear, satisfy the conditions on pairs,
+    /// both ways round.
+    pub fn admits_two(
+        &self,
+        text: &Interpreted,
+        view: View<'_>,
+        p: Pid,
+        q: Pid,
+    ) -> Result<bool, Stuck> {
         for part in &self.two {
             for pair in [[p, q], [q, p]] {
                 if !part.holds(text, view, &pair)? {
@@ -177,8 +220,8 @@ impl Rule {
         !self.at.is_empty()
     }
 
-    /// Whether the conditions on processes that do not take part are satisfied. If no process takes part, the whole predicates are
-    /// evaluated as written.
+    /// Whether the conditions on processes that do not take part are satisfied. If no process takes
+    /// part, the whole predicates are evaluated as written.
     pub fn admits_absent(&self, text: &Interpreted, view: View<'_>) -> Result<bool, Stuck> {
         if view.heard.active.is_empty() {
             for part in &self.written {
@@ -190,14 +233,18 @@ impl Rule {
         }
         for (part, process) in &self.at {
             let p = process.process(text, view)?;
-            if !view.heard.active.contains(&p) && !view.heard.byzantine.contains(&p) && !part.holds(text, view, &[])? {
+            if !view.heard.active.contains(&p)
+                && !view.heard.byzantine.contains(&p)
+                && !part.holds(text, view, &[])?
+            {
                 return Ok(false);
             }
         }
         Ok(true)
     }
 
-    /// Whether a complete assignment satisfies the conditions on its kernel and those of another shape.
+    /// Whether a complete assignment satisfies the conditions on its kernel and those of another
+    /// shape.
     pub fn admits_whole(&self, text: &Interpreted, view: View<'_>) -> Result<bool, Stuck> {
         for part in self.kernel.iter().chain(&self.whole) {
             if !part.holds(text, view, &[])? {
@@ -219,45 +266,68 @@ pub struct View<'a> {
 
 impl<'a> View<'a> {
     fn subject(self, with_state: bool) -> Subject<'a> {
-        self.system.filter(|_| with_state).map_or(Subject::Heard(self.heard), |system| Subject::StateHeard(system, self.heard))
+        self.system
+            .filter(|_| with_state)
+            .map_or(Subject::Heard(self.heard), |system| Subject::StateHeard(system, self.heard))
     }
 }
 
 impl Part {
     fn holds(&self, text: &Interpreted, view: View<'_>, processes: &[Pid]) -> Result<bool, Stuck> {
-        self.code.holds(text.program()?, view.subject(self.reads_state), &processes[..self.arity]).map_err(|why| match why {
-            // The conjuncts are evaluated apart, so this panic may be one that the predicate as a whole avoids.
-            Stuck::Underflow | Stuck::Overflow | Stuck::DivisionByZero if self.is_guarded => {
-                Stuck::Sort(format!("{why} after a `&&` in a predicate; put that conjunct first, or guard it with `if`"))
-            }
-            why => why,
-        })
+        self.code
+            .holds(text.program()?, view.subject(self.reads_state), &processes[..self.arity])
+            .map_err(|why| match why {
+                // The conjuncts are evaluated apart, so this panic may be one that the predicate as
+                // a whole avoids.
+                Stuck::Underflow | Stuck::Overflow | Stuck::DivisionByZero if self.is_guarded => {
+                    Stuck::Sort(format!(
+                        "{why} after a `&&` in a predicate; put that conjunct first, or guard it \
+                         with `if`"
+                    ))
+                }
+                why => why,
+            })
     }
     fn process(&self, text: &Interpreted, view: View<'_>) -> Result<Pid, Stuck> {
         self.code.process(text.program()?, view.subject(self.reads_state))
     }
 }
 
-/// The predicates of round `k` of the phase: every `#[safety]`, and for a good phase of `stage` the `#[liveness]` ones that speak of it.
-pub fn of_round<'a>(specs: &'a [Spec], round: &'a str, good_for: Option<usize>) -> impl Iterator<Item = &'a Spec> {
-    specs.iter().filter(move |s| s.kind == SpecKind::Safety || good_for.is_some_and(|stage| s.kind.constrains(stage, round)))
+/// The predicates of round `k` of the phase: every `#[safety]`, and for a good phase of `stage` the
+/// `#[liveness]` ones that speak of it.
+pub fn of_round<'a>(
+    specs: &'a [Spec],
+    round: &'a str,
+    good_for: Option<usize>,
+) -> impl Iterator<Item = &'a Spec> {
+    specs.iter().filter(move |s| {
+        s.kind == SpecKind::Safety || good_for.is_some_and(|stage| s.kind.constrains(stage, round))
+    })
 }
 
 /// A set of process ids as a bit mask.
 pub fn set_of(mask: u64) -> Set<Pid> {
-    (0..(u64::BITS - mask.leading_zeros()) as usize).filter(|q| mask >> q & 1 == 1).map(Pid::new).collect()
+    (0..(u64::BITS - mask.leading_zeros()) as usize)
+        .filter(|q| mask >> q & 1 == 1)
+        .map(Pid::new)
+        .collect()
 }
 
-/// The conjuncts of `e`, which a rule evaluates in any order. `e` stays whole if the order decides whether one of them panics.
+/// The conjuncts of `e`, which a rule evaluates in any order. `e` stays whole if the order decides
+/// whether one of them panics.
 fn independent_conjuncts<'e>(typed: &Typed, e: &'e Expr) -> Vec<&'e Expr> {
     let panics = |e: &Expr| match e.node {
-        Node::Call(callee, _) => typed.reachable([typed.function(callee)]).into_iter().any(|body| body.any(&may_panic)),
+        Node::Call(callee, _) => {
+            typed.reachable([typed.function(callee)]).into_iter().any(|body| body.any(&may_panic))
+        }
         _ => may_panic(e),
     };
     // `ho.n() - ho.parameters().f` has the same result for all heard-of sets and states.
     let varies = |e: &Expr| reads_choices(e) || e.variable().is_some() && e.ty != Ty::HeardOf;
     let parts = conjuncts(e);
-    let is_ordered = |part: &&Expr| typed.reaches(part, &Expr::is_partial) || part.any(&|e| panics(e) && e.any(&varies));
+    let is_ordered = |part: &&Expr| {
+        typed.reaches(part, &Expr::is_partial) || part.any(&|e| panics(e) && e.any(&varies))
+    };
     if parts.iter().any(is_ordered) { vec![e] } else { parts }
 }
 
@@ -266,14 +336,18 @@ fn on_variable(e: &Expr, op: HeardOfOp) -> Option<&[Expr]> {
     e.call_of(op).filter(|args| args[0].variable().is_some())
 }
 
-/// Whether the node itself depends on the adversary's choices in this round, or on which processes take part.
+/// Whether the node itself depends on the adversary's choices in this round, or on which processes
+/// take part.
 fn reads_choices(e: &Expr) -> bool {
     let is_about_heard = match &e.node {
         Node::Builtin(op, _) => op.owner() == Owner::HeardOf,
         Node::Call(_, args) => args.iter().any(|arg| arg.ty == Ty::HeardOf),
         _ => false,
     };
-    is_about_heard && e.node.own_effects().intersects(Effects::HEARD_BY_ONE | Effects::HEARD_BY_ALL | Effects::QUANTIFIES)
+    is_about_heard
+        && e.node
+            .own_effects()
+            .intersects(Effects::HEARD_BY_ONE | Effects::HEARD_BY_ALL | Effects::QUANTIFIES)
 }
 
 /// The process `p` of `ho.of(p)`, `ho.safe(p)` or `ho.coin(p)`.
@@ -286,21 +360,30 @@ fn hearer(e: &Expr) -> Option<&Expr> {
 
 /// Whether the heard-of sets and coins in `e` are only those of `vars`.
 fn reads_only(e: &Expr, vars: &[Variable]) -> bool {
-    !e.any(&|e| reads_choices(e) && !hearer(e).and_then(Expr::variable).is_some_and(|process| vars.contains(process)))
+    !e.any(&|e| {
+        reads_choices(e)
+            && !hearer(e).and_then(Expr::variable).is_some_and(|process| vars.contains(process))
+    })
 }
 
-/// Whether `part` reads the choices by `ho.kernel()` only, and neither the state nor the coordinator.
+/// Whether `part` reads the choices by `ho.kernel()` only, and neither the state nor the
+/// coordinator.
 fn reads_kernel_only(part: &Expr) -> bool {
     !part.effects().contains(Effects::COORDINATOR)
-        && !part.any(&|e| e.ty == Ty::System || reads_choices(e) && e.call_of(HeardOfOp::Kernel).is_none())
+        && !part.any(&|e| {
+            e.ty == Ty::System || reads_choices(e) && e.call_of(HeardOfOp::Kernel).is_none()
+        })
 }
 
 /// Whether `part` is `ho.kernel().contains(t)`, which says that every process hears t.
 fn is_in_kernel(part: &Expr) -> bool {
-    part.call_of(SetOp::Contains).is_some_and(|args| on_variable(&args[0], HeardOfOp::Kernel).is_some() && reads_only(&args[1], &[]))
+    part.call_of(SetOp::Contains).is_some_and(|args| {
+        on_variable(&args[0], HeardOfOp::Kernel).is_some() && reads_only(&args[1], &[])
+    })
 }
 
-/// Whether `part` is a lower bound on `ho.min_len()`, such as `k * ho.min_len() > e` or `ho.min_len() == ho.n()`.
+/// Whether `part` is a lower bound on `ho.min_len()`, such as `k * ho.min_len() > e` or
+/// `ho.min_len() == ho.n()`.
 fn bounds_min_len(part: &Expr) -> bool {
     fn is_min_len(e: &Expr) -> bool {
         on_variable(e, HeardOfOp::MinLen).is_some()
@@ -308,8 +391,12 @@ fn bounds_min_len(part: &Expr) -> bool {
     fn monotone(e: &Expr) -> bool {
         let is_literal = |e: &Expr| matches!(e.node, Node::Nat(_));
         match &e.node {
-            Node::Op(Op::Mul, a, b) => (is_literal(a) && monotone(b)) || (is_literal(b) && monotone(a)),
-            Node::Op(Op::Add, a, b) => (monotone(a) && reads_only(b, &[])) || (monotone(b) && reads_only(a, &[])),
+            Node::Op(Op::Mul, a, b) => {
+                (is_literal(a) && monotone(b)) || (is_literal(b) && monotone(a))
+            }
+            Node::Op(Op::Add, a, b) => {
+                (monotone(a) && reads_only(b, &[])) || (monotone(b) && reads_only(a, &[]))
+            }
             _ => is_min_len(e),
         }
     }
@@ -317,7 +404,9 @@ fn bounds_min_len(part: &Expr) -> bool {
     match &part.node {
         // No heard-of set is larger than n, so this is `>=`.
         Node::Op(Op::Eq, a, b) => (is_min_len(a) && is_n(b)) || (is_min_len(b) && is_n(a)),
-        Node::Op(Op::Gt | Op::Ge, a, b) | Node::Op(Op::Lt | Op::Le, b, a) => monotone(a) && reads_only(b, &[]),
+        Node::Op(Op::Gt | Op::Ge, a, b) | Node::Op(Op::Lt | Op::Le, b, a) => {
+            monotone(a) && reads_only(b, &[])
+        }
         _ => false,
     }
 }
@@ -325,21 +414,37 @@ fn bounds_min_len(part: &Expr) -> bool {
 /// `part` with `ho.of(process)` for `ho.kernel()`, and `ho.of(process).len()` for `ho.min_len()`.
 fn for_one_process(part: &Expr, process: Variable) -> Expr {
     part.clone().rewritten(&mut |e| {
-        let Node::Builtin(Builtin::HeardOf(op @ (HeardOfOp::Kernel | HeardOfOp::MinLen)), args) = &e.node else { return e };
+        let Node::Builtin(Builtin::HeardOf(op @ (HeardOfOp::Kernel | HeardOfOp::MinLen)), args) =
+            &e.node
+        else {
+            return e;
+        };
         let process = Expr::new(Node::Var(process.clone()), Ty::Pid, e.at);
-        let heard = Expr::new(Node::Builtin(HeardOfOp::Of.into(), vec![args[0].clone(), process]), Ty::Set(Box::new(Ty::Pid)), e.at);
-        if *op == HeardOfOp::Kernel { heard } else { Expr::new(Node::Builtin(SetOp::Len.into(), vec![heard]), Ty::Nat, e.at) }
+        let heard = Expr::new(
+            Node::Builtin(HeardOfOp::Of.into(), vec![args[0].clone(), process]),
+            Ty::Set(Box::new(Ty::Pid)),
+            e.at,
+        );
+        if *op == HeardOfOp::Kernel {
+            heard
+        } else {
+            Expr::new(Node::Builtin(SetOp::Len.into(), vec![heard]), Ty::Nat, e.at)
+        }
     })
 }
 
-/// The term t, if the only heard-of set or coin in `part` is that of t, and t has no other variable than the heard-of sets.
+/// The term t, if the only heard-of set or coin in `part` is that of t, and t has no other variable
+/// than the heard-of sets.
 fn only_process(part: &Expr) -> Option<&Expr> {
     let mut hearers = vec![];
     part.walk(&mut |e| hearers.extend(reads_choices(e).then(|| hearer(e))));
     let first = (*hearers.first()?)?;
-    let is_closed = reads_only(first, &[]) && !first.any(&|e| e.variable().is_some() && e.ty != Ty::HeardOf);
+    let is_closed =
+        reads_only(first, &[]) && !first.any(&|e| e.variable().is_some() && e.ty != Ty::HeardOf);
     // A second variable for the heard-of sets may be bound inside `part`.
-    let is_direct =
-        !part.any(&|e| matches!(&e.node, Node::Let(..) | Node::LetCond(..) | Node::Match(..)) && e.children()[0].ty == Ty::HeardOf);
+    let is_direct = !part.any(&|e| {
+        matches!(&e.node, Node::Let(..) | Node::LetCond(..) | Node::Match(..))
+            && e.children()[0].ty == Ty::HeardOf
+    });
     (is_closed && is_direct && hearers.iter().all(|hearer| *hearer == Some(first))).then_some(first)
 }

@@ -1,10 +1,12 @@
 //! The number of processes at which the thresholds of an algorithm are tightest.
 //!
-//! More than 2n/3 means 5 of 6, and 5 of 7: only the latter exceeds the threshold by the smallest possible margin. A quorum that is too
-//! small may cause a violation only when every quorum of the algorithm is that tight, which may be beyond the default sizes.
+//! More than 2n/3 means 5 of 6, and 5 of 7: only the latter exceeds the threshold by the smallest
+//! possible margin. A quorum that is too small may cause a violation only when every quorum of the
+//! algorithm is that tight, which may be beyond the default sizes.
 //!
-//! Worked example: deciding on more than 2n/3 equal values and recovering from more than n/2 loses a decision from n = 7 on. 2n/3 and n/2 are
-//! both exceeded by the smallest margin at n = 7, as 3 · 5 − 2 · 7 = 1 and 2 · 4 − 7 = 1.
+//! Worked example: deciding on more than 2n/3 equal values and recovering from more than n/2 loses
+//! a decision from n = 7 on. 2n/3 and n/2 are both exceeded by the smallest margin at n = 7, as 3 ·
+//! 5 − 2 · 7 = 1 and 2 · 4 − 7 = 1.
 
 use crate::options::MAX_N;
 use heardof_core::ir::{Algorithm, Op};
@@ -27,18 +29,21 @@ impl Threshold {
     }
 }
 
-/// The smallest n > 1, up to [`MAX_N`], at which all thresholds of the text are tight; `None` without thresholds.
+/// The smallest n > 1, up to [`MAX_N`], at which all thresholds of the text are tight; `None`
+/// without thresholds.
 pub fn tightest(a: &Algorithm) -> Option<usize> {
     let all = thresholds(&Typed::new(a).ok()?);
-    (2..=MAX_N).find(|n| !all.is_empty() && all.iter().all(|threshold| threshold.is_tight(*n as u64)))
+    (2..=MAX_N)
+        .find(|n| !all.is_empty() && all.iter().all(|threshold| threshold.is_tight(*n as u64)))
 }
 
-/// The sizes of sets of `n` processes that just reach a threshold of the text, twice each, and that just miss it. A majority and all
-/// processes but one always count as thresholds.
+/// The sizes of sets of `n` processes that just reach a threshold of the text, twice each, and that
+/// just miss it. A majority and all processes but one always count as thresholds.
 pub(crate) fn boundaries(text: &Interpreted, n: usize) -> Vec<usize> {
     let written = text.program().map_or(vec![], |program| thresholds(program.typed()));
     let least = |t: &Threshold| if t.strict { t.part * n as u64 / t.whole + 1 } else { (t.part * n as u64).div_ceil(t.whole) } as usize;
-    let quorums = crate::step::distinct(written.iter().map(least).chain([n / 2 + 1, n.max(2) - 1]).collect());
+    let quorums =
+        crate::step::distinct(written.iter().map(least).chain([n / 2 + 1, n.max(2) - 1]).collect());
     quorums.into_iter().flat_map(|quorum| [quorum, quorum, quorum - 1]).collect()
 }
 
@@ -51,7 +56,9 @@ fn thresholds(typed: &Typed) -> Vec<Threshold> {
 }
 
 fn threshold(e: &Expr) -> Option<Threshold> {
-    let Node::Op(op @ (Op::Gt | Op::Ge | Op::Lt | Op::Le), left, right) = &e.node else { return None };
+    let Node::Op(op @ (Op::Gt | Op::Ge | Op::Lt | Op::Le), left, right) = &e.node else {
+        return None;
+    };
     let has_n = |e: &Expr| e.any(&is_n);
     let (count, n, strict) = match (has_n(left), has_n(right)) {
         (false, true) => (left, right, matches!(op, Op::Gt | Op::Le)),
@@ -61,11 +68,23 @@ fn threshold(e: &Expr) -> Option<Threshold> {
     let ((times, parts), (part, whole)) = (fraction(count, false)?, fraction(n, true)?);
     let (part, whole) = (part.checked_mul(parts)?, whole.checked_mul(times)?);
     let common = divisor(part, whole);
-    (0 < part && part < whole).then(|| Threshold { part: part / common, whole: whole / common, strict })
+    (0 < part && part < whole).then(|| Threshold {
+        part: part / common,
+        whole: whole / common,
+        strict,
+    })
 }
 
 fn is_n(e: &Expr) -> bool {
-    matches!(e.node, Node::Builtin(Builtin::Context(ContextOp::N) | Builtin::System(SystemOp::N) | Builtin::HeardOf(HeardOfOp::N), _))
+    matches!(
+        e.node,
+        Node::Builtin(
+            Builtin::Context(ContextOp::N)
+                | Builtin::System(SystemOp::N)
+                | Builtin::HeardOf(HeardOfOp::N),
+            _
+        )
+    )
 }
 
 /// The greatest common divisor [Euclid].
@@ -73,7 +92,8 @@ fn divisor(a: u64, b: u64) -> u64 {
     if b == 0 { a } else { divisor(b, a % b) }
 }
 
-/// `k * e / m` as (k, m), where `e` is the number of processes or, if not `of_n`, anything without a factor.
+/// `k * e / m` as (k, m), where `e` is the number of processes or, if not `of_n`, anything without
+/// a factor.
 fn fraction(e: &Expr, of_n: bool) -> Option<(u64, u64)> {
     match &e.node {
         Node::Op(Op::Mul, a, b) => {
@@ -116,10 +136,15 @@ mod tests {
             (format!("(op > k (op - {n} f))"), None),
             ("(op > k 2)".into(), None),
         ] {
-            let mut a = heardof_core::describe::<OneThirdRule<u64>>().expect("it has a description");
-            a.rounds[0].update =
-                parse_functions(&format!("(fn update (p m ctx) (block (let k 1) (let f 1) {text}))")).expect(&text).remove(0);
-            let update = Typed::new(&a).expect(&text).rounds.remove(0).update.body.expect("it has a body");
+            let mut a =
+                heardof_core::describe::<OneThirdRule<u64>>().expect("it has a description");
+            a.rounds[0].update = parse_functions(&format!(
+                "(fn update (p m ctx) (block (let k 1) (let f 1) {text}))"
+            ))
+            .expect(&text)
+            .remove(0);
+            let update =
+                Typed::new(&a).expect(&text).rounds.remove(0).update.body.expect("it has a body");
             let found = threshold(update.children()[2]);
             assert_eq!(found.map(|t| (t.part, t.whole, t.strict)), expected, "{text}");
         }

@@ -1,9 +1,11 @@
 //! The result for each marked function of a specification.
 //!
-//! The list is derived from the specification, not from the passes of the checker. A function holds only if a pass recorded that it
-//! evaluated the function, so one that no pass looked at is not covered.
+//! The list is derived from the specification, not from the passes of the checker. A function holds
+//! only if a pass recorded that it evaluated the function, so one that no pass looked at is not
+//! covered.
 //!
-//! Example: `#[termination]` without a `#[liveness]` predicate is not covered, and the check is undecided.
+//! Example: `#[termination]` without a `#[liveness]` predicate is not covered, and the check is
+//! undecided.
 
 use crate::counterexample::Counterexample;
 use crate::limits::Incomplete;
@@ -13,7 +15,8 @@ use heardof_core::ir::{Algorithm, SpecKind};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-/// The complete result of a check: a [`Report`](crate::Report) or an [`InductionReport`](crate::InductionReport), and what it covers.
+/// The complete result of a check: a [`Report`](crate::Report) or an
+/// [`InductionReport`](crate::InductionReport), and what it covers.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Assessment<R> {
@@ -35,7 +38,9 @@ impl<R> Assessment<R> {
             Status::NotCovered(reason) => reason.is_requested(),
             Status::Violated | Status::Unknown(_) | Status::NotReached => false,
         };
-        self.requirements.iter().any(|requirement| matches!(requirement.status, Status::Holds | Status::Reached))
+        self.requirements
+            .iter()
+            .any(|requirement| matches!(requirement.status, Status::Holds | Status::Reached))
             && self.requirements.iter().all(acceptable)
     }
 
@@ -109,7 +114,11 @@ impl Status {
     pub fn reason(self) -> Option<Reason> {
         match self {
             Status::Unknown(reason) | Status::NotCovered(reason) => Some(reason),
-            Status::Holds | Status::Violated | Status::Assumed | Status::Reached | Status::NotReached => None,
+            Status::Holds
+            | Status::Violated
+            | Status::Assumed
+            | Status::Reached
+            | Status::NotReached => None,
         }
     }
 }
@@ -126,7 +135,8 @@ pub enum Reason {
     Induction,
     /// The specification does not say what a good phase is.
     NoLivenessPredicate,
-    /// The termination of a listed problem, of an algorithm whose own specification says nothing about liveness.
+    /// The termination of a listed problem, of an algorithm whose own specification says nothing
+    /// about liveness.
     SafetyOnly,
     /// The function was never due.
     NeverEvaluated,
@@ -148,18 +158,23 @@ pub enum Reason {
     Blocked,
     /// `ready` has no result in a good round.
     Ready,
-    /// The `#[safety]` predicates end every run of some initial configuration, or exclude every round from a state in which `ready` waits.
+    /// The `#[safety]` predicates end every run of some initial configuration, or exclude every
+    /// round from a state in which `ready` waits.
     RunsEnd,
     /// `ready` blocks on every heard-of set in a reachable state, so no good phase can follow.
     Deadlock,
-    /// The `eventually_always` predicates admit a phase and then none, so they may exclude every infinite run.
+    /// The `eventually_always` predicates admit a phase and then none, so they may exclude every
+    /// infinite run.
     GoodPhasesEnd,
 }
 
 impl Reason {
     /// Whether the caller or the specification asked to skip the function.
     pub fn is_requested(self) -> bool {
-        matches!(self, Reason::LivenessOff | Reason::GoalsOnly | Reason::Induction | Reason::SafetyOnly)
+        matches!(
+            self,
+            Reason::LivenessOff | Reason::GoalsOnly | Reason::Induction | Reason::SafetyOnly
+        )
     }
 }
 
@@ -169,8 +184,12 @@ impl fmt::Display for Reason {
             Reason::LivenessOff => "skipped by --no-liveness",
             Reason::GoalsOnly => "only properties and termination were requested",
             Reason::Induction => "skipped by --induction",
-            Reason::NoLivenessPredicate => "no `#[liveness]` predicate defines a good phase; add one, or pass --no-liveness",
-            Reason::SafetyOnly => "the specification has no `#[liveness]` predicate, so only safety was checked",
+            Reason::NoLivenessPredicate => {
+                "no `#[liveness]` predicate defines a good phase; add one, or pass --no-liveness"
+            }
+            Reason::SafetyOnly => {
+                "the specification has no `#[liveness]` predicate, so only safety was checked"
+            }
             Reason::NeverEvaluated => "it applies to no explored state or step",
             Reason::NoInputs => "no inputs satisfy the `#[initial]` constraints",
             Reason::OtherViolation => "a violation ended the search",
@@ -178,11 +197,22 @@ impl fmt::Display for Reason {
             Reason::Incomplete => "a limit ended the search",
             Reason::Blocked => "`ready` blocks a process in a good round",
             Reason::Deadlock => "in a reachable state `ready` blocks a process whatever it hears",
-            Reason::GoodPhasesEnd => "the `eventually_always` predicates cannot go on holding in some run; make them `#[liveness]` only",
+            Reason::GoodPhasesEnd => {
+                "the `eventually_always` predicates cannot go on holding in some run; make them \
+                 `#[liveness]` only"
+            }
             Reason::Stages => "a stage of progress is violated or unknown",
-            Reason::NoGoodPhase => "no explored state admits the good phase of some stage; check the predicates, or raise --phases",
-            Reason::Bounded => "the explored phases do not decide it; state `#[progress]` stages, or raise --phases",
-            Reason::RunsEnd => "runs end in a state in which the `#[safety]` predicates admit no round",
+            Reason::NoGoodPhase => {
+                "no explored state admits the good phase of some stage; check the predicates, or \
+                 raise --phases"
+            }
+            Reason::Bounded => {
+                "the explored phases do not decide it; state `#[progress]` stages, or raise \
+                 --phases"
+            }
+            Reason::RunsEnd => {
+                "runs end in a state in which the `#[safety]` predicates admit no round"
+            }
             Reason::Ready => "`ready` is native or has no result in a good round",
         })
     }
@@ -203,14 +233,22 @@ pub(crate) struct Coverage {
 }
 
 impl Coverage {
-    /// Records that `spec` is undecided. Of several reasons the least is kept, so the order of the passes does not matter.
+    /// Records that `spec` is undecided. Of several reasons the least is kept, so the order of the
+    /// passes does not matter.
     pub(crate) fn doubt(&mut self, spec: usize, reason: Reason) {
         self.doubts.entry(spec).and_modify(|known| *known = reason.min(*known)).or_insert(reason);
     }
 
     /// Records that every function with a `wanted` mark is undecided.
-    pub(crate) fn doubt_all(&mut self, a: &Algorithm, wanted: impl Fn(&SpecKind) -> bool, reason: Reason) {
-        (0..a.specs.len()).filter(|k| wanted(&a.specs[*k].kind)).for_each(|spec| self.doubt(spec, reason));
+    pub(crate) fn doubt_all(
+        &mut self,
+        a: &Algorithm,
+        wanted: impl Fn(&SpecKind) -> bool,
+        reason: Reason,
+    ) {
+        (0..a.specs.len())
+            .filter(|k| wanted(&a.specs[*k].kind))
+            .for_each(|spec| self.doubt(spec, reason));
     }
 
     pub(crate) fn has(&self, reason: Reason) -> bool {
@@ -229,7 +267,8 @@ impl Coverage {
         other.doubts.iter().for_each(|(spec, reason)| self.doubt(*spec, *reason));
     }
 
-    /// The result for each marked function of `a`. `violated` tells by name; `skipped` tells why no pass was run for a mark.
+    /// The result for each marked function of `a`. `violated` tells by name; `skipped` tells why no
+    /// pass was run for a mark.
     pub(crate) fn requirements(
         &self,
         a: &Algorithm,
@@ -240,14 +279,19 @@ impl Coverage {
         for (k, spec) in a.specs.iter().enumerate() {
             let status = match spec.kind {
                 // A witness overrides this result.
-                SpecKind::Helper if spec.is_sometimes() => match (skipped(&spec.kind), self.doubts.get(&k)) {
-                    (Some(reason), _) => Status::NotCovered(reason),
-                    (None, Some(reason)) => Status::Unknown(*reason),
-                    (None, None) => Status::NotReached,
-                },
+                SpecKind::Helper if spec.is_sometimes() => {
+                    match (skipped(&spec.kind), self.doubts.get(&k)) {
+                        (Some(reason), _) => Status::NotCovered(reason),
+                        (None, Some(reason)) => Status::Unknown(*reason),
+                        (None, None) => Status::NotReached,
+                    }
+                }
                 SpecKind::Helper => continue,
                 _ if violated(&spec.name) => Status::Violated,
-                SpecKind::Initial | SpecKind::Resilience | SpecKind::Safety | SpecKind::Liveness { .. } => Status::Assumed,
+                SpecKind::Initial
+                | SpecKind::Resilience
+                | SpecKind::Safety
+                | SpecKind::Liveness { .. } => Status::Assumed,
                 SpecKind::Property
                 | SpecKind::Lemma { .. }
                 | SpecKind::Invariant(_)
@@ -259,7 +303,12 @@ impl Coverage {
                     (None, None) => Status::NotCovered(Reason::NeverEvaluated),
                 },
             };
-            all.push(Requirement { name: spec.name.clone(), kind: spec.kind.clone(), status, witness: None });
+            all.push(Requirement {
+                name: spec.name.clone(),
+                kind: spec.kind.clone(),
+                status,
+                witness: None,
+            });
         }
         all
     }

@@ -55,9 +55,11 @@ pub struct Figures {
     pub depth: usize,
     /// Rounds explored, if the text tells them apart; `None`: all rounds.
     pub rounds: Option<usize>,
-    /// Consecutive good phases after which all processes have terminated, from every reachable state; `None`: not checked.
+    /// Consecutive good phases after which all processes have terminated, from every reachable
+    /// state; `None`: not checked.
     pub good_phases: Option<usize>,
-    /// Boundary states, not terminated, in which the predicates admit nothing any more and some process has halted.
+    /// Boundary states, not terminated, in which the predicates admit nothing any more and some
+    /// process has halted.
     pub blocked: u64,
     /// The same with no process halted: runs that no admissible run continues.
     pub dead_ends: u64,
@@ -88,9 +90,10 @@ pub struct Report {
 }
 
 impl Report {
-    /// Whether no violation was found. That is not the verdict: it is also true if termination or another function is unknown or not
-    /// covered, or if no size was finished. [`check`] names such functions in the notes. For the verdict of the command line, call
-    /// [`assess`] or [`search()`](crate::search()), and then [`Assessment::holds`].
+    /// Whether no violation was found. That is not the verdict: it is also true if termination or
+    /// another function is unknown or not covered, or if no size was finished. [`check`] names such
+    /// functions in the notes. For the verdict of the command line, call [`assess`] or
+    /// [`search()`](crate::search()), and then [`Assessment::holds`].
     pub fn holds(&self) -> bool {
         self.violations.is_empty()
     }
@@ -133,7 +136,8 @@ impl<'a> Monitor<'a> {
     pub fn on_progress(self, progress: &'a (dyn Fn(Progress) + Sync)) -> Self {
         Monitor { progress, ..self }
     }
-    /// Calls `on_violation` with the violations of one number of processes before the next number begins.
+    /// Calls `on_violation` with the violations of one number of processes before the next number
+    /// begins.
     #[must_use]
     pub fn on_violation(self, on_violation: &'a dyn Fn(&Violation)) -> Self {
         Monitor { on_violation, ..self }
@@ -157,25 +161,36 @@ pub(crate) fn facts(a: &Algorithm, options: &Options) -> Facts {
 }
 
 /// The rules of each round: any phase, and a good phase for `stage`.
-pub(crate) fn rules(text: &Interpreted, stage: Option<usize>, first_number: u32) -> Result<Vec<Numbered>, CheckError> {
-    let program = text.program().map_err(|why| CheckError::Stuck { function: text.algorithm().name.clone(), why })?;
+pub(crate) fn rules(
+    text: &Interpreted,
+    stage: Option<usize>,
+    first_number: u32,
+) -> Result<Vec<Numbered>, CheckError> {
+    let program = text
+        .program()
+        .map_err(|why| CheckError::Stuck { function: text.algorithm().name.clone(), why })?;
     let a = program.typed();
     let rule = |(k, round): (usize, &heardof_core::typed::Round)| {
-        let unsupported = |u: Unsupported| CheckError::Unsupported { what: format!("the predicate `{}` {}", u.predicate, u.why) };
-        let rule = Rule::of(program, of_round(&a.specs, &round.name, stage)).map_err(unsupported)?;
+        let unsupported = |u: Unsupported| CheckError::Unsupported {
+            what: format!("the predicate `{}` {}", u.predicate, u.why),
+        };
+        let rule =
+            Rule::of(program, of_round(&a.specs, &round.name, stage)).map_err(unsupported)?;
         Ok(Numbered::new(rule, first_number + k as u32))
     };
     a.rounds.iter().enumerate().map(rule).collect()
 }
 
-/// The stage numbers that the specification mentions, in order. It has none if it has neither liveness predicates nor stages of progress.
+/// The stage numbers that the specification mentions, in order. It has none if it has neither
+/// liveness predicates nor stages of progress.
 pub(crate) fn stages(a: &Algorithm) -> Vec<usize> {
     let number = |kind: &SpecKind| match kind {
         SpecKind::Progress { stage, .. } => Some(*stage),
         SpecKind::Liveness { stage, .. } if !kind.is_eventually_always() => *stage,
         _ => None,
     };
-    let numbers = crate::step::distinct(a.specs.iter().filter_map(|spec| number(&spec.kind)).collect());
+    let numbers =
+        crate::step::distinct(a.specs.iter().filter_map(|spec| number(&spec.kind)).collect());
     let has_predicate = a.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Liveness { .. }));
     if numbers.is_empty() && has_predicate { vec![1] } else { numbers }
 }
@@ -184,18 +199,29 @@ pub(crate) fn stages(a: &Algorithm) -> Vec<usize> {
 pub(crate) fn phases(text: &Interpreted) -> Result<Phases, CheckError> {
     let a = text.algorithm();
     let stages = stages(a);
-    let good = stages.iter().zip(1..).map(|(stage, k)| rules(text, Some(*stage), k * a.rounds.len() as u32)).collect::<Result<_, _>>()?;
+    let good = stages
+        .iter()
+        .zip(1..)
+        .map(|(stage, k)| rules(text, Some(*stage), k * a.rounds.len() as u32))
+        .collect::<Result<_, _>>()?;
     let has_lasting = a.specs.iter().any(|spec| spec.kind.is_eventually_always());
-    let lasting = has_lasting.then(|| rules(text, Some(EVENTUALLY_ALWAYS), ((stages.len() + 1) * a.rounds.len()) as u32)).transpose()?;
+    let lasting = has_lasting
+        .then(|| rules(text, Some(EVENTUALLY_ALWAYS), ((stages.len() + 1) * a.rounds.len()) as u32))
+        .transpose()?;
     Ok(Phases { stages, good, lasting, any: rules(text, None, 0)? })
 }
 
 /// Checks `machine`; `progress` is called after every first configuration.
-pub fn check(machine: &dyn Machine, options: &Options, progress: &(dyn Fn(Progress) + Sync)) -> Result<Report, CheckError> {
+pub fn check(
+    machine: &dyn Machine,
+    options: &Options,
+    progress: &(dyn Fn(Progress) + Sync),
+) -> Result<Report, CheckError> {
     check_until(machine, options, progress, &AtomicBool::new(false))
 }
 
-/// The same with a deadline: once `late` is true, cases that the user did not request are left out and reported.
+/// The same with a deadline: once `late` is true, cases that the user did not request are left out
+/// and reported.
 pub fn check_until(
     machine: &dyn Machine,
     options: &Options,
@@ -205,7 +231,8 @@ pub fn check_until(
     check_reporting(machine, options, progress, &|_| {}, late)
 }
 
-/// As [`check_until`]. `on_violation` gets the violations of one number of processes before the next number begins.
+/// As [`check_until`]. `on_violation` gets the violations of one number of processes before the
+/// next number begins.
 pub fn check_reporting(
     machine: &dyn Machine,
     options: &Options,
@@ -213,37 +240,52 @@ pub fn check_reporting(
     on_violation: &dyn Fn(&Violation),
     late: &AtomicBool,
 ) -> Result<Report, CheckError> {
-    let monitor = Monitor { progress, on_violation, signals: Signals { late: Some(late), ..Signals::default() } };
+    let monitor = Monitor {
+        progress,
+        on_violation,
+        signals: Signals { late: Some(late), ..Signals::default() },
+    };
     let mut assessment = assess(machine, options, monitor)?;
     assessment.report.notes.extend(assessment.undecided());
     assessment.into_report()
 }
 
-/// Checks `machine` and returns a result for each of its marked functions. If a size exceeds a limit, the result is partial: see
-/// [`Assessment::incomplete`].
+/// Checks `machine` and returns a result for each of its marked functions. If a size exceeds a
+/// limit, the result is partial: see [`Assessment::incomplete`].
 ///
 /// # Errors
-/// If the options are invalid, the algorithm is outside what the checker covers, or a specification function has no result.
-pub fn assess(machine: &dyn Machine, options: &Options, monitor: Monitor<'_>) -> Result<Assessment<Report>, CheckError> {
+/// If the options are invalid, the algorithm is outside what the checker covers, or a specification
+/// function has no result.
+pub fn assess(
+    machine: &dyn Machine,
+    options: &Options,
+    monitor: Monitor<'_>,
+) -> Result<Assessment<Report>, CheckError> {
     if let Some(scheduled) = crate::coordinators::scheduled(machine.algorithm())? {
         return assess(&scheduled, options, monitor);
     }
     options.validate()?;
     let a = machine.algorithm();
     let (facts, text) = (facts(a, options), Interpreted::new(a.clone()));
-    let batch = Batch::new(machine, &text, &facts, options, Signals { late: None, ..monitor.signals });
+    let batch =
+        Batch::new(machine, &text, &facts, options, Signals { late: None, ..monitor.signals });
     let mut sweep = Sweep::default();
     sweep.run(batch, monitor, default_sizes(batch)?)?;
     let largest = sweep.rows.iter().map(|row| row.figures.n).max().unwrap_or(0);
-    let cut_short = sweep.violations.iter().map(|violation| violation.run.n).max().filter(|_| options.hurry);
+    let cut_short =
+        sweep.violations.iter().map(|violation| violation.run.n).max().filter(|_| options.hurry);
     sweep.ended_early = cut_short.is_some();
     if sweep.violations.is_empty() && options.n.is_none() && sweep.incomplete.is_none() {
         let tight = "the algorithm's thresholds are tightest at this size";
         if let Some((n, found)) = glance(batch, largest) {
             sweep.violations.extend(found);
             sweep.notes.push(format!("n = {n} was also explored for a few rounds: {tight}"));
-        } else if let Some((n, limit)) = tightest(a).filter(|n| *n > largest).zip(batch.signals.limit()) {
-            sweep.notes.push(format!("n = {n} was not explored, because the {limit} was reached: {tight}"));
+        } else if let Some((n, limit)) =
+            tightest(a).filter(|n| *n > largest).zip(batch.signals.limit())
+        {
+            sweep.notes.push(format!(
+                "n = {n} was not explored, because the {limit} was reached: {tight}"
+            ));
         }
     }
     let mut assessment = assessment(batch, sweep);
@@ -252,7 +294,9 @@ pub fn assess(machine: &dyn Machine, options: &Options, monitor: Monitor<'_>) ->
 }
 
 /// The sizes that the options name, or else those that a check takes by default.
-fn default_sizes(Batch { machine, text, facts, options, .. }: Batch<'_>) -> Result<std::ops::RangeInclusive<usize>, CheckError> {
+fn default_sizes(
+    Batch { machine, text, facts, options, .. }: Batch<'_>,
+) -> Result<std::ops::RangeInclusive<usize>, CheckError> {
     let relating = phases(text)?.any.iter().any(|r| !r.rule.is_local()) || facts.uses_kernel;
     options.sizes(machine, facts, relating)
 }
@@ -263,41 +307,68 @@ fn assessment(batch: Batch<'_>, sweep: Sweep) -> Assessment<Report> {
     let Sweep { rows, violations, left_out, incomplete, forged, notes, ended_early } = sweep;
     let (mut report, mut coverage) = assemble(batch, &rows, violations, forged);
     report.notes.extend(notes);
-    report.notes.extend(left_out.chunk_by(|one, next| one.n == next.n).map(|those| those[0].note(those.len() - 1)));
+    report.notes.extend(
+        left_out.chunk_by(|one, next| one.n == next.n).map(|those| those[0].note(those.len() - 1)),
+    );
     coverage.doubt_all(a, |_| incomplete.is_some(), Reason::Incomplete);
     coverage.doubt_all(a, |_| ended_early, Reason::OtherViolation);
     let skipped = |kind: &SpecKind| match kind {
         _ if is_liveness(kind) && !options.liveness => Some(Reason::LivenessOff),
-        SpecKind::Invariant(_) | SpecKind::Lemma { .. } | SpecKind::Progress { .. } | SpecKind::Helper if options.goals_only => {
+        SpecKind::Invariant(_)
+        | SpecKind::Lemma { .. }
+        | SpecKind::Progress { .. }
+        | SpecKind::Helper
+            if options.goals_only =>
+        {
             Some(Reason::GoalsOnly)
         }
         SpecKind::Termination if stages(a).is_empty() => {
-            let is_own = a.specs.iter().any(|spec| spec.kind == SpecKind::Termination && spec.problem.is_none());
+            let is_own = a
+                .specs
+                .iter()
+                .any(|spec| spec.kind == SpecKind::Termination && spec.problem.is_none());
             Some(if is_own { Reason::NoLivenessPredicate } else { Reason::SafetyOnly })
         }
         _ => None,
     };
     // A vacuous specification is blamed on a list of predicates.
-    let violated = |name: &str| report.violations.iter().any(|violation| violation.property.split(", ").any(|blamed| blamed == name));
+    let violated = |name: &str| {
+        report
+            .violations
+            .iter()
+            .any(|violation| violation.property.split(", ").any(|blamed| blamed == name))
+    };
     let mut requirements = coverage.requirements(a, violated, skipped);
     report.notes.extend(batch.add_witnesses(&rows, &mut requirements));
     let scope = report.figures.chunk_by(|one, next| one.n == next.n).map(|rows| {
         let Figures { n, rounds, .. } = rows[0];
-        let is_finished = left_out.iter().all(|row| row.n != n) && incomplete.as_ref().is_none_or(|stopped| stopped.n != n);
-        let all_parameters = is_finished || *heardof_core::ir::schedule::given_sort(a) == heardof_core::Sort::Unit;
-        Scope { n, values: options.values.count(n), phases: rounds.map(|rounds| rounds / a.rounds.len()), all_parameters }
+        let is_finished = left_out.iter().all(|row| row.n != n)
+            && incomplete.as_ref().is_none_or(|stopped| stopped.n != n);
+        let all_parameters =
+            is_finished || *heardof_core::ir::schedule::given_sort(a) == heardof_core::Sort::Unit;
+        Scope {
+            n,
+            values: options.values.count(n),
+            phases: rounds.map(|rounds| rounds / a.rounds.len()),
+            all_parameters,
+        }
     });
     let scope = scope.collect();
     Assessment { report, requirements, incomplete, scope }
 }
 
-/// What is violated within few rounds at the one size above `looked_at` at which the thresholds of the text leave least room; and that size.
+/// What is violated within few rounds at the one size above `looked_at` at which the thresholds of
+/// the text leave least room; and that size.
 pub fn least_room(machine: &dyn Machine, looked_at: usize) -> Option<(usize, Vec<Violation>)> {
     least_room_monitored(machine, looked_at, Monitor::default())
 }
 
 /// As [`least_room`]. An interrupt of `monitor` ends the search without a result.
-pub fn least_room_monitored(machine: &dyn Machine, looked_at: usize, monitor: Monitor<'_>) -> Option<(usize, Vec<Violation>)> {
+pub fn least_room_monitored(
+    machine: &dyn Machine,
+    looked_at: usize,
+    monitor: Monitor<'_>,
+) -> Option<(usize, Vec<Violation>)> {
     if let Some(scheduled) = crate::coordinators::scheduled(machine.algorithm()).ok()? {
         return least_room_monitored(&scheduled, looked_at, monitor);
     }
@@ -341,19 +412,33 @@ impl LeftOut {
             (_, others) => format!(" and {parameters}, and with {others} other parameters"),
         };
         match cause {
-            Cause::Budget | Cause::Limit(Limit::Time) => format!("left out, because it takes long: n = {n}{with}; check it with `-n {n}`"),
-            Cause::Limit(limit) => format!("left out, because the {limit} was reached: n = {n}{with}"),
-            Cause::TooLarge(error) => format!("left out, because it is too large: n = {n}{with} ({error})"),
+            Cause::Budget | Cause::Limit(Limit::Time) => {
+                format!("left out, because it takes long: n = {n}{with}; check it with `-n {n}`")
+            }
+            Cause::Limit(limit) => {
+                format!("left out, because the {limit} was reached: n = {n}{with}")
+            }
+            Cause::TooLarge(error) => {
+                format!("left out, because it is too large: n = {n}{with} ({error})")
+            }
         }
     }
 }
 
 impl Sweep {
-    fn run(&mut self, batch: Batch<'_>, monitor: Monitor<'_>, sizes: std::ops::RangeInclusive<usize>) -> Result<(), CheckError> {
+    fn run(
+        &mut self,
+        batch: Batch<'_>,
+        monitor: Monitor<'_>,
+        sizes: std::ops::RangeInclusive<usize>,
+    ) -> Result<(), CheckError> {
         let Batch { machine, facts, options, .. } = batch;
-        // A requested size without parameters is a mistake of the caller, who learns of it before any work is done.
+        // A requested size without parameters is a mistake of the caller, who learns of it before
+        // any work is done.
         for n in sizes.clone().filter(|_| options.n.is_some() && sizes.start() < sizes.end()) {
-            if let Err(error @ CheckError::NoParameters { .. }) = admissible(machine, facts, options, n) {
+            if let Err(error @ CheckError::NoParameters { .. }) =
+                admissible(machine, facts, options, n)
+            {
                 return Err(error);
             }
         }
@@ -369,11 +454,19 @@ impl Sweep {
                 (monitor.on_violation)(violation);
             }
             told.clone_from(&self.violations);
-            // Where nothing of one number of processes could be finished, that is so of the next as well.
-            let hopeless = self.left_out.last().filter(|last| self.rows.iter().all(|row| row.figures.n < last.n));
+            // Where nothing of one number of processes could be finished, that is so of the next as
+            // well.
+            let hopeless = self
+                .left_out
+                .last()
+                .filter(|last| self.rows.iter().all(|row| row.figures.n < last.n));
             let hopeless = hopeless.map(|last| last.cause.clone());
             match all {
-                Err(error) => self.give_up(LeftOut { n, parameters: Datum::Unit, cause: Cause::TooLarge(error) }, asked, options),
+                Err(error) => self.give_up(
+                    LeftOut { n, parameters: Datum::Unit, cause: Cause::TooLarge(error) },
+                    asked,
+                    options,
+                ),
                 Ok(all) => {
                     for parameters in all {
                         let cause = match &hopeless {
@@ -407,7 +500,8 @@ impl Sweep {
         asked: bool,
     ) -> Result<Option<Cause>, CheckError> {
         let Batch { machine, facts, options, .. } = batch;
-        let budget = if asked { options.limit_asked } else { Some(options.limit_unasked) }.map(Budget::new);
+        let budget =
+            if asked { options.limit_asked } else { Some(options.limit_unasked) }.map(Budget::new);
         let signals = if budget.is_some() { monitor.signals } else { batch.signals };
         if let Some(limit) = signals.limit() {
             return Ok(Some(Cause::Limit(limit)));
@@ -416,16 +510,27 @@ impl Sweep {
             Err(error @ CheckError::TooLarge { .. }) => return Ok(Some(Cause::TooLarge(error))),
             other => other?,
         };
-        let unfoldable = batch.unfoldable || self.rows.iter().any(|row| row.unfoldable && row.figures.n < n);
-        let (mut row, result) = Batch { budget: budget.as_ref(), signals, unfoldable, ..batch }.run(&cases, monitor.progress);
-        self.violations = smallest_of_each(self.violations.drain(..).chain(row.violations.drain(..)).collect());
+        let unfoldable =
+            batch.unfoldable || self.rows.iter().any(|row| row.unfoldable && row.figures.n < n);
+        let (mut row, result) = Batch { budget: budget.as_ref(), signals, unfoldable, ..batch }
+            .run(&cases, monitor.progress);
+        self.violations =
+            smallest_of_each(self.violations.drain(..).chain(row.violations.drain(..)).collect());
         match (result, signals.limit()) {
             (Err(_), Some(limit)) => Ok(Some(Cause::Limit(limit))),
-            (Ok(()) | Err(CheckError::TooLarge { .. }), _) if budget.as_ref().is_some_and(Budget::overspent) => Ok(Some(Cause::Budget)),
+            (Ok(()) | Err(CheckError::TooLarge { .. }), _)
+                if budget.as_ref().is_some_and(Budget::overspent) =>
+            {
+                Ok(Some(Cause::Budget))
+            }
             (Err(error @ CheckError::TooLarge { .. }), None) => Ok(Some(Cause::TooLarge(error))),
             (Err(error), None) => Err(error),
             (Ok(()), _) => {
-                self.forged = cases.iter().rev().find_map(|case| drawn_from(machine.algorithm(), &case.size.fault)).or(self.forged.take());
+                self.forged = cases
+                    .iter()
+                    .rev()
+                    .find_map(|case| drawn_from(machine.algorithm(), &case.size.fault))
+                    .or(self.forged.take());
                 self.rows.push(row);
                 Ok(None)
             }
@@ -436,7 +541,11 @@ impl Sweep {
         // With a budget for requested sizes the caller expects them to be left out, not refused.
         let has_budget = options.limit_asked.is_some();
         if asked && self.incomplete.is_none() {
-            let cause = if has_budget && matches!(row.cause, Cause::TooLarge(_)) { Cause::Budget } else { row.cause.clone() };
+            let cause = if has_budget && matches!(row.cause, Cause::TooLarge(_)) {
+                Cause::Budget
+            } else {
+                row.cause.clone()
+            };
             self.incomplete = Some(Incomplete { n: row.n, cause });
         }
         if !asked || has_budget {
@@ -445,15 +554,22 @@ impl Sweep {
     }
 
     fn is_over(&self, options: &Options) -> bool {
-        self.incomplete.is_some() && options.limit_asked.is_none() || options.hurry && !self.violations.is_empty()
+        self.incomplete.is_some() && options.limit_asked.is_none()
+            || options.hurry && !self.violations.is_empty()
     }
 }
 
 /// The smallest violation of each property, the smallest first.
 fn smallest_of_each(mut violations: Vec<Violation>) -> Vec<Violation> {
-    let size = |v: &Violation| (v.run.n, v.run.rounds.len(), v.run.byzantine.len(), v.run.altered(), v.run.dropped());
-    violations.sort_by(|x, y| x.property.cmp(&y.property).then(x.kind.cmp(y.kind)).then(size(x).cmp(&size(y))));
-    violations.dedup_by(|later, earlier| later.property == earlier.property && later.kind == earlier.kind);
+    let size = |v: &Violation| {
+        (v.run.n, v.run.rounds.len(), v.run.byzantine.len(), v.run.altered(), v.run.dropped())
+    };
+    violations.sort_by(|x, y| {
+        x.property.cmp(&y.property).then(x.kind.cmp(y.kind)).then(size(x).cmp(&size(y)))
+    });
+    violations.dedup_by(|later, earlier| {
+        later.property == earlier.property && later.kind == earlier.kind
+    });
     violations.sort_by_key(size);
     violations
 }
@@ -468,7 +584,11 @@ pub(crate) fn too_large(a: &Algorithm, n: usize, halt: Halt) -> CheckError {
         },
         Halt::Assignments(count) => {
             let advice = "lower -n, or write the predicate over one or two processes".into();
-            CheckError::TooLarge { what, size: format!("{count} heard-of assignments for a single state"), advice }
+            CheckError::TooLarge {
+                what,
+                size: format!("{count} heard-of assignments for a single state"),
+                advice,
+            }
         }
         Halt::Successors => CheckError::TooLarge {
             what,
@@ -477,10 +597,16 @@ pub(crate) fn too_large(a: &Algorithm, n: usize, halt: Halt) -> CheckError {
         },
         Halt::Forgeries(count) => CheckError::TooLarge {
             what,
-            size: format!("{count} or more ways to forge messages with the signatures of a single state"),
+            size: format!(
+                "{count} or more ways to forge messages with the signatures of a single state"
+            ),
             advice: "lower -n, --values or --phases".into(),
         },
-        Halt::Interrupted(limit) => CheckError::TooLarge { what, size: format!("the {limit} was reached"), advice: "raise it".into() },
+        Halt::Interrupted(limit) => CheckError::TooLarge {
+            what,
+            size: format!("the {limit} was reached"),
+            advice: "raise it".into(),
+        },
         Halt::Spec(spec, why) => CheckError::Stuck { function: a.specs[spec].name.clone(), why },
         Halt::Function(function, why) => CheckError::Stuck { function: function.into(), why },
     }

@@ -1,6 +1,7 @@
 //! The bounds within which a check was exhaustive.
 //!
-//! Example: `n = 1..4 with 2 values: exhaustive for all rounds (n = 1..2), 5 phases (n = 3), 2 phases (n = 4)`.
+//! Example: `n = 1..4 with 2 values: exhaustive for all rounds (n = 1..2), 5 phases (n = 3), 2
+//! phases (n = 4)`.
 
 /// What a check covers completely for one number of processes.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -19,8 +20,14 @@ pub struct Scope {
 /// The sizes, values and phases of `scopes`, which are sorted by size; `None` if there is none.
 pub fn describe(scopes: &[Scope]) -> Option<String> {
     let (first, last) = (scopes.first()?, scopes.last()?);
-    let values = if first.values == last.values { counted(first.values, "value") } else { "n values".into() };
-    let groups: Vec<&[Scope]> = scopes.chunk_by(|a, b| (a.phases, a.all_parameters) == (b.phases, b.all_parameters)).collect();
+    let values = if first.values == last.values {
+        counted(first.values, "value")
+    } else {
+        "n values".into()
+    };
+    let groups: Vec<&[Scope]> = scopes
+        .chunk_by(|a, b| (a.phases, a.all_parameters) == (b.phases, b.all_parameters))
+        .collect();
     let depth = |group: &&[Scope]| {
         let phases = group[0].phases.map_or("all rounds".into(), |phases| counted(phases, "phase"));
         match (groups.len(), group[0].all_parameters) {
@@ -30,7 +37,10 @@ pub fn describe(scopes: &[Scope]) -> Option<String> {
         }
     };
     let all = if first.n == last.n { format!("{0}..{0}", first.n) } else { sizes(scopes) };
-    Some(format!("n = {all} with {values}: exhaustive for {}", groups.iter().map(depth).collect::<Vec<_>>().join(", ")))
+    Some(format!(
+        "n = {all} with {values}: exhaustive for {}",
+        groups.iter().map(depth).collect::<Vec<_>>().join(", ")
+    ))
 }
 
 /// `1..3, 5`
@@ -56,14 +66,18 @@ mod tests {
         let of = |n, phases| Scope { n, values: 2, phases, all_parameters: true };
         for (scopes, expected) in [
             (vec![of(3, Some(1))], "n = 3..3 with 2 values: exhaustive for 1 phase"),
-            (vec![of(1, None), of(2, None), of(4, None)], "n = 1..2, 4 with 2 values: exhaustive for all rounds"),
+            (
+                vec![of(1, None), of(2, None), of(4, None)],
+                "n = 1..2, 4 with 2 values: exhaustive for all rounds",
+            ),
             (
                 vec![of(1, None), of(2, None), of(3, Some(5))],
                 "n = 1..3 with 2 values: exhaustive for all rounds (n = 1..2), 5 phases (n = 3)",
             ),
             (
                 vec![of(2, None), Scope { values: 3, all_parameters: false, ..of(3, None) }],
-                "n = 2..3 with n values: exhaustive for all rounds (n = 2), all rounds (n = 3, only some parameters)",
+                "n = 2..3 with n values: exhaustive for all rounds (n = 2), all rounds (n = 3, \
+                 only some parameters)",
             ),
         ] {
             assert_eq!(describe(&scopes).as_deref(), Some(expected));

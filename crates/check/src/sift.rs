@@ -1,7 +1,9 @@
-//! Which state functions are false in a reachable state: all of them in one exploration, without the runs that show it.
+//! Which state functions are false in a reachable state: all of them in one exploration, without
+//! the runs that show it.
 //!
-//! Worked example: invariant inference asks of hundreds of candidates at once which ones two values and three processes already refute.
-//! A counterexample for each would cost more than the exploration, and inference does not use them.
+//! Worked example: invariant inference asks of hundreds of candidates at once which ones two values
+//! and three processes already refute. A counterexample for each would cost more than the
+//! exploration, and inference does not use them.
 
 use crate::explore::{Broken, Halt, Reach, explore};
 use crate::judge::Judge;
@@ -17,14 +19,16 @@ use std::collections::BTreeSet;
 pub struct Sifted {
     /// States looked at, up to renaming.
     pub states: u64,
-    /// The numbers, in [`Algorithm::specs`](heardof_core::ir::Algorithm::specs), of invariants and properties with a reachable violation.
+    /// The numbers, in [`Algorithm::specs`](heardof_core::ir::Algorithm::specs), of invariants and
+    /// properties with a reachable violation.
     pub violated: BTreeSet<usize>,
 }
 
 /// Explores everything within `options` and says which invariants and properties do not hold of it.
 ///
 /// # Errors
-/// Where the algorithm is outside of what the checker covers, or too large for the limits of `options`.
+/// Where the algorithm is outside of what the checker covers, or too large for the limits of
+/// `options`.
 pub fn sift(machine: &dyn Machine, options: &Options) -> Result<Sifted, CheckError> {
     sift_monitored(machine, options, Monitor::default())
 }
@@ -33,7 +37,11 @@ pub fn sift(machine: &dyn Machine, options: &Options) -> Result<Sifted, CheckErr
 ///
 /// # Errors
 /// Those of [`sift`]. An interrupt is reported as [`CheckError::TooLarge`].
-pub fn sift_monitored(machine: &dyn Machine, options: &Options, monitor: Monitor<'_>) -> Result<Sifted, CheckError> {
+pub fn sift_monitored(
+    machine: &dyn Machine,
+    options: &Options,
+    monitor: Monitor<'_>,
+) -> Result<Sifted, CheckError> {
     if let Some(scheduled) = crate::coordinators::scheduled(machine.algorithm())? {
         return sift_monitored(&scheduled, options, monitor);
     }
@@ -78,10 +86,16 @@ pub fn sift_monitored(machine: &dyn Machine, options: &Options, monitor: Monitor
         };
         for inputs in inputs.iter() {
             let explored = explore(&mut stepper, &mut judge, &rules, &inputs, reach);
-            let explored = Halt::poll(&stepper).and(explored).map_err(|halt| too_large(a, n, halt))?;
+            let explored =
+                Halt::poll(&stepper).and(explored).map_err(|halt| too_large(a, n, halt))?;
             let Some(explored) = explored else { continue };
             sifted.states += explored.states.len() as u64;
-            sifted.violated.extend(explored.found.iter().filter_map(|f| if let Broken::Spec(k) = f.what { Some(k) } else { None }));
+            sifted.violated.extend(
+                explored
+                    .found
+                    .iter()
+                    .filter_map(|f| if let Broken::Spec(k) = f.what { Some(k) } else { None }),
+            );
         }
     }
     Ok(sifted)

@@ -1,15 +1,19 @@
-//! One round of the whole system: from a state to its successors, by the product of each process's distinct outcomes.
+//! One round of the whole system: from a state to its successors, by the product of each process's
+//! distinct outcomes.
 //!
-//! A state is a row of words: one for each process (the number of the pair first state, current state), then the round, then the
-//! kernel of earlier rounds as a bit mask. Interchangeable processes are kept sorted.
+//! A state is a row of words: one for each process (the number of the pair first state, current
+//! state), then the round, then the kernel of earlier rounds as a bit mask. Interchangeable
+//! processes are kept sorted.
 //!
-//! The outcomes of a process depend on its state and on the messages addressed to it, not on the heard-of sets of other processes; so they
-//! are computed once for each such situation and cached. Where the rule of the round relates processes to each other (`no_split`, say), the
-//! product is taken step by step, carrying what each later process may still hear; see [`crate::joint`].
+//! The outcomes of a process depend on its state and on the messages addressed to it, not on the
+//! heard-of sets of other processes; so they are computed once for each such situation and cached.
+//! Where the rule of the round relates processes to each other (`no_split`, say), the product is
+//! taken step by step, carrying what each later process may still hear; see [`crate::joint`].
 //!
-//! Worked example: One-Third Rule, n = 4, three estimates 0 and one 1. Each process is sent the same four messages, so all four
-//! have the same outcomes: stay, or take 0, or take and decide 0. The 2^16 assignments become at most 3^4 products, and, the three
-//! equal processes being interchangeable, 10 · 3 rows.
+//! Worked example: One-Third Rule, n = 4, three estimates 0 and one 1. Each process is sent the
+//! same four messages, so all four have the same outcomes: stay, or take 0, or take and decide 0.
+//! The 2^16 assignments become at most 3^4 products, and, the three equal processes being
+//! interchangeable, 10 · 3 rows.
 
 mod draw;
 mod forged;
@@ -89,7 +93,8 @@ pub struct Stepper<'m> {
     pub locals: Interner<Datum>,
     /// Messages.
     pub messages: Interner<Datum>,
-    /// Forged messages as numbers + 1, for each round of the phase; empty until they are first asked for.
+    /// Forged messages as numbers + 1, for each round of the phase; empty until they are first
+    /// asked for.
     pub forgeries: Vec<Vec<u32>>,
     procs: Interner<(u32, u32)>,
     halted: Vec<Option<bool>>,
@@ -156,19 +161,28 @@ impl<'m> Stepper<'m> {
         self.procs.value(proc).0
     }
 
-    /// The round of a row as the text sees it: rounds that it does not tell apart have one number for each round of the phase.
+    /// The round of a row as the text sees it: rounds that it does not tell apart have one number
+    /// for each round of the phase.
     pub fn round(&self, row: &[u32]) -> usize {
         row[self.set.n] as usize
     }
 
     /// The kernel of a row; all processes if the kernel is not used.
     pub fn kernel(&self, row: &[u32]) -> u64 {
-        if self.set.facts.uses_kernel { u64::from(row[self.set.n + 1]) } else { (1 << self.set.n) - 1 }
+        if self.set.facts.uses_kernel {
+            u64::from(row[self.set.n + 1])
+        } else {
+            (1 << self.set.n) - 1
+        }
     }
 
     /// The round after `round`.
     pub fn next_round(&self, round: usize) -> usize {
-        if self.set.facts.uses_round { round + 1 } else { (round + 1) % (self.rounds * self.period) }
+        if self.set.facts.uses_round {
+            round + 1
+        } else {
+            (round + 1) % (self.rounds * self.period)
+        }
     }
 
     /// The processes that may not be renamed from `round` on.
@@ -177,7 +191,13 @@ impl<'m> Stepper<'m> {
             return Ok(*mask);
         }
         let phases = if self.set.facts.uses_round { self.set.phases } else { 1 };
-        let mask = self.set.facts.told_apart(self.set.machine, self.set.n, self.set.parameters, round, phases)?;
+        let mask = self.set.facts.told_apart(
+            self.set.machine,
+            self.set.n,
+            self.set.parameters,
+            round,
+            phases,
+        )?;
         if self.apart.len() <= round {
             self.apart.resize(round + 1, None);
         }
@@ -185,7 +205,8 @@ impl<'m> Stepper<'m> {
         Ok(mask)
     }
 
-    /// The processes that stay in place when a row is sorted: those that must not be renamed, and Byzantine ones.
+    /// The processes that stay in place when a row is sorted: those that must not be renamed, and
+    /// Byzantine ones.
     pub fn placed(&mut self, round: usize) -> Result<u64, Stuck> {
         Ok(self.told_apart(round)? | self.set.fault.byzantine)
     }
@@ -210,15 +231,35 @@ impl<'m> Stepper<'m> {
 
     /// Whether a function of round `round` may read the request.
     fn may_read_request(&self, round: usize, function: fn(&Round) -> &Function) -> bool {
-        let reads = |program: &Program| function(&program.typed().rounds[round % self.rounds]).effects().contains(Effects::REQUEST);
+        let reads = |program: &Program| {
+            function(&program.typed().rounds[round % self.rounds])
+                .effects()
+                .contains(Effects::REQUEST)
+        };
         !self.set.facts.shares_results || self.set.text.program().map_or(true, reads)
     }
 
-    fn moment(&mut self, p: Pid, round: usize, Draw { coin, request }: Draw) -> Result<Moment<'m>, Stuck> {
+    fn moment(
+        &mut self,
+        p: Pid,
+        round: usize,
+        Draw { coin, request }: Draw,
+    ) -> Result<Moment<'m>, Stuck> {
         let coordinator = self.coordinator(round)?;
-        let (n, phase, parameters) = (self.set.n, Phase::new(round / self.rounds), self.set.parameters);
+        let (n, phase, parameters) =
+            (self.set.n, Phase::new(round / self.rounds), self.set.parameters);
         let request = request.checked_sub(1).and_then(|k| self.set.requests.get(k));
-        Ok(Moment { id: p, n, round, phase, coordinator, parameters, coin, request, drew: Cell::new(false) })
+        Ok(Moment {
+            id: p,
+            n,
+            round,
+            phase,
+            coordinator,
+            parameters,
+            coin,
+            request,
+            drew: Cell::new(false),
+        })
     }
 
     /// The first local state of `p` with this input.
@@ -229,7 +270,10 @@ impl<'m> Stepper<'m> {
             let state = self.set.machine.init(input, &moment)?;
             if moment.drew.get() || first.as_ref().is_some_and(|first| *first != state) {
                 // They would be those of the first round as well.
-                return Err(Stuck::Sort("the initial state depends on a coin or on a request, which is not explored".into()));
+                return Err(Stuck::Sort(
+                    "the initial state depends on a coin or on a request, which is not explored"
+                        .into(),
+                ));
             }
             first = Some(state);
         }
@@ -237,13 +281,17 @@ impl<'m> Stepper<'m> {
         Ok(self.locals.number(state))
     }
 
-    /// The row in which runs from these inputs start, and the first local states. With an origin, the inputs are not read.
+    /// The row in which runs from these inputs start, and the first local states. With an origin,
+    /// the inputs are not read.
     pub(crate) fn start(&mut self, inputs: &[Datum]) -> Result<(Vec<u32>, Vec<u32>), Stuck> {
         let (n, facts) = (self.set.n, self.set.facts);
         let (mut row, mut firsts) = (vec![0; self.width()], vec![]);
         for p in 0..n {
             let (first, now) = match self.set.origin {
-                Some(state) => (self.locals.number(state.first[p].clone()), self.locals.number(state.now[p].clone())),
+                Some(state) => (
+                    self.locals.number(state.first[p].clone()),
+                    self.locals.number(state.now[p].clone()),
+                ),
                 None => self.init(Pid::new(p), &inputs[p]).map(|local| (local, local))?,
             };
             firsts.push(first);
@@ -252,7 +300,9 @@ impl<'m> Stepper<'m> {
         let round = self.set.origin.map_or(0, |state| state.round);
         row[n] = if facts.uses_round { round } else { round % (self.rounds * self.period) } as u32;
         if facts.uses_kernel {
-            row[n + 1] = self.set.origin.map_or((1 << n) - 1, |state| state.kernel.iter().fold(0, |mask, p| mask | 1 << p.index()));
+            row[n + 1] = self.set.origin.map_or((1 << n) - 1, |state| {
+                state.kernel.iter().fold(0, |mask, p| mask | 1 << p.index())
+            });
         }
         Ok((row, firsts))
     }

@@ -1,16 +1,18 @@
 //! Finds the operations whose result changes when processes are renamed.
 //!
-//! Mailboxes and sets of process ids yield in the order of the ids. Renaming is sound only if no result depends on that order. Whether a
-//! step panics is such a result, because `any` and `all` stop at the first item that decides.
+//! Mailboxes and sets of process ids yield in the order of the ids. Renaming is sound only if no
+//! result depends on that order. Whether a step panics is such a result, because `any` and `all`
+//! stop at the first item that decides.
 //!
-//! Example: `mailbox.values().filter(..).count()` and `for (_, m) in mailbox { p.x = p.x.max(*m); }` keep the symmetry.
-//! `mailbox.values().last()` and `mailbox.any(|log| log[0] == 1)` do not.
+//! Example: `mailbox.values().filter(..).count()` and
+//! `for (_, m) in mailbox { p.x = p.x.max(*m); }` keep the symmetry. `mailbox.values().last()` and
+//! `mailbox.any(|log| log[0] == 1)` do not.
 
 use crate::partial::may_panic;
 use heardof_core::ir::{Op, SpecKind};
 use heardof_core::typed::{
-    AdapterOp, Bound, Builtin, ConsumerOp, Effects, Expr, Function, HeardOfOp, Loop, MailboxOp, Node, OptionOp, SetOp, SourceOp, SystemOp,
-    Ty, Typed, ValueOp, WordOp,
+    AdapterOp, Bound, Builtin, ConsumerOp, Effects, Expr, Function, HeardOfOp, Loop, MailboxOp,
+    Node, OptionOp, SetOp, SourceOp, SystemOp, Ty, Typed, ValueOp, WordOp,
 };
 use std::collections::BTreeSet;
 
@@ -22,28 +24,43 @@ pub(crate) fn broken_by(typed: &Typed, roots: &[&Function]) -> Option<String> {
     }
     let mut search = Search { typed, visited: BTreeSet::new() };
     let mut stops_early = |function: &&Function| {
-        let spec = typed.specs.iter().zip(&typed.source.specs).find(|(spec, _)| std::ptr::eq(&spec.function, *function));
+        let spec = typed
+            .specs
+            .iter()
+            .zip(&typed.source.specs)
+            .find(|(spec, _)| std::ptr::eq(&spec.function, *function));
         let claimed = match spec.map(|(spec, text)| (&spec.kind, text.is_sometimes())) {
             // A helper is looked at where it is called.
             Some((SpecKind::Helper, false)) => return None,
-            Some((SpecKind::Property | SpecKind::Invariant(_) | SpecKind::Lemma { .. }, _)) => Some(true),
+            Some((SpecKind::Property | SpecKind::Invariant(_) | SpecKind::Lemma { .. }, _)) => {
+                Some(true)
+            }
             _ => None,
         };
         search.stops_early(function.body.as_ref().ok()?, claimed)
     };
-    let compares_pids = |e: &Expr| compared(e).is_some_and(|ty| typed.sort(ty).is_some() && typed.may_hold_pid(ty));
-    let is_ordered = typed.reachable(typed.all_functions()).into_iter().any(|body| body.any(&compares_pids));
-    reason.or_else(|| is_ordered.then(|| "process ids are compared by order".into())).or_else(|| roots.iter().find_map(&mut stops_early))
+    let compares_pids =
+        |e: &Expr| compared(e).is_some_and(|ty| typed.sort(ty).is_some() && typed.may_hold_pid(ty));
+    let is_ordered =
+        typed.reachable(typed.all_functions()).into_iter().any(|body| body.any(&compares_pids));
+    reason
+        .or_else(|| is_ordered.then(|| "process ids are compared by order".into()))
+        .or_else(|| roots.iter().find_map(&mut stops_early))
 }
 
 /// Why the node itself tells processes apart.
 fn distinguishes(typed: &Typed, e: &Expr) -> Option<String> {
-    let in_order = |what: &str| Some(format!("{what}{} depends on the order of process ids", line(e)));
+    let in_order =
+        |what: &str| Some(format!("{what}{} depends on the order of process ids", line(e)));
     let follows_pids = || e.children().into_iter().any(|child| typed.follows_pids(child));
     match &e.node {
         Node::Builtin(Builtin::Source(SourceOp::Mailbox), _) => None,
-        Node::Builtin(op, _) if op.effects().contains(Effects::NUMBERING) => Some(format!("`{}` distinguishes processes", op.name())),
-        Node::Builtin(op, _) if follows_pids() && !ignores_order(*op, &e.ty) => in_order("an iterator"),
+        Node::Builtin(op, _) if op.effects().contains(Effects::NUMBERING) => {
+            Some(format!("`{}` distinguishes processes", op.name()))
+        }
+        Node::Builtin(op, _) if follows_pids() && !ignores_order(*op, &e.ty) => {
+            in_order("an iterator")
+        }
         Node::For(repeated) if follows_pids() && !commutes(repeated) => in_order("a loop"),
         _ => None,
     }
@@ -53,23 +70,29 @@ fn line(e: &Expr) -> String {
     if e.at.line == 0 { String::new() } else { format!(" in line {}", e.at.line) }
 }
 
-/// The type that the node compares by order, or an option of it. The order of a source matters only to what consumes it.
+/// The type that the node compares by order, or an option of it. The order of a source matters only
+/// to what consumes it.
 fn compared(e: &Expr) -> Option<&Ty> {
     match &e.node {
         Node::Op(Op::Lt | Op::Le | Op::Gt | Op::Ge, left, _) => Some(&left.ty),
         Node::Builtin(Builtin::Source(_), _) => None,
-        Node::Builtin(op, args) if op.signature().bounds.iter().any(|bound| matches!(bound, Bound::Ordered(_))) => {
+        Node::Builtin(op, args)
+            if op.signature().bounds.iter().any(|bound| matches!(bound, Bound::Ordered(_))) =>
+        {
             Some(&args.last().filter(|key| key.closure().is_some()).unwrap_or(e).ty)
         }
         _ => None,
     }
 }
 
-/// Whether an operation with this type of result gives the same value, or the same items, for every order of its items.
+/// Whether an operation with this type of result gives the same value, or the same items, for every
+/// order of its items.
 fn ignores_order(op: Builtin, result: &Ty) -> bool {
     use {AdapterOp as A, ConsumerOp as C};
     match op {
-        Builtin::Adapter(A::Map | A::Filter | A::FilterMap | A::Rev | A::Chain | A::FlatMap) => true,
+        Builtin::Adapter(A::Map | A::Filter | A::FilterMap | A::Rev | A::Chain | A::FlatMap) => {
+            true
+        }
         Builtin::Consumer(C::All | C::Any | C::Count | C::Min | C::Max | C::ToSet) => true,
         Builtin::Consumer(C::Sum) => is_unsigned(result),
         _ => false,
@@ -99,10 +122,12 @@ struct Accesses {
     reads: Vec<Path>,
 }
 
-/// Whether the iterations can be reordered: each place that the body assigns gets updates of one kind, and is not read otherwise.
+/// Whether the iterations can be reordered: each place that the body assigns gets updates of one
+/// kind, and is not read otherwise.
 fn commutes(repeated: &Loop) -> bool {
     let mut accesses = Accesses::default();
-    let overlap = |a: &Path, b: &Path| a.0 == b.0 && (a.1.starts_with(&b.1) || b.1.starts_with(&a.1));
+    let overlap =
+        |a: &Path, b: &Path| a.0 == b.0 && (a.1.starts_with(&b.1) || b.1.starts_with(&a.1));
     let is_accumulator = |accesses: &Accesses, own: &(Path, Update)| {
         !accesses.reads.iter().any(|read| overlap(read, &own.0))
             && accesses.updates.iter().all(|other| other == own || !overlap(&other.0, &own.0))
@@ -116,7 +141,9 @@ fn commutes(repeated: &Loop) -> bool {
 fn path(e: &Expr) -> Option<Path> {
     match &e.node {
         Node::Var(variable) => Some((variable.id, vec![])),
-        Node::Field(of, member) => path(of).map(|(root, fields)| (root, [fields, vec![member.index]].concat())),
+        Node::Field(of, member) => {
+            path(of).map(|(root, fields)| (root, [fields, vec![member.index]].concat()))
+        }
         _ => None,
     }
 }
@@ -129,7 +156,9 @@ impl Accesses {
             return true;
         }
         let (place, update, operand) = match &e.node {
-            Node::Builtin(op @ Builtin::Set(SetOp::Insert | SetOp::Remove), args) => (&args[0], Update::Combine(*op), &args[1]),
+            Node::Builtin(op @ Builtin::Set(SetOp::Insert | SetOp::Remove), args) => {
+                (&args[0], Update::Combine(*op), &args[1])
+            }
             Node::Set(place, value) => match updated(place, value) {
                 Some((update, operand)) => (&**place, update, operand),
                 None => return false,
@@ -137,7 +166,8 @@ impl Accesses {
             Node::Builtin(op, _) if op.effects().contains(Effects::ASSIGNS) => return false,
             _ => return e.children().into_iter().all(|child| self.statement(child)),
         };
-        path(place).map(|place| self.updates.push((place, update))).is_some() && self.statement(operand)
+        path(place).map(|place| self.updates.push((place, update))).is_some()
+            && self.statement(operand)
     }
 }
 
@@ -147,10 +177,15 @@ fn updated<'e>(place: &Expr, value: &'e Expr) -> Option<(Update, &'e Expr)> {
     let update = match &value.node {
         Node::Bool(truth) => return Some((Update::Becomes(*truth), value)),
         Node::Op(Op::Add, ..) if is_unsigned(&value.ty) => Update::Add,
-        Node::Builtin(op @ (Value(ValueOp::Min | ValueOp::Max | ValueOp::Join) | Set(SetOp::Union | SetOp::Intersection)), _) => {
-            Update::Combine(*op)
-        }
-        Node::Builtin(op @ Word(WordOp::And | WordOp::Or | WordOp::Xor | WordOp::WrappingAdd), _) => Update::Combine(*op),
+        Node::Builtin(
+            op @ (Value(ValueOp::Min | ValueOp::Max | ValueOp::Join)
+            | Set(SetOp::Union | SetOp::Intersection)),
+            _,
+        ) => Update::Combine(*op),
+        Node::Builtin(
+            op @ Word(WordOp::And | WordOp::Or | WordOp::Xor | WordOp::WrappingAdd),
+            _,
+        ) => Update::Combine(*op),
         _ => return None,
     };
     let [left, right] = value.children()[..] else { return None };
@@ -165,21 +200,36 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    /// With `claimed`, every other value of `e` is a violation. So is a panic, and it does not matter which of them comes first.
+    /// With `claimed`, every other value of `e` is a violation. So is a panic, and it does not
+    /// matter which of them comes first.
     fn stops_early(&mut self, e: &Expr, claimed: Option<bool>) -> Option<String> {
         let children = e.children();
-        let last = |value: Option<bool>| (0..children.len()).map(|k| value.filter(|_| k + 1 == children.len())).collect();
+        let last = |value: Option<bool>| {
+            (0..children.len()).map(|k| value.filter(|_| k + 1 == children.len())).collect()
+        };
         let claims: Vec<Option<bool>> = match &e.node {
-            Node::Op(op @ (Op::And | Op::Or), ..) => vec![claimed.filter(|value| *value == (*op == Op::And)), claimed],
+            Node::Op(op @ (Op::And | Op::Or), ..) => {
+                vec![claimed.filter(|value| *value == (*op == Op::And)), claimed]
+            }
             Node::Not(_) => vec![claimed.map(|value| !value)],
             Node::If(..) => vec![None, claimed, claimed],
             Node::Block(_) | Node::Lambda(_) => last(claimed),
-            Node::Match(_, arms) => {
-                children.iter().map(|child| claimed.filter(|_| arms.iter().any(|arm| std::ptr::eq(&arm.body, *child)))).collect()
-            }
+            Node::Match(_, arms) => children
+                .iter()
+                .map(|child| {
+                    claimed.filter(|_| arms.iter().any(|arm| std::ptr::eq(&arm.body, *child)))
+                })
+                .collect(),
             Node::Builtin(op, _) if let Some(neutral) = quantifier(*op) => {
-                if claimed != Some(neutral) && self.ranges_over_processes(*op, children[0]) && self.may_panic_for_an_item(e) {
-                    return Some(format!("whether `{}`{} panics depends on the order of process ids", op.name(), line(e)));
+                if claimed != Some(neutral)
+                    && self.ranges_over_processes(*op, children[0])
+                    && self.may_panic_for_an_item(e)
+                {
+                    return Some(format!(
+                        "whether `{}`{} panics depends on the order of process ids",
+                        op.name(),
+                        line(e)
+                    ));
                 }
                 last(claimed.filter(|value| *value == neutral))
             }
@@ -203,11 +253,14 @@ impl Search<'_> {
         }
     }
 
-    /// Whether a closure in `quantifier` has a partial operation, or arithmetic on its items that may fail.
+    /// Whether a closure in `quantifier` has a partial operation, or arithmetic on its items that
+    /// may fail.
     fn may_panic_for_an_item(&self, quantifier: &Expr) -> bool {
         let mut bound = vec![];
         quantifier.walk(&mut |e| match &e.node {
-            Node::Lambda(closure) => bound.extend(closure.params.iter().flat_map(|(pattern, _)| pattern.variables())),
+            Node::Lambda(closure) => {
+                bound.extend(closure.params.iter().flat_map(|(pattern, _)| pattern.variables()))
+            }
             Node::Let(pattern, _) | Node::LetCond(pattern, _) => bound.extend(pattern.variables()),
             Node::Match(_, arms) => bound.extend(arms.iter().flat_map(|arm| arm.pat.variables())),
             Node::For(repeated) => bound.extend(repeated.pattern.variables()),
@@ -215,20 +268,36 @@ impl Search<'_> {
         });
         let fails = |e: &Expr| matches!(e.node, Node::Op(..)) && may_panic(e);
         let calculates = |e: &Expr| match e.node {
-            Node::Call(callee, _) => self.typed.function(callee).body.as_ref().is_ok_and(|body| self.typed.reaches(body, &fails)),
+            Node::Call(callee, _) => self
+                .typed
+                .function(callee)
+                .body
+                .as_ref()
+                .is_ok_and(|body| self.typed.reaches(body, &fails)),
             _ => fails(e),
         };
-        let fails_for_some = |e: &Expr| calculates(e) && bound.iter().any(|variable| e.mentions(variable));
-        quantifier.any(&|e| e.closure().is_some() && (self.typed.reaches(e, &Expr::is_partial) || e.any(&fails_for_some)))
+        let fails_for_some =
+            |e: &Expr| calculates(e) && bound.iter().any(|variable| e.mentions(variable));
+        quantifier.any(&|e| {
+            e.closure().is_some()
+                && (self.typed.reaches(e, &Expr::is_partial) || e.any(&fails_for_some))
+        })
     }
 }
 
-/// For an operation that stops at the first item that decides: the result of its closure with which it goes on.
+/// For an operation that stops at the first item that decides: the result of its closure with which
+/// it goes on.
 pub(crate) fn quantifier(op: Builtin) -> Option<bool> {
     use Builtin::{Consumer, HeardOf, Mailbox, Set, System};
     match op {
-        System(SystemOp::Forall | SystemOp::ForallPairs | SystemOp::ForallPhase | SystemOp::ForallValue) => Some(true),
-        HeardOf(HeardOfOp::Forall | HeardOfOp::ForallPairs) | Builtin::Option(OptionOp::IsNoneOr) => Some(true),
+        System(
+            SystemOp::Forall
+            | SystemOp::ForallPairs
+            | SystemOp::ForallPhase
+            | SystemOp::ForallValue,
+        ) => Some(true),
+        HeardOf(HeardOfOp::Forall | HeardOfOp::ForallPairs)
+        | Builtin::Option(OptionOp::IsNoneOr) => Some(true),
         Mailbox(MailboxOp::All) | Set(SetOp::All) | Consumer(ConsumerOp::All) => Some(true),
         System(SystemOp::Exists | SystemOp::ExistsPhase | SystemOp::ExistsValue) => Some(false),
         HeardOf(HeardOfOp::Exists) | Builtin::Option(OptionOp::IsSomeAnd) => Some(false),

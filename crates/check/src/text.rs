@@ -1,11 +1,13 @@
-//! Static analysis of an algorithm's state space: whether the round number matters, which processes are distinguished, and what a state
-//! must record.
+//! Static analysis of an algorithm's state space: whether the round number matters, which processes
+//! are distinguished, and what a state must record.
 //!
-//! Worked example: LastVoting's state holds no process id, yet its processes are not interchangeable, because `ctx.coordinator()` is
-//! asked and `coordinator` depends on the phase. So [`Facts::told_apart`] at round r names the coordinators of the phases from r on, and
-//! only the others are renamed.
+//! Worked example: LastVoting's state holds no process id, yet its processes are not
+//! interchangeable, because `ctx.coordinator()` is asked and `coordinator` depends on the phase. So
+//! [`Facts::told_apart`] at round r names the coordinators of the phases from r on, and only the
+//! others are renamed.
 //!
-//! A `#[native]` function has no IR and may read anything: then rounds are distinguished and no process is renamed.
+//! A `#[native]` function has no IR and may read anything: then rounds are distinguished and no
+//! process is renamed.
 
 use crate::injected_bug::{Bug, injected};
 use crate::inline::inlined;
@@ -14,7 +16,10 @@ use crate::symmetry;
 use heardof_core::ir::{Algorithm, Boundary, Op, SpecKind};
 use heardof_core::machine::Stuck;
 use heardof_core::typed::forged::ForgedNumbers;
-use heardof_core::typed::{Builtin, ConsumerOp, ContextOp, Effects, Expr, Function, MailboxOp, Node, Pattern, SystemOp, Typed, Variable};
+use heardof_core::typed::{
+    Builtin, ConsumerOp, ContextOp, Effects, Expr, Function, MailboxOp, Node, Pattern, SystemOp,
+    Typed, Variable,
+};
 use heardof_core::{Datum, Machine, Phase, Pid, Sort};
 
 /// The facts.
@@ -30,11 +35,13 @@ pub struct Facts {
     pub uses_kernel: bool,
     /// Why processes may not be renamed at all, if so.
     pub asymmetric: Option<String>,
-    /// No specification function looks at the first and the current state of the same process: they may be renamed independently.
+    /// No specification function looks at the first and the current state of the same process: they
+    /// may be renamed independently.
     pub split: bool,
     /// Moreover only the set of first states matters, not how often each occurs.
     pub first_as_set: bool,
-    /// A result is reused for all states that agree on what the function reads. Only `--no-reduction` switches this off.
+    /// A result is reused for all states that agree on what the function reads. Only
+    /// `--no-reduction` switches this off.
     pub shares_results: bool,
     /// A function that is evaluated at a phase boundary reads the coordinator of the next phase.
     leader_at_boundary: bool,
@@ -46,15 +53,22 @@ pub struct Facts {
     pub asks: bool,
     /// The rounds of the phase whose `ready` has an operation that can panic, as a mask.
     pub ready_may_panic: u64,
-    /// For each round of the phase: the sorts of received numbers that a process calculates with. Their extreme values are forged.
+    /// For each round of the phase: the sorts of received numbers that a process calculates with.
+    /// Their extreme values are forged.
     extreme_sorts: Vec<Vec<Sort>>,
 }
 
-/// The functions that runs evaluate, but for `coordinator`. A native `halted`, `faults` or `#[resilience]` is left out, because its
-/// arguments give it nothing to read.
+/// The functions that runs evaluate, but for `coordinator`. A native `halted`, `faults` or
+/// `#[resilience]` is left out, because its arguments give it nothing to read.
 fn roots(typed: &Typed) -> impl Iterator<Item = &Function> {
-    let rounds = typed.rounds.iter().flat_map(|round| [&round.send, &round.update].into_iter().chain(&round.ready));
-    let specs = typed.specs.iter().filter(|spec| spec.kind != SpecKind::Resilience || spec.function.body.is_ok());
+    let rounds = typed
+        .rounds
+        .iter()
+        .flat_map(|round| [&round.send, &round.update].into_iter().chain(&round.ready));
+    let specs = typed
+        .specs
+        .iter()
+        .filter(|spec| spec.kind != SpecKind::Resilience || spec.function.body.is_ok());
     let others = typed.halted.iter().chain(&typed.faults).filter(|function| function.body.is_ok());
     std::iter::once(&typed.init).chain(rounds).chain(others).chain(specs.map(|spec| &spec.function))
 }
@@ -67,22 +81,35 @@ impl Facts {
     /// The facts about `a`. If its types do not fit, they allow no reduction.
     pub fn of(a: &Algorithm) -> Facts {
         let Ok(typed) = Typed::new(a) else {
-            return Facts::with(Effects::ALL, Some("the sorts of the algorithm could not be inferred".into()));
+            return Facts::with(
+                Effects::ALL,
+                Some("the sorts of the algorithm could not be inferred".into()),
+            );
         };
-        // Native code can only read what its arguments offer: a process sees no system, and a specification no context.
+        // Native code can only read what its arguments offer: a process sees no system, and a
+        // specification no context.
         let is_spec = |f: &Function| typed.specs.iter().any(|spec| std::ptr::eq(&spec.function, f));
-        let out_of_reach = |f| if is_spec(f) { Effects::OWN_ID | Effects::REQUEST } else { Effects::PAST_KERNEL };
-        let effects: Effects = roots(&typed).map(|f| f.effects().without(out_of_reach(f))).collect();
+        let out_of_reach =
+            |f| if is_spec(f) { Effects::OWN_ID | Effects::REQUEST } else { Effects::PAST_KERNEL };
+        let effects: Effects =
+            roots(&typed).map(|f| f.effects().without(out_of_reach(f))).collect();
         let mut facts = Facts::with(effects, asymmetric(&typed));
-        let rotates = |f: &Function| f.body.as_ref().map_or(true, |body| body.mentions(&f.params[0]));
-        // A counter or a `Vec` in the state may grow in every round, and then there is no end of states.
-        facts.uses_round |= (facts.uses_coordinator && typed.coordinator.as_ref().is_none_or(rotates))
+        let rotates =
+            |f: &Function| f.body.as_ref().map_or(true, |body| body.mentions(&f.params[0]));
+        // A counter or a `Vec` in the state may grow in every round, and then there is no end of
+        // states.
+        facts.uses_round |= (facts.uses_coordinator
+            && typed.coordinator.as_ref().is_none_or(rotates))
             || a.state.any(&|sort| matches!(sort, Sort::Nat | Sort::Phase))
             || a.state.has_vec()
             || counts_in_wide_integers(&typed);
-        let looking_back = roots(&typed).filter(|f| is_spec(f) && f.effects().contains(Effects::INITIAL_STATE));
-        let specs: Option<Vec<Expr>> = looking_back.map(|f| Some(inlined(&typed, f.body.as_ref().ok()?))).collect();
-        facts.split = specs.as_ref().is_some_and(|specs| specs.iter().all(first_apart) || injected(Bug::FirstApart));
+        let looking_back =
+            roots(&typed).filter(|f| is_spec(f) && f.effects().contains(Effects::INITIAL_STATE));
+        let specs: Option<Vec<Expr>> =
+            looking_back.map(|f| Some(inlined(&typed, f.body.as_ref().ok()?))).collect();
+        facts.split = specs
+            .as_ref()
+            .is_some_and(|specs| specs.iter().all(first_apart) || injected(Bug::FirstApart));
         facts.first_as_set = facts.split && !specs.iter().flatten().any(counts_first_states);
         facts.lacks_schedule = typed.has_arbitrary_coordinator();
         facts.leader_at_boundary = leader_at_boundary(&typed);
@@ -91,9 +118,14 @@ impl Facts {
         facts.extreme_sorts = (0..typed.rounds.len()).map(|k| forged.extreme_sorts(k)).collect();
         facts.asymmetric = facts.asymmetric.or_else(|| overflows_in_order(&typed, &forged));
         for (k, round) in typed.rounds.iter().enumerate() {
-            let ready = round.ready.iter().filter(|ready| !ready.effects().contains(Effects::NATIVE));
-            facts.ready_may_panic |=
-                u64::from(typed.reachable(ready).into_iter().any(|body| body.any(&|e| may_panic(e) || may_overflow(e)))) << k;
+            let ready =
+                round.ready.iter().filter(|ready| !ready.effects().contains(Effects::NATIVE));
+            facts.ready_may_panic |= u64::from(
+                typed
+                    .reachable(ready)
+                    .into_iter()
+                    .any(|body| body.any(&|e| may_panic(e) || may_overflow(e))),
+            ) << k;
         }
         facts
     }
@@ -129,14 +161,22 @@ impl Facts {
         self.uses_id
     }
 
-    /// How many phases have a coordinator that matters if `phases` are explored. After the last round, the coordinator of the phase to
-    /// come matters only to what is looked at there.
+    /// How many phases have a coordinator that matters if `phases` are explored. After the last
+    /// round, the coordinator of the phase to come matters only to what is looked at there.
     pub(crate) fn coordinated_phases(&self, phases: usize) -> usize {
         phases + usize::from(self.leader_at_boundary)
     }
 
-    /// The processes that the text can tell apart from `round` on, up to the last of `phases`, as a mask. All, if renaming is off.
-    pub fn told_apart(&self, machine: &dyn Machine, n: usize, parameters: &Datum, round: usize, phases: usize) -> Result<u64, Stuck> {
+    /// The processes that the text can tell apart from `round` on, up to the last of `phases`, as a
+    /// mask. All, if renaming is off.
+    pub fn told_apart(
+        &self,
+        machine: &dyn Machine,
+        n: usize,
+        parameters: &Datum,
+        round: usize,
+        phases: usize,
+    ) -> Result<u64, Stuck> {
         if self.asymmetric.is_some() {
             return Ok((1 << n) - 1);
         }
@@ -158,7 +198,9 @@ impl Facts {
 pub fn named(d: &Datum, f: &mut dyn FnMut(Pid)) {
     match d {
         Datum::Pid(p) => f(*p),
-        Datum::Tuple(items) | Datum::Struct(_, _, items) | Datum::Variant(_, _, _, items) => items.iter().for_each(|d| named(d, f)),
+        Datum::Tuple(items) | Datum::Struct(_, _, items) | Datum::Variant(_, _, _, items) => {
+            items.iter().for_each(|d| named(d, f))
+        }
         Datum::Option(Some(d)) => named(d, f),
         Datum::Set(items) => items.iter().for_each(|d| named(d, f)),
         Datum::Map(items) => items.iter().for_each(|(k, v)| {
@@ -169,7 +211,8 @@ pub fn named(d: &Datum, f: &mut dyn FnMut(Pid)) {
     }
 }
 
-/// Whether the node is a sum or a product of anything but a few small literals, sizes and parameters.
+/// Whether the node is a sum or a product of anything but a few small literals, sizes and
+/// parameters.
 fn may_overflow(e: &Expr) -> bool {
     fn is_small(e: &Expr, nodes: &mut usize) -> bool {
         *nodes += 1;
@@ -177,7 +220,11 @@ fn may_overflow(e: &Expr) -> bool {
             Node::Nat(literal) => *literal < 1 << 8,
             Node::Op(Op::Add | Op::Mul, a, b) => is_small(a, nodes) && is_small(b, nodes),
             Node::Field(of, _) => of.node.own_effects() == Effects::PARAMETERS,
-            Node::Builtin(op, _) => matches!(op, Builtin::Context(ContextOp::N) | Builtin::Mailbox(MailboxOp::Len | MailboxOp::Count)),
+            Node::Builtin(op, _) => matches!(
+                op,
+                Builtin::Context(ContextOp::N)
+                    | Builtin::Mailbox(MailboxOp::Len | MailboxOp::Count)
+            ),
             _ => false,
         }
     }
@@ -190,40 +237,61 @@ fn counts_in_wide_integers(typed: &Typed) -> bool {
     let calculates = |e: &Expr| {
         matches!(
             e.node,
-            Node::Op(Op::Add | Op::Sub | Op::Mul, ..) | Node::Builtin(Builtin::Word(_) | Builtin::Consumer(ConsumerOp::Sum), _)
+            Node::Op(Op::Add | Op::Sub | Op::Mul, ..)
+                | Node::Builtin(Builtin::Word(_) | Builtin::Consumer(ConsumerOp::Sum), _)
         )
     };
     let is_wide = |sort: &Sort| matches!(sort, Sort::Word("u32" | "u64" | "i32" | "i64"));
-    let grows = |e: &Expr| calculates(e) && typed.sort(&e.ty).is_some_and(|sort| sort.any(&is_wide));
+    let grows =
+        |e: &Expr| calculates(e) && typed.sort(&e.ty).is_some_and(|sort| sort.any(&is_wide));
     let steps = typed.rounds.iter().flat_map(|round| [&round.send, &round.update]);
     typed.reachable(steps.chain([&typed.init])).into_iter().any(|body| body.any(&grows))
 }
 
-/// `any` and `all` stop at the first message that decides, so whether they reach a forged number depends on the id of its sender.
+/// `any` and `all` stop at the first message that decides, so whether they reach a forged number
+/// depends on the id of its sender.
 fn overflows_in_order(typed: &Typed, forged: &ForgedNumbers) -> Option<String> {
-    let overflows = |e: &Expr| matches!(e.node, Node::Op(Op::Add | Op::Mul, ..)) && forged.operands(e).is_some();
-    let stops_early =
-        |e: &Expr| matches!(e.node, Node::Builtin(op, _) if symmetry::quantifier(op).is_some()) && typed.reaches(e, &overflows);
-    let depends = typed.reachable(typed.round_functions()).into_iter().any(|body| body.any(&stops_early));
+    let overflows = |e: &Expr| {
+        matches!(e.node, Node::Op(Op::Add | Op::Mul, ..)) && forged.operands(e).is_some()
+    };
+    let stops_early = |e: &Expr| {
+        matches!(e.node, Node::Builtin(op, _) if symmetry::quantifier(op).is_some())
+            && typed.reaches(e, &overflows)
+    };
+    let depends =
+        typed.reachable(typed.round_functions()).into_iter().any(|body| body.any(&stops_early));
     depends.then(|| "whether a forged number overflows depends on the order of process ids".into())
 }
 
 fn leader_at_boundary(typed: &Typed) -> bool {
     let first = |rounds: &[String]| typed.rounds.first().is_some_and(|r| rounds.contains(&r.name));
     let due = |kind: &SpecKind| match kind {
-        SpecKind::Property | SpecKind::Lemma { .. } | SpecKind::Initial | SpecKind::Termination | SpecKind::Helper => true,
+        SpecKind::Property
+        | SpecKind::Lemma { .. }
+        | SpecKind::Initial
+        | SpecKind::Termination
+        | SpecKind::Helper => true,
         SpecKind::Invariant(Boundary::Phase | Boundary::Always) => true,
         SpecKind::Invariant(Boundary::Before(rounds)) => first(rounds),
         SpecKind::Progress { before, .. } => before.is_empty() || first(before),
         SpecKind::Safety | SpecKind::Liveness { .. } | SpecKind::Resilience => false,
     };
-    typed.specs.iter().any(|spec| due(&spec.kind) && spec.function.effects().contains(Effects::COORDINATOR))
+    typed
+        .specs
+        .iter()
+        .any(|spec| due(&spec.kind) && spec.function.effects().contains(Effects::COORDINATOR))
 }
 
 fn asymmetric(typed: &Typed) -> Option<String> {
     if let Some(root) = roots(typed).find(|f| f.effects().contains(Effects::NATIVE)) {
-        let round = typed.rounds.iter().find(|round| [&round.send, &round.update].into_iter().any(|f| std::ptr::eq(f, root)));
-        let name = match (typed.helpers.iter().find(|f| f.body.is_err()).filter(|_| root.body.is_ok()), round) {
+        let round = typed
+            .rounds
+            .iter()
+            .find(|round| [&round.send, &round.update].into_iter().any(|f| std::ptr::eq(f, root)));
+        let name = match (
+            typed.helpers.iter().find(|f| f.body.is_err()).filter(|_| root.body.is_ok()),
+            round,
+        ) {
             (Some(helper), _) => helper.name.clone(),
             (None, Some(round)) => format!("{} of {}", root.name, round.name),
             (None, None) => root.name.clone(),
@@ -242,7 +310,8 @@ fn asymmetric(typed: &Typed) -> Option<String> {
     symmetry::broken_by(typed, &roots(typed).collect::<Vec<_>>())
 }
 
-/// Whether the algorithm reads a parameter that holds a process id: `parameters()` other than by a field that holds none.
+/// Whether the algorithm reads a parameter that holds a process id: `parameters()` other than by a
+/// field that holds none.
 fn names_parameters(typed: &Typed) -> bool {
     let is_parameters = |e: &Expr| matches!(e.node, Node::Builtin(op, _) if op.effects().contains(Effects::PARAMETERS));
     let is_harmless = |e: &Expr| typed.sort(&e.ty).is_some_and(|sort| !holds_pid(&sort));
@@ -250,31 +319,48 @@ fn names_parameters(typed: &Typed) -> bool {
     for body in typed.reachable(roots(typed)) {
         body.walk(&mut |e| {
             read += usize::from(is_parameters(e));
-            read_harmlessly += usize::from(matches!(&e.node, Node::Field(of, _) if is_parameters(of) && is_harmless(e)));
+            read_harmlessly += usize::from(
+                matches!(&e.node, Node::Field(of, _) if is_parameters(of) && is_harmless(e)),
+            );
         });
     }
     holds_pid(&typed.source.parameters) && read > read_harmlessly
 }
 
-/// Whether a formula does not relate the initial and the current state of a process: every process whose initial state it reads is
-/// bound by a quantifier over the system and used for nothing else, and no helper reads an initial state.
+/// Whether a formula does not relate the initial and the current state of a process: every process
+/// whose initial state it reads is bound by a quantifier over the system and used for nothing else,
+/// and no helper reads an initial state.
 fn first_apart(body: &Expr) -> bool {
     let (mut firsts, mut ranging, mut mentioned, mut is_apart) = (vec![], vec![], vec![], true);
     body.walk(&mut |e| match &e.node {
-        Node::Builtin(Builtin::System(SystemOp::Initially), args) => firsts.push(args[1].variable()),
+        Node::Builtin(Builtin::System(SystemOp::Initially), args) => {
+            firsts.push(args[1].variable())
+        }
         // The result of `set` contains the processes themselves.
-        Node::Builtin(op @ Builtin::System(_), args) if op.effects().contains(Effects::QUANTIFIES) && *op != SystemOp::Set.into() => {
+        Node::Builtin(op @ Builtin::System(_), args)
+            if op.effects().contains(Effects::QUANTIFIES) && *op != SystemOp::Set.into() =>
+        {
             let params = args.iter().filter_map(Expr::closure).flat_map(|closure| &closure.params);
-            ranging.extend(params.filter_map(|(pattern, _)| if let Pattern::Bind(variable) = pattern { Some(variable) } else { None }));
+            ranging.extend(params.filter_map(|(pattern, _)| {
+                if let Pattern::Bind(variable) = pattern { Some(variable) } else { None }
+            }));
         }
         Node::Var(variable) => mentioned.push(Some(variable)),
         node => is_apart &= !node.own_effects().contains(Effects::INITIAL_STATE),
     });
-    let times = |list: &[Option<&Variable>], variable| list.iter().filter(|other| **other == Some(variable)).count();
-    is_apart && firsts.iter().all(|first| first.is_some_and(|v| ranging.contains(&v) && times(&mentioned, v) == times(&firsts, v)))
+    let times = |list: &[Option<&Variable>], variable| {
+        list.iter().filter(|other| **other == Some(variable)).count()
+    };
+    is_apart
+        && firsts.iter().all(|first| {
+            first.is_some_and(|v| ranging.contains(&v) && times(&mentioned, v) == times(&firsts, v))
+        })
 }
 
 /// Whether a formula reads initial states under a quantifier for which their multiplicity matters.
 fn counts_first_states(body: &Expr) -> bool {
-    body.any(&|e| e.node.own_effects().contains(Effects::COUNTS) && e.effects().contains(Effects::INITIAL_STATE))
+    body.any(&|e| {
+        e.node.own_effects().contains(Effects::COUNTS)
+            && e.effects().contains(Effects::INITIAL_STATE)
+    })
 }

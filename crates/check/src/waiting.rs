@@ -1,9 +1,11 @@
 //! Whether `ready` lets the processes finish a round.
 //!
-//! No process may block on a heard-of set that the predicates of a good round admit, whatever the requests and the forged messages are.
+//! No process may block on a heard-of set that the predicates of a good round admit, whatever the
+//! requests and the forged messages are.
 //!
-//! Example: UniformVoting enforces no-split by waiting for a majority. It blocks on the uniform assignment {p0}, which satisfies no-split,
-//! so its `#[liveness]` predicates also have to demand a majority.
+//! Example: UniformVoting enforces no-split by waiting for a majority. It blocks on the uniform
+//! assignment {p0}, which satisfies no-split, so its `#[liveness]` predicates also have to demand a
+//! majority.
 
 use crate::joint::{Numbered, Trouble};
 use crate::step::{Choice, STUCK, Situation, Stepper, StuckAt, Viewed};
@@ -23,9 +25,12 @@ pub struct Waiting {
 impl Stepper<'_> {
     /// Whether nobody has halted in `row`, and a process blocks whatever it hears.
     pub fn is_deadlocked(&mut self, row: &[u32]) -> Result<bool, Trouble> {
-        let program = self.set.text.program().map_err(|why| StuckAt { process: Pid::new(0), why })?;
+        let program =
+            self.set.text.program().map_err(|why| StuckAt { process: Pid::new(0), why })?;
         let ready = &program.typed().rounds[self.round(row) % self.rounds].ready;
-        if !ready.as_ref().is_some_and(|ready| ready.effects().contains(Effects::BLOCKS) && !ready.effects().contains(Effects::NATIVE)) {
+        if !ready.as_ref().is_some_and(|ready| {
+            ready.effects().contains(Effects::BLOCKS) && !ready.effects().contains(Effects::NATIVE)
+        }) {
             return Ok(false);
         }
         let n = self.set.n;
@@ -36,7 +41,9 @@ impl Stepper<'_> {
                 return Ok(false);
             }
             for p in Pid::all(n).filter(|p| s.active >> p.index() & 1 == 1) {
-                let hearings = self.blocking(p, &s, self.now(row[p.index()])).map_err(|why| StuckAt { process: p, why })?;
+                let hearings = self
+                    .blocking(p, &s, self.now(row[p.index()]))
+                    .map_err(|why| StuckAt { process: p, why })?;
                 // The hearings are sorted by their heard-of sets.
                 if hearings.chunk_by(|a, b| a.0 == b.0).count() == 1 << n {
                     return Ok(true);
@@ -48,8 +55,14 @@ impl Stepper<'_> {
     }
 
     /// A process that blocks, if `ready` keeps the round that `rule` admits from `row` from ending.
-    pub fn waiting(&mut self, row: &[u32], firsts: &[u32], rule: &Numbered) -> Result<Option<Waiting>, Trouble> {
-        let program = self.set.text.program().map_err(|why| StuckAt { process: Pid::new(0), why })?;
+    pub fn waiting(
+        &mut self,
+        row: &[u32],
+        firsts: &[u32],
+        rule: &Numbered,
+    ) -> Result<Option<Waiting>, Trouble> {
+        let program =
+            self.set.text.program().map_err(|why| StuckAt { process: Pid::new(0), why })?;
         let ready = &program.typed().rounds[self.round(row) % self.rounds].ready;
         if !ready.as_ref().is_some_and(|ready| ready.effects().contains(Effects::BLOCKS)) {
             return Ok(None);
@@ -65,7 +78,13 @@ impl Stepper<'_> {
         Ok(None)
     }
 
-    fn waiting_in(&mut self, s: &Situation, row: &[u32], firsts: &[u32], rule: &Numbered) -> Result<Option<Waiting>, Trouble> {
+    fn waiting_in(
+        &mut self,
+        s: &Situation,
+        row: &[u32],
+        firsts: &[u32],
+        rule: &Numbered,
+    ) -> Result<Option<Waiting>, Trouble> {
         let active: Vec<usize> = (0..self.set.n).filter(|p| s.active >> p & 1 == 1).collect();
         let at = |p: usize| move |why| StuckAt { process: Pid::new(p), why };
         let mut blocking = vec![];
@@ -80,26 +99,44 @@ impl Stepper<'_> {
         // Each choice gets one outcome: `STUCK` if the process blocks, else its present state.
         let mut marked = vec![];
         for (p, hearings) in active.iter().copied().zip(&blocking) {
-            let choices = self.choices(Pid::new(p), s, row[p], &rule.rule, rule.number, &view).map_err(at(p))?;
+            let choices = self
+                .choices(Pid::new(p), s, row[p], &rule.rule, rule.number, &view)
+                .map_err(at(p))?;
             let mark = |choice: &Choice| {
-                let coins = [false, true].into_iter().filter(|coin| choice.coin.is_none_or(|fixed| fixed == *coin));
-                let blocks = coins.into_iter().any(|coin| hearings.binary_search(&(choice.mask, choice.safe, coin)).is_ok());
-                Choice { outcomes: vec![if blocks { STUCK } else { self.now(row[p]) }], stuck: None, ..*choice }
+                let coins = [false, true]
+                    .into_iter()
+                    .filter(|coin| choice.coin.is_none_or(|fixed| fixed == *coin));
+                let blocks = coins
+                    .into_iter()
+                    .any(|coin| hearings.binary_search(&(choice.mask, choice.safe, coin)).is_ok());
+                Choice {
+                    outcomes: vec![if blocks { STUCK } else { self.now(row[p]) }],
+                    stuck: None,
+                    ..*choice
+                }
             };
             marked.push(Rc::new(choices.iter().map(mark).collect::<Vec<_>>()));
         }
-        let may_block = marked.iter().any(|choices| choices.iter().any(|choice| choice.outcomes == [STUCK]));
+        let may_block =
+            marked.iter().any(|choices| choices.iter().any(|choice| choice.outcomes == [STUCK]));
         if !may_block || !self.admits_silence(s, rule, &view)? {
             return Ok(None);
         }
         // The first process that blocks in some admitted assignment.
         let mut first: Option<usize> = None;
         self.related(s, row, &active, &marked, rule, &view, &mut |outcomes, _| {
-            first = first.into_iter().chain(active.iter().position(|p| outcomes[*p] == STUCK)).min();
+            first =
+                first.into_iter().chain(active.iter().position(|p| outcomes[*p] == STUCK)).min();
         })?;
         Ok(first.map(|k| {
-            let masks = marked[k].iter().filter(|choice| choice.outcomes == [STUCK]).map(|choice| choice.mask);
-            Waiting { process: Pid::new(active[k]), heard: masks.max_by_key(|mask| mask.count_ones()).unwrap_or(0) }
+            let masks = marked[k]
+                .iter()
+                .filter(|choice| choice.outcomes == [STUCK])
+                .map(|choice| choice.mask);
+            Waiting {
+                process: Pid::new(active[k]),
+                heard: masks.max_by_key(|mask| mask.count_ones()).unwrap_or(0),
+            }
         }))
     }
 }

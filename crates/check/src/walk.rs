@@ -1,9 +1,12 @@
-//! Random walks from one initial configuration, for sizes and depths that are too large to enumerate.
+//! Random walks from one initial configuration, for sizes and depths that are too large to
+//! enumerate.
 //!
-//! The visited states form a tree. A walk starts at a state of a rare shape (see `shapes`), and the `adversary` proposes its rounds.
-//! The stepper computes them and the judge evaluates them, as in the exhaustive search.
+//! The visited states form a tree. A walk starts at a state of a rare shape (see `shapes`), and the
+//! `adversary` proposes its rounds. The stepper computes them and the judge evaluates them, as in
+//! the exhaustive search.
 //!
-//! Example: in Raft few states have three different logs. Walks continue from these as often as from the many with equal logs.
+//! Example: in Raft few states have three different logs. Walks continue from these as often as
+//! from the many with equal logs.
 
 mod adversary;
 mod random;
@@ -42,7 +45,8 @@ pub(crate) struct Walker<'w, 'm> {
     /// The longest run, in rounds.
     horizon: usize,
     goals_only: bool,
-    /// For each round of the phase: the functions over the state before it, and those over its step.
+    /// For each round of the phase: the functions over the state before it, and those over its
+    /// step.
     due: Vec<(Together, Vec<usize>)>,
     adversary: Adversary,
     /// The walks so far that took at least one round.
@@ -51,7 +55,8 @@ pub(crate) struct Walker<'w, 'm> {
     pub(crate) depth: usize,
 }
 
-/// A run that ends in a violation. If the violation is a stuck step, that step is the last move and has no row.
+/// A run that ends in a violation. If the violation is a stuck step, that step is the last move and
+/// has no row.
 struct Trail {
     what: Broken,
     /// Whether a property of the last step is violated.
@@ -78,27 +83,53 @@ struct Tree {
 }
 
 impl<'w, 'm> Walker<'w, 'm> {
-    /// `quorums` are the sizes of heard-of sets at which the behaviour of the algorithm probably changes.
+    /// `quorums` are the sizes of heard-of sets at which the behaviour of the algorithm probably
+    /// changes.
     pub(crate) fn new(
         (stepper, judge, rules): (&'w mut Stepper<'m>, &'w mut Judge<'m>, &'w [Numbered]),
         meter: &'w Meter,
         quorums: Vec<usize>,
         goals_only: bool,
     ) -> Self {
-        let wanted = |kind: &SpecKind| *kind == SpecKind::Property || (!goals_only && matches!(kind, SpecKind::Invariant(_)));
-        let due = (0..stepper.rounds).map(|k| (judge.together(k, judge.due(k, wanted)), judge.step_properties(k, !goals_only))).collect();
+        let wanted = |kind: &SpecKind| {
+            *kind == SpecKind::Property || (!goals_only && matches!(kind, SpecKind::Invariant(_)))
+        };
+        let due = (0..stepper.rounds)
+            .map(|k| {
+                (judge.together(k, judge.due(k, wanted)), judge.step_properties(k, !goals_only))
+            })
+            .collect();
         let past = stepper.set.origin.map_or(0, |state| state.round);
-        let (horizon, adversary) = (stepper.set.phases * stepper.rounds - past, Adversary::new(stepper.set.n, quorums));
-        Walker { stepper, judge, rules, meter, horizon, goals_only, due, adversary, walks: 0, depth: 0 }
+        let (horizon, adversary) =
+            (stepper.set.phases * stepper.rounds - past, Adversary::new(stepper.set.n, quorums));
+        Walker {
+            stepper,
+            judge,
+            rules,
+            meter,
+            horizon,
+            goals_only,
+            due,
+            adversary,
+            walks: 0,
+            depth: 0,
+        }
     }
 
-    /// Walks from `inputs` until the meter shows `until`. A violation is shrunk, and returned as an exploration of one run.
-    pub(crate) fn explore(&mut self, inputs: &[Datum], random: &mut Random, until: u64) -> Result<Option<Explored>, Halt> {
+    /// Walks from `inputs` until the meter shows `until`. A violation is shrunk, and returned as an
+    /// exploration of one run.
+    pub(crate) fn explore(
+        &mut self,
+        inputs: &[Datum],
+        random: &mut Random,
+        until: u64,
+    ) -> Result<Option<Explored>, Halt> {
         let Some(explored) = self.start(inputs)? else { return Ok(None) };
         if !explored.found.is_empty() {
             return Ok(Some(explored));
         }
-        let mut tree = Tree { explored, edges: vec![(0, Move::default())], shapes: Shapes::default() };
+        let mut tree =
+            Tree { explored, edges: vec![(0, Move::default())], shapes: Shapes::default() };
         let mut fruitless = 0;
         while self.meter.spent() < until && fruitless < MAX_FRUITLESS_WALKS {
             let known = tree.edges.len();
@@ -113,8 +144,14 @@ impl<'w, 'm> Walker<'w, 'm> {
 
     /// The first state alone; `None` if the inputs violate an `#[initial]`.
     fn start(&mut self, inputs: &[Datum]) -> Result<Option<Explored>, Halt> {
-        let reach =
-            Reach { rounds: self.horizon, depth: Some(0), states: u64::MAX, hurry: true, goals_only: self.goals_only, budget: None };
+        let reach = Reach {
+            rounds: self.horizon,
+            depth: Some(0),
+            states: u64::MAX,
+            hurry: true,
+            goals_only: self.goals_only,
+            budget: None,
+        };
         explore(self.stepper, self.judge, self.rules, inputs, reach)
     }
 
@@ -122,7 +159,11 @@ impl<'w, 'm> Walker<'w, 'm> {
         let mut state = tree.shapes.rare(random).filter(|_| !random.one_in(16)).unwrap_or(0);
         let start = tree.edges[state].0;
         // Most walks are short. The long ones reach bugs behind counters, which change no shape.
-        let length = if random.one_in(8) { self.horizon } else { 1 + random.below(3 * self.stepper.rounds.max(2)) };
+        let length = if random.one_in(8) {
+            self.horizon
+        } else {
+            1 + random.below(3 * self.stepper.rounds.max(2))
+        };
         self.adversary.change(random);
         for depth in start..self.horizon.min(start + length) {
             let row = tree.explored.states.row(state).to_vec();
@@ -130,7 +171,11 @@ impl<'w, 'm> Walker<'w, 'm> {
             let rule = &self.rules[self.stepper.round(&row) % self.rules.len()];
             let (mut step, mut chosen) = (Step::Excluded, Move::default());
             for attempt in 0..adversary::ATTEMPTS {
-                let Some(proposed) = self.adversary.propose(self.stepper, &row, firsts, rule, attempt, random) else { break };
+                let Some(proposed) =
+                    self.adversary.propose(self.stepper, &row, firsts, rule, attempt, random)
+                else {
+                    break;
+                };
                 (step, chosen) = (self.step(&row, firsts, &proposed)?, proposed);
                 if !matches!(step, Step::Excluded) {
                     break;
@@ -139,7 +184,9 @@ impl<'w, 'm> Walker<'w, 'm> {
             let next = match step {
                 Step::Excluded => break,
                 Step::To(next) => next,
-                Step::Violates(what, next) => return Ok(Some(tree.trail(state, chosen, next, what, true))),
+                Step::Violates(what, next) => {
+                    return Ok(Some(tree.trail(state, chosen, next, what, true)));
+                }
             };
             self.walks += u64::from(depth == start);
             self.depth = self.depth.max(depth + 1);
@@ -178,7 +225,11 @@ impl<'w, 'm> Walker<'w, 'm> {
             }
         };
         for spec in &self.due[k].1 {
-            if !self.judge.claim_holds(self.stepper, *spec, (row, Some(&next)), firsts).map_err(|why| Halt::Spec(*spec, why))? {
+            if !self
+                .judge
+                .claim_holds(self.stepper, *spec, (row, Some(&next)), firsts)
+                .map_err(|why| Halt::Spec(*spec, why))?
+            {
                 return Ok(Step::Violates(Broken::Spec(*spec), Some(next)));
             }
         }
@@ -192,15 +243,24 @@ impl<'w, 'm> Walker<'w, 'm> {
             return Ok(None);
         }
         for spec in &due.specs {
-            if !self.judge.claim_holds(self.stepper, *spec, (row, None), firsts).map_err(|why| Halt::Spec(*spec, why))? {
+            if !self
+                .judge
+                .claim_holds(self.stepper, *spec, (row, None), firsts)
+                .map_err(|why| Halt::Spec(*spec, why))?
+            {
                 return Ok(Some(Broken::Spec(*spec)));
             }
         }
         Ok(None)
     }
 
-    /// The run as a path of canonical states. The caller makes it concrete again, which derives every round anew from the predicates.
-    fn as_exploration(&mut self, inputs: &[Datum], mut trail: Trail) -> Result<Option<Explored>, Halt> {
+    /// The run as a path of canonical states. The caller makes it concrete again, which derives
+    /// every round anew from the predicates.
+    fn as_exploration(
+        &mut self,
+        inputs: &[Datum],
+        mut trail: Trail,
+    ) -> Result<Option<Explored>, Halt> {
         let Some(mut explored) = self.start(inputs)? else { return Ok(None) };
         let step_to = if trail.of_step { trail.rows.pop() } else { None };
         let mut state = 0;
@@ -219,11 +279,26 @@ impl<'w, 'm> Walker<'w, 'm> {
 
 impl Tree {
     /// The run to `state`, and one more move.
-    fn trail(&self, state: usize, last: Move, next: Option<Vec<u32>>, what: Broken, in_step: bool) -> Trail {
-        let ancestors = std::iter::successors(Some(state), |at| Some(self.explored.parents[*at] as usize)).take_while(|at| *at != 0);
-        let mut moves: Vec<Move> = [last].into_iter().chain(ancestors.map(|at| self.edges[at].1.clone())).collect();
+    fn trail(
+        &self,
+        state: usize,
+        last: Move,
+        next: Option<Vec<u32>>,
+        what: Broken,
+        in_step: bool,
+    ) -> Trail {
+        let ancestors =
+            std::iter::successors(Some(state), |at| Some(self.explored.parents[*at] as usize))
+                .take_while(|at| *at != 0);
+        let mut moves: Vec<Move> =
+            [last].into_iter().chain(ancestors.map(|at| self.edges[at].1.clone())).collect();
         moves.reverse();
         let of_step = in_step && next.is_some();
-        Trail { what, of_step, rows: self.explored.path(state).into_iter().chain(next).collect(), moves }
+        Trail {
+            what,
+            of_step,
+            rows: self.explored.path(state).into_iter().chain(next).collect(),
+            moves,
+        }
     }
 }

@@ -1,9 +1,11 @@
 //! Counts the work of a search, so that its budget ends at the same point on every machine.
 //!
-//! One unit is about a nanosecond of a release build. The engine spends a fixed amount whenever a loop polls its signals, and
-//! [`Metered`] spends an amount for each call of the algorithm that grows with the size of the values, and of the formula.
+//! One unit is about a nanosecond of a release build. The engine spends a fixed amount whenever a
+//! loop polls its signals, and [`Metered`] spends an amount for each call of the algorithm that
+//! grows with the size of the values, and of the formula.
 //!
-//! Example: `update` costs about twice as much on a state with two logs of four entries as on a state with three scalars.
+//! Example: `update` costs about twice as much on a state with two logs of four entries as on a
+//! state with three scalars.
 
 use heardof_core::ir::Algorithm;
 use heardof_core::machine::{Interpreted, Machine, Moment, Stuck, Subject};
@@ -22,7 +24,8 @@ pub(crate) const POLL: u64 = 250;
 /// One call of the algorithm or its specification.
 pub(crate) const CALL: u64 = 1_000;
 
-/// Extending a partial heard-of assignment by one process, under a predicate that relates processes.
+/// Extending a partial heard-of assignment by one process, under a predicate that relates
+/// processes.
 pub(crate) const COMBINATION: u64 = 300;
 
 /// One scalar or container in the arguments of a call.
@@ -85,10 +88,19 @@ pub(crate) struct Metered<'a> {
 
 impl<'a> Metered<'a> {
     /// For systems of `n` processes. `text` is the algorithm of `machine`.
-    pub(crate) fn new(machine: &'a dyn Machine, text: &Interpreted, n: usize, meter: &'a Meter) -> Self {
+    pub(crate) fn new(
+        machine: &'a dyn Machine,
+        text: &Interpreted,
+        n: usize,
+        meter: &'a Meter,
+    ) -> Self {
         let formulas = text.program().map_or(vec![], |program| {
             let (typed, mut helpers) = (program.typed(), vec![]);
-            typed.specs.iter().map(|spec| OPERATION * operations(typed, &spec.function, n as u64, &mut helpers)).collect()
+            typed
+                .specs
+                .iter()
+                .map(|spec| OPERATION * operations(typed, &spec.function, n as u64, &mut helpers))
+                .collect()
         });
         Metered { machine, meter, formulas }
     }
@@ -98,7 +110,10 @@ impl<'a> Metered<'a> {
     }
 }
 
-#[deny(clippy::missing_trait_methods, reason = "a default method would hide that of the wrapped machine")]
+#[deny(
+    clippy::missing_trait_methods,
+    reason = "a default method would hide that of the wrapped machine"
+)]
 impl Machine for Metered<'_> {
     fn algorithm(&self) -> &Algorithm {
         self.machine.algorithm()
@@ -122,32 +137,59 @@ impl Machine for Metered<'_> {
         self.call([state]);
         self.machine.send(k, state, at)
     }
-    fn update(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Datum, Stuck> {
+    fn update(
+        &self,
+        k: usize,
+        state: &Datum,
+        mailbox: &Mailbox<Datum>,
+        at: &Moment<'_>,
+    ) -> Result<Datum, Stuck> {
         self.call(mailbox.iter().map(|(_, message)| message).chain([state]));
         self.machine.update(k, state, mailbox, at)
     }
-    fn ready(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Progress, Stuck> {
+    fn ready(
+        &self,
+        k: usize,
+        state: &Datum,
+        mailbox: &Mailbox<Datum>,
+        at: &Moment<'_>,
+    ) -> Result<Progress, Stuck> {
         self.call(mailbox.iter().map(|(_, message)| message));
         self.machine.ready(k, state, mailbox, at)
     }
     fn holds(&self, spec: usize, of: Subject<'_>) -> Result<bool, Stuck> {
         self.meter.spend(self.formulas.get(spec).copied().unwrap_or(0));
         match of {
-            Subject::State(system) | Subject::StateHeard(system, _) | Subject::Step(_, system) => self.call(&system.now),
+            Subject::State(system) | Subject::StateHeard(system, _) | Subject::Step(_, system) => {
+                self.call(&system.now)
+            }
             Subject::Heard(_) | Subject::HeardTwice(..) | Subject::Size(..) => self.call([]),
         }
         self.machine.holds(spec, of)
     }
 }
 
-/// The operations of `function` if every quantifier visits all `n` processes. `known` has the result for the helpers so far.
-fn operations<'t>(typed: &'t Typed, function: &'t Function, n: u64, known: &mut Vec<(&'t Function, u64)>) -> u64 {
+/// The operations of `function` if every quantifier visits all `n` processes. `known` has the
+/// result for the helpers so far.
+fn operations<'t>(
+    typed: &'t Typed,
+    function: &'t Function,
+    n: u64,
+    known: &mut Vec<(&'t Function, u64)>,
+) -> u64 {
     fn of<'t>(typed: &'t Typed, e: &Expr, n: u64, known: &mut Vec<(&'t Function, u64)>) -> u64 {
         let inner: u64 = e.children().into_iter().map(|child| of(typed, child, n, known)).sum();
         let all = match &e.node {
             Node::Call(callee, _) => inner + operations(typed, typed.function(*callee), n, known),
             Node::Builtin(op, args) if op.effects().contains(Effects::QUANTIFIES) => {
-                inner * n.pow(args.iter().filter_map(Expr::closure).map(|closure| closure.params.len() as u32).max().unwrap_or(0))
+                inner
+                    * n.pow(
+                        args.iter()
+                            .filter_map(Expr::closure)
+                            .map(|closure| closure.params.len() as u32)
+                            .max()
+                            .unwrap_or(0),
+                    )
             }
             // Collections mostly have about as many elements as there are processes.
             Node::For(_) | Node::Builtin(Builtin::Consumer(_), _) => inner * n,
@@ -165,7 +207,9 @@ fn operations<'t>(typed: &'t Typed, function: &'t Function, n: u64, known: &mut 
 
 fn nodes(value: &Datum) -> u64 {
     1 + match value {
-        Datum::Tuple(items) | Datum::Struct(_, _, items) | Datum::Variant(_, _, _, items) => items.iter().map(nodes).sum(),
+        Datum::Tuple(items) | Datum::Struct(_, _, items) | Datum::Variant(_, _, _, items) => {
+            items.iter().map(nodes).sum()
+        }
         Datum::Option(Some(item)) => nodes(item),
         Datum::Set(items) => items.iter().map(nodes).sum(),
         Datum::Map(items) => items.iter().map(|(key, item)| nodes(key) + nodes(item)).sum(),

@@ -1,11 +1,14 @@
-//! The checker against its brute-force twin: the same states, the same assignments, the same verdicts, with renaming and without.
+//! The checker against its brute-force twin: the same states, the same assignments, the same
+//! verdicts, with renaming and without.
 
 #[path = "faults/mod.rs"]
 mod faults;
 
 use crate::sketch::{BASE, Sketch};
 use crate::twin::{Twin, VALUES, World, inputs, parameters};
-use heardof_algorithms::{BenOr, FloodMin, LastVoting, OneThirdRule, TwoPhaseCommit, UniformVoting};
+use heardof_algorithms::{
+    BenOr, FloodMin, LastVoting, OneThirdRule, TwoPhaseCommit, UniformVoting,
+};
 use heardof_check::mutants::generate;
 use heardof_check::{Options, Report, Values, check, induction};
 use heardof_core::ir::sorts::infer;
@@ -30,8 +33,13 @@ fn native<P: Described>() -> Box<dyn Machine> {
 }
 
 fn cases() -> Vec<Case> {
-    let case =
-        |machine, counts_rounds, keeps_kernel, first_belongs, phases| Case { machine, counts_rounds, keeps_kernel, first_belongs, phases };
+    let case = |machine, counts_rounds, keeps_kernel, first_belongs, phases| Case {
+        machine,
+        counts_rounds,
+        keeps_kernel,
+        first_belongs,
+        phases,
+    };
     vec![
         case(native::<OneThirdRule<u8>>(), false, false, false, 1),
         case(native::<LastVoting<u8>>(), true, false, false, 2),
@@ -43,7 +51,15 @@ fn cases() -> Vec<Case> {
 }
 
 fn options(n: usize, phases: usize, reduce: bool, liveness: bool) -> Options {
-    Options { n: Some(n..=n), values: Values::Fixed(2), phases: Some(phases), reduce, liveness, threads: 1, ..Options::default() }
+    Options {
+        n: Some(n..=n),
+        values: Values::Fixed(2),
+        phases: Some(phases),
+        reduce,
+        liveness,
+        threads: 1,
+        ..Options::default()
+    }
 }
 
 fn run(machine: &dyn Machine, options: &Options) -> Result<Report, String> {
@@ -51,7 +67,12 @@ fn run(machine: &dyn Machine, options: &Options) -> Result<Report, String> {
 }
 
 fn names(report: &Report, kinds: &[&str]) -> BTreeSet<String> {
-    report.violations.iter().filter(|v| kinds.contains(&v.kind)).map(|v| v.property.clone()).collect()
+    report
+        .violations
+        .iter()
+        .filter(|v| kinds.contains(&v.kind))
+        .map(|v| v.property.clone())
+        .collect()
 }
 
 /// Whether rounds matter in a mutant although they do not in the original.
@@ -66,19 +87,29 @@ impl Case {
     }
 
     /// One for each set of Byzantine processes, with its first worlds.
-    fn starts<'a>(&'a self, machine: &'a dyn Machine, n: usize, parameters: &'a Datum) -> Vec<(Twin<'a>, Vec<World>)> {
+    fn starts<'a>(
+        &'a self,
+        machine: &'a dyn Machine,
+        n: usize,
+        parameters: &'a Datum,
+    ) -> Vec<(Twin<'a>, Vec<World>)> {
         let at_most = match machine.faults(parameters) {
             Ok(Faults::Byzantine { at_most }) => at_most,
             _ => 0,
         };
         let sets = (0..(1usize << n) - 1).filter(|set| set.count_ones() as usize <= at_most);
         let byzantine = sets.map(|set| (0..n).filter(|p| set >> p & 1 == 1).collect::<Vec<_>>());
-        let twins = byzantine.map(|byzantine| Twin { byzantine, ..self.twin(machine, n, parameters) });
+        let twins =
+            byzantine.map(|byzantine| Twin { byzantine, ..self.twin(machine, n, parameters) });
         let all = inputs(machine.algorithm(), n, VALUES);
         // Byzantine processes have no input: one stands for all.
-        let one = |twin: &Twin<'_>, inputs: &&Vec<Datum>| twin.byzantine.iter().all(|p| inputs[*p] == all[0][*p]);
+        let one = |twin: &Twin<'_>, inputs: &&Vec<Datum>| {
+            twin.byzantine.iter().all(|p| inputs[*p] == all[0][*p])
+        };
         twins
-            .map(|twin| (all.iter().filter(|x| one(&twin, x)).filter_map(|x| twin.start(x)).collect(), twin))
+            .map(|twin| {
+                (all.iter().filter(|x| one(&twin, x)).filter_map(|x| twin.start(x)).collect(), twin)
+            })
             .map(|(w, t)| (t, w))
             .collect()
     }
@@ -91,20 +122,41 @@ impl Case {
         }
         let first = round / a.rounds.len();
         let phases = if self.counts_rounds { self.phases } else { first + 1 };
-        (first..phases).map(|k| self.machine.coordinator(Phase::new(k), n, parameters).expect("a coordinator").index()).collect()
+        (first..phases)
+            .map(|k| {
+                self.machine
+                    .coordinator(Phase::new(k), n, parameters)
+                    .expect("a coordinator")
+                    .index()
+            })
+            .collect()
     }
 
-    /// The same representative for all worlds that differ only by a renaming that the algorithm cannot observe.
-    fn orbit(&self, n: usize, parameters: &Datum, w: &World) -> (Vec<(Datum, Datum, bool)>, Vec<Datum>, usize) {
+    /// The same representative for all worlds that differ only by a renaming that the algorithm
+    /// cannot observe.
+    fn orbit(
+        &self,
+        n: usize,
+        parameters: &Datum,
+        w: &World,
+    ) -> (Vec<(Datum, Datum, bool)>, Vec<Datum>, usize) {
         let leaders = self.leaders(n, parameters, w.round);
         let first = |p: usize| if self.first_belongs { w.first[p].clone() } else { Datum::Unit };
-        let mut rows: Vec<_> = (0..n).filter(|p| leaders.contains(p)).map(|p| (w.now[p].clone(), first(p), w.kernel[p])).collect();
-        let mut free: Vec<_> = (0..n).filter(|p| !leaders.contains(p)).map(|p| (w.now[p].clone(), first(p), w.kernel[p])).collect();
+        let mut rows: Vec<_> = (0..n)
+            .filter(|p| leaders.contains(p))
+            .map(|p| (w.now[p].clone(), first(p), w.kernel[p]))
+            .collect();
+        let mut free: Vec<_> = (0..n)
+            .filter(|p| !leaders.contains(p))
+            .map(|p| (w.now[p].clone(), first(p), w.kernel[p]))
+            .collect();
         free.sort();
         rows.extend(free);
         let at_start = self.leaders(n, parameters, 0);
-        let mut firsts: Vec<Datum> = (0..n).filter(|p| at_start.contains(p)).map(|p| w.first[p].clone()).collect();
-        let mut others: Vec<Datum> = (0..n).filter(|p| !at_start.contains(p)).map(|p| w.first[p].clone()).collect();
+        let mut firsts: Vec<Datum> =
+            (0..n).filter(|p| at_start.contains(p)).map(|p| w.first[p].clone()).collect();
+        let mut others: Vec<Datum> =
+            (0..n).filter(|p| !at_start.contains(p)).map(|p| w.first[p].clone()).collect();
         others.sort();
         firsts.extend(others);
         (rows, firsts, w.round)
@@ -125,13 +177,27 @@ fn states_and_assignments_are_those_of_brute_force() {
             for d in parameters(machine, n, 2, case.phases) {
                 let twin = case.twin(machine, n, &d);
                 let (mut worlds, mut assignments, mut orbits) = (0, 0, BTreeSet::new());
-                for reached in inputs(machine.algorithm(), n, 2).iter().filter_map(|x| twin.start(x)).map(|w| twin.reach(w)) {
-                    assert!(reached.violated.is_empty() && !reached.stuck, "{name} n={n}: {:?}", reached.violated);
+                for reached in inputs(machine.algorithm(), n, 2)
+                    .iter()
+                    .filter_map(|x| twin.start(x))
+                    .map(|w| twin.reach(w))
+                {
+                    assert!(
+                        reached.violated.is_empty() && !reached.stuck,
+                        "{name} n={n}: {:?}",
+                        reached.violated
+                    );
                     worlds += reached.worlds.len() as u64;
                     assignments += reached.assignments;
                     orbits.extend(reached.worlds.iter().map(|w| case.orbit(n, &d, w)));
                 }
-                let figures = |report: &Report| report.figures.iter().find(|f| f.parameters == d).map(|f| (f.states, f.assignments));
+                let figures = |report: &Report| {
+                    report
+                        .figures
+                        .iter()
+                        .find(|f| f.parameters == d)
+                        .map(|f| (f.states, f.assignments))
+                };
                 assert_eq!(figures(&plain), Some((worlds, assignments)), "{name} n={n} {d}");
                 if let Some((states, _)) = figures(&reduced) {
                     assert_eq!(states, orbits.len() as u64, "{name} n={n} {d}, renamed");
@@ -141,12 +207,21 @@ fn states_and_assignments_are_those_of_brute_force() {
     }
 }
 
-/// What the twin finds: names of what is violated, whether a step is stuck, and what liveness says if all that holds.
-fn verdict(case: &Case, machine: &dyn Machine, n: usize, liveness: bool) -> (BTreeSet<String>, bool, BTreeSet<String>) {
-    let (mut violated, mut stuck, mut failed, mut possible, mut looked) = (BTreeSet::new(), false, BTreeSet::new(), false, false);
+/// What the twin finds: names of what is violated, whether a step is stuck, and what liveness says
+/// if all that holds.
+fn verdict(
+    case: &Case,
+    machine: &dyn Machine,
+    n: usize,
+    liveness: bool,
+) -> (BTreeSet<String>, bool, BTreeSet<String>) {
+    let (mut violated, mut stuck, mut failed, mut possible, mut looked) =
+        (BTreeSet::new(), false, BTreeSet::new(), false, false);
     for d in parameters(machine, n, 2, case.phases) {
         let starts = case.starts(machine, n, &d);
-        for (twin, w) in starts.iter().flat_map(|(twin, worlds)| worlds.iter().map(move |w| (twin, w.clone()))) {
+        for (twin, w) in
+            starts.iter().flat_map(|(twin, worlds)| worlds.iter().map(move |w| (twin, w.clone())))
+        {
             let reached = twin.reach(w);
             let safe = reached.violated.is_empty() && !reached.stuck;
             (violated, stuck) = (&violated | &reached.violated, stuck || reached.stuck);
@@ -177,24 +252,42 @@ fn compare(case: &Case, machine: &dyn Machine, n: usize, liveness: bool) -> Vec<
         };
         for violation in &report.violations {
             if let Err(error) = violation.run.replay(machine) {
-                differences.push(format!("reduce={reduce}: the run for {} does not replay: {error}", violation.property));
+                differences.push(format!(
+                    "reduce={reduce}: the run for {} does not replay: {error}",
+                    violation.property
+                ));
             }
         }
-        let found = (names(&report, &["property", "invariant"]), report.violations.iter().any(|v| v.kind == "stuck"));
+        let found = (
+            names(&report, &["property", "invariant"]),
+            report.violations.iter().any(|v| v.kind == "stuck"),
+        );
         // Beyond a stuck step the two need not look at the same states.
         if stuck != found.1 || (!stuck && violated != found.0) {
-            differences.push(format!("reduce={reduce}: the twin finds {violated:?}, stuck {stuck}; the checker {found:?}"));
+            differences.push(format!(
+                "reduce={reduce}: the twin finds {violated:?}, stuck {stuck}; the checker \
+                 {found:?}"
+            ));
         }
         let alive = report.violations.iter().all(|v| !["liveness", "vacuous"].contains(&v.kind));
         if liveness && !stuck && alive != failed.is_empty() {
             let found: Vec<_> = report.violations.iter().map(|v| &v.explanation).collect();
-            differences.push(format!("reduce={reduce}: liveness: the twin finds {failed:?}; the checker {found:?}"));
+            differences.push(format!(
+                "reduce={reduce}: liveness: the twin finds {failed:?}; the checker {found:?}"
+            ));
         }
-        let but_termination =
-            |names: &BTreeSet<String>| names.iter().filter(|n| *n != "termination" && *n != "vacuous").cloned().collect::<BTreeSet<_>>();
+        let but_termination = |names: &BTreeSet<String>| {
+            names
+                .iter()
+                .filter(|n| *n != "termination" && *n != "vacuous")
+                .cloned()
+                .collect::<BTreeSet<_>>()
+        };
         let found = but_termination(&names(&report, &["liveness"]));
         if liveness && !stuck && found != but_termination(&failed) {
-            differences.push(format!("reduce={reduce}: ladder: the twin finds {failed:?}; the checker {found:?}"));
+            differences.push(format!(
+                "reduce={reduce}: ladder: the twin finds {failed:?}; the checker {found:?}"
+            ));
         }
     }
     differences
@@ -204,12 +297,18 @@ fn compare(case: &Case, machine: &dyn Machine, n: usize, liveness: bool) -> Vec<
 fn liveness_is_that_of_brute_force() {
     for case in cases() {
         for n in 1..=2 {
-            assert_eq!(compare(&case, &*case.machine, n, true), Vec::<String>::new(), "{} n={n}", case.machine.algorithm().name);
+            assert_eq!(
+                compare(&case, &*case.machine, n, true),
+                Vec::<String>::new(),
+                "{} n={n}",
+                case.machine.algorithm().name
+            );
         }
     }
 }
 
-/// Of LastVoting's mutants one in so many is compared: its two phases of four rounds are slow by brute force.
+/// Of LastVoting's mutants one in so many is compared: its two phases of four rounds are slow by
+/// brute force.
 const LAST_VOTING_STRIDE: usize = 4;
 
 #[test]
@@ -218,13 +317,19 @@ fn verdicts_on_mutants_are_those_of_brute_force() {
     for mut case in cases() {
         let algorithm: Algorithm = case.machine.algorithm().clone();
         let (counts_rounds, phases) = (case.counts_rounds, case.phases);
-        for mutant in generate(&algorithm).into_iter().step_by(if algorithm.name == "last_voting" { LAST_VOTING_STRIDE } else { 1 }) {
+        for mutant in generate(&algorithm).into_iter().step_by(if algorithm.name == "last_voting" {
+            LAST_VOTING_STRIDE
+        } else {
+            1
+        }) {
             let mut mutated = mutant.algorithm;
-            // The twin runs in lock-step and does not model `ready`, which blocks for ever if a mutant sends nothing.
+            // The twin runs in lock-step and does not model `ready`, which blocks for ever if a
+            // mutant sends nothing.
             mutated.rounds.iter_mut().for_each(|round| round.ready = None);
             let machine = Interpreted::new(mutated);
             let more = rounds_matter(&mutant.id) && !counts_rounds;
-            (case.counts_rounds, case.phases) = if more { (true, 2) } else { (counts_rounds, phases) };
+            (case.counts_rounds, case.phases) =
+                if more { (true, 2) } else { (counts_rounds, phases) };
             for difference in compare(&case, &machine, 2, true) {
                 all.push(format!("{} {}: {difference}", algorithm.name, mutant.id));
             }
@@ -250,11 +355,19 @@ fn with(mut a: Algorithm, kind: SpecKind, text: &str) -> Algorithm {
         (_, 1) => Speaks::State,
         _ => Speaks::Step,
     };
-    a.specs.push(SpecText { name: function.name.clone(), kind, speaks, problem: None, doc: String::new(), function });
+    a.specs.push(SpecText {
+        name: function.name.clone(),
+        kind,
+        speaks,
+        problem: None,
+        doc: String::new(),
+        function,
+    });
     a
 }
 
-/// One round in which every process broadcasts its vote and adopts that of the manager, which is not called coordinator.
+/// One round in which every process broadcasts its vote and adopts that of the manager, which is
+/// not called coordinator.
 fn led_by_parameter(update: &str) -> Algorithm {
     let mut a = described::<TwoPhaseCommit>();
     a.coordinator = None;
@@ -263,27 +376,32 @@ fn led_by_parameter(update: &str) -> Algorithm {
     a.rounds[0].update = function(update);
     a.rounds[0].ready = None;
     a.specs.retain(|s| ["agreement", "irrevocability"].contains(&s.name.as_str()));
-    let unanimous = "(fn unanimous (s) (call implies (field (index s (field (method parameters s) manager)) vote) \
-                     (method forall s (lam (i) (field (index s i) vote)))))";
+    let unanimous = "(fn unanimous (s) (call implies (field (index s (field (method parameters s) \
+                     manager)) vote) (method forall s (lam (i) (field (index s i) vote)))))";
     let a = with(a, SpecKind::Property, unanimous);
-    let text = "(fn of_the_manager (s) (method forall s (lam (i) (call implies (method is_some (field (index s i) decision)) \
-                (method is (field (index s i) decision) (field (index s (field (method parameters s) manager)) vote))))))";
+    let text = "(fn of_the_manager (s) (method forall s (lam (i) (call implies (method is_some \
+                (field (index s i) decision)) (method is (field (index s i) decision) (field \
+                (index s (field (method parameters s) manager)) vote))))))";
     with(a, SpecKind::Property, text)
 }
 
-/// Only a process that starts with `false` may abort: a property of a process and its initial state. The local state forgets it.
+/// Only a process that starts with `false` may abort: a property of a process and its initial
+/// state. The local state forgets it.
 fn remembering(property: &str) -> Algorithm {
     let mut a = described::<TwoPhaseCommit>();
     a.coordinator = None;
     a.rounds.truncate(2);
     let some = "(op && (op > (method len mailbox) 0) (method is_none (field p decision)))";
-    let commit = "(block (set (field p vote) false) (set (field p decision) (variant Some ((0 true)))))";
+    let commit =
+        "(block (set (field p vote) false) (set (field p decision) (variant Some ((0 true)))))";
     let abort = "(set (field p decision) (variant Some ((0 false))))";
-    let steps = [(some.to_string(), commit), (format!("(op && {some} (not (field p vote)))"), abort)];
+    let steps =
+        [(some.to_string(), commit), (format!("(op && {some} (not (field p vote)))"), abort)];
     for (round, (condition, step)) in a.rounds.iter_mut().zip(steps) {
         round.message = Sort::Bool;
         round.send = function("(fn send (p ctx) (call broadcast (field p vote)))");
-        round.update = function(&format!("(fn update (p mailbox ctx) (if {condition} {step} (unit)))"));
+        round.update =
+            function(&format!("(fn update (p mailbox ctx) (if {condition} {step} (unit)))"));
         round.ready = None;
     }
     a.specs.clear();
@@ -298,32 +416,49 @@ fn traps() -> Vec<(&'static str, Algorithm, bool, bool, usize)> {
     let x = |i: &str| format!("(field (index s {i}) x)");
     let from_manager = |name: &str| {
         format!(
-            "(fn update (p mailbox ctx) (if (letc (pv Some ((0 v))) (method from mailbox {name})) (set (field p decision) (variant Some ((0 v)))) (unit)))"
+            "(fn update (p mailbox ctx) (if (letc (pv Some ((0 v))) (method from mailbox {name})) \
+             (set (field p decision) (variant Some ((0 v)))) (unit)))"
         )
     };
     let manager = "(field (method parameters ctx) manager)";
-    let by_eq = "(method exists s (lam (j) (op && (op == i j) (call implies (field (method initially s j) vote) {}))))";
-    let by_set = "(method exists s (lam (j) (op && (method contains (method set s (lam (k) (op == k i))) j) \
-                  (call implies (field (method initially s j) vote) {}))))";
+    let by_eq = "(method exists s (lam (j) (op && (op == i j) (call implies (field (method \
+                 initially s j) vote) {}))))";
+    let by_set = "(method exists s (lam (j) (op && (method contains (method set s (lam (k) (op == \
+                  k i))) j) (call implies (field (method initially s j) vote) {}))))";
     let by_helper = "(call implies (call voted s i) {})";
     let not_aborted = "(op != (field (index s i) decision) (variant Some ((0 false))))";
     let linked = |how: &str| remembering(&how.replace("{}", not_aborted));
     let led_at_the_end = "(fn led_at_the_end (s) (call implies (method is_first (method phase s)) \
-        (method is_none (field (index s (method coordinator s)) decision))))";
+                          (method is_none (field (index s (method coordinator s)) decision))))";
     let led = "(fn led (s) (op == (field (index s (method coordinator s)) ready) false))";
-    let unled = "(fn unled (s) (call implies (op == (method number (method phase s)) 1) \
-        (method is_none (field (index s (method coordinator s)) decision))))";
+    let unled = "(fn unled (s) (call implies (op == (method number (method phase s)) 1) (method \
+                 is_none (field (index s (method coordinator s)) decision))))";
     let related = format!(
-        "(fn related (s ho) (method forall_pairs ho (lam (p q) (op || (op == {} {}) (op == (method of ho p) (method of ho q))))))",
+        "(fn related (s ho) (method forall_pairs ho (lam (p q) (op || (op == {} {}) (op == \
+         (method of ho p) (method of ho q))))))",
         x("p"),
         x("q")
     );
-    let kernel = "(fn kernel (ho) (method forall_pairs ho (lam (p q) (op || (op == (method of ho p) (method of ho q)) \
-        (method is_subset (method of ho p) (method kernel_before ho))))))";
-    let heard_by_all = "(fn heard_by_all (ho) (op > (op * 2 (method len (method kernel ho))) (method n ho)))";
+    let kernel = "(fn kernel (ho) (method forall_pairs ho (lam (p q) (op || (op == (method of ho \
+                  p) (method of ho q)) (method is_subset (method of ho p) (method kernel_before \
+                  ho))))))";
+    let heard_by_all =
+        "(fn heard_by_all (ho) (op > (op * 2 (method len (method kernel ho))) (method n ho)))";
     vec![
-        ("a predicate on the kernel alone", with(described::<OneThirdRule<u8>>(), SpecKind::Safety, heard_by_all), false, false, 1),
-        ("a predicate on the kernel and one on each", with(described::<FloodMin<u8>>(), SpecKind::Safety, heard_by_all), true, true, 3),
+        (
+            "a predicate on the kernel alone",
+            with(described::<OneThirdRule<u8>>(), SpecKind::Safety, heard_by_all),
+            false,
+            false,
+            1,
+        ),
+        (
+            "a predicate on the kernel and one on each",
+            with(described::<FloodMin<u8>>(), SpecKind::Safety, heard_by_all),
+            true,
+            true,
+            3,
+        ),
         (
             "a predicate on the kernel and one on pairs",
             with(described::<UniformVoting<u8>>(), SpecKind::Safety, heard_by_all),
@@ -334,24 +469,61 @@ fn traps() -> Vec<(&'static str, Algorithm, bool, bool, usize)> {
         ("first and current state linked by ==", linked(by_eq), false, false, 1),
         ("first and current state linked by a set", linked(by_set), false, false, 1),
         ("first and current state linked by a helper", linked(by_helper), false, false, 1),
-        ("a process named by the parameters", led_by_parameter(&from_manager(manager)), false, false, 1),
+        (
+            "a process named by the parameters",
+            led_by_parameter(&from_manager(manager)),
+            false,
+            false,
+            1,
+        ),
         (
             "a predicate that names a process of the parameters",
             with(
                 led_by_parameter(&from_manager(manager)),
                 SpecKind::Safety,
-                "(fn heard (ho) (method contains (method of ho (field (method parameters ho) manager)) (field (method parameters ho) manager)))",
+                "(fn heard (ho) (method contains (method of ho (field (method parameters ho) \
+                 manager)) (field (method parameters ho) manager)))",
             ),
             false,
             false,
             1,
         ),
         ("its own message", led_by_parameter(&from_manager("(method id ctx)")), false, false, 1),
-        ("the coordinator after the last phase", with(described::<LastVoting<u8>>(), SpecKind::Property, unled), true, false, 1),
-        ("the coordinator in a property", with(described::<LastVoting<u8>>(), SpecKind::Property, led), true, false, 1),
-        ("the coordinator of the first phase", with(described::<LastVoting<u8>>(), SpecKind::Property, led_at_the_end), true, false, 1),
-        ("a predicate on pairs that reads the state", with(described::<OneThirdRule<u8>>(), SpecKind::Safety, &related), false, false, 1),
-        ("a predicate on pairs that reads the kernel", with(described::<FloodMin<u8>>(), SpecKind::Safety, kernel), true, true, 3),
+        (
+            "the coordinator after the last phase",
+            with(described::<LastVoting<u8>>(), SpecKind::Property, unled),
+            true,
+            false,
+            1,
+        ),
+        (
+            "the coordinator in a property",
+            with(described::<LastVoting<u8>>(), SpecKind::Property, led),
+            true,
+            false,
+            1,
+        ),
+        (
+            "the coordinator of the first phase",
+            with(described::<LastVoting<u8>>(), SpecKind::Property, led_at_the_end),
+            true,
+            false,
+            1,
+        ),
+        (
+            "a predicate on pairs that reads the state",
+            with(described::<OneThirdRule<u8>>(), SpecKind::Safety, &related),
+            false,
+            false,
+            1,
+        ),
+        (
+            "a predicate on pairs that reads the kernel",
+            with(described::<FloodMin<u8>>(), SpecKind::Safety, kernel),
+            true,
+            true,
+            3,
+        ),
     ]
 }
 
@@ -360,17 +532,37 @@ fn traps_are_seen() {
     let mut all = vec![];
     for (name, mut a, counts_rounds, keeps_kernel, phases) in traps() {
         infer(&mut a).expect(name);
-        let case = Case { machine: Box::new(Interpreted::new(a)), counts_rounds, keeps_kernel, first_belongs: false, phases };
+        let case = Case {
+            machine: Box::new(Interpreted::new(a)),
+            counts_rounds,
+            keeps_kernel,
+            first_belongs: false,
+            phases,
+        };
         for n in 1..=3 {
-            all.extend(compare(&case, &*case.machine, n, false).into_iter().map(|d| format!("{name}: n={n} {d}")));
+            all.extend(
+                compare(&case, &*case.machine, n, false)
+                    .into_iter()
+                    .map(|d| format!("{name}: n={n} {d}")),
+            );
             let plain = run(&*case.machine, &options(n, phases, false, false)).expect(name);
             for d in parameters(&*case.machine, n, 2, phases) {
                 let twin = case.twin(&*case.machine, n, &d);
-                let starts = inputs(case.machine.algorithm(), n, 2).into_iter().filter_map(|x| twin.start(&x));
-                let sums = starts.map(|w| twin.reach(w)).fold((0, 0), |(w, a), r| (w + r.worlds.len() as u64, a + r.assignments));
-                let found = plain.figures.iter().find(|f| f.parameters == d).map(|f| (f.states, f.assignments));
+                let starts = inputs(case.machine.algorithm(), n, 2)
+                    .into_iter()
+                    .filter_map(|x| twin.start(&x));
+                let sums = starts
+                    .map(|w| twin.reach(w))
+                    .fold((0, 0), |(w, a), r| (w + r.worlds.len() as u64, a + r.assignments));
+                let found = plain
+                    .figures
+                    .iter()
+                    .find(|f| f.parameters == d)
+                    .map(|f| (f.states, f.assignments));
                 if found != Some(sums) {
-                    all.push(format!("{name}: n={n} {d}: the twin counts {sums:?}, the checker {found:?}"));
+                    all.push(format!(
+                        "{name}: n={n} {d}: the twin counts {sums:?}, the checker {found:?}"
+                    ));
                 }
             }
         }
@@ -378,7 +570,8 @@ fn traps_are_seen() {
     assert!(all.is_empty(), "{}", all.join("\n"));
 }
 
-/// Each claim holds in the first states and fails in a later one that differs from them only in what a cache key could overlook.
+/// Each claim holds in the first states and fails in a later one that differs from them only in
+/// what a cache key could overlook.
 const OVERLOOKED: [(&str, &str); 13] = [
     ("s", "s.forall(|i| !s[i].done || s[i].full)"),
     ("s", "s.forall(|i| { let t = &s[i]; !t.done })"),
@@ -398,10 +591,12 @@ const OVERLOOKED: [(&str, &str); 13] = [
 #[test]
 fn cached_results_are_those_of_brute_force() {
     let claims = OVERLOOKED.iter().enumerate().map(|(k, (systems, body))| {
-        let parameters: Vec<String> = systems.split(", ").map(|name| format!("{name}: &System<Self>")).collect();
+        let parameters: Vec<String> =
+            systems.split(", ").map(|name| format!("{name}: &System<Self>")).collect();
         format!("#[property] pub fn claim_{k}({}) -> bool {{ {body} }}", parameters.join(", "))
     });
-    let claims = claims.collect::<Vec<_>>().join("\n") + "pub fn is_done(&self) -> bool { self.done }";
+    let claims =
+        claims.collect::<Vec<_>>().join("\n") + "pub fn is_done(&self) -> bool { self.done }";
     for predicate in [
         "true",
         "s.forall(|i| !s[i].done) || s.round() > 1",
@@ -409,38 +604,73 @@ fn cached_results_are_those_of_brute_force() {
         "ho.forall_pairs(|p, q| ho.of(p).contains(&q) || ho.of(q).contains(&p))",
         "s.count(|i| s[i].full) != 1 && ho.uniform()",
     ] {
-        let safety = format!("#[safety] pub fn network(s: &System<Self>, ho: &HeardOf<Self>) -> bool {{ {predicate} }}");
-        // With process ids in the state no two states are merged, so the reduced check has to count as the twin does.
+        let safety = format!(
+            "#[safety] pub fn network(s: &System<Self>, ho: &HeardOf<Self>) -> bool {{ \
+             {predicate} }}"
+        );
+        // With process ids in the state no two states are merged, so the reduced check has to count
+        // as the twin does.
         let sketch = Sketch {
             fields: ("pub full: bool, pub heard: Set<Pid>", "full: false, heard: Set::new()"),
-            update: "p.done = p.done || p.full; p.full = mailbox.len() == ctx.n(); p.heard = mailbox.senders();",
+            update: "p.done = p.done || p.full; p.full = mailbox.len() == ctx.n(); p.heard = \
+                     mailbox.senders();",
             specs: &[&claims, &safety],
             ..BASE
         };
-        let case = Case { machine: Box::new(sketch.machine()), counts_rounds: true, keeps_kernel: true, first_belongs: false, phases: 3 };
+        let case = Case {
+            machine: Box::new(sketch.machine()),
+            counts_rounds: true,
+            keeps_kernel: true,
+            first_belongs: false,
+            phases: 3,
+        };
         let (machine, n) = (&*case.machine, 2);
         assert_eq!(compare(&case, machine, n, false), Vec::<String>::new(), "{predicate}");
         let twin = case.twin(machine, n, &Datum::Unit);
-        let reached = twin.reach(twin.start(&[Datum::Unit, Datum::Unit]).expect("there is no `#[initial]`"));
-        let figures = &run(machine, &options(n, case.phases, true, false)).expect(predicate).figures[0];
-        assert_eq!((figures.states, figures.assignments), (reached.worlds.len() as u64, reached.assignments), "{predicate}");
-        assert!(predicate != "true" || reached.violated.len() == OVERLOOKED.len(), "{:?}", reached.violated);
+        let reached =
+            twin.reach(twin.start(&[Datum::Unit, Datum::Unit]).expect("there is no `#[initial]`"));
+        let figures =
+            &run(machine, &options(n, case.phases, true, false)).expect(predicate).figures[0];
+        assert_eq!(
+            (figures.states, figures.assignments),
+            (reached.worlds.len() as u64, reached.assignments),
+            "{predicate}"
+        );
+        assert!(
+            predicate != "true" || reached.violated.len() == OVERLOOKED.len(),
+            "{:?}",
+            reached.violated
+        );
     }
 }
 
 #[test]
 fn a_coordinator_that_does_not_exist_matters_only_if_its_state_is_read() {
     let process = "fn coordinator(phase: Phase, n: usize, _p: &()) -> Pid { phase.rotate(n + 3) }";
-    let led = "#[property] pub fn led(s: &System<Self>) -> bool { s.forall(|i| !s[i].done || s[s.coordinator()].done) }";
-    let result = |update| run(&Sketch { process, update, specs: &[led], ..BASE }.machine(), &options(1, 4, true, false));
+    let led = "#[property] pub fn led(s: &System<Self>) -> bool { s.forall(|i| !s[i].done || \
+               s[s.coordinator()].done) }";
+    let result = |update| {
+        run(
+            &Sketch { process, update, specs: &[led], ..BASE }.machine(),
+            &options(1, 4, true, false),
+        )
+    };
     assert!(result("").is_ok_and(|report| report.holds()));
-    let violations = result("p.done = true;").expect("a panic of a property is a violation").violations;
-    assert!(violations.iter().any(|found| found.kind == "stuck" && found.explanation.contains("there is no process p1")), "{violations:?}");
+    let violations =
+        result("p.done = true;").expect("a panic of a property is a violation").violations;
+    assert!(
+        violations
+            .iter()
+            .any(|found| found.kind == "stuck"
+                && found.explanation.contains("there is no process p1")),
+        "{violations:?}"
+    );
 }
 
 /// The text with one invariant left out, each in turn; and whole.
 fn with_fewer_invariants(a: &Algorithm) -> Vec<(String, Algorithm)> {
-    let invariants = (0..a.specs.len()).filter(|k| matches!(a.specs[*k].kind, SpecKind::Invariant(_)));
+    let invariants =
+        (0..a.specs.len()).filter(|k| matches!(a.specs[*k].kind, SpecKind::Invariant(_)));
     let without = |k: usize| {
         let mut fewer = a.clone();
         let spec = fewer.specs.remove(k);
@@ -463,12 +693,21 @@ fn induction_is_that_of_brute_force() {
                 .map(|d| case.twin(&machine, 2, d).induction(2))
                 .fold(BTreeSet::new(), |x, y| &x | &y);
             for reduce in [false, true] {
-                let found = induction(&machine, &options(2, case.phases, reduce, false), &|_, _| {}).expect(&name);
-                let about_safety =
-                    |property: &String| a.spec(property).is_some_and(|s| matches!(s.kind, SpecKind::Invariant(_) | SpecKind::Property));
-                let found: BTreeSet<String> = found.violations.into_iter().map(|v| v.property).filter(about_safety).collect();
+                let found =
+                    induction(&machine, &options(2, case.phases, reduce, false), &|_, _| {})
+                        .expect(&name);
+                let about_safety = |property: &String| {
+                    a.spec(property).is_some_and(|s| {
+                        matches!(s.kind, SpecKind::Invariant(_) | SpecKind::Property)
+                    })
+                };
+                let found: BTreeSet<String> =
+                    found.violations.into_iter().map(|v| v.property).filter(about_safety).collect();
                 if found != expected {
-                    all.push(format!("{name}: reduce={reduce}: the twin finds {expected:?}, the checker {found:?}"));
+                    all.push(format!(
+                        "{name}: reduce={reduce}: the twin finds {expected:?}, the checker \
+                         {found:?}"
+                    ));
                 }
             }
         }
@@ -476,15 +715,18 @@ fn induction_is_that_of_brute_force() {
     assert!(all.is_empty(), "{}", all.join("\n"));
 }
 
-/// Decides in the second of two good phases in a row, and starts again after a bad one; no stages say so.
+/// Decides in the second of two good phases in a row, and starts again after a bad one; no stages
+/// say so.
 fn forgetful() -> Algorithm {
     let mut a = described::<TwoPhaseCommit>();
     a.coordinator = None;
     a.rounds.drain(..2);
-    let steps = "(if (field p vote) (set (field p decision) (variant Some ((0 true)))) (set (field p vote) true))";
+    let steps = "(if (field p vote) (set (field p decision) (variant Some ((0 true)))) (set \
+                 (field p vote) true))";
     a.rounds[0].send = function("(fn send (p ctx) (call broadcast (field p vote)))");
     a.rounds[0].update = function(&format!(
-        "(fn update (p mailbox ctx) (if (op == (method len mailbox) (method n ctx)) {steps} (set (field p vote) false)))"
+        "(fn update (p mailbox ctx) (if (op == (method len mailbox) (method n ctx)) {steps} (set \
+         (field p vote) false)))"
     ));
     a.rounds[0].ready = None;
     a.specs.retain(|s| s.kind == SpecKind::Termination);
@@ -497,11 +739,21 @@ fn forgetful() -> Algorithm {
 #[test]
 fn good_phases_with_bad_ones_between_them_are_looked_at() {
     let machine = Box::new(Interpreted::new(forgetful()));
-    let case = Case { machine, counts_rounds: false, keeps_kernel: false, first_belongs: false, phases: 1 };
+    let case = Case {
+        machine,
+        counts_rounds: false,
+        keeps_kernel: false,
+        first_belongs: false,
+        phases: 1,
+    };
     for n in 1..=2 {
         assert_eq!(compare(&case, &*case.machine, n, true), Vec::<String>::new(), "n={n}");
         let report = run(&*case.machine, &options(n, 1, true, true)).expect("it can be checked");
-        assert_eq!(names(&report, &["liveness"]), BTreeSet::from(["termination".to_string()]), "n={n}");
+        assert_eq!(
+            names(&report, &["liveness"]),
+            BTreeSet::from(["termination".to_string()]),
+            "n={n}"
+        );
     }
 }
 
@@ -510,15 +762,35 @@ fn eventually_always_predicates_hold_between_good_phases() {
     let everybody = "(fn lasting (ho) (op == (method min_len ho) (method n ho)))";
     let somebody = "(fn lasting (ho) (op > (method min_len ho) 0))";
     // With one process the two predicates are the same.
-    for (lasting, n, terminates) in [(everybody, 2, true), (somebody, 1, true), (somebody, 2, false)] {
-        let mut a = with(forgetful(), SpecKind::Liveness { rounds: vec![], stage: Some(heardof_core::ir::EVENTUALLY_ALWAYS) }, lasting);
-        a = with(a, SpecKind::Progress { stage: 1, before: vec![] }, "(fn voted (s) (method forall s (lam (i) (field (index s i) vote))))");
-        let decided = "(fn decided (s) (method forall s (lam (i) (method is_some (field (index s i) decision)))))";
+    for (lasting, n, terminates) in
+        [(everybody, 2, true), (somebody, 1, true), (somebody, 2, false)]
+    {
+        let mut a = with(
+            forgetful(),
+            SpecKind::Liveness { rounds: vec![], stage: Some(heardof_core::ir::EVENTUALLY_ALWAYS) },
+            lasting,
+        );
+        a = with(
+            a,
+            SpecKind::Progress { stage: 1, before: vec![] },
+            "(fn voted (s) (method forall s (lam (i) (field (index s i) vote))))",
+        );
+        let decided = "(fn decided (s) (method forall s (lam (i) (method is_some (field (index s \
+                       i) decision)))))";
         a = with(a, SpecKind::Progress { stage: 2, before: vec![] }, decided);
         infer(&mut a).expect("the text has sorts");
-        let case =
-            Case { machine: Box::new(Interpreted::new(a)), counts_rounds: false, keeps_kernel: false, first_belongs: false, phases: 1 };
-        assert_eq!(compare(&case, &*case.machine, n, true), Vec::<String>::new(), "{lasting} n={n}");
+        let case = Case {
+            machine: Box::new(Interpreted::new(a)),
+            counts_rounds: false,
+            keeps_kernel: false,
+            first_belongs: false,
+            phases: 1,
+        };
+        assert_eq!(
+            compare(&case, &*case.machine, n, true),
+            Vec::<String>::new(),
+            "{lasting} n={n}"
+        );
         let report = run(&*case.machine, &options(n, 1, true, true)).expect("it can be checked");
         assert_eq!(names(&report, &["liveness"]).is_empty(), terminates, "{lasting} n={n}");
     }
@@ -527,15 +799,18 @@ fn eventually_always_predicates_hold_between_good_phases() {
 /// A false lemma is found in runs and by induction; of what is demanded it is no part.
 #[test]
 fn a_lemma_is_looked_at_in_every_step() {
-    let frozen = "(fn frozen (old new) (method forall new (lam (i) (op == (field (index old i) x) (field (index new i) x)))))";
+    let frozen = "(fn frozen (old new) (method forall new (lam (i) (op == (field (index old i) x) \
+                  (field (index new i) x)))))";
     let mut a = with(described::<OneThirdRule<u8>>(), SpecKind::Lemma { rounds: vec![] }, frozen);
     infer(&mut a).expect("the text has sorts");
     let machine = Interpreted::new(a);
     let expected = BTreeSet::from(["frozen".to_string()]);
     for (goals_only, expected) in [(false, &expected), (true, &BTreeSet::new())] {
-        let report = run(&machine, &Options { goals_only, ..options(2, 1, true, false) }).expect("it can be checked");
+        let report = run(&machine, &Options { goals_only, ..options(2, 1, true, false) })
+            .expect("it can be checked");
         assert_eq!(names(&report, &["lemma", "property", "invariant"]), *expected);
     }
-    let found = induction(&machine, &options(2, 1, true, false), &|_, _| {}).expect("it can be checked");
+    let found =
+        induction(&machine, &options(2, 1, true, false), &|_, _| {}).expect("it can be checked");
     assert_eq!(found.violations.into_iter().map(|v| v.property).collect::<BTreeSet<_>>(), expected);
 }

@@ -1,4 +1,5 @@
-//! What Byzantine processes forge: exactly the valid signatures and certificates, and the extreme numbers that a process calculates with.
+//! What Byzantine processes forge: exactly the valid signatures and certificates, and the extreme
+//! numbers that a process calculates with.
 
 use heardof_check::{CheckError, Options, Report, Values, check, induction, mutants};
 use heardof_core::machine::{Interpreted, Machine, Moment};
@@ -7,7 +8,8 @@ use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// An algorithm with one Byzantine process and the rounds `Sign` and `Show`. Only `Show` has messages.
+/// An algorithm with one Byzantine process and the rounds `Sign` and `Show`. Only `Show` has
+/// messages.
 #[derive(Clone, Copy)]
 struct Case {
     statement: &'static str,
@@ -20,8 +22,15 @@ struct Case {
     claim: &'static str,
 }
 
-const BASE: Case =
-    Case { statement: "u8", message: "Signed<u8>", sign: "", send: "silent()", update: "", halted: "false", claim: "s[i].seen.is_none()" };
+const BASE: Case = Case {
+    statement: "u8",
+    message: "Signed<u8>",
+    sign: "",
+    send: "silent()",
+    update: "",
+    halted: "false",
+    claim: "s[i].seen.is_none()",
+};
 
 impl Case {
     fn machine(&self) -> Interpreted {
@@ -30,11 +39,13 @@ impl Case {
             "use heardof::prelude::*;
             use heardof::signatures::{{Certificate, Signed, SigningKey}};
             #[derive(State)]
-            pub struct P {{ pub input: bool, pub key: SigningKey<{statement}>, pub own: Option<Signed<{statement}>>, pub seen: Option<u8> }}
+            pub struct P {{ pub input: bool, pub key: SigningKey<{statement}>, pub own: \
+             Option<Signed<{statement}>>, pub seen: Option<u8> }}
             #[process] impl Process for P {{
                 type Input = bool;
                 type Rounds = (Sign, Show);
-                fn init(input: bool, ctx: &Context) -> Self {{ Self {{ input, key: SigningKey::new(), own: None, seen: None }} }}
+                fn init(input: bool, ctx: &Context) -> Self {{ Self {{ input, key: \
+             SigningKey::new(), own: None, seen: None }} }}
                 fn faults(_: &()) -> Faults {{ Faults::Byzantine {{ at_most: 1 }} }}
                 fn halted(&self) -> bool {{ {halted} }}
             }}
@@ -50,11 +61,13 @@ impl Case {
                 fn send(p: &P, ctx: &Context) -> Outbox<{message}> {{ {send} }}
                 fn update(p: &mut P, mailbox: &Mailbox<{message}>, ctx: &Context) {{ {update} }}
             }}
-            #[spec] impl P {{ #[property] pub fn claim(s: &System<Self>) -> bool {{ s.forall(|i| {claim}) }} }}"
+            #[spec] impl P {{ #[property] pub fn claim(s: &System<Self>) -> bool {{ s.forall(|i| \
+             {claim}) }} }}"
         );
         let load = |_: &Path| Ok(source.clone().into_bytes());
         let problems = include_str!("../../heardof/src/problems.rs");
-        let mut reading = heardof_reader::read(Path::new("case.rs"), &load, problems).expect("the source is in memory");
+        let mut reading = heardof_reader::read(Path::new("case.rs"), &load, problems)
+            .expect("the source is in memory");
         assert!(reading.errors.is_empty(), "{:?} in\n{source}", reading.errors);
         Interpreted::new(reading.algorithms.remove(0).algorithm)
     }
@@ -62,8 +75,12 @@ impl Case {
     /// The result of a check, whose counterexamples replay.
     fn check(&self, n: usize, phases: usize) -> Report {
         let machine = self.machine();
-        let report = check(&machine, &options(n, phases), &|_| {}).unwrap_or_else(|error| panic!("{}: {error}", self.update));
-        report.violations.iter().for_each(|violation| violation.run.replay(&machine).expect("the run replays"));
+        let report = check(&machine, &options(n, phases), &|_| {})
+            .unwrap_or_else(|error| panic!("{}: {error}", self.update));
+        report
+            .violations
+            .iter()
+            .for_each(|violation| violation.run.replay(&machine).expect("the run replays"));
         report
     }
 }
@@ -72,17 +89,25 @@ fn options(n: usize, phases: usize) -> Options {
     Options { n: Some(n..=n), phases: Some(phases), ..Options::default() }
 }
 
-/// A process with the input `true` signs 7, which is outside the enumerated values, and never sends it.
+/// A process with the input `true` signs 7, which is outside the enumerated values, and never sends
+/// it.
 const SEVEN: Case = Case { sign: "if p.input { p.key.sign(7, ctx); }", ..BASE };
 /// It accepts a signature of 7 that the sender has not made.
 const RELAYED: Case = Case {
-    update: "if mailbox.senders().any(|q| mailbox.from(*q).is_some_and(|m| m.signer() != *q && *m.value() == 7)) { p.seen = Some(7); }",
+    update: "if mailbox.senders().any(|q| mailbox.from(*q).is_some_and(|m| m.signer() != *q && \
+             *m.value() == 7)) { p.seen = Some(7); }",
     ..SEVEN
 };
-const CERTIFIED: Case = Case { message: "Certificate<u8>", update: "p.seen = mailbox.max().map(|c| *c.value());", ..SEVEN };
-/// A process that hears all signs the number of the phase. It accepts its own signature from anybody.
+const CERTIFIED: Case = Case {
+    message: "Certificate<u8>",
+    update: "p.seen = mailbox.max().map(|c| *c.value());",
+    ..SEVEN
+};
+/// A process that hears all signs the number of the phase. It accepts its own signature from
+/// anybody.
 const REPLAYED: Case = Case {
-    sign: "p.own = None; if mailbox.len() == ctx.n() { p.own = Some(p.key.sign(ctx.phase().number() as u8, ctx)); }",
+    sign: "p.own = None; if mailbox.len() == ctx.n() { p.own = \
+           Some(p.key.sign(ctx.phase().number() as u8, ctx)); }",
     send: "broadcast_some(&p.own)",
     update: "if p.own.is_none() && mailbox.any(|m| m.signer() == ctx.id()) { p.seen = Some(0); }",
     ..BASE
@@ -141,12 +166,25 @@ fn a_run_with_an_invalid_signature_does_not_replay() {
 
 #[test]
 fn the_limits_apply_to_valid_messages() {
-    let with_values = |case: Case, values| check(&case.machine(), &Options { values: Values::Fixed(values), ..options(2, 1) }, &|_| {});
-    assert!(with_values(BASE, 64).is_ok_and(|report| report.holds()), "64 of 128 signatures are those of the faulty process");
+    let with_values = |case: Case, values| {
+        check(&case.machine(), &Options { values: Values::Fixed(values), ..options(2, 1) }, &|_| {})
+    };
+    assert!(
+        with_values(BASE, 64).is_ok_and(|report| report.holds()),
+        "64 of 128 signatures are those of the faulty process"
+    );
     assert!(matches!(with_values(BASE, 65), Err(CheckError::TooLarge { .. })));
-    let many = Case { message: "Set<Certificate<u8>>", sign: "for k in 0..13 { p.key.sign(k, ctx); }", ..BASE };
-    let refusal = with_values(many, 2).map(|report| report.holds()).map_err(|error| error.to_string());
-    assert!(refusal.as_ref().is_err_and(|why| why.contains("8192 or more ways to forge")), "{refusal:?}");
+    let many = Case {
+        message: "Set<Certificate<u8>>",
+        sign: "for k in 0..13 { p.key.sign(k, ctx); }",
+        ..BASE
+    };
+    let refusal =
+        with_values(many, 2).map(|report| report.holds()).map_err(|error| error.to_string());
+    assert!(
+        refusal.as_ref().is_err_and(|why| why.contains("8192 or more ways to forge")),
+        "{refusal:?}"
+    );
 }
 
 #[test]
@@ -154,7 +192,10 @@ fn induction_starts_from_states_with_valid_signatures() {
     let is_inductive = |claim| {
         let machine = Case { claim, ..BASE }.machine();
         let options = Options { values: Values::Fixed(1), ..options(1, 1) };
-        induction(&machine, &options, &|_, _| {}).unwrap_or_else(|error| panic!("{error}")).violations.is_empty()
+        induction(&machine, &options, &|_, _| {})
+            .unwrap_or_else(|error| panic!("{error}"))
+            .violations
+            .is_empty()
     };
     assert!(is_inductive("s[i].own.as_ref().is_none_or(|own| s[i].key.has_signed(own.value()))"));
     assert!(!is_inductive("s[i].own.is_none()"));
@@ -165,12 +206,19 @@ fn mutants_leave_the_library_of_signatures_alone() {
     let all = mutants::generate(REPLAYED.machine().algorithm());
     assert!(!all.is_empty());
     for mutant in all {
-        assert!(mutant.id.starts_with("Sign.") || mutant.id.starts_with("Show.") || !mutant.id.contains("::"), "{}", mutant.id);
+        assert!(
+            mutant.id.starts_with("Sign.")
+                || mutant.id.starts_with("Show.")
+                || !mutant.id.contains("::"),
+            "{}",
+            mutant.id
+        );
         assert!(heardof_core::typed::Typed::new(&mutant.algorithm).is_ok(), "{}", mutant.id);
     }
 }
 
-/// Every reachable state with the given faulty process, without caches, reductions or the checker's notion of validity.
+/// Every reachable state with the given faulty process, without caches, reductions or the checker's
+/// notion of validity.
 struct BruteForce<'a> {
     machine: &'a Interpreted,
     n: usize,
@@ -179,8 +227,19 @@ struct BruteForce<'a> {
 
 impl BruteForce<'_> {
     fn moment(&self, p: usize, round: usize) -> Moment<'static> {
-        let (id, phase, coordinator, drew) = (Pid::new(p), Phase::new(round / 2), Pid::new(round / 2 % self.n), Cell::new(false));
-        Moment { id, n: self.n, round, phase, coordinator, parameters: &Datum::Unit, coin: false, request: None, drew }
+        let (id, phase, coordinator, drew) =
+            (Pid::new(p), Phase::new(round / 2), Pid::new(round / 2 % self.n), Cell::new(false));
+        Moment {
+            id,
+            n: self.n,
+            round,
+            phase,
+            coordinator,
+            parameters: &Datum::Unit,
+            coin: false,
+            request: None,
+            drew,
+        }
     }
 
     /// The statements are 0 and 1.
@@ -188,45 +247,85 @@ impl BruteForce<'_> {
         let sort = &self.machine.algorithm().rounds[round % 2].message;
         let signed = |p: usize, statement: &Datum| {
             let key = states[p].field("key").and_then(|key| key.field("heardof_signed"));
-            Some(p) == self.faulty || matches!(key, Some(Datum::Set(statements)) if statements.contains(statement))
+            Some(p) == self.faulty
+                || matches!(key, Some(Datum::Set(statements)) if statements.contains(statement))
         };
-        let is_valid = |message: &Datum| match (message.field("signer"), message.field("heardof_value")) {
-            (Some(Datum::Pid(signer)), Some(statement)) => signed(signer.index(), statement),
-            (_, Some(statement)) => 2 * (0..self.n).filter(|p| signed(*p, statement)).count() > self.n + 1,
-            _ => true,
-        };
-        sort.enumerate(&heardof_core::Bounds { n: self.n, values: 2, phases: 1, nat: 0 }).into_iter().filter(is_valid).collect()
+        let is_valid =
+            |message: &Datum| match (message.field("signer"), message.field("heardof_value")) {
+                (Some(Datum::Pid(signer)), Some(statement)) => signed(signer.index(), statement),
+                (_, Some(statement)) => {
+                    2 * (0..self.n).filter(|p| signed(*p, statement)).count() > self.n + 1
+                }
+                _ => true,
+            };
+        sort.enumerate(&heardof_core::Bounds { n: self.n, values: 2, phases: 1, nat: 0 })
+            .into_iter()
+            .filter(is_valid)
+            .collect()
     }
 
     fn outcomes(&self, states: &[Datum], round: usize, p: usize) -> Vec<Datum> {
-        let is_active = |q: usize| Some(q) != self.faulty && self.machine.halted(&states[q]) == Ok(false);
+        let is_active =
+            |q: usize| Some(q) != self.faulty && self.machine.halted(&states[q]) == Ok(false);
         if !is_active(p) {
             return vec![states[p].clone()];
         }
         let mut mailboxes = vec![vec![]];
         for q in 0..self.n {
-            let sent =
-                || self.machine.send(round % 2, &states[q], &self.moment(q, round)).expect("a message").message_to(Pid::new(p)).cloned();
+            let sent = || {
+                self.machine
+                    .send(round % 2, &states[q], &self.moment(q, round))
+                    .expect("a message")
+                    .message_to(Pid::new(p))
+                    .cloned()
+            };
             let messages = if Some(q) == self.faulty {
                 self.forgeries(states, round)
             } else {
                 is_active(q).then(sent).flatten().into_iter().collect()
             };
-            let with = |m: Datum| mailboxes.iter().map(move |mailbox| [mailbox, &[(Pid::new(q), m.clone())][..]].concat());
+            let with = |m: Datum| {
+                mailboxes
+                    .iter()
+                    .map(move |mailbox| [mailbox, &[(Pid::new(q), m.clone())][..]].concat())
+            };
             mailboxes = messages.into_iter().flat_map(with).chain(mailboxes.clone()).collect();
         }
-        let update = |mailbox| self.machine.update(round % 2, &states[p], &Mailbox::from_iter(mailbox), &self.moment(p, round));
-        mailboxes.into_iter().map(|mailbox| update(mailbox).expect("a state")).collect::<BTreeSet<_>>().into_iter().collect()
+        let update = |mailbox| {
+            self.machine.update(
+                round % 2,
+                &states[p],
+                &Mailbox::from_iter(mailbox),
+                &self.moment(p, round),
+            )
+        };
+        mailboxes
+            .into_iter()
+            .map(|mailbox| update(mailbox).expect("a state"))
+            .collect::<BTreeSet<_>>()
+            .into_iter()
+            .collect()
     }
 
     /// The states, summed over all inputs and rounds.
     fn count(&self, rounds: usize) -> u64 {
-        let init = |p: usize, input| self.machine.init(&Datum::Bool(input), &self.moment(p, 0)).expect("a state");
-        let firsts = |p: usize| if Some(p) == self.faulty { vec![init(p, false)] } else { vec![init(p, false), init(p, true)] };
-        let mut level: BTreeSet<Vec<Datum>> = heardof_core::datum::product((0..self.n).map(firsts)).into_iter().collect();
+        let init = |p: usize, input| {
+            self.machine.init(&Datum::Bool(input), &self.moment(p, 0)).expect("a state")
+        };
+        let firsts = |p: usize| {
+            if Some(p) == self.faulty {
+                vec![init(p, false)]
+            } else {
+                vec![init(p, false), init(p, true)]
+            }
+        };
+        let mut level: BTreeSet<Vec<Datum>> =
+            heardof_core::datum::product((0..self.n).map(firsts)).into_iter().collect();
         let mut count = level.len();
         for round in 0..rounds {
-            let successors = |states: &Vec<Datum>| heardof_core::datum::product((0..self.n).map(|p| self.outcomes(states, round, p)));
+            let successors = |states: &Vec<Datum>| {
+                heardof_core::datum::product((0..self.n).map(|p| self.outcomes(states, round, p)))
+            };
             level = level.iter().flat_map(successors).collect();
             count += level.len();
         }
@@ -236,14 +335,32 @@ impl BruteForce<'_> {
 
 #[test]
 fn a_brute_force_reaches_as_many_states() {
-    let signs = Case { sign: "if mailbox.len() == ctx.n() { p.key.sign(u8::from(p.input), ctx); }", claim: "s.round() < 9", ..BASE };
-    let others = Case { update: "p.seen = mailbox.pick(|m| m.signer() == ctx.id()).map(|m| *m.value());", ..signs };
+    let signs = Case {
+        sign: "if mailbox.len() == ctx.n() { p.key.sign(u8::from(p.input), ctx); }",
+        claim: "s.round() < 9",
+        ..BASE
+    };
+    let others = Case {
+        update: "p.seen = mailbox.pick(|m| m.signer() == ctx.id()).map(|m| *m.value());",
+        ..signs
+    };
     let certified = Case { message: "Certificate<u8>", update: CERTIFIED.update, ..signs };
     let halting = Case { halted: "self.key.has_signed(&1)", ..certified };
-    for (case, n, phases) in [(others, 2, 2), (certified, 2, 2), (halting, 3, 1), (Case { claim: signs.claim, ..REPLAYED }, 2, 2)] {
+    for (case, n, phases) in [
+        (others, 2, 2),
+        (certified, 2, 2),
+        (halting, 3, 1),
+        (Case { claim: signs.claim, ..REPLAYED }, 2, 2),
+    ] {
         let machine = &case.machine();
         let faulty = (0..n).map(Some).chain([None]);
-        let expected: u64 = faulty.map(|faulty| BruteForce { machine, n, faulty }.count(2 * phases)).sum();
-        assert_eq!(case.check(n, phases).figures.iter().map(|figures| figures.states).sum::<u64>(), expected, "{}", case.update);
+        let expected: u64 =
+            faulty.map(|faulty| BruteForce { machine, n, faulty }.count(2 * phases)).sum();
+        assert_eq!(
+            case.check(n, phases).figures.iter().map(|figures| figures.states).sum::<u64>(),
+            expected,
+            "{}",
+            case.update
+        );
     }
 }

@@ -10,8 +10,16 @@ use heardof_core::{Datum, Described};
 use std::collections::BTreeSet;
 
 fn checked(machine: &dyn Machine, n: usize, phases: usize) -> Report {
-    let report = check(machine, &Options { n: Some(n..=n), phases: Some(phases), ..Options::default() }, &|_| {}).expect("it is covered");
-    report.violations.iter().for_each(|violation| assert_eq!(violation.run.replay(machine), Ok(())));
+    let report = check(
+        machine,
+        &Options { n: Some(n..=n), phases: Some(phases), ..Options::default() },
+        &|_| {},
+    )
+    .expect("it is covered");
+    report
+        .violations
+        .iter()
+        .for_each(|violation| assert_eq!(violation.run.replay(machine), Ok(())));
     report
 }
 
@@ -133,21 +141,61 @@ fn every_choice_of_every_coordinator_is_explored() {
 #[test]
 fn the_choices_of_a_node_are_found_again_and_cover_the_set() {
     let (compiled, first) = (native::<Dice>(), Dice { thrown: (None, None), again: false });
-    let (interpreted, id, phase) = (Interpreted::new(compiled.algorithm().clone()), Pid::new(0), Phase::new(0));
-    let at =
-        Moment { id, n: 1, round: 0, phase, coordinator: id, parameters: &Datum::Unit, coin: false, request: None, drew: false.into() };
+    let (interpreted, id, phase) =
+        (Interpreted::new(compiled.algorithm().clone()), Pid::new(0), Phase::new(0));
+    let at = Moment {
+        id,
+        n: 1,
+        round: 0,
+        phase,
+        coordinator: id,
+        parameters: &Datum::Unit,
+        coin: false,
+        request: None,
+        drew: false.into(),
+    };
     let (mut ctx, mut seen) = (Context::new(id, 1, 0, phase, id, ()), BTreeSet::new());
     for seed in 0..64 {
         let mut after = first.clone();
         ctx.enter(0, phase, id, Coin::Of(seed, 0));
         Throw::update(&mut after, &Mailbox::default(), &ctx);
-        assert_eq!(recorded_update(&compiled, 0, &first.to_datum(), &Mailbox::default(), &at, digest(&after)), Ok(after.to_datum()));
-        assert_eq!(recorded_update(&interpreted, 0, &first.to_datum(), &Mailbox::default(), &at, digest(&after)), Ok(after.to_datum()));
+        assert_eq!(
+            recorded_update(
+                &compiled,
+                0,
+                &first.to_datum(),
+                &Mailbox::default(),
+                &at,
+                digest(&after)
+            ),
+            Ok(after.to_datum())
+        );
+        assert_eq!(
+            recorded_update(
+                &interpreted,
+                0,
+                &first.to_datum(),
+                &Mailbox::default(),
+                &at,
+                digest(&after)
+            ),
+            Ok(after.to_datum())
+        );
         seen.insert(after.thrown);
     }
     assert_eq!(seen.len(), 9);
     let impossible = Dice { thrown: (Some(4), Some(1)), again: false };
-    assert_ne!(recorded_update(&compiled, 0, &first.to_datum(), &Mailbox::default(), &at, digest(&impossible)), Ok(impossible.to_datum()));
+    assert_ne!(
+        recorded_update(
+            &compiled,
+            0,
+            &first.to_datum(),
+            &Mailbox::default(),
+            &at,
+            digest(&impossible)
+        ),
+        Ok(impossible.to_datum())
+    );
 }
 
 /// Chooses where no tool looks.
@@ -192,6 +240,8 @@ impl Hidden {
 
 #[test]
 fn a_choice_in_a_native_send_is_refused() {
-    let error = check(&native::<Hidden>(), &Options { n: Some(1..=1), ..Options::default() }, &|_| {}).expect_err("it is not explored");
+    let error =
+        check(&native::<Hidden>(), &Options { n: Some(1..=1), ..Options::default() }, &|_| {})
+            .expect_err("it is not explored");
     assert!(error.to_string().contains("only `update` may call `choose_from`"), "{error}");
 }

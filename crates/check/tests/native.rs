@@ -1,4 +1,5 @@
-//! A native function may read anything: it runs compiled, and everything that needs its IR is disabled.
+//! A native function may read anything: it runs compiled, and everything that needs its IR is
+//! disabled.
 
 use heardof::prelude::*;
 use heardof_check::{Options, Report, check};
@@ -181,7 +182,8 @@ fn what_native_code_reads_is_not_left_out() {
         (report::<Asked>(), "unasked", 1),
         (report::<Flip>(), "unchanged", 1),
     ] {
-        let found: Vec<(&str, usize)> = report.violations.iter().map(|v| (v.property.as_str(), v.run.n)).collect();
+        let found: Vec<(&str, usize)> =
+            report.violations.iter().map(|v| (v.property.as_str(), v.run.n)).collect();
         assert_eq!(found, [(violated, n)], "{:?}", report.notes);
     }
 }

@@ -1,15 +1,22 @@
-//! Every marked function gets a status, and neither a bound nor a missing pass makes it "holds" or "violated".
+//! Every marked function gets a status, and neither a bound nor a missing pass makes it "holds" or
+//! "violated".
 
 use crate::sketch::{BASE, ENDS, GOOD, NEVER, Sketch, with};
 use heardof_check::requirement::Reason;
 use heardof_check::{Assessment, Monitor, Options, Status, assess_induction, check};
 
 const ALL_HEARD: &str = "if mailbox.len() == ctx.n() { p.done = true; }";
-const STAGE: &str = "#[progress(stage = 1)] pub fn stage(s: &System<Self>) -> bool { s.forall(|i| s[i].done) }";
+const STAGE: &str =
+    "#[progress(stage = 1)] pub fn stage(s: &System<Self>) -> bool { s.forall(|i| s[i].done) }";
 const BOUNDED: Status = Status::Unknown(Reason::Bounded);
 
 fn status<R>(assessment: &Assessment<R>, name: &str) -> Status {
-    assessment.requirements.iter().find(|requirement| requirement.name == name).expect("every marked function is listed").status
+    assessment
+        .requirements
+        .iter()
+        .find(|requirement| requirement.name == name)
+        .expect("every marked function is listed")
+        .status
 }
 
 #[track_caller]
@@ -28,7 +35,12 @@ fn a_function_that_no_pass_evaluates_does_not_hold() {
     // Without a liveness predicate every phase is good for a stage, as in a proof.
     expect(Sketch { specs: &[STAGE, ENDS], ..BASE }, 2, "stage", Status::Violated);
     // Liveness is not checked after a violation of safety, and nothing is known after a stuck step.
-    expect(Sketch { update: ALL_HEARD, specs: &[GOOD, ENDS, NEVER], ..BASE }, 1, "ends", Status::Unknown(Reason::OtherViolation));
+    expect(
+        Sketch { update: ALL_HEARD, specs: &[GOOD, ENDS, NEVER], ..BASE },
+        1,
+        "ends",
+        Status::Unknown(Reason::OtherViolation),
+    );
     expect(
         Sketch { update: "p.done = 2 / mailbox.len() == 0;", specs: &[NEVER], ..BASE },
         1,
@@ -50,8 +62,10 @@ fn skipping_liveness_is_fine_if_something_is_left_to_check() {
 #[test]
 fn a_stage_without_a_good_phase_does_not_hold() {
     let with_specs = |specs| Sketch { update: ALL_HEARD, specs, ..BASE };
-    let second = "#[progress(stage = 2)] pub fn second(s: &System<Self>) -> bool { s.forall(|i| s[i].done) }";
-    let impossible = "#[liveness(stage = 2)] pub fn impossible(ho: &HeardOf<Self>) -> bool { ho.min_len() > ho.n() }";
+    let second = "#[progress(stage = 2)] pub fn second(s: &System<Self>) -> bool { s.forall(|i| \
+                  s[i].done) }";
+    let impossible = "#[liveness(stage = 2)] pub fn impossible(ho: &HeardOf<Self>) -> bool { \
+                      ho.min_len() > ho.n() }";
     let specs = [GOOD, ENDS, STAGE, second, impossible];
     expect(with_specs(&specs), 1, "second", Status::Unknown(Reason::NoGoodPhase));
     expect(with_specs(&specs), 1, "ends", Status::Unknown(Reason::Stages));
@@ -62,11 +76,20 @@ fn a_gap_in_the_stage_numbers_costs_nothing() {
     use heardof_core::ir::SpecKind;
     use heardof_core::machine::{Interpreted, Machine};
     for (update, expected) in [(ALL_HEARD, Status::Holds), ("", Status::Violated)] {
-        let mut algorithm = Sketch { update, specs: &[STAGE, GOOD, ENDS], ..BASE }.machine().algorithm().clone();
-        let spec = algorithm.specs.iter_mut().find(|spec| spec.name == "stage").expect("it was written");
+        let mut algorithm =
+            Sketch { update, specs: &[STAGE, GOOD, ENDS], ..BASE }.machine().algorithm().clone();
+        let spec =
+            algorithm.specs.iter_mut().find(|spec| spec.name == "stage").expect("it was written");
         spec.kind = SpecKind::Progress { stage: usize::MAX, before: vec![] };
         let machine = Interpreted::new(algorithm);
-        assert_eq!(status(&heardof_check::assess(&machine, &with(2), Monitor::default()).expect("it is covered"), "stage"), expected);
+        assert_eq!(
+            status(
+                &heardof_check::assess(&machine, &with(2), Monitor::default())
+                    .expect("it is covered"),
+                "stage"
+            ),
+            expected
+        );
         assess_induction(&machine, &with(2), Monitor::default()).expect("it is covered");
     }
 }
@@ -78,34 +101,74 @@ fn the_number_of_explored_phases_does_not_decide_termination() {
     for (update, n, expected) in [
         // No function reads the round number, so the state space closes.
         (format!("if {all} && p.k < 10 {{ p.k += 1; }} p.done = p.k == 10;"), 1, Status::Holds),
-        (format!("if {all} {{ p.done = p.done || p.k == 1; p.k = 1; }} else if !mailbox.is_empty() {{ p.k = 0; }}"), 2, Status::Violated),
+        (
+            format!(
+                "if {all} {{ p.done = p.done || p.k == 1; p.k = 1; }} else if !mailbox.is_empty() \
+                 {{ p.k = 0; }}"
+            ),
+            2,
+            Status::Violated,
+        ),
         // The round number repeats with a period.
         (format!("if {all} && ctx.round() % 3 == 0 {{ p.done = true; }}"), 1, Status::Violated),
-        (format!("if ctx.round() % 20 == 19 {{ p.k = 1; }} if {all} && p.k == 1 {{ p.done = true; }}"), 1, Status::Holds),
+        (
+            format!(
+                "if ctx.round() % 20 == 19 {{ p.k = 1; }} if {all} && p.k == 1 {{ p.done = true; \
+                 }}"
+            ),
+            1,
+            Status::Holds,
+        ),
         (format!("if {all} && ctx.is_coordinator() {{ p.done = true; }}"), 2, Status::Violated),
         // It does not repeat. The first terminates, the second does not.
         (format!("if {all} && ctx.round() >= 40 {{ p.done = true; }}"), 1, BOUNDED),
-        (format!("if {all} && ctx.round() > 0 {{ p.done = p.done || p.k == 1; p.k = 1; }} else {{ p.k = 0; }}"), 1, BOUNDED),
+        (
+            format!(
+                "if {all} && ctx.round() > 0 {{ p.done = p.done || p.k == 1; p.k = 1; }} else {{ \
+                 p.k = 0; }}"
+            ),
+            1,
+            BOUNDED,
+        ),
         // Every good phase suffices in the explored phases, but not after five bad ones.
-        ("if mailbox.is_empty() { p.k = ctx.round(); } else if p.k < 5 { p.done = true; }".into(), 1, BOUNDED),
+        (
+            "if mailbox.is_empty() { p.k = ctx.round(); } else if p.k < 5 { p.done = true; }"
+                .into(),
+            1,
+            BOUNDED,
+        ),
     ] {
         let assessment = Sketch { fields: counter, update: &update, ..BASE }.assess(&with(n));
         assert_eq!(status(&assessment, "ends"), expected, "{update}");
     }
     let update = format!("if {all} {{ p.done = true; p.k = ctx.round(); }}");
-    expect(Sketch { fields: counter, update: &update, specs: &[GOOD, STAGE, ENDS], ..BASE }, 2, "ends", Status::Holds);
+    expect(
+        Sketch { fields: counter, update: &update, specs: &[GOOD, STAGE, ENDS], ..BASE },
+        2,
+        "ends",
+        Status::Holds,
+    );
     let late = "#[liveness] pub fn late(ho: &HeardOf<Self>) -> bool { ho.round() > 40 }";
-    expect(Sketch { specs: &[late, ENDS], ..BASE }, 1, "ends", Status::Unknown(Reason::NoGoodPhase));
+    expect(
+        Sketch { specs: &[late, ENDS], ..BASE },
+        1,
+        "ends",
+        Status::Unknown(Reason::NoGoodPhase),
+    );
 }
 
 #[test]
 fn a_ready_that_blocks_in_a_good_round_defeats_termination() {
-    let majority = "#[liveness] pub fn most(ho: &HeardOf<Self>) -> bool { 2 * ho.min_len() > ho.n() }";
-    let kernel = "#[liveness] pub fn common(ho: &HeardOf<Self>) -> bool { 2 * ho.kernel().len() > ho.n() }";
-    let no_split =
-        "#[safety] pub fn no_split(ho: &HeardOf<Self>) -> bool { ho.forall_pairs(|p, q| !ho.of(p).intersection(ho.of(q)).is_empty()) }";
+    let majority =
+        "#[liveness] pub fn most(ho: &HeardOf<Self>) -> bool { 2 * ho.min_len() > ho.n() }";
+    let kernel =
+        "#[liveness] pub fn common(ho: &HeardOf<Self>) -> bool { 2 * ho.kernel().len() > ho.n() }";
+    let no_split = "#[safety] pub fn no_split(ho: &HeardOf<Self>) -> bool { ho.forall_pairs(|p, \
+                    q| !ho.of(p).intersection(ho.of(q)).is_empty()) }";
     let uniform = "#[liveness] pub fn same(ho: &HeardOf<Self>) -> bool { ho.uniform() }";
-    let waits = |condition: &str| format!("if {condition} {{ Progress::GoAhead }} else {{ Progress::Block }}");
+    let waits = |condition: &str| {
+        format!("if {condition} {{ Progress::GoAhead }} else {{ Progress::Block }}")
+    };
     let table: [(String, &[&str], Status); 10] = [
         (waits("mailbox.len() > ctx.n()"), &[GOOD, ENDS], Status::Violated),
         (waits("mailbox.len() == ctx.n()"), &[GOOD, ENDS], Status::Holds),
@@ -120,18 +183,21 @@ fn a_ready_that_blocks_in_a_good_round_defeats_termination() {
         (waits("mailbox.len() - 4 > 0"), &[GOOD, ENDS], Status::Unknown(Reason::OtherViolation)),
     ];
     for (ready, specs, expected) in table {
-        let assessment = Sketch { update: "p.done = true;", ready: &ready, specs, ..BASE }.assess(&with(3));
+        let assessment =
+            Sketch { update: "p.done = true;", ready: &ready, specs, ..BASE }.assess(&with(3));
         assert_eq!(status(&assessment, "ends"), expected, "{ready} under {specs:?}");
     }
 }
 
-/// A process that halts and one that stays silent send the same, but only the second can be impersonated.
+/// A process that halts and one that stays silent send the same, but only the second can be
+/// impersonated.
 #[test]
 fn a_message_is_forged_in_the_name_of_a_silent_process() {
     let sketch = Sketch {
         fields: ("pub awake: bool", "awake: input"),
         input: "bool",
-        process: "fn halted(&self) -> bool { !self.awake } fn faults(_parameters: &()) -> Faults { Faults::Value { at_most: 2 } }",
+        process: "fn halted(&self) -> bool { !self.awake } fn faults(_parameters: &()) -> Faults \
+                  { Faults::Value { at_most: 2 } }",
         send: "silent()",
         update: "p.done = mailbox.len() == 2;",
         specs: &[NEVER],
@@ -142,16 +208,25 @@ fn a_message_is_forged_in_the_name_of_a_silent_process() {
 
 #[test]
 fn induction_lists_every_function() {
-    let invariant = "#[invariant] pub fn idle(s: &System<Self>) -> bool { s.forall(|i| !s[i].done) }";
-    let induce = |sketch: Sketch<'_>, n| assess_induction(&sketch.machine(), &with(n), Monitor::default()).expect("it is covered");
+    let invariant =
+        "#[invariant] pub fn idle(s: &System<Self>) -> bool { s.forall(|i| !s[i].done) }";
+    let induce = |sketch: Sketch<'_>, n| {
+        assess_induction(&sketch.machine(), &with(n), Monitor::default()).expect("it is covered")
+    };
     let assessment = induce(Sketch { specs: &[invariant, NEVER, GOOD, ENDS], ..BASE }, 2);
     let statuses = ["idle", "never", "ends"].map(|name| status(&assessment, name));
     assert_eq!(statuses, [Status::Holds, Status::Holds, Status::NotCovered(Reason::Induction)]);
     assert!(assessment.holds() && !induce(BASE, 2).holds());
     // Only a process that did not lead phase 0 breaks the invariant, and only after that phase.
-    let led = "#[invariant] pub fn led(s: &System<Self>) -> bool { s.forall(|i| s[i].led == s.initially(i).led) }";
+    let led = "#[invariant] pub fn led(s: &System<Self>) -> bool { s.forall(|i| s[i].led == \
+               s.initially(i).led) }";
     let update = "p.done = ctx.round() == 1 && !p.led && !ctx.is_coordinator();";
-    let sketch = Sketch { fields: ("pub led: bool", "led: ctx.is_coordinator()"), update, specs: &[invariant, led], ..BASE };
+    let sketch = Sketch {
+        fields: ("pub led: bool", "led: ctx.is_coordinator()"),
+        update,
+        specs: &[invariant, led],
+        ..BASE
+    };
     assert_eq!(status(&induce(sketch, 3), "idle"), Status::Violated);
 }
 
@@ -159,10 +234,15 @@ fn induction_lists_every_function() {
 fn a_violated_termination_does_not_decide_another() {
     let update = "if ctx.is_coordinator() && ctx.round() % 3 == 1 && p.x { p.done = true; }
                   if ctx.is_coordinator() && ctx.round() % 3 == 2 && !p.x { p.other = true; }";
-    let apart = "#[termination] pub fn apart(s: &System<Self>) -> bool { !(s.exists(|i| s[i].done) && s.exists(|i| s[i].other)) }";
+    let apart = "#[termination] pub fn apart(s: &System<Self>) -> bool { !(s.exists(|i| \
+                 s[i].done) && s.exists(|i| s[i].other)) }";
     let impossible = "#[termination] pub fn impossible(s: &System<Self>) -> bool { s.n() == 0 }";
     let fields = ("pub x: bool, pub other: bool", "x: input, other: false");
-    let sketch = Sketch { fields, input: "bool", update, specs: &[GOOD, apart, impossible], ..BASE };
+    let sketch =
+        Sketch { fields, input: "bool", update, specs: &[GOOD, apart, impossible], ..BASE };
     let assessment = sketch.assess(&Options { phases: Some(1), ..with(3) });
-    assert_eq!([status(&assessment, "impossible"), status(&assessment, "apart")], [Status::Violated, BOUNDED]);
+    assert_eq!(
+        [status(&assessment, "impossible"), status(&assessment, "apart")],
+        [Status::Violated, BOUNDED]
+    );
 }

@@ -8,12 +8,21 @@ use heardof_core::system::SystemData;
 use heardof_core::{Datum, Pid};
 
 /// An algorithm with a field `x` that starts as the input.
-pub const WITH_X: Sketch<'static> = Sketch { fields: ("pub x: bool", "x: input"), input: "bool", send: "broadcast(p.x)", ..BASE };
+pub const WITH_X: Sketch<'static> =
+    Sketch { fields: ("pub x: bool", "x: input"), input: "bool", send: "broadcast(p.x)", ..BASE };
 
 /// The system before round `k` of a run.
 pub fn system(run: &Counterexample, k: usize) -> SystemData {
-    let (now, first, parameters) = (run.states_before(k).to_vec(), run.initially.clone(), run.parameters.clone());
-    SystemData { now, first, round: k, parameters, kernel: Pid::all(run.n).collect(), byzantine: run.byzantine.clone() }
+    let (now, first, parameters) =
+        (run.states_before(k).to_vec(), run.initially.clone(), run.parameters.clone());
+    SystemData {
+        now,
+        first,
+        round: k,
+        parameters,
+        kernel: Pid::all(run.n).collect(),
+        byzantine: run.byzantine.clone(),
+    }
 }
 
 fn violation(sketch: Sketch<'_>, n: usize) -> Violation {
@@ -25,15 +34,20 @@ fn the_last_step_violates_a_property_of_steps() {
     // Only a swap violates it. A round without any change leads to the same state, up to renaming.
     let no_swap = "#[property] pub fn no_swap(old: &System<Self>, new: &System<Self>) -> bool {
         !(old.exists(|i| old[i].x && !new[i].x) && old.exists(|i| !old[i].x && new[i].x)) }";
-    let sketch = Sketch { update: "if mailbox.is_empty() { p.x = !p.x; }", specs: &[no_swap], ..WITH_X };
+    let sketch =
+        Sketch { update: "if mailbox.is_empty() { p.x = !p.x; }", specs: &[no_swap], ..WITH_X };
     let run = violation(sketch, 2).run;
     assert_eq!(run.rounds.len(), 1);
-    assert_eq!(sketch.machine().holds(0, Subject::Step(&system(&run, 0), &system(&run, 1))), Ok(false));
+    assert_eq!(
+        sketch.machine().holds(0, Subject::Step(&system(&run, 0), &system(&run, 1))),
+        Ok(false)
+    );
 }
 
 #[test]
 fn a_run_that_never_terminates_ends_with_a_whole_loop() {
-    let differ = "#[initial] pub fn differ(s: &System<Self>) -> bool { s.exists(|i| s[i].x) && s.exists(|i| !s[i].x) }";
+    let differ = "#[initial] pub fn differ(s: &System<Self>) -> bool { s.exists(|i| s[i].x) && \
+                  s.exists(|i| !s[i].x) }";
     let second = "#[liveness(stage = 2)] pub fn second(ho: &HeardOf<Self>) -> bool { ho.n() > 0 }";
     let first = "#[liveness(stage = 1)] pub fn first(ho: &HeardOf<Self>) -> bool { ho.n() > 0 }";
     let twice = "let all = mailbox.len() == ctx.n(); p.done = p.done || all && p.x; p.x = all;";
@@ -54,15 +68,27 @@ fn a_run_that_never_terminates_ends_with_a_whole_loop() {
         assert_eq!(run.states_before(start), run.states_before(run.rounds.len()), "{update}");
         let good: Vec<bool> = run.rounds.iter().map(|round| round.good).collect();
         assert_eq!(good.split_at(start), (stem, cycle), "{update}");
-        assert!(run.rounds.iter().filter(|round| round.good).flat_map(|round| &round.heard).all(|heard| heard.len() == 2));
-        assert!(run.rounds.iter().all(|round| round.after.iter().any(|state| state.field("done") == Some(&Datum::Bool(false)))));
+        assert!(
+            run.rounds
+                .iter()
+                .filter(|round| round.good)
+                .flat_map(|round| &round.heard)
+                .all(|heard| heard.len() == 2)
+        );
+        assert!(run.rounds.iter().all(|round| {
+            round.after.iter().any(|state| state.field("done") == Some(&Datum::Bool(false)))
+        }));
     }
-    assert_eq!(violation(Sketch { update: "p.done = true;", specs: &[NEVER], ..BASE }, 1).loop_start(), None);
+    assert_eq!(
+        violation(Sketch { update: "p.done = true;", specs: &[NEVER], ..BASE }, 1).loop_start(),
+        None
+    );
 }
 
 #[test]
 fn causes_are_what_update_depends_on() {
-    // Three processes with x = false, true, true. The senders that p0 hears, then its causes, lost messages, coin and choice.
+    // Three processes with x = false, true, true. The senders that p0 hears, then its causes, lost
+    // messages, coin and choice.
     type Case<'a> = (&'a str, &'a [usize], (&'a [usize], &'a [usize], Option<bool>, bool));
     let table: [Case<'_>; 8] = [
         ("p.done = true;", &[0, 1, 2], (&[], &[], None, false)),
@@ -76,15 +102,28 @@ fn causes_are_what_update_depends_on() {
         ("p.done = ctx.coin() && !mailbox.is_empty();", &[1, 2], (&[1], &[], Some(true), false)),
         ("p.done = mailbox.pick(|_| true) == Some(&false);", &[0, 1], (&[0, 1], &[], None, true)),
     ];
-    let inputs = "#[initial] pub fn inputs(s: &System<Self>) -> bool { s.forall(|i| s[i].x == (i.index() > 0)) }";
+    let inputs = "#[initial] pub fn inputs(s: &System<Self>) -> bool { s.forall(|i| s[i].x == \
+                  (i.index() > 0)) }";
     for (update, heard, expected) in table {
         let update = format!("if ctx.id().index() == 0 {{ {update} }}");
         let sketch = Sketch { update: &update, specs: &[NEVER, inputs], ..WITH_X };
         let mut run = violation(sketch, 3).run;
         run.rounds[0].heard[0] = heard.iter().copied().map(Pid::new).collect();
-        let causes = run.causes(&sketch.machine()).expect("the run replays").remove(0).processes.remove(0);
-        let senders = |messages: &[Message]| messages.iter().map(|message| message.from.index()).collect::<Vec<_>>();
-        assert_eq!((&senders(&causes.messages)[..], &senders(&causes.lost)[..], causes.coin, causes.has_choice), expected, "{update}");
+        let causes =
+            run.causes(&sketch.machine()).expect("the run replays").remove(0).processes.remove(0);
+        let senders = |messages: &[Message]| {
+            messages.iter().map(|message| message.from.index()).collect::<Vec<_>>()
+        };
+        assert_eq!(
+            (
+                &senders(&causes.messages)[..],
+                &senders(&causes.lost)[..],
+                causes.coin,
+                causes.has_choice
+            ),
+            expected,
+            "{update}"
+        );
     }
 }
 
@@ -92,11 +131,19 @@ fn causes_are_what_update_depends_on() {
 fn a_forged_message_is_a_cause_even_if_the_state_stays() {
     let process = "fn faults(_: &()) -> Faults { Faults::Value { at_most: 1 } }";
     let all = "#[safety] pub fn all(ho: &HeardOf<Self>) -> bool { ho.min_len() == ho.n() }";
-    let ends = "#[property] pub fn ends(_old: &System<Self>, new: &System<Self>) -> bool { new.forall(|i| new[i].done) }";
-    let sketch = Sketch { process, update: "p.done = p.done || mailbox.any(|m| *m);", specs: &[all, ends], ..BASE };
+    let ends = "#[property] pub fn ends(_old: &System<Self>, new: &System<Self>) -> bool { \
+                new.forall(|i| new[i].done) }";
+    let sketch = Sketch {
+        process,
+        update: "p.done = p.done || mailbox.any(|m| *m);",
+        specs: &[all, ends],
+        ..BASE
+    };
     let mut run = violation(sketch, 1).run;
-    let causes = run.causes(&sketch.machine()).expect("the run replays").remove(0).processes.remove(0);
-    let found: Vec<_> = causes.messages.iter().map(|message| (&message.value, message.is_forged)).collect();
+    let causes =
+        run.causes(&sketch.machine()).expect("the run replays").remove(0).processes.remove(0);
+    let found: Vec<_> =
+        causes.messages.iter().map(|message| (&message.value, message.is_forged)).collect();
     assert_eq!(found, [(&Datum::Bool(false), true)]);
     run.rounds[0].forged[0] = heardof_core::Map::new();
     assert!(run.causes(&sketch.machine()).is_err(), "a run that does not replay has no causes");

@@ -1,17 +1,26 @@
-//! A search finds violations beyond the default bounds, claims only what an exhaustive check of its bounds says, and is repeatable.
+//! A search finds violations beyond the default bounds, claims only what an exhaustive check of its
+//! bounds says, and is repeatable.
 
 use crate::sketch::{BASE, ENDS, GOOD, NEVER, Sketch, with};
 use crate::soundness::{read, runs_are_admitted};
 use heardof_check::run::search::{End, Event, Origin, add_complete_part};
-use heardof_check::{Interrupt, Limit, Monitor, Options, Progress, Search, Searched, Status, assess, search};
+use heardof_check::{
+    Interrupt, Limit, Monitor, Options, Progress, Search, Searched, Status, assess, search,
+};
 use heardof_core::machine::{Interpreted, Machine};
 use std::time::Duration;
 
 /// Counts rounds for ever, and is done when `update` says so.
-const COUNTER: Sketch<'static> = Sketch { fields: ("pub k: usize", "k: 0"), update: "p.k += 1;", specs: &[NEVER], ..BASE };
+const COUNTER: Sketch<'static> =
+    Sketch { fields: ("pub k: usize", "k: 0"), update: "p.k += 1;", specs: &[NEVER], ..BASE };
 
 fn searched(machine: &dyn Machine, options: &Options, milliseconds: u64) -> Searched {
-    let result = search(machine, options, Search::new(Duration::from_millis(milliseconds)), Monitor::default());
+    let result = search(
+        machine,
+        options,
+        Search::new(Duration::from_millis(milliseconds)),
+        Monitor::default(),
+    );
     let searched = result.unwrap_or_else(|error| panic!("{}: {error}", machine.algorithm().name));
     runs_are_admitted(machine, &searched.assessment.report);
     searched
@@ -19,7 +28,13 @@ fn searched(machine: &dyn Machine, options: &Options, milliseconds: u64) -> Sear
 
 /// The name, the processes and the rounds of each violation.
 fn found(searched: &Searched) -> Vec<(&str, usize, usize)> {
-    searched.assessment.report.violations.iter().map(|v| (v.property.as_str(), v.run.n, v.run.rounds.len())).collect()
+    searched
+        .assessment
+        .report
+        .violations
+        .iter()
+        .map(|v| (v.property.as_str(), v.run.n, v.run.rounds.len()))
+        .collect()
 }
 
 #[test]
@@ -29,8 +44,13 @@ fn a_late_violation_is_found_with_the_fewest_processes() {
         ("p.done = ctx.round() == 99;", 1, 100),
         ("p.done = ctx.round() == 11 && mailbox.len() == 3;", 3, 12),
     ] {
-        let searched = searched(&Sketch { update, ..COUNTER }.machine(), &Options::default(), 20_000);
-        assert_eq!((found(&searched), searched.end), (vec![("never", n, rounds)], End::Violation), "{update}");
+        let searched =
+            searched(&Sketch { update, ..COUNTER }.machine(), &Options::default(), 20_000);
+        assert_eq!(
+            (found(&searched), searched.end),
+            (vec![("never", n, rounds)], End::Violation),
+            "{update}"
+        );
     }
 }
 
@@ -39,8 +59,11 @@ fn figure_8_of_raft_is_found_and_its_bounds_show_it_again() {
     let machine = Interpreted::new(read("../protocols/raft_log_bug"));
     let searched = searched(&machine, &Options::default(), 20_000);
     assert_eq!(found(&searched)[0], ("leader_completeness", 3, 13));
-    let Origin::Bounds { phases } = searched.origin else { panic!("{:?} found it", searched.origin) };
-    let again = assess(&machine, &Options { phases, ..with(3) }, Monitor::default()).expect("it is covered");
+    let Origin::Bounds { phases } = searched.origin else {
+        panic!("{:?} found it", searched.origin)
+    };
+    let again = assess(&machine, &Options { phases, ..with(3) }, Monitor::default())
+        .expect("it is covered");
     assert_eq!(again.report.violations, searched.assessment.report.violations);
 }
 
@@ -48,34 +71,70 @@ fn figure_8_of_raft_is_found_and_its_bounds_show_it_again() {
 fn violations_with_many_processes_are_found() {
     for (name, property, n) in [("least_room", "kept", 7), ("recovery", "recoverable", 7)] {
         let searched = searched(&Interpreted::new(read(name)), &Options::default(), 20_000);
-        assert_eq!(found(&searched).first().map(|(name, n, _)| (*name, *n)), Some((property, n)), "{name}");
+        assert_eq!(
+            found(&searched).first().map(|(name, n, _)| (*name, *n)),
+            Some((property, n)),
+            "{name}"
+        );
     }
 }
 
 /// Nine processes that remember what they heard have too many successors to enumerate.
 #[test]
 fn a_walk_finds_what_is_too_large_to_enumerate_and_shrinks_it() {
-    let update = "if p.k == 5 && mailbox.len() == 4 { p.done = true; } if p.k + 1 < 9 { p.k = mailbox.len(); }";
-    let machine = Sketch { fields: ("pub me: Pid, pub k: usize", "me: ctx.id(), k: 0"), update, ..COUNTER }.machine();
+    let update = "if p.k == 5 && mailbox.len() == 4 { p.done = true; } if p.k + 1 < 9 { p.k = \
+                  mailbox.len(); }";
+    let machine =
+        Sketch { fields: ("pub me: Pid, pub k: usize", "me: ctx.id(), k: 0"), update, ..COUNTER }
+            .machine();
     let one = searched(&machine, &with(9), 4_000);
     assert_eq!((found(&one), one.origin), (vec![("never", 9, 2)], Origin::Walk));
     let run = &one.assessment.report.violations[0].run;
-    assert_eq!(run.rounds[0].after.iter().zip(&run.before).filter(|(after, before)| after != before).count(), 1, "the others idle");
+    assert_eq!(
+        run.rounds[0]
+            .after
+            .iter()
+            .zip(&run.before)
+            .filter(|(after, before)| after != before)
+            .count(),
+        1,
+        "the others idle"
+    );
     assert!(one.assessment.scope.is_empty());
 }
 
 #[test]
 fn walks_try_a_stable_coordinator() {
-    let searched = searched(&Interpreted::new(read("../modelling/stable_coordinator")), &Options::default(), 20_000);
+    let searched = searched(
+        &Interpreted::new(read("../modelling/stable_coordinator")),
+        &Options::default(),
+        20_000,
+    );
     assert_eq!((found(&searched)[0].0, searched.origin), ("one_token", Origin::Walk));
 }
 
 #[test]
 fn a_bounded_counter_reaches_a_fixpoint() {
-    let sketch = Sketch { update: "if p.k < 3 { p.k += 1; } p.done = p.k == 3;", specs: &[GOOD, ENDS], ..COUNTER };
+    let sketch = Sketch {
+        update: "if p.k < 3 { p.k += 1; } p.done = p.k == 3;",
+        specs: &[GOOD, ENDS],
+        ..COUNTER
+    };
     let searched = searched(&sketch.machine(), &Options::default(), 20_000);
-    assert!(searched.assessment.holds() && searched.end == End::Fixpoint && searched.spent < Duration::from_secs(1), "{searched:?}");
-    assert!(searched.assessment.scope.iter().map(|scope| (scope.n, scope.phases)).eq((1..=7).map(|n| (n, None))));
+    assert!(
+        searched.assessment.holds()
+            && searched.end == End::Fixpoint
+            && searched.spent < Duration::from_secs(1),
+        "{searched:?}"
+    );
+    assert!(
+        searched
+            .assessment
+            .scope
+            .iter()
+            .map(|scope| (scope.n, scope.phases))
+            .eq((1..=7).map(|n| (n, None)))
+    );
 }
 
 #[test]
@@ -84,11 +143,23 @@ fn the_claim_is_that_of_a_check_with_the_stated_bounds_on_any_number_of_threads(
     let one = searched(&machine, &Options::default(), 150);
     assert_eq!(one, searched(&machine, &Options { threads: 3, ..Options::default() }, 150));
     assert!(one.assessment.holds() && one.end == End::Budget && !one.walks.is_empty(), "{one:?}");
-    assert!(one.spent.abs_diff(Duration::from_millis(150)) < Duration::from_millis(50), "{:?}", one.spent);
+    assert!(
+        one.spent.abs_diff(Duration::from_millis(150)) < Duration::from_millis(50),
+        "{:?}",
+        one.spent
+    );
     for (scope, figures) in one.assessment.scope.iter().zip(&one.assessment.report.figures) {
         assert!(scope.phases.is_some(), "the counter grows for ever");
-        let direct = assess(&machine, &Options { phases: scope.phases, ..with(scope.n) }, Monitor::default()).expect("it is covered");
-        assert_eq!((direct.scope, direct.report.figures), (vec![scope.clone()], vec![figures.clone()]));
+        let direct = assess(
+            &machine,
+            &Options { phases: scope.phases, ..with(scope.n) },
+            Monitor::default(),
+        )
+        .expect("it is covered");
+        assert_eq!(
+            (direct.scope, direct.report.figures),
+            (vec![scope.clone()], vec![figures.clone()])
+        );
     }
 }
 
@@ -96,7 +167,10 @@ fn the_claim_is_that_of_a_check_with_the_stated_bounds_on_any_number_of_threads(
 fn a_named_size_is_deepened_and_is_finished_beyond_the_budget() {
     let phases = |milliseconds| {
         let assessment = searched(&COUNTER.machine(), &with(3), milliseconds).assessment;
-        assert!(assessment.holds() && assessment.scope.len() == 1 && assessment.scope[0].n == 3, "{assessment:?}");
+        assert!(
+            assessment.holds() && assessment.scope.len() == 1 && assessment.scope[0].n == 3,
+            "{assessment:?}"
+        );
         assessment.scope[0].phases
     };
     assert_eq!((phases(0), phases(50)), (Some(4), Some(256)));
@@ -110,11 +184,22 @@ fn an_interrupt_leaves_the_finished_levels() {
             interrupt.raise(Limit::Memory);
         }
     };
-    let (budget, monitor) = (Search::new(Duration::from_secs(20)).on_event(&on_event), Monitor::default().interrupted_by(&interrupt));
-    let Searched { assessment, end, .. } = search(&machine, &Options::default(), budget, monitor).expect("it is covered");
-    assert_eq!((end, assessment.scope.last().map(|scope| scope.n), assessment.holds()), (End::Limit(Limit::Memory), Some(2), true));
-    assert!(assessment.report.notes.iter().any(|note| note.contains("memory limit ended the search")), "{assessment:?}");
-    let nothing = search(&machine, &Options::default(), budget, monitor).expect("it is covered").assessment;
+    let (budget, monitor) = (
+        Search::new(Duration::from_secs(20)).on_event(&on_event),
+        Monitor::default().interrupted_by(&interrupt),
+    );
+    let Searched { assessment, end, .. } =
+        search(&machine, &Options::default(), budget, monitor).expect("it is covered");
+    assert_eq!(
+        (end, assessment.scope.last().map(|scope| scope.n), assessment.holds()),
+        (End::Limit(Limit::Memory), Some(2), true)
+    );
+    assert!(
+        assessment.report.notes.iter().any(|note| note.contains("memory limit ended the search")),
+        "{assessment:?}"
+    );
+    let nothing =
+        search(&machine, &Options::default(), budget, monitor).expect("it is covered").assessment;
     assert!(!nothing.holds() && nothing.incomplete.is_some() && nothing.scope.is_empty());
 }
 
@@ -124,8 +209,10 @@ fn fewer_phases_are_the_complete_part_of_a_stopped_check() {
     interrupt.raise(Limit::Memory);
     for (update, is_violated) in [("p.k += 1;", false), ("p.k += 1; p.done = p.k == 7;", true)] {
         let machine = Sketch { update, ..COUNTER }.machine();
-        let mut stopped = assess(&machine, &options, Monitor::default().interrupted_by(&interrupt)).expect("it is covered");
-        add_complete_part(&machine, &options, &mut stopped, Monitor::default()).expect("it is covered");
+        let mut stopped = assess(&machine, &options, Monitor::default().interrupted_by(&interrupt))
+            .expect("it is covered");
+        add_complete_part(&machine, &options, &mut stopped, Monitor::default())
+            .expect("it is covered");
         assert_eq!((stopped.scope[0].phases, stopped.holds()), (Some(8), false));
         assert_eq!(stopped.requirements[0].status == Status::Violated, is_violated);
     }
@@ -140,6 +227,12 @@ fn a_check_says_that_a_limit_cancelled_the_tightest_size() {
         }
     };
     let monitor = Monitor::default().on_progress(&progress).interrupted_by(&interrupt);
-    let notes = assess(&Interpreted::new(read("least_room")), &Options::default(), monitor).expect("it is covered").report.notes;
-    assert!(notes.iter().any(|note| note.starts_with("n = 7 was not explored, because the time limit")), "{notes:?}");
+    let notes = assess(&Interpreted::new(read("least_room")), &Options::default(), monitor)
+        .expect("it is covered")
+        .report
+        .notes;
+    assert!(
+        notes.iter().any(|note| note.starts_with("n = 7 was not explored, because the time limit")),
+        "{notes:?}"
+    );
 }

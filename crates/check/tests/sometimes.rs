@@ -24,19 +24,39 @@ fn is_satisfied(machine: &dyn Machine, old: Option<&SystemData>, new: &SystemDat
 
 /// The rounds of a shortest run that satisfies it, by brute force.
 fn shortest(machine: &dyn Machine, n: usize, phases: usize) -> Option<usize> {
-    let twin = Twin { machine, n, parameters: &Datum::Unit, counts_rounds: true, keeps_kernel: false, phases, byzantine: vec![] };
+    let twin = Twin {
+        machine,
+        n,
+        parameters: &Datum::Unit,
+        counts_rounds: true,
+        keeps_kernel: false,
+        phases,
+        byzantine: vec![],
+    };
     let system = |w: &World| {
         let (now, first, kernel) = (w.now.clone(), w.first.clone(), Pid::all(n).collect());
-        SystemData { now, first, round: w.round, parameters: Datum::Unit, kernel, byzantine: Set::new() }
+        SystemData {
+            now,
+            first,
+            round: w.round,
+            parameters: Datum::Unit,
+            kernel,
+            byzantine: Set::new(),
+        }
     };
-    let mut layer: BTreeSet<World> = inputs(machine.algorithm(), n, VALUES).iter().filter_map(|inputs| twin.start(inputs)).collect();
+    let mut layer: BTreeSet<World> = inputs(machine.algorithm(), n, VALUES)
+        .iter()
+        .filter_map(|inputs| twin.start(inputs))
+        .collect();
     if layer.iter().any(|world| is_satisfied(machine, None, &system(world))) {
         return Some(0);
     }
     (1..=phases).find(|_| {
         std::mem::take(&mut layer).iter().any(|old| {
-            let next = twin.next(old, &twin.predicates(old.round, None)).expect("no step is stuck").0;
-            let is_found = next.iter().any(|new| is_satisfied(machine, Some(&system(old)), &system(new)));
+            let next =
+                twin.next(old, &twin.predicates(old.round, None)).expect("no step is stuck").0;
+            let is_found =
+                next.iter().any(|new| is_satisfied(machine, Some(&system(old)), &system(new)));
             layer.extend(next);
             is_found
         })
@@ -45,16 +65,26 @@ fn shortest(machine: &dyn Machine, n: usize, phases: usize) -> Option<usize> {
 
 #[test]
 fn the_run_is_as_short_as_brute_force_finds() {
-    let update = "p.done = p.x && mailbox.count(|m| *m) == ctx.n(); if let Some(x) = mailbox.min() { p.x = *x; }";
-    let state = |formula: &str| format!("#[sometimes] pub fn it(s: &System<Self>) -> bool {{ {formula} }}");
-    let step = |formula: &str| format!("#[sometimes] pub fn it(old: &System<Self>, new: &System<Self>) -> bool {{ {formula} }}");
+    let update = "p.done = p.x && mailbox.count(|m| *m) == ctx.n(); if let Some(x) = \
+                  mailbox.min() { p.x = *x; }";
+    let state =
+        |formula: &str| format!("#[sometimes] pub fn it(s: &System<Self>) -> bool {{ {formula} }}");
+    let step = |formula: &str| {
+        format!(
+            "#[sometimes] pub fn it(old: &System<Self>, new: &System<Self>) -> bool {{ {formula} \
+             }}"
+        )
+    };
     let table = [
         (state("s.exists(|i| s[i].x)"), Some(0)),
         (state("s.exists(|i| s[i].done && !s.initially(i).x)"), Some(2)),
         (state("s.exists(|i| s[i].done && !s[i].x)"), None),
         (state("s.round() == 3"), Some(3)),
         (state("s.round() == 4"), None),
-        (step("old.exists(|i| old[i].x && !new[i].x) && old.exists(|i| !old[i].x && new[i].x)"), Some(1)),
+        (
+            step("old.exists(|i| old[i].x && !new[i].x) && old.exists(|i| !old[i].x && new[i].x)"),
+            Some(1),
+        ),
         (step("old.exists(|i| old[i].done && !new[i].done && !old.initially(i).x)"), Some(3)),
         (step("old.round() == 3 && new.n() > 0"), None),
     ];
@@ -63,11 +93,20 @@ fn the_run_is_as_short_as_brute_force_finds() {
         assert_eq!(shortest(&machine, 2, 3), *expected, "{spec}");
         let runs = [(true, 1), (true, 2), (false, 1)].map(|(reduce, threads)| {
             let options = Options { phases: Some(3), reduce, threads, ..with(2) };
-            let mut assessment = assess(&machine, &options, Monitor::default()).expect("the checker covers it");
+            let mut assessment =
+                assess(&machine, &options, Monitor::default()).expect("the checker covers it");
             assert_eq!(assessment.holds(), expected.is_some(), "{spec}");
             let requirement = assessment.requirements.remove(0);
-            assert_eq!(requirement.status, if expected.is_some() { Status::Reached } else { Status::NotReached }, "{spec}");
-            assert_eq!(requirement.witness.as_ref().map(|run| run.rounds.len()), *expected, "{spec}");
+            assert_eq!(
+                requirement.status,
+                if expected.is_some() { Status::Reached } else { Status::NotReached },
+                "{spec}"
+            );
+            assert_eq!(
+                requirement.witness.as_ref().map(|run| run.rounds.len()),
+                *expected,
+                "{spec}"
+            );
             requirement.witness
         });
         assert_eq!(runs[0], runs[1], "the run depends on the number of threads");
@@ -84,13 +123,23 @@ fn a_search_reaches_what_lies_beyond_the_default_phases() {
     let fields = ("pub count: usize", "count: 0");
     let spec = "#[sometimes] pub fn it(s: &System<Self>) -> bool { s.forall(|i| s[i].count == 3) }";
     // The search folds the round number of the first, and deepens the phases of the second.
-    for condition in ["ctx.is_coordinator() && p.count < 3", "ctx.is_coordinator() && ctx.round() < 100"] {
+    for condition in
+        ["ctx.is_coordinator() && p.count < 3", "ctx.is_coordinator() && ctx.round() < 100"]
+    {
         let update = format!("if {condition} {{ p.count += 1; }}");
         let machine = Sketch { fields, update: &update, specs: &[spec], ..BASE }.machine();
-        let searched = search(&machine, &with(3), Search::new(Duration::from_millis(20)), Monitor::default()).expect("it is covered");
-        let run = searched.assessment.requirements[0].witness.as_ref().expect("each process coordinates three times");
+        let searched =
+            search(&machine, &with(3), Search::new(Duration::from_millis(20)), Monitor::default())
+                .expect("it is covered");
+        let run = searched.assessment.requirements[0]
+            .witness
+            .as_ref()
+            .expect("each process coordinates three times");
         run.replay(&machine).expect("the run replays");
-        assert!(run.rounds.len() == 9 && is_satisfied(&machine, None, &system(run, 9)), "{condition}");
+        assert!(
+            run.rounds.len() == 9 && is_satisfied(&machine, None, &system(run, 9)),
+            "{condition}"
+        );
     }
 }
 
@@ -143,19 +192,35 @@ impl Crowd {
 fn a_compiled_algorithm_gets_the_run_with_the_fewest_processes() {
     let machine = Native::<Crowd>::new().expect("it has a description");
     let results = |n| {
-        let assessment = assess(&machine, &Options { n: Some(n), ..Options::default() }, Monitor::default()).expect("it is covered");
-        assessment.requirements.into_iter().map(|r| (r.name, r.status, r.witness.map(|run| run.n))).collect::<Vec<_>>()
+        let assessment =
+            assess(&machine, &Options { n: Some(n), ..Options::default() }, Monitor::default())
+                .expect("it is covered");
+        assessment
+            .requirements
+            .into_iter()
+            .map(|r| (r.name, r.status, r.witness.map(|run| run.n)))
+            .collect::<Vec<_>>()
     };
-    assert_eq!(results(1..=4), ["crowded", "natively"].map(|name| (name.to_string(), Status::Reached, Some(3))));
-    assert_eq!(results(1..=2), ["crowded", "natively"].map(|name| (name.to_string(), Status::NotReached, None)));
-    let induction = assess_induction(&machine, &with(1), Monitor::default()).expect("it is covered");
+    assert_eq!(
+        results(1..=4),
+        ["crowded", "natively"].map(|name| (name.to_string(), Status::Reached, Some(3)))
+    );
+    assert_eq!(
+        results(1..=2),
+        ["crowded", "natively"].map(|name| (name.to_string(), Status::NotReached, None))
+    );
+    let induction =
+        assess_induction(&machine, &with(1), Monitor::default()).expect("it is covered");
     assert_eq!(induction.requirements[0].status, Status::NotCovered(Reason::Induction));
 }
 
 #[test]
 fn the_mark_changes_the_digest_and_not_the_fingerprint() {
-    let marked = |mark: &str| format!("#[{mark}] pub fn it(s: &System<Self>) -> bool {{ s.exists(|i| s[i].x) }}");
-    let algorithm = |mark| Sketch { specs: &[&marked(mark)], ..WITH_X }.machine().algorithm().clone();
+    let marked = |mark: &str| {
+        format!("#[{mark}] pub fn it(s: &System<Self>) -> bool {{ s.exists(|i| s[i].x) }}")
+    };
+    let algorithm =
+        |mark| Sketch { specs: &[&marked(mark)], ..WITH_X }.machine().algorithm().clone();
     let (sometimes, property) = (algorithm("sometimes"), algorithm("property"));
     assert_eq!(sometimes.fingerprint(), property.fingerprint());
     assert_ne!(sometimes.digest(), property.digest());

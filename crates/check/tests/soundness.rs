@@ -1,5 +1,5 @@
-//! No false claim holds and no true claim is refuted: the small algorithms of `testdata/soundness`, with
-//! their expected verdicts.
+//! No false claim holds and no true claim is refuted: the small algorithms of `testdata/soundness`,
+//! with their expected verdicts.
 
 use heardof_check::{Options, Report, check, induction};
 use heardof_core::heard_of::HeardOfData;
@@ -48,7 +48,8 @@ const TEXTS: [(&str, &str, usize); 26] = [
 ];
 
 pub fn read(name: &str) -> Algorithm {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../testdata/soundness/{name}.rs"));
+    let path =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../testdata/soundness/{name}.rs"));
     let reading = heardof_reader::read(&path, &|path: &Path| std::fs::read(path), PROBLEMS);
     let mut reading = reading.unwrap_or_else(|error| panic!("{name}: {error}"));
     assert!(reading.errors.is_empty(), "{name}: {:?}", reading.errors);
@@ -56,18 +57,24 @@ pub fn read(name: &str) -> Algorithm {
 }
 
 fn report(machine: &dyn Machine, options: &Options) -> Report {
-    check(machine, options, &|_| {}).unwrap_or_else(|error| panic!("{}: {error}", machine.algorithm().name))
+    check(machine, options, &|_| {})
+        .unwrap_or_else(|error| panic!("{}: {error}", machine.algorithm().name))
 }
 
-/// Every run that is shown is one: it can be replayed, and each of its rounds satisfies every `#[safety]`.
+/// Every run that is shown is one: it can be replayed, and each of its rounds satisfies every
+/// `#[safety]`.
 pub fn runs_are_admitted(machine: &dyn Machine, report: &Report) {
     let a = machine.algorithm();
     for v in &report.violations {
-        v.run.replay(machine).unwrap_or_else(|error| panic!("{} `{}`: {error}", a.name, v.property));
-        let (mut now, mut kernel): (_, Set<Pid>) = (v.run.before.clone(), Pid::all(v.run.n).collect());
+        v.run
+            .replay(machine)
+            .unwrap_or_else(|error| panic!("{} `{}`: {error}", a.name, v.property));
+        let (mut now, mut kernel): (_, Set<Pid>) =
+            (v.run.before.clone(), Pid::all(v.run.n).collect());
         for round in &v.run.rounds {
             let halted = |p: &Pid| machine.halted(&now[p.index()]) == Ok(true);
-            let active: Set<Pid> = Pid::all(v.run.n).filter(|p| !halted(p) && !v.run.byzantine.contains(p)).collect();
+            let active: Set<Pid> =
+                Pid::all(v.run.n).filter(|p| !halted(p) && !v.run.byzantine.contains(p)).collect();
             let parameters = v.run.parameters.clone();
             let heard = HeardOfData {
                 coins: round.coins.iter().map(|coin| *coin == Some(true)).collect(),
@@ -77,10 +84,30 @@ pub fn runs_are_admitted(machine: &dyn Machine, report: &Report) {
                 ..HeardOfData::benign(round.heard.clone(), round.number, parameters.clone())
             };
             let (first, byzantine) = (v.run.initially.clone(), v.run.byzantine.clone());
-            let system = SystemData { now, first, round: round.number, parameters, kernel: kernel.clone(), byzantine };
-            for (k, spec) in a.specs.iter().enumerate().filter(|(_, s)| s.kind == SpecKind::Safety) {
-                let of = if spec.speaks == Speaks::Heard { Subject::Heard(&heard) } else { Subject::StateHeard(&system, &heard) };
-                assert_eq!(machine.holds(k, of), Ok(true), "{}: round {} of `{}`: `{}`", a.name, round.number, v.property, spec.name);
+            let system = SystemData {
+                now,
+                first,
+                round: round.number,
+                parameters,
+                kernel: kernel.clone(),
+                byzantine,
+            };
+            for (k, spec) in a.specs.iter().enumerate().filter(|(_, s)| s.kind == SpecKind::Safety)
+            {
+                let of = if spec.speaks == Speaks::Heard {
+                    Subject::Heard(&heard)
+                } else {
+                    Subject::StateHeard(&system, &heard)
+                };
+                assert_eq!(
+                    machine.holds(k, of),
+                    Ok(true),
+                    "{}: round {} of `{}`: `{}`",
+                    a.name,
+                    round.number,
+                    v.property,
+                    spec.name
+                );
             }
             kernel = kernel.filter(|q| active.all(|p| round.heard[p.index()].contains(q)));
             now = round.after.clone();
@@ -94,10 +121,12 @@ fn what_is_false_is_refuted_and_what_is_true_holds() {
         let machine = Interpreted::new(read(name));
         for reduce in [true, false] {
             let asked = (!reduce).then_some(1..=3);
-            let shows = !violated.is_empty() && asked.as_ref().is_none_or(|sizes| sizes.contains(&n));
+            let shows =
+                !violated.is_empty() && asked.as_ref().is_none_or(|sizes| sizes.contains(&n));
             let options = Options { n: asked, reduce, ..Options::default() };
             let report = report(&machine, &options);
-            let found: Vec<(&str, usize)> = report.violations.iter().map(|v| (v.property.as_str(), v.run.n)).collect();
+            let found: Vec<(&str, usize)> =
+                report.violations.iter().map(|v| (v.property.as_str(), v.run.n)).collect();
             let expected = if shows { vec![(violated, n)] } else { vec![] };
             assert_eq!(found, expected, "{name}, reduce: {reduce}: {:?}", report.notes);
             runs_are_admitted(&machine, &report);
@@ -109,6 +138,7 @@ fn what_is_false_is_refuted_and_what_is_true_holds() {
 #[test]
 fn induction_knows_who_began_how() {
     let machine = Program::new(&read("own_first_state")).expect("its sorts fit");
-    let report = induction(&machine, &Options { n: Some(1..=3), ..Options::default() }, &|_, _| ()).expect("it can be judged");
+    let report = induction(&machine, &Options { n: Some(1..=3), ..Options::default() }, &|_, _| ())
+        .expect("it can be judged");
     assert!(report.violations.is_empty(), "{:?}", report.violations);
 }

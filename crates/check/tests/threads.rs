@@ -1,11 +1,13 @@
-//! A report is a function of the algorithm and the options: not of the threads that found it, nor of what a thread looked at before.
+//! A report is a function of the algorithm and the options: not of the threads that found it, nor
+//! of what a thread looked at before.
 
 use heardof_catalogue::registry;
 use heardof_check::{Options, Report, check};
 
 fn report(name: &str, threads: usize) -> Report {
     let registry = registry();
-    let entry = registry.entries().iter().find(|e| e.name == name).unwrap_or_else(|| panic!("no {name}"));
+    let entry =
+        registry.entries().iter().find(|e| e.name == name).unwrap_or_else(|| panic!("no {name}"));
     let options = Options { n: Some(1..=4), threads, ..Options::default() };
     check(&*entry.machine, &options, &|_| {}).unwrap_or_else(|error| panic!("{name}: {error}"))
 }

@@ -1,4 +1,5 @@
-//! The analysis of what transfers to the asynchronous system, compared with the evaluation of each formula in all small cuts.
+//! The analysis of what transfers to the asynchronous system, compared with the evaluation of each
+//! formula in all small cuts.
 
 use heardof_core::ir::transfer::{Transfer, transfers};
 use heardof_core::machine::Subject;
@@ -9,7 +10,8 @@ use std::path::Path;
 /// The output `v` of an algorithm, and its values up to a small size.
 struct Output {
     ty: &'static str,
-    /// What a property of two states says of `old[i].v` and `new[i].v`, and further items of the specification.
+    /// What a property of two states says of `old[i].v` and `new[i].v`, and further items of the
+    /// specification.
     grows: &'static str,
     more: &'static str,
     values: Vec<Datum>,
@@ -18,18 +20,28 @@ struct Output {
 }
 
 fn stream() -> Output {
-    let words = (0..=3).flat_map(|len| (0..1 << len).map(move |bits| (0..len).map(|k| Datum::Nat(bits >> k & 1)).collect()));
+    let words = (0..=3).flat_map(|len| {
+        (0..1 << len).map(move |bits| (0..len).map(|k| Datum::Nat(bits >> k & 1)).collect())
+    });
     Output {
         ty: "Vec<u8>",
         grows: "new[i].v.starts_with(&old[i].v)",
         more: "",
         values: words.map(Datum::sequence).collect(),
-        precedes: |a, b| b.as_sequence().expect("a sequence").starts_with(a.as_sequence().expect("a sequence")),
+        precedes: |a, b| {
+            b.as_sequence().expect("a sequence").starts_with(a.as_sequence().expect("a sequence"))
+        },
     }
 }
 
 fn map() -> Output {
-    let entries = |digits: [u64; 2]| (0..2).zip(digits).filter(|(_, d)| *d < 2).map(|(k, d)| (Datum::Nat(k), Datum::Nat(d))).collect();
+    let entries = |digits: [u64; 2]| {
+        (0..2)
+            .zip(digits)
+            .filter(|(_, d)| *d < 2)
+            .map(|(k, d)| (Datum::Nat(k), Datum::Nat(d)))
+            .collect()
+    };
     Output {
         ty: "Map<usize, u8>",
         grows: "old[i].v.iter().all(|(k, x)| new[i].v.get(k) == Some(x))",
@@ -44,7 +56,9 @@ fn set() -> Output {
         ty: "Set<u8>",
         grows: "old[i].v.is_subset(&new[i].v)",
         more: "",
-        values: (0..8).map(|bits| Datum::set((0..3).filter(|k| bits >> k & 1 == 1).map(Datum::Nat))).collect(),
+        values: (0..8)
+            .map(|bits| Datum::set((0..3).filter(|k| bits >> k & 1 == 1).map(Datum::Nat)))
+            .collect(),
         precedes: |a, b| matches!((a, b), (Datum::Set(a), Datum::Set(b)) if a.is_subset(b)),
     }
 }
@@ -54,17 +68,22 @@ fn decision() -> Output {
     Output {
         ty: "Option<u8>",
         grows: "old[i].v.is_none() || new[i].v == old[i].v",
-        more: "#[property] pub fn agreement(s: &System<Self>) -> bool { s.image(|i| s[i].v).len() <= 1 }",
+        more: "#[property] pub fn agreement(s: &System<Self>) -> bool { s.image(|i| s[i].v).len() \
+               <= 1 }",
         values: vec![Datum::Option(None), Datum::some(Datum::Nat(1))],
         precedes: |a, b| a == b || *a == Datum::Option(None),
     }
 }
 
-/// An algorithm whose first specification functions are the `formulas`. In them, `A` is `s[i].v` and `B` is `s[j].v`.
+/// An algorithm whose first specification functions are the `formulas`. In them, `A` is `s[i].v`
+/// and `B` is `s[j].v`.
 fn program(output: &Output, formulas: &[String]) -> Program {
     let Output { ty, grows, more, .. } = output;
     let claim = |(k, formula): (usize, &String)| {
-        format!("#[property] pub fn c{k}(s: &System<Self>) -> bool {{ {} }}\n", formula.replace('A', "s[i].v").replace('B', "s[j].v"))
+        format!(
+            "#[property] pub fn c{k}(s: &System<Self>) -> bool {{ {} }}\n",
+            formula.replace('A', "s[i].v").replace('B', "s[j].v")
+        )
     };
     let claims: String = formulas.iter().enumerate().map(claim).collect();
     let source = format!(
@@ -83,48 +102,78 @@ fn program(output: &Output, formulas: &[String]) -> Program {
         }}
         #[spec] impl P {{
             {claims}
-            #[property] pub fn grows(old: &System<Self>, new: &System<Self>) -> bool {{ new.forall(|i| {grows}) }}
+            #[property] pub fn grows(old: &System<Self>, new: &System<Self>) -> bool {{ \
+         new.forall(|i| {grows}) }}
             {more}
         }}"
     );
     let load = |_: &Path| Ok(source.clone().into_bytes());
-    let reading = heardof_reader::read(Path::new("cuts.rs"), &load, "").expect("the source is in memory");
+    let reading =
+        heardof_reader::read(Path::new("cuts.rs"), &load, "").expect("the source is in memory");
     assert!(reading.errors.is_empty(), "{:?}", reading.errors);
     Program::new(&reading.algorithms[0].algorithm).expect("it is well typed")
 }
 
-/// Two values for which the claim holds in lock-step, and two of a cut in which it is false or panics.
+/// Two values for which the claim holds in lock-step, and two of a cut in which it is false or
+/// panics.
 fn broken(program: &Program, spec: usize, output: &Output) -> Option<String> {
     let state = |v: &Datum| Datum::Struct("P", &["v"], vec![v.clone()].into());
     let pairs = output.values.iter().flat_map(|a| output.values.iter().map(move |b| [a, b]));
     let (holding, failing): (Vec<_>, Vec<_>) = pairs.partition(|pair| {
         let now = pair.map(state).to_vec();
-        let system = SystemData { first: now.clone(), now, round: 0, parameters: Datum::Unit, kernel: Set::new(), byzantine: Set::new() };
+        let system = SystemData {
+            first: now.clone(),
+            now,
+            round: 0,
+            parameters: Datum::Unit,
+            kernel: Set::new(),
+            byzantine: Set::new(),
+        };
         program.holds(spec, Subject::State(&system)) == Ok(true)
     });
     let is_forwarded = !output.more.is_empty();
     let is_cut = |cut: &[&Datum; 2], of: &[&Datum; 2]| {
-        (0..2).all(|i| (output.precedes)(cut[i], of[i]) || (is_forwarded && cut[i] == of[1 - i] && (output.precedes)(of[i], cut[i])))
+        (0..2).all(|i| {
+            (output.precedes)(cut[i], of[i])
+                || (is_forwarded && cut[i] == of[1 - i] && (output.precedes)(of[i], cut[i]))
+        })
     };
-    holding.iter().find_map(|of| failing.iter().find(|cut| is_cut(cut, of)).map(|cut| format!("{of:?} has the cut {cut:?}")))
+    holding.iter().find_map(|of| {
+        failing.iter().find(|cut| is_cut(cut, of)).map(|cut| format!("{of:?} has the cut {cut:?}"))
+    })
 }
 
-/// Each line is a verdict and a formula about the processes `i` and `j`. `+`: it transfers. `-`: it does not, and some cut breaks it.
-/// Then every negation and many combinations of two lines are tried: what transfers must hold in every cut.
+/// Each line is a verdict and a formula about the processes `i` and `j`. `+`: it transfers. `-`: it
+/// does not, and some cut breaks it. Then every negation and many combinations of two lines are
+/// tried: what transfers must hold in every cut.
 fn compare(output: &Output, table: &str) {
-    let lines: Vec<(&str, &str)> = table.trim().lines().map(|line| line.trim().split_once(' ').expect("a verdict and a formula")).collect();
-    let mut formulas: Vec<String> = lines.iter().map(|(_, formula)| format!("s.forall_pairs(|i, j| {formula})")).collect();
+    let lines: Vec<(&str, &str)> = table
+        .trim()
+        .lines()
+        .map(|line| line.trim().split_once(' ').expect("a verdict and a formula"))
+        .collect();
+    let mut formulas: Vec<String> =
+        lines.iter().map(|(_, formula)| format!("s.forall_pairs(|i, j| {formula})")).collect();
     for (k, (_, a)) in lines.iter().enumerate() {
         let (b, c) = (lines[(k + 1) % lines.len()].1, lines[(7 * k + 3) % lines.len()].1);
-        let combined = [format!("!({a})"), format!("({a}) || ({b})"), format!("!(({a}) && !({c}))"), format!("implies({a}, {b})")];
+        let combined = [
+            format!("!({a})"),
+            format!("({a}) || ({b})"),
+            format!("!(({a}) && !({c}))"),
+            format!("implies({a}, {b})"),
+        ];
         formulas.extend(combined.iter().map(|formula| format!("s.forall_pairs(|i, j| {formula})")));
         formulas.push(format!("s.exists(|i| s.exists(|j| i != j && ({a})))"));
     }
     let program = program(output, &formulas);
     let verdicts = transfers(program.algorithm());
     for (k, formula) in formulas.iter().enumerate() {
-        let (transfer, expected) = (&verdicts[k].1, lines.get(k).map(|(verdict, _)| *verdict == "+"));
-        assert!(expected.is_none_or(|expected| transfer.holds() == expected), "{formula}: {transfer}");
+        let (transfer, expected) =
+            (&verdicts[k].1, lines.get(k).map(|(verdict, _)| *verdict == "+"));
+        assert!(
+            expected.is_none_or(|expected| transfer.holds() == expected),
+            "{formula}: {transfer}"
+        );
         if matches!(transfer, Transfer::Outputs { .. }) || expected.is_some() {
             let broken = broken(&program, k, output);
             assert_eq!(transfer.holds(), broken.is_none(), "{formula}: {transfer}, but {broken:?}");
@@ -154,7 +203,8 @@ fn claims_about_streams() {
         + A.iter().filter(|x| **x > 0).zip(B.iter().skip(1)).all(|(x, y)| x == y)
         + A.iter().enumerate().all(|(k, x)| B.get(k).is_none_or(|y| x == y))
         - A.iter().enumerate().all(|(k, x)| B.get(k) == Some(x))
-        + { let (a, b) = (&A, &B); (0..a.len().min(b.len())).all(|k| a[k] != b[k] || a[..=k] == b[..=k]) }
+        + { let (a, b) = (&A, &B); (0..a.len().min(b.len())).all(|k| a[k] != b[k] || a[..=k] == \
+                 b[..=k]) }
         + (0..A.len()).all(|k| k >= B.len() || A[k] == B[k])
         - (0..A.len()).all(|k| k > B.len() || A[k] == B[k])
         - (0..A.len()).all(|k| A[k] == B[k])
@@ -230,7 +280,8 @@ fn claims_about_a_decision_that_is_forwarded() {
 #[test]
 fn only_a_property_that_implies_growth_makes_a_stream() {
     let agreement = ["s.forall_pairs(|i, j| A.starts_with(&B) || B.starts_with(&A))".to_string()];
-    let is_stream = "transfers: it refers to fields that never change once set: `v` (each element: grows)";
+    let is_stream =
+        "transfers: it refers to fields that never change once set: `v` (each element: grows)";
     let changes = "in lock-step only: it compares `v` of processes that may be in different rounds";
     for (grows, expected) in [
         ("new[i].v.starts_with(&old[i].v)", is_stream),

@@ -17,8 +17,10 @@ use std::time::Duration;
 #[command(
     name = "heardof",
     version,
-    after_help = "Examples:\n  heardof check paxos.rs\n  heardof check one_third_rule -n 1..5\n  heardof cluster last_voting -n 3 --transport tcp --kill 0@0ms\n\n\
-    Exit codes: 0 holds; 1 a violation, counterexample or mismatch was found (and shown); 2 usage or environment; 3 undecided"
+    after_help = "Examples:\n  heardof check paxos.rs\n  heardof check one_third_rule -n 1..5\n  \
+                  heardof cluster last_voting -n 3 --transport tcp --kill 0@0ms\n\nExit codes: 0 \
+                  holds; 1 a violation, counterexample or mismatch was found (and shown); 2 usage \
+                  or environment; 3 undecided"
 )]
 pub struct Args {
     /// What to do.
@@ -29,15 +31,18 @@ pub struct Args {
 /// The commands.
 #[derive(Subcommand, Debug)]
 pub enum Command {
-    /// Creates a crate with a small algorithm, a service around it, and a test that checks and proves it
+    /// Creates a crate with a small algorithm, a service around it, and a test that checks and
+    /// proves it
     New(New),
-    /// Shows the algorithms: problem, faults, rounds, parameters, predicates, and which properties transfer to a running system
+    /// Shows the algorithms: problem, faults, rounds, parameters, predicates, and which properties
+    /// transfer to a running system
     List(List),
     /// Prints an algorithm and its specification in the papers' notation
     Explain(Explain),
     /// Checks every heard-of assignment for small n: properties, invariants, liveness
     Check(Check),
-    /// Steps through an algorithm in the browser, with you as the adversary, and saves the run as a test
+    /// Steps through an algorithm in the browser, with you as the adversary, and saves the run as a
+    /// test
     Explore(Explore),
     /// Proves every verification condition for all n
     Prove(Prove),
@@ -45,7 +50,8 @@ pub enum Command {
     Certify(Certify),
     /// Solves SMT-LIB formulas with sets and cardinalities, for any number of processes
     Solve(Solve),
-    /// Mutates an algorithm and shows which n kill each mutant, and which mutants are proved correct
+    /// Mutates an algorithm and shows which n kill each mutant, and which mutants are proved
+    /// correct
     Mutants(Mutants),
     /// Simulates the real node under every kind of fault, and replays every run in lock-step
     Simulate(Simulate),
@@ -70,20 +76,22 @@ pub enum Command {
 
 /// `new`
 #[derive(Arguments, Debug)]
-#[command(after_help = "Example: heardof new guestbook\n\nExit codes: 0 created; 2 usage or environment")]
+#[command(
+    after_help = "Example: heardof new guestbook\n\nExit codes: 0 created; 2 usage or environment"
+)]
 pub struct New {
     /// The directory to create; its last component names the crate
     pub name: PathBuf,
-    /// The source of Heardof, on which the crate depends [default: the one that this program was built from]
+    /// The source of Heardof, on which the crate depends [default: the one that this program was
+    /// built from]
     #[arg(long, value_name = "PATH")]
     pub heardof: Option<PathBuf>,
 }
 
 /// `list`
 #[derive(Arguments, Debug)]
-#[command(
-    after_help = "Examples:\n  heardof list --wrong\n  heardof list --html gallery.html\n  heardof list paxos.rs\n\nExit codes: 0 listed; 2 usage or environment"
-)]
+#[command(after_help = "Examples:\n  heardof list --wrong\n  heardof list --html gallery.html\n  \
+                        heardof list paxos.rs\n\nExit codes: 0 listed; 2 usage or environment")]
 pub struct List {
     /// The algorithms to list: names or files [default: all]
     #[arg(value_name = "ALGORITHM|FILE")]
@@ -94,21 +102,23 @@ pub struct List {
     /// Prints one JSON object
     #[arg(long)]
     pub json: bool,
-    /// Draws two runs of each algorithm on one HTML page: one without faults, and one that starts with many faults
+    /// Draws two runs of each algorithm on one HTML page: one without faults, and one that starts
+    /// with many faults
     #[arg(long, value_name = "FILE", conflicts_with = "json")]
     pub html: Option<PathBuf>,
 }
 
 /// `explain`
 #[derive(Arguments, Debug)]
-#[command(
-    after_help = "Examples:\n  heardof explain last_voting\n  heardof explain last_voting --html runs.html\n  heardof explain paxos.rs\n\nExit codes: 0 printed; 2 usage or environment"
-)]
+#[command(after_help = "Examples:\n  heardof explain last_voting\n  heardof explain last_voting \
+                        --html runs.html\n  heardof explain paxos.rs\n\nExit codes: 0 printed; 2 \
+                        usage or environment")]
 pub struct Explain {
     /// The algorithms: names, which `heardof list` shows, or files
     #[arg(required = true, value_name = "ALGORITHM|FILE")]
     pub algorithms: Vec<String>,
-    /// Prints the intermediate representation that the tools read, one function per line, instead of the papers' notation
+    /// Prints the intermediate representation that the tools read, one function per line, instead
+    /// of the papers' notation
     #[arg(long)]
     pub ir: bool,
     /// Runs the command again whenever one of the files changes
@@ -124,54 +134,65 @@ pub struct Explain {
 
 /// `check`
 #[derive(Arguments, Debug)]
-#[command(
-    after_help = "Examples:\n  heardof check raft.rs\n  heardof check raft.rs -n 3 --time-limit 5m\n  heardof check one_third_rule -n 1..9 --values 2\n  heardof check paxos.rs --watch\n  heardof check last_voting -n 1..4 --phases 2 --param shortcut=false\n  \
-    heardof check ben_or --induction -n 2..4\n  heardof check ben_or_two_votes --html run.html\n\n\
-    Without -n and --phases, check searches for about 20 seconds: it deepens phases and sizes, and takes random walks beyond them. \
-    A check covers only the bounds that its last line states: it is not a proof.\n\n\
-    Exit codes: 0 holds within these bounds; 1 violated, and the violation is shown; 2 usage or environment; \
-    3 a requirement is unknown or not covered, or a limit was reached"
-)]
+#[command(after_help = "Examples:\n  heardof check raft.rs\n  heardof check raft.rs -n 3 \
+                        --time-limit 5m\n  heardof check one_third_rule -n 1..9 --values 2\n  \
+                        heardof check paxos.rs --watch\n  heardof check last_voting -n 1..4 \
+                        --phases 2 --param shortcut=false\n  heardof check ben_or --induction -n \
+                        2..4\n  heardof check ben_or_two_votes --html run.html\n\nWithout -n and \
+                        --phases, check searches for about 20 seconds: it deepens phases and \
+                        sizes, and takes random walks beyond them. A check covers only the \
+                        bounds that its last line states: it is not a proof.\n\nExit codes: 0 \
+                        holds within these bounds; 1 violated, and the violation is shown; 2 \
+                        usage or environment; 3 a requirement is unknown or not covered, or a \
+                        limit was reached")]
 pub struct Check {
-    /// The algorithms: names, which `heardof list --wrong` shows, files, `FILE:NAME` for one of several in a file, or `-` for standard input
+    /// The algorithms: names, which `heardof list --wrong` shows, files, `FILE:NAME` for one of
+    /// several in a file, or `-` for standard input
     #[arg(required_unless_present = "all", value_name = "ALGORITHM|FILE")]
     pub algorithms: Vec<String>,
     /// Every algorithm except the wrong variants
     #[arg(long)]
     pub all: bool,
-    /// Numbers of processes, `4` or `1..5`, both ends included
-    /// [default: 1..5, or 1..4 if a predicate relates processes to each other; extended to the first n that admits a value fault or
-    /// Byzantine fault; a search adds sizes up to 7; sizes that take too long are skipped and reported]
+    /// Numbers of processes, `4` or `1..5`, both ends included [default: 1..5, or 1..4 if a
+    /// predicate relates processes to each other; extended to the first n that admits a value fault
+    /// or Byzantine fault; a search adds sizes up to 7; sizes that take too long are skipped and
+    /// reported]
     #[arg(short, value_parser = parse::range, value_name = "SIZES")]
     pub n: Option<RangeInclusive<usize>>,
     /// How many values an input can have: a number, or `n` for as many as there are processes
     #[arg(long, value_parser = parse::values, default_value = "2", value_name = "NUMBER|n")]
     pub values: Values,
-    /// How many phases to explore if the algorithm depends on the phase number; otherwise all phases are explored
-    /// [default: as many as the search reaches; with -n or --all 2, or n + 1 where a phase is one round; 3 with --induction]
+    /// How many phases to explore if the algorithm depends on the phase number; otherwise all
+    /// phases are explored [default: as many as the search reaches; with -n or --all 2, or n + 1
+    /// where a phase is one round; 3 with --induction]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     pub phases: Option<usize>,
-    /// Fixes a parameter, such as `--param f=1`; otherwise every value that the constraint admits is tried
+    /// Fixes a parameter, such as `--param f=1`; otherwise every value that the constraint admits
+    /// is tried
     #[arg(long = "param", value_name = "NAME=VALUE")]
     pub parameters: Vec<String>,
-    /// Starts from every state that satisfies the invariants, reachable or not, and takes each round once
+    /// Starts from every state that satisfies the invariants, reachable or not, and takes each
+    /// round once
     #[arg(long)]
     pub induction: bool,
-    /// Disables symmetry reduction and the sharing of results between states: slower, with the same verdict
+    /// Disables symmetry reduction and the sharing of results between states: slower, with the same
+    /// verdict
     #[arg(long)]
     pub no_reduction: bool,
     /// Skips liveness: checks only safety and invariants
     #[arg(long)]
     pub no_liveness: bool,
-    /// Interprets the algorithm instead of running the compiled functions: slower, with the same verdict
+    /// Interprets the algorithm instead of running the compiled functions: slower, with the same
+    /// verdict
     #[arg(long)]
     pub interpret: bool,
-    /// Time for each algorithm. Without --phases and --all, it is spent on a search, also with -n; what was finished by then is reported
-    /// [default: a search of about 20s; 60s with --all or --phases; no limit with -n]
+    /// Time for each algorithm. Without --phases and --all, it is spent on a search, also with -n;
+    /// what was finished by then is reported [default: a search of about 20s; 60s with --all or
+    /// --phases; no limit with -n]
     #[arg(long, visible_alias = "timeout", value_parser = parse::duration, value_name = "TIME")]
     pub time_limit: Option<Duration>,
-    /// Memory of the process, such as `500MB` or `8GB`; the sizes that were finished within it are reported
-    /// [default: half of the machine's memory, and at most a quarter of the address space]
+    /// Memory of the process, such as `500MB` or `8GB`; the sizes that were finished within it are
+    /// reported [default: half of the machine's memory, and at most a quarter of the address space]
     #[arg(long, value_parser = parse::bytes, value_name = "SIZE")]
     pub memory_limit: Option<u64>,
     /// Worker threads [default: as many as cores]
@@ -193,16 +214,20 @@ pub struct Check {
 
 /// `prove`
 #[derive(Arguments, Debug)]
-#[command(
-    after_help = "Examples:\n  heardof prove one_third_rule\n  heardof prove paxos.rs\n  heardof prove last_voting --only anchored --certificates proofs\n  \
-    heardof prove paxos.rs --write\n  heardof prove last_voting --param shortcut=false\n  heardof prove one_third_rule --only agreement --explain --html proofs.html\n\n\
-    A condition is proved for every n, refuted by a counterexample to induction with few processes, or unknown. \
-    The solver z3 (4.8.12 or newer) is taken from the PATH or from Python's packages; if it is missing, pip fetches it.\n\n\
-    Exit codes: 0 every requirement is proved; 1 a condition is refuted (the counterexample is explained) or vacuous; \
-    2 usage or environment; 3 a requirement is unknown or not covered, or there is nothing to prove"
-)]
+#[command(after_help = "Examples:\n  heardof prove one_third_rule\n  heardof prove paxos.rs\n  \
+                        heardof prove last_voting --only anchored --certificates proofs\n  \
+                        heardof prove paxos.rs --write\n  heardof prove last_voting --param \
+                        shortcut=false\n  heardof prove one_third_rule --only agreement \
+                        --explain --html proofs.html\n\nA condition is proved for every n, \
+                        refuted by a counterexample to induction with few processes, or unknown. \
+                        The solver z3 (4.8.12 or newer) is taken from the PATH or from Python's \
+                        packages; if it is missing, pip fetches it.\n\nExit codes: 0 every \
+                        requirement is proved; 1 a condition is refuted (the counterexample is \
+                        explained) or vacuous; 2 usage or environment; 3 a requirement is \
+                        unknown or not covered, or there is nothing to prove")]
 pub struct Prove {
-    /// The algorithms: names, which `heardof list --wrong` shows, files, `FILE:NAME` for one of several in a file, or `-` for standard input
+    /// The algorithms: names, which `heardof list --wrong` shows, files, `FILE:NAME` for one of
+    /// several in a file, or `-` for standard input
     #[arg(required_unless_present = "all", value_name = "ALGORITHM|FILE")]
     pub algorithms: Vec<String>,
     /// Every algorithm except the wrong variants
@@ -223,18 +248,26 @@ pub struct Prove {
     /// Whether and how invariants are inferred
     #[command(flatten)]
     pub inference: Inference,
-    /// Also reports conditions whose hypotheses were not shown to be satisfiable. A condition with contradictory hypotheses is VACUOUS even
-    /// without this option
+    /// Also reports conditions whose hypotheses were not shown to be satisfiable. A condition with
+    /// contradictory hypotheses is VACUOUS even without this option
     #[arg(long, conflicts_with_all = ["list", "show"])]
     pub vacuity: bool,
     /// Which solver: `z3`, `cvc5`, or `both`: z3 searches, and cvc5 confirms every proof
-    #[arg(long, value_enum, default_value = "z3", value_name = "z3|cvc5|both", hide_possible_values = true)]
+    #[arg(
+        long,
+        value_enum,
+        default_value = "z3",
+        value_name = "z3|cvc5|both",
+        hide_possible_values = true
+    )]
     pub solver: SolverChoice,
-    /// Work limit for one condition, as time on an idle machine; a busy machine may take three times as long. It also limits the
-    /// translation to formulas, and the explanation of a counterexample
+    /// Work limit for one condition, as time on an idle machine; a busy machine may take three
+    /// times as long. It also limits the translation to formulas, and the explanation of a
+    /// counterexample
     #[arg(long, value_parser = parse::duration, default_value = "60s", value_name = "TIME")]
     pub timeout: Duration,
-    /// Gives every condition its whole timeout, even after another one is refuted. --certificates implies this
+    /// Gives every condition its whole timeout, even after another one is refuted. --certificates
+    /// implies this
     #[arg(long, conflicts_with_all = ["list", "show"])]
     pub keep_going: bool,
     /// The seed of the solver's choices
@@ -243,13 +276,15 @@ pub struct Prove {
     /// Worker threads [default: as many as cores]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     pub threads: Option<usize>,
-    /// A cache of the strategy that proved each condition: the prover tries that strategy first, then updates the file
+    /// A cache of the strategy that proved each condition: the prover tries that strategy first,
+    /// then updates the file
     #[arg(long, value_name = "FILE", conflicts_with_all = ["list", "show"])]
     pub ways: Option<PathBuf>,
     /// Writes the certificate of every proof into this folder
     #[arg(long, value_name = "FOLDER")]
     pub certificates: Option<PathBuf>,
-    /// Prints every proof in words: the facts that it needs, their sources, and its counting arguments
+    /// Prints every proof in words: the facts that it needs, their sources, and its counting
+    /// arguments
     #[arg(long, conflicts_with = "json")]
     pub explain: bool,
     /// Writes an HTML page with the formulas, the verdict and the proof in words of every condition
@@ -266,7 +301,8 @@ pub struct Prove {
 /// The options of `prove` for inference.
 #[derive(Arguments, Debug)]
 pub struct Inference {
-    /// Infers the invariants that the written ones lack, and proves the specification with both. Without written ones this is the default
+    /// Infers the invariants that the written ones lack, and proves the specification with both.
+    /// Without written ones this is the default
     #[arg(long, conflicts_with_all = ["only", "list", "show"])]
     pub infer: bool,
     /// Infers nothing, also for an algorithm without invariants
@@ -283,16 +319,20 @@ pub struct Inference {
 impl Prove {
     /// Whether an option needs the full proofs.
     pub fn asks_for_proofs(&self) -> bool {
-        self.certificates.is_some() || self.explain || self.html.is_some() || self.solver == SolverChoice::Both
+        self.certificates.is_some()
+            || self.explain
+            || self.html.is_some()
+            || self.solver == SolverChoice::Both
     }
 }
 
 /// `solve`
 #[derive(Arguments, Debug)]
-#[command(after_help = "Example: heardof solve majorities.smt2\n\n\
-    The files are SMT-LIB 2.6 with finite sets and cardinalities as cvc5 writes them: sorts, functions, assertions, one check-sat.\n\
-    `sat` comes with a model that was checked; `unsat` means that no model exists for any number of processes.\n\n\
-    Exit codes: 0 answered; 2 usage or environment; 3 unknown")]
+#[command(after_help = "Example: heardof solve majorities.smt2\n\nThe files are SMT-LIB 2.6 with \
+                        finite sets and cardinalities as cvc5 writes them: sorts, functions, \
+                        assertions, one check-sat.\n`sat` comes with a model that was checked; \
+                        `unsat` means that no model exists for any number of processes.\n\nExit \
+                        codes: 0 answered; 2 usage or environment; 3 unknown")]
 pub struct Solve {
     /// The files
     #[arg(required = true, value_name = "FILE")]
@@ -307,12 +347,15 @@ pub struct Solve {
 
 /// `certify`
 #[derive(Arguments, Debug)]
-#[command(after_help = "Examples:\n  heardof certify proofs\n  heardof certify proofs paxos.rs\n\n\
-    The conditions are generated from the algorithms. Every step of a proof is derived again from its condition by a program that shares\n\
-    nothing with the prover, and a solver confirms it.\n\n\
-    Exit codes: 0 all accepted; 1 a certificate is rejected, and the reason is shown; 2 usage or environment; 3 see --complete")]
+#[command(after_help = "Examples:\n  heardof certify proofs\n  heardof certify proofs \
+                        paxos.rs\n\nThe conditions are generated from the algorithms. Every step \
+                        of a proof is derived again from its condition by a program that \
+                        shares\nnothing with the prover, and a solver confirms it.\n\nExit \
+                        codes: 0 all accepted; 1 a certificate is rejected, and the reason is \
+                        shown; 2 usage or environment; 3 see --complete")]
 pub struct Certify {
-    /// Exits with 3 unless the certificates prove every requirement, and with 1 if a proof is vacuous
+    /// Exits with 3 unless the certificates prove every requirement, and with 1 if a proof is
+    /// vacuous
     #[arg(long)]
     pub complete: bool,
     /// Fixes a parameter as `prove --param` did; the certificates then cover only this value
@@ -332,16 +375,20 @@ pub struct Certify {
 /// `simulate`
 #[derive(Arguments, Debug)]
 #[command(
-    after_help = "Examples:\n  heardof simulate last_voting\n  heardof simulate paxos.rs\n  heardof simulate last_voting --seed 18\n  \
-    heardof simulate --all --seeds 2000000 --time-limit 10m\n  heardof simulate one_third_rule -n 3 --faults loss,crash,split\n  heardof simulate last_voting --param shortcut=true\n  \
-    heardof simulate otr_half --seeds 50 --html run.html\n\n\
-    Every run is replayed in the lock-step model on the heard-of sets that the processes recorded: each state has to match the model,\n\
-    and the properties have to hold. At the end the faults stop, and every process that can decide has to decide.\n\n\
-    Exit codes: 0 no run fails; 1 a run fails, and the smallest failing run found is shown; 2 usage or environment; \
-    3 no run completed a round"
+    after_help = "Examples:\n  heardof simulate last_voting\n  heardof simulate paxos.rs\n  \
+                  heardof simulate last_voting --seed 18\n  heardof simulate --all --seeds \
+                  2000000 --time-limit 10m\n  heardof simulate one_third_rule -n 3 --faults \
+                  loss,crash,split\n  heardof simulate last_voting --param shortcut=true\n  \
+                  heardof simulate otr_half --seeds 50 --html run.html\n\nEvery run is replayed \
+                  in the lock-step model on the heard-of sets that the processes recorded: each \
+                  state has to match the model,\nand the properties have to hold. At the end the \
+                  faults stop, and every process that can decide has to decide.\n\nExit codes: 0 \
+                  no run fails; 1 a run fails, and the smallest failing run found is shown; 2 \
+                  usage or environment; 3 no run completed a round"
 )]
 pub struct Simulate {
-    /// The algorithms: names, which `heardof list --wrong` shows, files, `FILE:NAME` for one of several in a file, or `-` for standard input
+    /// The algorithms: names, which `heardof list --wrong` shows, files, `FILE:NAME` for one of
+    /// several in a file, or `-` for standard input
     #[arg(required_unless_present = "all", value_name = "ALGORITHM|FILE")]
     pub algorithms: Vec<String>,
     /// Every algorithm except the wrong variants
@@ -356,20 +403,24 @@ pub struct Simulate {
     /// Simulates only the run with this seed and shows its details
     #[arg(long, value_name = "NUMBER")]
     pub seed: Option<u64>,
-    /// Numbers of processes, `4` or `3..5`, both ends included [default: 1, 2, 3, 4, 5 and 7, most often 3 and 5]. A list such as
-    /// `3,30,300` simulates each size separately and reports its cost per round
+    /// Numbers of processes, `4` or `3..5`, both ends included [default: 1, 2, 3, 4, 5 and 7, most
+    /// often 3 and 5]. A list such as `3,30,300` simulates each size separately and reports its
+    /// cost per round
     #[arg(short, value_parser = parse::sizes, value_name = "SIZES")]
     pub n: Option<Sizes>,
-    /// Fixes a parameter, such as `--param f=1`; otherwise each run draws an admissible value that tolerates the most faulty members
+    /// Fixes a parameter, such as `--param f=1`; otherwise each run draws an admissible value that
+    /// tolerates the most faulty members
     #[arg(long = "param", value_name = "NAME=VALUE", conflicts_with = "all")]
     pub parameters: Vec<String>,
     /// How many instances each run has [default: 20]
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u64).range(1..=100_000))]
     pub instances: Option<u64>,
-    /// How many rounds the first instance of a long-lived algorithm runs under faults. The others run for a few phases [default: 100]
+    /// How many rounds the first instance of a long-lived algorithm runs under faults. The others
+    /// run for a few phases [default: 100]
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub rounds: Option<u32>,
-    /// The kinds of fault to inject, such as `loss,crash` or `twins,forge`, or `none` [default: all]
+    /// The kinds of fault to inject, such as `loss,crash` or `twins,forge`, or `none` [default:
+    /// all]
     #[arg(long, value_name = "KINDS")]
     pub faults: Option<String>,
     /// Starts no new run after this time, and reports the number of completed runs
@@ -398,7 +449,8 @@ pub struct Sizes {
 /// Where to draw what was found.
 #[derive(Arguments, Clone, Debug, Default)]
 pub struct Pictures {
-    /// Draws the result on one HTML page; a run is shown with its heard-of sets, its states, and the command that reproduces it
+    /// Draws the result on one HTML page; a run is shown with its heard-of sets, its states, and
+    /// the command that reproduces it
     #[arg(long, value_name = "FILE")]
     pub html: Option<PathBuf>,
     /// Writes only the first picture of that page, for papers and slides
@@ -426,20 +478,23 @@ pub enum SolverChoice {
 
 /// `mutants`
 #[derive(Arguments, Debug)]
-#[command(after_help = "Examples:\n  heardof mutants one_third_rule -n 1..9\n  heardof mutants last_voting --only Collect -n 1..3\n  \
-    heardof mutants one_third_rule --with both\n\n\
-    Exit codes: 0 every survivor is proved or has a written reason; 1 a survivor has no reason, or a reason has no survivor; \
-    2 usage or environment, or a mutant is both killed and proved: the checker or the prover is wrong; 3 a mutant is undecided")]
+#[command(after_help = "Examples:\n  heardof mutants one_third_rule -n 1..9\n  heardof mutants \
+                        last_voting --only Collect -n 1..3\n  heardof mutants one_third_rule \
+                        --with both\n\nExit codes: 0 every survivor is proved or has a written \
+                        reason; 1 a survivor has no reason, or a reason has no survivor; 2 usage \
+                        or environment, or a mutant is both killed and proved: the checker or \
+                        the prover is wrong; 3 a mutant is undecided")]
 pub struct Mutants {
-    /// The algorithms: names, which `heardof list` shows, files, `FILE:NAME` for one of several in a file, or `-` for standard input
+    /// The algorithms: names, which `heardof list` shows, files, `FILE:NAME` for one of several in
+    /// a file, or `-` for standard input
     #[arg(required_unless_present = "all", value_name = "ALGORITHM|FILE")]
     pub algorithms: Vec<String>,
     /// Every algorithm except the wrong variants
     #[arg(long)]
     pub all: bool,
-    /// Numbers of processes, `4` or `1..5`, both ends included
-    /// [default: 1..9 if a phase is one round and there are no parameters; otherwise 1..5, or one beyond the first n that admits a value
-    /// fault or Byzantine fault, stopping at the first n that kills the mutant]
+    /// Numbers of processes, `4` or `1..5`, both ends included [default: 1..9 if a phase is one
+    /// round and there are no parameters; otherwise 1..5, or one beyond the first n that admits a
+    /// value fault or Byzantine fault, stopping at the first n that kills the mutant]
     #[arg(short, value_parser = parse::range, value_name = "SIZES")]
     pub n: Option<RangeInclusive<usize>>,
     /// Only mutants whose name contains this
@@ -449,8 +504,15 @@ pub struct Mutants {
     /// [default: 3 for n up to 3, then 2; n + 1 where a phase is one round]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     pub phases: Option<usize>,
-    /// The tool that judges mutants: `check` for small n, `prove` for all n, or `both`. A proved mutant needs no written reason
-    #[arg(long, value_enum, default_value = "check", value_name = "check|prove|both", hide_possible_values = true)]
+    /// The tool that judges mutants: `check` for small n, `prove` for all n, or `both`. A proved
+    /// mutant needs no written reason
+    #[arg(
+        long,
+        value_enum,
+        default_value = "check",
+        value_name = "check|prove|both",
+        hide_possible_values = true
+    )]
     pub with: Judges,
     /// Work limit for one condition of a mutant, as time on an idle machine
     #[arg(long, value_parser = parse::duration, default_value = "5s", value_name = "TIME")]
@@ -458,7 +520,8 @@ pub struct Mutants {
     /// Worker threads [default: as many as cores]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     pub threads: Option<usize>,
-    /// File that explains why mutants survive, in lines `<mutant> = <reason>` [default: the reasons that ship with the program]
+    /// File that explains why mutants survive, in lines `<mutant> = <reason>` [default: the reasons
+    /// that ship with the program]
     #[arg(long, value_name = "FILE")]
     pub reasons: Option<PathBuf>,
     /// Runs the command again whenever one of the files changes
@@ -482,13 +545,15 @@ pub enum Judges {
 
 /// `demo`
 #[derive(Arguments, Debug)]
-#[command(after_help = "Example: heardof demo\n\nExit codes: the worst of its commands: 0 success; 1 violated; 2 usage or environment")]
+#[command(after_help = "Example: heardof demo\n\nExit codes: the worst of its commands: 0 \
+                        success; 1 violated; 2 usage or environment")]
 pub struct Demo {}
 
 /// `completions`
 #[derive(Arguments, Debug)]
-#[command(after_help = "Example: heardof completions bash\n\n\
-    To load the script in bash, add `source <(heardof completions bash)` to ~/.bashrc.\n\nExit codes: 0 printed; 2 usage")]
+#[command(after_help = "Example: heardof completions bash\n\nTo load the script in bash, add \
+                        `source <(heardof completions bash)` to ~/.bashrc.\n\nExit codes: 0 \
+                        printed; 2 usage")]
 pub struct Completions {
     /// The shell
     #[arg(value_enum)]
@@ -515,7 +580,11 @@ mod tests {
         command.clone().debug_assert();
         for sub in command.get_subcommands() {
             let help = sub.get_after_help().map(ToString::to_string).unwrap_or_default();
-            assert!(help.contains("heardof ") && help.contains("Exit codes: "), "{}", sub.get_name());
+            assert!(
+                help.contains("heardof ") && help.contains("Exit codes: "),
+                "{}",
+                sub.get_name()
+            );
         }
     }
 
@@ -523,7 +592,9 @@ mod tests {
     fn examples_are_accepted() {
         for sub in Args::command().get_subcommands() {
             let help = sub.get_after_help().map(ToString::to_string).unwrap_or_default();
-            let commands = help.lines().filter_map(|line| line.trim().trim_start_matches("Example: ").strip_prefix("heardof "));
+            let commands = help.lines().filter_map(|line| {
+                line.trim().trim_start_matches("Example: ").strip_prefix("heardof ")
+            });
             for command in commands {
                 let words = std::iter::once("heardof").chain(command.split_whitespace());
                 assert!(Args::try_parse_from(words).is_ok(), "{command}");

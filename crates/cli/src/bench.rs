@@ -27,10 +27,12 @@ use std::time::Duration;
 
 /// How long processes wait for each other.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// With signatures, a round waits for those of all instances in flight. Its time-out has so much for each instance and process, up to a limit.
+/// With signatures, a round waits for those of all instances in flight. Its time-out has so much
+/// for each instance and process, up to a limit.
 const SIGNING_TIME: Duration = Duration::from_millis(1);
 const MAX_SIGNING_TIME: Duration = Duration::from_secs(60);
-/// The default of `--in-flight`. With signatures the last is left out: a process would verify for so long that its peers close their connections.
+/// The default of `--in-flight`. With signatures the last is left out: a process would verify for
+/// so long that its peers close their connections.
 const DEFAULT_IN_FLIGHT: [u64; 4] = [1, 20, 1000, 10_000];
 
 type RunLoaded<'a> = dyn Fn(&Cluster, Pid, &ServeOptions, Load) -> Result<Measured, Failure> + 'a;
@@ -55,29 +57,47 @@ struct Setup<'a> {
 impl<'a> Setup<'a> {
     /// With the default parameters. The processes read theirs from the cluster file.
     fn of(entry: &'a Entry, args: &args::Bench) -> Result<Setup<'a>, Failure> {
-        let found = || default_parameters(entry, args.n, &[]).ok_or_else(|| no_parameters(entry, args.n, &[]));
+        let found = || {
+            default_parameters(entry, args.n, &[]).ok_or_else(|| no_parameters(entry, args.n, &[]))
+        };
         let parameters = if args.process.is_some() { vec![] } else { written(&found()?) };
-        Ok(Setup { argument: entry.argument(), parameters, signs: entry.machine.algorithm().has_signatures() })
+        Ok(Setup {
+            argument: entry.argument(),
+            parameters,
+            signs: entry.machine.algorithm().has_signatures(),
+        })
     }
 }
 
 impl<'a> Loaded<'a> {
     fn of(registry: &'a Registry, args: &args::Bench) -> Result<Loaded<'a>, Failure> {
-        let Some(benched) = registry.benched().iter().find(|benched| benched.name == args.algorithm) else {
+        let Some(benched) =
+            registry.benched().iter().find(|benched| benched.name == args.algorithm)
+        else {
             let entry = registry.running(&args.algorithm)?;
             if !entry.typed.takes_load() {
-                let names: Vec<&str> = registry.benched().iter().map(|benched| benched.name).collect();
-                let message =
-                    format!("{}: expected a file, or an algorithm that can be put under load: {}", args.algorithm, names.join(", "));
+                let names: Vec<&str> =
+                    registry.benched().iter().map(|benched| benched.name).collect();
+                let message = format!(
+                    "{}: expected a file, or an algorithm that can be put under load: {}",
+                    args.algorithm,
+                    names.join(", ")
+                );
                 return Err(Failure::usage(message));
             }
             return Ok(Loaded {
                 name: entry.heading(),
                 setup: Setup::of(entry, args)?,
-                run: Box::new(|cluster, me, options, amount| entry.typed.load(cluster, me, options, amount)),
+                run: Box::new(|cluster, me, options, amount| {
+                    entry.typed.load(cluster, me, options, amount)
+                }),
             });
         };
-        let mut parameters: Vec<_> = benched.parameters.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect();
+        let mut parameters: Vec<_> = benched
+            .parameters
+            .iter()
+            .map(|(name, value)| (name.to_string(), value.to_string()))
+            .collect();
         // The number of faults, on which signatures depend, grows with n.
         if benched.signs
             && parameters.is_empty()
@@ -88,7 +108,9 @@ impl<'a> Loaded<'a> {
         Ok(Loaded {
             name: benched.name.into(),
             setup: Setup { argument: benched.name, parameters, signs: benched.signs },
-            run: Box::new(|cluster, me, options, amount| Ok((benched.run)(cluster, me, options, amount)?)),
+            run: Box::new(|cluster, me, options, amount| {
+                Ok((benched.run)(cluster, me, options, amount)?)
+            }),
         })
     }
 }
@@ -103,10 +125,16 @@ struct Row {
 /// Runs the command.
 pub fn bench(registry: &Registry, args: &args::Bench) -> Result<Verdict, Failure> {
     if is_standard_input(&args.algorithm) {
-        return Err(Failure::usage("-: expected a file, because each process reads it; standard input can be read only once"));
+        return Err(Failure::usage(
+            "-: expected a file, because each process reads it; standard input can be read only \
+             once",
+        ));
     }
     if args.n > 64 {
-        return Err(Failure::usage(format!("-n {}: expected 1 to 64 processes on one machine", args.n)));
+        return Err(Failure::usage(format!(
+            "-n {}: expected 1 to 64 processes on one machine",
+            args.n
+        )));
     }
     if registry.benched().iter().all(|benched| benched.name != args.algorithm) {
         let entry = registry.running(&args.algorithm)?;
@@ -129,16 +157,33 @@ pub fn bench(registry: &Registry, args: &args::Bench) -> Result<Verdict, Failure
     bar.finish_and_clear();
     let verdict = Verdict::of(rows.iter().all(|row| row.problems.is_empty()));
     let mut page = Page::new(&format!("{} bench", program()));
-    page.plot(&curves(&format!("{}, {} processes over {}", benched.name, args.n, args.transport), &rows));
+    page.plot(&curves(
+        &format!("{}, {} processes over {}", benched.name, args.n, args.transport),
+        &rows,
+    ));
     page.write(&args.pictures, args.json)?;
     if args.json {
         let cells: Vec<Value> = rows.iter().map(Row::json).collect();
-        println!("{}", json(verdict, start.elapsed().as_secs_f64(), json!({ "algorithm": benched.name, "n": args.n, "cells": cells })));
+        println!(
+            "{}",
+            json(
+                verdict,
+                start.elapsed().as_secs_f64(),
+                json!({ "algorithm": benched.name, "n": args.n, "cells": cells })
+            )
+        );
         return Ok(verdict);
     }
     let disk = if args.storage.is_some() { ", state synced to disk before sending" } else { "" };
-    println!("{}: {} processes over {}{disk}, one instance per value, decided by all processes", benched.name, args.n, args.transport);
-    let mut cells = vec![["in flight", "instances per second", "CPU per instance", "p50", "p99"].map(String::from).to_vec()];
+    println!(
+        "{}: {} processes over {}{disk}, one instance per value, decided by all processes",
+        benched.name, args.n, args.transport
+    );
+    let mut cells = vec![
+        ["in flight", "instances per second", "CPU per instance", "p50", "p99"]
+            .map(String::from)
+            .to_vec(),
+    ];
     cells.extend(rows.iter().map(Row::cells));
     print!("{}", table(&cells));
     rows.iter().filter_map(Row::signing).for_each(|line| println!("{line}"));
@@ -165,11 +210,20 @@ fn curves(title: &str, rows: &[Row]) -> Plot {
 }
 
 /// One process, for the command that has started it.
-fn process(benched: &Loaded<'_>, args: &args::Bench, me: usize, file: &Path) -> Result<Verdict, Failure> {
+fn process(
+    benched: &Loaded<'_>,
+    args: &args::Bench,
+    me: usize,
+    file: &Path,
+) -> Result<Verdict, Failure> {
     let cluster = Cluster::read(file)?;
     let options = ServeOptions { storage: args.storage.clone(), ..ServeOptions::new(1) };
-    let amount =
-        Load { proposer: Pid::new(0), in_flight: args.in_flight[0], lasts: args.lasts, patience: PATIENCE.max(cluster.round_timeout) };
+    let amount = Load {
+        proposer: Pid::new(0),
+        in_flight: args.in_flight[0],
+        lasts: args.lasts,
+        patience: PATIENCE.max(cluster.round_timeout),
+    };
     let found = (benched.run)(&cluster, cluster.process(me)?, &options, amount)?;
     let signing = SigningCost::measure(&cluster, cluster.process(me)?)?;
     let quantile = |q: f64| found.latency.value_at_quantile(q);
@@ -191,36 +245,57 @@ fn process(benched: &Loaded<'_>, args: &args::Bench, me: usize, file: &Path) -> 
 /// One measurement, whose processes must have decided the same.
 fn cell(benched: &Loaded<'_>, args: &args::Bench, in_flight: u64) -> Result<Row, Failure> {
     let Row { processes, problems, .. } = measure(&benched.setup, args, in_flight)?;
-    let mut problems: Vec<String> = problems.iter().map(|problem| format!("{in_flight} in flight: {problem}")).collect();
+    let mut problems: Vec<String> =
+        problems.iter().map(|problem| format!("{in_flight} in flight: {problem}")).collect();
     if benched.setup.signs && processes.iter().any(|process| process["decided"] == 0) {
         problems.push(format!(
-            "{in_flight} in flight: no instance was decided in time; verifying so many signatures may overload the processes"
+            "{in_flight} in flight: no instance was decided in time; verifying so many signatures \
+             may overload the processes"
         ));
     }
     let differ = |field: &str| processes.windows(2).any(|w| w[0][field] != w[1][field]);
     if differ("decided") || differ("digest") {
         let decided: Vec<String> = processes.iter().map(|p| p["decided"].to_string()).collect();
-        problems.push(format!("{in_flight} in flight: the decisions of the processes differ: {} instances", decided.join(", ")));
+        problems.push(format!(
+            "{in_flight} in flight: the decisions of the processes differ: {} instances",
+            decided.join(", ")
+        ));
     }
     Ok(Row { in_flight, processes, problems })
 }
 
 /// Starts all processes and takes what they print.
 fn measure(benched: &Setup<'_>, args: &args::Bench, in_flight: u64) -> Result<Row, Failure> {
-    let folder = std::env::temp_dir().join(format!("heardof-bench-{}-{in_flight}", std::process::id()));
-    std::fs::create_dir_all(&folder).map_err(|e| Failure::usage(format!("{}: {e}", folder.display())))?;
+    let folder =
+        std::env::temp_dir().join(format!("heardof-bench-{}-{in_flight}", std::process::id()));
+    std::fs::create_dir_all(&folder)
+        .map_err(|e| Failure::usage(format!("{}: {e}", folder.display())))?;
     let file = folder.join("cluster.toml");
-    let addresses = heardof_net::reserve_addresses(args.n).map_err(|e| Failure::usage(format!("no free port: {e}")))?;
+    let addresses = heardof_net::reserve_addresses(args.n)
+        .map_err(|e| Failure::usage(format!("no free port: {e}")))?;
     std::fs::write(&file, cluster_file(benched, args, in_flight, &addresses))
         .map_err(|e| Failure::usage(format!("{}: {e}", file.display())))?;
     crate::run::secure(args.transport, benched.signs, &file)?;
-    let own = std::env::current_exe().map_err(|e| Failure::usage(format!("cannot find this executable: {e}")))?;
+    let own = std::env::current_exe()
+        .map_err(|e| Failure::usage(format!("cannot find this executable: {e}")))?;
     let spawn = |id: usize| -> Result<Child, Failure> {
         let mut command = Command::new(&own);
-        command.args(["bench", benched.argument, "--process", &id.to_string(), "--in-flight", &in_flight.to_string()]);
-        command.args(["--lasts", &format!("{}ms", args.lasts.as_millis())]).arg("--cluster").arg(&file);
+        command.args([
+            "bench",
+            benched.argument,
+            "--process",
+            &id.to_string(),
+            "--in-flight",
+            &in_flight.to_string(),
+        ]);
+        command
+            .args(["--lasts", &format!("{}ms", args.lasts.as_millis())])
+            .arg("--cluster")
+            .arg(&file);
         if let Some(storage) = &args.storage {
-            command.arg("--storage").arg(storage.join(format!("{in_flight}-in-flight-{}", std::process::id())));
+            command
+                .arg("--storage")
+                .arg(storage.join(format!("{in_flight}-in-flight-{}", std::process::id())));
         }
         command.stdin(Stdio::null()).stdout(Stdio::piped());
         command.spawn().map_err(|e| Failure::usage(format!("cannot start p{id}: {e}")))
@@ -239,11 +314,19 @@ fn measure(benched: &Setup<'_>, args: &args::Bench, in_flight: u64) -> Result<Ro
     Ok(Row { in_flight, processes, problems })
 }
 
-fn cluster_file(benched: &Setup<'_>, args: &args::Bench, in_flight: u64, addresses: &[SocketAddr]) -> String {
-    let mut out = format!("cluster = \"bench-{}\"\ntransport = \"{}\"\n", std::process::id(), args.transport);
+fn cluster_file(
+    benched: &Setup<'_>,
+    args: &args::Bench,
+    in_flight: u64,
+    addresses: &[SocketAddr],
+) -> String {
+    let mut out =
+        format!("cluster = \"bench-{}\"\ntransport = \"{}\"\n", std::process::id(), args.transport);
     // All processes are this command's own.
     let _ = writeln!(out, "assume = [\"{AUTHENTIC_LINKS}\"]");
-    let signing = SIGNING_TIME.saturating_mul(in_flight.saturating_mul(args.n as u64).try_into().unwrap_or(u32::MAX)).min(MAX_SIGNING_TIME);
+    let signing = SIGNING_TIME
+        .saturating_mul(in_flight.saturating_mul(args.n as u64).try_into().unwrap_or(u32::MAX))
+        .min(MAX_SIGNING_TIME);
     if benched.signs && signing > heardof_net::cluster::DEFAULT_ROUND_TIMEOUT {
         let _ = writeln!(out, "round_timeout = \"{}ms\"", signing.as_millis());
     }
@@ -252,7 +335,10 @@ fn cluster_file(benched: &Setup<'_>, args: &args::Bench, in_flight: u64, address
     }
     if !benched.parameters.is_empty() {
         out += "\n[parameters]\n";
-        benched.parameters.iter().for_each(|(name, value)| _ = writeln!(out, "{name} = \"{value}\""));
+        benched
+            .parameters
+            .iter()
+            .for_each(|(name, value)| _ = writeln!(out, "{name} = \"{value}\""));
     }
     for (id, address) in addresses.iter().enumerate() {
         let _ = write!(out, "\n[[process]]\nid = {id}\naddress = \"{address}\"\n");
@@ -263,7 +349,10 @@ fn cluster_file(benched: &Setup<'_>, args: &args::Bench, in_flight: u64, address
 impl Row {
     /// Decisions a second, of the slowest process.
     fn rate(&self) -> f64 {
-        let rates = self.processes.iter().filter_map(|p| Some(p["decided"].as_f64()? / p["seconds"].as_f64()?.max(1e-9)));
+        let rates = self
+            .processes
+            .iter()
+            .filter_map(|p| Some(p["decided"].as_f64()? / p["seconds"].as_f64()?.max(1e-9)));
         rates.reduce(f64::min).unwrap_or(0.0)
     }
     /// Microseconds of CPU an instance takes at all processes together.
@@ -279,13 +368,19 @@ impl Row {
         let sum = |field: &str| -> Option<f64> {
             self.processes
                 .iter()
-                .map(|p| Some(p["signing"][field].as_f64()? / p["decided"].as_f64().filter(|decided| *decided > 0.0)?))
+                .map(|p| {
+                    Some(
+                        p["signing"][field].as_f64()?
+                            / p["decided"].as_f64().filter(|decided| *decided > 0.0)?,
+                    )
+                })
                 .sum()
         };
-        let (signed, verified, alone) = (sum("signed")?, sum("verified")?, sum("cpu_seconds").filter(|cpu| *cpu > 0.0)? * 1e6);
+        let (signed, verified, alone) =
+            (sum("signed")?, sum("verified")?, sum("cpu_seconds").filter(|cpu| *cpu > 0.0)? * 1e6);
         Some(format!(
-            "{} in flight: an instance signs {signed:.1} times and verifies {verified:.1} times, which alone takes {alone:.0} µs; \
-             its CPU time is {:.2} times that",
+            "{} in flight: an instance signs {signed:.1} times and verifies {verified:.1} times, \
+             which alone takes {alone:.0} µs; its CPU time is {:.2} times that",
             grouped(self.in_flight.into()),
             self.cpu()? / alone
         ))
@@ -295,9 +390,17 @@ impl Row {
         self.processes.first().and_then(|p| p[field].as_f64()).map(|ns| ns / 1000.0)
     }
     fn cells(&self) -> Vec<String> {
-        let micros = |field: &str| self.micros(field).map_or("–".into(), |micros| format!("{micros:.0} µs"));
+        let micros = |field: &str| {
+            self.micros(field).map_or("–".into(), |micros| format!("{micros:.0} µs"))
+        };
         let cpu = self.cpu().map_or("–".into(), |cpu| format!("{cpu:.2} µs"));
-        vec![grouped(self.in_flight.into()), grouped(self.rate() as u128), cpu, micros("p50_ns"), micros("p99_ns")]
+        vec![
+            grouped(self.in_flight.into()),
+            grouped(self.rate() as u128),
+            cpu,
+            micros("p50_ns"),
+            micros("p99_ns"),
+        ]
     }
     fn json(&self) -> Value {
         json!({

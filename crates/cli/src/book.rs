@@ -1,6 +1,8 @@
-//! The Rust examples of the book and of the README, as doc tests: `cargo test --doc -p heardof-cli` compiles and runs each.
+//! The Rust examples of the book and of the README, as doc tests: `cargo test --doc -p heardof-cli`
+//! compiles and runs each.
 //!
-//! The chapters stand here because this is the crate whose commands they show; it exists for doc tests only.
+//! The chapters stand here because this is the crate whose commands they show; it exists for doc
+//! tests only.
 
 /// One empty item a chapter, with the chapter as its documentation.
 macro_rules! chapters {

@@ -1,7 +1,8 @@
 //! The branches of `send`, `update` and their helpers that no run of a check took.
 //!
-//! The check runs on [`Recorder::machine`], so every call counts, in whichever part of the search it is made. A reduction skips only
-//! calls that equal another one up to the names of processes, and those take the same branches.
+//! The check runs on [`Recorder::machine`], so every call counts, in whichever part of the search
+//! it is made. A reduction skips only calls that equal another one up to the names of processes,
+//! and those take the same branches.
 //!
 //! Example: ``raft.rs:97:9: the condition is never true, in `update` of Ack``.
 
@@ -20,7 +21,8 @@ use serde_json::{Value, json};
 /// Runs an algorithm and records its branches.
 pub struct Recorder<'a> {
     entry: &'a Entry,
-    /// Whether the results come from the compiled functions. The program then repeats the calls that may take a new branch.
+    /// Whether the results come from the compiled functions. The program then repeats the calls
+    /// that may take a new branch.
     is_compiled: bool,
     program: Program,
     branches: Branches,
@@ -30,7 +32,8 @@ impl<'a> Recorder<'a> {
     /// With `interpret`, compiled functions are not used.
     pub fn new(entry: &'a Entry, interpret: bool) -> Result<Self, crate::Failure> {
         let recording = Program::recording(entry.machine.algorithm());
-        let (program, branches) = recording.map_err(|error| crate::Failure::usage(format!("{}: {error}", entry.name)))?;
+        let (program, branches) =
+            recording.map_err(|error| crate::Failure::usage(format!("{}: {error}", entry.name)))?;
         Ok(Recorder { entry, is_compiled: entry.is_compiled && !interpret, program, branches })
     }
 
@@ -52,10 +55,15 @@ impl<'a> Recorder<'a> {
                 None => format!("line {}", branch.at.line),
             };
             let round = branch.round.as_ref().map_or(String::new(), |round| format!(" of {round}"));
-            out += &format!("  {place}: {}, in `{}`{round}\n", description(branch.way), branch.function);
+            out += &format!(
+                "  {place}: {}, in `{}`{round}\n",
+                description(branch.way),
+                branch.function
+            );
         }
         if self.branches.has_native() {
-            out += "note: branches are not recorded in helpers, nor in a `send` or `update` that uses native code\n";
+            out += "note: branches are not recorded in helpers, nor in a `send` or `update` that \
+                    uses native code\n";
         }
         out
     }
@@ -72,20 +80,24 @@ impl<'a> Recorder<'a> {
         json!({ "bounds": bounds, "untaken": self.branches.untaken().map(one).collect::<Vec<_>>(), "native": self.branches.has_native() })
     }
 
-    /// The file of a branch. Positions in the IR name no file, so it is the only one that has the keyword there and the function.
+    /// The file of a branch. Positions in the IR name no file, so it is the only one that has the
+    /// keyword there and the function.
     fn file(&self, branch: &Branch) -> Option<&str> {
         let keyword = if matches!(branch.way, Way::Arm(_)) { "match" } else { "if" };
         let has_branch = |text: &str| {
             let line = text.lines().nth((branch.at.line as usize).checked_sub(1)?)?;
-            let rest: String = line.chars().skip((branch.at.column as usize).checked_sub(1)?).collect();
+            let rest: String =
+                line.chars().skip((branch.at.column as usize).checked_sub(1)?).collect();
             Some(rest.starts_with(keyword) && text.contains(&branch.function))
         };
-        let mut files = self.entry.sources.iter().filter(|(_, text)| has_branch(text) == Some(true));
+        let mut files =
+            self.entry.sources.iter().filter(|(_, text)| has_branch(text) == Some(true));
         files.next().filter(|_| files.next().is_none()).map(|(file, _)| file.as_str())
     }
 }
 
-/// The bounds within which every run was explored. A violation makes the list pointless, and may have ended the search.
+/// The bounds within which every run was explored. A violation makes the list pointless, and may
+/// have ended the search.
 fn bounds(assessment: &Assessment<Report>) -> Option<String> {
     describe(&assessment.scope).filter(|_| assessment.report.violations.is_empty())
 }
@@ -106,7 +118,8 @@ fn description(way: Way) -> String {
     }
 }
 
-/// The compiled functions. The result of a repeated call is not needed: tests compare the two machines.
+/// The compiled functions. The result of a repeated call is not needed: tests compare the two
+/// machines.
 impl Machine for Recorder<'_> {
     fn algorithm(&self) -> &Algorithm {
         self.entry.machine.algorithm()
@@ -129,7 +142,13 @@ impl Machine for Recorder<'_> {
         }
         self.entry.machine.send(k, state, at)
     }
-    fn update(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Datum, Stuck> {
+    fn update(
+        &self,
+        k: usize,
+        state: &Datum,
+        mailbox: &Mailbox<Datum>,
+        at: &Moment<'_>,
+    ) -> Result<Datum, Stuck> {
         let next = self.entry.machine.update(k, state, mailbox, at)?;
         if self.branches.is_update_open(k) {
             // The first call has used up the tape.
@@ -138,7 +157,13 @@ impl Machine for Recorder<'_> {
         }
         Ok(next)
     }
-    fn ready(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Progress, Stuck> {
+    fn ready(
+        &self,
+        k: usize,
+        state: &Datum,
+        mailbox: &Mailbox<Datum>,
+        at: &Moment<'_>,
+    ) -> Result<Progress, Stuck> {
         self.entry.machine.ready(k, state, mailbox, at)
     }
     fn holds(&self, spec: usize, of: Subject<'_>) -> Result<bool, Stuck> {
@@ -158,12 +183,17 @@ mod tests {
         let registry = Registry::new().with::<BenOr>();
         let untaken = |n: usize, interpret: bool| {
             let recorder = Recorder::new(&registry.entries()[0], interpret).expect("its types fit");
-            let options = Options { n: Some(n..=n), phases: Some(1), liveness: false, ..Options::default() };
-            let assessment = assess(recorder.machine(), &options, Monitor::default()).expect("the checker covers it");
+            let options =
+                Options { n: Some(n..=n), phases: Some(1), liveness: false, ..Options::default() };
+            let assessment = assess(recorder.machine(), &options, Monitor::default())
+                .expect("the checker covers it");
             recorder.json(&assessment)["untaken"].as_array().expect("nothing is violated").clone()
         };
         assert_eq!(untaken(1, false), untaken(1, true));
         assert_eq!(untaken(2, false), untaken(2, true));
-        assert!(untaken(2, false).len() < untaken(1, false).len(), "a single process never sees two values");
+        assert!(
+            untaken(2, false).len() < untaken(1, false).len(),
+            "a single process never sees two values"
+        );
     }
 }

@@ -18,7 +18,8 @@ use heardof_check::limits::Cause;
 use heardof_check::options::parameter_values;
 use heardof_check::run::search::{Origin, add_complete_part};
 use heardof_check::{
-    Assessment, CheckError, Limit, Monitor, Options, Progress, Report, Searched, Values, Violation, assess, assess_induction,
+    Assessment, CheckError, Limit, Monitor, Options, Progress, Report, Searched, Values, Violation,
+    assess, assess_induction,
 };
 use heardof_core::ir::explain::{Place, explain_expr};
 use heardof_core::ir::{Algorithm, SpecKind};
@@ -29,7 +30,8 @@ use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::time::Duration;
 use watchdog::Limits;
 
-/// The time for one algorithm if neither `-n` nor `--time-limit` is given, and the check is not a search.
+/// The time for one algorithm if neither `-n` nor `--time-limit` is given, and the check is not a
+/// search.
 const DEFAULT_TIME_LIMIT: Duration = Duration::from_secs(60);
 
 /// The most worker threads. The operating system refuses to start an arbitrary number.
@@ -48,37 +50,70 @@ pub fn no_parameters(entry: &Entry, n: usize, given: &[String]) -> Failure {
     let fixed = parameters(&*entry.machine, given).unwrap_or_default();
     let given: Vec<String> = given.iter().map(|p| format!(" --param {p}")).collect();
     let a = entry.machine.algorithm();
-    if let Err(error) = parameter_values(heardof_core::ir::schedule::given_sort(a), &Bounds { n, values: n, phases: 1, nat: n }, &fixed) {
-        return Failure::usage(format!("{} -n {n}{}: {error}; fix some with --param", entry.name, given.concat()));
+    if let Err(error) = parameter_values(
+        heardof_core::ir::schedule::given_sort(a),
+        &Bounds { n, values: n, phases: 1, nat: n },
+        &fixed,
+    ) {
+        return Failure::usage(format!(
+            "{} -n {n}{}: {error}; fix some with --param",
+            entry.name,
+            given.concat()
+        ));
     }
-    Failure::usage(format!("{} -n {n}{}: expected parameters with {}", entry.name, given.concat(), constraint(a)))
+    Failure::usage(format!(
+        "{} -n {n}{}: expected parameters with {}",
+        entry.name,
+        given.concat(),
+        constraint(a)
+    ))
 }
 
-/// The parameters that n processes may have, with those given. There are none if the others cannot be enumerated.
-pub fn admissible<'a>(machine: &'a dyn Machine, n: usize, given: &'a [(String, Datum)]) -> impl Iterator<Item = Datum> + 'a {
+/// The parameters that n processes may have, with those given. There are none if the others cannot
+/// be enumerated.
+pub fn admissible<'a>(
+    machine: &'a dyn Machine,
+    n: usize,
+    given: &'a [(String, Datum)],
+) -> impl Iterator<Item = Datum> + 'a {
     let a = machine.algorithm();
-    let all = parameter_values(&a.parameters, &Bounds { n, values: n, phases: 1, nat: n }, given).unwrap_or_default();
+    let all = parameter_values(&a.parameters, &Bounds { n, values: n, phases: 1, nat: n }, given)
+        .unwrap_or_default();
     all.into_iter().filter(move |d| {
-        let mut resilience = a.specs.iter().enumerate().filter(|(_, s)| s.kind == SpecKind::Resilience);
+        let mut resilience =
+            a.specs.iter().enumerate().filter(|(_, s)| s.kind == SpecKind::Resilience);
         resilience.all(|(k, _)| machine.holds(k, Subject::Size(n, d)) == Ok(true))
     })
 }
 
 /// `k=v` read as a value of the parameter's sort.
-pub fn parameters(machine: &dyn Machine, given: &[String]) -> Result<Vec<(String, Datum)>, Failure> {
+pub fn parameters(
+    machine: &dyn Machine,
+    given: &[String],
+) -> Result<Vec<(String, Datum)>, Failure> {
     let a = machine.algorithm();
     let fields = match heardof_core::ir::schedule::given_sort(a) {
         Sort::Struct(_, fields) => fields.as_slice(),
         _ => &[],
     };
     let one = |text: &String| {
-        let (name, value) = text.split_once('=').ok_or_else(|| Failure::usage(format!("--param {text}: expected NAME=VALUE")))?;
+        let (name, value) = text
+            .split_once('=')
+            .ok_or_else(|| Failure::usage(format!("--param {text}: expected NAME=VALUE")))?;
         let Some((_, sort)) = fields.iter().find(|(n, _)| *n == name) else {
             let known: Vec<String> = fields.iter().map(|(n, s)| format!("{n}: {s}")).collect();
-            let known = if known.is_empty() { "it has none".into() } else { format!("it has {}", known.join(", ")) };
-            return Err(Failure::usage(format!("--param {text}: {} has no parameter `{name}`; {known}", a.name)));
+            let known = if known.is_empty() {
+                "it has none".into()
+            } else {
+                format!("it has {}", known.join(", "))
+            };
+            return Err(Failure::usage(format!(
+                "--param {text}: {} has no parameter `{name}`; {known}",
+                a.name
+            )));
         };
-        let value = Datum::parse(value, sort).map_err(|e| Failure::usage(format!("--param {text}: expected a {sort}: {e}")))?;
+        let value = Datum::parse(value, sort)
+            .map_err(|e| Failure::usage(format!("--param {text}: expected a {sort}: {e}")))?;
         Ok((name.to_string(), value))
     };
     given.iter().map(one).collect()
@@ -86,7 +121,9 @@ pub fn parameters(machine: &dyn Machine, given: &[String]) -> Result<Vec<(String
 
 /// So many threads as cores, unless told otherwise.
 pub fn threads(given: Option<usize>) -> usize {
-    given.unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from)).min(MAX_THREADS)
+    given
+        .unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from))
+        .min(MAX_THREADS)
 }
 
 fn options(entry: &Entry, args: &args::Check) -> Result<Options, Failure> {
@@ -110,17 +147,26 @@ fn limits(args: &args::Check) -> Limits {
     Limits { time, memory: args.memory_limit.or_else(watchdog::default_memory_limit) }
 }
 
-/// How long a violation waits for the rest of a check, so that a short one is a table with its violations below.
+/// How long a violation waits for the rest of a check, so that a short one is a table with its
+/// violations below.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// Does it, and shows what it sends once that has waited for [`PATIENCE`]; with the result come the violations that were shown, and the others.
-fn showing<T>(show: &(dyn Fn(&Violation) + Sync), work: &dyn Fn(&Sender<Violation>) -> T) -> (T, Vec<Violation>, Vec<Violation>) {
+/// Does it, and shows what it sends once that has waited for [`PATIENCE`]; with the result come the
+/// violations that were shown, and the others.
+fn showing<T>(
+    show: &(dyn Fn(&Violation) + Sync),
+    work: &dyn Fn(&Sender<Violation>) -> T,
+) -> (T, Vec<Violation>, Vec<Violation>) {
     std::thread::scope(|scope| {
         let (sender, found) = mpsc::channel();
         let shower = scope.spawn(move || {
             let (mut shown, mut waiting) = (vec![], vec![]);
             loop {
-                let next = if waiting.is_empty() { found.recv().map_err(RecvTimeoutError::from) } else { found.recv_timeout(PATIENCE) };
+                let next = if waiting.is_empty() {
+                    found.recv().map_err(RecvTimeoutError::from)
+                } else {
+                    found.recv_timeout(PATIENCE)
+                };
                 match next {
                     Ok(violation) => waiting.push(violation),
                     Err(RecvTimeoutError::Timeout) => {
@@ -133,7 +179,8 @@ fn showing<T>(show: &(dyn Fn(&Violation) + Sync), work: &dyn Fn(&Sender<Violatio
         });
         let result = work(&sender);
         drop(sender);
-        let (shown, waiting) = shower.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+        let (shown, waiting) =
+            shower.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
         (result, shown, waiting)
     })
 }
@@ -147,11 +194,25 @@ fn command(name: &str, args: &args::Check, n: usize, origin: Origin) -> String {
     } else {
         // The same search finds the same violation.
         let sizes = |n: &std::ops::RangeInclusive<usize>| {
-            if n.start() == n.end() { format!("-n {}", n.end()) } else { format!("-n {}..{}", n.start(), n.end()) }
+            if n.start() == n.end() {
+                format!("-n {}", n.end())
+            } else {
+                format!("-n {}..{}", n.start(), n.end())
+            }
         };
-        let time =
-            |limit: Duration| if limit.subsec_millis() == 0 { format!("{}s", limit.as_secs()) } else { format!("{}ms", limit.as_millis()) };
-        words.extend(args.n.iter().map(sizes).chain(args.time_limit.map(|limit| format!("--time-limit {}", time(limit)))));
+        let time = |limit: Duration| {
+            if limit.subsec_millis() == 0 {
+                format!("{}s", limit.as_secs())
+            } else {
+                format!("{}ms", limit.as_millis())
+            }
+        };
+        words.extend(
+            args.n
+                .iter()
+                .map(sizes)
+                .chain(args.time_limit.map(|limit| format!("--time-limit {}", time(limit)))),
+        );
         None
     };
     match args.values {
@@ -183,33 +244,49 @@ pub enum Unbounded {
     Defaults,
 }
 
-pub fn check(registry: &Registry, args: &args::Check, unbounded: Unbounded) -> Result<Verdict, Failure> {
+pub fn check(
+    registry: &Registry,
+    args: &args::Check,
+    unbounded: Unbounded,
+) -> Result<Verdict, Failure> {
     let start = now();
-    let entries: Vec<&Entry> = if args.all { registry.right().collect() } else { registry.named(&args.algorithms)? };
+    let entries: Vec<&Entry> =
+        if args.all { registry.right().collect() } else { registry.named(&args.algorithms)? };
     if registry.wraps() && !args.interpret {
         return Err(Failure::usage(
-            "this program was built without overflow checks, so that a subtraction below zero would go unnoticed: \
-             set `overflow-checks = true` in [profile.release] of Cargo.toml, or give --interpret",
+            "this program was built without overflow checks, so that a subtraction below zero \
+             would go unnoticed: set `overflow-checks = true` in [profile.release] of Cargo.toml, \
+             or give --interpret",
         ));
     }
     if args.memory_limit.is_some() && watchdog::resident_bytes().is_none() {
-        return Err(Failure::usage("--memory-limit: this operating system does not report the memory of a process through /proc"));
+        return Err(Failure::usage(
+            "--memory-limit: this operating system does not report the memory of a process \
+             through /proc",
+        ));
     }
-    let (mut verdict, mut results, mut page) = (Verdict::Holds, vec![], Page::new(&format!("{} check", program())));
+    let (mut verdict, mut results, mut page) =
+        (Verdict::Holds, vec![], Page::new(&format!("{} check", program())));
     for entry in entries {
         if let Some(why) = entry.missing_text() {
             return Err(Failure::usage(why));
         }
         let scheduled = entry.scheduled()?;
         let entry = scheduled.as_ref().unwrap_or(entry);
-        let (one, figures) =
-            if args.induction { check_induction(entry, args, &mut page)? } else { check_one(entry, args, unbounded, &mut page)? };
+        let (one, figures) = if args.induction {
+            check_induction(entry, args, &mut page)?
+        } else {
+            check_one(entry, args, unbounded, &mut page)?
+        };
         verdict = verdict.and(one);
         results.push(figures);
     }
     page.write(&args.pictures, args.json)?;
     if args.json {
-        println!("{}", json(verdict, start.elapsed().as_secs_f64(), json!({ "algorithms": results })));
+        println!(
+            "{}",
+            json(verdict, start.elapsed().as_secs_f64(), json!({ "algorithms": results }))
+        );
     }
     Ok(verdict)
 }
@@ -230,18 +307,34 @@ fn within_bounds(
     let (result, shown, waiting) = showing(show, &|found| {
         // The receiver lasts as long as the check.
         let send = |violation: &Violation| _ = found.send(violation.clone());
-        limits.enforce(|interrupt| assess(machine, options, monitor.on_violation(&send).interrupted_by(interrupt)))
+        limits.enforce(|interrupt| {
+            assess(machine, options, monitor.on_violation(&send).interrupted_by(interrupt))
+        })
     });
     // What smaller sizes have shown is true despite an error.
     let mut assessment = result.inspect_err(|_| waiting.iter().for_each(show))?;
-    if assessment.incomplete.as_ref().is_some_and(|stopped| stopped.cause == Cause::Limit(Limit::Memory)) {
-        let limits = Limits { time: limits.time.map(|time| time.saturating_sub(start.elapsed())), ..limits.reusing_memory() };
-        limits.enforce(|interrupt| add_complete_part(machine, options, &mut assessment, monitor.interrupted_by(interrupt)))?;
+    if assessment
+        .incomplete
+        .as_ref()
+        .is_some_and(|stopped| stopped.cause == Cause::Limit(Limit::Memory))
+    {
+        let limits = Limits {
+            time: limits.time.map(|time| time.saturating_sub(start.elapsed())),
+            ..limits.reusing_memory()
+        };
+        limits.enforce(|interrupt| {
+            add_complete_part(machine, options, &mut assessment, monitor.interrupted_by(interrupt))
+        })?;
     }
     Ok((assessment, shown))
 }
 
-fn check_one(entry: &Entry, args: &args::Check, unbounded: Unbounded, page: &mut Page) -> Result<(Verdict, Value), Failure> {
+fn check_one(
+    entry: &Entry,
+    args: &args::Check,
+    unbounded: Unbounded,
+    page: &mut Page,
+) -> Result<(Verdict, Value), Failure> {
     let options = options(entry, args)?;
     let (bar, printer) = (spinner(args.json), Printer::new(entry, args));
     let given = Origin::Bounds { phases: args.phases };
@@ -253,34 +346,46 @@ fn check_one(entry: &Entry, args: &args::Check, unbounded: Unbounded, page: &mut
     let (start, cpu) = (now(), cpu_seconds());
     let recorder = Recorder::new(entry, args.interpret)?;
     let machine = recorder.machine();
-    let result = if search::is_requested(args) && (unbounded == Unbounded::Search || args.time_limit.is_some()) {
-        search::run(&entry.name, machine, &options, args, &bar).map(|searched| (searched.assessment.clone(), vec![], Some(searched)))
+    let result = if search::is_requested(args)
+        && (unbounded == Unbounded::Search || args.time_limit.is_some())
+    {
+        search::run(&entry.name, machine, &options, args, &bar)
+            .map(|searched| (searched.assessment.clone(), vec![], Some(searched)))
     } else {
         let progress = |news| bar.set_message(progress_text(&entry.name, news));
-        within_bounds(machine, &options, limits(args), &progress, &show).map(|(assessment, shown)| (assessment, shown, None))
+        within_bounds(machine, &options, limits(args), &progress, &show)
+            .map(|(assessment, shown)| (assessment, shown, None))
     };
     bar.finish_and_clear();
-    let (assessment, shown, searched): (_, _, Option<Searched>) = result.map_err(|e| refused(entry, args, e))?;
+    let (assessment, shown, searched): (_, _, Option<Searched>) =
+        result.map_err(|e| refused(entry, args, e))?;
     let report = &assessment.report;
-    let (seconds, cpu) = (start.elapsed().as_secs_f64(), cpu_seconds().zip(cpu).map(|(now, then)| now - then));
+    let (seconds, cpu) =
+        (start.elapsed().as_secs_f64(), cpu_seconds().zip(cpu).map(|(now, then)| now - then));
     let verdict = requirements::verdict(&assessment, &report.violations);
     let summary = bounds::summary(verdict, &assessment, searched.as_ref());
     let origin = searched.as_ref().map_or(given, |searched| searched.origin);
     let reproduce = |v: &Violation| command(entry.argument(), args, v.run.n, origin);
     if !args.json {
         print_figures(entry, report);
-        report.violations.iter().filter(|v| !shown.contains(v)).for_each(|v| printer.violation(v, &reproduce(v)));
+        report
+            .violations
+            .iter()
+            .filter(|v| !shown.contains(v))
+            .for_each(|v| printer.violation(v, &reproduce(v)));
         printer.witnesses(&assessment.requirements);
         print!("{}{}", recorder.text(&assessment), requirements::text(&assessment));
         // A search spends much of its time on work that the table does not show.
-        let rate = cpu.filter(|cpu| *cpu > 0.0 && searched.is_none()).map(|cpu| rate_text(report, cpu));
+        let rate =
+            cpu.filter(|cpu| *cpu > 0.0 && searched.is_none()).map(|cpu| rate_text(report, cpu));
         println!("{summary} ({seconds:.2} s{})\n", rate.unwrap_or_default());
     }
     if args.pictures.any() {
         let figures = figures_text(report) + &requirements::text(&assessment);
         draw(page, machine, &reproduce, &report.violations, (verdict, &summary), &figures)?;
     }
-    let violations: Vec<Value> = report.violations.iter().map(|v| violation_json(entry, v, &reproduce(v))).collect();
+    let violations: Vec<Value> =
+        report.violations.iter().map(|v| violation_json(entry, v, &reproduce(v))).collect();
     let mut result = report_json(entry, report, verdict, seconds, cpu, violations);
     requirements::add_json(&mut result, entry, &assessment);
     result["branches"] = recorder.json(&assessment);
@@ -288,7 +393,14 @@ fn check_one(entry: &Entry, args: &args::Check, unbounded: Unbounded, page: &mut
     Ok((verdict, result))
 }
 
-fn report_json(entry: &Entry, report: &Report, verdict: Verdict, seconds: f64, cpu: Option<f64>, violations: Vec<Value>) -> Value {
+fn report_json(
+    entry: &Entry,
+    report: &Report,
+    verdict: Verdict,
+    seconds: f64,
+    cpu: Option<f64>,
+    violations: Vec<Value>,
+) -> Value {
     let figures: Vec<Value> = report
         .figures
         .iter()
@@ -317,8 +429,13 @@ fn draw(
 ) -> Result<(), Failure> {
     let a = machine.algorithm();
     for v in violations {
-        let parameters = if v.run.parameters == Datum::Unit { String::new() } else { format!(", {}", v.run.parameters) };
-        let undrawn = |why| Failure::usage(format!("{}: the counterexample cannot be drawn: {why}", a.name));
+        let parameters = if v.run.parameters == Datum::Unit {
+            String::new()
+        } else {
+            format!(", {}", v.run.parameters)
+        };
+        let undrawn =
+            |why| Failure::usage(format!("{}: the counterexample cannot be drawn: {why}", a.name));
         let run = tell::violation(machine, v).map_err(undrawn)?;
         page.story(Story {
             of: format!("{}, n = {}{parameters}", a.name, v.run.n),
@@ -339,10 +456,19 @@ fn figures_text(report: &Report) -> String {
     let head = ["n", "parameters", "states", "successors", "assignments", "depth", "good phases"];
     let mut rows = vec![head.map(String::from).to_vec()];
     for f in &report.figures {
-        let parameters = if f.parameters == Datum::Unit { "–".into() } else { f.parameters.to_string() };
+        let parameters =
+            if f.parameters == Datum::Unit { "–".into() } else { f.parameters.to_string() };
         let depth = f.rounds.map_or(format!("{} (all rounds)", f.depth), |r| format!("{r} rounds"));
         let good = f.good_phases.map_or("–".into(), |g| g.to_string());
-        rows.push(vec![f.n.to_string(), parameters, grouped(f.states.into()), grouped(f.successors), grouped(f.assignments), depth, good]);
+        rows.push(vec![
+            f.n.to_string(),
+            parameters,
+            grouped(f.states.into()),
+            grouped(f.successors),
+            grouped(f.assignments),
+            depth,
+            good,
+        ]);
     }
     table(&rows)
 }
@@ -360,28 +486,43 @@ fn rate_text(report: &Report, cpu: f64) -> String {
     format!(", {} successors per second and core", grouped((successors as f64 / cpu) as u128))
 }
 
-fn check_induction(entry: &Entry, args: &args::Check, page: &mut Page) -> Result<(Verdict, Value), Failure> {
+fn check_induction(
+    entry: &Entry,
+    args: &args::Check,
+    page: &mut Page,
+) -> Result<(Verdict, Value), Failure> {
     let options = options(entry, args)?;
     let bar = spinner(args.json);
     let start = now();
-    let progress = |p: Progress| bar.set_message(format!("{}: n = {}, {} of {} parts", entry.name, p.n, p.done, p.total));
+    let progress = |p: Progress| {
+        bar.set_message(format!("{}: n = {}, {} of {} parts", entry.name, p.n, p.done, p.total))
+    };
     let monitor = Monitor::default().on_progress(&progress);
-    let assessment = limits(args).enforce(|interrupt| assess_induction(&*entry.machine, &options, monitor.interrupted_by(interrupt)));
+    let assessment = limits(args).enforce(|interrupt| {
+        assess_induction(&*entry.machine, &options, monitor.interrupted_by(interrupt))
+    });
     bar.finish_and_clear();
     let assessment = assessment.map_err(|e| refused(entry, args, e))?;
     let (report, seconds) = (&assessment.report, start.elapsed().as_secs_f64());
     let verdict = requirements::verdict(&assessment, &report.violations);
     let summary = bounds::induction_summary(verdict, &assessment);
-    let reproduce = |v: &Violation| command(entry.argument(), args, v.run.n, Origin::Bounds { phases: args.phases });
+    let reproduce = |v: &Violation| {
+        command(entry.argument(), args, v.run.n, Origin::Bounds { phases: args.phases })
+    };
     let figures: Vec<Value> = report
         .figures
         .iter()
         .map(|f| json!({ "n": f.n, "states": f.states, "successors": f.successors.to_string(), "assignments": f.assignments.to_string() }))
         .collect();
     let mut rows = vec![["n", "states", "successors", "assignments"].map(String::from).to_vec()];
-    rows.extend(
-        report.figures.iter().map(|f| vec![f.n.to_string(), grouped(f.states.into()), grouped(f.successors), grouped(f.assignments)]),
-    );
+    rows.extend(report.figures.iter().map(|f| {
+        vec![
+            f.n.to_string(),
+            grouped(f.states.into()),
+            grouped(f.successors),
+            grouped(f.assignments),
+        ]
+    }));
     if args.pictures.any() {
         draw(
             page,
@@ -393,7 +534,10 @@ fn check_induction(entry: &Entry, args: &args::Check, page: &mut Page) -> Result
         )?;
     }
     if !args.json {
-        println!("{}: every state that satisfies the invariants, reachable or not, through each round", entry.name);
+        println!(
+            "{}: every state that satisfies the invariants, reachable or not, through each round",
+            entry.name
+        );
         print!("{}", table(&rows));
         report.notes.iter().for_each(|note| println!("note: {note}"));
         let printer = Printer::new(entry, args);
@@ -403,7 +547,8 @@ fn check_induction(entry: &Entry, args: &args::Check, page: &mut Page) -> Result
         printer.witnesses(&assessment.requirements);
         println!("{}{summary} ({seconds:.2} s)\n", requirements::text(&assessment));
     }
-    let violations: Vec<Value> = report.violations.iter().map(|v| violation_json(entry, v, &reproduce(v))).collect();
+    let violations: Vec<Value> =
+        report.violations.iter().map(|v| violation_json(entry, v, &reproduce(v))).collect();
     let mut result = json!({
         "algorithm": entry.name, "verdict": verdict.word(), "seconds": seconds, "figures": figures, "violations": violations, "notes": report.notes,
     });
@@ -427,5 +572,10 @@ pub(crate) fn constraint(a: &Algorithm) -> String {
         Ok(body) => explain_expr(a, Place::Spec(s), body),
         Err(native) => format!("{}, which is native: {native}", s.name),
     };
-    a.specs.iter().filter(|s| s.kind == SpecKind::Resilience).map(formula).collect::<Vec<_>>().join(" and ")
+    a.specs
+        .iter()
+        .filter(|s| s.kind == SpecKind::Resilience)
+        .map(formula)
+        .collect::<Vec<_>>()
+        .join(" and ")
 }

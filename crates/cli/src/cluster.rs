@@ -1,4 +1,5 @@
-//! `cluster`: a local cluster of OS processes with injected faults; the run is checked and replayed.
+//! `cluster`: a local cluster of OS processes with injected faults; the run is checked and
+//! replayed.
 
 pub mod faulty;
 mod incarnations;
@@ -72,12 +73,18 @@ struct Ran {
 }
 
 impl LongRun {
-    /// Only a long-lived process takes requests, so an algorithm that reads them runs as one even if it decides once.
+    /// Only a long-lived process takes requests, so an algorithm that reads them runs as one even
+    /// if it decides once.
     fn of(entry: &Entry, args: &args::Cluster) -> Result<Option<LongRun>, Failure> {
         let has_requests = reads_requests(entry.machine.algorithm());
         let has_length = args.rounds.is_some() || args.lasts.is_some();
         if !has_requests && !Lifetime::of(entry.machine.algorithm()).is_long_lived() {
-            let refusal = || Failure::usage(format!("{} decides once: expected neither --rounds nor --lasts", entry.name));
+            let refusal = || {
+                Failure::usage(format!(
+                    "{} decides once: expected neither --rounds nor --lasts",
+                    entry.name
+                ))
+            };
             return if has_length { Err(refusal()) } else { Ok(None) };
         }
         if has_length {
@@ -86,26 +93,42 @@ impl LongRun {
         // A limit of rounds could end the run before its faults.
         let rounds = (args.kills.is_empty() && args.restarts.is_none()).then_some(DEFAULT_ROUNDS);
         let last_kill = args.kills.iter().map(|(_, at)| *at).max().unwrap_or_default();
-        Ok(Some(LongRun { rounds, lasts: Some(last_kill.saturating_add(DEFAULT_DURATION)), has_requests }))
+        Ok(Some(LongRun {
+            rounds,
+            lasts: Some(last_kill.saturating_add(DEFAULT_DURATION)),
+            has_requests,
+        }))
     }
 }
 
 /// The algorithm, if it can run as the arguments say.
 fn admitted<'a>(registry: &'a Registry, args: &args::Cluster) -> Result<&'a Entry, Failure> {
     if is_standard_input(&args.algorithm) {
-        return Err(Failure::usage("-: expected a file, because each process reads it; standard input can be read only once"));
+        return Err(Failure::usage(
+            "-: expected a file, because each process reads it; standard input can be read only \
+             once",
+        ));
     }
     let entry = registry.running(&args.algorithm)?;
     if args.n > 64 {
-        return Err(Failure::usage(format!("-n {}: expected 1 to 64 processes in a local cluster", args.n)));
+        return Err(Failure::usage(format!(
+            "-n {}: expected 1 to 64 processes in a local cluster",
+            args.n
+        )));
     }
     if let Some((id, at)) = args.kills.iter().find(|(id, _)| *id >= args.n) {
-        return Err(Failure::usage(format!("--kill {id}@{at:?}: expected a process of this cluster, 0 to {}", args.n - 1)));
+        return Err(Failure::usage(format!(
+            "--kill {id}@{at:?}: expected a process of this cluster, 0 to {}",
+            args.n - 1
+        )));
     }
     if (args.restarts.is_some() || args.storage.is_some())
         && let Some(predicate) = assumed(entry).first()
     {
-        return Err(Failure::usage(format!("expected neither --restarts nor --storage: {}", must_not_restart(&entry.name, predicate))));
+        return Err(Failure::usage(format!(
+            "expected neither --restarts nor --storage: {}",
+            must_not_restart(&entry.name, predicate)
+        )));
     }
     Ok(entry)
 }
@@ -117,19 +140,25 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
     let inputs = &inputs::inputs(entry, args, parameters, faulty)?;
     // Readers of JSON keep only 53 bits of a number.
     let first_seed = args.seed.unwrap_or_else(|| heardof_net::random_seed() >> 11);
-    let (mut verdicts, mut runs, mut below, mut kills, mut recovered) = (vec![], vec![], 0u64, Kills::default(), 0);
+    let (mut verdicts, mut runs, mut below, mut kills, mut recovered) =
+        (vec![], vec![], 0u64, Kills::default(), 0);
     let mut page = Page::new(&format!("{} cluster", program()));
     for number in 0..args.repeat {
         let seed = first_seed.wrapping_add(number as u64);
-        let base = args.keep.clone().unwrap_or_else(|| std::env::temp_dir().join(format!("heardof-{}-{seed}", std::process::id())));
-        let folder = if args.repeat > 1 { base.join(format!("run-{number}")) } else { base.clone() };
-        std::fs::create_dir_all(&folder).map_err(|e| Failure::usage(format!("{}: {e}", folder.display())))?;
+        let base = args.keep.clone().unwrap_or_else(|| {
+            std::env::temp_dir().join(format!("heardof-{}-{seed}", std::process::id()))
+        });
+        let folder =
+            if args.repeat > 1 { base.join(format!("run-{number}")) } else { base.clone() };
+        std::fs::create_dir_all(&folder)
+            .map_err(|e| Failure::usage(format!("{}: {e}", folder.display())))?;
         let plan = Plan { entry, args, inputs, parameters, faulty, long_lived, seed, folder };
         let ran = plan.run()?;
         let holds = ran.assessment.verdict() == Verdict::Holds;
         verdicts.push(ran.assessment.verdict());
         below += ran.processes.iter().map(Process::left_below_ready).sum::<u64>();
-        (kills.all, kills.undecided) = (kills.all + ran.kills.all, kills.undecided + ran.kills.undecided);
+        (kills.all, kills.undecided) =
+            (kills.all + ran.kills.all, kills.undecided + ran.kills.undecided);
         recovered += ran.came_back();
         if !args.json && (args.repeat == 1 || !holds) {
             plan.print(&ran);
@@ -161,7 +190,10 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
         let count = |wanted: Verdict| verdicts.iter().filter(|verdict| **verdict == wanted).count();
         let (bad, open) = (count(Verdict::Violated), count(Verdict::Undecided));
         let open = if open > 0 { format!(", {open} inconclusive") } else { String::new() };
-        println!("{} runs, {bad} with problems{open}, {below} rounds ended while `ready` blocked", args.repeat);
+        println!(
+            "{} runs, {bad} with problems{open}, {below} rounds ended while `ready` blocked",
+            args.repeat
+        );
         if args.restarts.is_some() {
             println!("{}", report::crashes(long_lived.is_some(), kills, recovered));
         }
@@ -169,7 +201,8 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
     Ok(verdict)
 }
 
-/// The parameters: those given, the others the first admissible ones that tolerate the most faulty members.
+/// The parameters: those given, the others the first admissible ones that tolerate the most faulty
+/// members.
 fn instance(entry: &Entry, args: &args::Cluster) -> Result<Datum, Failure> {
     let given = parameters(&*entry.machine, &args.parameters)?;
     // With value faults, the messages of a faulty member count as altered.
@@ -181,9 +214,11 @@ fn instance(entry: &Entry, args: &args::Cluster) -> Result<Datum, Failure> {
 /// Parameters as a cluster file has them: name and value.
 pub fn written(parameters: &Datum) -> Vec<(String, String)> {
     match parameters {
-        Datum::Struct(_, names, values) => {
-            names.iter().zip(values.iter()).map(|(name, value)| (name.to_string(), value.to_string())).collect()
-        }
+        Datum::Struct(_, names, values) => names
+            .iter()
+            .zip(values.iter())
+            .map(|(name, value)| (name.to_string(), value.to_string()))
+            .collect(),
         _ => vec![],
     }
 }
@@ -192,9 +227,12 @@ impl Plan<'_> {
     fn run(&self) -> Result<Ran, Failure> {
         let start = now();
         let file = self.folder.join("cluster.toml");
-        // Processes come back at their addresses, so these stay reserved until the last one has ended.
-        let addresses = heardof_net::reserve_addresses(self.args.n).map_err(|e| Failure::usage(format!("no free port: {e}")))?;
-        std::fs::write(&file, self.cluster_file(&addresses)).map_err(|e| Failure::usage(format!("{}: {e}", file.display())))?;
+        // Processes come back at their addresses, so these stay reserved until the last one has
+        // ended.
+        let addresses = heardof_net::reserve_addresses(self.args.n)
+            .map_err(|e| Failure::usage(format!("no free port: {e}")))?;
+        std::fs::write(&file, self.cluster_file(&addresses))
+            .map_err(|e| Failure::usage(format!("{}: {e}", file.display())))?;
         // What an earlier run with this seed has left, which had the same name.
         let _ = std::fs::remove_dir_all(self.folder.join(self.certificates()));
         secure(self.args.transport, self.entry.machine.algorithm().has_signatures(), &file)?;
@@ -204,9 +242,13 @@ impl Plan<'_> {
         let Lived { processes, kills, timed_out } = Lives::new(self, &file, start).run()?;
         if processes.iter().any(|process| process.has_rejected) {
             let sort = &self.entry.machine.algorithm().request;
-            return Err(Failure::usage(format!("{}: requests cannot be generated: not every {sort} is a request", self.entry.name)));
+            return Err(Failure::usage(format!(
+                "{}: requests cannot be generated: not every {sort} is a request",
+                self.entry.name
+            )));
         }
-        // A process killed before it wrote its first line took no step, so no other process heard it.
+        // A process killed before it wrote its first line took no step, so no other process heard
+        // it.
         let traces: Vec<PathBuf> = (0..self.args.n)
             .filter(|id| !self.is_faulty(*id))
             .map(|id| self.trace(id))
@@ -225,8 +267,19 @@ impl Plan<'_> {
         let found = replay_traces(self.entry, &traces, &forgeries, Judging::Sampled)?;
         let assessment = self.assess(&processes, &traces, &found, timed_out);
         let mut recovered = vec![vec![]; self.args.n];
-        traces.iter().for_each(|trace| recovered[trace.header.id.index()].clone_from(&trace.recovered));
-        Ok(Ran { processes, traces, forgeries, found, kills, recovered, assessment, seconds: start.elapsed().as_secs_f64() })
+        traces
+            .iter()
+            .for_each(|trace| recovered[trace.header.id.index()].clone_from(&trace.recovered));
+        Ok(Ran {
+            processes,
+            traces,
+            forgeries,
+            found,
+            kills,
+            recovered,
+            assessment,
+            seconds: start.elapsed().as_secs_f64(),
+        })
     }
 
     fn trace(&self, id: usize) -> PathBuf {
@@ -236,7 +289,11 @@ impl Plan<'_> {
     /// Where processes keep what they must not forget, if they come back.
     fn storage(&self) -> Option<PathBuf> {
         let own = || self.args.restarts.map(|_| self.folder.join("storage"));
-        self.args.storage.as_ref().map(|folder| folder.join(format!("local-{}", self.seed))).or_else(own)
+        self.args
+            .storage
+            .as_ref()
+            .map(|folder| folder.join(format!("local-{}", self.seed)))
+            .or_else(own)
     }
 
     /// The folder of the TLS certificates, private to this run.
@@ -244,17 +301,22 @@ impl Plan<'_> {
         format!("local-{}-certificates", self.seed)
     }
 
-    /// What is assumed of the network: the predicates that the algorithm does not enforce and, with Byzantine processes, that no other
-    /// program on this machine impersonates a process.
+    /// What is assumed of the network: the predicates that the algorithm does not enforce and, with
+    /// Byzantine processes, that no other program on this machine impersonates a process.
     fn assumed(&self) -> Vec<String> {
-        let lies = matches!(self.entry.machine.faults(self.parameters), Ok(Faults::Byzantine { at_most: 1.. }));
-        let links = (lies && self.args.transport != TransportKind::Tls).then(|| AUTHENTIC_LINKS.to_string());
+        let lies = matches!(
+            self.entry.machine.faults(self.parameters),
+            Ok(Faults::Byzantine { at_most: 1.. })
+        );
+        let links = (lies && self.args.transport != TransportKind::Tls)
+            .then(|| AUTHENTIC_LINKS.to_string());
         assumed(self.entry).into_iter().chain(links).collect()
     }
 
     fn cluster_file(&self, addresses: &[SocketAddr]) -> String {
         let mut out = format!(
-            "cluster = \"local-{}\"\nalgorithm = \"{}\"\ntransport = \"{}\"\ncertificates = \"{}\"\nround_timeout = \"{}ms\"\nassume = {:?}\nrecovery = \"{}\"\nloss = {:?}\n",
+            "cluster = \"local-{}\"\nalgorithm = \"{}\"\ntransport = \"{}\"\ncertificates = \
+             \"{}\"\nround_timeout = \"{}ms\"\nassume = {:?}\nrecovery = \"{}\"\nloss = {:?}\n",
             self.seed,
             self.entry.name,
             self.args.transport,

@@ -1,6 +1,7 @@
 //! `completions`: the script with which a shell completes commands and options.
 //!
-//! Example: after `source <(heardof completions bash)`, the tab key turns `heardof explo` into `heardof explore`.
+//! Example: after `source <(heardof completions bash)`, the tab key turns `heardof explo` into
+//! `heardof explore`.
 
 use crate::show::program;
 use crate::{Verdict, args};

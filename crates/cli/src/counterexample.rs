@@ -1,4 +1,5 @@
-//! The runs that `check` reports, as text and as JSON: counterexamples, and the witnesses of `#[sometimes]`.
+//! The runs that `check` reports, as text and as JSON: counterexamples, and the witnesses of
+//! `#[sometimes]`.
 
 mod brief;
 mod changes;
@@ -18,7 +19,8 @@ use std::sync::{Mutex, PoisonError};
 /// The fewest rounds that a run has in common with an earlier one for them to be left out.
 const MIN_SHARED_ROUNDS: usize = 3;
 
-/// Prints the runs of one algorithm. Use one printer for all of them, so that a run can refer to an earlier one.
+/// Prints the runs of one algorithm. Use one printer for all of them, so that a run can refer to an
+/// earlier one.
 pub struct Printer<'a> {
     entry: &'a Entry,
     is_full: bool,
@@ -55,45 +57,78 @@ impl<'a> Printer<'a> {
 
     fn run(&self, name: &str, run: &Counterexample, loop_start: Option<usize>) {
         let a = self.entry.machine.algorithm();
-        self.entry.place(name).into_iter().for_each(|(file, at)| println!("  --> {file}:{}:{}", at.line, at.column));
+        self.entry
+            .place(name)
+            .into_iter()
+            .for_each(|(file, at)| println!("  --> {file}:{}:{}", at.line, at.column));
         documentation(a, name).into_iter().for_each(|doc| println!("  {doc}"));
         let mut printed = self.printed.lock().unwrap_or_else(PoisonError::into_inner);
         if !run.before.is_empty() {
             // The short form names the coordinator of each phase in its rows.
-            let shown = if self.is_full { &run.parameters } else { schedule::given(&run.parameters) };
-            let parameters = if *shown == Datum::Unit { String::new() } else { format!(", {shown}") };
+            let shown =
+                if self.is_full { &run.parameters } else { schedule::given(&run.parameters) };
+            let parameters =
+                if *shown == Datum::Unit { String::new() } else { format!(", {shown}") };
             println!("  n = {}{parameters}", run.n);
             match (!self.is_full).then(|| run.causes(&*self.entry.machine)) {
                 None => print!("{}", full::text(a, run)),
                 Some(Ok(causes)) => {
-                    let brief = Brief { a, run, causes: &causes, loop_start, last_coordinator: self.last_coordinator(name, run) };
+                    let brief = Brief {
+                        a,
+                        run,
+                        causes: &causes,
+                        loop_start,
+                        last_coordinator: self.last_coordinator(name, run),
+                    };
                     print!("{}", brief.text(shared(&printed, run, loop_start)));
                 }
-                Some(Err(error)) => println!("{}  warning: the algorithm does not repeat this run: {error}", full::text(a, run)),
+                Some(Err(error)) => println!(
+                    "{}  warning: the algorithm does not repeat this run: {error}",
+                    full::text(a, run)
+                ),
             }
         }
         printed.push((name.into(), run.clone()));
     }
 
-    /// The phase that begins after the run and its coordinator, if the function `name` reads the coordinator.
+    /// The phase that begins after the run and its coordinator, if the function `name` reads the
+    /// coordinator.
     fn last_coordinator(&self, name: &str, run: &Counterexample) -> Option<(usize, Pid)> {
-        let (machine, typed) = (&self.entry.machine, Typed::new(self.entry.machine.algorithm()).ok()?);
-        typed.specs.iter().find(|spec| spec.name == name && typed.visibly_has([&spec.function], Effects::COORDINATOR))?;
-        let next = Some(run.rounds.last()?.number + 1).filter(|next| next.is_multiple_of(typed.rounds.len()))?;
+        let (machine, typed) =
+            (&self.entry.machine, Typed::new(self.entry.machine.algorithm()).ok()?);
+        typed.specs.iter().find(|spec| {
+            spec.name == name && typed.visibly_has([&spec.function], Effects::COORDINATOR)
+        })?;
+        let next = Some(run.rounds.last()?.number + 1)
+            .filter(|next| next.is_multiple_of(typed.rounds.len()))?;
         let phase = next / typed.rounds.len();
         Some((phase, machine.coordinator(Phase::new(phase), run.n, &run.parameters).ok()?))
     }
 }
 
 /// The longest beginning that `run` has in common with one of `printed`. A loop is always shown.
-fn shared<'a>(printed: &'a [(String, Counterexample)], run: &Counterexample, loop_start: Option<usize>) -> Option<Shared<'a>> {
-    let start = |run: &Counterexample| (run.parameters.clone(), run.byzantine.clone(), run.initially.clone(), run.before.clone());
+fn shared<'a>(
+    printed: &'a [(String, Counterexample)],
+    run: &Counterexample,
+    loop_start: Option<usize>,
+) -> Option<Shared<'a>> {
+    let start = |run: &Counterexample| {
+        (run.parameters.clone(), run.byzantine.clone(), run.initially.clone(), run.before.clone())
+    };
     let common = |(name, other): &'a (String, Counterexample)| {
-        let rounds = run.rounds.iter().zip(&other.rounds).take_while(|(own, earlier)| own == earlier).count();
+        let rounds = run
+            .rounds
+            .iter()
+            .zip(&other.rounds)
+            .take_while(|(own, earlier)| own == earlier)
+            .count();
         Shared { name, rounds: rounds.min(loop_start.unwrap_or(rounds)) }
     };
-    let candidates = printed.iter().rev().filter(|(_, other)| start(other) == start(run)).map(common);
-    candidates.filter(|shared| shared.rounds >= MIN_SHARED_ROUNDS).max_by_key(|shared| shared.rounds)
+    let candidates =
+        printed.iter().rev().filter(|(_, other)| start(other) == start(run)).map(common);
+    candidates
+        .filter(|shared| shared.rounds >= MIN_SHARED_ROUNDS)
+        .max_by_key(|shared| shared.rounds)
 }
 
 /// The fields of a run in `--json`.
@@ -138,5 +173,7 @@ pub fn meant(a: &Algorithm, v: &Violation) -> Option<String> {
 }
 
 fn documentation(a: &Algorithm, function: &str) -> Option<String> {
-    a.spec(function).filter(|spec| !spec.doc.is_empty()).map(|spec| format!("“{}”", spec.doc.replace('\n', " ")))
+    a.spec(function)
+        .filter(|spec| !spec.doc.is_empty())
+        .map(|spec| format!("“{}”", spec.doc.replace('\n', " ")))
 }

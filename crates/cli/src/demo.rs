@@ -12,7 +12,9 @@ pub fn demo(registry: &Registry, _: &Demo) -> Result<Verdict, Failure> {
     let mut verdict = Verdict::Holds;
     for words in registry.demos() {
         println!("$ heardof {}", words.join(" "));
-        let parsed = Args::try_parse_from(std::iter::once("heardof".to_string()).chain(words.iter().cloned()));
+        let parsed = Args::try_parse_from(
+            std::iter::once("heardof".to_string()).chain(words.iter().cloned()),
+        );
         let command = parsed.map_err(|e| Failure::usage(e.to_string()))?.command;
         verdict = verdict.and(match &command {
             Command::Demo(_) => return Err(Failure::usage("a demo does not run itself")),

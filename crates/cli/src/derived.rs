@@ -1,7 +1,9 @@
-//! The algorithms as `prove`, `certify` and `simulate` work on them: with the parameters that `--param` fixes.
+//! The algorithms as `prove`, `certify` and `simulate` work on them: with the parameters that
+//! `--param` fixes.
 //!
-//! Example: `prove --param f=1` proves the algorithm with one more `#[resilience]` function, `parameters.f == 1`. So the assumption is
-//! listed, cross-checked and certified like any other, and a certificate that needs it is rejected without it.
+//! Example: `prove --param f=1` proves the algorithm with one more `#[resilience]` function,
+//! `parameters.f == 1`. So the assumption is listed, cross-checked and certified like any other,
+//! and a certificate that needs it is rejected without it.
 
 use crate::Failure;
 use crate::check::parameters;
@@ -28,7 +30,13 @@ pub fn or_original<'a>(derived: &'a [Entry], entries: Vec<&'a Entry>) -> Vec<&'a
 
 /// The field `fixed_parameters` of `--json`.
 pub fn fixed_json(entry: &Entry) -> Value {
-    Value::Object(entry.fixed().iter().map(|(name, value)| (name.clone(), json!(value.to_string()))).collect())
+    Value::Object(
+        entry
+            .fixed()
+            .iter()
+            .map(|(name, value)| (name.clone(), json!(value.to_string())))
+            .collect(),
+    )
 }
 
 type Fixed = [(String, Datum)];
@@ -40,8 +48,14 @@ fn with_parameters(
 ) -> Result<Vec<Entry>, Failure> {
     let one = |entry: &&Entry| {
         let fixed = parameters(&*entry.machine, given)?;
-        if let Some((_, (name, _))) = fixed.iter().enumerate().find(|(k, (name, _))| fixed[..*k].iter().any(|(other, _)| other == name)) {
-            return Err(Failure::usage(format!("--param {name}: expected one value, found several")));
+        if let Some((_, (name, _))) = fixed
+            .iter()
+            .enumerate()
+            .find(|(k, (name, _))| fixed[..*k].iter().any(|(other, _)| other == name))
+        {
+            return Err(Failure::usage(format!(
+                "--param {name}: expected one value, found several"
+            )));
         }
         Ok(entry.derive(Interpreted::new(text(entry.machine.algorithm(), &fixed)?), fixed))
     };
@@ -52,19 +66,35 @@ fn with_parameters(
 fn assuming(algorithm: &Algorithm, fixed: &Fixed) -> Result<Algorithm, Failure> {
     let mut body = Expr::new(ExprNode::Bool(true));
     for (name, value) in fixed {
-        let why = "formulas have no literals for process ids, strings, maps and `BTreeSet`; leave it out, and the proof covers every value";
+        let why = "formulas have no literals for process ids, strings, maps and `BTreeSet`; leave \
+                   it out, and the proof covers every value";
         let literal = field_sort(&algorithm.parameters, name).and_then(|sort| literal(value, sort));
-        let literal = literal.ok_or_else(|| Failure::usage(format!("--param {name}={value}: {why}")))?;
-        let read = Expr::new(ExprNode::Field(Box::new(Expr::new(ExprNode::Var("parameters".into()))), name.clone()));
+        let literal =
+            literal.ok_or_else(|| Failure::usage(format!("--param {name}={value}: {why}")))?;
+        let read = Expr::new(ExprNode::Field(
+            Box::new(Expr::new(ExprNode::Var("parameters".into()))),
+            name.clone(),
+        ));
         body = operation(Op::And, body, operation(Op::Eq, read, literal));
     }
     let mut name = "fixed_parameters".to_string();
     while algorithm.spec(&name).is_some() || algorithm.function(&name).is_some() {
         name.push('_');
     }
-    let function = Function { name: name.clone(), params: vec!["n".into(), "parameters".into()], body: Ok(body) };
+    let function = Function {
+        name: name.clone(),
+        params: vec!["n".into(), "parameters".into()],
+        body: Ok(body),
+    };
     let mut assuming = algorithm.clone();
-    assuming.specs.push(SpecText { name, kind: SpecKind::Resilience, speaks: Speaks::Size, problem: None, doc: String::new(), function });
+    assuming.specs.push(SpecText {
+        name,
+        kind: SpecKind::Resilience,
+        speaks: Speaks::Size,
+        problem: None,
+        doc: String::new(),
+        function,
+    });
     Ok(assuming)
 }
 
@@ -81,7 +111,11 @@ fn field_sort<'a>(sort: &'a Sort, name: &str) -> Option<&'a Sort> {
 fn literal(value: &Datum, sort: &Sort) -> Option<Expr> {
     let number = |k: u64| Expr::new(ExprNode::Nat(k));
     let fields = |sorts: &[(&str, Sort)], values: &[Datum]| -> Option<Vec<(String, Expr)>> {
-        sorts.iter().zip(values).map(|((name, sort), value)| Some((name.to_string(), literal(value, sort)?))).collect()
+        sorts
+            .iter()
+            .zip(values)
+            .map(|((name, sort), value)| Some((name.to_string(), literal(value, sort)?)))
+            .collect()
     };
     Some(Expr::new(match (value, sort) {
         (Datum::Unit, _) => ExprNode::Unit,
@@ -89,24 +123,44 @@ fn literal(value: &Datum, sort: &Sort) -> Option<Expr> {
         (Datum::Nat(k), _) => ExprNode::Nat(*k),
         (Datum::Int(k @ 0..), _) => ExprNode::Nat(k.unsigned_abs()),
         // The magnitude of the least number is outside its type.
-        (Datum::Int(k), _) => operation(Op::Sub, operation(Op::Sub, number(0), number(k.unsigned_abs() - 1)), number(1)).node,
-        (Datum::Phase(phase), _) => source::call(FunctionOp::PhaseNew, [number(phase.number() as u64)]),
+        (Datum::Int(k), _) => {
+            operation(
+                Op::Sub,
+                operation(Op::Sub, number(0), number(k.unsigned_abs() - 1)),
+                number(1),
+            )
+            .node
+        }
+        (Datum::Phase(phase), _) => {
+            source::call(FunctionOp::PhaseNew, [number(phase.number() as u64)])
+        }
         (Datum::Option(None), _) => source::option(None),
-        (Datum::Option(Some(inner)), Sort::Option(sort)) => source::option(Some(literal(inner, sort)?)),
-        (Datum::Tuple(items), Sort::Tuple(sorts)) => {
-            ExprNode::Tuple(items.iter().zip(sorts).map(|(item, sort)| literal(item, sort)).collect::<Option<_>>()?)
+        (Datum::Option(Some(inner)), Sort::Option(sort)) => {
+            source::option(Some(literal(inner, sort)?))
         }
-        (Datum::Set(items), Sort::Set(sort)) => {
-            source::call(FunctionOp::SetOf, items.iter().map(|item| literal(item, sort)).collect::<Option<Vec<_>>>()?)
-        }
-        (Datum::Struct(_, _, items), Sort::Map(_, sort)) => {
-            source::call(NewOp::Vec, items.iter().map(|item| literal(item, sort)).collect::<Option<Vec<_>>>()?)
-        }
+        (Datum::Tuple(items), Sort::Tuple(sorts)) => ExprNode::Tuple(
+            items
+                .iter()
+                .zip(sorts)
+                .map(|(item, sort)| literal(item, sort))
+                .collect::<Option<_>>()?,
+        ),
+        (Datum::Set(items), Sort::Set(sort)) => source::call(
+            FunctionOp::SetOf,
+            items.iter().map(|item| literal(item, sort)).collect::<Option<Vec<_>>>()?,
+        ),
+        (Datum::Struct(_, _, items), Sort::Map(_, sort)) => source::call(
+            NewOp::Vec,
+            items.iter().map(|item| literal(item, sort)).collect::<Option<Vec<_>>>()?,
+        ),
         (Datum::Struct(_, _, values), Sort::Struct(name, sorts)) if sort.as_btree().is_none() => {
             ExprNode::Struct(name.to_string(), fields(sorts, values)?, None)
         }
         (Datum::Variant(index, variant, _, values), Sort::Enum(name, variants)) => {
-            ExprNode::Variant(format!("{name}::{variant}"), fields(&variants.get(*index as usize)?.1, values)?)
+            ExprNode::Variant(
+                format!("{name}::{variant}"),
+                fields(&variants.get(*index as usize)?.1, values)?,
+            )
         }
         _ => return None,
     }))

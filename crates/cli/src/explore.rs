@@ -6,7 +6,8 @@
 //!      └────────── new URL, HTML ◄── view ◄──┘
 //! ```
 //!
-//! The URL holds the whole run, so the session is only a cache. The script of the page sends actions and shows the answers.
+//! The URL holds the whole run, so the session is only a cache. The script of the page sends
+//! actions and shows the answers.
 
 mod action;
 mod address;
@@ -30,7 +31,11 @@ pub fn explore(registry: &Registry, args: &args::Explore) -> Result<Verdict, Fai
         [entry] => *entry,
         several => {
             let names: Vec<&str> = several.iter().map(|entry| entry.argument()).collect();
-            return Err(Failure::usage(format!("{}: expected one algorithm, found several: write {}", args.algorithm, names.join(" or "))));
+            return Err(Failure::usage(format!(
+                "{}: expected one algorithm, found several: write {}",
+                args.algorithm,
+                names.join(" or ")
+            )));
         }
     };
     let model = command::model(registry, entry)?;
@@ -42,26 +47,40 @@ pub fn explore(registry: &Registry, args: &args::Explore) -> Result<Verdict, Fai
     let listener = server::listen(args.port)?;
     let opened = opening::open(entry, &model, &subject(entry, args), args)?;
     opened.remarks.iter().for_each(|remark| println!("{remark}"));
-    let file = entry.file.as_ref().map(|_| source::parts(&args.algorithm).0).filter(|file| *file != "-");
-    let mut session = session::Session::new(model, opened, file, registry.problems(), search::Bounds::of(args));
+    let file =
+        entry.file.as_ref().map(|_| source::parts(&args.algorithm).0).filter(|file| *file != "-");
+    let mut session =
+        session::Session::new(model, opened, file, registry.problems(), search::Bounds::of(args));
     server::serve(listener, &entry.name, &mut session).map(|()| Verdict::Holds)
 }
 
 fn subject(entry: &Entry, args: &args::Explore) -> Subject {
-    let name = Path::new(source::parts(&args.algorithm).0).file_name().map(|name| name.to_string_lossy().into_owned());
+    let name = Path::new(source::parts(&args.algorithm).0)
+        .file_name()
+        .map(|name| name.to_string_lossy().into_owned());
     Subject { algorithm: entry.name.clone(), file: name.filter(|_| entry.file.is_some()) }
 }
 
-fn export(model: &Model<'_>, Opened { run, remarks, is_counterexample, .. }: &Opened, exports: &Exports) -> Result<(), Failure> {
+fn export(
+    model: &Model<'_>,
+    Opened { run, remarks, is_counterexample, .. }: &Opened,
+    exports: &Exports,
+) -> Result<(), Failure> {
     let report = run.report(model);
     remarks.iter().for_each(|remark| println!("{remark}"));
     print!("{}", command::described(model, run, &report, "the run"));
     let mut files = vec![];
     if let Some(path) = &exports.save {
         if !command::is_scenario(path) {
-            return Err(Failure::usage(format!("--save {}: expected a name that ends in .scenario", path.display())));
+            return Err(Failure::usage(format!(
+                "--save {}: expected a name that ends in .scenario",
+                path.display()
+            )));
         } else if *is_counterexample && report.verdict != Verdict::Violated {
-            return Err(Failure::usage("--save: this counterexample does not fail as a scenario, so it cannot be a regression test"));
+            return Err(Failure::usage(
+                "--save: this counterexample does not fail as a scenario, so it cannot be a \
+                 regression test",
+            ));
         }
         files.push((path.clone(), text::print(&run.as_test(model), model.algorithm())));
     }
@@ -70,11 +89,18 @@ fn export(model: &Model<'_>, Opened { run, remarks, is_counterexample, .. }: &Op
         files.push((path.clone(), itf::trace(model, run)));
     }
     if let Some(folder) = &exports.record {
-        files.extend(recordings::recordings(model, run)?.into_iter().map(|(p, text)| (folder.join(format!("{p}.trace")), text)));
-        std::fs::create_dir_all(folder).map_err(|error| Failure::usage(format!("{}: {error}", folder.display())))?;
+        files.extend(
+            recordings::recordings(model, run)?
+                .into_iter()
+                .map(|(p, text)| (folder.join(format!("{p}.trace")), text)),
+        );
+        std::fs::create_dir_all(folder)
+            .map_err(|error| Failure::usage(format!("{}: {error}", folder.display())))?;
     }
     for (path, text) in files {
-        std::fs::write(&path, text).map_err(|error| Failure::usage(format!("{}: {error}; it was not written", path.display())))?;
+        std::fs::write(&path, text).map_err(|error| {
+            Failure::usage(format!("{}: {error}; it was not written", path.display()))
+        })?;
         println!("written: {}", path.display());
     }
     Ok(())

@@ -15,7 +15,8 @@ use heardof_core::{Datum, Faults, Phase, Pid, Set};
 use heardof_sim::Chance;
 use std::cell::Cell;
 
-/// How many processes there are, if parameters admit so many: four show majorities and lies, and can be followed.
+/// How many processes there are, if parameters admit so many: four show majorities and lies, and
+/// can be followed.
 const SIZES: [usize; 9] = [4, 3, 5, 6, 7, 8, 9, 2, 1];
 
 /// How many inputs are drawn to find some that may go together.
@@ -29,7 +30,8 @@ const SEED: u64 = 1;
 pub fn gallery(title: &str, entries: &[&Entry]) -> Result<Page, Failure> {
     let mut page = Page::new(title);
     for entry in entries {
-        let undrawn = |why: Stuck| Failure::usage(format!("{}: a run cannot be drawn: {why}", entry.name));
+        let undrawn =
+            |why: Stuck| Failure::usage(format!("{}: a run cannot be drawn: {why}", entry.name));
         let starts = starts(entry).map_err(undrawn)?;
         // Prefer a start from which all processes decide when nothing fails.
         let mut good = None;
@@ -44,14 +46,23 @@ pub fn gallery(title: &str, entries: &[&Entry]) -> Result<Page, Failure> {
             }
         }
         let Some((start, good)) = good else {
-            page.verdict(&entry.name, "Not drawn: no admissible parameters and inputs found for a small system", false, "");
+            page.verdict(
+                &entry.name,
+                "Not drawn: no admissible parameters and inputs found for a small system",
+                false,
+                "",
+            );
             continue;
         };
         let bad = (entry.machine.algorithm().rounds.len() + 1).max(3);
         let worse = played(&*entry.machine, start, bad, SEED).map_err(undrawn)?;
         for (bad, run) in [(0, good), (bad, worse)] {
             page.story(Story {
-                of: format!("{}, {}", entry.name, if bad == 0 { "nothing fails" } else { "a bad start" }),
+                of: format!(
+                    "{}, {}",
+                    entry.name,
+                    if bad == 0 { "nothing fails" } else { "a bad start" }
+                ),
                 verdict: ending(entry, &run),
                 holds: true,
                 remarks: remarks(entry, start, bad),
@@ -65,15 +76,25 @@ pub fn gallery(title: &str, entries: &[&Entry]) -> Result<Page, Failure> {
 
 /// How many processes have decided in the end.
 fn decided(run: &Run) -> usize {
-    run.rounds.last().map_or(0, |last| (0..run.processes.len()).filter(|p| run.decided(*p, &last.steps[*p].after).is_some()).count())
+    run.rounds.last().map_or(0, |last| {
+        (0..run.processes.len())
+            .filter(|p| run.decided(*p, &last.steps[*p].after).is_some())
+            .count()
+    })
 }
 
 /// What has become of it.
 fn ending(entry: &Entry, run: &Run) -> String {
-    let (rounds, all) = (run.rounds.len(), run.processes.iter().filter(|process| !process.byzantine).count());
+    let (rounds, all) =
+        (run.rounds.len(), run.processes.iter().filter(|process| !process.byzantine).count());
     match decided(run) {
-        _ if !terminates(entry.machine.algorithm()) => format!("The algorithm runs forever; {rounds} rounds are shown"),
-        decided if decided == all => format!("All processes decided after {rounds} round{}", if rounds == 1 { "" } else { "s" }),
+        _ if !terminates(entry.machine.algorithm()) => {
+            format!("The algorithm runs forever; {rounds} rounds are shown")
+        }
+        decided if decided == all => format!(
+            "All processes decided after {rounds} round{}",
+            if rounds == 1 { "" } else { "s" }
+        ),
         decided => format!("{decided} of {all} processes decided after {rounds} rounds"),
     }
 }
@@ -89,27 +110,49 @@ fn remarks(entry: &Entry, start: &Start, bad: usize) -> Vec<String> {
             Ok(Faults::Value { at_most: 1.. }) => ", and others are altered",
             _ => "",
         };
-        let assumed: Vec<String> =
-            entry.machine.algorithm().specs.iter().filter(|s| s.kind == SpecKind::Safety).map(|s| format!("`{}`", s.name)).collect();
-        let within = if assumed.is_empty() { String::new() } else { format!(", as far as {} allows", assumed.join(" and ")) };
-        remarks.push(format!("In the first {bad} rounds messages are lost{who}{within}. Then the network is good."));
+        let assumed: Vec<String> = entry
+            .machine
+            .algorithm()
+            .specs
+            .iter()
+            .filter(|s| s.kind == SpecKind::Safety)
+            .map(|s| format!("`{}`", s.name))
+            .collect();
+        let within = if assumed.is_empty() {
+            String::new()
+        } else {
+            format!(", as far as {} allows", assumed.join(" and "))
+        };
+        remarks.push(format!(
+            "In the first {bad} rounds messages are lost{who}{within}. Then the network is good."
+        ));
     }
     remarks
 }
 
-/// Parameters and inputs that the algorithm may begin with: such that there is something to bear, if possible.
+/// Parameters and inputs that the algorithm may begin with: such that there is something to bear,
+/// if possible.
 fn starts(entry: &Entry) -> Result<Vec<Start>, Stuck> {
     let machine = &*entry.machine;
     let sort = &machine.algorithm().input;
     for demanding in [true, false] {
         for n in SIZES {
-            let Some(parameters) = admissible(machine, n, &[]).find(|d| !demanding || !has_zero(d)) else { continue };
+            let Some(parameters) = admissible(machine, n, &[]).find(|d| !demanding || !has_zero(d))
+            else {
+                continue;
+            };
             // All different, if they may be; else whatever may go together.
             let mut chance = Chance::of(SEED, n as u64);
             let any = (0..DRAWS).map(|_| (0..n).map(|_| chance.below(1000) as usize).collect());
             let mut starts = vec![];
             for of in std::iter::once((1..=n).collect::<Vec<usize>>()).chain(any) {
-                let Some(inputs) = of.into_iter().map(|k| default_input(sort, k, n)).collect::<Option<Vec<Datum>>>() else { break };
+                let Some(inputs) = of
+                    .into_iter()
+                    .map(|k| default_input(sort, k, n))
+                    .collect::<Option<Vec<Datum>>>()
+                else {
+                    break;
+                };
                 if may_begin(entry, &parameters, &inputs)? {
                     starts.push(Start { parameters: parameters.clone(), inputs });
                 }
@@ -138,11 +181,36 @@ pub fn has_zero(parameters: &Datum) -> bool {
 fn may_begin(entry: &Entry, parameters: &Datum, inputs: &[Datum]) -> Result<bool, Stuck> {
     let (machine, n, phase) = (&*entry.machine, inputs.len(), Phase::new(0));
     let coordinator = machine.coordinator(phase, n, parameters)?;
-    let moment = |id| Moment { id, n, round: 0, phase, coordinator, parameters, coin: false, request: None, drew: Cell::new(false) };
-    let first = Pid::all(n).zip(inputs).map(|(p, input)| machine.init(input, &moment(p))).collect::<Result<Vec<Datum>, Stuck>>()?;
+    let moment = |id| Moment {
+        id,
+        n,
+        round: 0,
+        phase,
+        coordinator,
+        parameters,
+        coin: false,
+        request: None,
+        drew: Cell::new(false),
+    };
+    let first = Pid::all(n)
+        .zip(inputs)
+        .map(|(p, input)| machine.init(input, &moment(p)))
+        .collect::<Result<Vec<Datum>, Stuck>>()?;
     let kernel: Set<Pid> = Pid::all(n).collect();
-    let system = SystemData { now: first.clone(), first, round: 0, parameters: parameters.clone(), kernel, byzantine: Set::new() };
-    let initial = machine.algorithm().specs.iter().enumerate().filter(|(_, spec)| spec.kind == SpecKind::Initial);
+    let system = SystemData {
+        now: first.clone(),
+        first,
+        round: 0,
+        parameters: parameters.clone(),
+        kernel,
+        byzantine: Set::new(),
+    };
+    let initial = machine
+        .algorithm()
+        .specs
+        .iter()
+        .enumerate()
+        .filter(|(_, spec)| spec.kind == SpecKind::Initial);
     for (k, _) in initial {
         if !machine.holds(k, Subject::State(&system))? {
             return Ok(false);

@@ -1,9 +1,12 @@
 //! The command line of Heardof for any set of algorithms:
-//! `new list explain check explore prove certify solve mutants simulate run cluster certificates replay bench demo completions`.
+//! `new list explain check explore prove certify solve mutants simulate run cluster certificates
+//! replay bench demo completions`.
 //!
-//! A crate gets all of it for its own algorithms with one line in its `main.rs`: `heardof::cli!(MyAlgorithm<u64>);`.
+//! A crate gets all of it for its own algorithms with one line in its `main.rs`:
+//! `heardof::cli!(MyAlgorithm<u64>);`.
 //!
-//! Exit codes: 0 holds; 1 a violation, counterexample or mismatch was found (and shown); 2 usage or environment; 3 undecided.
+//! Exit codes: 0 holds; 1 a violation, counterexample or mismatch was found (and shown); 2 usage or
+//! environment; 3 undecided.
 
 mod args;
 pub mod bench;
@@ -109,23 +112,30 @@ const UNREAD: i32 = 141;
 
 /// Runs the command line of this process with the algorithms of `registry`.
 pub fn main(mut registry: Registry) -> ExitCode {
-    let words: Vec<String> = std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect();
+    let words: Vec<String> =
+        std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect();
     let args = match args::Args::try_parse() {
         Ok(args) => args,
-        Err(error) if error.use_stderr() && error.kind() != ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
+        Err(error)
+            if error.use_stderr()
+                && error.kind() != ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand =>
+        {
             eprintln!("error: {}", usage::one_line(&error, &words, &show::program()));
             return ExitCode::from(2);
         }
         // Help and version; the program alone prints its help, too.
         Err(error) => error.exit(),
     };
-    // A panic of an algorithm is a finding of the checker, reported with its trace; the default message would only disturb it.
+    // A panic of an algorithm is a finding of the checker, reported with its trace; the default
+    // message would only disturb it.
     std::panic::set_hook(Box::new(|info| {
         // The reader of our output, such as `head`, has closed the pipe.
         if info.payload_as_str().is_some_and(|said| said.starts_with("failed printing to stdout")) {
             std::process::exit(UNREAD);
         }
-        if std::env::var_os("RUST_BACKTRACE").is_some() || !info.location().is_some_and(|l| is_users(l.file())) {
+        if std::env::var_os("RUST_BACKTRACE").is_some()
+            || !info.location().is_some_and(|l| is_users(l.file()))
+        {
             eprintln!("{info}");
         }
     }));
@@ -146,18 +156,22 @@ pub fn main(mut registry: Registry) -> ExitCode {
     }
 }
 
-/// Runs one command on the algorithms of `registry`, as a test does: `execute(&registry, &["prove", "paxos"])`. It prints the usual report.
-/// Files cannot stand for algorithms here, and `cluster` and `bench` need [`main`], because they start this program again.
+/// Runs one command on the algorithms of `registry`, as a test does:
+/// `execute(&registry, &["prove", "paxos"])`. It prints the usual report. Files cannot stand for
+/// algorithms here, and `cluster` and `bench` need [`main`], because they start this program again.
 ///
 /// # Errors
 /// Where [`main`] ends with exit code 2, for example without a solver.
 pub fn execute(registry: &Registry, words: &[&str]) -> Result<Verdict, Failure> {
-    let args = args::Args::try_parse_from(["heardof"].iter().chain(words)).map_err(|error| Failure::usage(error.to_string()))?;
+    let args = args::Args::try_parse_from(["heardof"].iter().chain(words))
+        .map_err(|error| Failure::usage(error.to_string()))?;
     registry.error().map_or_else(|| dispatch(registry, args.command), Err)
 }
 
 fn is_users(file: &str) -> bool {
-    !["crates/check", "crates/node", "crates/net", "crates/sim", "crates/cli"].iter().any(|ours| file.contains(ours))
+    !["crates/check", "crates/node", "crates/net", "crates/sim", "crates/cli"]
+        .iter()
+        .any(|ours| file.contains(ours))
 }
 
 fn dispatch(registry: &Registry, command: args::Command) -> Result<Verdict, Failure> {
@@ -177,7 +191,9 @@ fn dispatch(registry: &Registry, command: args::Command) -> Result<Verdict, Fail
         args::Command::Cluster(a) => cluster::cluster(registry, &a),
         args::Command::FaultyMember(a) => cluster::faulty::run(registry, &a),
         args::Command::Certificates(a) => run::certificates(&a),
-        args::Command::Replay(a) if a.traces.iter().any(|file| scenario::command::is_scenario(file)) => {
+        args::Command::Replay(a)
+            if a.traces.iter().any(|file| scenario::command::is_scenario(file)) =>
+        {
             scenario::command::replay(registry, &a)
         }
         args::Command::Replay(a) => replay::replay(registry, &a),

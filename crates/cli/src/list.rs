@@ -40,15 +40,25 @@ fn claims(a: &Algorithm) -> Vec<Claim> {
         SpecKind::Termination => "termination",
         _ => "invariant",
     };
-    transfers(a).into_iter().map(|(spec, transfer)| Claim { name: spec.name.clone(), kind: kind(&spec.kind), transfer }).collect()
+    transfers(a)
+        .into_iter()
+        .map(|(spec, transfer)| Claim { name: spec.name.clone(), kind: kind(&spec.kind), transfer })
+        .collect()
 }
 
 fn facts(a: &Algorithm) -> Facts {
-    let named = |kind: &dyn Fn(&SpecKind) -> bool| a.specs.iter().filter(|s| kind(&s.kind)).collect::<Vec<_>>();
-    let safety: Vec<String> = named(&|k| *k == SpecKind::Safety).iter().map(|s| s.name.clone()).collect();
+    let named = |kind: &dyn Fn(&SpecKind) -> bool| {
+        a.specs.iter().filter(|s| kind(&s.kind)).collect::<Vec<_>>()
+    };
+    let safety: Vec<String> =
+        named(&|k| *k == SpecKind::Safety).iter().map(|s| s.name.clone()).collect();
     let (enforced, assumed) = if blocks(a) { (safety, vec![]) } else { (vec![], safety) };
     let parameters = match &a.parameters {
-        Sort::Struct(_, fields) => fields.iter().map(|(name, sort)| format!("{name}: {sort}")).collect::<Vec<_>>().join(", "),
+        Sort::Struct(_, fields) => fields
+            .iter()
+            .map(|(name, sort)| format!("{name}: {sort}"))
+            .collect::<Vec<_>>()
+            .join(", "),
         Sort::Unit => String::new(),
         other => other.to_string(),
     };
@@ -61,7 +71,10 @@ fn facts(a: &Algorithm) -> Facts {
         enforced,
         assumed,
         claims: claims(a),
-        native: a.all_functions().filter_map(|f| f.body.as_ref().err().map(|why| format!("{}: {why}", f.name))).collect(),
+        native: a
+            .all_functions()
+            .filter_map(|f| f.body.as_ref().err().map(|why| format!("{}: {why}", f.name)))
+            .collect(),
     }
 }
 
@@ -79,8 +92,8 @@ fn fault_model(a: &Algorithm) -> &'static str {
     }
 }
 
-/// Whether the algorithm blocks in every round until it has heard enough. Then its safety predicates are enforced by waiting; otherwise
-/// they are assumed of the network.
+/// Whether the algorithm blocks in every round until it has heard enough. Then its safety
+/// predicates are enforced by waiting; otherwise they are assumed of the network.
 pub(crate) fn blocks(a: &Algorithm) -> bool {
     Typed::new(a).is_ok_and(|typed| typed.blocks_in_every_round())
 }
@@ -107,17 +120,36 @@ pub fn list(registry: &Registry, args: &args::List) -> Result<Verdict, Failure> 
             })
         };
         let algorithms: Vec<_> = shown.iter().map(one).collect();
-        println!("{}", json(Verdict::Holds, start.elapsed().as_secs_f64(), json!({ "algorithms": algorithms })));
+        println!(
+            "{}",
+            json(
+                Verdict::Holds,
+                start.elapsed().as_secs_f64(),
+                json!({ "algorithms": algorithms })
+            )
+        );
         return Ok(Verdict::Holds);
     }
-    let head = ["algorithm", "problem", "faults", "rounds", "parameters", "predicates of every round", "native"];
+    let head = [
+        "algorithm",
+        "problem",
+        "faults",
+        "rounds",
+        "parameters",
+        "predicates of every round",
+        "native",
+    ];
     let mut rows = vec![head.map(String::from).to_vec()];
     for e in &shown {
         let f = facts(e.machine.algorithm());
         let enforced = f.enforced.iter().map(|p| format!("{p} (enforced by waiting)"));
         let assumed = f.assumed.iter().map(|p| format!("{p} (assumed)"));
         let predicates: Vec<String> = enforced.chain(assumed).collect();
-        let parameters = if f.constraint.is_empty() { f.parameters } else { format!("{} with {}", f.parameters, f.constraint) };
+        let parameters = if f.constraint.is_empty() {
+            f.parameters
+        } else {
+            format!("{} with {}", f.parameters, f.constraint)
+        };
         rows.push(vec![
             e.name.clone(),
             dash(f.problems),
@@ -131,8 +163,8 @@ pub fn list(registry: &Registry, args: &args::List) -> Result<Verdict, Failure> 
     print!("{}", table(&rows));
     print!("\n{}", table(&transferred(&shown)));
     println!(
-        "\nA property that transfers holds in the running system if it holds in lock-step \
-         and the predicates of every round hold; see `explain`."
+        "\nA property that transfers holds in the running system if it holds in lock-step and the \
+         predicates of every round hold; see `explain`."
     );
     println!("Checked for small n by `check`, proved for all n by `prove`.");
     for (name, why) in shown.iter().filter_map(|e| Some((&e.name, registry.gap(&e.name)?))) {
@@ -148,14 +180,21 @@ fn claim_json(claim: &Claim) -> serde_json::Value {
     json!({ "name": claim.name, "kind": claim.kind, "transfers": claim.transfer.holds(), "why": claim.transfer.to_string() })
 }
 
-/// What transfers to the asynchronous system, and what is so in lock-step only: properties before invariants.
+/// What transfers to the asynchronous system, and what is so in lock-step only: properties before
+/// invariants.
 fn transferred(shown: &[&Entry]) -> Vec<Vec<String>> {
-    let head = ["algorithm", "transfers: local to a process", "transfers: stable outputs", "in lock-step only"];
+    let head = [
+        "algorithm",
+        "transfers: local to a process",
+        "transfers: stable outputs",
+        "in lock-step only",
+    ];
     let mut rows = vec![head.map(String::from).to_vec()];
     for e in shown {
         let claims = claims(e.machine.algorithm());
         let those = |wanted: &dyn Fn(&Transfer) -> bool| {
-            let names: Vec<&str> = claims.iter().filter(|c| wanted(&c.transfer)).map(|c| c.name.as_str()).collect();
+            let names: Vec<&str> =
+                claims.iter().filter(|c| wanted(&c.transfer)).map(|c| c.name.as_str()).collect();
             dash(names.join(", "))
         };
         rows.push(vec![
@@ -173,7 +212,8 @@ pub fn explain(registry: &Registry, args: &args::Explain) -> Result<Verdict, Fai
     let entries = registry.named(&args.algorithms)?;
     if args.pictures.any() {
         let names: Vec<&str> = entries.iter().map(|e| e.name.as_str()).collect();
-        gallery(&format!("{}, two runs", names.join(", ")), &entries)?.write(&args.pictures, args.json)?;
+        gallery(&format!("{}, two runs", names.join(", ")), &entries)?
+            .write(&args.pictures, args.json)?;
         if !args.json {
             return Ok(Verdict::Holds);
         }
@@ -181,7 +221,11 @@ pub fn explain(registry: &Registry, args: &args::Explain) -> Result<Verdict, Fai
     let mut explained = vec![];
     for (k, entry) in entries.iter().enumerate() {
         let a = entry.machine.algorithm();
-        let text = if args.ir { a.all_functions().map(print_function).collect::<Vec<_>>().join("\n") } else { in_papers_notation(a) };
+        let text = if args.ir {
+            a.all_functions().map(print_function).collect::<Vec<_>>().join("\n")
+        } else {
+            in_papers_notation(a)
+        };
         if args.json {
             let claims: Vec<_> = claims(a).iter().map(claim_json).collect();
             explained.push(json!({ "algorithm": a.name, "text": text, "claims": claims }));
@@ -195,7 +239,11 @@ pub fn explain(registry: &Registry, args: &args::Explain) -> Result<Verdict, Fai
     }
     if args.json {
         // One algorithm is the object itself.
-        let figures = if explained.len() == 1 { explained.remove(0) } else { json!({ "algorithms": explained }) };
+        let figures = if explained.len() == 1 {
+            explained.remove(0)
+        } else {
+            json!({ "algorithms": explained })
+        };
         println!("{}", json(Verdict::Holds, start.elapsed().as_secs_f64(), figures));
     }
     Ok(Verdict::Holds)

@@ -1,4 +1,5 @@
-//! `mutants`: which mutants the check kills, from which n on, and which the prover proves correct for every n.
+//! `mutants`: which mutants the check kills, from which n on, and which the prover proves correct
+//! for every n.
 
 mod outcome;
 mod prover;
@@ -9,7 +10,10 @@ use crate::check::threads;
 use crate::registry::{Entry, Registry};
 use crate::show::{json, now, spinner};
 use crate::{Failure, Verdict};
-use heardof_check::mutants::{Matrix, MatrixOptions, Mutant, Reasons, default_every_n, default_sizes, generate, judge_goals, run_matrix};
+use heardof_check::mutants::{
+    Matrix, MatrixOptions, Mutant, Reasons, default_every_n, default_sizes, generate, judge_goals,
+    run_matrix,
+};
 use heardof_core::ir::Algorithm;
 use heardof_prove::crosscheck::Disagreement;
 use heardof_prove::prove::Settings;
@@ -26,7 +30,8 @@ struct Results<'a> {
     matrix: Option<Matrix>,
     prover: Option<ByProver>,
     outcome: Outcome,
-    /// Not all mutants, or not at the sizes that the reasons are about: a reason without a survivor is no defect.
+    /// Not all mutants, or not at the sizes that the reasons are about: a reason without a survivor
+    /// is no defect.
     partial: bool,
 }
 
@@ -34,7 +39,13 @@ impl Results<'_> {
     /// The first mutant whose formulas fail the cross-check.
     fn defect(&self) -> Option<(&Mutant, &Disagreement)> {
         let mut verdicts = self.mutants.iter().zip(&self.prover.as_ref()?.mutants);
-        verdicts.find_map(|(mutant, proved)| if let Proved::Defect(disagreement) = proved { Some((mutant, &**disagreement)) } else { None })
+        verdicts.find_map(|(mutant, proved)| {
+            if let Proved::Defect(disagreement) = proved {
+                Some((mutant, &**disagreement))
+            } else {
+                None
+            }
+        })
     }
 }
 
@@ -49,7 +60,8 @@ struct ByProver {
 
 pub fn mutants(registry: &Registry, args: &args::Mutants) -> Result<Verdict, Failure> {
     let start = now();
-    let entries: Vec<&Entry> = if args.all { registry.right().collect() } else { registry.named(&args.algorithms)? };
+    let entries: Vec<&Entry> =
+        if args.all { registry.right().collect() } else { registry.named(&args.algorithms)? };
     let settings = match args.with {
         Judges::Check => None,
         Judges::Prove | Judges::Both => Some(settings(args)?),
@@ -68,10 +80,16 @@ pub fn mutants(registry: &Registry, args: &args::Mutants) -> Result<Verdict, Fai
         shown.push(report::to_json(&results));
     }
     if args.json {
-        println!("{}", json(verdict, start.elapsed().as_secs_f64(), json!({ "algorithms": shown })));
+        println!(
+            "{}",
+            json(verdict, start.elapsed().as_secs_f64(), json!({ "algorithms": shown }))
+        );
     }
     if contradictions > 0 {
-        return Err(Failure::usage(format!("{contradictions} mutants are killed and proved: the checker or prover has a bug; report it")));
+        return Err(Failure::usage(format!(
+            "{contradictions} mutants are killed and proved: the checker or prover has a bug; \
+             report it"
+        )));
     }
     Ok(verdict)
 }
@@ -85,19 +103,32 @@ fn failed(error: SolverError) -> Failure {
     Failure::usage(error.to_string())
 }
 
-fn judge<'a>(registry: &Registry, entry: &'a Entry, args: &args::Mutants, settings: Option<&Settings>) -> Result<Results<'a>, Failure> {
+fn judge<'a>(
+    registry: &Registry,
+    entry: &'a Entry,
+    args: &args::Mutants,
+    settings: Option<&Settings>,
+) -> Result<Results<'a>, Failure> {
     let a = entry.machine.algorithm();
     let reasons = reasons(registry, entry, args)?;
     let mut mutants = generate(a);
     mutants.retain(|m| args.only.as_ref().is_none_or(|part| m.id.contains(part.as_str())));
     if let Some(only) = args.only.as_ref().filter(|_| mutants.is_empty()) {
-        let message = format!("--only {only}: no mutant of {} has this in its name; without --only all are shown", entry.name);
+        let message = format!(
+            "--only {only}: no mutant of {} has this in its name; without --only all are shown",
+            entry.name
+        );
         return Err(Failure::usage(message));
     }
     let matrix = (args.with != Judges::Prove).then(|| check(entry, args));
-    let prover = settings.map(|settings| prove(entry, a, &mutants, settings, args.json)).transpose().map_err(failed)?;
+    let prover = settings
+        .map(|settings| prove(entry, a, &mutants, settings, args.json))
+        .transpose()
+        .map_err(failed)?;
     let outcome = match &matrix {
-        Some(matrix) => Outcome::new(matrix, prover.as_ref().map(|p| p.mutants.as_slice()), &reasons),
+        Some(matrix) => {
+            Outcome::new(matrix, prover.as_ref().map(|p| p.mutants.as_slice()), &reasons)
+        }
         None => Outcome::default(),
     };
     let partial = args.only.is_some() || args.n.is_some() || args.phases.is_some();
@@ -107,7 +138,9 @@ fn judge<'a>(registry: &Registry, entry: &'a Entry, args: &args::Mutants, settin
 fn check(entry: &Entry, args: &args::Mutants) -> Matrix {
     let a = entry.machine.algorithm();
     let bar = spinner(args.json);
-    let progress = |done: usize, total: usize| bar.set_message(format!("{}: {done} of at most {total} judgements", entry.name));
+    let progress = |done: usize, total: usize| {
+        bar.set_message(format!("{}: {done} of at most {total} judgements", entry.name))
+    };
     let options = MatrixOptions {
         n: args.n.clone().unwrap_or_else(|| default_sizes(a)),
         only: args.only.clone(),
@@ -121,15 +154,31 @@ fn check(entry: &Entry, args: &args::Mutants) -> Matrix {
     matrix
 }
 
-fn prove(entry: &Entry, original: &Algorithm, mutants: &[Mutant], settings: &Settings, quiet: bool) -> Result<ByProver, SolverError> {
+fn prove(
+    entry: &Entry,
+    original: &Algorithm,
+    mutants: &[Mutant],
+    settings: &Settings,
+    quiet: bool,
+) -> Result<ByProver, SolverError> {
     let start = now();
     let bar = spinner(quiet);
     bar.set_message(format!("{}: proving the original", entry.name));
     let (prover, proved, conditions) = Prover::new(original, settings)?;
-    let done = |k: usize| bar.set_message(format!("{}: {k} of {} mutants tried by the prover", entry.name, mutants.len()));
+    let done = |k: usize| {
+        bar.set_message(format!(
+            "{}: {k} of {} mutants tried by the prover",
+            entry.name,
+            mutants.len()
+        ))
+    };
     let found = prover.judge(mutants, &done);
     bar.finish_and_clear();
-    Ok(ByProver { mutants: found?, original: (proved, conditions), seconds: start.elapsed().as_secs_f64() })
+    Ok(ByProver {
+        mutants: found?,
+        original: (proved, conditions),
+        seconds: start.elapsed().as_secs_f64(),
+    })
 }
 
 fn of(results: &Results<'_>) -> Verdict {
@@ -145,7 +194,8 @@ fn of(results: &Results<'_>) -> Verdict {
 fn reasons(registry: &Registry, entry: &Entry, args: &args::Mutants) -> Result<Reasons, Failure> {
     let (name, text) = match &args.reasons {
         Some(path) => {
-            let text = std::fs::read_to_string(path).map_err(|e| Failure::usage(format!("{}: {e}", path.display())))?;
+            let text = std::fs::read_to_string(path)
+                .map_err(|e| Failure::usage(format!("{}: {e}", path.display())))?;
             (path.display().to_string(), text)
         }
         None => (format!("reasons of {}", entry.name), registry.reasons_of(entry).to_string()),

@@ -52,17 +52,30 @@ impl Page {
         let (number, rounds) = (self.stories.len(), run.rounds.len());
         let run = run.shortened(MOST_ROUNDS);
         self.stories.push(format!("{of}: {verdict}"));
-        self.add(&format!("<section class=story id=s{number}>\n<p class=of>{}</p>\n", escaped(&of)));
-        self.add(&format!("<h2 class={}>{}</h2>\n", if holds { "good" } else { "bad" }, prose(&verdict)));
+        self.add(&format!(
+            "<section class=story id=s{number}>\n<p class=of>{}</p>\n",
+            escaped(&of)
+        ));
+        self.add(&format!(
+            "<h2 class={}>{}</h2>\n",
+            if holds { "good" } else { "bad" },
+            prose(&verdict)
+        ));
         remarks.iter().for_each(|remark| self.add(&format!("<p>{}</p>\n", prose(remark))));
         if !run.processes.is_empty() {
-            let title = format!("{of}: {verdict}. {} processes, {rounds} rounds; the table below has the same data", run.processes.len());
+            let title = format!(
+                "{of}: {verdict}. {} processes, {rounds} rounds; the table below has the same data",
+                run.processes.len()
+            );
             self.add("<figure>\n");
             diagram::draw(&run).iter().for_each(|row| self.add(&row.inline(&title)));
             self.add(&format!("<figcaption>{}</figcaption>\n</figure>\n", legend(&run)));
             self.pictures.push((title, diagram::drawn(&run)));
         }
-        self.add(&format!("<p class=reproduce><span>reproduce</span> <code>{}</code></p>\n", escaped(&reproduce)));
+        self.add(&format!(
+            "<p class=reproduce><span>reproduce</span> <code>{}</code></p>\n",
+            escaped(&reproduce)
+        ));
         if !run.processes.is_empty() {
             self.add(&states::table(&run));
         }
@@ -79,7 +92,10 @@ impl Page {
     /// Adds curves.
     pub fn plot(&mut self, plot: &plot::Plot) {
         let (title, drawing) = (plot.title.clone(), plot.draw());
-        self.add(&format!("<section>\n<figure>\n{}</figure>\n</section>\n", drawing.inline(&title)));
+        self.add(&format!(
+            "<section>\n<figure>\n{}</figure>\n</section>\n",
+            drawing.inline(&title)
+        ));
         self.pictures.push((title, drawing));
     }
 
@@ -91,18 +107,29 @@ impl Page {
     pub fn text(&self) -> String {
         let link = |(k, says): (usize, &String)| format!("<a href=#s{k}>{}</a>\n", prose(says));
         let links: String = self.stories.iter().enumerate().map(link).collect();
-        let links = if self.stories.len() > 1 { format!("<nav>\n{links}</nav>\n") } else { String::new() };
-        document(&self.title, svg::STYLE, &format!("{links}{}<script>\n{SCRIPT}</script>\n", self.sections))
+        let links =
+            if self.stories.len() > 1 { format!("<nav>\n{links}</nav>\n") } else { String::new() };
+        document(
+            &self.title,
+            svg::STYLE,
+            &format!("{links}{}<script>\n{SCRIPT}</script>\n", self.sections),
+        )
     }
 
     /// Writes what is asked for, and says so unless it is to be `quiet`.
     pub fn write(&self, wanted: &Pictures, quiet: bool) -> Result<(), Failure> {
         let first = self.pictures.first().map(|(title, drawing)| drawing.file(title));
-        let nothing = || Failure::usage("--svg: nothing was found that could be drawn, and nothing was written");
-        let files =
-            [wanted.html.as_ref().map(|path| (path, Ok(self.text()))), wanted.svg.as_ref().map(|path| (path, first.ok_or_else(nothing)))];
+        let nothing = || {
+            Failure::usage("--svg: nothing was found that could be drawn, and nothing was written")
+        };
+        let files = [
+            wanted.html.as_ref().map(|path| (path, Ok(self.text()))),
+            wanted.svg.as_ref().map(|path| (path, first.ok_or_else(nothing))),
+        ];
         for (path, text) in files.into_iter().flatten() {
-            std::fs::write(path, text?).map_err(|e| Failure::usage(format!("{}: {e}; it was not written", path.display())))?;
+            std::fs::write(path, text?).map_err(|e| {
+                Failure::usage(format!("{}: {e}; it was not written", path.display()))
+            })?;
             if !quiet {
                 println!("written: {}", path.display());
             }
@@ -113,8 +140,14 @@ impl Page {
 
 /// The colours as variables of a style sheet, light and dark.
 pub fn palette() -> String {
-    let colours = |pick: fn(&svg::Colour) -> &str| PALETTE.iter().map(|c| format!("--{}:{};", c.0, pick(c))).collect::<String>();
-    format!(":root{{{}}}\n@media screen and (prefers-color-scheme:dark){{:root{{{}}}}}\n", colours(|c| c.1), colours(|c| c.2))
+    let colours = |pick: fn(&svg::Colour) -> &str| {
+        PALETTE.iter().map(|c| format!("--{}:{};", c.0, pick(c))).collect::<String>()
+    };
+    format!(
+        ":root{{{}}}\n@media screen and (prefers-color-scheme:dark){{:root{{{}}}}}\n",
+        colours(|c| c.1),
+        colours(|c| c.2)
+    )
 }
 
 /// A whole document that needs nothing else, with a heading; `style` may use the palette.
@@ -130,14 +163,19 @@ pub fn document(title: &str, style: &str, body: &str) -> String {
 pub fn prose(text: &str) -> String {
     let parts = escaped(text);
     let parts = parts.split('`').enumerate();
-    parts.map(|(k, part)| if k % 2 == 1 { format!("<code>{part}</code>") } else { part.to_string() }).collect()
+    parts
+        .map(|(k, part)| if k % 2 == 1 { format!("<code>{part}</code>") } else { part.to_string() })
+        .collect()
 }
 
 /// What the signs of a diagram mean, of those that are there.
 fn legend(run: &Run) -> String {
     let steps = || run.rounds.iter().flat_map(|round| &round.steps);
     let sign = |markup: &str, says: &str| {
-        format!("<span><svg class=picture width=36 height=14 aria-hidden=true>{markup}</svg> {}</span>\n", escaped(says))
+        format!(
+            "<span><svg class=picture width=36 height=14 aria-hidden=true>{markup}</svg> {}</span>\n",
+            escaped(says)
+        )
     };
     let mut out = String::new();
     let line = |class: &str| format!("<path class={class} d=\"M2 7H34\"/>");
@@ -149,17 +187,32 @@ fn legend(run: &Run) -> String {
             format!("{}<path class=cross d=\"M14 3L22 11M14 11L22 3\"/>", line("x")),
             "sent, not heard",
         ),
-        (steps().any(|s| s.heard.iter().any(|m| m.forged)), head("f"), "heard, but altered or forged"),
-        (run.rounds.iter().any(|r| r.coordinator.is_some()), "<path class=lead d=\"M18 1l6 6l-6 6l-6 -6z\"/>".into(), "coordinator"),
+        (
+            steps().any(|s| s.heard.iter().any(|m| m.forged)),
+            head("f"),
+            "heard, but altered or forged",
+        ),
+        (
+            run.rounds.iter().any(|r| r.coordinator.is_some()),
+            "<path class=lead d=\"M18 1l6 6l-6 6l-6 -6z\"/>".into(),
+            "coordinator",
+        ),
     ];
-    signs.iter().filter(|(there, ..)| *there).for_each(|(_, markup, says)| out += &sign(markup, says));
+    signs
+        .iter()
+        .filter(|(there, ..)| *there)
+        .for_each(|(_, markup, says)| out += &sign(markup, says));
     for (number, decision) in run.decisions().iter().enumerate() {
-        let markup = format!("<path class=\"life decided d{}\" d=\"M2 7H34\"/>", number % DECISIONS);
+        let markup =
+            format!("<path class=\"life decided d{}\" d=\"M2 7H34\"/>", number % DECISIONS);
         out += &sign(&markup, &format!("has decided {decision}"));
     }
     out += &sign("<path class=\"cell h\" d=\"M12 1h12v12h-12z\"/>", "row hears column");
     if run.processes.len() > diagram::MOST_PROCESSES {
-        out += &format!("<span>lines and states are drawn for up to {} processes</span>\n", diagram::MOST_PROCESSES);
+        out += &format!(
+            "<span>lines and states are drawn for up to {} processes</span>\n",
+            diagram::MOST_PROCESSES
+        );
     }
     out
 }

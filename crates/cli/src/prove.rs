@@ -43,16 +43,26 @@ pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure
     }
     let (start, known) = (now(), Known::read(registry, args.ways.as_deref())?);
     let settings = settings(args)?;
-    let inferred = entries.iter().map(|entry| infer::of(registry, entry, args, &settings)).collect::<Result<Vec<_>, Failure>>()?;
-    let extended =
-        entries.into_iter().zip(&inferred).map(|(entry, inferred)| inferred.as_ref().map_or(entry, |inferred| inferred.entry(entry)));
+    let inferred = entries
+        .iter()
+        .map(|entry| infer::of(registry, entry, args, &settings))
+        .collect::<Result<Vec<_>, Failure>>()?;
+    let extended = entries
+        .into_iter()
+        .zip(&inferred)
+        .map(|(entry, inferred)| inferred.as_ref().map_or(entry, |inferred| inferred.entry(entry)));
     let entries: Vec<&Entry> = extended.collect();
-    let lowerings = entries.iter().map(|entry| lowering(entry, args)).collect::<Result<Vec<Lowering>, Failure>>()?;
+    let lowerings = entries
+        .iter()
+        .map(|entry| lowering(entry, args))
+        .collect::<Result<Vec<Lowering>, Failure>>()?;
     let compare = |(): &mut (), (entry, lowering): (&&Entry, &Lowering)| {
         Ok::<_, Infallible>(cross_check::of_entry(registry, entry, lowering, args.timeout))
     };
-    let Ok(compared) = heardof_parallel::map(settings.threads, entries.iter().zip(&lowerings), || Ok(()), compare);
-    let mut found = Found { verdict: Verdict::Holds, results: vec![], page: ProofPage::default(), known };
+    let Ok(compared) =
+        heardof_parallel::map(settings.threads, entries.iter().zip(&lowerings), || Ok(()), compare);
+    let mut found =
+        Found { verdict: Verdict::Holds, results: vec![], page: ProofPage::default(), known };
     let (mut problems, mut algorithms) = (vec![], vec![]);
     for (((entry, Lowering { problem, requirements, .. }), compared), inferred) in
         entries.into_iter().zip(lowerings).zip(compared).zip(&inferred)
@@ -62,7 +72,12 @@ pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure
                 let mut ways = found.known.of(&entry.name);
                 ways.extend(inferred.iter().flat_map(Inferred::ways));
                 problems.push(Problem { ways, ..problem });
-                algorithms.push(Checked { entry, requirements, cross_check, inferred: inferred.as_ref() });
+                algorithms.push(Checked {
+                    entry,
+                    requirements,
+                    cross_check,
+                    inferred: inferred.as_ref(),
+                });
             }
             // Wrong formulas get neither verdicts nor certificates.
             Err(disagreement) => {
@@ -78,17 +93,30 @@ pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure
         prove_these(algorithms, problems, args, &settings, &mut found)?;
     }
     let Found { verdict, results, page, known } = found;
-    let write = |path: &Path, text: String| std::fs::write(path, text).map_err(|e| Failure::usage(format!("{}: {e}", path.display())));
+    let write = |path: &Path, text: String| {
+        std::fs::write(path, text).map_err(|e| Failure::usage(format!("{}: {e}", path.display())))
+    };
     if let Some(path) = &args.html {
         write(path, page.text())?;
     }
     if let Some(path) = &args.ways {
         write(path, known.to_string())?;
     }
-    let gaps = registry.right().filter(|_| args.all).filter_map(|entry| Some((&entry.name, registry.gap(&entry.name)?)));
+    let gaps = registry
+        .right()
+        .filter(|_| args.all)
+        .filter_map(|entry| Some((&entry.name, registry.gap(&entry.name)?)));
     if args.json {
-        let gaps: Vec<Value> = gaps.map(|(name, why)| json!({ "algorithm": name, "why": why })).collect();
-        println!("{}", json(verdict, start.elapsed().as_secs_f64(), json!({ "algorithms": results, "not_proved": gaps })));
+        let gaps: Vec<Value> =
+            gaps.map(|(name, why)| json!({ "algorithm": name, "why": why })).collect();
+        println!(
+            "{}",
+            json(
+                verdict,
+                start.elapsed().as_secs_f64(),
+                json!({ "algorithms": results, "not_proved": gaps })
+            )
+        );
     } else {
         gaps.for_each(|(name, why)| println!("{name}: NOT PROVED FOR EVERY n: {why}"));
     }
@@ -102,7 +130,10 @@ fn list(entries: Vec<&Entry>, args: &args::Prove) -> Result<Verdict, Failure> {
         for condition in &problem.conditions {
             println!("{}", condition.name);
             if args.show {
-                condition.hypotheses.iter().for_each(|h| println!("  {}: {}", h.label, problem.terms.show(h.formula)));
+                condition
+                    .hypotheses
+                    .iter()
+                    .for_each(|h| println!("  {}: {}", h.label, problem.terms.show(h.formula)));
                 println!("  goal: {}", problem.terms.show(condition.goal));
             }
         }
@@ -120,10 +151,16 @@ fn entries<'a>(registry: &'a Registry, args: &args::Prove) -> Result<Vec<&'a Ent
 }
 
 fn settings(args: &args::Prove) -> Result<Settings, Failure> {
-    Ok(Settings { solver: solver(args)?, seed: args.solver_seed, timeout: args.timeout, threads: threads(args.threads) })
+    Ok(Settings {
+        solver: solver(args)?,
+        seed: args.solver_seed,
+        timeout: args.timeout,
+        threads: threads(args.threads),
+    })
 }
 
-/// The solver that searches. That a second one is there, if there has to be one, is seen before anything is proved.
+/// The solver that searches. That a second one is there, if there has to be one, is seen before
+/// anything is proved.
 pub fn solver(args: &args::Prove) -> Result<Choice, Failure> {
     let find = |choice| solver::locate(&choice).map_err(|e| Failure::usage(e.to_string()));
     match args.solver {
@@ -140,7 +177,10 @@ fn lowering(entry: &Entry, args: &args::Prove) -> Result<Lowering, Failure> {
     if let Some(only) = &args.only {
         problem.conditions.retain(|c| c.name.contains(only.as_str()));
         if problem.conditions.is_empty() {
-            return Err(Failure::usage(format!("--only {only}: no condition of {} has this in its name; --list shows all", entry.name)));
+            return Err(Failure::usage(format!(
+                "--only {only}: no condition of {} has this in its name; --list shows all",
+                entry.name
+            )));
         }
     }
     Ok(lowering)
@@ -155,7 +195,12 @@ struct Checked<'a> {
 }
 
 /// Prints a disagreement of the cross-check, and returns the algorithm's object for `--json`.
-fn report_defect(entry: &Entry, problem: &Problem, disagreement: &Disagreement, args: &args::Prove) -> Value {
+fn report_defect(
+    entry: &Entry,
+    problem: &Problem,
+    disagreement: &Disagreement,
+    args: &args::Prove,
+) -> Value {
     if !args.json {
         println!("{}\n{}\n", entry.heading(), cross_check::defect(disagreement));
     }
@@ -181,16 +226,23 @@ fn prove_these(
     let (bar, mut since, mut reported) = (spinner(args.json), now(), Ok(()));
     let counts: Vec<AtomicUsize> = problems.iter().map(|_| AtomicUsize::new(0)).collect();
     let done = |which: usize, proof: &Proof| {
-        let (k, total) = (counts[which].fetch_add(1, Ordering::Relaxed) + 1, problems[which].conditions.len());
-        bar.set_message(format!("{}: {k} of {total}, {}", algorithms[which].entry.name, proof.name));
+        let (k, total) =
+            (counts[which].fetch_add(1, Ordering::Relaxed) + 1, problems[which].conditions.len());
+        bar.set_message(format!(
+            "{}: {k} of {total}, {}",
+            algorithms[which].entry.name, proof.name
+        ));
     };
     let mut shortcuts = Shortcuts::default();
     shortcuts.stop_at_refutation = !args.keep_going && args.certificates.is_none();
     shortcuts.early_quantifiers = !args.asks_for_proofs();
-    let proved = prove::prove_each_with(problems, settings, shortcuts, &done, &mut |which, proofs| {
-        let one = bar.suspend(|| report(&algorithms[which], args, &problems[which], proofs, settings, since, found));
-        (since, reported) = (now(), std::mem::replace(&mut reported, Ok(())).and(one));
-    });
+    let proved =
+        prove::prove_each_with(problems, settings, shortcuts, &done, &mut |which, proofs| {
+            let one = bar.suspend(|| {
+                report(&algorithms[which], args, &problems[which], proofs, settings, since, found)
+            });
+            (since, reported) = (now(), std::mem::replace(&mut reported, Ok(())).and(one));
+        });
     bar.finish_and_clear();
     proved.map_err(|e| Failure::usage(e.to_string()))?;
     reported
@@ -216,30 +268,57 @@ fn report(
     }
     if let Some(folder) = &args.certificates {
         certificates::write(entry, folder, problem, &proofs)?;
-        certificates::write_inferred(entry, folder, &inferred.map(Inferred::unwritten).unwrap_or_default())?;
+        certificates::write_inferred(
+            entry,
+            folder,
+            &inferred.map(Inferred::unwritten).unwrap_or_default(),
+        )?;
     }
-    let mut judgement = judge(Attempted { entry, problem, requirements, cross_check, proofs: &proofs }, args, settings)?;
-    judgement.verdict = inferred.iter().fold(judgement.verdict, |verdict, inferred| verdict.and(inferred.verdict()));
-    let seconds = (since.elapsed() + inferred.map(|inferred| inferred.time).unwrap_or_default()).as_secs_f64();
+    let mut judgement = judge(
+        Attempted { entry, problem, requirements, cross_check, proofs: &proofs },
+        args,
+        settings,
+    )?;
+    judgement.verdict = inferred
+        .iter()
+        .fold(judgement.verdict, |verdict, inferred| verdict.and(inferred.verdict()));
+    let seconds = (since.elapsed() + inferred.map(|inferred| inferred.time).unwrap_or_default())
+        .as_secs_f64();
     if !args.json {
         println!("{}", entry.heading());
         inferred.iter().for_each(|inferred| inferred.print_functions());
-        // Inferred functions have many conditions, and the table of requirements has their verdicts.
+        // Inferred functions have many conditions, and the table of requirements has their
+        // verdicts.
         let is_brief = inferred.is_some_and(Inferred::has_functions);
-        output::print_conditions(problem, judgement.conditions.iter().filter(|judged| !is_brief || judged.verdict != Verdict::Holds));
+        output::print_conditions(
+            problem,
+            judgement
+                .conditions
+                .iter()
+                .filter(|judged| !is_brief || judged.verdict != Verdict::Holds),
+        );
         if args.only.is_none() {
             output::print_requirements(&judgement);
         }
         if judgement.conditions.iter().any(|judged| judged.refuted.is_some()) {
             println!();
         }
-        inferred.iter().filter(|_| judgement.verdict != Verdict::Holds).for_each(|inferred| inferred.print_failure(entry));
+        inferred
+            .iter()
+            .filter(|_| judgement.verdict != Verdict::Holds)
+            .for_each(|inferred| inferred.print_failure(entry));
         let with = inferred.map(Inferred::summary).unwrap_or_default();
         println!("{}{with} ({seconds:.2} s)\n", output::summary(entry, problem, &judgement));
     }
     if args.explain || args.html.is_some() {
         let explanations = explain::explain(&proofs, settings).map_err(failed)?;
-        found.page.algorithm(&format!("{}{}", entry.name, entry.restriction()), problem, &judgement.conditions, &explanations, seconds);
+        found.page.algorithm(
+            &format!("{}{}", entry.name, entry.restriction()),
+            problem,
+            &judgement.conditions,
+            &explanations,
+            seconds,
+        );
         found.page.requirements(&judgement);
         if args.explain {
             explain_proof::print(&judgement.conditions, &explanations);

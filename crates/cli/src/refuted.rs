@@ -1,8 +1,10 @@
-//! The report of `prove` on a refuted condition: the counterexample, which part of the goal it breaks, whether the program takes that step,
-//! whether runs of few processes show the same violation, and advice for the author of the invariant.
+//! The report of `prove` on a refuted condition: the counterexample, which part of the goal it
+//! breaks, whether the program takes that step, whether runs of few processes show the same
+//! violation, and advice for the author of the invariant.
 //!
-//! A counterexample to induction is a state that satisfies the invariants; whether a run reaches it, the prover does not know. The checker
-//! knows for small n, and its answer distinguishes a wrong algorithm from an invariant that is too weak.
+//! A counterexample to induction is a state that satisfies the invariants; whether a run reaches
+//! it, the prover does not know. The checker knows for small n, and its answer distinguishes a
+//! wrong algorithm from an invariant that is too weak.
 
 use crate::check::watchdog::{Limits, default_memory_limit};
 use crate::registry::Entry;
@@ -10,7 +12,9 @@ use crate::show::{program, table};
 use heardof_check::limits::Cause;
 use heardof_check::run::search::Origin;
 use heardof_check::scope::{Scope, describe};
-use heardof_check::{Interrupt, Monitor, Options, Search, Violation, assess, least_room_monitored, search};
+use heardof_check::{
+    Interrupt, Monitor, Options, Search, Violation, assess, least_room_monitored, search,
+};
 use heardof_core::Sort;
 use heardof_core::machine::Machine;
 use heardof_prove::condition::{Condition, ConditionKind, Problem};
@@ -52,23 +56,43 @@ struct Runs {
     obstacle: Option<String>,
 }
 
-/// Explains every refuted condition. `timeout` limits each explanation, each replay, and the runs of the checker.
-pub fn refuted(entry: &Entry, problem: &Problem, proofs: &[Proof], timeout: Duration) -> Vec<Refuted> {
+/// Explains every refuted condition. `timeout` limits each explanation, each replay, and the runs
+/// of the checker.
+pub fn refuted(
+    entry: &Entry,
+    problem: &Problem,
+    proofs: &[Proof],
+    timeout: Duration,
+) -> Vec<Refuted> {
     let pairs = || {
-        problem.conditions.iter().zip(proofs).filter_map(|(condition, proof)| match &proof.verdict {
-            Verdict::Refuted(model) => Some((condition, &**model)),
-            _ => None,
+        problem.conditions.iter().zip(proofs).filter_map(|(condition, proof)| {
+            match &proof.verdict {
+                Verdict::Refuted(model) => Some((condition, &**model)),
+                _ => None,
+            }
         })
     };
-    let later: Vec<(&Condition, &Model)> = pairs().filter(|(c, _)| c.kind != ConditionKind::Initial).collect();
+    let later: Vec<(&Condition, &Model)> =
+        pairs().filter(|(c, _)| c.kind != ConditionKind::Initial).collect();
     let largest = later.iter().map(|(_, model)| model.n as usize).max();
     let live = later.iter().any(|(c, _)| c.kind == ConditionKind::Liveness);
-    let limits = Limits { time: Some(timeout.saturating_mul(SLACK)), memory: default_memory_limit() };
-    let runs = largest.map(|largest| limits.enforce(|interrupt| runs(&*entry.machine, largest, live, interrupt)));
-    pairs().map(|(condition, model)| one(entry, problem, condition, model, runs.as_ref(), timeout)).collect()
+    let limits =
+        Limits { time: Some(timeout.saturating_mul(SLACK)), memory: default_memory_limit() };
+    let runs = largest
+        .map(|largest| limits.enforce(|interrupt| runs(&*entry.machine, largest, live, interrupt)));
+    pairs()
+        .map(|(condition, model)| one(entry, problem, condition, model, runs.as_ref(), timeout))
+        .collect()
 }
 
-fn one(entry: &Entry, problem: &Problem, condition: &Condition, model: &Model, runs: Option<&Runs>, timeout: Duration) -> Refuted {
+fn one(
+    entry: &Entry,
+    problem: &Problem,
+    condition: &Condition,
+    model: &Model,
+    runs: Option<&Runs>,
+    timeout: Duration,
+) -> Refuted {
     let algorithm = entry.machine.algorithm();
     let about = about(&condition.name);
     let explanation = refutation::explain_within(problem, algorithm, condition, model, timeout);
@@ -95,8 +119,9 @@ fn about(name: &str) -> String {
     }
 }
 
-/// The most successors at one size for which a larger one is still looked at, as large as the counterexample and beyond: some tenths of a
-/// second. Figures, not a clock, so that the same is said everywhere.
+/// The most successors at one size for which a larger one is still looked at, as large as the
+/// counterexample and beyond: some tenths of a second. Figures, not a clock, so that the same is
+/// said everywhere.
 const ENOUGH: (u64, u64) = (100_000, 5_000);
 /// Successors before a size is given up: the one after a small one may be enormous.
 const MOST: u64 = 1_000_000;
@@ -115,7 +140,13 @@ fn runs(machine: &dyn Machine, largest: usize, liveness: bool, interrupt: &Inter
     let has_collections = has_collections(machine);
     let most = if has_collections { MOST_WITH_COLLECTIONS } else { MOST };
     for n in 1..=MOST_PROCESSES {
-        let options = Options { n: Some(n..=n), liveness, limit_states: MOST_STATES, limit_asked: Some(most), ..Options::default() };
+        let options = Options {
+            n: Some(n..=n),
+            liveness,
+            limit_states: MOST_STATES,
+            limit_asked: Some(most),
+            ..Options::default()
+        };
         let (report, incomplete, scope) = match assess(machine, &options, monitor) {
             Ok(assessment) => (assessment.report, assessment.incomplete, assessment.scope),
             // With so few processes the specification demands nothing.
@@ -127,7 +158,9 @@ fn runs(machine: &dyn Machine, largest: usize, liveness: bool, interrupt: &Inter
         };
         runs.add(report.violations, n);
         if incomplete.is_some() || report.figures.is_empty() {
-            let by_limit = incomplete.filter(|incomplete| incomplete.cause != Cause::Budget).map(|incomplete| incomplete.to_string());
+            let by_limit = incomplete
+                .filter(|incomplete| incomplete.cause != Cause::Budget)
+                .map(|incomplete| incomplete.to_string());
             runs.obstacle = Some(by_limit.unwrap_or_else(|| format!("n = {n} takes too long")));
             break;
         }
@@ -147,7 +180,12 @@ fn runs(machine: &dyn Machine, largest: usize, liveness: bool, interrupt: &Inter
         runs.add(found, n);
     }
     if runs.violated.is_empty() && runs.scope.iter().any(|scope| scope.phases.is_some()) {
-        match search(machine, &Options { liveness, ..Options::default() }, Search::new(SEARCH_BUDGET), monitor) {
+        match search(
+            machine,
+            &Options { liveness, ..Options::default() },
+            Search::new(SEARCH_BUDGET),
+            monitor,
+        ) {
             Ok(searched) => {
                 for violation in searched.assessment.report.violations {
                     let n = violation.run.n;
@@ -163,22 +201,32 @@ fn runs(machine: &dyn Machine, largest: usize, liveness: bool, interrupt: &Inter
 
 /// Whether the state has a sequence, a map or a set of records.
 fn has_collections(machine: &dyn Machine) -> bool {
-    let is_record = |element: &Sort| matches!(element, Sort::Tuple(_) | Sort::Struct(..) | Sort::Enum(..));
-    machine.algorithm().state.any(&|sort| matches!(sort, Sort::Map(..)) || matches!(sort, Sort::Set(element) if is_record(element)))
+    let is_record =
+        |element: &Sort| matches!(element, Sort::Tuple(_) | Sort::Struct(..) | Sort::Enum(..));
+    machine.algorithm().state.any(&|sort| {
+        matches!(sort, Sort::Map(..)) || matches!(sort, Sort::Set(element) if is_record(element))
+    })
 }
 
 impl Runs {
     /// Notes what runs of n processes violate, each claim once: with the smallest n.
     fn add(&mut self, violations: Vec<Violation>, n: usize) {
         for violation in violations {
-            if !self.violated.iter().any(|(kind, name, _)| *kind == violation.kind && *name == violation.property) {
+            if !self
+                .violated
+                .iter()
+                .any(|(kind, name, _)| *kind == violation.kind && *name == violation.property)
+            {
                 self.violated.push((violation.kind, violation.property, n));
             }
         }
     }
     /// The smallest n at which one of these is violated.
     fn find(&self, wanted: impl Fn(&str, &str) -> bool) -> Option<(&str, usize)> {
-        self.violated.iter().find(|(kind, name, _)| wanted(kind, name)).map(|(_, name, n)| (name.as_str(), *n))
+        self.violated
+            .iter()
+            .find(|(kind, name, _)| wanted(kind, name))
+            .map(|(_, name, n)| (name.as_str(), *n))
     }
     fn text(&self) -> String {
         let obstacle = self.obstacle.as_ref().map_or(String::new(), |why| format!(" ({why})"));
@@ -189,7 +237,9 @@ impl Runs {
         let violated: Vec<String> = self.violated.iter().map(one).collect();
         match describe(&self.scope) {
             _ if !violated.is_empty() => format!("runs break {}{obstacle}", violated.join(", ")),
-            Some(bounds) => format!("no run breaks a property or an invariant for {bounds}{obstacle}"),
+            Some(bounds) => {
+                format!("no run breaks a property or an invariant for {bounds}{obstacle}")
+            }
             None => self.obstacle.clone().unwrap_or_else(|| "not checked".into()),
         }
     }
@@ -204,21 +254,41 @@ impl Runs {
 }
 
 /// What to do about it.
-fn advice(entry: &Entry, condition: &Condition, about: &str, explanation: &Explanation, runs: Option<&Runs>) -> String {
+fn advice(
+    entry: &Entry,
+    condition: &Condition,
+    about: &str,
+    explanation: &Explanation,
+    runs: Option<&Runs>,
+) -> String {
     let bounds = |n: usize| runs.map_or(String::new(), |runs| runs.bounds(n));
-    let command = |n: usize| format!("`{} check {}{}` shows the run", program(), entry.argument(), bounds(n));
+    let command =
+        |n: usize| format!("`{} check {}{}` shows the run", program(), entry.argument(), bounds(n));
     let found = |wanted: &dyn Fn(&str, &str) -> bool| runs.and_then(|runs| runs.find(wanted));
     if condition.kind == ConditionKind::Initial {
-        return format!("`{about}` does not hold at the start: weaken it so that initial states satisfy it, or change `init`");
+        return format!(
+            "`{about}` does not hold at the start: weaken it so that initial states satisfy it, \
+             or change `init`"
+        );
     }
     let itself = found(&|kind, name| kind == "property" && name == about);
-    if let Some((name, n)) = itself.or_else(|| found(&|kind, _| kind == "property" || kind == "stuck")) {
-        let what = if name == "stuck" { "gets stuck".into() } else { format!("breaks the property `{name}`") };
-        return format!("the algorithm or its specification is wrong: no invariant helps when a run {what}; {}", command(n));
+    if let Some((name, n)) =
+        itself.or_else(|| found(&|kind, _| kind == "property" || kind == "stuck"))
+    {
+        let what = if name == "stuck" {
+            "gets stuck".into()
+        } else {
+            format!("breaks the property `{name}`")
+        };
+        return format!(
+            "the algorithm or its specification is wrong: no invariant helps when a run {what}; {}",
+            command(n)
+        );
     }
     if let Some((_, n)) = found(&|kind, name| kind == "invariant" && name == about) {
         return format!(
-            "`{about}` is not true of the algorithm: weaken it to what all runs satisfy, or repair the algorithm; {}",
+            "`{about}` is not true of the algorithm: weaken it to what all runs satisfy, or \
+             repair the algorithm; {}",
             command(n)
         );
     }
@@ -226,77 +296,130 @@ fn advice(entry: &Entry, condition: &Condition, about: &str, explanation: &Expla
         && let Some((name, n)) = found(&|kind, _| kind == "liveness" || kind == "vacuous")
     {
         return format!(
-            "good phases do not lead to `{name}` in all runs: change the stage, the predicate or the algorithm; {}",
+            "good phases do not lead to `{name}` in all runs: change the stage, the predicate or \
+             the algorithm; {}",
             command(n)
         );
     }
-    if condition.kind == ConditionKind::Liveness && about == "ready" && entry.machine.algorithm().spec(about).is_none() {
-        return "a process waits for ever in this good round: make `ready` wait for less, or promise more in the `#[liveness]` predicate"
+    if condition.kind == ConditionKind::Liveness
+        && about == "ready"
+        && entry.machine.algorithm().spec(about).is_none()
+    {
+        return "a process waits for ever in this good round: make `ready` wait for less, or \
+                promise more in the `#[liveness]` predicate"
             .into();
     }
     let mut stronger = stronger(explanation);
-    if has_collections(&*entry.machine) && runs.is_some_and(|runs| runs.scope.iter().any(|scope| scope.phases.is_some())) {
+    if has_collections(&*entry.machine)
+        && runs.is_some_and(|runs| runs.scope.iter().any(|scope| scope.phases.is_some()))
+    {
         let end = if stronger.ends_with('?') { "" } else { "." };
-        stronger = format!("{stronger}{end} The algorithm may also be wrong in a longer run: try `check` with `-n 3` and more `--phases`");
+        stronger = format!(
+            "{stronger}{end} The algorithm may also be wrong in a longer run: try `check` with \
+             `-n 3` and more `--phases`"
+        );
     }
-    if condition.kind == ConditionKind::Liveness && condition.name.starts_with("liveness/consecutive/") {
+    if condition.kind == ConditionKind::Liveness
+        && condition.name.starts_with("liveness/consecutive/")
+    {
         return format!(
-            "two good phases in a row do not reach `{about}` from this state: if it takes more, state one `#[progress]` stage for each; \
-             if no run reaches the state, strengthen the invariants. {stronger}"
+            "two good phases in a row do not reach `{about}` from this state: if it takes more, \
+             state one `#[progress]` stage for each; if no run reaches the state, strengthen the \
+             invariants. {stronger}"
         );
     }
     match condition.kind {
         ConditionKind::Property => {
-            format!("the invariants do not imply `{about}`: strengthen them so that they exclude the state above. {stronger}")
+            format!(
+                "the invariants do not imply `{about}`: strengthen them so that they exclude the \
+                 state above. {stronger}"
+            )
         }
-        ConditionKind::Enforced => format!("`ready` ends the round too early for `{about}`: make it block longer, or assume less"),
-        ConditionKind::Helper => format!("`{about}` breaks its contract: change its body or the contract"),
+        ConditionKind::Enforced => format!(
+            "`ready` ends the round too early for `{about}`: make it block longer, or assume less"
+        ),
+        ConditionKind::Helper => {
+            format!("`{about}` breaks its contract: change its body or the contract")
+        }
         ConditionKind::Defined => format!(
-            "strengthen the invariants so that they exclude the state above, or guard the operation so that it is always defined. {stronger}"
+            "strengthen the invariants so that they exclude the state above, or guard the \
+             operation so that it is always defined. {stronger}"
         ),
         ConditionKind::Liveness => {
-            format!("the previous stage, the invariants and the predicate do not suffice for `{about}`: strengthen one. {stronger}")
+            format!(
+                "the previous stage, the invariants and the predicate do not suffice for \
+                 `{about}`: strengthen one. {stronger}"
+            )
         }
         ConditionKind::Inductive | ConditionKind::Initial => format!(
-            "this state satisfies the invariants, but no run is known to reach it: \
-             strengthen the invariants so that they exclude it. {stronger}"
+            "this state satisfies the invariants, but no run is known to reach it: strengthen the \
+             invariants so that they exclude it. {stronger}"
         ),
     }
 }
 
 /// In which direction the invariants are too weak.
 fn stronger(explanation: &Explanation) -> String {
-    let quoted = |names: &[String]| names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ");
+    let quoted = |names: &[String]| {
+        names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
+    };
     match (&explanation.invariants[..], &explanation.unmentioned[..], &explanation.unrelated[..]) {
         ([], ..) => "No invariant is assumed here: state one that all runs satisfy".into(),
-        (_, [], [(a, b), ..]) => format!("No invariant assumed here relates `{a}` and `{b}`: state which values occur together"),
+        (_, [], [(a, b), ..]) => format!(
+            "No invariant assumed here relates `{a}` and `{b}`: state which values occur together"
+        ),
         (invariants, [], []) => {
-            format!("The invariants assumed ({}) admit this state: which of its values never occur together?", quoted(invariants))
+            format!(
+                "The invariants assumed ({}) admit this state: which of its values never occur \
+                 together?",
+                quoted(invariants)
+            )
         }
-        (_, fields, _) => format!("No invariant assumed here mentions {}, on which the goal depends: add one that does", quoted(fields)),
+        (_, fields, _) => format!(
+            "No invariant assumed here mentions {}, on which the goal depends: add one that does",
+            quoted(fields)
+        ),
     }
 }
 
 impl Refuted {
     /// For people.
     pub fn text(&self) -> String {
-        let mut lines = vec![format!("{} is refuted: its hypotheses hold here, its goal does not", self.name)];
-        let (plain, tables): (Vec<_>, Vec<_>) = self.explanation.constants.iter().partition(|(_, value)| !value.contains("else "));
-        lines.push(format!("  {}", plain.iter().map(|(name, value)| format!("{name} = {value}")).collect::<Vec<_>>().join(", ")));
+        let mut lines =
+            vec![format!("{} is refuted: its hypotheses hold here, its goal does not", self.name)];
+        let (plain, tables): (Vec<_>, Vec<_>) =
+            self.explanation.constants.iter().partition(|(_, value)| !value.contains("else "));
+        lines.push(format!(
+            "  {}",
+            plain
+                .iter()
+                .map(|(name, value)| format!("{name} = {value}"))
+                .collect::<Vec<_>>()
+                .join(", ")
+        ));
         lines.extend(tables.iter().map(|(name, value)| format!("  {name}: {value}")));
         lines.extend(table(&self.explanation.table).lines().map(|line| format!("    {line}")));
         match &self.explanation.broken {
             Ok(broken) => {
-                let doc = if self.doc.is_empty() { String::new() } else { format!(", “{}”", self.doc) };
+                let doc = if self.doc.is_empty() {
+                    String::new()
+                } else {
+                    format!(", “{}”", self.doc)
+                };
                 lines.push(format!("  broken: part of `{}`{doc}", self.about));
                 lines.extend(broken.lines().iter().map(|line| format!("    {line}")));
             }
-            Err(why) => lines.push(format!("  broken: `{}`; the failing part is unknown: {why}", self.about)),
+            Err(why) => lines
+                .push(format!("  broken: `{}`; the failing part is unknown: {why}", self.about)),
         }
         lines.push(match &self.replay {
-            Replay::Same if self.is_overflow => "  replayed: the program overflows in this round".into(),
+            Replay::Same if self.is_overflow => {
+                "  replayed: the program overflows in this round".into()
+            }
             Replay::Same => "  replayed: the program takes the same step".into(),
-            Replay::Different(why) => format!("  replayed: THE PROGRAM TAKES ANOTHER STEP, which is a bug in the prover: {why}"),
+            Replay::Different(why) => format!(
+                "  replayed: THE PROGRAM TAKES ANOTHER STEP, which is a bug in the prover: {why}"
+            ),
             Replay::Not(why) => format!("  not replayed: {why}"),
         });
         lines.extend(self.runs.iter().map(|runs| format!("  checked: {}", runs.text())));
@@ -307,8 +430,11 @@ impl Refuted {
     /// For programs.
     pub fn json(&self) -> Value {
         let [head, rows @ ..] = self.explanation.table.as_slice() else { return Value::Null };
-        let row = |row: &Vec<String>| Value::Object(head.iter().cloned().zip(row.iter().map(|cell| json!(cell))).collect());
-        let constants = self.explanation.constants.iter().map(|(name, value)| (name.clone(), json!(value)));
+        let row = |row: &Vec<String>| {
+            Value::Object(head.iter().cloned().zip(row.iter().map(|cell| json!(cell))).collect())
+        };
+        let constants =
+            self.explanation.constants.iter().map(|(name, value)| (name.clone(), json!(value)));
         let replay = match &self.replay {
             Replay::Same => json!({ "same": true }),
             Replay::Different(why) => json!({ "same": false, "why": why }),
@@ -345,23 +471,30 @@ mod tests {
     use std::path::Path;
 
     fn outlasts() -> Interpreted {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testdata/soundness/outlasts.rs");
+        let path =
+            Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testdata/soundness/outlasts.rs");
         let problems = include_str!("../../heardof/src/problems.rs");
-        let mut reading = heardof_reader::read(&path, &|path: &Path| std::fs::read(path), problems).expect("the file is there");
+        let mut reading = heardof_reader::read(&path, &|path: &Path| std::fs::read(path), problems)
+            .expect("the file is there");
         Interpreted::new(reading.algorithms.remove(0).algorithm)
     }
 
     #[test]
     fn what_is_violated_is_named_once() {
         let options = Options { n: Some(1..=1), ..Options::default() };
-        let found = heardof_check::check(&outlasts(), &options, &|_| ()).expect("a report").violations;
+        let found =
+            heardof_check::check(&outlasts(), &options, &|_| ()).expect("a report").violations;
         let mut runs = Runs::default();
         runs.add(found.clone(), 1);
         runs.add(found, 2);
-        assert_eq!(runs.violated.iter().map(|(_, name, n)| (name.as_str(), *n)).collect::<Vec<_>>(), [("stays", 1)]);
+        assert_eq!(
+            runs.violated.iter().map(|(_, name, n)| (name.as_str(), *n)).collect::<Vec<_>>(),
+            [("stays", 1)]
+        );
     }
 
-    /// With three processes there are hundreds of first configurations, and hundreds of states from each.
+    /// With three processes there are hundreds of first configurations, and hundreds of states from
+    /// each.
     #[test]
     fn a_size_that_takes_long_is_given_up() {
         let runs = runs(&outlasts(), 1, false, &Interrupt::new());
@@ -373,6 +506,9 @@ mod tests {
     fn a_limit_ends_the_runs_and_is_named() {
         let interrupt = Interrupt::new();
         interrupt.raise(heardof_check::Limit::Memory);
-        assert_eq!(runs(&outlasts(), 3, false, &interrupt).text(), "the memory limit was reached at n = 1");
+        assert_eq!(
+            runs(&outlasts(), 3, false, &interrupt).text(),
+            "the memory limit was reached at n = 1"
+        );
     }
 }

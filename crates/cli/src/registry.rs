@@ -15,7 +15,8 @@ use std::sync::OnceLock;
 pub struct Entry {
     /// Its name on the command line.
     pub name: String,
-    /// `Some(why)`: a wrong variant, kept as test data, with what is wrong with it and where it was published.
+    /// `Some(why)`: a wrong variant, kept as test data, with what is wrong with it and where it was
+    /// published.
     pub wrong: Option<&'static str>,
     /// The compiled algorithm, or the program of its text.
     pub machine: Box<dyn Compiled>,
@@ -56,13 +57,23 @@ impl Deref for Entry {
 impl Entry {
     /// Identifies the text with everything that is claimed of it, as JSON has it.
     pub fn digest(&self) -> String {
-        self.derived.as_ref().map_or_else(|| format!("{:016x}", self.machine.algorithm().digest()), |derived| derived.digest.clone())
+        self.derived.as_ref().map_or_else(
+            || format!("{:016x}", self.machine.algorithm().digest()),
+            |derived| derived.digest.clone(),
+        )
     }
 
-    /// The entry with another text, for one command. `fixed` are the parameters that `--param` has fixed in it.
+    /// The entry with another text, for one command. `fixed` are the parameters that `--param` has
+    /// fixed in it.
     pub(crate) fn derive(&self, machine: Interpreted, fixed: Vec<(String, Datum)>) -> Entry {
-        let options: String = fixed.iter().map(|(name, value)| format!(" --param {}", quoted(&format!("{name}={value}")))).collect();
-        let unsimulated = || Box::new(Unsimulated("this algorithm cannot be simulated with --param")) as Box<dyn crate::typed::Typed>;
+        let options: String = fixed
+            .iter()
+            .map(|(name, value)| format!(" --param {}", quoted(&format!("{name}={value}"))))
+            .collect();
+        let unsimulated = || {
+            Box::new(Unsimulated("this algorithm cannot be simulated with --param"))
+                as Box<dyn crate::typed::Typed>
+        };
         Entry {
             name: self.name.clone(),
             wrong: self.wrong,
@@ -72,7 +83,11 @@ impl Entry {
             sources: self.sources.clone(),
             is_compiled: false,
             known: OnceLock::new(),
-            derived: Some(Derived { digest: self.digest(), argument: format!("{}{options}", self.argument()), fixed }),
+            derived: Some(Derived {
+                digest: self.digest(),
+                argument: format!("{}{options}", self.argument()),
+                fixed,
+            }),
         }
     }
 
@@ -86,7 +101,9 @@ impl Entry {
     /// What `check` explores instead if the coordinator is arbitrary.
     pub(crate) fn scheduled(&self) -> Result<Option<Entry>, Failure> {
         let machine = heardof_check::coordinators::scheduled(self.machine.algorithm());
-        Ok(machine.map_err(|error| Failure::usage(format!("{}: {error}", self.name)))?.map(|machine| self.derive(machine, vec![])))
+        Ok(machine
+            .map_err(|error| Failure::usage(format!("{}: {error}", self.name)))?
+            .map(|machine| self.derive(machine, vec![])))
     }
 
     /// The parameters that `--param` has fixed for `prove`, `certify` or `simulate`.
@@ -96,18 +113,22 @@ impl Entry {
 
     /// What limits a result to these parameters: ` with f = 1 only`, or nothing.
     pub(crate) fn restriction(&self) -> String {
-        let each: Vec<String> = self.fixed().iter().map(|(name, value)| format!("{name} = {value}")).collect();
+        let each: Vec<String> =
+            self.fixed().iter().map(|(name, value)| format!("{name} = {value}")).collect();
         if each.is_empty() { String::new() } else { format!(" with {} only", each.join(", ")) }
     }
 
     /// Its name above what is found out about it.
     pub fn heading(&self) -> String {
-        let file = self.file.as_ref().map_or(String::new(), |file| format!(" ({}: read, not compiled)", file.file));
+        let file = self
+            .file
+            .as_ref()
+            .map_or(String::new(), |file| format!(" ({}: read, not compiled)", file.file));
         format!("{}{file}{}", self.name, self.restriction())
     }
 
-    /// Where a function of its specification stands, if it was read from a file. Those that a problem brings are not in the file: then where the
-    /// specification takes the problem over.
+    /// Where a function of its specification stands, if it was read from a file. Those that a
+    /// problem brings are not in the file: then where the specification takes the problem over.
     pub fn place(&self, function: &str) -> Option<(&str, Pos)> {
         let file = self.file.as_ref()?;
         let spec = self.machine.algorithm().spec(function).filter(|spec| spec.problem.is_none());
@@ -122,20 +143,32 @@ impl Entry {
     pub fn missing_text(&self) -> Option<String> {
         let a = self.machine.algorithm();
         let of_rounds = a.rounds.iter().flat_map(|r| [&r.send, &r.update]);
-        self.native(std::iter::once(&a.init).chain(&a.halted).chain(&a.coordinator).chain(&a.faults).chain(of_rounds))
+        self.native(
+            std::iter::once(&a.init)
+                .chain(&a.halted)
+                .chain(&a.coordinator)
+                .chain(&a.faults)
+                .chain(of_rounds),
+        )
     }
 
-    /// Why it cannot run in a cluster or in a simulation, where all of its functions are needed but those that only a proof asks for.
+    /// Why it cannot run in a cluster or in a simulation, where all of its functions are needed but
+    /// those that only a proof asks for.
     pub fn cannot_run(&self) -> Option<String> {
         let a = self.machine.algorithm();
         let is_judged = |spec: &&SpecText| {
             matches!(
                 spec.kind,
-                SpecKind::Initial | SpecKind::Resilience | SpecKind::Safety | SpecKind::Property | SpecKind::Liveness { .. }
+                SpecKind::Initial
+                    | SpecKind::Resilience
+                    | SpecKind::Safety
+                    | SpecKind::Property
+                    | SpecKind::Liveness { .. }
             )
         };
         let of_specs = a.specs.iter().filter(is_judged).map(|spec| &spec.function);
-        let functions = a.rounds.iter().filter_map(|r| r.ready.as_ref()).chain(&a.functions).chain(of_specs);
+        let functions =
+            a.rounds.iter().filter_map(|r| r.ready.as_ref()).chain(&a.functions).chain(of_specs);
         self.missing_text().or_else(|| self.native(functions))
     }
 
@@ -143,7 +176,10 @@ impl Entry {
         self.file.as_ref()?;
         let (name, why) = functions.find_map(|f| Some((&f.name, f.body.as_ref().err()?)))?;
         let help = "only a compiled program can run it: see `heardof::cli!`";
-        Some(format!("{}: `{name}` is native ({why}), and the file is read, not compiled; {help}", self.argument()))
+        Some(format!(
+            "{}: `{name}` is native ({why}), and the file is read, not compiled; {help}",
+            self.argument()
+        ))
     }
 
     /// What names it on the command line: its name, or its file.
@@ -155,7 +191,11 @@ impl Entry {
 
 /// A word as a shell takes it.
 pub(crate) fn quoted(word: &str) -> String {
-    if word.chars().all(|c| c.is_alphanumeric() || "=_-,".contains(c)) { word.into() } else { format!("'{}'", word.replace('\'', "'\\''")) }
+    if word.chars().all(|c| c.is_alphanumeric() || "=_-,".contains(c)) {
+        word.into()
+    } else {
+        format!("'{}'", word.replace('\'', "'\\''"))
+    }
 }
 
 impl fmt::Debug for Entry {
@@ -186,7 +226,8 @@ impl fmt::Debug for Registry {
     }
 }
 
-const WRONG: &str = "this is a wrong variant, kept as test data for `check` and `prove`: it cannot be run or simulated";
+const WRONG: &str = "this is a wrong variant, kept as test data for `check` and `prove`: it \
+                     cannot be run or simulated";
 
 impl Registry {
     /// No algorithm.
@@ -194,8 +235,9 @@ impl Registry {
         Self::default()
     }
 
-    /// Tells how the algorithms were compiled: `probe` is `|zero| zero - 1`, written in the crate that has them. Where that does not panic
-    /// the build has no overflow checks, and `check` refuses to run compiled functions that might wrap unnoticed.
+    /// Tells how the algorithms were compiled: `probe` is `|zero| zero - 1`, written in the crate
+    /// that has them. Where that does not panic the build has no overflow checks, and `check`
+    /// refuses to run compiled functions that might wrap unnoticed.
     #[must_use]
     pub fn built_like(mut self, probe: fn(u64) -> u64) -> Self {
         let hook = std::panic::take_hook();
@@ -216,7 +258,8 @@ impl Registry {
         self.add::<P>(None, Box::new(crate::typed::Of::<P>::default()))
     }
 
-    /// Adds algorithms that are not compiled. Add the problems that they inherit first: [`Registry::with_problems`].
+    /// Adds algorithms that are not compiled. Add the problems that they inherit first:
+    /// [`Registry::with_problems`].
     #[must_use]
     pub fn with_texts(mut self, texts: &'static [Text]) -> Self {
         for text in texts {
@@ -239,14 +282,16 @@ impl Registry {
         self
     }
 
-    /// Adds an algorithm for checker and prover only: `why` is what `simulate`, `cluster` and `run` say of it.
+    /// Adds an algorithm for checker and prover only: `why` is what `simulate`, `cluster` and `run`
+    /// say of it.
     #[must_use]
     pub fn with_text<P: Described>(self, why: &'static str) -> Self {
         self.add::<P>(None, Box::new(crate::typed::Unsimulated(why)))
     }
 
-    /// Adds a wrong variant of an algorithm, and says what is wrong with it. It is checked and proved, and neither run nor simulated: that
-    /// would take longer to compile than all the rest. `list` shows it apart, and `--all` leaves it out.
+    /// Adds a wrong variant of an algorithm, and says what is wrong with it. It is checked and
+    /// proved, and neither run nor simulated: that would take longer to compile than all the rest.
+    /// `list` shows it apart, and `--all` leaves it out.
     #[must_use]
     pub fn with_wrong<P: Described>(self, why: &'static str) -> Self {
         self.add::<P>(Some(why), Box::new(crate::typed::Unsimulated(WRONG)))
@@ -265,14 +310,16 @@ impl Registry {
         self
     }
 
-    /// Adds the written reasons of the mutants of an algorithm that survive: lines `<mutant id> = <reason>`.
+    /// Adds the written reasons of the mutants of an algorithm that survive: lines
+    /// `<mutant id> = <reason>`.
     #[must_use]
     pub fn with_reasons(mut self, algorithm: &'static str, text: &'static str) -> Self {
         self.reasons.push((algorithm, text));
         self
     }
 
-    /// Says why an algorithm is not proved for every n yet, and what was checked instead: `list` shows it, and `prove --all` leaves it out and says so.
+    /// Says why an algorithm is not proved for every n yet, and what was checked instead: `list`
+    /// shows it, and `prove --all` leaves it out and says so.
     #[must_use]
     pub fn with_gap(mut self, algorithm: &'static str, why: &'static str) -> Self {
         self.gaps.push((algorithm, why));
@@ -313,10 +360,15 @@ impl Registry {
         self.reasons.iter().find(|(name, _)| *name == algorithm).map_or("", |(_, text)| text)
     }
 
-    /// The same for an algorithm that may have been read. Reasons are about one text: a file with another has none.
+    /// The same for an algorithm that may have been read. Reasons are about one text: a file with
+    /// another has none.
     pub(crate) fn reasons_of(&self, entry: &Entry) -> &'static str {
         let is_known = |e: &Entry| e.name == entry.name && e.digest() == entry.digest();
-        if entry.file.is_none() || self.entries.iter().any(is_known) { self.reasons(&entry.name) } else { "" }
+        if entry.file.is_none() || self.entries.iter().any(is_known) {
+            self.reasons(&entry.name)
+        } else {
+            ""
+        }
     }
 
     /// Gives the text of the problems that files may take over, such as `Consensus`.
@@ -337,7 +389,12 @@ impl Registry {
     }
 
     /// Adds an algorithm that was read from a file.
-    pub(crate) fn add_read(&mut self, algorithm: Algorithm, file: Place, sources: Vec<(String, String)>) {
+    pub(crate) fn add_read(
+        &mut self,
+        algorithm: Algorithm,
+        file: Place,
+        sources: Vec<(String, String)>,
+    ) {
         let text = Lazy::read(&algorithm);
         self.read.push(Entry {
             name: algorithm.name,
@@ -357,7 +414,9 @@ impl Registry {
         let mut found = vec![];
         for word in words {
             let before = found.len();
-            found.extend(self.read.iter().filter(|e| e.file.as_ref().is_some_and(|file| file.word == *word)));
+            found.extend(
+                self.read.iter().filter(|e| e.file.as_ref().is_some_and(|file| file.word == *word)),
+            );
             if found.len() == before {
                 found.push(self.find(word)?);
             }
@@ -370,12 +429,19 @@ impl Registry {
         let found = self.named(&[word.to_string()])?;
         let [entry] = found.as_slice() else {
             let names: Vec<&str> = found.iter().map(|entry| entry.argument()).collect();
-            return Err(Failure::usage(format!("{word}: expected one algorithm, found several: write {}", names.join(" or "))));
+            return Err(Failure::usage(format!(
+                "{word}: expected one algorithm, found several: write {}",
+                names.join(" or ")
+            )));
         };
         entry.cannot_run().map_or(Ok(entry), |why| Err(Failure::usage(why)))
     }
 
-    fn add<P: Described>(mut self, wrong: Option<&'static str>, typed: Box<dyn crate::typed::Typed>) -> Self {
+    fn add<P: Described>(
+        mut self,
+        wrong: Option<&'static str>,
+        typed: Box<dyn crate::typed::Typed>,
+    ) -> Self {
         match Native::<P>::new() {
             Ok(native) => {
                 let name = native.algorithm().name.clone();
@@ -412,7 +478,9 @@ impl Registry {
         if !self.demos.is_empty() {
             return self.demos.iter().map(|d| owned(d)).collect();
         }
-        self.right().flat_map(|e| [owned(&["check", &e.name]), owned(&["cluster", &e.name])]).collect()
+        self.right()
+            .flat_map(|e| [owned(&["check", &e.name]), owned(&["cluster", &e.name])])
+            .collect()
     }
 
     /// An error of the registry itself: a text that could not be read.
@@ -425,9 +493,14 @@ impl Registry {
         if let Some(entry) = self.entries.iter().find(|e| e.name == name) {
             return Ok(entry);
         }
-        let mut near: Vec<(f64, &str)> = self.entries.iter().map(|e| (strsim::jaro_winkler(name, &e.name), e.name.as_str())).collect();
+        let mut near: Vec<(f64, &str)> = self
+            .entries
+            .iter()
+            .map(|e| (strsim::jaro_winkler(name, &e.name), e.name.as_str()))
+            .collect();
         near.sort_by(|a, b| b.0.total_cmp(&a.0));
-        let near: Vec<&str> = near.iter().take(3).filter(|(score, _)| *score > 0.6).map(|(_, name)| *name).collect();
+        let near: Vec<&str> =
+            near.iter().take(3).filter(|(score, _)| *score > 0.6).map(|(_, name)| *name).collect();
         let hint = if near.is_empty() {
             format!("`{} list` shows all", crate::show::program())
         } else {

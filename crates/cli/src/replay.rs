@@ -7,7 +7,9 @@ use crate::registry::{Entry, Registry};
 use crate::show::{dash, json, now, program, table};
 use crate::{Failure, Verdict};
 use heardof_core::ir::lifetime::Lifetime;
-use heardof_core::trace::{Budget, Claim, End, Findings, Forgeries, Outside, Replay, Replayer, Trace};
+use heardof_core::trace::{
+    Budget, Claim, End, Findings, Forgeries, Outside, Replay, Replayer, Trace,
+};
 use heardof_core::{Datum, Pid};
 use serde_json::{Value, json};
 use std::path::PathBuf;
@@ -17,12 +19,17 @@ use std::time::Duration;
 pub fn read(files: &[PathBuf]) -> Result<(Vec<Trace>, Forgeries), Failure> {
     let one = |file: &PathBuf| {
         let name = file.display().to_string();
-        let bytes = std::fs::read(file).map_err(|e| Failure::usage(format!("{name}: {e}; nothing was replayed")))?;
-        let text = String::from_utf8(bytes)
-            .map_err(|_| Failure::usage(format!("{name}: expected a trace, found invalid UTF-8; nothing was replayed")))?;
+        let bytes = std::fs::read(file)
+            .map_err(|e| Failure::usage(format!("{name}: {e}; nothing was replayed")))?;
+        let text = String::from_utf8(bytes).map_err(|_| {
+            Failure::usage(format!(
+                "{name}: expected a trace, found invalid UTF-8; nothing was replayed"
+            ))
+        })?;
         Ok((name, text))
     };
-    Forgeries::parse(&files.iter().map(one).collect::<Result<Vec<_>, Failure>>()?).map_err(|e| Failure::usage(e.to_string()))
+    Forgeries::parse(&files.iter().map(one).collect::<Result<Vec<_>, Failure>>()?)
+        .map_err(|e| Failure::usage(e.to_string()))
 }
 
 /// How long a replay evaluates each property and invariant.
@@ -41,15 +48,25 @@ pub enum Judging {
 }
 
 /// Replays the traces of one run.
-pub fn replay_traces(entry: &Entry, traces: &[Trace], forgeries: &Forgeries, judging: Judging) -> Result<Findings, Failure> {
+pub fn replay_traces(
+    entry: &Entry,
+    traces: &[Trace],
+    forgeries: &Forgeries,
+    judging: Judging,
+) -> Result<Findings, Failure> {
     let (start, replayer) = (now(), Replayer::new(&*entry.machine).with_forgeries(forgeries));
     let clock = || start.elapsed().as_nanos() as u64;
     let replayer = match judging {
         Judging::Never => replayer,
-        Judging::Sampled => replayer.with_claims(Budget::timed(TIME_PER_CLAIM.as_nanos() as u64, &clock)),
+        Judging::Sampled => {
+            replayer.with_claims(Budget::timed(TIME_PER_CLAIM.as_nanos() as u64, &clock))
+        }
         Judging::Always => replayer.with_claims(Budget::unlimited()),
     };
-    entry.typed.replay(replayer, traces, entry.fingerprint).map_err(|error| Failure::usage(error.to_string()))
+    entry
+        .typed
+        .replay(replayer, traces, entry.fingerprint)
+        .map_err(|error| Failure::usage(error.to_string()))
 }
 
 /// A value for a table: a long one is cut, and a long `Vec` is given by its length.
@@ -62,7 +79,11 @@ pub fn abbreviated(value: &Datum) -> String {
         }
         None => {
             let text = value.to_string();
-            if fits(&text) { text } else { text.chars().take(WIDEST_VALUE - 2).chain("..".chars()).collect() }
+            if fits(&text) {
+                text
+            } else {
+                text.chars().take(WIDEST_VALUE - 2).chain("..".chars()).collect()
+            }
         }
     }
 }
@@ -79,19 +100,20 @@ pub fn some_rounds(rounds: &[usize]) -> String {
 pub fn violations(found: &Findings) -> impl Iterator<Item = String> {
     found.claims.iter().filter_map(|claim| {
         let (name, rounds) = (&claim.name, claim.violated?);
-        let when = rounds.checked_sub(1).map_or("at the start".into(), |round| format!("after round {round}"));
-        Some(
-            claim
-                .stuck
-                .as_ref()
-                .map_or_else(|| format!("`{name}` is violated {when}"), |why| format!("`{name}` has no value {when}: {why}")),
-        )
+        let when = rounds
+            .checked_sub(1)
+            .map_or("at the start".into(), |round| format!("after round {round}"));
+        Some(claim.stuck.as_ref().map_or_else(
+            || format!("`{name}` is violated {when}"),
+            |why| format!("`{name}` has no value {when}: {why}"),
+        ))
     })
 }
 
 /// Lines that say how much of the run was compared and judged.
 pub fn coverage(found: &Findings) -> Vec<String> {
-    let (all, held) = (found.replay.process_rounds, found.claims.iter().filter(|claim| claim.violated.is_none()));
+    let (all, held) =
+        (found.replay.process_rounds, found.claims.iter().filter(|claim| claim.violated.is_none()));
     let (complete, partial): (Vec<&Claim>, Vec<&Claim>) =
         held.partition(|claim| claim.evaluated == claim.applicable && claim.evaluated > 0);
     let mut lines = vec![format!("states compared: {} of {all}", found.compared_states)];
@@ -105,20 +127,24 @@ pub fn coverage(found: &Findings) -> Vec<String> {
     }
     lines.extend(partial.iter().map(|claim| match claim.evaluated {
         0 => format!("not evaluated: {}", claim.name),
-        evaluated => format!("held in a sample: {} ({evaluated} of {} states)", claim.name, claim.applicable),
+        evaluated => {
+            format!("held in a sample: {} ({evaluated} of {} states)", claim.name, claim.applicable)
+        }
     }));
-    lines.extend(found.claims.is_empty().then(|| "the specification has no property or invariant".into()));
+    lines.extend(
+        found.claims.is_empty().then(|| "the specification has no property or invariant".into()),
+    );
     lines
 }
 
 /// The properties and invariants, for `--json`.
 pub fn claims_json(found: &Findings) -> Vec<Value> {
-    let one =
-        |c: &Claim| json!({ "name": c.name, "applicable": c.applicable, "evaluated": c.evaluated, "violated_after_rounds": c.violated });
+    let one = |c: &Claim| json!({ "name": c.name, "applicable": c.applicable, "evaluated": c.evaluated, "violated_after_rounds": c.violated });
     found.claims.iter().map(one).collect()
 }
 
-/// The run of these traces as a picture, with the places where it is not the model's; `alive` are those that were not killed.
+/// The run of these traces as a picture, with the places where it is not the model's; `alive` are
+/// those that were not killed.
 pub fn drawn(
     entry: &Entry,
     traces: &[Trace],
@@ -145,7 +171,8 @@ pub fn outside(replay: &Replay) -> impl Iterator<Item = String> {
 pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failure> {
     let start = now();
     let (traces, forgeries) = read(&args.recordings())?;
-    let entry = registry.recorded(&traces.first().ok_or_else(|| Failure::usage("no trace"))?.header.algorithm)?;
+    let entry = registry
+        .recorded(&traces.first().ok_or_else(|| Failure::usage("no trace"))?.header.algorithm)?;
     let is_long_lived = Lifetime::of(entry.machine.algorithm()).is_long_lived();
     let judging = match (args.all_rounds, is_long_lived) {
         (true, _) => Judging::Always,
@@ -154,17 +181,25 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
     };
     let found = replay_traces(entry, &traces, &forgeries, judging)?;
     let (replay, violations) = (&found.replay, violations(&found).collect::<Vec<_>>());
-    let doubt = (is_long_lived && replay.rounds == 0).then(|| "nothing was tested: the traces have no round".to_string());
-    let note = found.outside.as_ref().map(|outside| format!("{outside}; properties and invariants were evaluated only before that"));
+    let doubt = (is_long_lived && replay.rounds == 0)
+        .then(|| "nothing was tested: the traces have no round".to_string());
+    let note = found.outside.as_ref().map(|outside| {
+        format!("{outside}; properties and invariants were evaluated only before that")
+    });
     let verdict = Verdict::of(replay.mismatch_count == 0 && violations.is_empty());
     let verdict = if doubt.is_some() { verdict.and(Verdict::Undecided) } else { verdict };
     if args.pictures.any() {
-        let files: Vec<String> = args.traces.iter().map(|file| file.display().to_string()).collect();
+        let files: Vec<String> =
+            args.traces.iter().map(|file| file.display().to_string()).collect();
         let mut page = Page::new(&format!("{} replay", program()));
         page.story(Story {
             of: format!("{}, {} processes", entry.name, traces[0].header.n),
             verdict: match replay.mismatch_count {
-                0 => violations.first().or(doubt.as_ref()).cloned().unwrap_or_else(|| "An execution of the model".into()),
+                0 => violations
+                    .first()
+                    .or(doubt.as_ref())
+                    .cloned()
+                    .unwrap_or_else(|| "An execution of the model".into()),
                 count => format!("{count} differences between run and model"),
             },
             holds: verdict == Verdict::Holds,
@@ -180,8 +215,11 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
             .iter()
             .map(|m| json!({ "process": m.process.index(), "round": m.round, "what": format!("{:?}", m.what), "expected": m.expected, "found": m.found }))
             .collect();
-        let predicates: Vec<_> =
-            replay.predicates.iter().map(|p| json!({ "name": p.name, "checked": p.checked, "violated": p.violated })).collect();
+        let predicates: Vec<_> = replay
+            .predicates
+            .iter()
+            .map(|p| json!({ "name": p.name, "checked": p.checked, "violated": p.violated }))
+            .collect();
         let figures = json!({
             "process_rounds": replay.process_rounds, "rounds": replay.rounds, "mismatch_count": replay.mismatch_count, "mismatches": mismatches,
             "predicates": predicates, "recovered": traces.iter().map(|trace| trace.recovered.len()).sum::<usize>(),
@@ -192,15 +230,25 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
         return Ok(verdict);
     }
     print_outcomes(&traces, replay);
-    forgeries
-        .faulty()
-        .iter()
-        .for_each(|p| println!("{p} has no trace and counts as faulty: its messages are those that the others recorded"));
+    forgeries.faulty().iter().for_each(|p| {
+        println!(
+            "{p} has no trace and counts as faulty: its messages are those that the others \
+             recorded"
+        )
+    });
     for m in &replay.mismatches {
-        println!("MISMATCH {} round {}: {:?}: the model has {}, the run has {}", m.process, m.round, m.what, m.expected, m.found);
+        println!(
+            "MISMATCH {} round {}: {:?}: the model has {}, the run has {}",
+            m.process, m.round, m.what, m.expected, m.found
+        );
     }
     for p in &replay.predicates {
-        println!("predicate {}: checked in {} rounds, violated in {}", p.name, p.checked, some_rounds(&p.violated));
+        println!(
+            "predicate {}: checked in {} rounds, violated in {}",
+            p.name,
+            p.checked,
+            some_rounds(&p.violated)
+        );
     }
     if !matches!(judging, Judging::Never) {
         coverage(&found).iter().for_each(|line| println!("{line}"));
@@ -208,18 +256,31 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
     note.iter().for_each(|note| println!("note: {note}"));
     violations.iter().for_each(|violation| println!("VIOLATION: {violation}"));
     doubt.iter().for_each(|doubt| println!("INCONCLUSIVE: {doubt}"));
-    println!("{} process-rounds replayed in lock-step, {} mismatches", replay.process_rounds, replay.mismatch_count);
+    println!(
+        "{} process-rounds replayed in lock-step, {} mismatches",
+        replay.process_rounds, replay.mismatch_count
+    );
     Ok(verdict)
 }
 
 fn print_outcomes(traces: &[Trace], replay: &Replay) {
-    let recovered = |p: Pid| traces.iter().find(|trace| trace.header.id == p).map_or(&[][..], |trace| &trace.recovered);
-    let mut rows = vec![["process", "rounds", "outputs", "learned from peers", "end"].map(String::from).to_vec()];
+    let recovered = |p: Pid| {
+        traces.iter().find(|trace| trace.header.id == p).map_or(&[][..], |trace| &trace.recovered)
+    };
+    let mut rows = vec![
+        ["process", "rounds", "outputs", "learned from peers", "end"].map(String::from).to_vec(),
+    ];
     for o in &replay.outcomes {
         let outputs = o
             .outputs
             .iter()
-            .map(|(f, v, r)| format!("{f} = {}{}", abbreviated(v), r.map_or(String::new(), |r| format!(" (round {r})"))))
+            .map(|(f, v, r)| {
+                format!(
+                    "{f} = {}{}",
+                    abbreviated(v),
+                    r.map_or(String::new(), |r| format!(" (round {r})"))
+                )
+            })
             .collect::<Vec<_>>();
         let forwarded = o.forwarded.iter().map(|(f, v)| format!("{f} = {v}")).collect::<Vec<_>>();
         let end = match &o.end {
@@ -229,8 +290,18 @@ fn print_outcomes(traces: &[Trace], replay: &Replay) {
             None => "cut off".into(),
         };
         let back: Vec<String> = recovered(o.process).iter().map(ToString::to_string).collect();
-        let end = if back.is_empty() { end } else { format!("{end}, after crashes in rounds {}", back.join(", ")) };
-        rows.push(vec![o.process.to_string(), o.rounds.to_string(), dash(outputs.join(", ")), dash(forwarded.join(", ")), end]);
+        let end = if back.is_empty() {
+            end
+        } else {
+            format!("{end}, after crashes in rounds {}", back.join(", "))
+        };
+        rows.push(vec![
+            o.process.to_string(),
+            o.rounds.to_string(),
+            dash(outputs.join(", ")),
+            dash(forwarded.join(", ")),
+            end,
+        ]);
     }
     print!("{}", table(&rows));
 }

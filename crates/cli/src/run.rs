@@ -18,7 +18,8 @@ use heardof_node::Output;
 use serde_json::json;
 use std::path::Path;
 
-/// The safety predicates that the algorithm does not enforce by waiting: the network must keep them.
+/// The safety predicates that the algorithm does not enforce by waiting: the network must keep
+/// them.
 pub fn assumed(entry: &Entry) -> Vec<String> {
     assumed_predicates(entry.machine.algorithm())
 }
@@ -28,7 +29,12 @@ fn cluster_of(entry: &Entry, args: &args::Run) -> Result<Cluster, Failure> {
     let cluster = Cluster::read(&args.cluster)?;
     cluster.accepts(entry.machine.algorithm(), cluster.recovery == Some(Recovery::Disk))?;
     if args.id >= cluster.n() {
-        let message = format!("{}: expected an --id of 0 to {}, found {}", args.cluster.display(), cluster.n() - 1, args.id);
+        let message = format!(
+            "{}: expected an --id of 0 to {}, found {}",
+            args.cluster.display(),
+            cluster.n() - 1,
+            args.id
+        );
         return Err(Failure::usage(message));
     }
     Ok(cluster)
@@ -42,7 +48,9 @@ pub fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Failure> {
         Some(input) => input.clone(),
         None => {
             let input = default_input(&a.input, args.id, cluster.n());
-            input.ok_or_else(|| Failure::usage(format!("--input is required: a {}", a.input)))?.to_string()
+            input
+                .ok_or_else(|| Failure::usage(format!("--input is required: a {}", a.input)))?
+                .to_string()
         }
     };
     let mut options = Options::new(entry.fingerprint);
@@ -54,14 +62,23 @@ pub fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Failure> {
         // Synchrony is assumed: no process runs ahead of the clock.
         options.grace = Some(cluster.round_timeout);
     }
-    let predicates = if assumed.is_empty() { String::new() } else { format!(", assuming {}", assumed.join(", ")) };
-    let banner = (!args.json).then(|| format!("p{} of {}: {} with input {input}{predicates}", args.id, cluster.n(), entry.name));
+    let predicates = if assumed.is_empty() {
+        String::new()
+    } else {
+        format!(", assuming {}", assumed.join(", "))
+    };
+    let banner = (!args.json).then(|| {
+        format!("p{} of {}: {} with input {input}{predicates}", args.id, cluster.n(), entry.name)
+    });
     let process = Process { entry, args, cluster, input, options, banner };
     if args.long_lived || Lifetime::of(a).is_long_lived() {
         return long_lived::run(process);
     }
     if args.rounds.is_some() || args.no_rest {
-        return Err(Failure::usage(format!("{} decides once: --rounds and --no-rest need --long-lived", entry.name)));
+        return Err(Failure::usage(format!(
+            "{} decides once: --rounds and --no-rest need --long-lived",
+            entry.name
+        )));
     }
     decide(process)
 }
@@ -73,11 +90,14 @@ struct Process<'a> {
     cluster: Cluster,
     input: String,
     options: Options,
-    /// Its first line. It comes with the first event, so a process that fails to start says only why.
+    /// Its first line. It comes with the first event, so a process that fails to start says only
+    /// why.
     banner: Option<String>,
 }
 
-fn decide(Process { entry, args, cluster, input, options, mut banner }: Process<'_>) -> Result<Verdict, Failure> {
+fn decide(
+    Process { entry, args, cluster, input, options, mut banner }: Process<'_>,
+) -> Result<Verdict, Failure> {
     let bar = spinner(args.json);
     bar.set_message(format!("p{} waits for the others", args.id));
     let (mut entered, mut broken) = (false, vec![]);
@@ -96,7 +116,9 @@ fn decide(Process { entry, args, cluster, input, options, mut banner }: Process<
             }
             broken.push(*predicate);
         }
-        if !matches!(news, Event::Output(Output::Entered { .. })) || !std::mem::replace(&mut entered, true) {
+        if !matches!(news, Event::Output(Output::Entered { .. }))
+            || !std::mem::replace(&mut entered, true)
+        {
             say(news, args.json);
         }
     };
@@ -111,7 +133,10 @@ fn decide(Process { entry, args, cluster, input, options, mut banner }: Process<
         outcome.seen.iter().filter(|seen| seen.lately > 0).for_each(|seen| eprintln!("{seen}"));
     }
     if outcome.counters.panics > 0 && !matches!(outcome.ending, Ending::Stopped(_)) {
-        eprintln!("warning: received values made `update` panic, so their messages counted as lost; `prove` finds such arithmetic");
+        eprintln!(
+            "warning: received values made `update` panic, so their messages counted as lost; \
+             `prove` finds such arithmetic"
+        );
     }
     Ok(match outcome.ending {
         _ if !broken.is_empty() => Verdict::Violated,
@@ -142,8 +167,12 @@ fn say(news: &Event<'_>, as_json: bool) {
     };
     if as_json {
         let event = match news {
-            Event::Output(Output::Entered { round }) => json!({ "event": "entered", "round": round }),
-            Event::Output(Output::Record(Record::Recovered(round))) => json!({ "event": "recovered", "round": round }),
+            Event::Output(Output::Entered { round }) => {
+                json!({ "event": "entered", "round": round })
+            }
+            Event::Output(Output::Record(Record::Recovered(round))) => {
+                json!({ "event": "recovered", "round": round })
+            }
             Event::Output(Output::Changed { round, field, value }) => {
                 json!({ "event": "output", "field": field, "value": value.to_string(), "round": round })
             }
@@ -152,26 +181,43 @@ fn say(news: &Event<'_>, as_json: bool) {
             }
             Event::Output(Output::Alarm(alarm)) => return eprintln!("alarm: {alarm}"),
             Event::Output(_) => return,
-            Event::Remembered(outputs) => json!({ "event": "remembered", "outputs": list(outputs) }),
+            Event::Remembered(outputs) => {
+                json!({ "event": "remembered", "outputs": list(outputs) })
+            }
             Event::Refused(refused) => json!({ "event": "refused", "why": refused.to_string() }),
-            Event::Broken { predicate, round } => json!({ "event": "broken", "predicate": predicate, "round": round }),
+            Event::Broken { predicate, round } => {
+                json!({ "event": "broken", "predicate": predicate, "round": round })
+            }
             Event::DiskFull => json!({ "event": "disk_full" }),
             Event::DiskHasRoom => json!({ "event": "disk_has_room" }),
         };
         return println!("{event}");
     }
     match news {
-        Event::Output(Output::Record(Record::Recovered(round))) => eprintln!("recovered in round {round}"),
-        Event::Output(Output::Changed { round, field, value }) => println!("{field} = {value} in round {round}"),
-        Event::Output(Output::Forwarded { from, outputs, .. }) => outputs.iter().for_each(|(f, v)| println!("{f} = {v}, sent by {from}")),
+        Event::Output(Output::Record(Record::Recovered(round))) => {
+            eprintln!("recovered in round {round}")
+        }
+        Event::Output(Output::Changed { round, field, value }) => {
+            println!("{field} = {value} in round {round}")
+        }
+        Event::Output(Output::Forwarded { from, outputs, .. }) => {
+            outputs.iter().for_each(|(f, v)| println!("{f} = {v}, sent by {from}"))
+        }
         Event::Output(Output::Alarm(alarm)) => eprintln!("alarm: {alarm}"),
         Event::Output(_) => {}
-        Event::Remembered(outputs) => outputs.iter().for_each(|(f, v)| println!("{f} = {v}, as before the crash")),
+        Event::Remembered(outputs) => {
+            outputs.iter().for_each(|(f, v)| println!("{f} = {v}, as before the crash"))
+        }
         Event::Refused(refused) => eprintln!("{refused}"),
         Event::Broken { predicate, round } => {
-            eprintln!("alarm: round {round} did not satisfy `{predicate}`, which is assumed of the network: the guarantees are void")
+            eprintln!(
+                "alarm: round {round} did not satisfy `{predicate}`, which is assumed of the \
+                 network: the guarantees are void"
+            )
         }
-        Event::DiskFull => eprintln!("the disk is full: this process sends nothing until space is available"),
+        Event::DiskFull => {
+            eprintln!("the disk is full: this process sends nothing until space is available")
+        }
         Event::DiskHasRoom => eprintln!("the disk has free space again"),
     }
 }
@@ -191,10 +237,14 @@ pub fn certificates(args: &args::Certificates) -> Result<Verdict, Failure> {
     heardof_net::make_certificates(&cluster)?;
     let folder = cluster.certificates.display();
     if had_authority {
-        println!("{folder}: kept the certificates; added signers.pem for all processes, and a signing key for each, such as p0.sign");
+        println!(
+            "{folder}: kept the certificates; added signers.pem for all processes, and a signing \
+             key for each, such as p0.sign"
+        );
     } else {
         println!(
-            "{folder}: ca.pem and signers.pem for all processes, and three files for each process, such as p0.pem, p0.key and p0.sign"
+            "{folder}: ca.pem and signers.pem for all processes, and three files for each \
+             process, such as p0.pem, p0.key and p0.sign"
         );
     }
     Ok(Verdict::Holds)

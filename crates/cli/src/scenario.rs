@@ -1,7 +1,8 @@
 //! Scenarios: the choices of the adversary in one run, with expectations.
 //!
-//! A scenario contains no computed state, and its values are text. So it can be executed on any version of an algorithm. What it does not
-//! mention goes well: messages arrive, coins are false, and no process has a request.
+//! A scenario contains no computed state, and its values are text. So it can be executed on any
+//! version of an algorithm. What it does not mention goes well: messages arrive, coins are false,
+//! and no process has a request.
 //!
 //! ```text
 //! heardof scenario 1
@@ -95,7 +96,8 @@ pub struct Choices {
     /// The processes whose coin is true.
     pub coins: BTreeSet<Pid>,
     pub requests: BTreeMap<Pid, String>,
-    /// How a process resolves ties and `choose_from`: the script of a tape, which does not end in 0.
+    /// How a process resolves ties and `choose_from`: the script of a tape, which does not end
+    /// in 0.
     pub picks: BTreeMap<Pid, Vec<usize>>,
     /// Of the round, and of the state after it.
     pub expected: Vec<Expectation>,

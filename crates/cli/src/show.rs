@@ -13,12 +13,17 @@ pub fn now() -> Instant {
 /// Rows of cells as aligned columns; the first row is the head, underlined.
 pub fn table(rows: &[Vec<String>]) -> String {
     let columns = rows.iter().map(Vec::len).max().unwrap_or(0);
-    let width = |k: usize| rows.iter().filter_map(|r| r.get(k)).map(|c| c.chars().count()).max().unwrap_or(0);
+    let width = |k: usize| {
+        rows.iter().filter_map(|r| r.get(k)).map(|c| c.chars().count()).max().unwrap_or(0)
+    };
     let widths: Vec<usize> = (0..columns).map(width).collect();
     let mut out = String::new();
     for (k, row) in rows.iter().enumerate() {
-        let cells: Vec<String> =
-            row.iter().zip(&widths).map(|(cell, w)| format!("{cell}{}", " ".repeat(w - cell.chars().count()))).collect();
+        let cells: Vec<String> = row
+            .iter()
+            .zip(&widths)
+            .map(|(cell, w)| format!("{cell}{}", " ".repeat(w - cell.chars().count())))
+            .collect();
         out.push_str(cells.join("  ").trim_end());
         out.push('\n');
         if k == 0 && rows.len() > 1 {
@@ -33,7 +38,9 @@ pub fn table(rows: &[Vec<String>]) -> String {
 /// The name of this program, for commands to repeat: `heardof`, or that of a user's own crate.
 pub fn program() -> String {
     let first = std::env::args_os().next().map(std::path::PathBuf::from);
-    first.and_then(|path| Some(path.file_stem()?.to_string_lossy().into_owned())).unwrap_or_else(|| "heardof".into())
+    first
+        .and_then(|path| Some(path.file_stem()?.to_string_lossy().into_owned()))
+        .unwrap_or_else(|| "heardof".into())
 }
 
 /// An empty cell says that it is empty.
@@ -56,7 +63,8 @@ pub fn grouped(number: u128) -> String {
 
 /// What `--json` prints: the verdict and the seconds first, then the figures of the command.
 pub fn json(verdict: crate::Verdict, seconds: f64, figures: Value) -> String {
-    let mut out = json!({ "verdict": verdict.word(), "seconds": (seconds * 1000.0).round() / 1000.0 });
+    let mut out =
+        json!({ "verdict": verdict.word(), "seconds": (seconds * 1000.0).round() / 1000.0 });
     if let (Value::Object(out), Value::Object(figures)) = (&mut out, figures) {
         out.extend(figures);
     }
@@ -82,7 +90,10 @@ mod tests {
 
     #[test]
     fn numbers_and_tables() {
-        assert_eq!([grouped(0), grouped(999), grouped(1000), grouped(1_234_567)], ["0", "999", "1 000", "1 234 567"]);
+        assert_eq!(
+            [grouped(0), grouped(999), grouped(1000), grouped(1_234_567)],
+            ["0", "999", "1 000", "1 234 567"]
+        );
         let rows = [vec!["a".to_string(), "bb".into()], vec!["ccc".into(), "d".into()]];
         assert_eq!(table(&rows), "a    bb\n───  ──\nccc  d\n");
     }

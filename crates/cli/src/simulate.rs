@@ -43,15 +43,27 @@ pub fn simulate(registry: &Registry, args: &args::Simulate) -> Result<Verdict, F
         let (begun, subject) = (now(), Subject::new(entry, args.rounds, &faults(args)?.1)?);
         let bar = spinner(args.json);
         // What time there is, is there for all.
-        let limit = args.time_limit.map(|limit| limit.saturating_sub(start.elapsed()) / (entries.len() - k) as u32);
+        let limit = args
+            .time_limit
+            .map(|limit| limit.saturating_sub(start.elapsed()) / (entries.len() - k) as u32);
         let going = |runs: u64| {
             if runs.is_multiple_of(256) {
-                bar.set_message(format!("{}: {} of {} runs", entry.name, grouped(runs.into()), grouped(args.seeds.into())));
+                bar.set_message(format!(
+                    "{}: {} of {} runs",
+                    entry.name,
+                    grouped(runs.into()),
+                    grouped(args.seeds.into())
+                ));
             }
             limit.is_none_or(|limit| begun.elapsed() < limit)
         };
         let seeds = args.from..args.from.saturating_add(args.seeds);
-        let campaign = Campaign { swarm: of_entry(&swarm, entry, args), seeds, threads: threads(args.threads), going: &going };
+        let campaign = Campaign {
+            swarm: of_entry(&swarm, entry, args),
+            seeds,
+            threads: threads(args.threads),
+            going: &going,
+        };
         let swarm = &campaign.swarm;
         let (runs, sizes) = match &args.n {
             Some(n) if n.parts.len() > 1 => sizes::each(&subject, &campaign, n)?,
@@ -60,11 +72,15 @@ pub fn simulate(registry: &Registry, args: &args::Simulate) -> Result<Verdict, F
         let (tally, seconds) = (&runs.tally, begun.elapsed().as_secs_f64());
         bar.set_message(format!("{}: shrinking the failing run", entry.name));
         let smallest = match tally.first.first_key_value() {
-            Some((_, (plan, failures))) => Some(subject.typed().shrink(plan, failures[0].what, &campaign)?),
+            Some((_, (plan, failures))) => {
+                Some(subject.typed().shrink(plan, failures[0].what, &campaign)?)
+            }
             None => None,
         };
         let n = sizes_again(args, tally);
-        album.add(&subject, &campaign, &runs, smallest.as_ref(), &|seed| reproduce(entry, args, &n, seed))?;
+        album.add(&subject, &campaign, &runs, smallest.as_ref(), &|seed| {
+            reproduce(entry, args, &n, seed)
+        })?;
         bar.finish_and_clear();
         verdict = verdict.and(subject.verdict(&runs));
         total += tally.process_rounds;
@@ -73,7 +89,12 @@ pub fn simulate(registry: &Registry, args: &args::Simulate) -> Result<Verdict, F
             print(&subject, &runs, swarm, seconds, campaign.threads);
             sizes::print(&sizes);
             if let Some(smallest) = &smallest {
-                print_failures(&reproduce(entry, args, &n, smallest.plan.seed), &subject, tally, smallest);
+                print_failures(
+                    &reproduce(entry, args, &n, smallest.plan.seed),
+                    &subject,
+                    tally,
+                    smallest,
+                );
             }
         }
         results.push(subject.add_json(result(entry, tally, &sizes, swarm, seconds), &runs));
@@ -95,28 +116,42 @@ fn print_total(algorithms: usize, verdict: Verdict, process_rounds: u64, runs: u
         Verdict::Violated => "RUNS FAIL",
         Verdict::Undecided => "UNDECIDED",
     };
-    let (each, total) = (grouped((process_rounds / runs.max(1)).into()), grouped(process_rounds.into()));
-    println!("{algorithms} algorithms, {total} process-rounds replayed, {each} per run: {said} ({seconds:.2} s)");
+    let (each, total) =
+        (grouped((process_rounds / runs.max(1)).into()), grouped(process_rounds.into()));
+    println!(
+        "{algorithms} algorithms, {total} process-rounds replayed, {each} per run: {said} \
+         ({seconds:.2} s)"
+    );
 }
 
 /// Refuses an algorithm whose inputs or parameters are too many to draw from.
 fn enumerable(entry: &Entry, swarm: &Swarm) -> Result<(), Failure> {
     let a = entry.machine.algorithm();
     let open = open_parameters(&a.parameters, entry.fixed());
-    for (n, (role, sort)) in swarm.sizes.iter().flat_map(|n| [(*n, ("inputs", &a.input)), (*n, ("parameters", &open))]) {
+    for (n, (role, sort)) in
+        swarm.sizes.iter().flat_map(|n| [(*n, ("inputs", &a.input)), (*n, ("parameters", &open))])
+    {
         if sort.count(&Bounds { n, values: VALUES, phases: 1, nat: n }) > MAX_CHOICES {
             let advice = "lower -n, or use a smaller type";
-            return Err(Failure::usage(format!("{}: {role} with n = {n}: more than {MAX_CHOICES} values of {sort}; {advice}", entry.name)));
+            return Err(Failure::usage(format!(
+                "{}: {role} with n = {n}: more than {MAX_CHOICES} values of {sort}; {advice}",
+                entry.name
+            )));
         }
     }
     Ok(())
 }
 
 fn swarm(args: &args::Simulate) -> Result<Swarm, Failure> {
-    let mut swarm = Swarm { slots: args.instances.unwrap_or(Swarm::default().slots), ..Swarm::default() };
+    let mut swarm =
+        Swarm { slots: args.instances.unwrap_or(Swarm::default().slots), ..Swarm::default() };
     if let Some(sizes) = &args.n {
-        if let Some(large) = sizes.parts.iter().map(|part| *part.end()).find(|end| *end > MAX_PROCESSES) {
-            return Err(Failure::usage(format!("-n: expected at most {MAX_PROCESSES} processes, found {large}")));
+        if let Some(large) =
+            sizes.parts.iter().map(|part| *part.end()).find(|end| *end > MAX_PROCESSES)
+        {
+            return Err(Failure::usage(format!(
+                "-n: expected at most {MAX_PROCESSES} processes, found {large}"
+            )));
         }
         swarm.sizes = sizes.parts.iter().cloned().flatten().collect();
     }
@@ -130,16 +165,29 @@ fn faults(args: &args::Simulate) -> Result<(Vec<FaultKind>, Vec<Lie>), Failure> 
         Some("none") => vec![],
         Some(names) => names.split(',').collect(),
     };
-    let all: Vec<&str> = FaultKind::ALL.iter().map(|kind| kind.name()).chain(Lie::ALL.iter().map(|lie| lie.name())).collect();
+    let all: Vec<&str> = FaultKind::ALL
+        .iter()
+        .map(|kind| kind.name())
+        .chain(Lie::ALL.iter().map(|lie| lie.name()))
+        .collect();
     if let Some(name) = names.iter().find(|name| !all.contains(name)) {
         return Err(Failure::usage(format!("--faults: `{name}` is none of {}", all.join(", "))));
     }
-    Ok((names.iter().copied().filter_map(FaultKind::named).collect(), names.into_iter().filter_map(Lie::named).collect()))
+    Ok((
+        names.iter().copied().filter_map(FaultKind::named).collect(),
+        names.into_iter().filter_map(Lie::named).collect(),
+    ))
 }
 
-/// Where synchrony is assumed no process runs ahead of the clock. Without `-n`, most runs are large enough for a faulty member.
+/// Where synchrony is assumed no process runs ahead of the clock. Without `-n`, most runs are large
+/// enough for a faulty member.
 fn of_entry(swarm: &Swarm, entry: &Entry, args: &args::Simulate) -> Swarm {
-    let sizes = args.n.is_none().then(|| lies::sizes(entry)).flatten().unwrap_or_else(|| swarm.sizes.clone());
+    let sizes = args
+        .n
+        .is_none()
+        .then(|| lies::sizes(entry))
+        .flatten()
+        .unwrap_or_else(|| swarm.sizes.clone());
     Swarm { synchronous: !assumed(entry).is_empty(), sizes, ..swarm.clone() }
 }
 
@@ -153,7 +201,8 @@ fn options(args: &args::Simulate, n: &str) -> String {
     n + &instances + &rounds + &faults
 }
 
-/// The numbers of processes that the seed of the first run that fails was drawn with: of a list, each was run by itself.
+/// The numbers of processes that the seed of the first run that fails was drawn with: of a list,
+/// each was run by itself.
 fn sizes_again(args: &args::Simulate, tally: &Tally) -> String {
     match (&args.n, tally.first.values().next()) {
         (Some(n), Some((plan, _))) if n.parts.len() > 1 => plan.n.to_string(),
@@ -168,7 +217,12 @@ fn reproduce(entry: &Entry, args: &args::Simulate, n: &str, seed: u64) -> String
 }
 
 /// One run of each algorithm, told. On a page of all of them each is shown undisturbed first.
-fn one(entries: &[&Entry], args: &args::Simulate, swarm: &Swarm, seed: u64) -> Result<Verdict, Failure> {
+fn one(
+    entries: &[&Entry],
+    args: &args::Simulate,
+    swarm: &Swarm,
+    seed: u64,
+) -> Result<Verdict, Failure> {
     let (mut verdict, mut results, start) = (Verdict::Holds, vec![], now());
     let mut album = Album::new(&args.pictures);
     for entry in entries {
@@ -176,21 +230,29 @@ fn one(entries: &[&Entry], args: &args::Simulate, swarm: &Swarm, seed: u64) -> R
         let swarm = of_entry(swarm, entry, args);
         if args.all && args.pictures.any() {
             let swarm = Swarm { allowed: vec![], ..swarm.clone() };
-            let campaign = Campaign { swarm, seeds: seed..seed.saturating_add(1), threads: 1, going: &|_| true };
+            let campaign = Campaign {
+                swarm,
+                seeds: seed..seed.saturating_add(1),
+                threads: 1,
+                going: &|_| true,
+            };
             let subject = Subject::new(entry, args.rounds, &[])?;
             let judged = subject.typed().simulate_one(seed, &campaign)?;
             album.one(&subject, &campaign, &judged, &|seed| {
                 format!("{} simulate {} --seed {seed} --faults none", program(), entry.argument())
             })?;
         }
-        let campaign = Campaign { swarm, seeds: seed..seed.saturating_add(1), threads: 1, going: &|_| true };
+        let campaign =
+            Campaign { swarm, seeds: seed..seed.saturating_add(1), threads: 1, going: &|_| true };
         let judged = subject.typed().simulate_one(seed, &campaign)?;
         let seconds = begun.elapsed().as_secs_f64();
         // A seed always gives the same run, so this is the coverage of the one above.
         let runs = subject.simulate(&campaign)?;
         let rounds = runs.tally.process_rounds;
         verdict = verdict.and(subject.verdict(&runs));
-        album.one(&subject, &campaign, &judged, &|seed| reproduce(entry, args, &sizes_again(args, &Tally::default()), seed))?;
+        album.one(&subject, &campaign, &judged, &|seed| {
+            reproduce(entry, args, &sizes_again(args, &Tally::default()), seed)
+        })?;
         if args.json {
             let result = json!({ "algorithm": entry.name, "seed": seed, "process_rounds": rounds, "log": format!("{:016x}", judged.outcome.log),
                 "failures": said(&judged.failures), "excused": judged.excused, "outside": judged.outside,
@@ -203,17 +265,34 @@ fn one(entries: &[&Entry], args: &args::Simulate, swarm: &Swarm, seed: u64) -> R
             .iter()
             .filter(|kind| judged.outcome.fired.times(**kind) > 0)
             .map(|kind| format!("{kind} {}", judged.outcome.fired.times(*kind)))
-            .chain(runs.coverage.iter().flat_map(|coverage| &coverage.lies).map(|(lie, times)| format!("{lie} {times}")))
+            .chain(
+                runs.coverage
+                    .iter()
+                    .flat_map(|coverage| &coverage.lies)
+                    .map(|(lie, times)| format!("{lie} {times}")),
+            )
             .collect();
         println!("fired: {}", if fired.is_empty() { "nothing".into() } else { fired.join(", ") });
-        println!("{} events, {} process-rounds replayed, log {:016x}", judged.outcome.events, rounds, judged.outcome.log);
-        let since = if subject.lifetime.is_long_lived() || lies::fault_model(entry) != Faults::Benign { "from then on " } else { "" };
-        judged.outside.iter().for_each(|name| println!("the run violates the assumed `{name}`: {since}only the replay is checked"));
+        println!(
+            "{} events, {} process-rounds replayed, log {:016x}",
+            judged.outcome.events, rounds, judged.outcome.log
+        );
+        let since =
+            if subject.lifetime.is_long_lived() || lies::fault_model(entry) != Faults::Benign {
+                "from then on "
+            } else {
+                ""
+            };
+        judged.outside.iter().for_each(|name| {
+            println!("the run violates the assumed `{name}`: {since}only the replay is checked")
+        });
         subject.print_requests(&runs);
         if let Some(why) = &judged.excused {
             println!("{} decisions missing but excused: {why}", judged.outcome.undecided.len());
         }
-        judged.failures.iter().for_each(|failure| println!("{}: {}", failure.what.name().to_uppercase(), failure.says));
+        judged.failures.iter().for_each(|failure| {
+            println!("{}: {}", failure.what.name().to_uppercase(), failure.says)
+        });
         subject.print_left_to_check();
         let said = match subject.untested(&runs) {
             Some(why) => format!("UNDECIDED: {why}"),
@@ -224,7 +303,10 @@ fn one(entries: &[&Entry], args: &args::Simulate, swarm: &Swarm, seed: u64) -> R
     }
     album.write(args.json)?;
     if args.json {
-        println!("{}", json(verdict, start.elapsed().as_secs_f64(), json!({ "algorithms": results })));
+        println!(
+            "{}",
+            json(verdict, start.elapsed().as_secs_f64(), json!({ "algorithms": results }))
+        );
     }
     Ok(verdict)
 }
@@ -240,9 +322,17 @@ fn print(subject: &Subject<'_>, runs: &Runs, swarm: &Swarm, seconds: f64, thread
     let mut rows = vec![["fault", "runs with it", "times"].map(String::from).to_vec()];
     for kind in &swarm.allowed {
         let runs = tally.with.get(kind).copied().unwrap_or(0);
-        rows.push(vec![kind.to_string(), grouped(runs.into()), grouped(tally.fired.times(*kind).into())]);
+        rows.push(vec![
+            kind.to_string(),
+            grouped(runs.into()),
+            grouped(tally.fired.times(*kind).into()),
+        ]);
     }
-    rows.extend(runs.coverage.iter().flat_map(|coverage| subject.lies.iter().map(|lie| lies::row(coverage, *lie))));
+    rows.extend(
+        runs.coverage
+            .iter()
+            .flat_map(|coverage| subject.lies.iter().map(|lie| lies::row(coverage, *lie))),
+    );
     if rows.len() > 1 {
         print!("{}", table(&rows));
     }
@@ -250,16 +340,22 @@ fn print(subject: &Subject<'_>, runs: &Runs, swarm: &Swarm, seconds: f64, thread
     let a_core = tally.process_rounds as f64 / seconds.max(0.001) / threads as f64;
     let is_long_lived = subject.lifetime.is_long_lived();
     println!(
-        "{} runs of {}, {} with heavy loss{}; {together} of {pairs} pairs of faults occurred together",
+        "{} runs of {}, {} with heavy loss{}; {together} of {pairs} pairs of faults occurred \
+         together",
         grouped(tally.runs.into()),
         subject.each_run(swarm.slots),
         grouped(tally.hostile.into()),
         if is_long_lived { "" } else { " and all processes proposing" }
     );
-    println!("{} process-rounds replayed, {} per second and core", grouped(tally.process_rounds.into()), grouped(a_core as u128));
+    println!(
+        "{} process-rounds replayed, {} per second and core",
+        grouped(tally.process_rounds.into()),
+        grouped(a_core as u128)
+    );
     if !is_long_lived {
         println!(
-            "{} decisions expected of survivors, {} missing but excused; {} runs violated an assumed predicate",
+            "{} decisions expected of survivors, {} missing but excused; {} runs violated an \
+             assumed predicate",
             grouped(tally.pairs.into()),
             grouped(tally.excused.into()),
             grouped(tally.outside.into())
@@ -270,7 +366,11 @@ fn print(subject: &Subject<'_>, runs: &Runs, swarm: &Swarm, seconds: f64, thread
     subject.print_requests(runs);
     runs.print_assumptions();
     subject.print_left_to_check();
-    let failed: Vec<String> = tally.failed.iter().map(|(what, runs)| format!("{} in {}", what.name(), grouped((*runs).into()))).collect();
+    let failed: Vec<String> = tally
+        .failed
+        .iter()
+        .map(|(what, runs)| format!("{} in {}", what.name(), grouped((*runs).into())))
+        .collect();
     let failed = match subject.untested(runs) {
         Some(why) => format!("UNDECIDED: {why}"),
         None if tally.failed_runs == 0 => "no run fails".into(),
@@ -283,9 +383,16 @@ fn print(subject: &Subject<'_>, runs: &Runs, swarm: &Swarm, seconds: f64, thread
 fn print_failures(reproduce: &str, subject: &Subject<'_>, tally: &Tally, smallest: &Judged) {
     let Some((seed, (plan, failures))) = tally.first.first_key_value() else { return };
     println!("seed {seed}: {}", subject.describe(plan));
-    failures.iter().take(3).for_each(|failure| println!("  {}: {}", failure.what.name().to_uppercase(), failure.says));
+    failures
+        .iter()
+        .take(3)
+        .for_each(|failure| println!("  {}: {}", failure.what.name().to_uppercase(), failure.says));
     println!("still fails with {}", subject.describe(&smallest.plan));
-    smallest.failures.iter().take(3).for_each(|failure| println!("  {}: {}", failure.what.name().to_uppercase(), failure.says));
+    smallest
+        .failures
+        .iter()
+        .take(3)
+        .for_each(|failure| println!("  {}: {}", failure.what.name().to_uppercase(), failure.says));
     println!("reproduce: {reproduce}\n");
 }
 
@@ -295,8 +402,12 @@ fn result(entry: &Entry, tally: &Tally, sizes: &[OfSize], swarm: &Swarm, seconds
         .iter()
         .map(|kind| json!({ "fault": kind.name(), "runs": tally.with.get(kind), "times": tally.fired.times(*kind) }))
         .collect();
-    let failed: Vec<Value> =
-        What::ALL.into_iter().filter_map(|what| tally.failed.get(&what).map(|runs| json!({ "what": what.name(), "runs": runs }))).collect();
+    let failed: Vec<Value> = What::ALL
+        .into_iter()
+        .filter_map(|what| {
+            tally.failed.get(&what).map(|runs| json!({ "what": what.name(), "runs": runs }))
+        })
+        .collect();
     let first: Vec<Value> = tally
         .first
         .iter()

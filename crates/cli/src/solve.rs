@@ -13,7 +13,8 @@ pub fn solve(args: &args::Solve) -> Result<Verdict, Failure> {
     let settings = Settings { solver, total: args.timeout, ..Settings::default() };
     let (mut verdict, mut results) = (Verdict::Holds, vec![]);
     for path in &args.files {
-        let text = std::fs::read_to_string(path).map_err(|e| Failure::usage(format!("{}: {e}", path.display())))?;
+        let text = std::fs::read_to_string(path)
+            .map_err(|e| Failure::usage(format!("{}: {e}", path.display())))?;
         let begun = now();
         let bar = spinner(args.json);
         bar.set_message(path.display().to_string());
@@ -28,7 +29,8 @@ pub fn solve(args: &args::Solve) -> Result<Verdict, Failure> {
             results.push(figures);
             continue;
         }
-        let name = if args.files.len() > 1 { format!("{}: ", path.display()) } else { String::new() };
+        let name =
+            if args.files.len() > 1 { format!("{}: ", path.display()) } else { String::new() };
         println!("{name}{}", solved.verdict);
         solved.model().iter().for_each(|model| print!("{model}"));
         if let solve::Verdict::Unknown(tried) = &solved.verdict {
@@ -36,7 +38,10 @@ pub fn solve(args: &args::Solve) -> Result<Verdict, Failure> {
         }
     }
     if args.json {
-        println!("{}", json(verdict, start.elapsed().as_secs_f64(), json!({ "files": Value::Array(results) })));
+        println!(
+            "{}",
+            json(verdict, start.elapsed().as_secs_f64(), json!({ "files": Value::Array(results) }))
+        );
     }
     Ok(verdict)
 }

@@ -1,4 +1,5 @@
-//! Algorithms given as files instead of names: reading a file, showing its errors, and naming it in messages.
+//! Algorithms given as files instead of names: reading a file, showing its errors, and naming it in
+//! messages.
 
 use crate::args::Command;
 use crate::registry::{Place, Registry};
@@ -56,7 +57,8 @@ pub enum Files {
     Bad,
 }
 
-/// Reads the files that `command` names and adds their algorithms to the registry. What is wrong with them is printed.
+/// Reads the files that `command` names and adds their algorithms to the registry. What is wrong
+/// with them is printed.
 pub fn read(registry: &mut Registry, command: &Command) -> Files {
     let (words, is_json) = words(command);
     let mut wrong: Vec<Wrong> = vec![];
@@ -86,29 +88,51 @@ struct Wrong {
 
 fn add(registry: &mut Registry, word: &str) -> Result<(), Wrong> {
     let (file, name) = parts(word);
-    let fail = |message: String, reading: Reading| Wrong { file: file.to_string(), message: Some(message), reading };
-    let mut reading = load(file, registry.problems()).map_err(|error| fail(error.to_string(), Reading::default()))?;
+    let fail = |message: String, reading: Reading| Wrong {
+        file: file.to_string(),
+        message: Some(message),
+        reading,
+    };
+    let mut reading = load(file, registry.problems())
+        .map_err(|error| fail(error.to_string(), Reading::default()))?;
     if !reading.errors.is_empty() {
         return Err(Wrong { file: file.to_string(), message: None, reading });
     }
     let algorithms = std::mem::take(&mut reading.algorithms);
     let names: Vec<String> = algorithms.iter().map(|r| r.algorithm.name.clone()).collect();
     if let Some(name) = name.filter(|name| !names.iter().any(|n| n == name)) {
-        return Err(fail(format!("there is no algorithm `{name}` in it; it defines {}", names.join(", ")), reading));
+        return Err(fail(
+            format!("there is no algorithm `{name}` in it; it defines {}", names.join(", ")),
+            reading,
+        ));
     }
-    for Read { algorithm, file: k, at } in algorithms.into_iter().filter(|r| name.is_none_or(|name| r.algorithm.name == name)) {
-        let argument = if names.len() > 1 { format!("{file}:{}", algorithm.name) } else { file.to_string() };
+    for Read { algorithm, file: k, at } in
+        algorithms.into_iter().filter(|r| name.is_none_or(|name| r.algorithm.name == name))
+    {
+        let argument =
+            if names.len() > 1 { format!("{file}:{}", algorithm.name) } else { file.to_string() };
         let path = reading.files.get(k).map_or(file.to_string(), |f| f.path.display().to_string());
         let shown = |path: String| if path == "-" { "standard input".to_string() } else { path };
-        let sources = reading.files.iter().map(|f| (shown(f.path.display().to_string()), f.text.clone())).collect();
-        registry.add_read(algorithm, Place { word: word.to_string(), argument, file: shown(path), at }, sources);
+        let sources = reading
+            .files
+            .iter()
+            .map(|f| (shown(f.path.display().to_string()), f.text.clone()))
+            .collect();
+        registry.add_read(
+            algorithm,
+            Place { word: word.to_string(), argument, file: shown(path), at },
+            sources,
+        );
     }
     Ok(())
 }
 
-/// The algorithm `name` in a new `reading` of `file`, or the only one in it. The error is the plain text that a command would print.
+/// The algorithm `name` in a new `reading` of `file`, or the only one in it. The error is the plain
+/// text that a command would print.
 pub fn reread(file: &str, name: &str, reading: io::Result<Reading>) -> Result<Algorithm, String> {
-    let fail = |message, reading| Wrong { file: file.to_string(), message, reading }.text(&Renderer::plain());
+    let fail = |message, reading| {
+        Wrong { file: file.to_string(), message, reading }.text(&Renderer::plain())
+    };
     let mut reading = reading.map_err(|error| fail(Some(error.to_string()), Reading::default()))?;
     let is_wanted = |read: &Read| read.algorithm.name == name || reading.algorithms.len() == 1;
     match reading.algorithms.iter().position(is_wanted) {
@@ -122,8 +146,11 @@ pub fn reread(file: &str, name: &str, reading: io::Result<Reading>) -> Result<Al
 pub fn load(file: &str, problems: &str) -> io::Result<Reading> {
     // One byte more than the limit shows that a file is too large, even if it is an endless device.
     let load = |path: &Path| {
-        let source: Box<dyn io::Read> =
-            if path == Path::new("-") { Box::new(io::stdin().lock()) } else { Box::new(std::fs::File::open(path)?) };
+        let source: Box<dyn io::Read> = if path == Path::new("-") {
+            Box::new(io::stdin().lock())
+        } else {
+            Box::new(std::fs::File::open(path)?)
+        };
         let mut bytes = vec![];
         source.take(heardof_reader::MAX_BYTES as u64 + 1).read_to_end(&mut bytes)?;
         Ok(bytes)
@@ -133,13 +160,22 @@ pub fn load(file: &str, problems: &str) -> io::Result<Reading> {
 
 /// The byte at a place of a text, at most its length.
 fn byte(text: &str, at: Pos) -> usize {
-    let start: usize = text.split_inclusive('\n').take(at.line.saturating_sub(1) as usize).map(str::len).sum();
+    let start: usize =
+        text.split_inclusive('\n').take(at.line.saturating_sub(1) as usize).map(str::len).sum();
     let line = &text[start.min(text.len())..];
-    start + line.char_indices().nth(at.column.saturating_sub(1) as usize).map_or(line.len(), |(k, _)| k)
+    start
+        + line
+            .char_indices()
+            .nth(at.column.saturating_sub(1) as usize)
+            .map_or(line.len(), |(k, _)| k)
 }
 
 fn terminal_renderer() -> Renderer {
-    if io::stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none() { Renderer::styled() } else { Renderer::plain() }
+    if io::stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none() {
+        Renderer::styled()
+    } else {
+        Renderer::plain()
+    }
 }
 
 impl Wrong {
@@ -153,7 +189,8 @@ impl Wrong {
         match (&self.message, self.reading.errors.len()) {
             (Some(message), _) => out += &format!("error: {}: {message}\n", self.file),
             (None, count) => {
-                let errors = if count == 1 { "1 error".to_string() } else { format!("{count} errors") };
+                let errors =
+                    if count == 1 { "1 error".to_string() } else { format!("{count} errors") };
                 out += &format!("{}: {errors}; the file was read, not compiled\n", self.file);
             }
         }
@@ -167,25 +204,37 @@ fn shown(renderer: &Renderer, file: Option<&File>, error: &Diagnostic) -> String
     let Some(file) = file.filter(|file| !file.text.is_empty()) else {
         let path = file.map_or(String::new(), |file| file.path.display().to_string());
         let place = format!(" --> {path}:{}:{}", error.from.line, error.from.column);
-        return format!("{}\n{place}\n{}", renderer.render(&[Group::with_title(title)]), renderer.render(&[help]));
+        return format!(
+            "{}\n{place}\n{}",
+            renderer.render(&[Group::with_title(title)]),
+            renderer.render(&[help])
+        );
     };
     let from = byte(&file.text, error.from);
     let to = byte(&file.text, error.to).max(from);
-    let snippet = Snippet::source(&file.text).path(file.path.display().to_string()).annotation(AnnotationKind::Primary.span(from..to));
+    let snippet = Snippet::source(&file.text)
+        .path(file.path.display().to_string())
+        .annotation(AnnotationKind::Primary.span(from..to));
     renderer.render(&[title.element(snippet), help])
 }
 
-/// One JSON object with a line for each error, so that an editor finds file, line and column by a pattern.
+/// One JSON object with a line for each error, so that an editor finds file, line and column by a
+/// pattern.
 fn to_json(wrong: &[Wrong]) -> String {
     let one = |w: &Wrong| -> Vec<Value> {
         let place = |e: &Diagnostic| {
-            let file = w.reading.files.get(e.file).map_or(w.file.clone(), |f| f.path.display().to_string());
+            let file = w
+                .reading
+                .files
+                .get(e.file)
+                .map_or(w.file.clone(), |f| f.path.display().to_string());
             json!({ "file": file, "line": e.from.line, "column": e.from.column, "end_line": e.to.line, "end_column": e.to.column,
                 "severity": "error", "message": e.message, "help": e.help })
         };
         let whole = w.message.iter().map(|m| json!({ "file": w.file, "line": 1, "column": 1, "severity": "error", "message": m }));
         w.reading.errors.iter().map(place).chain(whole).collect()
     };
-    let lines: Vec<String> = wrong.iter().flat_map(one).map(|error| format!("    {error}")).collect();
+    let lines: Vec<String> =
+        wrong.iter().flat_map(one).map(|error| format!("    {error}")).collect();
     format!("{{\n  \"verdict\": \"unreadable\",\n  \"errors\": [\n{}\n  ]\n}}", lines.join(",\n"))
 }

@@ -1,7 +1,8 @@
-//! Algorithms read from source at run time: those embedded in a program, with their related data, and those in files. One type runs them
-//! all.
+//! Algorithms read from source at run time: those embedded in a program, with their related data,
+//! and those in files. One type runs them all.
 //!
-//! An embedded algorithm is parsed on first use, so that no command waits for algorithms that it does not need.
+//! An embedded algorithm is parsed on first use, so that no command waits for algorithms that it
+//! does not need.
 
 use crate::Failure;
 use crate::typed::{Campaign, Fixed, Of, Typed};
@@ -9,8 +10,13 @@ use heardof_core::ir::Algorithm;
 use heardof_core::machine::{Compiled, Moment, Stuck, Subject};
 use heardof_core::program::TextInput;
 use heardof_core::trace::{Findings, Forgeries, ReplayError, Replayer, Trace};
-use heardof_core::{Datum, Faults, Machine, Mailbox, Outbox, Phase, Pid, Program, Progress, TextProcess};
-use heardof_net::{Application, Cluster, Event, FaultyOptions, Load, Measured, Options, Outcome, ServeOptions, Session, Summary, load};
+use heardof_core::{
+    Datum, Faults, Machine, Mailbox, Outbox, Phase, Pid, Program, Progress, TextProcess,
+};
+use heardof_net::{
+    Application, Cluster, Event, FaultyOptions, Load, Measured, Options, Outcome, ServeOptions,
+    Session, Summary, load,
+};
 use heardof_node::InstanceId;
 use heardof_node::faulty::Lie;
 use heardof_sim::{Coverage, Judged, Liars, Plan, Tally, What};
@@ -29,8 +35,8 @@ pub struct Text {
 }
 
 impl Text {
-    /// The algorithm of this name (its type in snake case), which is the only one in `text`. That may use other texts of the program, as
-    /// modules beside it.
+    /// The algorithm of this name (its type in snake case), which is the only one in `text`. That
+    /// may use other texts of the program, as modules beside it.
     pub const fn new(name: &'static str, text: &'static str) -> Text {
         Text { name, text, reasons: "", gap: None, wrong: None }
     }
@@ -48,11 +54,20 @@ impl Text {
     }
     fn program(self, beside: &[Text], problems: &str) -> &'static Program {
         let named = |path: &Path| beside.iter().find(|text| path.to_str() == Some(&text.path()));
-        let load = |path: &Path| named(path).map(|text| text.text.into()).ok_or(std::io::ErrorKind::NotFound.into());
+        let load = |path: &Path| {
+            named(path).map(|text| text.text.into()).ok_or(std::io::ErrorKind::NotFound.into())
+        };
         let path = self.path();
-        let reading = heardof_reader::read(Path::new(&path), &load, problems).unwrap_or_else(|error| panic!("{path}: {error}"));
+        let reading = heardof_reader::read(Path::new(&path), &load, problems)
+            .unwrap_or_else(|error| panic!("{path}: {error}"));
         let found = reading.algorithms.iter().find(|read| read.algorithm.name == self.name);
-        program(&found.unwrap_or_else(|| panic!("{path} has no algorithm of this name: {:?}", reading.errors)).algorithm)
+        program(
+            &found
+                .unwrap_or_else(|| {
+                    panic!("{path} has no algorithm of this name: {:?}", reading.errors)
+                })
+                .algorithm,
+        )
     }
     fn path(self) -> String {
         format!("{}.rs", self.name)
@@ -65,14 +80,18 @@ fn program(algorithm: &Algorithm) -> &'static Program {
 
 type Make = Box<dyn FnOnce() -> &'static Program + Send + Sync>;
 
-/// The program of a text, which is made when it is first needed; and what is fixed in its simulations.
+/// The program of a text, which is made when it is first needed; and what is fixed in its
+/// simulations.
 #[derive(Clone)]
 pub(crate) struct Lazy(Arc<LazyLock<&'static Program, Make>>, Fixed);
 
 impl Lazy {
     /// That of a text of the program, which has the others `beside` it.
     pub fn of(text: Text, beside: &'static [Text], problems: &'static str) -> Lazy {
-        Lazy(Arc::new(LazyLock::new(Box::new(move || text.program(beside, problems)))), Fixed::default())
+        Lazy(
+            Arc::new(LazyLock::new(Box::new(move || text.program(beside, problems)))),
+            Fixed::default(),
+        )
     }
     /// That of an algorithm which was read.
     pub fn read(algorithm: &Algorithm) -> Lazy {
@@ -106,10 +125,22 @@ impl Machine for Lazy {
     fn send(&self, k: usize, state: &Datum, at: &Moment<'_>) -> Result<Outbox<Datum>, Stuck> {
         self.program().send(k, state, at)
     }
-    fn update(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Datum, Stuck> {
+    fn update(
+        &self,
+        k: usize,
+        state: &Datum,
+        mailbox: &Mailbox<Datum>,
+        at: &Moment<'_>,
+    ) -> Result<Datum, Stuck> {
         self.program().update(k, state, mailbox, at)
     }
-    fn ready(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Progress, Stuck> {
+    fn ready(
+        &self,
+        k: usize,
+        state: &Datum,
+        mailbox: &Mailbox<Datum>,
+        at: &Moment<'_>,
+    ) -> Result<Progress, Stuck> {
         self.program().ready(k, state, mailbox, at)
     }
     fn holds(&self, spec: usize, of: Subject<'_>) -> Result<bool, Stuck> {
@@ -157,13 +188,21 @@ impl Typed for Lazy {
     ) -> Result<BTreeMap<Lie, u64>, Failure> {
         Lazy::run(self, |of| of.run_faulty(cluster, id, inputs, options, stop))
     }
-    fn replay(&self, replayer: Replayer<'_>, traces: &[Trace], fingerprint: u64) -> Result<Findings, ReplayError> {
+    fn replay(
+        &self,
+        replayer: Replayer<'_>,
+        traces: &[Trace],
+        fingerprint: u64,
+    ) -> Result<Findings, ReplayError> {
         Lazy::run(self, |of| of.replay(replayer, traces, fingerprint))
     }
     fn simulate(&self, campaign: &Campaign<'_>) -> Result<Tally, Failure> {
         Lazy::run(self, |of| of.simulate(campaign))
     }
-    fn simulate_with_coverage(&self, campaign: &Campaign<'_>) -> Result<(Tally, Option<Coverage>), Failure> {
+    fn simulate_with_coverage(
+        &self,
+        campaign: &Campaign<'_>,
+    ) -> Result<(Tally, Option<Coverage>), Failure> {
         Lazy::run(self, |of| of.simulate_with_coverage(campaign))
     }
     fn shrink(&self, plan: &Plan, what: What, campaign: &Campaign<'_>) -> Result<Judged, Failure> {
@@ -172,7 +211,12 @@ impl Typed for Lazy {
     fn simulate_one(&self, seed: u64, campaign: &Campaign<'_>) -> Result<Judged, Failure> {
         Lazy::run(self, |of| of.simulate_one(seed, campaign))
     }
-    fn traces(&self, plan: &Plan, instance: usize, campaign: &Campaign<'_>) -> Result<(Vec<Trace>, Vec<bool>), Failure> {
+    fn traces(
+        &self,
+        plan: &Plan,
+        instance: usize,
+        campaign: &Campaign<'_>,
+    ) -> Result<(Vec<Trace>, Vec<bool>), Failure> {
         Lazy::run(self, |of| of.traces(plan, instance, campaign))
     }
     fn traces_with_forgeries(
@@ -198,9 +242,17 @@ impl Typed for Lazy {
     fn takes_load(&self) -> bool {
         true
     }
-    fn load(&self, cluster: &Cluster, me: Pid, options: &ServeOptions, amount: Load) -> Result<Measured, Failure> {
-        let input = |instance: InstanceId, me: Pid| TextInput::drawn(instance << 16 | me.index() as u64);
-        let subject = heardof_net::Workload::<TextProcess> { input, decision: TextProcess::digest_outputs };
+    fn load(
+        &self,
+        cluster: &Cluster,
+        me: Pid,
+        options: &ServeOptions,
+        amount: Load,
+    ) -> Result<Measured, Failure> {
+        let input =
+            |instance: InstanceId, me: Pid| TextInput::drawn(instance << 16 | me.index() as u64);
+        let subject =
+            heardof_net::Workload::<TextProcess> { input, decision: TextProcess::digest_outputs };
         Lazy::run(self, |_| Ok(load(cluster, me, options, amount, &subject)?))
     }
 }

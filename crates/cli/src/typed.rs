@@ -1,4 +1,5 @@
-//! Running and simulating, which need the types of an algorithm. This code is compiled once per algorithm.
+//! Running and simulating, which need the types of an algorithm. This code is compiled once per
+//! algorithm.
 
 use crate::Failure;
 use heardof_core::Process;
@@ -6,7 +7,8 @@ use heardof_core::describe::Described;
 use heardof_core::trace::{Findings, Forgeries, ReplayError, Replayer, Trace};
 use heardof_core::{Datum, Pid, State, Value};
 use heardof_net::{
-    Application, Cluster, Event, FaultyOptions, Load, Measured, NetError, Options, Outcome, ServeOptions, Session, Summary, Workload, load,
+    Application, Cluster, Event, FaultyOptions, Load, Measured, NetError, Options, Outcome,
+    ServeOptions, Session, Summary, Workload, load,
 };
 use heardof_node::InstanceId;
 use heardof_node::faulty::Lie;
@@ -27,10 +29,18 @@ pub trait Typed: Send + Sync {
         on_news: &mut dyn FnMut(&Event<'_>),
     ) -> Result<Outcome, Failure>;
     /// Runs process `id` of `cluster` as a long-lived one; `input` is text.
-    fn run_long_lived(&self, _: &Cluster, _id: usize, _input: &str, _: &Session, _: &mut dyn Application) -> Result<Summary, Failure> {
+    fn run_long_lived(
+        &self,
+        _: &Cluster,
+        _id: usize,
+        _input: &str,
+        _: &Session,
+        _: &mut dyn Application,
+    ) -> Result<Summary, Failure> {
         Err(Failure::usage("this algorithm cannot run as a long-lived process"))
     }
-    /// Runs process `id` of `cluster` as a faulty member; the `inputs` of its twins are text. Returns how often it has told each lie.
+    /// Runs process `id` of `cluster` as a faulty member; the `inputs` of its twins are text.
+    /// Returns how often it has told each lie.
     fn run_faulty(
         &self,
         _: &Cluster,
@@ -42,13 +52,21 @@ pub trait Typed: Send + Sync {
         Err(Failure::usage("this algorithm cannot run as a faulty member"))
     }
     /// Runs a replay, on typed states if there are any.
-    fn replay(&self, replayer: Replayer<'_>, traces: &[Trace], fingerprint: u64) -> Result<Findings, ReplayError> {
+    fn replay(
+        &self,
+        replayer: Replayer<'_>,
+        traces: &[Trace],
+        fingerprint: u64,
+    ) -> Result<Findings, ReplayError> {
         replayer.run(traces, fingerprint)
     }
     /// Simulates seeds.
     fn simulate(&self, campaign: &Campaign<'_>) -> Result<Tally, Failure>;
     /// Simulates seeds, and measures how much they have tested if it can.
-    fn simulate_with_coverage(&self, campaign: &Campaign<'_>) -> Result<(Tally, Option<Coverage>), Failure> {
+    fn simulate_with_coverage(
+        &self,
+        campaign: &Campaign<'_>,
+    ) -> Result<(Tally, Option<Coverage>), Failure> {
         self.simulate(campaign).map(|tally| (tally, None))
     }
     /// The smallest run found that fails like this one.
@@ -56,7 +74,12 @@ pub trait Typed: Send + Sync {
     /// Simulates one run.
     fn simulate_one(&self, seed: u64, campaign: &Campaign<'_>) -> Result<Judged, Failure>;
     /// The traces of one instance of a simulated run, and which processes survived.
-    fn traces(&self, plan: &Plan, instance: usize, campaign: &Campaign<'_>) -> Result<(Vec<Trace>, Vec<bool>), Failure>;
+    fn traces(
+        &self,
+        plan: &Plan,
+        instance: usize,
+        campaign: &Campaign<'_>,
+    ) -> Result<(Vec<Trace>, Vec<bool>), Failure>;
     /// As [`Typed::traces`], with the messages that the model cannot compute.
     fn traces_with_forgeries(
         &self,
@@ -64,25 +87,30 @@ pub trait Typed: Send + Sync {
         instance: usize,
         campaign: &Campaign<'_>,
     ) -> Result<(Vec<Trace>, Vec<bool>, Forgeries), Failure> {
-        self.traces(plan, instance, campaign).map(|(traces, alive)| (traces, alive, Forgeries::default()))
+        self.traces(plan, instance, campaign)
+            .map(|(traces, alive)| (traces, alive, Forgeries::default()))
     }
     /// Who lies in a simulated run.
     fn liars(&self, _: &Plan) -> Liars {
         Liars::default()
     }
-    /// The same algorithm, simulated with as many faulty members as it tolerates and with these lies; `None` if it cannot be.
+    /// The same algorithm, simulated with as many faulty members as it tolerates and with these
+    /// lies; `None` if it cannot be.
     fn with_lies(&self, _: &[Lie]) -> Option<Box<dyn Typed>> {
         None
     }
-    /// Puts one process of it under load. Those that are compiled have a registration of their own for it: [`Benched`].
+    /// Puts one process of it under load. Those that are compiled have a registration of their own
+    /// for it: [`Benched`].
     fn load(&self, _: &Cluster, _: Pid, _: &ServeOptions, _: Load) -> Result<Measured, Failure> {
         Err(Failure::usage("this algorithm cannot be put under load"))
     }
-    /// The same algorithm, simulated only with these values of its parameters; `None` if it cannot be.
+    /// The same algorithm, simulated only with these values of its parameters; `None` if it cannot
+    /// be.
     fn with_parameters(&self, _: &[(String, Datum)]) -> Option<Box<dyn Typed>> {
         None
     }
-    /// The same algorithm, simulated for this many rounds if it is long-lived; `None` if it cannot be.
+    /// The same algorithm, simulated for this many rounds if it is long-lived; `None` if it cannot
+    /// be.
     fn with_rounds(&self, _: usize) -> Option<Box<dyn Typed>> {
         None
     }
@@ -117,8 +145,10 @@ impl<P: Described> Of<P> {
         let me = cluster.process(id)?;
         cluster.parameters::<<P as State>::Parameters>()?;
         let sort = <P::Input as Value>::sort();
-        let datum = Datum::parse(input, &sort).map_err(|e| Failure::usage(format!("--input {input}: expected a {sort}: {e}")))?;
-        let input = <P::Input as Value>::from_datum(&datum).ok_or_else(|| Failure::usage(format!("--input {datum}: not a {sort}")))?;
+        let datum = Datum::parse(input, &sort)
+            .map_err(|e| Failure::usage(format!("--input {input}: expected a {sort}: {e}")))?;
+        let input = <P::Input as Value>::from_datum(&datum)
+            .ok_or_else(|| Failure::usage(format!("--input {datum}: not a {sort}")))?;
         Ok((me, input))
     }
 
@@ -130,7 +160,8 @@ impl<P: Described> Of<P> {
         choices.heeding_text().with_rounds(self.1.rounds)
     }
 
-    /// The inputs and parameters that there are for the sizes of the swarm. Sizes for which no parameter is admissible are left out.
+    /// The inputs and parameters that there are for the sizes of the swarm. Sizes for which no
+    /// parameter is admissible are left out.
     fn choices(&self, campaign: &Campaign<'_>) -> Result<(Swarm, Choices<P>), Failure> {
         let choices = self.choices_of(&campaign.swarm.sizes);
         let mut swarm = campaign.swarm.clone();
@@ -138,7 +169,10 @@ impl<P: Described> Of<P> {
         if swarm.sizes.is_empty() {
             let mut sizes = campaign.swarm.sizes.clone();
             sizes.dedup();
-            return Err(Failure::usage(format!("no parameters are admissible for n in {sizes:?}, or no inputs satisfy `#[initial]`")));
+            return Err(Failure::usage(format!(
+                "no parameters are admissible for n in {sizes:?}, or no inputs satisfy \
+                 `#[initial]`"
+            )));
         }
         Ok((swarm, choices))
     }
@@ -216,19 +250,32 @@ impl<P: Described> Typed for Of<P> {
         options: &FaultyOptions,
         stop: &dyn Fn() -> bool,
     ) -> Result<BTreeMap<Lie, u64>, Failure> {
-        let inputs = inputs.iter().map(|input| Ok(Self::process(cluster, id, input)?.1)).collect::<Result<Vec<_>, Failure>>()?;
+        let inputs = inputs
+            .iter()
+            .map(|input| Ok(Self::process(cluster, id, input)?.1))
+            .collect::<Result<Vec<_>, Failure>>()?;
         let input = |_, twin: usize| inputs.get(twin).or(inputs.first()).cloned();
         Ok(heardof_net::run_faulty::<P>(cluster, cluster.process(id)?, options, &input, stop)?)
     }
-    fn replay(&self, replayer: Replayer<'_>, traces: &[Trace], fingerprint: u64) -> Result<Findings, ReplayError> {
+    fn replay(
+        &self,
+        replayer: Replayer<'_>,
+        traces: &[Trace],
+        fingerprint: u64,
+    ) -> Result<Findings, ReplayError> {
         replayer.typed::<P>().run(traces, fingerprint)
     }
     fn simulate(&self, campaign: &Campaign<'_>) -> Result<Tally, Failure> {
         self.simulate_with_coverage(campaign).map(|(tally, _)| tally)
     }
-    fn simulate_with_coverage(&self, campaign: &Campaign<'_>) -> Result<(Tally, Option<Coverage>), Failure> {
-        let ((swarm, choices), Campaign { seeds, threads, going, .. }) = (self.choices(campaign)?, campaign);
-        let (tally, coverage) = heardof_sim::campaign_with_coverage(&swarm, &choices, seeds.clone(), *threads, *going);
+    fn simulate_with_coverage(
+        &self,
+        campaign: &Campaign<'_>,
+    ) -> Result<(Tally, Option<Coverage>), Failure> {
+        let ((swarm, choices), Campaign { seeds, threads, going, .. }) =
+            (self.choices(campaign)?, campaign);
+        let (tally, coverage) =
+            heardof_sim::campaign_with_coverage(&swarm, &choices, seeds.clone(), *threads, *going);
         Ok((tally, Some(coverage)))
     }
     fn shrink(&self, plan: &Plan, what: What, campaign: &Campaign<'_>) -> Result<Judged, Failure> {
@@ -238,7 +285,12 @@ impl<P: Described> Typed for Of<P> {
         let (swarm, choices) = self.choices(campaign)?;
         Ok(heardof_sim::judged(choices.plan(&swarm, seed), &choices, &Oracle::default()))
     }
-    fn traces(&self, plan: &Plan, instance: usize, campaign: &Campaign<'_>) -> Result<(Vec<Trace>, Vec<bool>), Failure> {
+    fn traces(
+        &self,
+        plan: &Plan,
+        instance: usize,
+        campaign: &Campaign<'_>,
+    ) -> Result<(Vec<Trace>, Vec<bool>), Failure> {
         Ok(heardof_sim::traces(plan, &self.choices(campaign)?.1, instance))
     }
     fn traces_with_forgeries(
@@ -268,10 +320,24 @@ impl<P: Described> Typed for Of<P> {
 pub struct Unsimulated(pub &'static str);
 
 impl Typed for Unsimulated {
-    fn run(&self, _: &Cluster, _: usize, _: &str, _: &Options, _: &mut dyn FnMut(&Event<'_>)) -> Result<Outcome, Failure> {
+    fn run(
+        &self,
+        _: &Cluster,
+        _: usize,
+        _: &str,
+        _: &Options,
+        _: &mut dyn FnMut(&Event<'_>),
+    ) -> Result<Outcome, Failure> {
         Err(Failure::usage(self.0))
     }
-    fn run_long_lived(&self, _: &Cluster, _: usize, _: &str, _: &Session, _: &mut dyn Application) -> Result<Summary, Failure> {
+    fn run_long_lived(
+        &self,
+        _: &Cluster,
+        _: usize,
+        _: &str,
+        _: &Session,
+        _: &mut dyn Application,
+    ) -> Result<Summary, Failure> {
         Err(Failure::usage(self.0))
     }
     fn simulate(&self, _: &Campaign<'_>) -> Result<Tally, Failure> {
@@ -283,7 +349,12 @@ impl Typed for Unsimulated {
     fn simulate_one(&self, _: u64, _: &Campaign<'_>) -> Result<Judged, Failure> {
         Err(Failure::usage(self.0))
     }
-    fn traces(&self, _: &Plan, _: usize, _: &Campaign<'_>) -> Result<(Vec<Trace>, Vec<bool>), Failure> {
+    fn traces(
+        &self,
+        _: &Plan,
+        _: usize,
+        _: &Campaign<'_>,
+    ) -> Result<(Vec<Trace>, Vec<bool>), Failure> {
         Err(Failure::usage(self.0))
     }
     fn with_parameters(&self, _: &[(String, Datum)]) -> Option<Box<dyn Typed>> {
@@ -294,7 +365,8 @@ impl Typed for Unsimulated {
     }
 }
 
-/// The input of process `index` where the user names none: values that differ as far as the type has them.
+/// The input of process `index` where the user names none: values that differ as far as the type
+/// has them.
 pub fn default_input(sort: &heardof_core::Sort, index: usize, n: usize) -> Option<Datum> {
     let bounds = heardof_core::Bounds { n, values: n, phases: 1, nat: n };
     match sort {
@@ -332,7 +404,9 @@ impl Benched {
             name,
             parameters,
             signs,
-            run: Box::new(move |cluster, me, options, amount| load(cluster, me, options, amount, &workload)),
+            run: Box::new(move |cluster, me, options, amount| {
+                load(cluster, me, options, amount, &workload)
+            }),
         }
     }
 }

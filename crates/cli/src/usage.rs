@@ -1,11 +1,14 @@
-//! A usage error in one line: the argument, what was found, what was expected, and where to find help.
+//! A usage error in one line: the argument, what was found, what was expected, and where to find
+//! help.
 //!
-//! `-n 5..2` is reported as ``-n 5..2: expected the smaller number first: 2..5; see `heardof check --help` ``.
+//! `-n 5..2` is reported as
+//! ``-n 5..2: expected the smaller number first: 2..5; see `heardof check --help` ``.
 
 use clap::CommandFactory;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
-/// The one line for an error of the argument parser; `words` are the words of the command line, the program first.
+/// The one line for an error of the argument parser; `words` are the words of the command line, the
+/// program first.
 pub fn one_line(error: &clap::Error, words: &[String], program: &str) -> String {
     let command = crate::args::Args::command();
     let known = |word: &&String| command.get_subcommands().any(|c| c.get_name() == **word);
@@ -32,7 +35,9 @@ fn what(error: &clap::Error) -> String {
             format!("{flag} {value}: {why}")
         }
         ErrorKind::InvalidValue if value.is_empty() => format!("{flag}: expected a value"),
-        ErrorKind::InvalidValue => format!("{flag} {value}: expected one of {}", text(ContextKind::ValidValue)),
+        ErrorKind::InvalidValue => {
+            format!("{flag} {value}: expected one of {}", text(ContextKind::ValidValue))
+        }
         ErrorKind::MissingRequiredArgument => format!("expected {argument}"),
         ErrorKind::UnknownArgument => match text(ContextKind::SuggestedArg) {
             near if near.is_empty() => format!("unknown argument `{argument}`"),
@@ -40,8 +45,16 @@ fn what(error: &clap::Error) -> String {
         },
         ErrorKind::InvalidSubcommand => {
             let program = crate::args::Args::command();
-            let commands: Vec<&str> = program.get_subcommands().filter(|c| !c.is_hide_set()).map(|c| c.get_name()).collect();
-            format!("unknown command `{}`: expected one of {}", text(ContextKind::InvalidSubcommand), commands.join(", "))
+            let commands: Vec<&str> = program
+                .get_subcommands()
+                .filter(|c| !c.is_hide_set())
+                .map(|c| c.get_name())
+                .collect();
+            format!(
+                "unknown command `{}`: expected one of {}",
+                text(ContextKind::InvalidSubcommand),
+                commands.join(", ")
+            )
         }
         // The rest has no values of its own: clap's first line says it.
         _ => {
@@ -66,20 +79,32 @@ mod tests {
 
     #[test]
     fn each_kind_of_error_is_one_line_with_a_hint() {
-        check("heardof check a -n 5..2", "-n 5..2: expected the smaller number first: 2..5; see `heardof check --help`");
-        check("heardof prove a --solver foo", "--solver foo: expected one of z3, cvc5, both; see `heardof prove --help`");
+        check(
+            "heardof check a -n 5..2",
+            "-n 5..2: expected the smaller number first: 2..5; see `heardof check --help`",
+        );
+        check(
+            "heardof prove a --solver foo",
+            "--solver foo: expected one of z3, cvc5, both; see `heardof prove --help`",
+        );
         check("heardof check", "expected <ALGORITHM|FILE>...; see `heardof check --help`");
         check("heardof run a --cluster", "--cluster: expected a value; see `heardof run --help`");
         check("heardof run a", "expected --cluster <FILE>, --id <ID>; see `heardof run --help`");
-        check("heardof check a --value 2", "unknown argument `--value`: did you mean --values?; see `heardof check --help`");
+        check(
+            "heardof check a --value 2",
+            "unknown argument `--value`: did you mean --values?; see `heardof check --help`",
+        );
         check("heardof check a --bogus", "unknown argument `--bogus`; see `heardof check --help`");
         check(
             "heardof cluster a --loss 0.1 --loss 0.2",
-            "the argument '--loss <PROBABILITY>' cannot be used multiple times; see `heardof cluster --help`",
+            "the argument '--loss <PROBABILITY>' cannot be used multiple times; see `heardof \
+             cluster --help`",
         );
         check(
             "heardof chekc a",
-            "unknown command `chekc`: expected one of new, list, explain, check, explore, prove, certify, solve, mutants, simulate, run, cluster, certificates, replay, bench, demo, completions; see `heardof --help`",
+            "unknown command `chekc`: expected one of new, list, explain, check, explore, prove, \
+             certify, solve, mutants, simulate, run, cluster, certificates, replay, bench, demo, \
+             completions; see `heardof --help`",
         );
     }
 }

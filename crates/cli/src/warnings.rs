@@ -1,13 +1,16 @@
-//! Warnings about the source of an algorithm, which `check`, `prove` and `simulate` print before they start.
+//! Warnings about the source of an algorithm, which `check`, `prove` and `simulate` print before
+//! they start.
 //!
-//! Example: `if p.seen { p.x = 1; }`, where `seen` is `#[ghost]`, gives "the ghost field `seen` influences the field `x` in Exchange".
+//! Example: `if p.seen { p.x = 1; }`, where `seen` is `#[ghost]`, gives "the ghost field `seen`
+//! influences the field `x` in Exchange".
 
 use crate::args::Command;
 use crate::registry::{Entry, Registry};
 use heardof_core::ir::Pos;
 use heardof_core::typed::{Typed, ghost};
 
-/// Prints the warnings for the algorithms of `command` on standard error. The command itself reports unknown names and type errors.
+/// Prints the warnings for the algorithms of `command` on standard error. The command itself
+/// reports unknown names and type errors.
 pub fn print(registry: &Registry, command: &Command) {
     let (all, names) = match command {
         Command::Check(args) => (args.all, &args.algorithms),
@@ -15,7 +18,8 @@ pub fn print(registry: &Registry, command: &Command) {
         Command::Simulate(args) => (args.all, &args.algorithms),
         _ => return,
     };
-    let entries = if all { registry.right().collect() } else { registry.named(names).unwrap_or_default() };
+    let entries =
+        if all { registry.right().collect() } else { registry.named(names).unwrap_or_default() };
     entries.into_iter().for_each(print_ghost_leaks);
 }
 
@@ -31,6 +35,9 @@ fn print_ghost_leaks(entry: &Entry) {
             Some(place) => eprintln!("  --> {}:{}:{}", place.file, leak.at.line, leak.at.column),
             None => eprintln!("  --> {}", leak.at),
         }
-        eprintln!("  help: a ghost field is for the specification only; remove `#[ghost]`, or do not read the field here");
+        eprintln!(
+            "  help: a ghost field is for the specification only; remove `#[ghost]`, or do not \
+             read the field here"
+        );
     }
 }

@@ -1,6 +1,7 @@
 //! `--watch`: the same command again whenever a file changes.
 //!
-//! The command runs in a process of its own, so that a change ends it, however long it would have taken.
+//! The command runs in a process of its own, so that a change ends it, however long it would have
+//! taken.
 
 use crate::args::Command;
 use crate::source;
@@ -26,7 +27,8 @@ pub fn asked(command: &Command) -> Option<Vec<String>> {
     watch.then(|| words.iter().filter(|word| source::is_file(word)).cloned().collect())
 }
 
-/// What the files have in them, those that they use too. A file that is just being replaced counts as empty.
+/// What the files have in them, those that they use too. A file that is just being replaced counts
+/// as empty.
 pub fn contents(files: &[String], problems: &str) -> BTreeMap<PathBuf, Vec<u8>> {
     let read = files.iter().filter_map(|file| source::load(source::parts(file).0, problems).ok());
     let used = read.flat_map(|reading| reading.files).map(|file| file.path);
@@ -42,7 +44,10 @@ pub fn is_unchanged(contents: &BTreeMap<PathBuf, Vec<u8>>) -> bool {
 /// Runs this command line without `--watch`, and again after every change, until it is interrupted.
 pub fn watch(files: &[String], problems: &str) -> ExitCode {
     if files.is_empty() || files.iter().any(|file| file == "-") {
-        eprintln!("error: --watch: expected files, such as `paxos.rs`; a built-in algorithm cannot change");
+        eprintln!(
+            "error: --watch: expected files, such as `paxos.rs`; a built-in algorithm cannot \
+             change"
+        );
         return ExitCode::from(2);
     }
     // Nothing is ever sent: waiting for it is waiting for the next look.

@@ -1,4 +1,5 @@
-//! The file that records which strategy proved each condition: `algorithm │ condition │ way`, one per line.
+//! The file that records which strategy proved each condition: `algorithm │ condition │ way`, one
+//! per line.
 
 use crate::Failure;
 use crate::registry::Registry;
@@ -21,14 +22,18 @@ impl Known {
             return Known::parse(registry.ways()).map_err(Failure::usage);
         };
         let text = std::fs::read_to_string(path).map_err(|e| e.to_string());
-        text.and_then(|text| Known::parse(&text)).map_err(|e| Failure::usage(format!("{}: {e}", path.display())))
+        text.and_then(|text| Known::parse(&text))
+            .map_err(|e| Failure::usage(format!("{}: {e}", path.display())))
     }
 
     fn parse(text: &str) -> Result<Known, String> {
         let mut known = Known::default();
         for (k, line) in text.lines().enumerate() {
             let [algorithm, condition, way] = line.split(BETWEEN).collect::<Vec<_>>()[..] else {
-                return Err(format!("line {}: expected `algorithm{BETWEEN}condition{BETWEEN}way`, found `{line}`", k + 1));
+                return Err(format!(
+                    "line {}: expected `algorithm{BETWEEN}condition{BETWEEN}way`, found `{line}`",
+                    k + 1
+                ));
             };
             let way = way.parse().map_err(|e| format!("line {}: {e}", k + 1))?;
             known.0.entry(algorithm.into()).or_default().insert(condition.into(), way);
@@ -59,8 +64,12 @@ impl Known {
 
 impl fmt::Display for Known {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let lines = self.0.iter().flat_map(|(algorithm, ways)| ways.iter().map(move |(condition, way)| (algorithm, condition, way)));
-        lines.into_iter().try_for_each(|(algorithm, condition, way)| writeln!(f, "{algorithm}{BETWEEN}{condition}{BETWEEN}{way}"))
+        let lines = self.0.iter().flat_map(|(algorithm, ways)| {
+            ways.iter().map(move |(condition, way)| (algorithm, condition, way))
+        });
+        lines.into_iter().try_for_each(|(algorithm, condition, way)| {
+            writeln!(f, "{algorithm}{BETWEEN}{condition}{BETWEEN}{way}")
+        })
     }
 }
 
@@ -70,10 +79,12 @@ mod tests {
 
     #[test]
     fn what_is_written_is_read() {
-        let text =
-            "a │ property/x │ 0 24 Core(4, Heavy)\na │ property/y │ 1 4 Quantified\nb │ property/x │ 0 20 Ground(Universal, Plain)\n";
+        let text = "a │ property/x │ 0 24 Core(4, Heavy)\na │ property/y │ 1 4 Quantified\nb │ \
+                    property/x │ 0 20 Ground(Universal, Plain)\n";
         assert_eq!(Known::parse(text).expect("ways").to_string(), text);
-        for (wrong, why) in [("a │ b", "line 1: expected"), ("a │ b │ 0 4 Guess", "line 1: unknown attempt")] {
+        for (wrong, why) in
+            [("a │ b", "line 1: expected"), ("a │ b │ 0 4 Guess", "line 1: unknown attempt")]
+        {
             assert!(Known::parse(wrong).expect_err("is refused").starts_with(why), "{wrong}");
         }
     }

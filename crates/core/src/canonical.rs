@@ -1,7 +1,9 @@
-//! The canonical bytes of untyped values: those that [`Value::encode`] writes for the compiled type. With them a text
-//! that was never compiled replays recordings, whose states are kept as digests of these bytes.
+//! The canonical bytes of untyped values: those that [`Value::encode`] writes for the compiled
+//! type. With them a text that was never compiled replays recordings, whose states are kept as
+//! digests of these bytes.
 //!
-//! Worked example: `Some(p1)` of sort `Option<Pid>` is `01 01 00`: it is there, and a process id has two bytes.
+//! Worked example: `Some(p1)` of sort `Option<Pid>` is `01 01 00`: it is there, and a process id
+//! has two bytes.
 
 use crate::datum::{Datum, Sort};
 use crate::semantics::Stuck;
@@ -26,8 +28,12 @@ pub fn encode(datum: &Datum, sort: &Sort, out: &mut Vec<u8>) -> Result<(), Stuck
         (Datum::Unit, Sort::Unit) => {}
         (Datum::Bool(b), Sort::Bool) => b.encode(out),
         (Datum::Nat(k), Sort::Nat) => k.encode(out),
-        (Datum::Nat(k), Sort::Word(word)) => out.extend(&k.to_le_bytes()[..width(word).ok_or_else(wrong)?]),
-        (Datum::Int(k), Sort::Word(word)) => out.extend(&k.to_le_bytes()[..width(word).ok_or_else(wrong)?]),
+        (Datum::Nat(k), Sort::Word(word)) => {
+            out.extend(&k.to_le_bytes()[..width(word).ok_or_else(wrong)?])
+        }
+        (Datum::Int(k), Sort::Word(word)) => {
+            out.extend(&k.to_le_bytes()[..width(word).ok_or_else(wrong)?])
+        }
         (Datum::Text(text), Sort::Text) => text.to_string().encode(out),
         (Datum::Pid(p), Sort::Pid) => p.encode(out),
         (Datum::Phase(p), Sort::Phase) => p.encode(out),
@@ -49,7 +55,9 @@ pub fn encode(datum: &Datum, sort: &Sort, out: &mut Vec<u8>) -> Result<(), Stuck
         }
         (Datum::Map(entries), Sort::Map(key, value)) => {
             encode_len(entries.len(), out);
-            entries.iter().try_for_each(|(k, v)| encode(k, key, out).and_then(|()| encode(v, value, out)))?;
+            entries
+                .iter()
+                .try_for_each(|(k, v)| encode(k, key, out).and_then(|()| encode(v, value, out)))?;
         }
         _ => return Err(wrong()),
     }

@@ -1,4 +1,5 @@
-//! How the frozen types [`Sort`], [`Datum`] and [`Ty`](crate::ir::sorts::Ty) carry `Vec`, arrays, `BTreeSet`, `BTreeMap` and iterators. **No stable API.**
+//! How the frozen types [`Sort`], [`Datum`] and [`Ty`](crate::ir::sorts::Ty) carry `Vec`, arrays,
+//! `BTreeSet`, `BTreeMap` and iterators. **No stable API.**
 //!
 //! | Rust | sort | datum | type |
 //! |---|---|---|---|
@@ -7,7 +8,8 @@
 //! | `BTreeSet<T>`, `BTreeMap<K, V>` | a struct with a reserved name, whose only field is the `Set` or `Map` | that struct | a map from a reserved word to the `Set` or `Map` |
 //! | an iterator | none | none | a map from a reserved word to the item |
 //!
-//! Only inference tells a `BTreeSet` from a `Set`, because their methods differ. For every other tool it is a struct.
+//! Only inference tells a `BTreeSet` from a `Set`, because their methods differ. For every other
+//! tool it is a struct.
 
 use crate::datum::{Datum, Sort, interned};
 use std::sync::Arc;
@@ -36,7 +38,9 @@ impl Sort {
     #[doc(hidden)]
     pub fn as_sequence(&self) -> Option<&Sort> {
         match self {
-            Sort::Map(key, element) if matches!(**key, Sort::Word(word) if word.starts_with(POSITION)) => Some(element),
+            Sort::Map(key, element) if matches!(**key, Sort::Word(word) if word.starts_with(POSITION)) => {
+                Some(element)
+            }
             _ => None,
         }
     }

@@ -1,4 +1,5 @@
-//! The context of a process in a round: its id, the round and phase, parameters, coin, choices and request.
+//! The context of a process in a round: its id, the round and phase, parameters, coin, choices and
+//! request.
 
 use crate::faults::Faults;
 use crate::mailbox::Tape;
@@ -6,7 +7,8 @@ use crate::{Phase, Pid, Set};
 use std::cell::Cell;
 use std::sync::Arc;
 
-/// The context of a process in one round: `Context`, `Context<Q>` with parameters, `Context<Q, C>` with requests.
+/// The context of a process in one round: `Context`, `Context<Q>` with parameters, `Context<Q, C>`
+/// with requests.
 #[derive(Clone, Debug)]
 pub struct Context<Q = (), C = ()> {
     id: Pid,
@@ -27,7 +29,8 @@ pub struct Context<Q = (), C = ()> {
     tape: Option<Arc<Tape>>,
 }
 
-/// Whether the algorithm may have seen the request. A copy of the context cannot report its reads, so copying counts as one.
+/// Whether the algorithm may have seen the request. A copy of the context cannot report its reads,
+/// so copying counts as one.
 #[derive(Debug, Default)]
 struct RequestRead(Cell<bool>);
 
@@ -60,7 +63,8 @@ impl Coin {
             Coin::Of(who, round) => Coin::bits(who, round) >> 63 == 1,
         }
     }
-    /// The seed of the choices of a round. It has few values, so that a replay can find it again: see [`Tape::seeded`].
+    /// The seed of the choices of a round. It has few values, so that a replay can find it again:
+    /// see [`Tape::seeded`].
     fn choice_seed(self) -> u8 {
         match self {
             Coin::Fixed(_) => 0,
@@ -80,7 +84,14 @@ pub fn is_quorum(count: usize, n: usize, f: usize) -> bool {
 
 impl<Q, C> Context<Q, C> {
     /// For tools: the context of `id` in `round`, which belongs to `phase`. Coin false, no request.
-    pub fn new(id: Pid, n: usize, round: usize, phase: Phase, coordinator: Pid, parameters: Q) -> Self {
+    pub fn new(
+        id: Pid,
+        n: usize,
+        round: usize,
+        phase: Phase,
+        coordinator: Pid,
+        parameters: Q,
+    ) -> Self {
         let (coin, drawn, choices) = (Coin::Fixed(false), Cell::new(false), Cell::new(0));
         let request_read = RequestRead::default();
         Context {
@@ -104,7 +115,8 @@ impl<Q, C> Context<Q, C> {
         self.coin = Coin::Fixed(coin);
         self
     }
-    /// For tools: with the fault model of the algorithm, which [`is_quorum`](Context::is_quorum) needs.
+    /// For tools: with the fault model of the algorithm, which [`is_quorum`](Context::is_quorum)
+    /// needs.
     pub fn with_faults(mut self, faults: Faults) -> Self {
         self.byzantine = Some(u16::try_from(faults.byzantine()).unwrap_or(u16::MAX));
         self
@@ -185,9 +197,11 @@ impl<Q, C> Context<Q, C> {
         self.drawn.set(true);
         self.coin.toss()
     }
-    /// An arbitrary element of `set`; `None` if it is empty. Every call chooses anew. Only `update` may call it.
+    /// An arbitrary element of `set`; `None` if it is empty. Every call chooses anew. Only `update`
+    /// may call it.
     ///
-    /// The checker tries every element, and the prover assumes only that the result is in the set. A node chooses pseudo-randomly.
+    /// The checker tries every element, and the prover assumes only that the result is in the set.
+    /// A node chooses pseudo-randomly.
     pub fn choose_from<T: Ord + Clone>(&self, set: &Set<T>) -> Option<T> {
         set.iter().nth(self.choose_index(set.len())).cloned()
     }
@@ -199,25 +213,34 @@ impl<Q, C> Context<Q, C> {
         let earlier = self.choices.replace(self.choices.get().saturating_add(1));
         let drawn = |seed: u8| {
             let words = [self.id.index() as u64, self.round as u64, earlier.into()];
-            let bits = words.into_iter().fold(Coin::scramble(seed.into()), |bits, word| Coin::scramble(bits ^ word));
+            let bits = words
+                .into_iter()
+                .fold(Coin::scramble(seed.into()), |bits, word| Coin::scramble(bits ^ word));
             (bits % len as u64) as usize
         };
-        self.tape.as_ref().map_or_else(|| drawn(self.coin.choice_seed()), |tape| tape.choose_element(len, drawn))
+        self.tape
+            .as_ref()
+            .map_or_else(|| drawn(self.coin.choice_seed()), |tape| tape.choose_element(len, drawn))
     }
     /// The application's request to this process in this round, if any.
     ///
-    /// A service offers a request in every round until the algorithm calls this. So call it only where the request is handled.
+    /// A service offers a request in every round until the algorithm calls this. So call it only
+    /// where the request is handled.
     pub fn request(&self) -> Option<&C> {
         self.request_read.0.set(true);
         self.request.as_ref()
     }
-    /// Whether `count` processes are a quorum: more than (n + f) / 2, where f is the bound of `Faults::Byzantine`, or else 0. Two quorums
-    /// share a correct process.
+    /// Whether `count` processes are a quorum: more than (n + f) / 2, where f is the bound of
+    /// `Faults::Byzantine`, or else 0. Two quorums share a correct process.
     ///
     /// # Panics
     /// If the context was made by hand without [`with_faults`](Context::with_faults).
     pub fn is_quorum(&self, count: usize) -> bool {
-        is_quorum(count, self.n, self.byzantine.expect("the context has no fault model: call `with_faults`").into())
+        is_quorum(
+            count,
+            self.n,
+            self.byzantine.expect("the context has no fault model: call `with_faults`").into(),
+        )
     }
     /// All processes.
     pub fn processes(&self) -> Set<Pid> {

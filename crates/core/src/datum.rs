@@ -1,4 +1,5 @@
-//! Untyped values and their sorts: what the IR interpreter computes with, and how tools read and write any user type.
+//! Untyped values and their sorts: what the IR interpreter computes with, and how tools read and
+//! write any user type.
 
 use crate::{Phase, Pid};
 use std::collections::{BTreeMap, BTreeSet};
@@ -72,7 +73,8 @@ pub enum Datum {
     Map(Arc<BTreeMap<Datum, Datum>>),
 }
 
-/// Leaves out the names of types and fields: they are the same for all values of a sort, and longer than most values.
+/// Leaves out the names of types and fields: they are the same for all values of a sort, and longer
+/// than most values.
 impl Hash for Datum {
     fn hash<H: Hasher>(&self, state: &mut H) {
         match self {
@@ -122,7 +124,9 @@ impl Datum {
     /// The field called `name` of a struct, or of that number of a tuple.
     pub fn field(&self, name: &str) -> Option<&Datum> {
         match self {
-            Datum::Struct(_, names, values) => names.iter().position(|n| *n == name).map(|k| &values[k]),
+            Datum::Struct(_, names, values) => {
+                names.iter().position(|n| *n == name).map(|k| &values[k])
+            }
             Datum::Tuple(values) => name.parse::<usize>().ok().and_then(|k| values.get(k)),
             _ => None,
         }
@@ -134,12 +138,15 @@ impl Datum {
                 let k = names.iter().position(|n| *n == name)?;
                 Arc::make_mut(values)[k] = value;
             }
-            Datum::Tuple(values) => *Arc::make_mut(values).get_mut(name.parse::<usize>().ok()?)? = value,
+            Datum::Tuple(values) => {
+                *Arc::make_mut(values).get_mut(name.parse::<usize>().ok()?)? = value
+            }
             _ => return None,
         }
         Some(self)
     }
-    /// Calls `f` on this value and every value inside it that has sort `wanted`, where `sort` is the sort of this value.
+    /// Calls `f` on this value and every value inside it that has sort `wanted`, where `sort` is
+    /// the sort of this value.
     pub fn occurrences(&self, sort: &Sort, wanted: &Sort, f: &mut dyn FnMut(&Datum)) {
         if sort == wanted {
             f(self);
@@ -148,15 +155,22 @@ impl Datum {
             return values.iter().for_each(|v| v.occurrences(element, wanted, f));
         }
         match (self, sort) {
-            (Datum::Tuple(values), Sort::Tuple(sorts)) => values.iter().zip(sorts).for_each(|(v, s)| v.occurrences(s, wanted, f)),
+            (Datum::Tuple(values), Sort::Tuple(sorts)) => {
+                values.iter().zip(sorts).for_each(|(v, s)| v.occurrences(s, wanted, f))
+            }
             (Datum::Option(Some(value)), Sort::Option(sort)) => value.occurrences(sort, wanted, f),
             (Datum::Struct(_, _, values), Sort::Struct(_, fields)) => {
                 values.iter().zip(fields).for_each(|(v, (_, s))| v.occurrences(s, wanted, f));
             }
             (Datum::Variant(k, _, _, values), Sort::Enum(_, variants)) => {
-                values.iter().zip(&variants[*k as usize].1).for_each(|(v, (_, s))| v.occurrences(s, wanted, f));
+                values
+                    .iter()
+                    .zip(&variants[*k as usize].1)
+                    .for_each(|(v, (_, s))| v.occurrences(s, wanted, f));
             }
-            (Datum::Set(values), Sort::Set(sort)) => values.iter().for_each(|v| v.occurrences(sort, wanted, f)),
+            (Datum::Set(values), Sort::Set(sort)) => {
+                values.iter().for_each(|v| v.occurrences(sort, wanted, f))
+            }
             (Datum::Map(values), Sort::Map(key, value)) => values.iter().for_each(|(k, v)| {
                 k.occurrences(key, wanted, f);
                 v.occurrences(value, wanted, f);
@@ -166,37 +180,55 @@ impl Datum {
     }
     /// The value with every process id renamed.
     pub fn rename(&self, to: &dyn Fn(Pid) -> Pid) -> Datum {
-        let many = |values: &Arc<Vec<Datum>>| Arc::new(values.iter().map(|v| v.rename(to)).collect::<Vec<_>>());
+        let many = |values: &Arc<Vec<Datum>>| {
+            Arc::new(values.iter().map(|v| v.rename(to)).collect::<Vec<_>>())
+        };
         match self {
             Datum::Pid(p) => Datum::Pid(to(*p)),
             Datum::Tuple(values) => Datum::Tuple(many(values)),
             Datum::Option(Some(value)) => Datum::some(value.rename(to)),
             Datum::Struct(name, fields, values) => Datum::Struct(name, fields, many(values)),
-            Datum::Variant(k, name, fields, values) => Datum::Variant(*k, name, fields, many(values)),
+            Datum::Variant(k, name, fields, values) => {
+                Datum::Variant(*k, name, fields, many(values))
+            }
             Datum::Set(values) => Datum::set(values.iter().map(|v| v.rename(to))),
-            Datum::Map(values) => Datum::Map(Arc::new(values.iter().map(|(k, v)| (k.rename(to), v.rename(to))).collect())),
+            Datum::Map(values) => Datum::Map(Arc::new(
+                values.iter().map(|(k, v)| (k.rename(to), v.rename(to))).collect(),
+            )),
             other => other.clone(),
         }
     }
 }
 
-/// The name of a field as it is shown to users: without the prefix that marks the types of `heardof::signatures`.
+/// The name of a field as it is shown to users: without the prefix that marks the types of
+/// `heardof::signatures`.
 #[doc(hidden)]
 pub fn shown_field(name: &str) -> &str {
     name.strip_prefix("heardof_").filter(|rest| matches!(*rest, "value" | "signed")).unwrap_or(name)
 }
 
 impl fmt::Display for Datum {
-    /// As Rust would write it, with `p2` for process ids and `φ1` for phases; `Datum::parse` reads it back.
+    /// As Rust would write it, with `p2` for process ids and `φ1` for phases; `Datum::parse` reads
+    /// it back.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        fn list(f: &mut fmt::Formatter<'_>, open: &str, items: &[Datum], close: &str) -> fmt::Result {
+        fn list(
+            f: &mut fmt::Formatter<'_>,
+            open: &str,
+            items: &[Datum],
+            close: &str,
+        ) -> fmt::Result {
             f.write_str(open)?;
             for (k, item) in items.iter().enumerate() {
                 write!(f, "{}{item}", if k == 0 { "" } else { ", " })?;
             }
             f.write_str(close)
         }
-        fn fields(f: &mut fmt::Formatter<'_>, name: &str, names: &[&str], values: &[Datum]) -> fmt::Result {
+        fn fields(
+            f: &mut fmt::Formatter<'_>,
+            name: &str,
+            names: &[&str],
+            values: &[Datum],
+        ) -> fmt::Result {
             write!(f, "{name} {{ ")?;
             for (k, (name, value)) in names.iter().zip(values).enumerate() {
                 write!(f, "{}{}: {value}", if k == 0 { "" } else { ", " }, shown_field(name))?;
@@ -220,14 +252,16 @@ impl fmt::Display for Datum {
             Datum::Tuple(items) => list(f, "(", items, ")"),
             Datum::Option(None) => f.write_str("None"),
             Datum::Option(Some(d)) => write!(f, "Some({d})"),
-            Datum::Struct(name, names, values) | Datum::Variant(_, name, names, values) => match names {
-                [] => f.write_str(name),
-                ["0", ..] => {
-                    f.write_str(name)?;
-                    list(f, "(", values, ")")
+            Datum::Struct(name, names, values) | Datum::Variant(_, name, names, values) => {
+                match names {
+                    [] => f.write_str(name),
+                    ["0", ..] => {
+                        f.write_str(name)?;
+                        list(f, "(", values, ")")
+                    }
+                    _ => fields(f, name, names, values),
                 }
-                _ => fields(f, name, names, values),
-            },
+            }
             Datum::Set(items) => list(f, "{", &items.iter().cloned().collect::<Vec<_>>(), "}"),
             Datum::Map(items) => {
                 f.write_str("{")?;
@@ -280,7 +314,9 @@ impl Sort {
                 Sort::Option(s) | Sort::Set(s) => s.any(test),
                 Sort::Map(k, v) => self.as_sequence().is_none() && k.any(test) || v.any(test),
                 Sort::Struct(_, fields) => fields.iter().any(|(_, s)| s.any(test)),
-                Sort::Enum(_, variants) => variants.iter().any(|(_, fields)| fields.iter().any(|(_, s)| s.any(test))),
+                Sort::Enum(_, variants) => {
+                    variants.iter().any(|(_, fields)| fields.iter().any(|(_, s)| s.any(test)))
+                }
                 _ => false,
             }
     }
@@ -289,26 +325,35 @@ impl Sort {
     pub fn has_text_or_map(&self) -> bool {
         self.any(&|sort| matches!(sort, Sort::Text | Sort::Map(..)) && sort.as_sequence().is_none())
     }
-    /// Whether it has a `Vec` inside. Its values are enumerated up to a length: see [`Bounds::length`].
+    /// Whether it has a `Vec` inside. Its values are enumerated up to a length: see
+    /// [`Bounds::length`].
     #[doc(hidden)]
     pub fn has_vec(&self) -> bool {
         self.any(&|sort| sort.as_sequence().is_some() && sort.array_len().is_none())
     }
-    /// Every value of this sort within `bounds`, in order. Strings, maps and sets of more than [`LARGEST_POWER_SET`] things are not
-    /// enumerated: an empty list, so `Option<String>` yields only `None`. The list has no size limit: for the sort of a user's
-    /// algorithm, call [`Sort::count`] first or use [`Sort::try_enumerate`].
+    /// Every value of this sort within `bounds`, in order. Strings, maps and sets of more than
+    /// [`LARGEST_POWER_SET`] things are not enumerated: an empty list, so `Option<String>` yields
+    /// only `None`. The list has no size limit: for the sort of a user's algorithm, call
+    /// [`Sort::count`] first or use [`Sort::try_enumerate`].
     pub fn enumerate(&self, bounds: &Bounds) -> Vec<Datum> {
         Enumeration { bounds, set_elements: 1..=LARGEST_POWER_SET as u128 }.values(self)
     }
-    /// The length of [`Sort::enumerate`], computed without enumerating. It saturates at `u128::MAX`.
+    /// The length of [`Sort::enumerate`], computed without enumerating. It saturates at
+    /// `u128::MAX`.
     pub fn count(&self, bounds: &Bounds) -> u128 {
         Enumeration { bounds, set_elements: 1..=LARGEST_POWER_SET as u128 }.count(self)
     }
-    /// Every value of this sort within `bounds`, in order. No value is left out, and sets may have any number of elements.
+    /// Every value of this sort within `bounds`, in order. No value is left out, and sets may have
+    /// any number of elements.
     ///
     /// # Errors
-    /// If the sort contains a string or a map, or has more than `limit` values. Nothing is allocated in these cases.
-    pub fn try_enumerate(&self, bounds: &Bounds, limit: usize) -> Result<Vec<Datum>, EnumerationError> {
+    /// If the sort contains a string or a map, or has more than `limit` values. Nothing is
+    /// allocated in these cases.
+    pub fn try_enumerate(
+        &self,
+        bounds: &Bounds,
+        limit: usize,
+    ) -> Result<Vec<Datum>, EnumerationError> {
         if self.has_text_or_map() {
             return Err(EnumerationError::Unsupported);
         }
@@ -337,7 +382,9 @@ impl fmt::Display for EnumerationError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             EnumerationError::Unsupported => f.write_str("strings and maps are not enumerated"),
-            EnumerationError::TooMany { count } => write!(f, "{count} values are too many to enumerate"),
+            EnumerationError::TooMany { count } => {
+                write!(f, "{count} values are too many to enumerate")
+            }
         }
     }
 }
@@ -352,7 +399,8 @@ struct Enumeration<'a> {
 }
 
 impl Enumeration<'_> {
-    /// The numbers of a word that are within the bounds: from zero, or around zero if the word is signed.
+    /// The numbers of a word that are within the bounds: from zero, or around zero if the word is
+    /// signed.
     fn numbers(&self, word: &Sort) -> Range<i128> {
         let Some(range) = word.range() else { return 0..0 };
         let count = self.bounds.values as i128;
@@ -367,7 +415,8 @@ impl Enumeration<'_> {
 
     fn count(&self, sort: &Sort) -> u128 {
         if let Some(element) = sort.as_sequence() {
-            let of_length = |len| self.count(element).saturating_pow(u32::try_from(len).unwrap_or(u32::MAX));
+            let of_length =
+                |len| self.count(element).saturating_pow(u32::try_from(len).unwrap_or(u32::MAX));
             return self.lengths(sort).map(of_length).fold(0, u128::saturating_add);
         }
         match sort {
@@ -380,10 +429,15 @@ impl Enumeration<'_> {
             Sort::Tuple(sorts) => self.count_rows(sorts.iter()),
             Sort::Option(inner) => self.count(inner).saturating_add(1),
             Sort::Struct(_, fields) => self.count_rows(sorts_of(fields)),
-            Sort::Enum(_, variants) => variants.iter().fold(0, |sum, (_, fields)| self.count_rows(sorts_of(fields)).saturating_add(sum)),
+            Sort::Enum(_, variants) => variants
+                .iter()
+                .fold(0, |sum, (_, fields)| self.count_rows(sorts_of(fields)).saturating_add(sum)),
             Sort::Set(element) => match self.count(element) {
                 elements if !self.set_elements.contains(&elements) => 0,
-                elements => u32::try_from(elements).ok().and_then(|shift| 1u128.checked_shl(shift)).unwrap_or(u128::MAX),
+                elements => u32::try_from(elements)
+                    .ok()
+                    .and_then(|shift| 1u128.checked_shl(shift))
+                    .unwrap_or(u128::MAX),
             },
             Sort::Text | Sort::Map(..) => 0,
         }
@@ -396,13 +450,20 @@ impl Enumeration<'_> {
     /// Every choice of one value for each sort.
     fn rows<'s>(&self, sorts: impl Iterator<Item = &'s Sort> + Clone) -> Vec<Vec<Datum>> {
         // If one sort has no values, the others may be of any size.
-        if self.count_rows(sorts.clone()) == 0 { vec![] } else { product(sorts.map(|sort| self.values(sort))) }
+        if self.count_rows(sorts.clone()) == 0 {
+            vec![]
+        } else {
+            product(sorts.map(|sort| self.values(sort)))
+        }
     }
 
     fn values(&self, sort: &Sort) -> Vec<Datum> {
         let bounds = self.bounds;
         if let Some(element) = sort.as_sequence() {
-            let mut all: Vec<_> = self.lengths(sort).flat_map(|len| self.rows(std::iter::repeat_n(element, len))).collect();
+            let mut all: Vec<_> = self
+                .lengths(sort)
+                .flat_map(|len| self.rows(std::iter::repeat_n(element, len)))
+                .collect();
             all.sort();
             return all.into_iter().map(Datum::sequence).collect();
         }
@@ -414,17 +475,24 @@ impl Enumeration<'_> {
             Sort::Pid => Pid::all(bounds.n).map(Datum::Pid).collect(),
             Sort::Phase => (0..bounds.phases).map(|k| Datum::Phase(Phase::new(k))).collect(),
             Sort::Tuple(sorts) => self.rows(sorts.iter()).into_iter().map(Datum::tuple).collect(),
-            Sort::Option(inner) => std::iter::once(Datum::NONE).chain(self.values(inner).into_iter().map(Datum::some)).collect(),
+            Sort::Option(inner) => std::iter::once(Datum::NONE)
+                .chain(self.values(inner).into_iter().map(Datum::some))
+                .collect(),
             Sort::Struct(name, fields) => {
                 let names = leak_names(fields);
-                self.rows(sorts_of(fields)).into_iter().map(|values| Datum::Struct(name, names, Arc::new(values))).collect()
+                self.rows(sorts_of(fields))
+                    .into_iter()
+                    .map(|values| Datum::Struct(name, names, Arc::new(values)))
+                    .collect()
             }
             Sort::Enum(_, variants) => {
                 let mut all = vec![];
                 for (k, (name, fields)) in variants.iter().enumerate() {
                     let names = leak_names(fields);
                     all.extend(
-                        self.rows(sorts_of(fields)).into_iter().map(|values| Datum::Variant(k as u32, name, names, Arc::new(values))),
+                        self.rows(sorts_of(fields))
+                            .into_iter()
+                            .map(|values| Datum::Variant(k as u32, name, names, Arc::new(values))),
                     );
                 }
                 all
@@ -432,8 +500,15 @@ impl Enumeration<'_> {
             Sort::Set(element) => {
                 let count = self.count(sort);
                 let elements = if count == 0 { vec![] } else { self.values(element) };
-                let subset =
-                    |mask: u128| Datum::set(elements.iter().enumerate().filter(|(k, _)| mask >> k & 1 == 1).map(|(_, d)| d.clone()));
+                let subset = |mask: u128| {
+                    Datum::set(
+                        elements
+                            .iter()
+                            .enumerate()
+                            .filter(|(k, _)| mask >> k & 1 == 1)
+                            .map(|(_, d)| d.clone()),
+                    )
+                };
                 let mut sets: Vec<Datum> = (0..count).map(subset).collect();
                 sets.sort();
                 sets
@@ -476,11 +551,15 @@ const LONGEST_VEC: usize = 3;
 /// All ways to choose one element of each list.
 pub fn product(lists: impl IntoIterator<Item = Vec<Datum>>) -> Vec<Vec<Datum>> {
     lists.into_iter().fold(vec![vec![]], |prefixes, list| {
-        prefixes.iter().flat_map(|p| list.iter().map(move |d| p.iter().cloned().chain([d.clone()]).collect())).collect()
+        prefixes
+            .iter()
+            .flat_map(|p| list.iter().map(move |d| p.iter().cloned().chain([d.clone()]).collect()))
+            .collect()
     })
 }
 
-/// A name as text that lives as long as the program, as the names of sorts do. Equal names share one text.
+/// A name as text that lives as long as the program, as the names of sorts do. Equal names share
+/// one text.
 pub fn interned(name: &str) -> &'static str {
     use std::sync::Mutex;
     static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
@@ -495,8 +574,8 @@ pub fn interned(name: &str) -> &'static str {
     }
 }
 
-/// The names of fields as a slice that lives as long as the program. Sorts come from types, so there are few of them; equal lists
-/// share one slice.
+/// The names of fields as a slice that lives as long as the program. Sorts come from types, so
+/// there are few of them; equal lists share one slice.
 #[doc(hidden)]
 pub fn leak_names(fields: &[(&'static str, Sort)]) -> &'static [&'static str] {
     use std::sync::Mutex;
@@ -526,9 +605,19 @@ mod tests {
     #[test]
     fn the_count_is_the_length_of_the_enumeration() {
         let pair = Sort::Tuple(vec![Sort::Pid, Sort::Word("i32")]);
-        let variants = vec![("A", vec![]), ("B", vec![("0", Sort::Phase), ("1", Sort::Nat)]), ("C", vec![("0", Sort::Text)])];
-        let sorts =
-            [pair.clone(), set(pair), set(Sort::Pid), set(Sort::Text), Sort::Option(Box::new(Sort::Text)), Sort::Enum("E", variants)];
+        let variants = vec![
+            ("A", vec![]),
+            ("B", vec![("0", Sort::Phase), ("1", Sort::Nat)]),
+            ("C", vec![("0", Sort::Text)]),
+        ];
+        let sorts = [
+            pair.clone(),
+            set(pair),
+            set(Sort::Pid),
+            set(Sort::Text),
+            Sort::Option(Box::new(Sort::Text)),
+            Sort::Enum("E", variants),
+        ];
         for sort in sorts {
             assert_eq!(sort.count(&BOUNDS), sort.enumerate(&BOUNDS).len() as u128, "{sort}");
         }
@@ -539,8 +628,17 @@ mod tests {
     fn a_checked_enumeration_is_complete_or_fails() {
         let pairs = set(Sort::Tuple(vec![Sort::Pid, Sort::Pid]));
         assert_eq!(pairs.try_enumerate(&BOUNDS, 512).map(|all| all.len()), Ok(512));
-        assert_eq!(pairs.try_enumerate(&BOUNDS, 511), Err(EnumerationError::TooMany { count: 512 }));
-        assert_eq!(set(pairs).try_enumerate(&BOUNDS, usize::MAX), Err(EnumerationError::TooMany { count: u128::MAX }));
-        assert_eq!(Sort::Option(Box::new(Sort::Text)).try_enumerate(&BOUNDS, 10), Err(EnumerationError::Unsupported));
+        assert_eq!(
+            pairs.try_enumerate(&BOUNDS, 511),
+            Err(EnumerationError::TooMany { count: 512 })
+        );
+        assert_eq!(
+            set(pairs).try_enumerate(&BOUNDS, usize::MAX),
+            Err(EnumerationError::TooMany { count: u128::MAX })
+        );
+        assert_eq!(
+            Sort::Option(Box::new(Sort::Text)).try_enumerate(&BOUNDS, 10),
+            Err(EnumerationError::Unsupported)
+        );
     }
 }

@@ -13,7 +13,8 @@ pub struct Declarations {
     pub(crate) members: BTreeMap<(String, String), Vec<Member>>,
 }
 
-/// The texts of the helpers that a method or `default` needs, then its own text. There are none if the tools cannot read it.
+/// The texts of the helpers that a method or `default` needs, then its own text. There are none if
+/// the tools cannot read it.
 #[derive(Clone, Debug)]
 pub(crate) enum Member {
     /// They are asked for only if the algorithm may call it.
@@ -22,26 +23,39 @@ pub(crate) enum Member {
 }
 
 impl Declarations {
-    /// Records that the written type of `field` (in an enum: `Variant::field`) mentions a type parameter.
+    /// Records that the written type of `field` (in an enum: `Variant::field`) mentions a type
+    /// parameter.
     pub fn generic_field(&mut self, of: &str, field: &str, written: &str) {
-        self.generic_fields.entry(of.to_string()).or_default().insert(field.to_string(), written.to_string());
+        self.generic_fields
+            .entry(of.to_string())
+            .or_default()
+            .insert(field.to_string(), written.to_string());
     }
 
-    /// Records that a type has an inherent method of this name, or for `*` that it implements `Deref`.
+    /// Records that a type has an inherent method of this name, or for `*` that it implements
+    /// `Deref`.
     pub fn own_operation(&mut self, of: &str, operation: &str) {
         self.own_operations.insert((of.to_string(), operation.to_string()));
     }
 
-    /// Records a method or the `default` of a compiled type. `texts` gives what [`Declarations::read_member`] takes.
+    /// Records a method or the `default` of a compiled type. `texts` gives what
+    /// [`Declarations::read_member`] takes.
     #[doc(hidden)]
     pub fn compiled_member(&mut self, of: &str, name: &str, texts: fn() -> Vec<String>) {
-        self.members.entry((of.to_string(), name.to_string())).or_default().push(Member::Compiled(texts));
+        self.members
+            .entry((of.to_string(), name.to_string()))
+            .or_default()
+            .push(Member::Compiled(texts));
     }
 
-    /// Records a method or the `default` of a type that was read: the texts of the helpers that it needs, then its own.
+    /// Records a method or the `default` of a type that was read: the texts of the helpers that it
+    /// needs, then its own.
     #[doc(hidden)]
     pub fn read_member(&mut self, of: &str, name: &str, texts: Vec<String>) {
-        self.members.entry((of.to_string(), name.to_string())).or_default().push(Member::Read(texts));
+        self.members
+            .entry((of.to_string(), name.to_string()))
+            .or_default()
+            .push(Member::Read(texts));
     }
 
     pub(crate) fn defines(&self, of: &str, operation: &str) -> bool {

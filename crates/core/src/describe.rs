@@ -21,7 +21,8 @@ use std::fmt;
 
 pub use crate::spec::Source;
 
-/// A [`Source`] as plain data: its text, and the texts of all helpers that it needs, each behind those that it calls.
+/// A [`Source`] as plain data: its text, and the texts of all helpers that it needs, each behind
+/// those that it calls.
 #[derive(Clone, Debug, Default)]
 pub struct Passage {
     /// Functions in the form of [`ir::text`].
@@ -32,7 +33,11 @@ pub struct Passage {
 
 impl From<Source> for Passage {
     fn from(source: Source) -> Passage {
-        fn follow(source: &Source, seen: &mut BTreeSet<&'static str>, helpers: &mut Vec<Cow<'static, str>>) {
+        fn follow(
+            source: &Source,
+            seen: &mut BTreeSet<&'static str>,
+            helpers: &mut Vec<Cow<'static, str>>,
+        ) {
             for helper in &source.helpers {
                 let helper = helper();
                 if seen.insert(helper.text) {
@@ -48,13 +53,17 @@ impl From<Source> for Passage {
 }
 
 /// The text of `impl Process`; `#[process]` implements it.
-#[diagnostic::on_unimplemented(message = "the tools cannot read `impl Process for {Self}`", note = "write `#[process]` above it")]
+#[diagnostic::on_unimplemented(
+    message = "the tools cannot read `impl Process for {Self}`",
+    note = "write `#[process]` above it"
+)]
 pub trait ProcessText {
     /// `init`, `coordinator`, `halted`, `faults`, as far as they are written.
     fn source() -> Source;
     /// Generic parameters: name, bounds as written, sort.
     fn generics() -> Vec<(&'static str, &'static str, Sort)>;
-    /// For tools: the whole algorithm, where it was read and not compiled. Then nothing else is asked for its text.
+    /// For tools: the whole algorithm, where it was read and not compiled. Then nothing else is
+    /// asked for its text.
     fn read() -> Option<Algorithm> {
         None
     }
@@ -63,7 +72,8 @@ pub trait ProcessText {
 /// The text of `impl Round<P>`; `#[round]` implements it.
 #[diagnostic::on_unimplemented(
     message = "the tools cannot read `impl Round<{P}> for {Self}`",
-    note = "write `#[round]` above it, and `#[native(\"why\")]` as well if it is outside the subset"
+    note = "write `#[round]` above it, and `#[native(\"why\")]` as well if it is outside the \
+            subset"
 )]
 pub trait RoundText<P> {
     /// `send`, `update` and, if written, `ready`.
@@ -112,11 +122,17 @@ pub struct RoundSource {
 impl RoundSource {
     fn of<P: Process, R: Round<P> + RoundText<P>>() -> RoundSource {
         let name = short_name(std::any::type_name::<R>()).to_string();
-        RoundSource { name, message: R::Message::sort(), source: R::source().into(), doc: R::doc().to_string() }
+        RoundSource {
+            name,
+            message: R::Message::sort(),
+            source: R::source().into(),
+            doc: R::doc().to_string(),
+        }
     }
 }
 
-/// The texts of the methods a problem asks for (`proposal`, `decision`); `#[pure] impl Problem for ..` implements it.
+/// The texts of the methods a problem asks for (`proposal`, `decision`);
+/// `#[pure] impl Problem for ..` implements it.
 #[diagnostic::on_unimplemented(
     message = "the tools cannot read the methods of a problem",
     note = "write `#[pure]` above the `impl` of the problem for `{Self}`"
@@ -126,10 +142,12 @@ pub trait MethodsOf<Problem> {
     fn source() -> Source;
 }
 
-/// Everything the tools need of an algorithm. A missing attribute is an error of rustc at the first use.
+/// Everything the tools need of an algorithm. A missing attribute is an error of rustc at the first
+/// use.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not an algorithm that the tools can read",
-    note = "an algorithm has `#[derive(State)]` on the state, `#[process]`, `#[round]` on each of its rounds, and `#[spec]`"
+    note = "an algorithm has `#[derive(State)]` on the state, `#[process]`, `#[round]` on each of \
+            its rounds, and `#[spec]`"
 )]
 pub trait Described: Process<Rounds: RoundTexts<Self>> + Specified + ProcessText {}
 impl<P: Process<Rounds: RoundTexts<P>> + Specified + ProcessText> Described for P {}
@@ -174,14 +192,29 @@ pub enum DescribeError {
 impl fmt::Display for DescribeError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            DescribeError::Text { of, error } => write!(f, "the IR of {of} does not parse: {error}"),
+            DescribeError::Text { of, error } => {
+                write!(f, "the IR of {of} does not parse: {error}")
+            }
             DescribeError::Missing { of, function } => write!(f, "{of} has no `{function}`"),
             DescribeError::Ambiguous { function, first, second } => {
-                write!(f, "two functions are called `{function}`, {first} and {second}: give one of them another name")
+                write!(
+                    f,
+                    "two functions are called `{function}`, {first} and {second}: give one of \
+                     them another name"
+                )
             }
             DescribeError::Cycle { functions, at } => {
-                let calls: Vec<String> = functions.iter().chain(functions.first()).map(|name| format!("`{name}`")).collect();
-                write!(f, "recursion, {at}: {}; write `#[native(\"why\")]` on one of them, or remove the recursion", calls.join(" calls "))
+                let calls: Vec<String> = functions
+                    .iter()
+                    .chain(functions.first())
+                    .map(|name| format!("`{name}`"))
+                    .collect();
+                write!(
+                    f,
+                    "recursion, {at}: {}; write `#[native(\"why\")]` on one of them, or remove \
+                     the recursion",
+                    calls.join(" calls ")
+                )
             }
             DescribeError::Sort(error) => write!(f, "{error}"),
         }
@@ -215,9 +248,16 @@ pub fn describe<P: Described>() -> Result<Algorithm, DescribeError> {
         problem: spec.problem.map(str::to_string),
         doc: spec.doc.to_string(),
     };
-    let generic = |(name, bounds, sort): (&str, &str, Sort)| (name.to_string(), bounds.to_string(), sort);
+    let generic =
+        |(name, bounds, sort): (&str, &str, Sort)| (name.to_string(), bounds.to_string(), sort);
     let mut declarations = Declarations::default();
-    let types = [P::declare, P::Parameters::declare, P::Request::declare, P::Input::declare, P::Rounds::declare_messages];
+    let types = [
+        P::declare,
+        P::Parameters::declare,
+        P::Request::declare,
+        P::Input::declare,
+        P::Rounds::declare_messages,
+    ];
     types.iter().for_each(|declare| declare(&mut declarations));
     let texts = Texts {
         type_name: P::type_name().to_string(),
@@ -240,7 +280,11 @@ pub fn describe<P: Described>() -> Result<Algorithm, DescribeError> {
 
 /// What is known of `P` without its text: the sorts and the names. Every function is native.
 pub(crate) fn outline<P: Specified>() -> Algorithm {
-    let function = |name: &str| Function { name: name.to_string(), params: vec![], body: Err("its IR is not available".into()) };
+    let function = |name: &str| Function {
+        name: name.to_string(),
+        params: vec![],
+        body: Err("its IR is not available".into()),
+    };
     let round = |(name, message): (&str, Sort)| ir::Round {
         name: name.to_string(),
         message,
@@ -280,8 +324,8 @@ pub(crate) fn outline<P: Specified>() -> Algorithm {
     }
 }
 
-/// What an algorithm says of itself, as its attributes wrote it or as a reader found it. Here its types end: the rest is compiled once,
-/// not for each.
+/// What an algorithm says of itself, as its attributes wrote it or as a reader found it. Here its
+/// types end: the rest is compiled once, not for each.
 #[derive(Clone, Debug)]
 pub struct Texts {
     /// The name of the state type: `LastVoting`.
@@ -338,27 +382,42 @@ pub fn assemble(texts: Texts) -> Result<Algorithm, DescribeError> {
 
 /// As [`assemble`], with what the declarations of the types say beyond their sorts.
 #[doc(hidden)]
-pub fn assemble_declared(texts: Texts, declarations: &Declarations) -> Result<Algorithm, DescribeError> {
+pub fn assemble_declared(
+    texts: Texts,
+    declarations: &Declarations,
+) -> Result<Algorithm, DescribeError> {
     let type_name = texts.type_name;
     let mut reader = TextReader::new(type_name.clone());
     let mut process = reader.read(&texts.process)?;
-    let mut take = |name: &str| process.iter().position(|f| f.name == name).map(|k| process.remove(k));
-    let init = take("init").ok_or(DescribeError::Missing { of: type_name.clone(), function: "init" })?;
+    let mut take =
+        |name: &str| process.iter().position(|f| f.name == name).map(|k| process.remove(k));
+    let init =
+        take("init").ok_or(DescribeError::Missing { of: type_name.clone(), function: "init" })?;
     let (halted, coordinator, faults) = (take("halted"), take("coordinator"), take("faults"));
-    let rounds = texts.rounds.into_iter().map(|r| round(&mut reader, r)).collect::<Result<Vec<_>, _>>()?;
+    let rounds =
+        texts.rounds.into_iter().map(|r| round(&mut reader, r)).collect::<Result<Vec<_>, _>>()?;
     for (k, source) in texts.sources.iter().enumerate() {
         let functions = reader.read(source)?;
-        // The methods of the problems come first. Compiled code would run an overriding function, and the prover would read the problem's.
-        let of_problem = texts.specs.iter().filter(|spec| spec.problem.is_some() && spec.problem.as_ref() == texts.problems.get(k));
-        if let Some(f) = functions.iter().find(|f| of_problem.clone().any(|spec| spec.name == f.name)) {
-            return Err(names::error(f, format!("`{}` overrides a marked function of the problem; delete it", f.name)));
+        // The methods of the problems come first. Compiled code would run an overriding function,
+        // and the prover would read the problem's.
+        let of_problem = texts.specs.iter().filter(|spec| {
+            spec.problem.is_some() && spec.problem.as_ref() == texts.problems.get(k)
+        });
+        if let Some(f) =
+            functions.iter().find(|f| of_problem.clone().any(|spec| spec.name == f.name))
+        {
+            return Err(names::error(
+                f,
+                format!("`{}` overrides a marked function of the problem; delete it", f.name),
+            ));
         }
         reader.add(functions)?;
     }
     let mut specs = vec![];
     for SpecSource { name, kind, speaks, source, problem, doc } in texts.specs {
         let function = reader.read(&source)?.pop();
-        let function = function.ok_or(DescribeError::Missing { of: name.clone(), function: "body" })?;
+        let function =
+            function.ok_or(DescribeError::Missing { of: name.clone(), function: "body" })?;
         specs.push(SpecText { name, kind, speaks, problem, doc, function }.marked());
     }
     let mut algorithm = Algorithm {
@@ -386,8 +445,13 @@ pub fn assemble_declared(texts: Texts, declarations: &Declarations) -> Result<Al
     resolved(algorithm, &offered, declarations)
 }
 
-/// Resolves the names of an algorithm, and infers its sorts. The `offered` functions stay only if they are called.
-fn resolved(mut algorithm: Algorithm, offered: &[String], declarations: &Declarations) -> Result<Algorithm, DescribeError> {
+/// Resolves the names of an algorithm, and infers its sorts. The `offered` functions stay only if
+/// they are called.
+fn resolved(
+    mut algorithm: Algorithm,
+    offered: &[String],
+    declarations: &Declarations,
+) -> Result<Algorithm, DescribeError> {
     let hidden = members::take_hidden(&mut algorithm);
     pool::no_cycles(&algorithm.functions, &pool::by_name)?;
     names::check(&algorithm)?;
@@ -406,7 +470,9 @@ fn resolved(mut algorithm: Algorithm, offered: &[String], declarations: &Declara
 
 fn round(reader: &mut TextReader, round: RoundSource) -> Result<ir::Round, DescribeError> {
     let mut functions = reader.read(&round.source)?;
-    let mut take = |name: &'static str| functions.iter().position(|f| f.name == name).map(|k| functions.remove(k));
+    let mut take = |name: &'static str| {
+        functions.iter().position(|f| f.name == name).map(|k| functions.remove(k))
+    };
     let missing = |function| DescribeError::Missing { of: round.name.clone(), function };
     Ok(ir::Round {
         name: round.name.clone(),

@@ -5,8 +5,9 @@ use crate::process::{Process, Rounds};
 use crate::value::Value;
 use crate::{Phase, Pid, Set};
 
-/// The heard-of sets of one round. Quantifiers, `kernel`, `uniform` and `min_len` range over the processes that are not Byzantine and have
-/// not halted: a halted process hears nothing and no process hears it. `n()` counts all.
+/// The heard-of sets of one round. Quantifiers, `kernel`, `uniform` and `min_len` range over the
+/// processes that are not Byzantine and have not halted: a halted process hears nothing and no
+/// process hears it. `n()` counts all.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct HeardOf<P: Process> {
     data: HeardOfData,
@@ -18,7 +19,8 @@ pub struct HeardOf<P: Process> {
 pub struct HeardOfData {
     /// HO(p), empty for halted processes.
     pub heard: Vec<Set<Pid>>,
-    /// SHO(p): those of HO(p) whose message arrived as it was sent. Equal to `heard` for benign faults.
+    /// SHO(p): those of HO(p) whose message arrived as it was sent. Equal to `heard` for benign
+    /// faults.
     pub safe: Vec<Set<Pid>>,
     /// The coin of each process.
     pub coins: Vec<bool>,
@@ -35,7 +37,8 @@ pub struct HeardOfData {
 }
 
 impl HeardOfData {
-    /// Benign heard-of sets of round `round` when no process has halted and nothing was missed before: a start for tests and tools.
+    /// Benign heard-of sets of round `round` when no process has halted and nothing was missed
+    /// before: a start for tests and tools.
     pub fn benign(heard: Vec<Set<Pid>>, round: usize, parameters: Datum) -> Self {
         let n = heard.len();
         let all: Set<Pid> = Pid::all(n).collect();

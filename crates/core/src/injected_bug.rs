@@ -1,9 +1,10 @@
 //! Bugs to inject: plausible mistakes in a tool, which its tests have to find (`testing/canaries`).
 //!
-//! Where one belongs, the code asks whether it is there: `section.round == self.round || injected(Bug::LateCounts) && ..`. Without the
-//! feature `canaries` of the crate that asks, the answer is a constant, false, and nothing is left of the question. Only a crate outside
-//! the workspace may switch the feature on, for Cargo gives a crate the features that any crate in the build requests; `xtask tidy` checks
-//! that.
+//! Where one belongs, the code asks whether it is there:
+//! `section.round == self.round || injected(Bug::LateCounts) && ..`. Without the feature `canaries`
+//! of the crate that asks, the answer is a constant, false, and nothing is left of the question.
+//! Only a crate outside the workspace may switch the feature on, for Cargo gives a crate the
+//! features that any crate in the build requests; `xtask tidy` checks that.
 
 /// Declares the bugs of a crate: `Bug`, `injected`, and with the feature `canaries` also `inject`.
 ///

@@ -1,10 +1,13 @@
 //! The intermediate representation (IR): an algorithm as data.
 //!
-//! The attributes `#[process]`, `#[round]`, `#[spec]`, `#[problem]` and `#[pure]` write, next to the untouched Rust item, the same
-//! item as text in the form of [`text`]. [`describe`](crate::describe()) parses these texts, infers sorts ([`sorts`]) and returns one
-//! [`Algorithm`]. This is the stable input format. The tools resolve it to a typed program (the hidden module `typed`) and read that.
+//! The attributes `#[process]`, `#[round]`, `#[spec]`, `#[problem]` and `#[pure]` write, next to
+//! the untouched Rust item, the same item as text in the form of [`text`].
+//! [`describe`](crate::describe()) parses these texts, infers sorts ([`sorts`]) and returns one
+//! [`Algorithm`]. This is the stable input format. The tools resolve it to a typed program (the
+//! hidden module `typed`) and read that.
 //!
-//! The IR is plain data: `Eq`, `Hash`, and what [`text::print`] prints parses back to the same tree.
+//! The IR is plain data: `Eq`, `Hash`, and what [`text::print`] prints parses back to the same
+//! tree.
 //!
 //! Worked example. The Rust line
 //!
@@ -41,7 +44,8 @@ pub mod widths;
 pub use crate::datum::{Datum, Sort};
 use std::fmt;
 
-/// Where a construct stands in the user's file. `line` is 1-based, `column` 1-based, both 0 when unknown.
+/// Where a construct stands in the user's file. `line` is 1-based, `column` 1-based, both 0 when
+/// unknown.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Pos {
     /// 1-based line.
@@ -65,7 +69,8 @@ pub struct Expr {
     pub at: Pos,
 }
 
-/// Binary operators; comparison and equality are on values of one sort, arithmetic on numbers of one word.
+/// Binary operators; comparison and equality are on values of one sort, arithmetic on numbers of
+/// one word.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Op {
     /// `+`
@@ -133,7 +138,8 @@ impl Op {
     }
 }
 
-/// The kinds of expression. References, dereferences, `clone` and `as_ref` are already erased: values are values.
+/// The kinds of expression. References, dereferences, `clone` and `as_ref` are already erased:
+/// values are values.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum ExprNode {
     /// A natural number.
@@ -160,7 +166,8 @@ pub enum ExprNode {
     Lambda(Lambda),
     /// `Name { f: e, ..base }`; `Self` stays `Self`.
     Struct(String, Vec<(String, Expr)>, Option<Box<Expr>>),
-    /// An enum value: `Some(e)`, `None`, `Progress::Block`, `Kind::A(e)`; struct-like variants name their fields.
+    /// An enum value: `Some(e)`, `None`, `Progress::Block`, `Kind::A(e)`; struct-like variants name
+    /// their fields.
     Variant(String, Vec<(String, Expr)>),
     /// `(a, b)`.
     Tuple(Vec<Expr>),
@@ -185,7 +192,8 @@ pub struct Lambda {
     pub params: Vec<(Pat, Option<String>)>,
     /// The body.
     pub body: Box<Expr>,
-    /// The sorts of the parameters, filled in by [`sorts`]; empty in freshly parsed text, not printed.
+    /// The sorts of the parameters, filled in by [`sorts`]; empty in freshly parsed text, not
+    /// printed.
     pub sorts: Vec<Sort>,
 }
 
@@ -215,7 +223,8 @@ pub enum Pat {
     Bool(bool),
     /// `(a, b)`.
     Tuple(Vec<Pat>),
-    /// `Some(p)`, `None`, `Kind::A(p)`, with field names for struct-like variants (positional fields are "0", "1", ..).
+    /// `Some(p)`, `None`, `Kind::A(p)`, with field names for struct-like variants (positional
+    /// fields are "0", "1", ..).
     Variant(String, Vec<(String, Pat)>),
     /// `Name { f: p, .. }`.
     Struct(String, Vec<(String, Pat)>),
@@ -228,7 +237,8 @@ pub enum Pat {
 pub struct Function {
     /// Its name.
     pub name: String,
-    /// The names of its parameters; `_` where unnamed. Mutable ones (`p` in `update`) need no mark: the interpreter returns them.
+    /// The names of its parameters; `_` where unnamed. Mutable ones (`p` in `update`) need no mark:
+    /// the interpreter returns them.
     pub params: Vec<String>,
     /// Its body, or the reason why it is outside the subset (`#[native("reason")]`).
     pub body: Result<Expr, String>,
@@ -275,14 +285,17 @@ pub enum SpecKind {
     Safety,
     /// `#[property]`: over one state or over (old, new).
     Property,
-    /// `#[lemma(..)]`: over (old, new), proved of these rounds (empty: of every round) and then known to what is proved of them.
+    /// `#[lemma(..)]`: over (old, new), proved of these rounds (empty: of every round) and then
+    /// known to what is proved of them.
     Lemma {
         /// The rounds it speaks of.
         rounds: Vec<String>,
     },
-    /// `#[invariant(..)]`: a conjunct of the inductive invariant, before the first round of a phase unless it says otherwise.
+    /// `#[invariant(..)]`: a conjunct of the inductive invariant, before the first round of a phase
+    /// unless it says otherwise.
     Invariant(Boundary),
-    /// `#[liveness(..)]`: a communication predicate of the good phase; `rounds` empty: every round; `stage` `None`: every stage.
+    /// `#[liveness(..)]`: a communication predicate of the good phase; `rounds` empty: every round;
+    /// `stage` `None`: every stage.
     Liveness {
         /// The rounds it speaks of.
         rounds: Vec<String>,
@@ -302,8 +315,8 @@ pub enum SpecKind {
     Helper,
 }
 
-/// The stage of `#[liveness(eventually_always)]`. Stages count from 1, so this one stands for the phases between good ones: from some phase
-/// on, the predicate holds in these, too.
+/// The stage of `#[liveness(eventually_always)]`. Stages count from 1, so this one stands for the
+/// phases between good ones: from some phase on, the predicate holds in these, too.
 pub const EVENTUALLY_ALWAYS: usize = 0;
 
 impl SpecKind {
@@ -312,10 +325,12 @@ impl SpecKind {
         matches!(self, SpecKind::Liveness { stage: Some(EVENTUALLY_ALWAYS), .. })
     }
 
-    /// Whether it is a `#[liveness]` predicate of `round` in a good phase of `stage`; with [`EVENTUALLY_ALWAYS`], in a phase between them.
+    /// Whether it is a `#[liveness]` predicate of `round` in a good phase of `stage`; with
+    /// [`EVENTUALLY_ALWAYS`], in a phase between them.
     pub fn constrains(&self, stage: usize, round: &str) -> bool {
         let SpecKind::Liveness { rounds, stage: own } = self else { return false };
-        let in_stage = own.map_or(stage != EVENTUALLY_ALWAYS, |own| own == stage || own == EVENTUALLY_ALWAYS);
+        let in_stage =
+            own.map_or(stage != EVENTUALLY_ALWAYS, |own| own == stage || own == EVENTUALLY_ALWAYS);
         in_stage && (rounds.is_empty() || rounds.iter().any(|name| name == round))
     }
 }
@@ -386,7 +401,8 @@ pub struct Algorithm {
     pub request: Sort,
     /// The sort of the input.
     pub input: Sort,
-    /// Whether a process that has halted passes on its outputs: [`Process::TRANSFERABLE`](crate::Process::TRANSFERABLE).
+    /// Whether a process that has halted passes on its outputs:
+    /// [`Process::TRANSFERABLE`](crate::Process::TRANSFERABLE).
     pub transferable: bool,
     /// `init(input, ctx)`.
     pub init: Function,
@@ -398,7 +414,8 @@ pub struct Algorithm {
     pub faults: Option<Function>,
     /// The rounds of a phase.
     pub rounds: Vec<Round>,
-    /// Methods of the state named in the text (`proposal`, `decision`), and `#[pure]` helpers, by name.
+    /// Methods of the state named in the text (`proposal`, `decision`), and `#[pure]` helpers, by
+    /// name.
     pub functions: Vec<Function>,
     /// The specification.
     pub specs: Vec<SpecText>,
@@ -415,14 +432,23 @@ impl Algorithm {
     pub fn spec(&self, name: &str) -> Option<&SpecText> {
         self.specs.iter().find(|s| s.name == name)
     }
-    /// Whether every phase is good from some phase on: it has `#[liveness]` predicates, and all are `eventually_always`.
+    /// Whether every phase is good from some phase on: it has `#[liveness]` predicates, and all are
+    /// `eventually_always`.
     pub fn has_consecutive_good_phases(&self) -> bool {
-        let mut predicates = self.specs.iter().filter(|spec| matches!(spec.kind, SpecKind::Liveness { .. })).peekable();
+        let mut predicates = self
+            .specs
+            .iter()
+            .filter(|spec| matches!(spec.kind, SpecKind::Liveness { .. }))
+            .peekable();
         predicates.peek().is_some() && predicates.all(|spec| spec.kind.is_eventually_always())
     }
     /// Whether it uses `heardof::signatures`.
     pub fn has_signatures(&self) -> bool {
-        self.rounds.iter().map(|round| &round.message).chain([&self.state]).any(Sort::has_signatures)
+        self.rounds
+            .iter()
+            .map(|round| &round.message)
+            .chain([&self.state])
+            .any(Sort::has_signatures)
     }
     /// Every function of the text: process, rounds, helpers, specification.
     pub fn all_functions(&self) -> impl Iterator<Item = &Function> {
@@ -430,7 +456,9 @@ impl Algorithm {
             .chain(&self.halted)
             .chain(&self.coordinator)
             .chain(&self.faults)
-            .chain(self.rounds.iter().flat_map(|r| [&r.send, &r.update].into_iter().chain(&r.ready)))
+            .chain(
+                self.rounds.iter().flat_map(|r| [&r.send, &r.update].into_iter().chain(&r.ready)),
+            )
             .chain(&self.functions)
             .chain(self.specs.iter().map(|s| &s.function))
     }
@@ -440,7 +468,11 @@ impl Algorithm {
             .chain(&mut self.halted)
             .chain(&mut self.coordinator)
             .chain(&mut self.faults)
-            .chain(self.rounds.iter_mut().flat_map(|r| [&mut r.send, &mut r.update].into_iter().chain(&mut r.ready)))
+            .chain(
+                self.rounds
+                    .iter_mut()
+                    .flat_map(|r| [&mut r.send, &mut r.update].into_iter().chain(&mut r.ready)),
+            )
             .chain(&mut self.functions)
             .chain(self.specs.iter_mut().map(|s| &mut s.function))
     }

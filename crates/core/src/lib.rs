@@ -1,17 +1,20 @@
 //! The Heard-Of model (CBS09), executable.
 //!
-//! Processes run in lock-step through communication-closed rounds: `send`, then `update` on what was heard. An adversary chooses which
-//! processes each process hears. This crate is the semantics and nothing else: no third-party dependency, no clock, no thread, no socket.
+//! Processes run in lock-step through communication-closed rounds: `send`, then `update` on what
+//! was heard. An adversary chooses which processes each process hears. This crate is the semantics
+//! and nothing else: no third-party dependency, no clock, no thread, no socket.
 //!
 //! The crate has two layers. The model is what an algorithm and a running node use:
 //!
-//! * [`process`]: the traits an algorithm implements; [`mailbox`], [`context`]: what its functions see
+//! * [`process`]: the traits an algorithm implements; [`mailbox`], [`context`]: what its functions
+//!   see
 //! * [`system`], [`heard_of`]: what its specification sees
 //! * [`value`], [`datum`]: typed and untyped values; [`lockstep`]: execution
 //!
 //! The tools' representation is built on the model, which does not use it:
 //!
-//! * [`spec`], [`describe`](mod@describe): how the attributes register an algorithm; [`ir`]: the algorithm as data
+//! * [`spec`], [`describe`](mod@describe): how the attributes register an algorithm; [`ir`]: the
+//!   algorithm as data
 //! * [`program`]: the evaluator; [`machine`]: one interface to compiled code and to the evaluator
 //! * [`trace`]: recordings and their replay
 //!
@@ -58,7 +61,9 @@ pub use machine::{Interpreted, Machine, Native};
 pub use mailbox::{Mailbox, Outbox, Pool, broadcast, broadcast_some, each, silent, to, to_all};
 pub use map::{Map, MapEntry};
 pub use pid::{MAX_PROCESSES, Phase, Pid};
-pub use process::{Faults, PooledVisitor, Process, Progress, Round, RoundVisitor, Rounds, State, Then};
+pub use process::{
+    Faults, PooledVisitor, Process, Progress, Round, RoundVisitor, Rounds, State, Then,
+};
 pub use program::{Program, TextProcess};
 pub use set::Set;
 pub use system::System;

@@ -1,11 +1,13 @@
 //! Lock-step execution: one round of all processes, under a given choice of the adversary.
 //!
-//! [`step`] is the semantics of the model in one function: every process that has not halted sends, hears the processes that the [`Choice`]
-//! selects, and updates; nothing else happens. It is pure. [`observe`] is the same step and also returns what every process heard, as
-//! digests: what recordings are made of. Their replay ([`crate::trace`]) takes the same step on untyped values, and is tested against this
-//! one.
+//! [`step`] is the semantics of the model in one function: every process that has not halted sends,
+//! hears the processes that the [`Choice`] selects, and updates; nothing else happens. It is pure.
+//! [`observe`] is the same step and also returns what every process heard, as digests: what
+//! recordings are made of. Their replay ([`crate::trace`]) takes the same step on untyped values,
+//! and is tested against this one.
 //!
-//! Worked example: three processes with inputs 0, 1, 1; p0 hears all three, the others hear nothing.
+//! Worked example: three processes with inputs 0, 1, 1; p0 hears all three, the others hear
+//! nothing.
 //!
 //! ```text
 //! let start = System::start(inputs.map(|x| OneThirdRule { x, decision: None }), ());
@@ -27,8 +29,9 @@ pub struct Choice<P: Process> {
     pub coins: Vec<bool>,
     /// What the application asks of each process.
     pub requests: Vec<Option<P::Request>>,
-    /// The processes that take the round. In the model that is every process; a recording ends where its process crashed, and from then on
-    /// the process is left out here: it stays as it is, and what it sends from there may still be heard.
+    /// The processes that take the round. In the model that is every process; a recording ends
+    /// where its process crashed, and from then on the process is left out here: it stays as it is,
+    /// and what it sends from there may still be heard.
     pub acting: Set<Pid>,
 }
 
@@ -36,7 +39,12 @@ impl<P: Process> Choice<P> {
     /// These heard-of sets, all coins false, no request, every process acts.
     pub fn new(heard: Vec<Set<Pid>>) -> Self {
         let n = heard.len();
-        Choice { heard, coins: vec![false; n], requests: vec![None; n], acting: Pid::all(n).collect() }
+        Choice {
+            heard,
+            coins: vec![false; n],
+            requests: vec![None; n],
+            acting: Pid::all(n).collect(),
+        }
     }
     /// The same with these coins.
     pub fn with_coins(mut self, coins: Vec<bool>) -> Self {
@@ -80,7 +88,8 @@ pub fn step_seeded<P: Process>(system: &System<P>, choice: &Choice<P>, seeds: &[
     run(system, choice, seeds, None)
 }
 
-/// The system one round later, and what every process heard. A process that does not act, or has halted, observes nothing.
+/// The system one round later, and what every process heard. A process that does not act, or has
+/// halted, observes nothing.
 ///
 /// # Panics
 /// As [`step`].
@@ -91,20 +100,40 @@ pub fn observe<P: Process>(system: &System<P>, choice: &Choice<P>) -> (System<P>
 }
 
 /// What `p` knows of its surroundings in the round to come.
-pub fn context<P: Process>(system: &System<P>, choice: &Choice<P>, p: Pid) -> Context<P::Parameters, P::Request> {
+pub fn context<P: Process>(
+    system: &System<P>,
+    choice: &Choice<P>,
+    p: Pid,
+) -> Context<P::Parameters, P::Request> {
     let k = p.index();
-    Context::new(p, system.n(), system.round(), system.phase(), system.coordinator(), system.parameters().clone())
-        .with_faults(P::faults(system.parameters()))
-        .with_coin(choice.coins[k])
-        .with_request(choice.requests[k].clone())
+    Context::new(
+        p,
+        system.n(),
+        system.round(),
+        system.phase(),
+        system.coordinator(),
+        system.parameters().clone(),
+    )
+    .with_faults(P::faults(system.parameters()))
+    .with_coin(choice.coins[k])
+    .with_request(choice.requests[k].clone())
 }
 
-fn run<P: Process>(system: &System<P>, choice: &Choice<P>, seeds: &[u8], observed: Option<&mut [Observed]>) -> System<P> {
+fn run<P: Process>(
+    system: &System<P>,
+    choice: &Choice<P>,
+    seeds: &[u8],
+    observed: Option<&mut [Observed]>,
+) -> System<P> {
     let n = system.n();
     assert_eq!(choice.heard.len(), n, "expected a heard-of set for each process");
     assert_eq!(choice.coins.len(), n, "expected a coin for each process");
     assert_eq!(choice.requests.len(), n, "expected a request or `None` for each process");
-    P::Rounds::visit(system.round() % P::Rounds::len(), &mut Default::default(), Step { system, choice, seeds, observed })
+    P::Rounds::visit(
+        system.round() % P::Rounds::len(),
+        &mut Default::default(),
+        Step { system, choice, seeds, observed },
+    )
 }
 
 struct Step<'a, P: Process> {
@@ -121,10 +150,17 @@ impl<P: Process> RoundVisitor<P> for Step<'_, P> {
         let (system, choice) = (self.system, self.choice);
         let active: Set<Pid> = system.set(|p| !system[p].halted());
         let tape = |p: Pid| self.seeds.get(p.index()).copied().map(Tape::seeded);
-        let contexts: Vec<_> = Pid::all(system.n()).map(|p| context(system, choice, p).with_choices(tape(p))).collect();
-        // Only messages that are heard are computed: a process whose recording ends in a panic of `send` must not panic here.
-        let speaks = |q: Pid| active.contains(&q) && choice.acting.any(|p| choice.heard[p.index()].contains(&q));
-        let send = |q: Pid| if speaks(q) { R::send(&system[q], &contexts[q.index()]) } else { Outbox::Silent };
+        let contexts: Vec<_> = Pid::all(system.n())
+            .map(|p| context(system, choice, p).with_choices(tape(p)))
+            .collect();
+        // Only messages that are heard are computed: a process whose recording ends in a panic of
+        // `send` must not panic here.
+        let speaks = |q: Pid| {
+            active.contains(&q) && choice.acting.any(|p| choice.heard[p.index()].contains(&q))
+        };
+        let send = |q: Pid| {
+            if speaks(q) { R::send(&system[q], &contexts[q.index()]) } else { Outbox::Silent }
+        };
         let outboxes: Vec<Outbox<R::Message>> = Pid::all(system.n()).map(send).collect();
 
         let mut states = system.states().to_vec();
@@ -137,10 +173,17 @@ impl<P: Process> RoundVisitor<P> for Step<'_, P> {
             kernel = kernel.intersection(&heard);
             if let Some(observed) = self.observed.as_deref_mut() {
                 let messages = mailbox.iter().map(|(q, m)| (q, digest(m))).collect();
-                observed[p.index()] = Observed { messages, drew_coin: contexts[p.index()].drew_coin() };
+                observed[p.index()] =
+                    Observed { messages, drew_coin: contexts[p.index()].drew_coin() };
             }
         }
-        System::at(states, system.first_states().to_vec(), system.round() + 1, system.parameters().clone(), kernel)
+        System::at(
+            states,
+            system.first_states().to_vec(),
+            system.round() + 1,
+            system.parameters().clone(),
+            kernel,
+        )
     }
 }
 

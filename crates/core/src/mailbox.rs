@@ -1,4 +1,5 @@
-//! The messages that a process received in a round, and the queries that an algorithm may run on them.
+//! The messages that a process received in a round, and the queries that an algorithm may run on
+//! them.
 
 use crate::value::JoinSemilattice;
 use crate::{Map, Pid, Set};
@@ -6,11 +7,13 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-/// A script for the nondeterministic choices of a step: the n-th choice takes the n-th entry, or 0 beyond the end.
+/// A script for the nondeterministic choices of a step: the n-th choice takes the n-th entry, or 0
+/// beyond the end.
 ///
-/// `pick`, `max_by_key` and `merge` promise *some* qualifying message. Natively ties go to the smallest process id; the checker,
-/// which must not know more than the prover, attaches a tape and walks through all of them with [`Tape::next_script`]. The
-/// same tape decides [`Context::choose_from`](crate::Context::choose_from).
+/// `pick`, `max_by_key` and `merge` promise *some* qualifying message. Natively ties go to the
+/// smallest process id; the checker, which must not know more than the prover, attaches a tape and
+/// walks through all of them with [`Tape::next_script`]. The same tape decides
+/// [`Context::choose_from`](crate::Context::choose_from).
 #[derive(Debug, Default)]
 pub struct Tape {
     script: Vec<usize>,
@@ -23,7 +26,8 @@ pub struct Tape {
     unread: OnceLock<Unread>,
 }
 
-/// The arguments that a run of `update` has certainly not read, so that other values of them give the same run. **No stable API.**
+/// The arguments that a run of `update` has certainly not read, so that other values of them give
+/// the same run. **No stable API.**
 #[doc(hidden)]
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 #[non_exhaustive]
@@ -39,24 +43,27 @@ impl Tape {
     pub fn new(script: Vec<usize>) -> Arc<Tape> {
         Arc::new(Tape { script, ..Tape::default() })
     }
-    /// A tape for a `script` that a user has written: where an entry is too large, it takes the last possibility. Compare with
-    /// [`Tape::script`] afterwards.
+    /// A tape for a `script` that a user has written: where an entry is too large, it takes the
+    /// last possibility. Compare with [`Tape::script`] afterwards.
     pub fn clamped(script: Vec<usize>) -> Arc<Tape> {
         Arc::new(Tape { script, is_clamped: true, ..Tape::default() })
     }
-    /// A tape that resolves ties and choices as a node does in a round with this seed. A recording does not contain the seed: a replay
-    /// tries each until it gets the recorded state.
+    /// A tape that resolves ties and choices as a node does in a round with this seed. A recording
+    /// does not contain the seed: a replay tries each until it gets the recorded state.
     pub fn seeded(seed: u8) -> Arc<Tape> {
         Arc::new(Tape { seed: Some(seed), ..Tape::default() })
     }
     /// Chooses one of `len` elements: by the script, or what `drawn` makes of the seed.
     pub(crate) fn choose_element(&self, len: usize, drawn: impl FnOnce(u8) -> usize) -> usize {
-        let seeded = self.seed.map(drawn).inspect(|choice| self.taken.lock().unwrap_or_else(PoisonError::into_inner).push((*choice, len)));
+        let seeded = self.seed.map(drawn).inspect(|choice| {
+            self.taken.lock().unwrap_or_else(PoisonError::into_inner).push((*choice, len))
+        });
         let choice = seeded.unwrap_or_else(|| self.choose(len));
         self.elements.lock().unwrap_or_else(PoisonError::into_inner).push((choice, len));
         choice
     }
-    /// For each call of `choose_from` on several elements so far: the position of the result in the set, and the size of the set.
+    /// For each call of `choose_from` on several elements so far: the position of the result in the
+    /// set, and the size of the set.
     pub fn chosen_elements(&self) -> Vec<(usize, usize)> {
         self.elements.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
@@ -69,7 +76,8 @@ impl Tape {
         taken.push((choice, arity));
         choice
     }
-    /// What the run with this tape has not read. Only the evaluator reports it; compiled code may have read everything.
+    /// What the run with this tape has not read. Only the evaluator reports it; compiled code may
+    /// have read everything.
     #[doc(hidden)]
     pub fn unread(&self) -> Unread {
         self.unread.get().copied().unwrap_or_default()
@@ -79,7 +87,12 @@ impl Tape {
     }
     /// What was chosen so far.
     pub fn script(&self) -> Vec<usize> {
-        self.taken.lock().unwrap_or_else(PoisonError::into_inner).iter().map(|(choice, _)| *choice).collect()
+        self.taken
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .iter()
+            .map(|(choice, _)| *choice)
+            .collect()
     }
     /// The script of the next run in lexicographic order, `None` after the last.
     pub fn next_script(&self) -> Option<Vec<usize>> {
@@ -91,8 +104,9 @@ impl Tape {
     }
 }
 
-/// A mailbox: the finite partial function from senders to messages that a process heard in a round. This is the one place where the
-/// adversary enters. Kept in the order of process ids, so that a run on a network and its replay see the same mailbox.
+/// A mailbox: the finite partial function from senders to messages that a process heard in a round.
+/// This is the one place where the adversary enters. Kept in the order of process ids, so that a
+/// run on a network and its replay see the same mailbox.
 #[derive(Clone, Debug)]
 pub struct Mailbox<M> {
     messages: Vec<(Pid, M)>,
@@ -129,8 +143,8 @@ impl<M> Mailbox<M> {
 
 /// For tools: how mailboxes are filled.
 impl<M> Mailbox<M> {
-    /// Adds a message; false, and no change, if this sender was heard already. O(log n), and at most n messages are moved in memory:
-    /// few if they come nearly in the order of process ids.
+    /// Adds a message; false, and no change, if this sender was heard already. O(log n), and at
+    /// most n messages are moved in memory: few if they come nearly in the order of process ids.
     #[inline]
     pub fn deliver(&mut self, from: Pid, message: M) -> bool {
         if self.messages.last().is_none_or(|(last, _)| *last < from) {
@@ -141,10 +155,15 @@ impl<M> Mailbox<M> {
     }
     #[inline(never)]
     fn insert(&mut self, from: Pid, message: M) -> bool {
-        // The process's own message arrives first, and the others often in id order: then the position is near the end.
+        // The process's own message arrives first, and the others often in id order: then the
+        // position is near the end.
         let (heard, near) = (self.messages.len(), 4);
         let later = self.messages.iter().rev().take(near).take_while(|(q, _)| *q > from).count();
-        let place = if later < near { heard - later } else { self.messages.partition_point(|(q, _)| *q <= from) };
+        let place = if later < near {
+            heard - later
+        } else {
+            self.messages.partition_point(|(q, _)| *q <= from)
+        };
         let is_new = place == 0 || self.messages[place - 1].0 != from;
         if is_new && later == 1 {
             // The same as below without a call.
@@ -197,7 +216,8 @@ impl<M> IntoIterator for Mailbox<M> {
 
 impl<'a, M> IntoIterator for &'a Mailbox<M> {
     type Item = (Pid, &'a M);
-    type IntoIter = std::iter::Map<std::slice::Iter<'a, (Pid, M)>, fn(&'a (Pid, M)) -> (Pid, &'a M)>;
+    type IntoIter =
+        std::iter::Map<std::slice::Iter<'a, (Pid, M)>, fn(&'a (Pid, M)) -> (Pid, &'a M)>;
     fn into_iter(self) -> Self::IntoIter {
         self.messages.iter().map(|(q, m)| (*q, m))
     }
@@ -209,7 +229,8 @@ pub struct Pool<M> {
     spare: Vec<Vec<(Pid, M)>>,
 }
 
-/// The number of messages that a pool retains memory for, if its mailboxes have the same size. The rest is freed.
+/// The number of messages that a pool retains memory for, if its mailboxes have the same size. The
+/// rest is freed.
 pub const POOLED_MESSAGES: usize = 1 << 16;
 
 impl<M> Default for Pool<M> {
@@ -258,7 +279,10 @@ impl<M: Clone + Eq> Mailbox<M> {
     }
     /// The message of `q`, if heard.
     pub fn from(&self, q: Pid) -> Option<&M> {
-        self.messages.binary_search_by_key(&q, |(q, _)| *q).ok().map(|place| &self.messages[place].1)
+        self.messages
+            .binary_search_by_key(&q, |(q, _)| *q)
+            .ok()
+            .map(|place| &self.messages[place].1)
     }
     /// How many messages satisfy `test`.
     pub fn count(&self, test: impl Fn(&M) -> bool) -> usize {
@@ -328,13 +352,15 @@ impl<M: Clone + Eq> Mailbox<M> {
     pub fn join<L: JoinSemilattice>(&self, f: impl Fn(&M) -> L) -> Option<L> {
         self.values().map(f).reduce(|a, b| a.join(&b))
     }
-    /// The union of maps; where several define a key, one of their values; natively that of the smallest process id.
+    /// The union of maps; where several define a key, one of their values; natively that of the
+    /// smallest process id.
     pub fn merge<K: Ord + Clone, V: Clone + Eq>(&self, f: impl Fn(&M) -> Map<K, V>) -> Map<K, V> {
         let mut candidates: BTreeMap<K, Vec<V>> = BTreeMap::new();
         for m in self.values() {
             for (k, v) in f(m).iter() {
                 let values = candidates.entry(k.clone()).or_default();
-                // Without a tape the first one is taken: the others need not be told apart, which would cost the square of n.
+                // Without a tape the first one is taken: the others need not be told apart, which
+                // would cost the square of n.
                 if values.is_empty() || self.ties.is_some() && !values.contains(v) {
                     values.push(v.clone());
                 }
@@ -373,13 +399,15 @@ impl<M: Clone + Eq> Mailbox<M> {
 }
 
 impl Mailbox<usize> {
-    /// The mean, rounded down, of `count` numbers: those of the ranks `first`, `first + step`, .., from 0. `None` if a rank is missing or
-    /// `count` is 0.
+    /// The mean, rounded down, of `count` numbers: those of the ranks `first`, `first + step`, ..,
+    /// from 0. `None` if a rank is missing or `count` is 0.
     pub fn mean_ranked(&self, first: usize, step: usize, count: usize) -> Option<usize> {
         let mut sorted: Vec<usize> = self.values().copied().collect();
         sorted.sort_unstable();
         // A faulty process may send the largest number, so the sum needs a wider type.
-        let sum = (0..count).map(|k| sorted.get(first + k * step).map(|m| *m as u128)).sum::<Option<u128>>()?;
+        let sum = (0..count)
+            .map(|k| sorted.get(first + k * step).map(|m| *m as u128))
+            .sum::<Option<u128>>()?;
         sum.checked_div(count as u128).map(|mean| mean as usize)
     }
 }
@@ -413,7 +441,9 @@ impl<M: Clone> Outbox<M> {
             Outbox::Silent => Outbox::Silent,
             Outbox::Broadcast(m) => Outbox::Broadcast(f(m)),
             Outbox::To(p, m) => Outbox::To(*p, f(m)),
-            Outbox::Each(messages) => Outbox::Each(messages.iter().map(|(q, m)| (*q, f(m))).collect()),
+            Outbox::Each(messages) => {
+                Outbox::Each(messages.iter().map(|(q, m)| (*q, f(m))).collect())
+            }
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Reading values from text, as people type them on a command line: `7`, `true`, `p2`, `None`, `Some(3)`, `(1, false)`.
+//! Reading values from text, as people type them on a command line: `7`, `true`, `p2`, `None`,
+//! `Some(3)`, `(1, false)`.
 
 use crate::datum::{Datum, Sort, leak_names};
 use crate::{MAX_PROCESSES, Phase, Pid};
@@ -25,7 +26,8 @@ impl fmt::Display for ParseError {
 impl std::error::Error for ParseError {}
 
 impl Datum {
-    /// Reads a value of `sort`, as `Display` prints it; process ids also as plain numbers, strings also without quotes.
+    /// Reads a value of `sort`, as `Display` prints it; process ids also as plain numbers, strings
+    /// also without quotes.
     pub fn parse(text: &str, sort: &Sort) -> Result<Datum, ParseError> {
         if *sort == Sort::Text && !text.starts_with('"') {
             return Ok(Datum::Text(text.into()));
@@ -50,7 +52,11 @@ impl<'a> Parser<'a> {
         self.at += self.rest().len() - self.rest().trim_start().len();
     }
     fn fail<T>(&self, expected: impl Into<String>) -> Result<T, ParseError> {
-        Err(ParseError { at: self.at, expected: expected.into(), found: self.rest().chars().take(20).collect() })
+        Err(ParseError {
+            at: self.at,
+            expected: expected.into(),
+            found: self.rest().chars().take(20).collect(),
+        })
     }
     fn eat(&mut self, token: &str) -> bool {
         self.space();
@@ -65,7 +71,10 @@ impl<'a> Parser<'a> {
     }
     fn word(&mut self) -> &'a str {
         self.space();
-        let len = self.rest().find(|c: char| !(c.is_alphanumeric() || c == '_' || c == '-')).unwrap_or(self.rest().len());
+        let len = self
+            .rest()
+            .find(|c: char| !(c.is_alphanumeric() || c == '_' || c == '-'))
+            .unwrap_or(self.rest().len());
         let word = &self.rest()[..len];
         self.at += len;
         word
@@ -97,11 +106,19 @@ impl<'a> Parser<'a> {
         Ok(())
     }
 
-    fn fields(&mut self, open: &str, close: &str, named: bool, fields: &[(&'static str, Sort)]) -> Result<Arc<Vec<Datum>>, ParseError> {
+    fn fields(
+        &mut self,
+        open: &str,
+        close: &str,
+        named: bool,
+        fields: &[(&'static str, Sort)],
+    ) -> Result<Arc<Vec<Datum>>, ParseError> {
         let mut values = vec![];
         if !fields.is_empty() {
             self.list(open, close, |parser, k| {
-                let Some((name, sort)) = fields.get(k) else { return parser.fail(format!("`{close}`")) };
+                let Some((name, sort)) = fields.get(k) else {
+                    return parser.fail(format!("`{close}`"));
+                };
                 if named {
                     parser.expect(crate::datum::shown_field(name))?;
                     parser.expect(":")?;
@@ -110,7 +127,11 @@ impl<'a> Parser<'a> {
                 Ok(())
             })?;
         }
-        if values.len() == fields.len() { Ok(Arc::new(values)) } else { self.fail(format!("{} values", fields.len())) }
+        if values.len() == fields.len() {
+            Ok(Arc::new(values))
+        } else {
+            self.fail(format!("{} values", fields.len()))
+        }
     }
 
     /// `[a, b]`; `len` is the length of an array.
@@ -155,7 +176,8 @@ impl<'a> Parser<'a> {
                 Datum::Phase(Phase::new(self.read("a phase number")?))
             }
             Sort::Tuple(sorts) => {
-                let fields: Vec<(&'static str, Sort)> = sorts.iter().map(|s| ("", s.clone())).collect();
+                let fields: Vec<(&'static str, Sort)> =
+                    sorts.iter().map(|s| ("", s.clone())).collect();
                 Datum::Tuple(self.fields("(", ")", false, &fields)?)
             }
             Sort::Option(sort) => {
@@ -179,12 +201,21 @@ impl<'a> Parser<'a> {
                 let word = self.word();
                 let Some(k) = variants.iter().position(|(name, _)| *name == word) else {
                     let names: Vec<&str> = variants.iter().map(|(name, _)| *name).collect();
-                    return Err(ParseError { at, expected: format!("one of {}", names.join(", ")), found: word.into() });
+                    return Err(ParseError {
+                        at,
+                        expected: format!("one of {}", names.join(", ")),
+                        found: word.into(),
+                    });
                 };
                 let (name, fields) = &variants[k];
                 let named = !matches!(fields.first(), Some(("0", _)));
                 let (open, close) = if named { ("{", "}") } else { ("(", ")") };
-                Datum::Variant(k as u32, name, leak_names(fields), self.fields(open, close, named, fields)?)
+                Datum::Variant(
+                    k as u32,
+                    name,
+                    leak_names(fields),
+                    self.fields(open, close, named, fields)?,
+                )
             }
             Sort::Set(sort) => {
                 let mut items = vec![];
@@ -238,13 +269,25 @@ impl<'a> Parser<'a> {
                     Some((_, 'r')) => out.push('\r'),
                     Some((_, '0')) => out.push('\0'),
                     Some((_, 'u')) => {
-                        let digits: String = chars.by_ref().map(|(_, c)| c).take_while(|c| *c != '}').take(8).collect();
-                        let code = digits.strip_prefix('{').and_then(|digits| u32::from_str_radix(digits, 16).ok());
-                        let Some(c) = code.and_then(char::from_u32) else { return self.fail("a character such as \\u{7f}") };
+                        let digits: String = chars
+                            .by_ref()
+                            .map(|(_, c)| c)
+                            .take_while(|c| *c != '}')
+                            .take(8)
+                            .collect();
+                        let code = digits
+                            .strip_prefix('{')
+                            .and_then(|digits| u32::from_str_radix(digits, 16).ok());
+                        let Some(c) = code.and_then(char::from_u32) else {
+                            return self.fail("a character such as \\u{7f}");
+                        };
                         out.push(c);
                     }
                     Some((_, c @ ('"' | '\\' | '\''))) => out.push(c),
-                    _ => return self.fail("a known escape: \\n, \\r, \\t, \\0, \\u{..}, \\\", \\\\"),
+                    _ => {
+                        return self
+                            .fail("a known escape: \\n, \\r, \\t, \\0, \\u{..}, \\\", \\\\");
+                    }
                 },
                 c => out.push(c),
             }
@@ -266,10 +309,28 @@ mod tests {
 
     #[test]
     fn what_is_displayed_parses_back() {
-        let leader = Sort::Struct("Leader", vec![("first", Sort::Pid), ("at", Sort::Option(Box::new(Sort::Phase)))]);
-        let kind = Sort::Enum("Kind", vec![("A", vec![]), ("B", vec![("0", Sort::Bool)]), ("C", vec![("x", Sort::Unit)])]);
-        let (bare, pair) = (Sort::Struct("Bare", vec![]), Sort::Struct("Pair", vec![("0", Sort::Bool), ("1", Sort::Pid)]));
-        let sorts = [Sort::Bool, Sort::Nat, Sort::Word("i64"), leader, bare, pair, kind.clone(), Sort::Tuple(vec![Sort::Pid, kind])];
+        let leader = Sort::Struct(
+            "Leader",
+            vec![("first", Sort::Pid), ("at", Sort::Option(Box::new(Sort::Phase)))],
+        );
+        let kind = Sort::Enum(
+            "Kind",
+            vec![("A", vec![]), ("B", vec![("0", Sort::Bool)]), ("C", vec![("x", Sort::Unit)])],
+        );
+        let (bare, pair) = (
+            Sort::Struct("Bare", vec![]),
+            Sort::Struct("Pair", vec![("0", Sort::Bool), ("1", Sort::Pid)]),
+        );
+        let sorts = [
+            Sort::Bool,
+            Sort::Nat,
+            Sort::Word("i64"),
+            leader,
+            bare,
+            pair,
+            kind.clone(),
+            Sort::Tuple(vec![Sort::Pid, kind]),
+        ];
         let bounds = Bounds { n: 3, values: 2, phases: 2, nat: 3 };
         for sort in &sorts {
             let values = sort.enumerate(&bounds);
@@ -287,11 +348,15 @@ mod tests {
 
     #[test]
     fn a_word_is_enumerated_from_zero_and_a_signed_one_around_it() {
-        for (word, values, least, most, count) in
-            [("u64", 3, "0", "2", 3), ("u8", 300, "0", "255", 256), ("i32", 2, "-1", "0", 2), ("i64", 5, "-2", "2", 5)]
-        {
+        for (word, values, least, most, count) in [
+            ("u64", 3, "0", "2", 3),
+            ("u8", 300, "0", "255", 256),
+            ("i32", 2, "-1", "0", 2),
+            ("i64", 5, "-2", "2", 5),
+        ] {
             let found = Sort::Word(word).enumerate(&Bounds { n: 1, values, phases: 1, nat: 1 });
-            let ends = [found.first(), found.last()].map(|d| d.map(Datum::to_string).unwrap_or_default());
+            let ends =
+                [found.first(), found.last()].map(|d| d.map(Datum::to_string).unwrap_or_default());
             assert_eq!((ends, found.len()), ([least, most].map(String::from), count), "{word}");
         }
     }
@@ -302,25 +367,40 @@ mod tests {
             ("u8", ["0", "255"], ["-1", "256"]),
             ("u64", ["0", "18446744073709551615"], ["-1", "18446744073709551616"]),
             ("i32", ["-2147483648", "2147483647"], ["-2147483649", "2147483648"]),
-            ("i64", ["-9223372036854775808", "9223372036854775807"], ["-9223372036854775809", "9223372036854775808"]),
+            (
+                "i64",
+                ["-9223372036854775808", "9223372036854775807"],
+                ["-9223372036854775809", "9223372036854775808"],
+            ),
         ] {
             for text in fit {
-                assert_eq!(Datum::parse(text, &Sort::Word(word)).map(|d| d.to_string()).as_deref(), Ok(text), "{word}");
+                assert_eq!(
+                    Datum::parse(text, &Sort::Word(word)).map(|d| d.to_string()).as_deref(),
+                    Ok(text),
+                    "{word}"
+                );
             }
             for text in others {
                 let error = Datum::parse(text, &Sort::Word(word)).unwrap_err();
                 assert!(error.expected.starts_with("a number"), "{text} of {word}: {error}");
             }
         }
-        assert_eq!(Datum::parse("256", &Sort::Word("u8")).unwrap_err().expected, "a number from 0 to 255");
+        assert_eq!(
+            Datum::parse("256", &Sort::Word("u8")).unwrap_err().expected,
+            "a number from 0 to 255"
+        );
     }
 
     #[test]
     fn other_text_is_refused_with_a_place() {
         let pair = Sort::Tuple(vec![Sort::Bool, Sort::Nat]);
-        for (text, sort, at) in
-            [("x", &Sort::Nat, 0), ("(true, x)", &pair, 7), ("(true)", &pair, 6), ("p9999", &Sort::Pid, 5), ("1 2", &Sort::Nat, 2)]
-        {
+        for (text, sort, at) in [
+            ("x", &Sort::Nat, 0),
+            ("(true, x)", &pair, 7),
+            ("(true)", &pair, 6),
+            ("p9999", &Sort::Pid, 5),
+            ("1 2", &Sort::Nat, 2),
+        ] {
             assert_eq!(Datum::parse(text, sort).unwrap_err().at, at, "{text}");
         }
     }

@@ -5,8 +5,9 @@ use std::fmt;
 /// The largest number of processes a system may have.
 pub const MAX_PROCESSES: usize = 1024;
 
-/// A process id: one of n names. Algorithms that only compare ids with `==` treat all processes alike, which the checker uses to
-/// reduce its work; `index`, `<` and `successor` tell processes apart and cost that reduction.
+/// A process id: one of n names. Algorithms that only compare ids with `==` treat all processes
+/// alike, which the checker uses to reduce its work; `index`, `<` and `successor` tell processes
+/// apart and cost that reduction.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Pid(u16);
 
@@ -73,8 +74,9 @@ impl Phase {
     pub fn rotate(self, n: usize) -> Pid {
         Pid::new(self.0 % n)
     }
-    /// As the body of `coordinator`: any of the `n` processes may coordinate this phase. The checker and the prover cover every sequence
-    /// of coordinators. A node rotates, which is one of them.
+    /// As the body of `coordinator`: any of the `n` processes may coordinate this phase. The
+    /// checker and the prover cover every sequence of coordinators. A node rotates, which is one of
+    /// them.
     #[inline]
     pub fn any_process(self, n: usize) -> Pid {
         self.rotate(n)

@@ -8,7 +8,10 @@ use crate::value::{Sequence, Value};
 use crate::{Context, Phase, Pid};
 
 /// The state of a process; `#[derive(State)]` implements it.
-#[diagnostic::on_unimplemented(message = "`{Self}` is not the state of a process", note = "write `#[derive(State)]` on it")]
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not the state of a process",
+    note = "write `#[derive(State)]` on it"
+)]
 pub trait State: Value {
     /// The parameters of an instance, from `#[parameters(Q)]`.
     type Parameters: Value;
@@ -20,19 +23,24 @@ pub trait State: Value {
     }
     /// The fields with their marks.
     fn fields() -> Vec<Field>;
-    /// Whether the state has outputs and all are set: each is an `Option` and `Some`. The derived implementation computes the same without
-    /// going through [`Datum`].
+    /// Whether the state has outputs and all are set: each is an `Option` and `Some`. The derived
+    /// implementation computes the same without going through [`Datum`].
     fn settled(&self) -> bool {
         let (state, outputs) = (self.to_datum(), Self::fields().into_iter().filter(|f| f.output));
-        let mut there = outputs.map(|f| matches!(state.field(f.name), Some(Datum::Option(Some(_))))).peekable();
+        let mut there =
+            outputs.map(|f| matches!(state.field(f.name), Some(Datum::Option(Some(_))))).peekable();
         there.peek().is_some() && there.all(|there| there)
     }
-    /// The value of an output field; of a `Vec` without its first `skip` elements, and `None` if it has fewer. The derived implementation
-    /// converts nothing else.
+    /// The value of an output field; of a `Vec` without its first `skip` elements, and `None` if it
+    /// has fewer. The derived implementation converts nothing else.
     #[doc(hidden)]
     fn heardof_output(&self, field: &str, skip: usize) -> Option<Datum> {
         let value = self.to_datum().field(field)?.clone();
-        if skip == 0 { Some(value) } else { Some(Datum::sequence(value.as_sequence()?.get(skip..)?.to_vec())) }
+        if skip == 0 {
+            Some(value)
+        } else {
+            Some(Datum::sequence(value.as_sequence()?.get(skip..)?.to_vec()))
+        }
     }
     /// The first output of a compiled algorithm that is a `Vec`.
     #[doc(hidden)]
@@ -47,22 +55,26 @@ pub trait Process: State {
     type Input: Value;
     /// The rounds of a phase, in order: a tuple of types that implement [`Round`].
     type Rounds: Rounds<Self>;
-    /// Whether all processes that have outputs have the same outputs. If so, a process that has decided may leave, and forwards its outputs
-    /// to late processes. Set it to false if outputs may differ, as in lattice agreement: a process that has decided then takes part until
-    /// all have decided.
+    /// Whether all processes that have outputs have the same outputs. If so, a process that has
+    /// decided may leave, and forwards its outputs to late processes. Set it to false if outputs
+    /// may differ, as in lattice agreement: a process that has decided then takes part until all
+    /// have decided.
     const TRANSFERABLE: bool = true;
-    /// For tools: the name of the type without its path. An algorithm that was read from a file has the name that it has there.
+    /// For tools: the name of the type without its path. An algorithm that was read from a file has
+    /// the name that it has there.
     fn type_name() -> &'static str {
         short_name(std::any::type_name::<Self>())
     }
-    /// For tools: [`TRANSFERABLE`](Process::TRANSFERABLE) as a function, because an interpreted algorithm has the value only at run time.
+    /// For tools: [`TRANSFERABLE`](Process::TRANSFERABLE) as a function, because an interpreted
+    /// algorithm has the value only at run time.
     #[inline]
     fn transferable() -> bool {
         Self::TRANSFERABLE
     }
     /// The initial state.
     fn init(input: Self::Input, ctx: &Context<Self::Parameters, Self::Request>) -> Self;
-    /// Whether the process has stopped: it is in no heard-of set any more and its state no longer changes.
+    /// Whether the process has stopped: it is in no heard-of set any more and its state no longer
+    /// changes.
     fn halted(&self) -> bool {
         provided::HALTED
     }
@@ -90,15 +102,19 @@ pub enum Progress {
 }
 
 /// A communication-closed round of the algorithm `P`.
-#[diagnostic::on_unimplemented(message = "`{Self}` is not a round of `{P}`", note = "write `#[round] impl Round<{P}> for {Self}`")]
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not a round of `{P}`",
+    note = "write `#[round] impl Round<{P}> for {Self}`"
+)]
 pub trait Round<P: Process>: 'static {
     /// The type of this round's messages.
     type Message: Value;
-    /// Whether `ready` may return `Block` or `Sync`. If not, no process waits indefinitely for a lost message of this round, and a node
-    /// does not store sent messages for retransmission. `#[round]` sets it to false where the source shows that this is safe; true is
-    /// always safe.
+    /// Whether `ready` may return `Block` or `Sync`. If not, no process waits indefinitely for a
+    /// lost message of this round, and a node does not store sent messages for retransmission.
+    /// `#[round]` sets it to false where the source shows that this is safe; true is always safe.
     const MAY_BLOCK: bool = true;
-    /// For tools: [`MAY_BLOCK`](Round::MAY_BLOCK) as a function, because an interpreted round has the value only at run time.
+    /// For tools: [`MAY_BLOCK`](Round::MAY_BLOCK) as a function, because an interpreted round has
+    /// the value only at run time.
     #[inline]
     fn may_block() -> bool {
         Self::MAY_BLOCK
@@ -106,14 +122,24 @@ pub trait Round<P: Process>: 'static {
     /// What `p` sends. Pure.
     fn send(p: &P, ctx: &Context<P::Parameters, P::Request>) -> Outbox<Self::Message>;
     /// Updates `p` from the messages that it received. Has no other effect.
-    fn update(p: &mut P, mailbox: &Mailbox<Self::Message>, ctx: &Context<P::Parameters, P::Request>);
-    /// When the process may leave the round. The default: when it has heard all processes, else at the deadline.
-    fn ready(_p: &P, mailbox: &Mailbox<Self::Message>, ctx: &Context<P::Parameters, P::Request>) -> Progress {
+    fn update(
+        p: &mut P,
+        mailbox: &Mailbox<Self::Message>,
+        ctx: &Context<P::Parameters, P::Request>,
+    );
+    /// When the process may leave the round. The default: when it has heard all processes, else at
+    /// the deadline.
+    fn ready(
+        _p: &P,
+        mailbox: &Mailbox<Self::Message>,
+        ctx: &Context<P::Parameters, P::Request>,
+    ) -> Progress {
         provided::ready(mailbox.len(), ctx.n())
     }
 }
 
-/// Code that runs for one round of a phase with its types known: how tools call `send`, `update` and `ready` without boxing.
+/// Code that runs for one round of a phase with its types known: how tools call `send`, `update`
+/// and `ready` without boxing.
 pub trait RoundVisitor<P: Process> {
     /// The result.
     type Output;
@@ -126,14 +152,19 @@ pub trait PooledVisitor<P: Process> {
     /// The result.
     type Output;
     /// Called with the round `R`, its mailbox, and the pool of such mailboxes.
-    fn visit<R: Round<P>>(self, mailbox: &mut Mailbox<R::Message>, pool: &mut Pool<R::Message>) -> Self::Output;
+    fn visit<R: Round<P>>(
+        self,
+        mailbox: &mut Mailbox<R::Message>,
+        pool: &mut Pool<R::Message>,
+    ) -> Self::Output;
 }
 
 /// The rounds of a phase; implemented for tuples of one to eight rounds.
 pub trait Rounds<P: Process>: 'static {
     /// The number of rounds in a phase.
     const LEN: usize;
-    /// For tools: [`LEN`](Rounds::LEN) as a function, because an interpreted algorithm has the value only at run time.
+    /// For tools: [`LEN`](Rounds::LEN) as a function, because an interpreted algorithm has the
+    /// value only at run time.
     #[inline]
     fn len() -> usize {
         Self::LEN
@@ -155,7 +186,12 @@ pub trait Rounds<P: Process>: 'static {
     ///
     /// # Panics
     /// If `k` is not below `len()`.
-    fn visit_pooled<W: PooledVisitor<P>>(k: usize, boxes: &mut Self::Boxes, pools: &mut Self::Pools, visitor: W) -> W::Output;
+    fn visit_pooled<W: PooledVisitor<P>>(
+        k: usize,
+        boxes: &mut Self::Boxes,
+        pools: &mut Self::Pools,
+        visitor: W,
+    ) -> W::Output;
 }
 
 /// `a::b::Exchange<u64>` → `Exchange`
@@ -205,7 +241,8 @@ pub trait Then<Next: Process>: Process {
     fn next(&self) -> Option<Next::Input>;
 }
 
-/// The bodies of the provided methods of [`Process`] and [`Round`], which the attributes also write.
+/// The bodies of the provided methods of [`Process`] and [`Round`], which the attributes also
+/// write.
 #[doc(hidden)]
 pub mod provided {
     use super::{Faults, Phase, Pid, Progress};

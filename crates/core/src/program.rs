@@ -1,12 +1,15 @@
 //! The evaluator: it compiles the typed program once, and runs it at each step.
 //!
-//! * [`Program`] is a [`Machine`](crate::Machine), so a text is checked and replayed by it; a text that was never compiled runs in a node and in
-//!   the simulator as [`TextProcess`], one process type for all algorithms
-//! * `resolve` makes `code` of the text, `run` runs it; `value` is what it computes with, `format` how that is written
+//! * [`Program`] is a [`Machine`](crate::Machine), so a text is checked and replayed by it; a text
+//!   that was never compiled runs in a node and in the simulator as [`TextProcess`], one process
+//!   type for all algorithms
+//! * `resolve` makes `code` of the text, `run` runs it; `value` is what it computes with, `format`
+//!   how that is written
 //!
 //! The tests and the campaign compare it with compiled Rust, call by call.
 //!
-//! Worked example. `Program::new(&algorithm)` of One-Third Rule, made permanent and put in force, decides as the compiled algorithm does:
+//! Worked example. `Program::new(&algorithm)` of One-Third Rule, made permanent and put in force,
+//! decides as the compiled algorithm does:
 //!
 //! ```text
 //! let program = Program::new(&algorithm)?.permanent();
@@ -91,25 +94,46 @@ impl Program {
     }
 
     /// The same with `marks` compiled into `send` and `update`.
-    fn with_marks(algorithm: &Algorithm, marks: impl FnOnce(&Typed) -> branches::Marks) -> Result<Program, SortError> {
+    fn with_marks(
+        algorithm: &Algorithm,
+        marks: impl FnOnce(&Typed) -> branches::Marks,
+    ) -> Result<Program, SortError> {
         let typed = Typed::new(algorithm)?;
         let marks = marks(&typed);
         let (mut resolver, coordinator) = Resolver::new(&typed);
-        let (process, context, mailbox) = (Param::Known(Binding::Process), Param::Known(Binding::Context), Param::Known(Binding::Mailbox));
+        let (process, context, mailbox) = (
+            Param::Known(Binding::Process),
+            Param::Known(Binding::Context),
+            Param::Known(Binding::Mailbox),
+        );
         let init = resolver.function(&typed.init, &[Param::Value, context.clone()]);
-        let halted = typed.halted.as_ref().map(|f| resolver.function(f, std::slice::from_ref(&process)));
+        let halted =
+            typed.halted.as_ref().map(|f| resolver.function(f, std::slice::from_ref(&process)));
         let faults = typed.faults.as_ref().map(|f| resolver.function(f, &[PARAMETERS]));
         let mut rounds = vec![];
         for round in &typed.rounds {
             rounds.push(RoundProgram {
                 send: resolver.marked(&marks, &round.send, &[process.clone(), context.clone()]),
-                update: resolver.marked(&marks, &round.update, &[Param::Value, mailbox.clone(), context.clone()]),
-                ready: round.ready.as_ref().map(|f| resolver.function(f, &[process.clone(), mailbox.clone(), context.clone()])),
+                update: resolver.marked(
+                    &marks,
+                    &round.update,
+                    &[Param::Value, mailbox.clone(), context.clone()],
+                ),
+                ready: round.ready.as_ref().map(|f| {
+                    resolver.function(f, &[process.clone(), mailbox.clone(), context.clone()])
+                }),
                 message: Format::of(&round.message),
-                may_block: round.ready.as_ref().is_some_and(|ready| ready.effects().contains(Effects::BLOCKS)),
+                may_block: round
+                    .ready
+                    .as_ref()
+                    .is_some_and(|ready| ready.effects().contains(Effects::BLOCKS)),
             });
         }
-        let specs = typed.specs.iter().map(|spec| resolver.function(&spec.function, subjects_of(spec.speaks))).collect();
+        let specs = typed
+            .specs
+            .iter()
+            .map(|spec| resolver.function(&spec.function, subjects_of(spec.speaks)))
+            .collect();
         static NEXT: AtomicU64 = AtomicU64::new(0);
         Ok(Program {
             number: NEXT.fetch_add(1, Ordering::Relaxed),
@@ -124,7 +148,13 @@ impl Program {
             parameters: Format::of(&algorithm.parameters),
             request: Format::of(&algorithm.request),
             input: Format::of(&algorithm.input),
-            outputs: algorithm.fields.iter().enumerate().filter(|(_, field)| field.output).map(|(k, _)| k).collect(),
+            outputs: algorithm
+                .fields
+                .iter()
+                .enumerate()
+                .filter(|(_, field)| field.output)
+                .map(|(k, _)| k)
+                .collect(),
             typed,
         })
     }
@@ -141,19 +171,29 @@ impl Program {
 
     fn is_halted(&self, state: &AnyValue) -> Step<bool> {
         let Some(halted) = &self.halted else { return Ok(provided::HALTED) };
-        Frame::run(self, Sight { process: Some(state), ..Sight::default() }, |frame| frame.decide(halted, []))
+        Frame::run(self, Sight { process: Some(state), ..Sight::default() }, |frame| {
+            frame.decide(halted, [])
+        })
     }
 
     fn coordinator_of(&self, phase: Phase, n: usize, parameters: &AnyValue) -> Step<Pid> {
-        let Some(coordinator) = &self.coordinator else { return Ok(provided::coordinator(phase, n)) };
+        let Some(coordinator) = &self.coordinator else {
+            return Ok(provided::coordinator(phase, n));
+        };
         Frame::run(self, Sight { parameters: Some(parameters), ..Sight::default() }, |frame| {
-            parts::pid(&frame.start(coordinator, [AnyValue::phase(phase), AnyValue::nat(n as u64)])?)
+            parts::pid(
+                &frame.start(coordinator, [AnyValue::phase(phase), AnyValue::nat(n as u64)])?,
+            )
         })
     }
 
     fn faults_of(&self, parameters: &AnyValue) -> Step<Faults> {
         let Some(faults) = &self.faults else { return Ok(provided::FAULTS) };
-        let answer = Frame::run(self, Sight { parameters: Some(parameters), ..Sight::default() }, |frame| frame.start(faults, []))?;
+        let answer = Frame::run(
+            self,
+            Sight { parameters: Some(parameters), ..Sight::default() },
+            |frame| frame.start(faults, []),
+        )?;
         answer::faults(&answer).map_or_else(|| wrong("`faults` gives no fault model"), Ok)
     }
 
@@ -166,15 +206,26 @@ impl Program {
 
     /// Whether there are outputs, and all of them are there.
     fn is_settled(&self, state: &AnyValue) -> bool {
-        parts::fields(state).is_ok_and(|fields| !self.outputs.is_empty() && self.outputs.iter().all(|k| fields[*k].is_some()))
+        parts::fields(state).is_ok_and(|fields| {
+            !self.outputs.is_empty() && self.outputs.iter().all(|k| fields[*k].is_some())
+        })
     }
 
     fn output(&self, state: &AnyValue, field: &str, skip: usize) -> Option<crate::Datum> {
         let Format::Struct(_, names, formats) = &self.state else { return None };
         let k = names.iter().position(|name| *name == field)?;
         let value = &parts::fields(state).ok()?[k];
-        let Format::Sequence(element, None) = &formats[k] else { return Some(formats[k].datum(value)) };
-        Some(crate::Datum::sequence(parts::fields(value).ok()?.get(skip..)?.iter().map(|value| element.datum(value)).collect()))
+        let Format::Sequence(element, None) = &formats[k] else {
+            return Some(formats[k].datum(value));
+        };
+        Some(crate::Datum::sequence(
+            parts::fields(value)
+                .ok()?
+                .get(skip..)?
+                .iter()
+                .map(|value| element.datum(value))
+                .collect(),
+        ))
     }
 
     fn digest_outputs(&self, state: &AnyValue) -> u64 {
@@ -185,26 +236,44 @@ impl Program {
         digest_bytes(&bytes)
     }
 
-    /// Changes the state in place. Where the text gets stuck it stays as it is then, as with compiled code.
-    fn update_in(&self, k: usize, state: &mut AnyValue, mailbox: &Mailbox<AnyValue>, ctx: &Surroundings) -> Step<()> {
+    /// Changes the state in place. Where the text gets stuck it stays as it is then, as with
+    /// compiled code.
+    fn update_in(
+        &self,
+        k: usize,
+        state: &mut AnyValue,
+        mailbox: &Mailbox<AnyValue>,
+        ctx: &Surroundings,
+    ) -> Step<()> {
         Frame::run(self, Sight::of(None, Some(mailbox), ctx), |frame| {
-            let result = frame.start(&self.rounds[k].update, [std::mem::replace(state, AnyValue::UNIT)]);
+            let result =
+                frame.start(&self.rounds[k].update, [std::mem::replace(state, AnyValue::UNIT)]);
             *state = frame.first();
             mailbox.tape().inspect(|tape| tape.report_unread(frame.unread()));
             result.map(|_| ())
         })
     }
 
-    fn ready_in(&self, k: usize, state: &AnyValue, mailbox: &Mailbox<AnyValue>, ctx: &Surroundings) -> Step<Progress> {
+    fn ready_in(
+        &self,
+        k: usize,
+        state: &AnyValue,
+        mailbox: &Mailbox<AnyValue>,
+        ctx: &Surroundings,
+    ) -> Step<Progress> {
         let Some(ready) = &self.rounds[k].ready else {
             return Ok(provided::ready(mailbox.len(), ctx.n()));
         };
-        let answer = Frame::run(self, Sight::of(Some(state), Some(mailbox), ctx), |frame| frame.start(ready, []))?;
+        let answer = Frame::run(self, Sight::of(Some(state), Some(mailbox), ctx), |frame| {
+            frame.start(ready, [])
+        })?;
         answer::progress(&answer).map_or_else(|| wrong("`ready` gives no answer"), Ok)
     }
 
     fn holds_of(&self, spec: usize, subjects: Subjects<'_>) -> Step<bool> {
-        Frame::run(self, Sight { subjects, ..Sight::default() }, |frame| frame.decide(&self.specs[spec], []))
+        Frame::run(self, Sight { subjects, ..Sight::default() }, |frame| {
+            frame.decide(&self.specs[spec], [])
+        })
     }
 
     /// The same of a condition on the number of processes and the parameters.

@@ -13,7 +13,8 @@ use std::cell::Cell;
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-/// Why a step has no result. A stuck step is a defect of the algorithm (or of the caller, for `Sort`), never silently skipped.
+/// Why a step has no result. A stuck step is a defect of the algorithm (or of the caller, for
+/// `Sort`), never silently skipped.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Stuck {
     /// `a - b` that the word has not: with a < b, where it is unsigned.
@@ -48,7 +49,8 @@ impl fmt::Display for Stuck {
 
 impl std::error::Error for Stuck {}
 
-/// What belongs to process `p`; a text may ask for one that does not exist, as a rotation over too many processes gives it.
+/// What belongs to process `p`; a text may ask for one that does not exist, as a rotation over too
+/// many processes gives it.
 pub(crate) fn of_process<T>(list: &[T], p: Pid) -> Result<&T, Stuck> {
     list.get(p.index()).ok_or_else(|| Stuck::Panic(format!("there is no process {p}")))
 }
@@ -91,9 +93,21 @@ pub trait Machine: Send + Sync {
     /// What is sent in round `k` of the phase.
     fn send(&self, k: usize, state: &Datum, at: &Moment<'_>) -> Result<Outbox<Datum>, Stuck>;
     /// The state after round `k` of the phase.
-    fn update(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Datum, Stuck>;
+    fn update(
+        &self,
+        k: usize,
+        state: &Datum,
+        mailbox: &Mailbox<Datum>,
+        at: &Moment<'_>,
+    ) -> Result<Datum, Stuck>;
     /// When round `k` of the phase may be left.
-    fn ready(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Progress, Stuck>;
+    fn ready(
+        &self,
+        k: usize,
+        state: &Datum,
+        mailbox: &Mailbox<Datum>,
+        at: &Moment<'_>,
+    ) -> Result<Progress, Stuck>;
     /// The specification function number `spec` of [`Algorithm::specs`], given what it speaks of.
     fn holds(&self, spec: usize, of: Subject<'_>) -> Result<bool, Stuck>;
 }
@@ -124,8 +138,14 @@ pub enum Subject<'a> {
 }
 
 impl<'a> Subject<'a> {
-    /// The arguments of a predicate in the round `now`, which begins in `state` and follows `before`. `None` if it needs others.
-    pub fn of_round(speaks: Speaks, state: Option<&'a SystemData>, before: Option<&'a HeardOfData>, now: &'a HeardOfData) -> Option<Self> {
+    /// The arguments of a predicate in the round `now`, which begins in `state` and follows
+    /// `before`. `None` if it needs others.
+    pub fn of_round(
+        speaks: Speaks,
+        state: Option<&'a SystemData>,
+        before: Option<&'a HeardOfData>,
+        now: &'a HeardOfData,
+    ) -> Option<Self> {
         match speaks {
             Speaks::Heard => Some(Subject::Heard(now)),
             Speaks::StateHeard => Some(Subject::StateHeard(state?, now)),
@@ -145,10 +165,15 @@ pub(crate) fn caught<T>(run: impl FnOnce() -> T) -> Result<T, Stuck> {
 /// Compiled once, not for every function of every algorithm.
 fn guarded(run: &mut dyn FnMut()) -> Result<(), Stuck> {
     catch_unwind(AssertUnwindSafe(run)).map_err(|payload| {
-        let text = payload.downcast_ref::<String>().cloned().or_else(|| payload.downcast_ref::<&str>().map(|s| s.to_string()));
+        let text = payload
+            .downcast_ref::<String>()
+            .cloned()
+            .or_else(|| payload.downcast_ref::<&str>().map(|s| s.to_string()));
         match text.unwrap_or_default() {
             text if text.contains("subtract with overflow") => Stuck::Underflow,
-            text if text.contains("divide by zero") || text.contains("divisor of zero") => Stuck::DivisionByZero,
+            text if text.contains("divide by zero") || text.contains("divisor of zero") => {
+                Stuck::DivisionByZero
+            }
             text if text.contains("with overflow") => Stuck::Overflow,
             text => Stuck::Panic(text),
         }

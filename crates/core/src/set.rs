@@ -5,8 +5,9 @@ use std::fmt;
 
 /// Puts `items` in order; equal ones stay as they were.
 ///
-/// Most come in order, and cost a comparison each. The others are sorted as places in the list, by code that is compiled once: the sorting of
-/// `std`, once for every type and every iterator that a set is made of, was a tenth of the code of an algorithm.
+/// Most come in order, and cost a comparison each. The others are sorted as places in the list, by
+/// code that is compiled once: the sorting of `std`, once for every type and every iterator that a
+/// set is made of, was a tenth of the code of an algorithm.
 pub(crate) fn sort<T>(items: &mut Vec<T>, compare: impl Fn(&T, &T) -> Ordering) {
     if items.is_sorted_by(|a, b| compare(a, b).is_le()) {
         return;
@@ -23,7 +24,11 @@ fn sorted_places(len: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<
 }
 
 /// The elements of both ordered lists in order; of equal ones that of `first`.
-pub(crate) fn merged<T: Clone>(first: &[T], second: &[T], compare: impl Fn(&T, &T) -> Ordering) -> Vec<T> {
+pub(crate) fn merged<T: Clone>(
+    first: &[T],
+    second: &[T],
+    compare: impl Fn(&T, &T) -> Ordering,
+) -> Vec<T> {
     let mut all = Vec::with_capacity(first.len() + second.len());
     let mut rest = second;
     for item in first {

@@ -53,7 +53,8 @@ pub type Two<A, B> = Box<dyn Fn(&A, &B) -> bool + Send + Sync>;
 /// A condition on the number of processes and the parameters.
 pub type OfSize<Q> = Box<dyn Fn(usize, &Q) -> bool + Send + Sync>;
 
-/// Native code of a specification function. Tools call it through its methods, and tell signatures apart by [`Speaks`].
+/// Native code of a specification function. Tools call it through its methods, and tell signatures
+/// apart by [`Speaks`].
 pub enum SpecFn<P: Process> {
     /// One state.
     State(One<System<P>>),
@@ -80,9 +81,15 @@ impl<P: Process> SpecFn<P> {
         }
     }
 
-    /// Its value in the round `now`, which begins in `state` and follows `before`. `None` if it needs other arguments.
+    /// Its value in the round `now`, which begins in `state` and follows `before`. `None` if it
+    /// needs other arguments.
     #[inline]
-    pub fn of_round(&self, state: Option<&System<P>>, before: Option<&HeardOf<P>>, now: &HeardOf<P>) -> Option<bool> {
+    pub fn of_round(
+        &self,
+        state: Option<&System<P>>,
+        before: Option<&HeardOf<P>>,
+        now: &HeardOf<P>,
+    ) -> Option<bool> {
         match self {
             SpecFn::Heard(f) => Some(f(now)),
             SpecFn::StateHeard(f) => Some(f(state?, now)),
@@ -112,7 +119,9 @@ impl<P: Process> SpecFn<P> {
 /// Turns a function into a [`SpecFn`] by its signature; `Mark` only tells the signatures apart.
 #[diagnostic::on_unimplemented(
     message = "this is not a specification function of `{P}`",
-    note = "the signatures are: (&System<Self>), (&System<Self>, &System<Self>), (&HeardOf<Self>), (&System<Self>, &HeardOf<Self>), (&HeardOf<Self>, &HeardOf<Self>) and (usize, &Parameters), each with result bool"
+    note = "the signatures are: (&System<Self>), (&System<Self>, &System<Self>), \
+            (&HeardOf<Self>), (&System<Self>, &HeardOf<Self>), (&HeardOf<Self>, &HeardOf<Self>) \
+            and (usize, &Parameters), each with result bool"
 )]
 pub trait IntoSpec<P: Process, Mark> {
     /// The function as a value.
@@ -140,11 +149,15 @@ signatures! {
 }
 
 /// A process with a specification; `#[spec]` implements it.
-#[diagnostic::on_unimplemented(message = "`{Self}` has no specification", note = "write `#[spec(Consensus)] impl {Self} {{ .. }}`")]
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` has no specification",
+    note = "write `#[spec(Consensus)] impl {Self} {{ .. }}`"
+)]
 pub trait Specified: Process {
     /// The marked functions, those of the problems first.
     fn specs() -> Vec<Spec<Self>>;
-    /// Texts of the methods that the problems ask for, and of unmarked functions in the `#[spec]` block.
+    /// Texts of the methods that the problems ask for, and of unmarked functions in the `#[spec]`
+    /// block.
     fn sources() -> Vec<Source>;
     /// The names of the problems.
     fn problems() -> Vec<&'static str>;

@@ -1,4 +1,5 @@
-//! The state of all processes at a round boundary, with the quantifiers and cardinalities of the specification logic, executable.
+//! The state of all processes at a round boundary, with the quantifiers and cardinalities of the
+//! specification logic, executable.
 
 use crate::datum::Datum;
 use crate::process::{Process, Rounds};
@@ -6,8 +7,9 @@ use crate::value::{JoinSemilattice, Value};
 use crate::{Phase, Pid, Set};
 use std::ops::Index;
 
-/// A snapshot of the system before a round: what invariants and properties speak of. Quantifiers and cardinalities range over the
-/// processes that follow the text, all of them unless the faults are Byzantine; `n()` counts all.
+/// A snapshot of the system before a round: what invariants and properties speak of. Quantifiers
+/// and cardinalities range over the processes that follow the text, all of them unless the faults
+/// are Byzantine; `n()` counts all.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct System<P: Process> {
     now: Vec<P>,
@@ -31,7 +33,8 @@ pub struct SystemData {
     pub parameters: Datum,
     /// The intersection of the kernels of all earlier rounds.
     pub kernel: Set<Pid>,
-    /// The processes that do not follow the text. They have no state: what stands for it is never read.
+    /// The processes that do not follow the text. They have no state: what stands for it is never
+    /// read.
     pub byzantine: Set<Pid>,
 }
 
@@ -51,8 +54,18 @@ impl<P: Process> System<P> {
         System { now: first.clone(), first, round: 0, parameters, kernel, byzantine: Set::new() }
     }
     /// Any system.
-    pub fn at(now: Vec<P>, first: Vec<P>, round: usize, parameters: P::Parameters, kernel: Set<Pid>) -> Self {
-        assert_eq!(now.len(), first.len(), "expected a state and an initial state for each process");
+    pub fn at(
+        now: Vec<P>,
+        first: Vec<P>,
+        round: usize,
+        parameters: P::Parameters,
+        kernel: Set<Pid>,
+    ) -> Self {
+        assert_eq!(
+            now.len(),
+            first.len(),
+            "expected a state and an initial state for each process"
+        );
         System { now, first, round, parameters, kernel, byzantine: Set::new() }
     }
     /// Typed from untyped; `None` if the sorts do not fit.
@@ -60,7 +73,14 @@ impl<P: Process> System<P> {
         let states = |data: &[Datum]| data.iter().map(P::from_datum).collect::<Option<Vec<P>>>();
         let parameters = P::Parameters::from_datum(&data.parameters)?;
         let (kernel, byzantine) = (data.kernel.clone(), data.byzantine.clone());
-        Some(System { now: states(&data.now)?, first: states(&data.first)?, round: data.round, parameters, kernel, byzantine })
+        Some(System {
+            now: states(&data.now)?,
+            first: states(&data.first)?,
+            round: data.round,
+            parameters,
+            kernel,
+            byzantine,
+        })
     }
     /// Untyped.
     pub fn to_data(&self) -> SystemData {
@@ -89,7 +109,8 @@ impl<P: Process> System<P> {
     pub fn first_states(&self) -> &[P] {
         &self.first
     }
-    /// The local states, the number of the round to come, and the kernel: for callers that run many rounds in place.
+    /// The local states, the number of the round to come, and the kernel: for callers that run many
+    /// rounds in place.
     pub fn parts_mut(&mut self) -> (&mut [P], &mut usize, &mut Set<Pid>) {
         (&mut self.now, &mut self.round, &mut self.kernel)
     }
@@ -134,7 +155,8 @@ impl<P: Process> System<P> {
     }
     /// Whether some process satisfies `test`.
     pub fn exists(&self, test: impl Fn(Pid) -> bool) -> bool {
-        // A specification calls this dozens of times, each time with another `test`: a loop is a quarter of the code of an iterator.
+        // A specification calls this dozens of times, each time with another `test`: a loop is a
+        // quarter of the code of an iterator.
         for p in Pid::all(self.n()) {
             if !self.byzantine.contains(&p) && test(p) {
                 return true;
@@ -172,7 +194,8 @@ impl<P: Process> System<P> {
     pub fn join<L: JoinSemilattice>(&self, f: impl Fn(Pid) -> L) -> Option<L> {
         self.following().map(f).reduce(|a, b| a.join(&b))
     }
-    /// Whether some value of type `T` that occurs in a state, now or at the start, satisfies `test`.
+    /// Whether some value of type `T` that occurs in a state, now or at the start, satisfies
+    /// `test`.
     pub fn exists_value<T: Value>(&self, test: impl Fn(&T) -> bool) -> bool {
         let mut found = false;
         for p in self.following().flat_map(|p| [&self.now[p.index()], &self.first[p.index()]]) {
@@ -182,7 +205,8 @@ impl<P: Process> System<P> {
         }
         found
     }
-    /// Whether every value of type `T` that occurs in a state, now or at the start, satisfies `test`.
+    /// Whether every value of type `T` that occurs in a state, now or at the start, satisfies
+    /// `test`.
     pub fn forall_value<T: Value>(&self, test: impl Fn(&T) -> bool) -> bool {
         !self.exists_value(|v: &T| !test(v))
     }
@@ -195,9 +219,20 @@ impl<P: Process> System<P> {
         (0..=self.phase().number()).all(|k| test(Phase::new(k)))
     }
     /// The system of a component: a field that is a process of its own, in the same rounds.
-    pub fn component<Q: Process>(&self, part: impl Fn(&P) -> &Q, parameters: Q::Parameters) -> System<Q> {
+    pub fn component<Q: Process>(
+        &self,
+        part: impl Fn(&P) -> &Q,
+        parameters: Q::Parameters,
+    ) -> System<Q> {
         let parts = |states: &[P]| states.iter().map(|p| part(p).clone()).collect();
         let (kernel, byzantine) = (self.kernel.clone(), self.byzantine.clone());
-        System { now: parts(&self.now), first: parts(&self.first), round: self.round, parameters, kernel, byzantine }
+        System {
+            now: parts(&self.now),
+            first: parts(&self.first),
+            round: self.round,
+            parameters,
+            kernel,
+            byzantine,
+        }
     }
 }

@@ -1,4 +1,5 @@
-//! What every message, input, parameter and field of a state can do; `derive(Data)` and `derive(State)` implement it.
+//! What every message, input, parameter and field of a state can do; `derive(Data)` and
+//! `derive(State)` implement it.
 
 mod standard;
 
@@ -10,13 +11,17 @@ use std::fmt;
 use std::hash::Hash;
 use std::sync::Arc;
 
-/// A value that algorithms compute with: it can be compared, hashed, written to a wire and read by every tool.
+/// A value that algorithms compute with: it can be compared, hashed, written to a wire and read by
+/// every tool.
 ///
-/// Write `#[derive(Data)]` on a message, input or parameter type and `#[derive(State)]` on a process state; the methods are for tools.
+/// Write `#[derive(Data)]` on a message, input or parameter type and `#[derive(State)]` on a
+/// process state; the methods are for tools.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a value of the language",
-    note = "write `#[derive(Data)]` on it (messages, inputs, parameters) or `#[derive(State)]` (the state of a process)",
-    note = "the built-in values are bool, integers, String, Pid, Phase, (), tuples, Option, Vec, arrays, Set, Map, BTreeSet and BTreeMap"
+    note = "write `#[derive(Data)]` on it (messages, inputs, parameters) or `#[derive(State)]` \
+            (the state of a process)",
+    note = "the built-in values are bool, integers, String, Pid, Phase, (), tuples, Option, Vec, \
+            arrays, Set, Map, BTreeSet and BTreeMap"
 )]
 pub trait Value: Clone + Eq + Hash + fmt::Debug + Send + Sync + 'static {
     /// The sort of the type.
@@ -71,7 +76,8 @@ pub enum DecodeError {
         /// The byte found.
         found: u8,
     },
-    /// The bytes are a value of the type, but not in canonical form (a set out of order, a process number too large, bad UTF-8).
+    /// The bytes are a value of the type, but not in canonical form (a set out of order, a process
+    /// number too large, bad UTF-8).
     NotCanonical {
         /// What was being read.
         of: &'static str,
@@ -86,7 +92,9 @@ pub enum DecodeError {
 impl fmt::Display for DecodeError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            DecodeError::Truncated { missing } => write!(f, "truncated: at least {missing} more bytes expected"),
+            DecodeError::Truncated { missing } => {
+                write!(f, "truncated: at least {missing} more bytes expected")
+            }
             DecodeError::BadTag { of, found } => write!(f, "{found} is not a variant of {of}"),
             DecodeError::NotCanonical { of } => write!(f, "not a canonical {of}"),
             DecodeError::Trailing { bytes } => write!(f, "{bytes} bytes left over after the value"),
@@ -118,14 +126,17 @@ pub fn digest<T: Value>(value: &T) -> u64 {
     digest_bytes(&bytes)
 }
 
-/// 64 bits that tell byte strings apart. It detects differences, not forgery: eight bytes at a time are mixed in by the two halves of a product, as in wyhash.
+/// 64 bits that tell byte strings apart. It detects differences, not forgery: eight bytes at a time
+/// are mixed in by the two halves of a product, as in wyhash.
 pub fn digest_bytes(bytes: &[u8]) -> u64 {
     let mixed = |digest: u64, word: u64| {
         let product = u128::from(digest ^ word) * 0x9e37_79b9_7f4a_7c15_u128;
         (product >> 64) as u64 ^ product as u64 ^ word.rotate_left(32)
     };
     let (words, rest) = bytes.as_chunks::<8>();
-    let digest = words.iter().fold(0xcbf2_9ce4_8422_2325 ^ bytes.len() as u64, |digest, word| mixed(digest, u64::from_le_bytes(*word)));
+    let digest = words.iter().fold(0xcbf2_9ce4_8422_2325 ^ bytes.len() as u64, |digest, word| {
+        mixed(digest, u64::from_le_bytes(*word))
+    });
     let mut last = [0; 8];
     last[..rest.len()].copy_from_slice(rest);
     mixed(mixed(digest, u64::from_le_bytes(last)), 0)
@@ -148,11 +159,16 @@ pub(crate) fn encode_len(len: usize, out: &mut Vec<u8>) {
     out.extend(len.to_le_bytes());
 }
 
-/// A length is believed only as far as the bytes that are there could bear it: an element takes at least one byte.
+/// A length is believed only as far as the bytes that are there could bear it: an element takes at
+/// least one byte.
 pub(crate) fn decode_len(input: &mut &[u8]) -> Result<usize, DecodeError> {
     let bytes = take(input, 4)?;
     let len = u32::from_le_bytes(bytes.try_into().expect("four bytes were taken")) as usize;
-    if len > input.len() { Err(DecodeError::Truncated { missing: len - input.len() }) } else { Ok(len) }
+    if len > input.len() {
+        Err(DecodeError::Truncated { missing: len - input.len() })
+    } else {
+        Ok(len)
+    }
 }
 
 /// The size of a set or map. Its only element may take no bytes, as in `{()}`.
@@ -160,9 +176,13 @@ pub(crate) fn decode_size(input: &mut &[u8]) -> Result<usize, DecodeError> {
     if **input == 1_u32.to_le_bytes() { take(input, 4).map(|_| 1) } else { decode_len(input) }
 }
 
-/// Writes the elements of a `Vec` or an array. One that takes no bytes, such as `()`, is written as a zero, so that [`decode_len`]
-/// bounds every length.
-pub(crate) fn encode_sequence<T>(elements: &[T], out: &mut Vec<u8>, mut encode: impl FnMut(&T, &mut Vec<u8>)) {
+/// Writes the elements of a `Vec` or an array. One that takes no bytes, such as `()`, is written as
+/// a zero, so that [`decode_len`] bounds every length.
+pub(crate) fn encode_sequence<T>(
+    elements: &[T],
+    out: &mut Vec<u8>,
+    mut encode: impl FnMut(&T, &mut Vec<u8>),
+) {
     encode_len(elements.len(), out);
     for element in elements {
         let before = out.len();
@@ -186,7 +206,11 @@ pub(crate) fn decode_sequence<T>(
     let element = |_| {
         let before = input.len();
         let element = decode(input)?;
-        if input.len() == before && take(input, 1)? != [0] { Err(DecodeError::NotCanonical { of: "sequence" }) } else { Ok(element) }
+        if input.len() == before && take(input, 1)? != [0] {
+            Err(DecodeError::NotCanonical { of: "sequence" })
+        } else {
+            Ok(element)
+        }
     };
     (0..found).map(element).collect()
 }
@@ -290,7 +314,11 @@ impl Value for Pid {
     }
     fn decode(input: &mut &[u8]) -> Result<Self, DecodeError> {
         let index = u16::decode(input)? as usize;
-        if index < crate::MAX_PROCESSES { Ok(Pid::new(index)) } else { Err(DecodeError::NotCanonical { of: "process id" }) }
+        if index < crate::MAX_PROCESSES {
+            Ok(Pid::new(index))
+        } else {
+            Err(DecodeError::NotCanonical { of: "process id" })
+        }
     }
 }
 
@@ -341,7 +369,9 @@ impl Value for String {
     fn decode(input: &mut &[u8]) -> Result<Self, DecodeError> {
         let len = decode_len(input)?;
         let bytes = take(input, len)?;
-        std::str::from_utf8(bytes).map(str::to_string).map_err(|_| DecodeError::NotCanonical { of: "UTF-8 string" })
+        std::str::from_utf8(bytes)
+            .map(str::to_string)
+            .map_err(|_| DecodeError::NotCanonical { of: "UTF-8 string" })
     }
 }
 
@@ -434,7 +464,11 @@ impl<T: Value + Ord> Value for Set<T> {
     fn decode(input: &mut &[u8]) -> Result<Self, DecodeError> {
         let len = decode_size(input)?;
         let items = (0..len).map(|_| T::decode(input)).collect::<Result<Vec<T>, _>>()?;
-        if items.is_sorted_by(|a, b| a < b) { Ok(items.into_iter().collect()) } else { Err(DecodeError::NotCanonical { of: "set" }) }
+        if items.is_sorted_by(|a, b| a < b) {
+            Ok(items.into_iter().collect())
+        } else {
+            Err(DecodeError::NotCanonical { of: "set" })
+        }
     }
 }
 
@@ -451,7 +485,9 @@ impl<K: Value + Ord, V: Value> Value for Map<K, V> {
     }
     fn from_datum(datum: &Datum) -> Option<Self> {
         match datum {
-            Datum::Map(items) => items.iter().map(|(k, v)| Some((K::from_datum(k)?, V::from_datum(v)?))).collect(),
+            Datum::Map(items) => {
+                items.iter().map(|(k, v)| Some((K::from_datum(k)?, V::from_datum(v)?))).collect()
+            }
             _ => None,
         }
     }
@@ -471,8 +507,14 @@ impl<K: Value + Ord, V: Value> Value for Map<K, V> {
     }
     fn decode(input: &mut &[u8]) -> Result<Self, DecodeError> {
         let len = decode_size(input)?;
-        let items = (0..len).map(|_| Ok((K::decode(input)?, V::decode(input)?))).collect::<Result<Vec<_>, DecodeError>>()?;
-        if items.is_sorted_by(|a, b| a.0 < b.0) { Ok(items.into_iter().collect()) } else { Err(DecodeError::NotCanonical { of: "map" }) }
+        let items = (0..len)
+            .map(|_| Ok((K::decode(input)?, V::decode(input)?)))
+            .collect::<Result<Vec<_>, DecodeError>>()?;
+        if items.is_sorted_by(|a, b| a.0 < b.0) {
+            Ok(items.into_iter().collect())
+        } else {
+            Err(DecodeError::NotCanonical { of: "map" })
+        }
     }
 }
 

@@ -30,7 +30,11 @@ impl Sort {
         if !range.contains(&k) {
             return None;
         }
-        if *range.start() < 0 { i64::try_from(k).ok().map(Datum::Int) } else { u64::try_from(k).ok().map(Datum::Nat) }
+        if *range.start() < 0 {
+            i64::try_from(k).ok().map(Datum::Int)
+        } else {
+            u64::try_from(k).ok().map(Datum::Nat)
+        }
     }
 }
 

@@ -7,7 +7,8 @@ use proptest::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
 
 fn mailbox() -> impl Strategy<Value = Vec<(Pid, u8)>> {
-    prop::collection::btree_map(0usize..12, 0u8..4, 0..10).prop_map(|m| m.into_iter().map(|(q, v)| (Pid::new(q), v)).collect())
+    prop::collection::btree_map(0usize..12, 0u8..4, 0..10)
+        .prop_map(|m| m.into_iter().map(|(q, v)| (Pid::new(q), v)).collect())
 }
 
 fn occurrences(messages: &[(Pid, u8)], v: u8) -> usize {
@@ -207,7 +208,11 @@ fn no_mailbox_function_takes_the_square_of_n() {
             COMPARED.set(0);
             run();
             let limit = 4 * N * N.ilog2() as usize;
-            assert!(COMPARED.get() <= limit, "{what}, {distinct} values: {} comparisons, at most {limit}", COMPARED.get());
+            assert!(
+                COMPARED.get() <= limit,
+                "{what}, {distinct} values: {} comparisons, at most {limit}",
+                COMPARED.get()
+            );
         };
         within("most_often", &|| assert!(heard.most_often().is_some()));
         within("ranked", &|| assert!(heard.ranked(N / 2).is_some()));

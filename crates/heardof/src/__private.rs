@@ -14,23 +14,35 @@ pub use heardof_core::ir::{Algorithm, Boundary, Field, SpecKind};
 pub use heardof_core::process::{Faults, Process, Progress, State, provided};
 pub use heardof_core::spec::{IntoSpec, Spec, Specified};
 pub use heardof_core::value::{DecodeError, Sequence, Value};
-pub use heardof_core::{Context, Datum, Mailbox, Map, Phase, Pid, Set, Sort, broadcast, broadcast_some, implies, silent, to, to_all};
+pub use heardof_core::{
+    Context, Datum, Mailbox, Map, Phase, Pid, Set, Sort, broadcast, broadcast_some, implies,
+    silent, to, to_all,
+};
 pub use heardof_macros::native;
 pub use probes::*;
 
 /// The macros of the subset.
 pub mod macros {
     pub use std::{
-        assert, assert_eq, assert_ne, debug_assert, debug_assert_eq, debug_assert_ne, matches, panic, todo, unimplemented, unreachable, vec,
+        assert, assert_eq, assert_ne, debug_assert, debug_assert_eq, debug_assert_ne, matches,
+        panic, todo, unimplemented, unreachable, vec,
     };
 }
 
-/// The specification functions of the listed problems, then those of their supertraits that are not listed, then an algorithm's own.
-/// `describe` refuses an algorithm that has any of the second kind.
-pub fn specs<P: Process>(listed: Vec<Vec<Spec<P>>>, required: Vec<Vec<Spec<P>>>, own: Vec<Spec<P>>) -> Vec<Spec<P>> {
+/// The specification functions of the listed problems, then those of their supertraits that are not
+/// listed, then an algorithm's own. `describe` refuses an algorithm that has any of the second
+/// kind.
+pub fn specs<P: Process>(
+    listed: Vec<Vec<Spec<P>>>,
+    required: Vec<Vec<Spec<P>>>,
+    own: Vec<Spec<P>>,
+) -> Vec<Spec<P>> {
     let mut specs = concatenated(listed);
     for spec in concatenated(required) {
-        if !specs.iter().any(|known| (known.problem, known.name, known.source.text) == (spec.problem, spec.name, spec.source.text)) {
+        if !specs.iter().any(|known| {
+            (known.problem, known.name, known.source.text)
+                == (spec.problem, spec.name, spec.source.text)
+        }) {
             specs.push(spec);
         }
     }
@@ -43,8 +55,8 @@ pub fn concatenated<T>(lists: impl IntoIterator<Item = Vec<T>>) -> Vec<T> {
     lists.into_iter().flatten().collect()
 }
 
-/// The name under which a mark refers to the round `R`, whatever alias the mark uses. If that name does not single out `R` in the phase,
-/// the result is the whole path, which `describe` refuses.
+/// The name under which a mark refers to the round `R`, whatever alias the mark uses. If that name
+/// does not single out `R` in the phase, the result is the whole path, which `describe` refuses.
 pub fn round_name<P: Process, R: Round<P>>() -> String {
     struct Identity;
     impl<P: Process> RoundVisitor<P> for Identity {
@@ -55,21 +67,24 @@ pub fn round_name<P: Process, R: Round<P>>() -> String {
     }
     let mut mailboxes = Default::default();
     let rounds = P::Rounds::names().into_iter().enumerate();
-    let rounds: Vec<(&str, bool)> =
-        rounds.map(|(k, name)| (name, P::Rounds::visit(k, &mut mailboxes, Identity) == TypeId::of::<R>())).collect();
+    let rounds: Vec<(&str, bool)> = rounds
+        .map(|(k, name)| (name, P::Rounds::visit(k, &mut mailboxes, Identity) == TypeId::of::<R>()))
+        .collect();
     let name = rounds.iter().find(|(name, is_it)| *is_it && !rounds.contains(&(name, false)));
     name.map_or(std::any::type_name::<R>(), |(name, _)| name).to_string()
 }
 
-/// Accepts one function twice, and no two functions: a call of a user's function that is named like one of the language is an error of
-/// rustc at the call.
+/// Accepts one function twice, and no two functions: a call of a user's function that is named like
+/// one of the language is an error of rustc at the call.
 pub fn same<F>(_ours: F, _written: F) {}
 
-/// What the derives ask of the type of a field, all under one name: then rustc reports a type that is no value once, at the field, and
-/// not once for each trait. (`Value` is a bound of the `impl` and not of the trait: then the reports are equal, and shown once.)
+/// What the derives ask of the type of a field, all under one name: then rustc reports a type that
+/// is no value once, at the field, and not once for each trait. (`Value` is a bound of the `impl`
+/// and not of the trait: then the reports are equal, and shown once.)
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a value of the language",
-    note = "write `#[derive(Data)]` on it; the built-in values are bool, integers, String, Pid, Phase, (), tuples, Option, Vec, arrays, Set, Map, BTreeSet and BTreeMap"
+    note = "write `#[derive(Data)]` on it; the built-in values are bool, integers, String, Pid, \
+            Phase, (), tuples, Option, Vec, arrays, Set, Map, BTreeSet and BTreeMap"
 )]
 pub trait Part: Sized {
     /// `Clone`
@@ -143,11 +158,13 @@ impl<T: Value> Part for T {
         self.heardof_sequence()
     }
     fn suffix(&self, start: usize) -> Option<Datum> {
-        self.heardof_sequence().map_or_else(|| Some(self.to_datum()), |sequence| sequence.suffix(start))
+        self.heardof_sequence()
+            .map_or_else(|| Some(self.to_datum()), |sequence| sequence.suffix(start))
     }
 }
 
-/// `TextOf::<P>::heardof_text()` is the inherent function if `P` has a text, and that of [`NoText`] otherwise.
+/// `TextOf::<P>::heardof_text()` is the inherent function if `P` has a text, and that of [`NoText`]
+/// otherwise.
 pub struct TextOf<P>(P);
 
 impl<P: heardof_core::Described> TextOf<P> {

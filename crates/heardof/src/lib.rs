@@ -1,25 +1,30 @@
 //! Heardof: fault-tolerant distributed algorithms as rounds in plain Rust.
 //!
-//! One text is compiled for the network, explored by the checker, proved by the prover and printed in the papers' notation.
+//! One text is compiled for the network, explored by the checker, proved by the prover and printed
+//! in the papers' notation.
 //!
 //! # What a round is
 //!
-//! A system has n processes. It runs in rounds, numbered from 0; the rounds named in [`Process::Rounds`](prelude::Process) repeat, and
-//! one pass through them is a *phase*. In each round
+//! A system has n processes. It runs in rounds, numbered from 0; the rounds named in
+//! [`Process::Rounds`](prelude::Process) repeat, and one pass through them is a *phase*. In each
+//! round
 //!
 //! 1. every process computes from its state what it sends: [`send`](prelude::Round::send);
-//! 2. the network decides which processes each process hears: its *heard-of set*, which may be any set of processes that have not halted;
+//! 2. the network decides which processes each process hears: its *heard-of set*, which may be any
+//!    set of processes that have not halted;
 //! 3. every process changes its state by what it heard: [`update`](prelude::Round::update).
 //!
-//! Nothing else ever happens. Lost messages, late messages, crashes and slow processes are all the same thing: a process is not in a
-//! heard-of set. A *communication predicate* says what an algorithm needs of these sets, for safety in every round and for progress in a
-//! good one.
+//! Nothing else ever happens. Lost messages, late messages, crashes and slow processes are all the
+//! same thing: a process is not in a heard-of set. A *communication predicate* says what an
+//! algorithm needs of these sets, for safety in every round and for progress in a good one.
 //!
 //! # An algorithm, in full
 //!
-//! One-Third Rule (Charron-Bost and Schiper, The Heard-Of model, Distributed Computing 2009, Algorithm 1) solves consensus when fewer than
-//! a third of the processes fail. Each round every process broadcasts its value; a process that hears more than 2n/3 processes takes the
-//! value received most often, the smallest of these, and decides a value that it received more than 2n/3 times.
+//! One-Third Rule (Charron-Bost and Schiper, The Heard-Of model, Distributed Computing 2009,
+//! Algorithm 1) solves consensus when fewer than a third of the processes fail. Each round every
+//! process broadcasts its value; a process that hears more than 2n/3 processes takes the value
+//! received most often, the smallest of these, and decides a value that it received more than 2n/3
+//! times.
 //!
 //! ```
 //! use heardof::prelude::*;
@@ -103,8 +108,8 @@
 //! assert_eq!((p.x, p.decision), (2, None));
 //! ```
 //!
-//! The attributes leave the items as they are and write beside them the same items as data. Delete every attribute except the derives
-//! and the file still compiles and runs.
+//! The attributes leave the items as they are and write beside them the same items as data. Delete
+//! every attribute except the derives and the file still compiles and runs.
 //!
 //! # Where to go on
 //!
@@ -138,14 +143,15 @@ pub mod cli {
     /// The text of the [`problems`](crate::problems), for [`Registry::with_problems`].
     pub const PROBLEMS: &str = include_str!("problems.rs");
 
-    /// Runs the command line of this process with the algorithms of `registry`. Files may take over the [`problems`](crate::problems).
+    /// Runs the command line of this process with the algorithms of `registry`. Files may take over
+    /// the [`problems`](crate::problems).
     pub fn main(registry: Registry) -> std::process::ExitCode {
         heardof_cli::main(registry.with_problems(PROBLEMS))
     }
 }
 
-/// A whole program for your own algorithms: `heardof::cli!(MyAlgorithm<u64>);` is a `main.rs` with the commands `list`, `explain`,
-/// `check`, `mutants`, `run`, `cluster`, `replay` and `demo`.
+/// A whole program for your own algorithms: `heardof::cli!(MyAlgorithm<u64>);` is a `main.rs` with
+/// the commands `list`, `explain`, `check`, `mutants`, `run`, `cluster`, `replay` and `demo`.
 #[cfg(feature = "cli")]
 #[macro_export]
 macro_rules! cli {

@@ -1,16 +1,18 @@
 //! Problems: specifications stated once, taken over by `#[spec(Consensus)]`.
 //!
-//! A problem is a trait. Its methods say where the state keeps what the problem speaks of; an algorithm gives them by
-//! `#[pure] impl Consensus for ..`. Its marked functions are the specification.
+//! A problem is a trait. Its methods say where the state keeps what the problem speaks of; an
+//! algorithm gives them by `#[pure] impl Consensus for ..`. Its marked functions are the
+//! specification.
 //!
-//! `standard!(agreement(decision))` takes over a property that many problems share, for the output that the method `decision` returns.
-//! `heardof explain` prints its formula.
+//! `standard!(agreement(decision))` takes over a property that many problems share, for the output
+//! that the method `decision` returns. `heardof explain` prints its formula.
 
 use crate::language::*;
 
 /// Consensus: all that decide decide the same, proposed value, and in the end everybody does.
 ///
-/// Source: B. Charron-Bost, A. Schiper: The Heard-Of model. Distributed Computing 22(1), 2009, Section 2.
+/// Source: B. Charron-Bost, A. Schiper: The Heard-Of model. Distributed Computing 22(1), 2009,
+/// Section 2.
 #[problem]
 pub trait Consensus: Process {
     /// What is proposed and decided.
@@ -30,13 +32,14 @@ pub trait Consensus: Process {
     standard!(termination(decision));
 }
 
-/// Consensus with corrupted messages or Byzantine processes: all that follow the text and decide, decide the same, and what all of them
-/// propose is what is decided. That every decision was proposed is too much to ask of processes that cannot tell a forged message from
-/// another.
+/// Consensus with corrupted messages or Byzantine processes: all that follow the text and decide,
+/// decide the same, and what all of them propose is what is decided. That every decision was
+/// proposed is too much to ask of processes that cannot tell a forged message from another.
 ///
-/// Sources: M. Pease, R. Shostak, L. Lamport: Reaching agreement in the presence of faults. JACM 27(2), 1980, for processes; M. Biely,
-/// B. Charron-Bost, A. Gaillard, M. Hutle, A. Schiper, J. Widder: Tolerating corrupted communication. PODC 2007, Section 2.4, for messages,
-/// where it is called integrity.
+/// Sources: M. Pease, R. Shostak, L. Lamport: Reaching agreement in the presence of faults. JACM
+/// 27(2), 1980, for processes; M. Biely, B. Charron-Bost, A. Gaillard, M. Hutle, A. Schiper, J.
+/// Widder: Tolerating corrupted communication. PODC 2007, Section 2.4, for messages, where it is
+/// called integrity.
 #[problem]
 pub trait ByzantineConsensus: Process {
     /// What is proposed and decided.
@@ -52,7 +55,12 @@ pub trait ByzantineConsensus: Process {
     #[property]
     fn unanimity(s: &System<Self>) -> bool {
         s.exists(|i| s.exists(|j| s.initially(i).proposal() != s.initially(j).proposal()))
-            || s.forall(|i| implies(s[i].decision().is_some(), s[i].decision() == Some(s.initially(i).proposal())))
+            || s.forall(|i| {
+                implies(
+                    s[i].decision().is_some(),
+                    s[i].decision() == Some(s.initially(i).proposal()),
+                )
+            })
     }
     /// Who decided never changes its decision.
     standard!(irrevocability(decision));
@@ -87,10 +95,11 @@ pub trait KSetAgreement: Process {
     standard!(termination(decision));
 }
 
-/// Lattice agreement: whatever is decided is comparable with whatever else is, contains the own proposal, and contains nothing that
-/// nobody proposed.
+/// Lattice agreement: whatever is decided is comparable with whatever else is, contains the own
+/// proposal, and contains nothing that nobody proposed.
 ///
-/// Source: H. Attiya, M. Herlihy, O. Rachman: Atomic snapshots using lattice agreement. Distributed Computing 8(3), 1995.
+/// Source: H. Attiya, M. Herlihy, O. Rachman: Atomic snapshots using lattice agreement. Distributed
+/// Computing 8(3), 1995.
 #[problem]
 pub trait LatticeAgreement: Process {
     /// What is proposed and decided.
@@ -103,7 +112,9 @@ pub trait LatticeAgreement: Process {
     /// Of any two decisions one is below the other.
     #[property]
     fn comparability(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].decision().is_none_or(|a| s[j].decision().is_none_or(|b| a.leq(b) || b.leq(a))))
+        s.forall_pairs(|i, j| {
+            s[i].decision().is_none_or(|a| s[j].decision().is_none_or(|b| a.leq(b) || b.leq(a)))
+        })
     }
     /// Who decides, decides on no less than it proposed.
     #[property]
@@ -113,7 +124,11 @@ pub trait LatticeAgreement: Process {
     /// No decision is beyond the join of all proposals.
     #[property]
     fn validity(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].decision().is_none_or(|d| s.join(|j| s.initially(j).proposal().clone()).is_some_and(|all| d.leq(&all))))
+        s.forall(|i| {
+            s[i].decision().is_none_or(|d| {
+                s.join(|j| s.initially(j).proposal().clone()).is_some_and(|all| d.leq(&all))
+            })
+        })
     }
     /// Who decided never changes its decision.
     standard!(irrevocability(decision));
@@ -121,9 +136,11 @@ pub trait LatticeAgreement: Process {
     standard!(termination(decision));
 }
 
-/// Atomic commit: all processes commit, or all abort, and they commit only if everybody voted for it.
+/// Atomic commit: all processes commit, or all abort, and they commit only if everybody voted for
+/// it.
 ///
-/// That a unanimous vote without any failure commits is not among the properties: a round in which a message is missing may abort.
+/// That a unanimous vote without any failure commits is not among the properties: a round in which
+/// a message is missing may abort.
 #[problem]
 pub trait AtomicCommit: Process {
     /// Whether this process is ready to commit, as long as it is in its first state.
@@ -146,7 +163,8 @@ pub trait AtomicCommit: Process {
 
 /// Reliable broadcast: what one process sends all deliver, or nobody does.
 ///
-/// Source: V. Hadzilacos, S. Toueg: A modular approach to fault-tolerant broadcasts and related problems. Cornell TR 94-1425, 1994.
+/// Source: V. Hadzilacos, S. Toueg: A modular approach to fault-tolerant broadcasts and related
+/// problems. Cornell TR 94-1425, 1994.
 #[problem]
 pub trait ReliableBroadcast: Process {
     /// What is sent and delivered.
@@ -163,7 +181,10 @@ pub trait ReliableBroadcast: Process {
     /// What is delivered was sent.
     #[property]
     fn integrity(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].delivered().is_none() || s[i].delivered() == s.initially(Self::sender(s.parameters())).message())
+        s.forall(|i| {
+            s[i].delivered().is_none()
+                || s[i].delivered() == s.initially(Self::sender(s.parameters())).message()
+        })
     }
     /// Nothing else is delivered later.
     standard!(irrevocability(delivered));
@@ -171,9 +192,11 @@ pub trait ReliableBroadcast: Process {
     standard!(termination(delivered));
 }
 
-/// Reliable broadcast among Byzantine processes: all that follow the text deliver the same or nothing, and what a sender sent that follows it.
+/// Reliable broadcast among Byzantine processes: all that follow the text deliver the same or
+/// nothing, and what a sender sent that follows it.
 ///
-/// Source: G. Bracha: Asynchronous Byzantine agreement protocols. Information and Computation 75(2), 1987.
+/// Source: G. Bracha: Asynchronous Byzantine agreement protocols. Information and Computation
+/// 75(2), 1987.
 #[problem]
 pub trait ByzantineBroadcast: Process {
     /// What is sent and delivered.
@@ -191,7 +214,9 @@ pub trait ByzantineBroadcast: Process {
     #[property]
     fn integrity(s: &System<Self>) -> bool {
         s.forall_pairs(|i, j| {
-            i != Self::sender(s.parameters()) || s[j].delivered().is_none() || s[j].delivered() == Some(s.initially(i).message())
+            i != Self::sender(s.parameters())
+                || s[j].delivered().is_none()
+                || s[j].delivered() == Some(s.initially(i).message())
         })
     }
     /// Nothing else is delivered later.
@@ -202,7 +227,8 @@ pub trait ByzantineBroadcast: Process {
 
 /// Approximate agreement: decisions differ by at most ε and are between what was proposed.
 ///
-/// Source: D. Dolev, N. Lynch, S. Pinter, E. Stark, W. Weihl: Reaching approximate agreement in the presence of faults. JACM 33(3), 1986.
+/// Source: D. Dolev, N. Lynch, S. Pinter, E. Stark, W. Weihl: Reaching approximate agreement in the
+/// presence of faults. JACM 33(3), 1986.
 #[problem]
 pub trait ApproximateAgreement: Process {
     /// ε
@@ -215,13 +241,20 @@ pub trait ApproximateAgreement: Process {
     /// Decisions differ by at most ε.
     #[property]
     fn closeness(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].decision().is_none_or(|a| s[j].decision().is_none_or(|b| a <= b + Self::epsilon(s.parameters()))))
+        s.forall_pairs(|i, j| {
+            s[i].decision().is_none_or(|a| {
+                s[j].decision().is_none_or(|b| a <= b + Self::epsilon(s.parameters()))
+            })
+        })
     }
     /// What is decided is between what was proposed.
     #[property]
     fn validity(s: &System<Self>) -> bool {
         s.forall(|i| {
-            s[i].decision().is_none_or(|d| s.exists(|j| s.initially(j).proposal() <= d) && s.exists(|j| d <= s.initially(j).proposal()))
+            s[i].decision().is_none_or(|d| {
+                s.exists(|j| s.initially(j).proposal() <= d)
+                    && s.exists(|j| d <= s.initially(j).proposal())
+            })
         })
     }
     /// Who decided never changes its decision.

@@ -1,7 +1,8 @@
 //! Signed values and quorum certificates, for algorithms with Byzantine faults.
 //!
-//! A process signs with the [`SigningKey`] in its state. There is no function to verify: the node drops every message with an invalid
-//! signature, and checker and prover let faulty processes send only what they could sign or have seen.
+//! A process signs with the [`SigningKey`] in its state. There is no function to verify: the node
+//! drops every message with an invalid signature, and checker and prover let faulty processes send
+//! only what they could sign or have seen.
 //!
 //! ```
 //! use heardof::prelude::*;

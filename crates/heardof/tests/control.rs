@@ -1,4 +1,5 @@
-//! Each case of `control/cases.rs` has the same result as compiled code, as the text of the macros and as that of the reader, on random states.
+//! Each case of `control/cases.rs` has the same result as compiled code, as the text of the macros
+//! and as that of the reader, on random states.
 
 #[rustfmt::skip]
 #[allow(clippy::all, clippy::pedantic)]
@@ -20,7 +21,8 @@ struct Random(u64);
 
 impl Random {
     fn below(&mut self, k: usize) -> usize {
-        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        self.0 =
+            self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.0 >> 33) as usize % k
     }
 
@@ -61,13 +63,28 @@ impl Random {
 fn the_text_of_each_case_means_what_its_code_does() {
     let native = Native::<Control>::new().unwrap_or_else(|e| panic!("{e}"));
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/control/cases.rs");
-    let reading = heardof_reader::read(&file, &|path: &Path| std::fs::read(path), include_str!("../src/problems.rs")).expect("it is there");
+    let reading = heardof_reader::read(
+        &file,
+        &|path: &Path| std::fs::read(path),
+        include_str!("../src/problems.rs"),
+    )
+    .expect("it is there");
     assert_eq!(reading.errors, []);
-    let programs = [native.algorithm(), &reading.algorithms[0].algorithm].map(|text| Program::new(text).unwrap_or_else(|e| panic!("{e}")));
+    let programs = [native.algorithm(), &reading.algorithms[0].algorithm]
+        .map(|text| Program::new(text).unwrap_or_else(|e| panic!("{e}")));
     let (id, parameters) = (Pid::new(0), ().to_datum());
     let phase = Phase::new(0);
-    let at =
-        Moment { id, n: 1, round: 0, phase, coordinator: id, parameters: &parameters, coin: false, request: None, drew: Cell::new(false) };
+    let at = Moment {
+        id,
+        n: 1,
+        round: 0,
+        phase,
+        coordinator: id,
+        parameters: &parameters,
+        coin: false,
+        request: None,
+        drew: Cell::new(false),
+    };
     let step = |machine: &dyn Machine, state: &Datum| {
         let sent = machine.send(0, state, &at).map(|outbox| outbox.message_to(id).cloned());
         (sent.ok(), machine.update(0, state, &Mailbox::default(), &at).ok())
@@ -79,8 +96,13 @@ fn the_text_of_each_case_means_what_its_code_does() {
             let state = random.state(case).to_datum();
             let code = step(&native, &state);
             has_effect |= code.1.as_ref().is_some_and(|next| *next != state);
-            if let Some(text) = programs.iter().map(|program| step(program, &state)).find(|text| *text != code) {
-                wrong.insert(case, format!("case {case} in {state}:\n  code {code:?}\n  text {text:?}"));
+            if let Some(text) =
+                programs.iter().map(|program| step(program, &state)).find(|text| *text != code)
+            {
+                wrong.insert(
+                    case,
+                    format!("case {case} in {state}:\n  code {code:?}\n  text {text:?}"),
+                );
             }
         }
         assert!(has_effect, "case {case} never changes the state");

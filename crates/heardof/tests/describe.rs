@@ -20,7 +20,8 @@ use std::path::Path;
 use crate::surface::{Limits, Marker, Mode, Packet, Pair, Surface};
 
 fn described<P: Described>() -> Algorithm {
-    let algorithm = describe::<P>().unwrap_or_else(|e| panic!("{}: {e}", std::any::type_name::<P>()));
+    let algorithm =
+        describe::<P>().unwrap_or_else(|e| panic!("{}: {e}", std::any::type_name::<P>()));
     for f in algorithm.all_functions() {
         let printed = text::print_function(f);
         let parsed = text::parse_functions(&printed).unwrap_or_else(|e| panic!("{printed}: {e}"));
@@ -68,7 +69,10 @@ fn what_is_read_is_what_is_compiled() {
         ("flood_min", vec![described::<flood_min::FloodMin<u64>>()]),
         ("two_phase_commit", vec![described::<two_phase_commit::TwoPhaseCommit>()]),
         ("k_set", vec![described::<k_set::KSet<u64>>()]),
-        ("thresholds", vec![described::<thresholds::Ate<u64>>(), described::<thresholds::Ute<u64>>()]),
+        (
+            "thresholds",
+            vec![described::<thresholds::Ate<u64>>(), described::<thresholds::Ute<u64>>()],
+        ),
         ("lattice", vec![described::<lattice::LatticeAgreement<Set<u64>>>()]),
         ("signed", vec![described::<crate::signed::SignedEcho<u64>>()]),
         ("surface", vec![described::<Surface<u64>>()]),
@@ -78,7 +82,8 @@ fn what_is_read_is_what_is_compiled() {
     for (name, algorithms) in compiled {
         let load = |path: &Path| std::fs::read(path);
         let problems = include_str!("../src/problems.rs");
-        let reading = heardof_reader::read(&folder.join(format!("{name}.rs")), &load, problems).expect("the file is there");
+        let reading = heardof_reader::read(&folder.join(format!("{name}.rs")), &load, problems)
+            .expect("the file is there");
         let read: Vec<Algorithm> = reading.algorithms.into_iter().map(|r| r.algorithm).collect();
         assert_eq!((reading.errors, read), (vec![], algorithms), "{name}");
     }
@@ -90,14 +95,23 @@ fn a_description_has_everything_that_is_written() {
     assert_eq!(a.doc, "Shows the whole surface.\n\nIn two paragraphs.");
     assert_eq!(a.generics, [("V".to_string(), "Value + Ord".to_string(), Sort::Word("u64"))]);
     let fields: Vec<_> = a.fields.iter().map(|f| (f.name, f.output, f.ghost)).collect();
-    let want = [("mode", false, false), ("seen", false, false), ("pair", false, false), ("type", false, false), ("steps", false, true)];
+    let want = [
+        ("mode", false, false),
+        ("seen", false, false),
+        ("pair", false, false),
+        ("type", false, false),
+        ("steps", false, true),
+    ];
     assert_eq!(fields, [&want[..], &[("decision", true, false)]].concat());
     assert_eq!(a.problems, ["Bounded"]);
     assert_eq!(a.rounds[0].doc, "Sends what it is asked for.");
     assert_eq!(a.rounds[0].ready.as_ref().map(|f| f.body.is_err()), Some(true));
     assert_eq!(a.rounds[1].update.body, Err("loops".to_string()));
     let functions: BTreeSet<&str> = a.functions.iter().map(|f| f.name.as_str()).collect();
-    assert_eq!(functions, BTreeSet::from(["few_at", "heard_majority", "idle", "majority", "most", "size"]));
+    assert_eq!(
+        functions,
+        BTreeSet::from(["few_at", "heard_majority", "idle", "majority", "most", "size"])
+    );
     let bounded = a.spec("bounded").expect("the problem's property");
     assert_eq!(
         (&bounded.kind, bounded.problem.as_deref(), bounded.doc.as_str()),
@@ -148,8 +162,19 @@ fn in_order<T: Value + Ord>(values: &[T]) {
 
 #[test]
 fn derived_values_keep_their_order_and_their_bytes() {
-    let modes = [Mode::Idle, Mode::Waiting { since: 1 }, Mode::Waiting { since: 2 }, Mode::Done(false), Mode::Done(true)];
-    let packets = [Packet::Ask, Packet::Tell(1, 9), Packet::Tell(2, 0), Packet::Set { members: Set::of([3u64]) }];
+    let modes = [
+        Mode::Idle,
+        Mode::Waiting { since: 1 },
+        Mode::Waiting { since: 2 },
+        Mode::Done(false),
+        Mode::Done(true),
+    ];
+    let packets = [
+        Packet::Ask,
+        Packet::Tell(1, 9),
+        Packet::Tell(2, 0),
+        Packet::Set { members: Set::of([3u64]) },
+    ];
     let pairs = [Pair(1u64, 9usize), Pair(2, 0), Pair(2, 1)];
     let limits = [Limits { limit: 1, default: 9u64 }, Limits { limit: 2, default: 0 }];
     round_trip(&modes);
@@ -169,10 +194,20 @@ fn derived_values_keep_their_order_and_their_bytes() {
 #[test]
 fn derived_sorts_enumerate_the_values() {
     let bounds = Bounds { n: 2, values: 2, phases: 1, nat: 1 };
-    let all: Vec<Option<Mode>> = Mode::sort().enumerate(&bounds).iter().map(Mode::from_datum).collect();
-    let want = [Mode::Idle, Mode::Waiting { since: 0 }, Mode::Waiting { since: 1 }, Mode::Done(false), Mode::Done(true)];
+    let all: Vec<Option<Mode>> =
+        Mode::sort().enumerate(&bounds).iter().map(Mode::from_datum).collect();
+    let want = [
+        Mode::Idle,
+        Mode::Waiting { since: 0 },
+        Mode::Waiting { since: 1 },
+        Mode::Done(false),
+        Mode::Done(true),
+    ];
     assert_eq!(all, want.map(Some));
-    assert_eq!(Pair::<u64, usize>::sort(), Sort::Struct("Pair", vec![("0", Sort::Word("u64")), ("1", Sort::Nat)]));
+    assert_eq!(
+        Pair::<u64, usize>::sort(),
+        Sort::Struct("Pair", vec![("0", Sort::Word("u64")), ("1", Sort::Nat)])
+    );
     assert_eq!(Marker::sort(), Sort::Struct("Marker", vec![]));
     assert_eq!(Mode::from_datum(&Datum::nat(1)), None);
     assert_eq!(Marker::from_datum(&Pair(1u64, 2usize).to_datum()), None);

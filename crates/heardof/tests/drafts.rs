@@ -1,4 +1,5 @@
-//! First drafts of deployed protocols, in ordinary Rust. Each gets a verdict, and the same one as a file and when it is compiled.
+//! First drafts of deployed protocols, in ordinary Rust. Each gets a verdict, and the same one as a
+//! file and when it is compiled.
 
 use heardof::core::describe::Described;
 use heardof::core::ir::Algorithm;
@@ -8,13 +9,25 @@ use std::path::Path;
 
 /// The only algorithm of a source, or its errors.
 pub fn read(source: &str) -> Result<Algorithm, String> {
-    let load = |path: &Path| if path.ends_with("main.rs") { Ok(source.into()) } else { Err(std::io::ErrorKind::NotFound.into()) };
-    let mut reading = heardof_reader::read(Path::new("main.rs"), &load, include_str!("../src/problems.rs")).expect("the file is there");
-    let errors = reading.errors.iter().map(|error| format!("{}: {}; {}\n", error.from.line, error.message, error.help));
+    let load = |path: &Path| {
+        if path.ends_with("main.rs") {
+            Ok(source.into())
+        } else {
+            Err(std::io::ErrorKind::NotFound.into())
+        }
+    };
+    let mut reading =
+        heardof_reader::read(Path::new("main.rs"), &load, include_str!("../src/problems.rs"))
+            .expect("the file is there");
+    let errors = reading
+        .errors
+        .iter()
+        .map(|error| format!("{}: {}; {}\n", error.from.line, error.message, error.help));
     reading.algorithms.pop().map(|read| read.algorithm).ok_or_else(|| errors.collect())
 }
 
-/// The names of the functions that one or two processes violate within some phases. The file and the compiled code must agree in every figure.
+/// The names of the functions that one or two processes violate within some phases. The file and
+/// the compiled code must agree in every figure.
 pub fn violated<P: Described>(source: &str, phases: usize) -> Vec<String> {
     compared(&Native::<P>::new().unwrap_or_else(|error| panic!("{error}")), source, phases)
 }
@@ -23,7 +36,9 @@ fn compared(compiled: &dyn Machine, source: &str, phases: usize) -> Vec<String> 
     let file = Interpreted::new(read(source).unwrap_or_else(|errors| panic!("{errors}")));
     let options = Options { n: Some(1..=2), phases: Some(phases), ..Options::default() };
     assert_eq!(file.algorithm().fingerprint(), compiled.algorithm().fingerprint());
-    let report = |machine: &dyn Machine| -> Report { check(machine, &options, &|_| ()).unwrap_or_else(|error| panic!("{error}")) };
+    let report = |machine: &dyn Machine| -> Report {
+        check(machine, &options, &|_| ()).unwrap_or_else(|error| panic!("{error}"))
+    };
     let of_file = report(&file);
     assert_eq!(of_file, report(compiled));
     assert!(!of_file.figures.is_empty(), "nothing was explored");

@@ -1,4 +1,5 @@
-//! Methods, constants, defaults and imported names mean the same in a file and in a compiled crate, or are refused with a way out.
+//! Methods, constants, defaults and imported names mean the same in a file and in a compiled crate,
+//! or are refused with a way out.
 
 mod every_kind;
 
@@ -7,10 +8,14 @@ use heardof::core::describe;
 
 #[test]
 fn every_item_means_what_rustc_says() {
-    assert_eq!(violated::<every_kind::Items<u64>>(include_str!("items/every_kind.rs"), 4), ["never_done"]);
+    assert_eq!(
+        violated::<every_kind::Items<u64>>(include_str!("items/every_kind.rs"), 4),
+        ["never_done"]
+    );
 }
 
-/// The tokens of an algorithm `P` with a field `x`, these items, and this body of `update`, passed to the macro `$then`.
+/// The tokens of an algorithm `P` with a field `x`, these items, and this body of `update`, passed
+/// to the macro `$then`.
 macro_rules! algorithm {
     ($then:ident, $field:ty, { $($item:tt)* }, |$p:ident| { $($update:tt)* }) => {
         $then! {
@@ -41,7 +46,8 @@ macro_rules! compile {
     ($($token:tt)*) => { $($token)* };
 }
 
-/// Algorithms that rustc accepts, each with words of the error as a file and when it is compiled. No words mean no error.
+/// Algorithms that rustc accepts, each with words of the error as a file and when it is compiled.
+/// No words mean no error.
 macro_rules! both {
     ($($name:ident: $field:ty, $items:tt, |$p:ident| $update:tt => $of_file:literal, $compiled:literal;)*) => {$(
         #[allow(dead_code)]
@@ -58,7 +64,10 @@ macro_rules! both {
 }
 
 fn expect(error: Option<String>, words: &str) {
-    assert!(error.as_ref().map_or(words.is_empty(), |error| !words.is_empty() && error.contains(words)), "{words}: {error:?}");
+    assert!(
+        error.as_ref().map_or(words.is_empty(), |error| !words.is_empty() && error.contains(words)),
+        "{words}: {error:?}"
+    );
 }
 
 both! {
@@ -92,28 +101,64 @@ fn a_file_is_told_what_to_write() {
         ("impl P { fn step(&mut self) {} }", "p.step();", "write `#[pure]` above `impl P`"),
         ("use std::cmp::min;", "p.x = min(p.x, 1);", "write `#[pure]` above `use std::cmp::min`"),
         ("type Small = u8;", "p.x = Small::MAX;", "write `u8::MAX`"),
-        ("#[derive(Data)] struct A<T>(T); #[pure] impl A<u8> {}", "", "a type parameter of its own"),
+        (
+            "#[derive(Data)] struct A<T>(T); #[pure] impl A<u8> {}",
+            "",
+            "a type parameter of its own",
+        ),
         ("", "let a: [u8; 2] = Default::default(); p.x = a[0];", "write the value"),
         ("#[pure] impl P { const K: u8 = 1; }", "", "give it a longer name"),
         ("#[pure] const few: u8 = 1;", "", "write `FEW`"),
         ("#[pure] const AA: u8 = BB; #[pure] const BB: u8 = AA;", "p.x = AA;", "recursion"),
-        ("#[pure] impl P { fn a(&self) {} } #[pure] impl P { fn b(&self) {} }", "", "move the methods into one of them"),
+        (
+            "#[pure] impl P { fn a(&self) {} } #[pure] impl P { fn b(&self) {} }",
+            "",
+            "move the methods into one of them",
+        ),
         ("#[pure] impl P { fn max(&self, _: P) {} }", "", "is a method of the standard library"),
         ("#[pure] impl P { fn a(&mut self) -> &mut u8 { todo!() } }", "", "a `&mut` as a result"),
-        ("#[pure] impl P { fn a(&mut self) {} } trait T { fn a(&self) {} } impl T for P {}", "p.a();", "rustc may take it for this one"),
+        (
+            "#[pure] impl P { fn a(&mut self) {} } trait T { fn a(&self) {} } impl T for P {}",
+            "p.a();",
+            "rustc may take it for this one",
+        ),
         ("#[pure] impl R { fn a(&self) {} }", "", "write `#[derive(Data)]` on it"),
         ("#[pure] impl P { fn a() {} } type Q = P;", "Q::a();", "write `P::a`"),
         ("mod m { use super::*; #[pure] impl P { fn a() {} } }", "P::a();", "write `pub` on it"),
-        ("#[derive(Data)] enum A { On }", "match p.x { On => () }", "write `A::On`, or `use A::*;`"),
-        ("#[derive(Data)] enum A { On, Off } use A::On as Off;", "let _ = Off;", "is not what its spelling says"),
+        (
+            "#[derive(Data)] enum A { On }",
+            "match p.x { On => () }",
+            "write `A::On`, or `use A::*;`",
+        ),
+        (
+            "#[derive(Data)] enum A { On, Off } use A::On as Off;",
+            "let _ = Off;",
+            "is not what its spelling says",
+        ),
         ("#[derive(Data, Clone)] struct A;", "", "`Clone` is derived twice"),
         ("#[derive(Data)] struct A(BTreeSet<u8>);", "", "write `use std::collections::BTreeSet;`"),
-        ("use std::collections::HashMap; #[derive(Data)] struct A(HashMap<u8, u8>);", "", "write `BTreeMap<K, V>`"),
+        (
+            "use std::collections::HashMap; #[derive(Data)] struct A(HashMap<u8, u8>);",
+            "",
+            "write `BTreeMap<K, V>`",
+        ),
         ("#[derive(Data)] struct A([u8; size_of::<u8>()]);", "", "cannot compute this length"),
-        ("macro_rules! matches { ($($t:tt)*) => { true } }", "if matches!(p.x, 0) {}", "may not be the macro of the standard library"),
-        ("mod mem { pub fn take(_: &mut u8) {} }", "mem::take(&mut p.x);", "is not that of the standard library"),
+        (
+            "macro_rules! matches { ($($t:tt)*) => { true } }",
+            "if matches!(p.x, 0) {}",
+            "may not be the macro of the standard library",
+        ),
+        (
+            "mod mem { pub fn take(_: &mut u8) {} }",
+            "mem::take(&mut p.x);",
+            "is not that of the standard library",
+        ),
         ("struct Vec;", "let _ = Vec::new().len();", "is not the built-in type"),
-        ("#[allow(non_upper_case_globals)] const k: u8 = 1;", "if matches!(p.x, k) {}", "may compare instead of binding"),
+        (
+            "#[allow(non_upper_case_globals)] const k: u8 = 1;",
+            "if matches!(p.x, k) {}",
+            "may compare instead of binding",
+        ),
     ];
     let frame = algorithm!(stringify, u8, { ITEMS }, |p| { UPDATE });
     for (items, update, words) in table {

@@ -1,4 +1,5 @@
-//! Compiled algorithms in which a name has two meanings, or a mark refers to nothing: `describe` refuses them.
+//! Compiled algorithms in which a name has two meanings, or a mark refers to nothing: `describe`
+//! refuses them.
 
 use heardof::core::describe;
 use heardof::core::describe::Described;
@@ -295,7 +296,10 @@ fn what_the_text_cannot_say_is_refused() {
         (error::<overridden::P>(), "`base` overrides a marked function"),
         (error::<alias::P>(), "the integer type behind `Small"),
         (error::<hidden_method::P>(), "the state has its own `vote`"),
-        (error::<generic_type::P>(), "only another use of a generic helper or type makes this a `u64`"),
+        (
+            error::<generic_type::P>(),
+            "only another use of a generic helper or type makes this a `u64`",
+        ),
         (error::<own_operator::P>(), "`Sum` is not a number"),
     ] {
         assert!(found.contains(wanted), "{wanted}: {found}");
@@ -310,6 +314,13 @@ fn an_alias_is_one_type_in_all_calls() {
 #[test]
 fn listed_supertraits_and_renamed_rounds_are_understood() {
     let algorithm = describe::<understood::P>().expect("it is valid");
-    let specs: Vec<_> = algorithm.specs.iter().map(|spec| (spec.name.as_str(), spec.kind.clone())).collect();
-    assert_eq!(specs, [("base", SpecKind::Property), ("f", SpecKind::Invariant(Boundary::Before(vec!["B".into()])))]);
+    let specs: Vec<_> =
+        algorithm.specs.iter().map(|spec| (spec.name.as_str(), spec.kind.clone())).collect();
+    assert_eq!(
+        specs,
+        [
+            ("base", SpecKind::Property),
+            ("f", SpecKind::Invariant(Boundary::Before(vec!["B".into()])))
+        ]
+    );
 }

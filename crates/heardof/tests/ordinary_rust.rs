@@ -98,21 +98,26 @@ macro_rules! algorithm {
     };
 }
 
-algorithm!(unused, |p, mailbox| { p.same = mailbox.any(|m| *m == p.a) && mailbox.min().cloned().is_some() });
+algorithm!(unused, |p, mailbox| {
+    p.same = mailbox.any(|m| *m == p.a) && mailbox.min().cloned().is_some()
+});
 algorithm!(method, |p, _mailbox| { p.same = p.a.as_ref() == p.b.as_ref() });
 algorithm!(star, |p, _mailbox| { p.same = *p.a == *p.b });
 
 #[test]
 fn what_the_algorithm_does_not_use_is_accepted() {
     let algorithm = describe::<unused::P>().expect("it is valid");
-    assert!(!heardof::core::ir::text::print_function(&algorithm.rounds[0].update).contains("ascribe"));
+    assert!(
+        !heardof::core::ir::text::print_function(&algorithm.rounds[0].update).contains("ascribe")
+    );
     assert!(algorithm.halted.is_none() && algorithm.rounds[0].ready.is_none());
     assert_eq!([unused::P::LIMIT, method::P::LIMIT, star::P::LIMIT], [3; 3]);
 }
 
 #[test]
 fn an_erased_operation_of_the_user_is_refused() {
-    let errors = [describe::<method::P>().err(), describe::<star::P>().err()].map(|error| error.expect("it is refused").to_string());
+    let errors = [describe::<method::P>().err(), describe::<star::P>().err()]
+        .map(|error| error.expect("it is refused").to_string());
     assert!(errors[0].contains("`Odd` has its own `as_ref`"), "{errors:?}");
     assert!(errors[1].contains("`Odd` has its own `*`"), "{errors:?}");
 }

@@ -1,5 +1,5 @@
-//! Numbers have one meaning: on the edges of every word, compiled code and the interpreter of its text have the same results, and are
-//! stuck for the same reason.
+//! Numbers have one meaning: on the edges of every word, compiled code and the interpreter of its
+//! text have the same results, and are stuck for the same reason.
 
 use heardof::core::Program;
 use heardof::core::datum::{Datum, Sort};
@@ -107,7 +107,25 @@ fn compare(native: &dyn Machine, word: &Sort, outcomes: &mut Outcomes) {
     let program = Program::new(native.algorithm()).expect("its sorts fit");
     let range = word.range().expect("a word has numbers");
     let (least, most) = (*range.start(), *range.end());
-    let edges = [least, least + 1, -128, -7, -2, -1, 0, 1, 2, 3, 7, 64, 100, 127, most / 2 + 1, most - 1, most];
+    let edges = [
+        least,
+        least + 1,
+        -128,
+        -7,
+        -2,
+        -1,
+        0,
+        1,
+        2,
+        3,
+        7,
+        64,
+        100,
+        127,
+        most / 2 + 1,
+        most - 1,
+        most,
+    ];
     let numbers: Vec<Datum> = edges.iter().filter_map(|k| word.number(*k)).collect();
     let at = Moment {
         id: Pid::new(0),
@@ -142,18 +160,32 @@ fn compare(native: &dyn Machine, word: &Sort, outcomes: &mut Outcomes) {
         assert_eq!(text.init(a, &at).as_ref(), Ok(&first));
         for b in &numbers {
             let state = first.clone().with_field("b", b.clone()).expect("a field");
-            let outcome = both(&format!("{a} - {b} > 0"), &|m| m.send(0, &state, &at).map(|sent| format!("{sent:?}")));
+            let outcome = both(&format!("{a} - {b} > 0"), &|m| {
+                m.send(0, &state, &at).map(|sent| format!("{sent:?}"))
+            });
             *outcomes.entry(outcome).or_default() += 1;
             let (now, parameters) = (vec![state.clone()], Datum::Unit);
-            let system = SystemData { first: now.clone(), now, round: 0, parameters, kernel: Set::new(), byzantine: Set::new() };
-            let outcome = both(&format!("{a} + {b} > 3"), &|m| m.holds(0, Subject::State(&system)).map(|holds| holds.to_string()));
+            let system = SystemData {
+                first: now.clone(),
+                now,
+                round: 0,
+                parameters,
+                kernel: Set::new(),
+                byzantine: Set::new(),
+            };
+            let outcome = both(&format!("{a} + {b} > 3"), &|m| {
+                m.holds(0, Subject::State(&system)).map(|holds| holds.to_string())
+            });
             *outcomes.entry(outcome).or_default() += 1;
             for maybe in [Datum::NONE, Datum::some(b.clone())] {
                 let state = state.clone().with_field("maybe", maybe).expect("a field");
                 for operation in 0..OPERATIONS {
-                    let mailbox: Mailbox<Datum> = Pid::all(operation).map(|q| (q, Datum::nat(1))).collect();
+                    let mailbox: Mailbox<Datum> =
+                        Pid::all(operation).map(|q| (q, Datum::nat(1))).collect();
                     let of = format!("operation {operation} on {state}");
-                    let outcome = both(&of, &|m| m.update(0, &state, &mailbox, &at).map(|after| after.to_string()));
+                    let outcome = both(&of, &|m| {
+                        m.update(0, &state, &mailbox, &at).map(|after| after.to_string())
+                    });
                     *outcomes.entry(outcome).or_default() += 1;
                 }
             }

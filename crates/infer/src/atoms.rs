@@ -1,4 +1,5 @@
-//! The atoms of clauses: conditions on two processes i and j and a key k, made from the types and the thresholds of an algorithm.
+//! The atoms of clauses: conditions on two processes i and j and a key k, made from the types and
+//! the thresholds of an algorithm.
 //!
 //! | atom | example |
 //! |---|---|
@@ -10,7 +11,8 @@
 //! | unanimity | `s.forall_pairs(\|q, r\| s[q].x == s[r].x)` |
 //! | a distance | `s[i].x <= s[j].x + s[j].width`, `s.kernel().len() + s.round() <= s.n()` |
 //!
-//! A literal has a cost, which is low for what people write and the prover proves easily, and a [`Tier`].
+//! A literal has a cost, which is low for what people write and the prover proves easily, and a
+//! [`Tier`].
 
 mod operand;
 mod relation;
@@ -74,14 +76,18 @@ pub(crate) struct Atom {
     pub costs: [Option<(u32, Tier)>; 2],
     /// If it says that a collection has the key: the quantifier over its keys, around [`BODY`].
     pub binder: Option<String>,
-    /// If it uses a value that is the same for all processes: the definition of that, around [`BODY`]. It belongs outside of all quantifiers.
+    /// If it uses a value that is the same for all processes: the definition of that, around
+    /// [`BODY`]. It belongs outside of all quantifiers.
     pub definition: Option<String>,
 }
 
 impl Atom {
     /// The atom as an expression of its own.
     pub fn closed(&self) -> String {
-        self.definition.as_ref().map_or_else(|| self.texts[1].clone(), |definition| definition.replace(BODY, &self.texts[1]))
+        self.definition.as_ref().map_or_else(
+            || self.texts[1].clone(),
+            |definition| definition.replace(BODY, &self.texts[1]),
+        )
     }
     pub fn is_keyed(&self) -> bool {
         mentions(&self.texts[1], "k")
@@ -97,25 +103,44 @@ const fn extended(cost: u32) -> Option<(u32, Tier)> {
     Some((cost, Tier::Extended))
 }
 
-/// The atoms of an algorithm, whose lowering without atoms is `open`. `is_valid` says which of some conditions are well typed.
-pub(crate) fn atoms(typed: &Typed, open: &Open, span: Span, is_valid: &dyn Fn(&[String]) -> Vec<bool>) -> Vec<Atom> {
+/// The atoms of an algorithm, whose lowering without atoms is `open`. `is_valid` says which of some
+/// conditions are well typed.
+pub(crate) fn atoms(
+    typed: &Typed,
+    open: &Open,
+    span: Span,
+    is_valid: &dyn Fn(&[String]) -> Vec<bool>,
+) -> Vec<Atom> {
     let sorts = Sorts::of(typed);
     let mut operands = vocabulary::operands(typed, &sorts);
     let probe = |operand: &Operand| {
-        if operand.root == Root::Variable { "true".into() } else { format!("({0}) == ({0})", operand.at("i", "j").text) }
+        if operand.root == Root::Variable {
+            "true".into()
+        } else {
+            format!("({0}) == ({0})", operand.at("i", "j").text)
+        }
     };
     let mut valid = is_valid(&operands.iter().map(probe).collect::<Vec<_>>()).into_iter();
     operands.retain(|_| valid.next() == Some(true));
     // The deepest parts are the first to go.
     while operands.len() > MAX_OPERANDS {
-        let longest = (0..operands.len()).max_by_key(|k| operands[*k].text.len()).expect("there are operands");
+        let longest = (0..operands.len())
+            .max_by_key(|k| operands[*k].text.len())
+            .expect("there are operands");
         operands.remove(longest);
     }
     let is_benign = !open.symbols.is_byzantine && open.symbols.altered.is_none();
-    let mut generator = Generator { sorts, is_benign, thresholds: threshold::thresholds(&typed.source, open), atoms: vec![] };
+    let mut generator = Generator {
+        sorts,
+        is_benign,
+        thresholds: threshold::thresholds(&typed.source, open),
+        atoms: vec![],
+    };
     generator.all(&operands, span);
     if span == Span::Step {
-        let texts = generator.atoms.iter_mut().flat_map(|atom| atom.texts.iter_mut().chain(&mut atom.binder).chain(&mut atom.definition));
+        let texts = generator.atoms.iter_mut().flat_map(|atom| {
+            atom.texts.iter_mut().chain(&mut atom.binder).chain(&mut atom.definition)
+        });
         texts.for_each(|text| *text = rust::rename(text, "s", "old"));
     }
     generator.atoms
@@ -131,17 +156,28 @@ struct Generator {
 impl Generator {
     fn all(&mut self, operands: &[Operand], span: Span) {
         let at = |process, other| {
-            let own = operands.iter().filter(|operand| operand.text.contains('$')).map(move |operand| operand.at(process, process));
+            let own = operands
+                .iter()
+                .filter(|operand| operand.text.contains('$'))
+                .map(move |operand| operand.at(process, process));
             operands.iter().map(move |operand| operand.at(process, other)).chain(own)
         };
         let mut of_i: Vec<Operand> = at("i", "j").collect();
-        let mut of_j: Vec<Operand> = at("j", "i").filter(|operand| mentions(&operand.text, "j")).collect();
+        let mut of_j: Vec<Operand> =
+            at("j", "i").filter(|operand| mentions(&operand.text, "j")).collect();
         if span == Span::Step {
-            let is_changed = |operand: &&Operand| operand.root == Root::State || operand.text == vocabulary::KERNEL_SIZE;
+            let is_changed = |operand: &&Operand| {
+                operand.root == Root::State || operand.text == vocabulary::KERNEL_SIZE
+            };
             let new = |operand: &Operand| {
-                let [text, binder] =
-                    [Some(&operand.text), operand.binder.as_ref()].map(|text| text.map(|text| rust::rename(text, "s", "new")));
-                Operand { text: text.unwrap_or_default(), binder, name: format!("new_{}", operand.name), ..operand.clone() }
+                let [text, binder] = [Some(&operand.text), operand.binder.as_ref()]
+                    .map(|text| text.map(|text| rust::rename(text, "s", "new")));
+                Operand {
+                    text: text.unwrap_or_default(),
+                    binder,
+                    name: format!("new_{}", operand.name),
+                    ..operand.clone()
+                }
             };
             of_j.extend(of_j.iter().filter(is_changed).map(new).collect::<Vec<_>>());
             of_i.splice(..0, of_i.iter().filter(is_changed).map(new).collect::<Vec<_>>());
@@ -156,12 +192,20 @@ impl Generator {
                 .into_iter()
                 .for_each(|b| self.comparisons(a, b));
         }
-        let of_q: Vec<Operand> = at("q", "j").filter(|operand| matches!(operand.root, Root::State | Root::Initial)).collect();
+        let of_q: Vec<Operand> = at("q", "j")
+            .filter(|operand| matches!(operand.root, Root::State | Root::Initial))
+            .collect();
         for a in &of_q {
             self.unanimity(a);
-            // A clause about two processes has its mirror image, so one of them suffices. In a lemma they differ.
+            // A clause about two processes has its mirror image, so one of them suffices. In a
+            // lemma they differ.
             let subjects = if span == Span::Step { &both } else { &of_i };
-            subjects.iter().filter(|b| self.are_comparable(a, b)).collect::<Vec<_>>().into_iter().for_each(|b| self.quantified(a, b));
+            subjects
+                .iter()
+                .filter(|b| self.are_comparable(a, b))
+                .collect::<Vec<_>>()
+                .into_iter()
+                .for_each(|b| self.quantified(a, b));
         }
         for operand in operands.iter().filter(|operand| operand.root == Root::State) {
             self.of_collection(operand, &of_i);
@@ -173,12 +217,18 @@ impl Generator {
     fn add(&mut self, kind: Kind, texts: Texts, words: [String; 2], of: &[&Operand], costs: Costs) {
         let count = |root| of.iter().filter(|operand| operand.root == root).count() as u32;
         let is_of_j_alone = mentions(&texts[1], "j") && !mentions(&texts[1], "i");
-        let surcharge = 3 * count(Root::Initial) + u32::from(is_of_j_alone) + u32::from(mentions(&texts[1], "k"));
+        let surcharge = 3 * count(Root::Initial)
+            + u32::from(is_of_j_alone)
+            + u32::from(mentions(&texts[1], "k"));
         // A lemma about the new state of one process is the easiest to prove.
         let surcharge = surcharge + 8 * u32::from(texts[1].contains("new[j]"));
         let least = if count(Root::Initial) > 0 { Tier::Inputs } else { Tier::Core };
         let costs = costs.map(|cost| cost.map(|(cost, tier)| (cost + surcharge, tier.max(least))));
-        let binder = if let ([operand], Kind::Presence) = (of, kind) { operand.binder.clone() } else { None };
+        let binder = if let ([operand], Kind::Presence) = (of, kind) {
+            operand.binder.clone()
+        } else {
+            None
+        };
         self.atoms.push(Atom {
             texts,
             words,
@@ -205,9 +255,15 @@ impl Generator {
         }
         match &a.sort {
             _ if a.binder.is_some() || a.root == Root::Variable => {}
-            Sort::Bool if !a.is_optional() => found.push((Kind::Test, call(text.clone()), [format!("not_{name}"), name.clone()])),
-            Sort::Bool if a.form == Form::Optional => found.extend(["true", "false"].map(|value| (Kind::Test, is(value), words(value)))),
-            number if self.sorts.is_number(number) && a.form != Form::Borrowed => found.push((Kind::Test, is("0"), words("zero"))),
+            Sort::Bool if !a.is_optional() => {
+                found.push((Kind::Test, call(text.clone()), [format!("not_{name}"), name.clone()]))
+            }
+            Sort::Bool if a.form == Form::Optional => {
+                found.extend(["true", "false"].map(|value| (Kind::Test, is(value), words(value))))
+            }
+            number if self.sorts.is_number(number) && a.form != Form::Borrowed => {
+                found.push((Kind::Test, is("0"), words("zero")))
+            }
             _ => {}
         }
         found
@@ -222,39 +278,68 @@ impl Generator {
     fn are_comparable(&self, a: &Operand, b: &Operand) -> bool {
         let is_value = |operand: &Operand| operand.form != Form::Test && operand.sort != Sort::Unit;
         // Two flags are related by clauses. Truth values are compared where they are passed on.
-        let are_flags =
-            a.sort == Sort::Bool && !a.is_optional() && !b.is_optional() && !a.name.ends_with(&b.name) && !b.name.ends_with(&a.name);
+        let are_flags = a.sort == Sort::Bool
+            && !a.is_optional()
+            && !b.is_optional()
+            && !a.name.ends_with(&b.name)
+            && !b.name.ends_with(&a.name);
         a.sort == b.sort && is_value(a) && is_value(b) && !are_flags
     }
     /// The cost of an order. That of a type parameter only breaks ties in most algorithms.
     fn order_cost(&self, sort: &Sort, cost: u32) -> Option<(u32, Tier)> {
         let is_tie_break = self.sorts.is_generic(sort) && !self.sorts.is_number(sort);
-        (if is_tie_break { extended(cost + 4) } else { core(cost) }).filter(|_| self.sorts.is_ordered(sort))
+        (if is_tie_break { extended(cost + 4) } else { core(cost) })
+            .filter(|_| self.sorts.is_ordered(sort))
     }
 
     fn comparisons(&mut self, a: &Operand, b: &Operand) {
-        let is_one_process = ["i", "j"].iter().any(|process| !mentions(&a.text, process) && !mentions(&b.text, process));
+        let is_one_process = ["i", "j"]
+            .iter()
+            .any(|process| !mentions(&a.text, process) && !mentions(&b.text, process));
         let words = match (&a.name, &b.name) {
             (a, b) if a == b => [format!("different_{a}"), format!("same_{a}")],
             (a, b) if a == "process" => [format!("not_{b}"), b.clone()],
-            (a, b) if is_one_process && (*b == format!("initial_{a}") || *a == format!("new_{b}")) => {
-                ["changed", "unchanged"].map(|word| format!("{}_{word}", a.trim_start_matches("new_")))
+            (a, b)
+                if is_one_process && (*b == format!("initial_{a}") || *a == format!("new_{b}")) =>
+            {
+                ["changed", "unchanged"]
+                    .map(|word| format!("{}_{word}", a.trim_start_matches("new_")))
             }
             (a, b) if is_one_process => [format!("{a}_is_not_{b}"), format!("{a}_is_{b}")],
             (a, b) => [format!("{a}_differs_from_{b}"), format!("{a}_agrees_with_{b}")],
         };
-        let is_case = [a, b].iter().any(|operand| matches!(operand.root, Root::Global | Root::Variable))
-            || a.name == b.name && self.sorts.is_copy(&a.sort);
-        self.add(Kind::Test, equal(a, b, &self.sorts), words, &[a, b], [core(if is_case { 12 } else { 17 }), core(11)]);
+        let is_case =
+            [a, b].iter().any(|operand| matches!(operand.root, Root::Global | Root::Variable))
+                || a.name == b.name && self.sorts.is_copy(&a.sort);
+        self.add(
+            Kind::Test,
+            equal(a, b, &self.sorts),
+            words,
+            &[a, b],
+            [core(if is_case { 12 } else { 17 }), core(11)],
+        );
         for (a, b) in [(a, b), (b, a)] {
             let (small, large) = (&a.name, &b.name);
             if let Some(cost) = self.order_cost(&a.sort, 11) {
                 let words = [format!("{large}_at_most_{small}"), format!("{small}_below_{large}")];
-                self.add(Kind::Comparison, less(a, b, &self.sorts), words, &[a, b], [Some(cost); 2]);
+                self.add(
+                    Kind::Comparison,
+                    less(a, b, &self.sorts),
+                    words,
+                    &[a, b],
+                    [Some(cost); 2],
+                );
             }
             if let Some(inclusion) = self.sorts.inclusion(&a.sort) {
-                let words = [format!("{small}_not_within_{large}"), format!("{small}_within_{large}")];
-                self.add(Kind::Test, included(a, b, inclusion), words, &[a, b], [core(20), core(11)]);
+                let words =
+                    [format!("{small}_not_within_{large}"), format!("{small}_within_{large}")];
+                self.add(
+                    Kind::Test,
+                    included(a, b, inclusion),
+                    words,
+                    &[a, b],
+                    [core(20), core(11)],
+                );
             }
         }
     }
@@ -263,23 +348,41 @@ impl Generator {
     fn unanimity(&mut self, a: &Operand) {
         let (name, cost) = (&a.name, if a.root == Root::Initial { core(15) } else { extended(16) });
         for (_, texts, [no, yes]) in self.conditions(a) {
-            for (texts, word, opposite) in [(texts.clone(), &yes, &no), (negated(texts), &no, &yes)] {
-                let all = [format!("s.exists(|q| {})", texts[0]), format!("s.forall(|q| {})", texts[1])];
-                self.add(Kind::Test, all, [format!("some_{opposite}"), format!("all_{word}")], &[a], [cost, None]);
+            for (texts, word, opposite) in [(texts.clone(), &yes, &no), (negated(texts), &no, &yes)]
+            {
+                let all =
+                    [format!("s.exists(|q| {})", texts[0]), format!("s.forall(|q| {})", texts[1])];
+                self.add(
+                    Kind::Test,
+                    all,
+                    [format!("some_{opposite}"), format!("all_{word}")],
+                    &[a],
+                    [cost, None],
+                );
                 self.counts(&texts, word, &[a], 19, Tier::Core);
             }
         }
         if a.form == Form::Plain && !mentions(&a.text, "j") && !mentions(&a.text, "k") {
             let other = Operand { text: rust::rename(&a.text, "q", "r"), ..a.clone() };
-            let texts = call(format!("s.forall_pairs(|q, r| {})", equal(a, &other, &self.sorts)[1]));
-            self.add(Kind::Test, texts, [format!("{name}_not_unanimous"), format!("{name}_unanimous")], &[a], [core(12), None]);
+            let texts =
+                call(format!("s.forall_pairs(|q, r| {})", equal(a, &other, &self.sorts)[1]));
+            self.add(
+                Kind::Test,
+                texts,
+                [format!("{name}_not_unanimous"), format!("{name}_unanimous")],
+                &[a],
+                [core(12), None],
+            );
         }
     }
 
     fn counts(&mut self, test: &Texts, word: &str, of: &[&Operand], cost: u32, tier: Tier) {
         // A count of inputs never changes, so it can also be a premise.
-        let (kind, negation) =
-            if of[0].root == Root::Initial { (Kind::Test, Some((cost, tier))) } else { (Kind::Count, extended(cost + 8)) };
+        let (kind, negation) = if of[0].root == Root::Initial {
+            (Kind::Test, Some((cost, tier)))
+        } else {
+            (Kind::Count, extended(cost + 8))
+        };
         for threshold in self.thresholds.clone() {
             let words = [format!("no_quorum_with_{word}"), format!("quorum_with_{word}")];
             self.add(kind, threshold.of_processes(test), words, of, [negation, Some((cost, tier))]);
@@ -289,14 +392,21 @@ impl Generator {
     /// The atoms that relate `b` to the operand `a` of some processes q, or of enough of them.
     fn quantified(&mut self, a: &Operand, b: &Operand) {
         let (same, name) = (equal(a, b, &self.sorts), &a.name);
-        let word = if a.name == b.name { format!("same_{name}") } else { format!("{name}_at_{}", b.name) };
+        let word =
+            if a.name == b.name { format!("same_{name}") } else { format!("{name}_at_{}", b.name) };
         let mut tests = vec![(same, word, core(19))];
         if let Some(cost) = self.order_cost(&a.sort, 19).filter(|_| b.root != Root::Global) {
             tests.push((less(b, a, &self.sorts), format!("later_{name}"), Some(cost)));
-            tests.push((negated(less(a, b, &self.sorts)), format!("{name}_at_least_{}", b.name), Some((cost.0 + 1, cost.1))));
+            tests.push((
+                negated(less(a, b, &self.sorts)),
+                format!("{name}_at_least_{}", b.name),
+                Some((cost.0 + 1, cost.1)),
+            ));
         }
         let inclusion = self.sorts.inclusion(&a.sort);
-        tests.extend(inclusion.map(|inclusion| (included(b, a, inclusion), format!("{name}_above_{}", b.name), core(19))));
+        tests.extend(inclusion.map(|inclusion| {
+            (included(b, a, inclusion), format!("{name}_above_{}", b.name), core(19))
+        }));
         for (test, word, cost) in &tests {
             cost.iter().for_each(|(cost, tier)| self.counts(test, word, &[a, b], *cost, *tier));
         }
@@ -304,24 +414,47 @@ impl Generator {
             return;
         }
         let (origin, cost) = match a.root {
-            // Where messages can be altered, it takes a counting argument to trace a value to an input. Of two truth values,
-            // unanimity says the same.
-            Root::Initial => ("inputs", if self.is_benign && a.sort != Sort::Bool { core(12) } else { extended(16) }),
+            // Where messages can be altered, it takes a counting argument to trace a value to an
+            // input. Of two truth values, unanimity says the same.
+            Root::Initial => (
+                "inputs",
+                if self.is_benign && a.sort != Sort::Bool { core(12) } else { extended(16) },
+            ),
             _ => (&a.name[..], extended(18)),
         };
         let mut origins: Vec<(&str, Texts)> = vec![("from", tests.swap_remove(0).0)];
         if self.sorts.is_number(&a.sort) {
-            origins.extend([("below", negated(less(a, b, &self.sorts))), ("above", negated(less(b, a, &self.sorts)))]);
+            origins.extend([
+                ("below", negated(less(a, b, &self.sorts))),
+                ("above", negated(less(b, a, &self.sorts))),
+            ]);
         }
         origins.extend(inclusion.map(|inclusion| ("within_one_of", included(b, a, inclusion))));
         for (word, [_, test]) in origins {
             let words = [String::new(), format!("{}_{word}_{origin}", b.name)];
-            self.add(Kind::Comparison, call(format!("s.exists(|q| {test})")), words, &[a, b], [None, cost]);
+            self.add(
+                Kind::Comparison,
+                call(format!("s.exists(|q| {test})")),
+                words,
+                &[a, b],
+                [None, cost],
+            );
         }
-        if let (Some(inclusion @ (Inclusion::Lattice | Inclusion::Subset)), Form::Plain, Root::Initial) = (inclusion, a.form, a.root) {
+        if let (
+            Some(inclusion @ (Inclusion::Lattice | Inclusion::Subset)),
+            Form::Plain,
+            Root::Initial,
+        ) = (inclusion, a.form, a.root)
+        {
             let all = format!("all_{name}");
             let texts = included(b, &Operand { text: all.clone(), ..a.clone() }, inclusion);
-            self.add(Kind::Comparison, texts, [String::new(), format!("{}_from_inputs", b.name)], &[a, b], [None, core(10)]);
+            self.add(
+                Kind::Comparison,
+                texts,
+                [String::new(), format!("{}_from_inputs", b.name)],
+                &[a, b],
+                [None, core(10)],
+            );
             let definition = format!("s.join(|q| {}.clone()).is_some_and(|{all}| {BODY})", a.text);
             self.atoms.last_mut().expect("it was just added").definition = Some(definition);
         }
@@ -338,16 +471,27 @@ impl Generator {
         {
             for threshold in self.thresholds.clone() {
                 let words = [format!("few_{name}"), format!("enough_{name}")];
-                self.add(Kind::Count, threshold.of_number(format!("{}.len()", a.text)), words, &[&a], [core(18), core(16)]);
+                self.add(
+                    Kind::Count,
+                    threshold.of_number(format!("{}.len()", a.text)),
+                    words,
+                    &[&a],
+                    [core(18), core(16)],
+                );
             }
         }
         let is_length = |length: &&Operand| {
-            length.sort == Sort::Nat && length.form == Form::Plain && matches!(length.root, Root::State | Root::Variable)
+            length.sort == Sort::Nat
+                && length.form == Form::Plain
+                && matches!(length.root, Root::State | Root::Variable)
         };
         for length in numbers.iter().filter(is_length).filter(|_| a.sort.as_sequence().is_some()) {
             let end = if length.root == Root::Variable { "k + 1" } else { &length.text };
-            let texts = ["!=", "=="].map(|operator| format!("{}.get(..{end}) {operator} {}.get(..{end})", a.text, b.text));
-            let words = ["differs", "agrees"].map(|word| format!("{name}_{word}_up_to_{}", length.name));
+            let texts = ["!=", "=="].map(|operator| {
+                format!("{}.get(..{end}) {operator} {}.get(..{end})", a.text, b.text)
+            });
+            let words =
+                ["differs", "agrees"].map(|word| format!("{name}_{word}_up_to_{}", length.name));
             self.add(Kind::Test, texts, words, &[&a, length], [extended(18), core(13)]);
         }
     }
@@ -357,23 +501,50 @@ impl Generator {
             return;
         }
         let (a, b) = (operand.at("i", "j"), operand.at("j", "i"));
-        let is_distance = |d: &&Operand| d.sort == a.sort && d.form == Form::Plain && d.name != a.name && !mentions(&d.text, "i");
+        let is_distance = |d: &&Operand| {
+            d.sort == a.sort && d.form == Form::Plain && d.name != a.name && !mentions(&d.text, "i")
+        };
         let one = Operand::new("1", "one", a.sort.clone(), Root::Global);
-        for distance in numbers.iter().filter(is_distance).filter(|d| matches!(d.root, Root::State | Root::Global)).chain([&one]) {
+        for distance in numbers
+            .iter()
+            .filter(is_distance)
+            .filter(|d| matches!(d.root, Root::State | Root::Global))
+            .chain([&one])
+        {
             let words = [String::new(), format!("{}_apart_at_most_{}", a.name, distance.name)];
-            self.add(Kind::Comparison, near(&a, &b, &distance.text), words, &[&a, distance], [None, extended(14)]);
+            self.add(
+                Kind::Comparison,
+                near(&a, &b, &distance.text),
+                words,
+                &[&a, distance],
+                [None, extended(14)],
+            );
         }
     }
 
     /// Compares the number of processes that some process has missed with other numbers.
     fn kernel(&mut self, numbers: &[Operand]) {
-        let Some(kernel) = numbers.iter().find(|operand| operand.text == vocabulary::KERNEL_SIZE) else { return };
-        let is_number =
-            |a: &&Operand| a.sort == Sort::Nat && a.form == Form::Plain && !mentions(&a.text, "j") && !a.name.ends_with("kernel");
+        let Some(kernel) = numbers.iter().find(|operand| operand.text == vocabulary::KERNEL_SIZE)
+        else {
+            return;
+        };
+        let is_number = |a: &&Operand| {
+            a.sort == Sort::Nat
+                && a.form == Form::Plain
+                && !mentions(&a.text, "j")
+                && !a.name.ends_with("kernel")
+        };
         for a in numbers.iter().filter(is_number).filter(|a| a.name != "n") {
             for (operator, word) in [("<=", "at_least"), (">=", "at_most")] {
-                let texts = [String::new(), format!("{} + {} {operator} s.n()", kernel.text, a.text)];
-                self.add(Kind::Comparison, texts, [String::new(), format!("{word}_{}_crashed", a.name)], &[a], [None, core(14)]);
+                let texts =
+                    [String::new(), format!("{} + {} {operator} s.n()", kernel.text, a.text)];
+                self.add(
+                    Kind::Comparison,
+                    texts,
+                    [String::new(), format!("{word}_{}_crashed", a.name)],
+                    &[a],
+                    [None, core(14)],
+                );
             }
         }
     }

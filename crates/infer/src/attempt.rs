@@ -1,7 +1,8 @@
 //! Asks the prover about inferred functions, for every n.
 //!
-//! A condition is proved again only if its goal has changed, or a function that its proof uses. The caller of the inference proves the
-//! final specification once more as a whole, so no verdict rests on this.
+//! A condition is proved again only if its goal has changed, or a function that its proof uses. The
+//! caller of the inference proves the final specification once more as a whole, so no verdict rests
+//! on this.
 
 use crate::Settings;
 use crate::budget::Budget;
@@ -33,7 +34,8 @@ pub(crate) struct Prover<'a> {
     algorithm: &'a Algorithm,
     settings: &'a Settings,
     budget: &'a Budget<'a>,
-    /// By the name of a condition and the body of its goal, the bodies of the inferred functions that its proof uses.
+    /// By the name of a condition and the body of its goal, the bodies of the inferred functions
+    /// that its proof uses.
     proved: BTreeMap<(String, String), Vec<String>>,
     /// What has led to the proofs.
     pub ways: Ways,
@@ -44,47 +46,85 @@ impl<'a> Prover<'a> {
         Prover { algorithm, settings, budget, proved: BTreeMap::new(), ways: Ways::new() }
     }
 
-    /// Tries the conditions of the `functions` and the `wanted` ones, each with the work of `timeout`. Returns those without a proof.
-    pub fn attempt(&mut self, functions: &[&Function], wanted: &BTreeSet<&str>, timeout: Duration) -> Result<Vec<Open>, SolverError> {
-        let lacking =
-            |function: &&Function| Open { condition: function.name.clone(), function: Some(function.name.clone()), refuted: None };
+    /// Tries the conditions of the `functions` and the `wanted` ones, each with the work of
+    /// `timeout`. Returns those without a proof.
+    pub fn attempt(
+        &mut self,
+        functions: &[&Function],
+        wanted: &BTreeSet<&str>,
+        timeout: Duration,
+    ) -> Result<Vec<Open>, SolverError> {
+        let lacking = |function: &&Function| Open {
+            condition: function.name.clone(),
+            function: Some(function.name.clone()),
+            refuted: None,
+        };
         let Ok(algorithm) = extended(self.algorithm, &joined(functions.iter().copied())) else {
             return Ok(functions.iter().map(lacking).collect());
         };
         let lowering = lower_within(&algorithm, self.settings.budget);
-        let inferred = |name: &str| functions.iter().copied().find(|function| function.name == name);
-        let owners = lowering.requirements.iter().filter_map(|requirement| Some((requirement, inferred(&requirement.name)?)));
-        let owners: BTreeMap<&str, &Function> =
-            owners.flat_map(|(r, function)| r.conditions.iter().map(move |c| (c.as_str(), function))).collect();
+        let inferred =
+            |name: &str| functions.iter().copied().find(|function| function.name == name);
+        let owners = lowering
+            .requirements
+            .iter()
+            .filter_map(|requirement| Some((requirement, inferred(&requirement.name)?)));
+        let owners: BTreeMap<&str, &Function> = owners
+            .flat_map(|(r, function)| r.conditions.iter().map(move |c| (c.as_str(), function)))
+            .collect();
         let key = |condition: &Condition| {
             let body = owners.get(condition.name.as_str()).map(|function| function.body.clone());
             (condition.name.clone(), body.unwrap_or_default())
         };
         let used = |hypotheses: &[Hypothesis]| -> Vec<String> {
-            let function =
-                |h: &Hypothesis| if let Origin::Invariant(name) | Origin::Lemma(name) = h.origin() { inferred(name) } else { None };
+            let function = |h: &Hypothesis| {
+                if let Origin::Invariant(name) | Origin::Lemma(name) = h.origin() {
+                    inferred(name)
+                } else {
+                    None
+                }
+            };
             hypotheses.iter().filter_map(function).map(|function| function.body.clone()).collect()
         };
         let mut problem = lowering.problem.clone();
         problem.conditions.retain(|condition| {
             let assumed = used(&condition.hypotheses);
-            let is_known = self.proved.get(&key(condition)).is_some_and(|used| used.iter().all(|body| assumed.contains(body)));
-            (wanted.contains(condition.name.as_str()) || owners.contains_key(condition.name.as_str())) && !is_known
+            let is_known = self
+                .proved
+                .get(&key(condition))
+                .is_some_and(|used| used.iter().all(|body| assumed.contains(body)));
+            (wanted.contains(condition.name.as_str())
+                || owners.contains_key(condition.name.as_str()))
+                && !is_known
         });
 
         let Settings { solver, seed, threads, .. } = self.settings.clone();
-        let (total, done, progress) = (problem.conditions.len(), AtomicUsize::new(0), self.budget.progress);
-        let report =
-            |proof: &prove::Proof| progress(format!("proving {} of {total}, {}", done.fetch_add(1, Ordering::Relaxed) + 1, proof.name));
-        let proofs = prove::prove(&problem, &prove::Settings { solver, seed, threads, timeout }, &report)?;
+        let (total, done, progress) =
+            (problem.conditions.len(), AtomicUsize::new(0), self.budget.progress);
+        let report = |proof: &prove::Proof| {
+            progress(format!(
+                "proving {} of {total}, {}",
+                done.fetch_add(1, Ordering::Relaxed) + 1,
+                proof.name
+            ))
+        };
+        let proofs =
+            prove::prove(&problem, &prove::Settings { solver, seed, threads, timeout }, &report)?;
         // A function without a formula has no condition that could fail.
         let judged = lowering.requirements.judge(&|_| Some(Outcome::Proved));
         let uncovered = judged.iter().filter(|(_, status)| matches!(status, Status::NotCovered(_)));
-        let mut open: Vec<Open> = uncovered.filter_map(|(requirement, _)| inferred(&requirement.name)).map(|f| lacking(&f)).collect();
+        let mut open: Vec<Open> = uncovered
+            .filter_map(|(requirement, _)| inferred(&requirement.name))
+            .map(|f| lacking(&f))
+            .collect();
         for (condition, proof) in problem.conditions.iter().zip(proofs) {
             let refuted = match proof.verdict {
                 Verdict::Proved(method) => {
-                    let hypotheses = if let Method::Ground { assumptions, .. } = &method { assumptions } else { &condition.hypotheses };
+                    let hypotheses = if let Method::Ground { assumptions, .. } = &method {
+                        assumptions
+                    } else {
+                        &condition.hypotheses
+                    };
                     self.proved.insert(key(condition), used(hypotheses));
                     self.ways.extend(proof.way.map(|way| (proof.name, way)));
                     continue;

@@ -21,9 +21,20 @@ pub(crate) struct Budget<'a> {
 
 impl<'a> Budget<'a> {
     /// `is_hopeless` is asked at most once, and ends the inference.
-    pub fn start(total: Duration, progress: &'a (dyn Fn(String) + Sync), is_hopeless: &'a dyn Fn() -> bool) -> Self {
+    pub fn start(
+        total: Duration,
+        progress: &'a (dyn Fn(String) + Sync),
+        is_hopeless: &'a dyn Fn() -> bool,
+    ) -> Self {
         let (total, has_asked) = (Cell::new(total), Cell::new(false));
-        Budget { total, is_hopeless, has_asked, clock: Stopwatch::start(), progress, reported: Cell::default() }
+        Budget {
+            total,
+            is_hopeless,
+            has_asked,
+            clock: Stopwatch::start(),
+            progress,
+            reported: Cell::default(),
+        }
     }
     pub fn left(&self) -> Duration {
         self.total.get().saturating_sub(self.clock.elapsed())
@@ -31,7 +42,8 @@ impl<'a> Budget<'a> {
     pub fn is_spent(&self) -> bool {
         self.left().is_zero()
     }
-    /// Whether there is time for another step of a search, whose state is reported now and then. A fifth of the time is left to the prover.
+    /// Whether there is time for another step of a search, whose state is reported now and then. A
+    /// fifth of the time is left to the prover.
     pub fn goes_on(&self, state: impl FnOnce() -> String) -> bool {
         let elapsed = self.clock.elapsed();
         if elapsed > self.reported.get() + REPORT_INTERVAL {

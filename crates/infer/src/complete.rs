@@ -1,7 +1,8 @@
 //! Proves the whole specification, with the inferred invariants added to it.
 //!
-//! The search looks only at properties and invariants. Its proofs mean nothing if an operation is undefined or a predicate is
-//! unsatisfiable, so the result counts only after this step, which has every condition that the prover has without inference.
+//! The search looks only at properties and invariants. Its proofs mean nothing if an operation is
+//! undefined or a predicate is unsatisfiable, so the result counts only after this step, which has
+//! every condition that the prover has without inference.
 
 use crate::{Found, InferError, Property};
 use heardof_core::ir::SpecKind;
@@ -23,14 +24,21 @@ pub(crate) struct Completed {
 impl Completed {
     pub(crate) fn of(found: &Found, settings: &Settings) -> Result<Completed, InferError> {
         let lowering = lower_within(&found.algorithm, settings.timeout);
-        let mut proofs = prove(&Problem { ways: found.ways.clone(), ..lowering.problem.clone() }, settings, &|_| {})?;
+        let mut proofs = prove(
+            &Problem { ways: found.ways.clone(), ..lowering.problem.clone() },
+            settings,
+            &|_| {},
+        )?;
         let mut outcomes = BTreeMap::new();
-        for (proof, hypotheses) in proofs.iter_mut().zip(consistency(&lowering.problem, settings)?) {
+        for (proof, hypotheses) in proofs.iter_mut().zip(consistency(&lowering.problem, settings)?)
+        {
             let outcome = match proof.verdict {
                 Verdict::Refuted(_) => requirement::Outcome::Refuted,
                 Verdict::Unknown(_) => requirement::Outcome::Unknown,
                 Verdict::Proved(_) if hypotheses == Consistency::Contradictory => {
-                    proof.verdict = Verdict::Unknown("its hypotheses contradict each other, for every n".into());
+                    proof.verdict = Verdict::Unknown(
+                        "its hypotheses contradict each other, for every n".into(),
+                    );
                     requirement::Outcome::Vacuous
                 }
                 Verdict::Proved(_) => requirement::Outcome::Proved,
@@ -44,11 +52,18 @@ impl Completed {
         self.lowering.requirements.judge(&|name| self.outcomes.get(name).copied())
     }
 
-    /// For each property its conditions that are not proved, or else the reason why the property is not.
+    /// For each property its conditions that are not proved, or else the reason why the property is
+    /// not.
     pub(crate) fn properties(&self) -> Vec<Property> {
-        let properties = self.statuses().into_iter().filter(|(requirement, _)| requirement.kind == SpecKind::Property);
+        let properties = self
+            .statuses()
+            .into_iter()
+            .filter(|(requirement, _)| requirement.kind == SpecKind::Property);
         let property = |(requirement, status): (&requirement::Requirement, Status)| {
-            let open = requirement.conditions.iter().filter(|name| self.outcomes.get(*name) != Some(&requirement::Outcome::Proved));
+            let open = requirement
+                .conditions
+                .iter()
+                .filter(|name| self.outcomes.get(*name) != Some(&requirement::Outcome::Proved));
             let mut missing: Vec<String> = open.cloned().collect();
             if missing.is_empty() {
                 missing.extend(status.reason().map(String::from));

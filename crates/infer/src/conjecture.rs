@@ -1,4 +1,5 @@
-//! Runs the search for each requirement, level by level, and conjectures invariants for those that hold in all small systems.
+//! Runs the search for each requirement, level by level, and conjectures invariants for those that
+//! hold in all small systems.
 
 use crate::atoms::Tier;
 use crate::budget::Budget;
@@ -37,12 +38,20 @@ impl Conjecture {
     /// Each clause with the rounds before which it is needed.
     pub fn clauses(&self) -> BTreeMap<ClauseId, BTreeSet<usize>> {
         let mut clauses: BTreeMap<ClauseId, BTreeSet<usize>> = BTreeMap::new();
-        self.implied.iter().flat_map(|(_, items)| items).for_each(|(round, clause)| _ = clauses.entry(*clause).or_default().insert(*round));
+        self.implied
+            .iter()
+            .flat_map(|(_, items)| items)
+            .for_each(|(round, clause)| _ = clauses.entry(*clause).or_default().insert(*round));
         clauses
     }
     /// The conditions that need some clause.
     pub fn conditions(&self) -> BTreeSet<&str> {
-        self.implied.iter().filter(|(_, items)| !items.is_empty()).flat_map(|(names, _)| names).map(String::as_str).collect()
+        self.implied
+            .iter()
+            .filter(|(_, items)| !items.is_empty())
+            .flat_map(|(names, _)| names)
+            .map(String::as_str)
+            .collect()
     }
 }
 
@@ -60,20 +69,37 @@ impl<'a> Conjecturer<'a> {
         let mut groups: Vec<((bool, &Option<String>), Group)> = vec![];
         for (number, goal) in system.open.goals.iter().enumerate() {
             let key = (is_liveness(goal), &goal.requirement);
-            let position = groups.iter().position(|(known, _)| *known == key).unwrap_or_else(|| {
-                groups
-                    .push((key, Group { conditions: vec![], level: Some(Level::ALL[0]), work: if key.0 { LIVENESS_WORK } else { WORK } }));
-                groups.len() - 1
-            });
+            let position =
+                groups.iter().position(|(known, _)| *known == key).unwrap_or_else(|| {
+                    groups.push((
+                        key,
+                        Group {
+                            conditions: vec![],
+                            level: Some(Level::ALL[0]),
+                            work: if key.0 { LIVENESS_WORK } else { WORK },
+                        },
+                    ));
+                    groups.len() - 1
+                });
             let group = &mut groups[position].1;
             group.conditions.push(number);
-            if !system.open.terms.occurring(&[goal.condition.goal]).is_disjoint(&system.open.symbols.inputs) {
+            if !system
+                .open
+                .terms
+                .occurring(&[goal.condition.goal])
+                .is_disjoint(&system.open.symbols.inputs)
+            {
                 group.level = Some(Level { tier: Tier::Inputs, has_counts: false });
             }
         }
         // Definedness comes first, because the formulas of a round say nothing true without it.
         groups.sort_by_key(|((is_liveness, requirement), _)| (*is_liveness, requirement.is_some()));
-        Conjecturer { system, budget, search, groups: groups.into_iter().map(|(_, group)| group).collect() }
+        Conjecturer {
+            system,
+            budget,
+            search,
+            groups: groups.into_iter().map(|(_, group)| group).collect(),
+        }
     }
 
     pub fn literals(&self, clause: ClauseId) -> &[Literal] {
@@ -89,12 +115,25 @@ impl<'a> Conjecturer<'a> {
                 (0..self.groups.len()).for_each(|group| self.advance(group, level));
             }
         }
-        let solved: Vec<&Group> = self.groups.iter().filter(|group| group.level.is_some()).collect();
-        let conditions: Vec<usize> = solved.iter().flat_map(|group| &group.conditions).copied().collect();
+        let solved: Vec<&Group> =
+            self.groups.iter().filter(|group| group.level.is_some()).collect();
+        let conditions: Vec<usize> =
+            solved.iter().flat_map(|group| &group.conditions).copied().collect();
         let (limit, budget) = (self.search.work() + MINIMIZING_WORK, self.budget);
-        self.search.minimize(&conditions, &|search| search.work() < limit && budget.goes_on(|| "removing needless clauses".into()));
-        let names = |group: &Group| group.conditions.iter().map(|goal| self.system.open.goals[*goal].condition.name.clone()).collect();
-        let implied = solved.iter().map(|group| (names(group), self.search.items(&group.conditions))).collect();
+        self.search.minimize(&conditions, &|search| {
+            search.work() < limit && budget.goes_on(|| "removing needless clauses".into())
+        });
+        let names = |group: &Group| {
+            group
+                .conditions
+                .iter()
+                .map(|goal| self.system.open.goals[*goal].condition.name.clone())
+                .collect()
+        };
+        let implied = solved
+            .iter()
+            .map(|group| (names(group), self.search.items(&group.conditions)))
+            .collect();
         Conjecture { implied }
     }
 
@@ -108,7 +147,9 @@ impl<'a> Conjecturer<'a> {
         let is_proved = group.conditions.iter().all(|&condition| {
             let name = &self.system.open.goals[condition].condition.name;
             let go_on = |search: &Search<'_>| {
-                search.work() < limit && budget.goes_on(|| format!("{name}: {} clauses tried", search.clauses().len()))
+                search.work() < limit
+                    && budget
+                        .goes_on(|| format!("{name}: {} clauses tried", search.clauses().len()))
             };
             self.search.prove(condition, level, &go_on).is_ok()
         });
@@ -117,23 +158,40 @@ impl<'a> Conjecturer<'a> {
         }
     }
 
-    /// Learns that a counterexample has `n` processes. Returns whether the search did not look at such systems so far.
+    /// Learns that a counterexample has `n` processes. Returns whether the search did not look at
+    /// such systems so far.
     pub fn enlarge(&mut self, n: u32) -> bool {
         let n = i64::from(n);
-        let longest = if self.system.dimensions.has_keys() && n <= 3 { 3 } else { 1 + i64::from(self.system.dimensions.has_keys()) };
+        let longest = if self.system.dimensions.has_keys() && n <= 3 {
+            3
+        } else {
+            1 + i64::from(self.system.dimensions.has_keys())
+        };
         n <= MAX_PROCESSES && self.search.add_size(Size { n, longest })
     }
 
     /// Bans the dearest clause from which a condition follows. Returns whether there is one.
     pub fn ban_support(&mut self, condition: &str) -> bool {
-        let number = self.system.open.goals.iter().position(|goal| goal.condition.name == condition);
-        number.and_then(|number| self.search.dearest_support(number)).map(|clause| self.search.ban(clause)).is_some()
+        let number =
+            self.system.open.goals.iter().position(|goal| goal.condition.name == condition);
+        number
+            .and_then(|number| self.search.dearest_support(number))
+            .map(|clause| self.search.ban(clause))
+            .is_some()
     }
 
-    /// The requirements, apart from those about liveness, that a conjecture does not imply. `None` stands for definedness.
+    /// The requirements, apart from those about liveness, that a conjecture does not imply. `None`
+    /// stands for definedness.
     pub fn lacking(&self, conjecture: &Conjecture) -> BTreeSet<Option<String>> {
-        let is_implied = |goal: &OpenGoal| conjecture.implied.iter().any(|(names, _)| names.contains(&goal.condition.name));
-        let goals = self.system.open.goals.iter().filter(|goal| goal.condition.kind != ConditionKind::Liveness && !is_implied(goal));
+        let is_implied = |goal: &OpenGoal| {
+            conjecture.implied.iter().any(|(names, _)| names.contains(&goal.condition.name))
+        };
+        let goals = self
+            .system
+            .open
+            .goals
+            .iter()
+            .filter(|goal| goal.condition.kind != ConditionKind::Liveness && !is_implied(goal));
         goals.map(|goal| goal.requirement.clone()).collect()
     }
 }

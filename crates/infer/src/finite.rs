@@ -1,8 +1,10 @@
 //! Systems with few processes and small numbers, as propositional formulas.
 //!
-//! Their answers only guide the search. What holds here may fail for more processes or larger numbers, and the prover decides that.
+//! Their answers only guide the search. What holds here may fail for more processes or larger
+//! numbers, and the prover decides that.
 //!
-//! Example: with n = 3, `∀i. x(i) ≤ x(j)` is a conjunction of three comparisons, each of two numbers from 0 to 3.
+//! Example: with n = 3, `∀i. x(i) ≤ x(j)` is a conjunction of three comparisons, each of two
+//! numbers from 0 to 3.
 
 mod circuit;
 mod ground;

@@ -1,4 +1,5 @@
-//! The parts of a search by templates. Nothing in the project calls them; they remain because they are public API.
+//! The parts of a search by templates. Nothing in the project calls them; they remain because they
+//! are public API.
 
 pub mod arena;
 mod build;

@@ -1,10 +1,12 @@
-//! Lemmas that split the proof of a condition about a round in two: what the round does to processes, and what follows from that.
+//! Lemmas that split the proof of a condition about a round in two: what the round does to
+//! processes, and what follows from that.
 //!
-//! A lemma is a clause over the state before the round and the new states of the processes i and j. The lemmas of a condition imply its goal
-//! without the relation of the round. The search is that for invariants without the recursion: a lemma follows from the round or it does not.
+//! A lemma is a clause over the state before the round and the new states of the processes i and j.
+//! The lemmas of a condition imply its goal without the relation of the round. The search is that
+//! for invariants without the recursion: a lemma follows from the round or it does not.
 //!
-//! Example: that a majority stays above a decided value follows from "the proposal of i only grows" and "i decides only what a majority
-//! has proposed".
+//! Example: that a majority stays above a decided value follows from "the proposal of i only grows"
+//! and "i decides only what a majority has proposed".
 
 use crate::atoms::{Span, Tier};
 use crate::budget::Budget;
@@ -25,14 +27,25 @@ const MAX_COST: u32 = 80;
 /// The most lemmas of one condition. More would be harder to read than the round.
 const MAX_LEMMAS: usize = 6;
 
-/// Lemmas for those of the named conditions of `algorithm` that have some. None of them has a body among `rejected`.
-pub(crate) fn lemmas(algorithm: &Algorithm, conditions: &[&str], rejected: &BTreeSet<String>, budget: &Budget<'_>) -> Vec<Function> {
+/// Lemmas for those of the named conditions of `algorithm` that have some. None of them has a body
+/// among `rejected`.
+pub(crate) fn lemmas(
+    algorithm: &Algorithm,
+    conditions: &[&str],
+    rejected: &BTreeSet<String>,
+    budget: &Budget<'_>,
+) -> Vec<Function> {
     let Ok(system) = System::new(algorithm, Span::Step) else { return vec![] };
     let grammar = system.grammar(Tier::Extended, &[], |_| true);
     // Without the old state a clause would only repeat the goal.
     let is_useful = |clause: &[Literal]| {
-        let is_old = |literal: &Literal| ["old[", "old.kernel"].iter().any(|old| system.atoms[literal.atom].texts[1].contains(old));
-        clause.iter().any(is_old) && !rejected.contains(&naming::body(&system.atoms, Span::Step, clause))
+        let is_old = |literal: &Literal| {
+            ["old[", "old.kernel"]
+                .iter()
+                .any(|old| system.atoms[literal.atom].texts[1].contains(old))
+        };
+        clause.iter().any(is_old)
+            && !rejected.contains(&naming::body(&system.atoms, Span::Step, clause))
     };
     let (rounds, instances) = (system.open.rounds.len(), system.instances());
     let grammar = Grammar { max_literals: 4, ..grammar };
@@ -46,11 +59,24 @@ pub(crate) fn lemmas(algorithm: &Algorithm, conditions: &[&str], rejected: &BTre
         work: 0,
     };
     let mut found: BTreeMap<Vec<Literal>, BTreeSet<usize>> = BTreeMap::new();
-    let has_round = |goal: &&OpenGoal| goal.condition.hypotheses.iter().any(|hypothesis| hypothesis.origin().round().is_some());
-    for goal in system.open.goals.iter().filter(|goal| conditions.contains(&goal.condition.name.as_str())).filter(has_round) {
-        search.split(goal).into_iter().flatten().for_each(|lemma| _ = found.entry(lemma).or_default().insert(goal.round));
+    let has_round = |goal: &&OpenGoal| {
+        goal.condition.hypotheses.iter().any(|hypothesis| hypothesis.origin().round().is_some())
+    };
+    for goal in system
+        .open
+        .goals
+        .iter()
+        .filter(|goal| conditions.contains(&goal.condition.name.as_str()))
+        .filter(has_round)
+    {
+        search
+            .split(goal)
+            .into_iter()
+            .flatten()
+            .for_each(|lemma| _ = found.entry(lemma).or_default().insert(goal.round));
     }
-    let clauses: Vec<(&[Literal], BTreeSet<usize>)> = found.iter().map(|(lemma, rounds)| (&lemma[..], rounds.clone())).collect();
+    let clauses: Vec<(&[Literal], BTreeSet<usize>)> =
+        found.iter().map(|(lemma, rounds)| (&lemma[..], rounds.clone())).collect();
     naming::functions(algorithm, &system.atoms, Span::Step, &clauses)
 }
 
@@ -73,11 +99,18 @@ impl Search<'_> {
 
     fn split(&mut self, OpenGoal { round, condition, .. }: &OpenGoal) -> Option<Vec<Vec<Literal>>> {
         let (side, limit) = (Side::after(*round, self.allowed.len()), self.work() + WORK);
-        let outside = condition.hypotheses.iter().filter(|h| !matches!(h.origin(), Origin::Round(_) | Origin::Safety(_) | Origin::Kernel));
+        let outside = condition.hypotheses.iter().filter(|h| {
+            !matches!(h.origin(), Origin::Round(_) | Origin::Safety(_) | Origin::Kernel)
+        });
         let hypotheses: Vec<Term> = outside.map(|hypothesis| hypothesis.formula).collect();
         let ask = |instance: &mut Instance<'_>, lemmas: &[Vec<Literal>]| {
             let assumed: Vec<&[Literal]> = lemmas.iter().map(Vec::as_slice).collect();
-            instance.ask(Stage::Around(*round), &assumed, side, Question::Formula(&hypotheses, condition.goal))
+            instance.ask(
+                Stage::Around(*round),
+                &assumed,
+                side,
+                Question::Formula(&hypotheses, condition.goal),
+            )
         };
         let mut lemmas: Vec<Vec<Literal>> = vec![];
         for instance in 0..self.instances.len() {
@@ -88,24 +121,42 @@ impl Search<'_> {
         lemmas.sort_by_key(|lemma| self.grammar.cost(lemma));
         for position in (0..lemmas.len()).rev() {
             let lemma = lemmas.remove(position);
-            if !self.instances.iter_mut().all(|instance| matches!(ask(instance, &lemmas), Outcome::Follows(_))) {
+            if !self
+                .instances
+                .iter_mut()
+                .all(|instance| matches!(ask(instance, &lemmas), Outcome::Follows(_)))
+            {
                 lemmas.insert(position, lemma);
             }
         }
         (lemmas.len() <= MAX_LEMMAS).then_some(lemmas)
     }
 
-    /// A clause that the round satisfies, and that excludes the pair of states in the last counterexample.
-    fn exclude(&mut self, instance: usize, round: usize, limit: u64, name: &str) -> Option<Vec<Literal>> {
+    /// A clause that the round satisfies, and that excludes the pair of states in the last
+    /// counterexample.
+    fn exclude(
+        &mut self,
+        instance: usize,
+        round: usize,
+        limit: u64,
+        name: &str,
+    ) -> Option<Vec<Literal>> {
         let side = Side::after(round, self.allowed.len());
         let rows = self.instances[instance].rows(side);
-        if let Some(known) = self.valid[round].iter().find(|lemma| rows.iter().any(|row| row.violates(lemma))) {
+        if let Some(known) =
+            self.valid[round].iter().find(|lemma| rows.iter().any(|row| row.violates(lemma)))
+        {
             return Some(known.clone());
         }
         while self.work() < limit && self.budget.goes_on(|| format!("{name}: lemmas")) {
-            let clause = self.grammar.separate(&rows, &self.allowed[round], MAX_COST, &mut self.work)?;
-            let fails = |instance: &mut Instance<'_>| match instance.ask(Stage::Through(round), &[], side, Question::Clause(&clause, side))
-            {
+            let clause =
+                self.grammar.separate(&rows, &self.allowed[round], MAX_COST, &mut self.work)?;
+            let fails = |instance: &mut Instance<'_>| match instance.ask(
+                Stage::Through(round),
+                &[],
+                side,
+                Question::Clause(&clause, side),
+            ) {
                 Outcome::Fails => Some(instance.rows(side)),
                 Outcome::Follows(_) | Outcome::Unknown => None,
             };

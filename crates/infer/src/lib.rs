@@ -1,4 +1,5 @@
-//! Infers the invariants that the specification of an algorithm lacks: what `heardof prove` does without written ones, or with `--infer`.
+//! Infers the invariants that the specification of an algorithm lacks: what `heardof prove` does
+//! without written ones, or with `--infer`.
 //!
 //! | module | step |
 //! |---|---|
@@ -9,9 +10,11 @@
 //! | `attempt`, `lemmas`, `refine` | their proof for every n, with lemmas or other clauses where the prover fails |
 //! | [`source`] | the functions added to an algorithm, or to its file |
 //!
-//! No verdict rests on these steps. Their result is Rust, which is then proved like written invariants.
+//! No verdict rests on these steps. Their result is Rust, which is then proved like written
+//! invariants.
 //!
-//! Example: for One-Third Rule, [`find`] returns that two thirds hold every decided value, and that estimates are inputs, among others.
+//! Example: for One-Third Rule, [`find`] returns that two thirds hold every decided value, and that
+//! estimates are inputs, among others.
 
 mod atoms;
 mod attempt;
@@ -30,7 +33,8 @@ pub mod source;
 mod system;
 
 pub use legacy::{
-    LARGEST_EXPLORED, LARGEST_SEARCHED, MOST_STATES, PHASES, arena, candidate, houdini, select, surface, templates, vocabulary,
+    LARGEST_EXPLORED, LARGEST_SEARCHED, MOST_STATES, PHASES, arena, candidate, houdini, select,
+    surface, templates, vocabulary,
 };
 pub use naming::Function;
 
@@ -120,7 +124,8 @@ pub struct Report {
 }
 
 impl Report {
-    /// Whether there is a safety property, and every one is proved. [`Inference`] has the other requirements.
+    /// Whether there is a safety property, and every one is proved. [`Inference`] has the other
+    /// requirements.
     pub fn holds(&self) -> bool {
         !self.properties.is_empty() && self.properties.iter().all(|p| p.missing.is_empty())
     }
@@ -136,7 +141,8 @@ pub struct Inference {
     pub algorithm: Algorithm,
     /// Its conditions and requirements.
     pub lowering: Lowering,
-    /// The comparison of these conditions with the algorithm. Unless it has confirmed them, no property of `report` is proved.
+    /// The comparison of these conditions with the algorithm. Unless it has confirmed them, no
+    /// property of `report` is proved.
     pub cross_check: Result<crosscheck::Report, Box<crosscheck::Disagreement>>,
 }
 
@@ -191,7 +197,8 @@ pub struct Found {
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum End {
-    /// The functions imply all properties and written invariants, and that all operations are defined, in all small systems.
+    /// The functions imply all properties and written invariants, and that all operations are
+    /// defined, in all small systems.
     Complete,
     /// No clauses were found for these requirements.
     Lacking(Vec<String>),
@@ -201,8 +208,9 @@ pub enum End {
     Unsupported(String),
 }
 
-/// Searches invariants that complete the specification of `a`. `progress` hears in words what is being done. A search that is slow asks
-/// `is_hopeless` once, and ends if it says so: a caller can run the checker there.
+/// Searches invariants that complete the specification of `a`. `progress` hears in words what is
+/// being done. A search that is slow asks `is_hopeless` once, and ends if it says so: a caller can
+/// run the checker there.
 ///
 /// # Errors
 /// When there is no solver. That nothing was found is no error.
@@ -215,16 +223,21 @@ pub fn find(
     Ok(refine::refine(a, settings, &budget::Budget::start(settings.budget, progress, is_hopeless))?)
 }
 
-/// Infers invariants of `a`, and proves its specification with them; `progress` hears in words what is being done.
+/// Infers invariants of `a`, and proves its specification with them; `progress` hears in words what
+/// is being done.
 ///
 /// # Errors
 /// As [`find`].
-pub fn infer(a: &Algorithm, settings: &Settings, progress: &(dyn Fn(String) + Sync)) -> Result<Report, InferError> {
+pub fn infer(
+    a: &Algorithm,
+    settings: &Settings,
+    progress: &(dyn Fn(String) + Sync),
+) -> Result<Report, InferError> {
     Ok(infer_and_prove(a, settings, settings.condition, &Interrupt::new(), progress)?.report)
 }
 
-/// As [`infer`]. `timeout` limits each condition of the final proof of the whole specification. The search is bounded by
-/// [`Settings::budget`] alone, and does not read the interrupt.
+/// As [`infer`]. `timeout` limits each condition of the final proof of the whole specification. The
+/// search is bounded by [`Settings::budget`] alone, and does not read the interrupt.
 ///
 /// # Errors
 /// As [`find`].
@@ -239,7 +252,11 @@ pub fn infer_and_prove(
     let Settings { solver, seed, threads, .. } = settings.clone();
     let completed = Completed::of(&found, &prove::Settings { solver, seed, timeout, threads })?;
     let machine = heardof_core::Interpreted::new(found.algorithm.clone());
-    let cross_check = crosscheck::cross_check(&completed.lowering, &machine, &crosscheck::Options::default().timeout(timeout));
+    let cross_check = crosscheck::cross_check(
+        &completed.lowering,
+        &machine,
+        &crosscheck::Options::default().timeout(timeout),
+    );
     let objection = match &cross_check {
         Ok(compared) => (!compared.confirms_a_step()).then(|| format!("cross-check: {compared}")),
         Err(disagreement) => Some(format!("cross-check: {disagreement}")),

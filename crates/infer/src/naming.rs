@@ -1,7 +1,8 @@
-//! Clauses as functions that a person can read: implications under quantifiers, with names made of their words.
+//! Clauses as functions that a person can read: implications under quantifiers, with names made of
+//! their words.
 //!
-//! Example: `!s[i].vote.is_some() || i == s.coordinator()` becomes `coordinator_if_vote`, with the body
-//! `s.forall(|i| implies(s[i].vote.is_some(), i == s.coordinator()))`.
+//! Example: `!s[i].vote.is_some() || i == s.coordinator()` becomes `coordinator_if_vote`, with the
+//! body `s.forall(|i| implies(s[i].vote.is_some(), i == s.coordinator()))`.
 
 mod layout;
 
@@ -28,21 +29,45 @@ pub struct Function {
     pub(crate) body: String,
 }
 
-/// A function for each clause, which is about these rounds. The names differ from each other, and from all in `algorithm`.
-pub(crate) fn functions(algorithm: &Algorithm, atoms: &[Atom], span: Span, clauses: &[(&[Literal], BTreeSet<usize>)]) -> Vec<Function> {
-    let mut taken: BTreeSet<String> = algorithm.all_functions().map(|function| function.name.clone()).collect();
+/// A function for each clause, which is about these rounds. The names differ from each other, and
+/// from all in `algorithm`.
+pub(crate) fn functions(
+    algorithm: &Algorithm,
+    atoms: &[Atom],
+    span: Span,
+    clauses: &[(&[Literal], BTreeSet<usize>)],
+) -> Vec<Function> {
+    let mut taken: BTreeSet<String> =
+        algorithm.all_functions().map(|function| function.name.clone()).collect();
     let function = |(literals, rounds): &(&[Literal], BTreeSet<usize>)| {
         let clause = Clause::new(atoms, literals);
-        let rounds: Vec<&str> = rounds.iter().map(|round| algorithm.rounds[*round].name.as_str()).collect();
+        let rounds: Vec<&str> =
+            rounds.iter().map(|round| algorithm.rounds[*round].name.as_str()).collect();
         let stem = clause.name();
         let numbered = (2..).map(|number| format!("{stem}_{number}"));
         let is_free = |name: &String| rust::member(name) == *name && !taken.contains(name);
-        let name = std::iter::once(stem.clone()).chain(numbered).find(is_free).expect("there are infinitely many names");
+        let name = std::iter::once(stem.clone())
+            .chain(numbered)
+            .find(is_free)
+            .expect("there are infinitely many names");
         taken.insert(name.clone());
         let body = clause.body(span);
-        let parameter = |system: &str| format!("{}{system}: &System<Self>", if mentions(&body.line(), system) { "" } else { "_" });
-        let parameters = if span == Span::State { parameter("s") } else { format!("{}, {}", parameter("old"), parameter("new")) };
-        Function { source: layout::function(&mark(algorithm, span, &rounds), &name, &parameters, &body), body: body.line(), name }
+        let parameter = |system: &str| {
+            format!(
+                "{}{system}: &System<Self>",
+                if mentions(&body.line(), system) { "" } else { "_" }
+            )
+        };
+        let parameters = if span == Span::State {
+            parameter("s")
+        } else {
+            format!("{}, {}", parameter("old"), parameter("new"))
+        };
+        Function {
+            source: layout::function(&mark(algorithm, span, &rounds), &name, &parameters, &body),
+            body: body.line(),
+            name,
+        }
     };
     clauses.iter().map(function).collect()
 }
@@ -75,26 +100,41 @@ struct Clause<'a> {
 
 impl<'a> Clause<'a> {
     fn new(atoms: &'a [Atom], literals: &[Literal]) -> Clause<'a> {
-        let mut literals: Vec<(&Atom, usize)> =
-            literals.iter().map(|literal| (&atoms[literal.atom], usize::from(literal.positive))).collect();
-        let guard =
-            literals.iter().position(|(atom, sign)| atom.binder.is_some() && *sign == 0).map(|position| literals.remove(position).0);
-        let is_premise = |(atom, sign): &(&Atom, usize)| *sign == 0 && atom.kind != Kind::Comparison;
-        let (mut premises, mut conclusions): (Vec<_>, Vec<_>) = literals.into_iter().partition(is_premise);
+        let mut literals: Vec<(&Atom, usize)> = literals
+            .iter()
+            .map(|literal| (&atoms[literal.atom], usize::from(literal.positive)))
+            .collect();
+        let guard = literals
+            .iter()
+            .position(|(atom, sign)| atom.binder.is_some() && *sign == 0)
+            .map(|position| literals.remove(position).0);
+        let is_premise =
+            |(atom, sign): &(&Atom, usize)| *sign == 0 && atom.kind != Kind::Comparison;
+        let (mut premises, mut conclusions): (Vec<_>, Vec<_>) =
+            literals.into_iter().partition(is_premise);
         if conclusions.is_empty() {
             conclusions.extend(premises.pop());
         }
-        Clause { guard, premises: premises.into_iter().map(|(atom, _)| atom).collect(), conclusions }
+        Clause {
+            guard,
+            premises: premises.into_iter().map(|(atom, _)| atom).collect(),
+            conclusions,
+        }
     }
 
     fn body(&self, span: Span) -> Body {
         let system = if span == Span::State { "s" } else { "old" };
         let premises = self.premises.iter().map(|atom| atom.texts[1].clone()).collect();
-        let conclusions = self.conclusions.iter().map(|(atom, sign)| atom.texts[*sign].clone()).collect();
+        let conclusions =
+            self.conclusions.iter().map(|(atom, sign)| atom.texts[*sign].clone()).collect();
         let mut body = Body { wrappers: vec![], premises, conclusions };
         if let Some(binder) = self.guard.and_then(|guard| guard.binder.as_ref()) {
             let is_used = mentions(&body.line(), "k");
-            body.wrap(&if is_used { binder.clone() } else { binder.replace("|&k|", "|_|").replace("|k|", "|_|") });
+            body.wrap(&if is_used {
+                binder.clone()
+            } else {
+                binder.replace("|&k|", "|_|").replace("|k|", "|_|")
+            });
         }
         match (mentions(&body.line(), "i"), mentions(&body.line(), "j")) {
             (true, true) => body.wrap(&format!("{system}.forall_pairs(|i, j| {BODY})")),
@@ -104,27 +144,37 @@ impl<'a> Clause<'a> {
                 body.wrap(&format!("{system}.forall(|i| {BODY})"));
             }
         }
-        let definitions: BTreeSet<&String> = self.conclusions.iter().filter_map(|(atom, _)| atom.definition.as_ref()).collect();
+        let definitions: BTreeSet<&String> =
+            self.conclusions.iter().filter_map(|(atom, _)| atom.definition.as_ref()).collect();
         definitions.into_iter().for_each(|definition| body.wrap(definition));
         body
     }
 
     fn name(&self) -> String {
-        let concluded: Vec<&String> = self.conclusions.iter().flat_map(|(atom, _)| &atom.subjects).collect();
+        let concluded: Vec<&String> =
+            self.conclusions.iter().flat_map(|(atom, _)| &atom.subjects).collect();
         // That an option has a value goes without saying if the conclusion speaks of this value.
-        let is_telling =
-            |atom: &&&Atom| atom.kind != Kind::Presence || !concluded.iter().any(|subject| subject.starts_with(&atom.subjects[0]));
-        let premises = self.guard.iter().chain(&self.premises).filter(is_telling).map(|atom| &atom.words[1]);
+        let is_telling = |atom: &&&Atom| {
+            atom.kind != Kind::Presence
+                || !concluded.iter().any(|subject| subject.starts_with(&atom.subjects[0]))
+        };
+        let premises =
+            self.guard.iter().chain(&self.premises).filter(is_telling).map(|atom| &atom.words[1]);
         let conclusions = self.conclusions.iter().map(|(atom, sign)| &atom.words[*sign]);
-        let conclusions = conclusions.enumerate().map(|(position, word)| (if position == 0 { "" } else { "_or_" }, word));
-        let premises = premises.enumerate().map(|(position, word)| (if position == 0 { "_if_" } else { "_and_" }, word));
+        let conclusions = conclusions
+            .enumerate()
+            .map(|(position, word)| (if position == 0 { "" } else { "_or_" }, word));
+        let premises = premises
+            .enumerate()
+            .map(|(position, word)| (if position == 0 { "_if_" } else { "_and_" }, word));
         let (mut name, mut used) = (String::new(), BTreeSet::new());
         for (joint, word) in conclusions.chain(premises) {
             if name.len() < NAME_LENGTH && used.insert(word) {
                 name = format!("{name}{joint}{word}");
             }
         }
-        let words: Vec<String> = name.split('_').filter(|word| !word.is_empty()).map(snake_case).collect();
+        let words: Vec<String> =
+            name.split('_').filter(|word| !word.is_empty()).map(snake_case).collect();
         if words.is_empty() { "unreachable".into() } else { words.join("_") }
     }
 }

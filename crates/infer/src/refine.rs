@@ -1,7 +1,8 @@
 //! The loop between the search and the prover.
 //!
-//! The prover tries the conjectured clauses for every n. A counterexample adds its size to the small systems. A condition that stays
-//! unknown gets lemmas; if these do not help, its clause is banned and the search looks for others. In the end only what is proved remains.
+//! The prover tries the conjectured clauses for every n. A counterexample adds its size to the
+//! small systems. A condition that stays unknown gets lemmas; if these do not help, its clause is
+//! banned and the search looks for others. In the end only what is proved remains.
 //!
 //! Example: for lattice agreement one condition is unknown at first, and two lemmas prove it.
 
@@ -41,13 +42,18 @@ impl Candidate {
         self.invariants.iter().map(|(_, function)| function).chain(&self.lemmas).collect()
     }
     fn clause(&self, open: &Open) -> Option<ClauseId> {
-        self.invariants.iter().find(|(_, function)| open.function.as_ref() == Some(&function.name)).map(|(clause, _)| *clause)
+        self.invariants
+            .iter()
+            .find(|(_, function)| open.function.as_ref() == Some(&function.name))
+            .map(|(clause, _)| *clause)
     }
     /// The part of the conjecture that needs no clause with an open condition.
     fn proved(&self) -> Conjecture {
         let failed: Vec<ClauseId> = self.open.iter().filter_map(|open| self.clause(open)).collect();
         let mut proved = self.conjecture.clone();
-        proved.implied.retain(|(_, items)| items.iter().all(|(_, clause)| !failed.contains(clause)));
+        proved
+            .implied
+            .retain(|(_, items)| items.iter().all(|(_, clause)| !failed.contains(clause)));
         proved
     }
     fn score(&self) -> (usize, Reverse<usize>) {
@@ -67,16 +73,35 @@ struct Refiner<'a> {
     rejected: BTreeSet<String>,
 }
 
-pub(crate) fn refine(algorithm: &Algorithm, settings: &Settings, budget: &Budget<'_>) -> Result<Found, SolverError> {
+pub(crate) fn refine(
+    algorithm: &Algorithm,
+    settings: &Settings,
+    budget: &Budget<'_>,
+) -> Result<Found, SolverError> {
     let (functions, ways, conjectured, left) = Default::default();
-    let nothing = Found { functions, algorithm: algorithm.clone(), ways, end: End::Complete, conjectured, left };
+    let nothing = Found {
+        functions,
+        algorithm: algorithm.clone(),
+        ways,
+        end: End::Complete,
+        conjectured,
+        left,
+    };
     let system = match System::new(algorithm, Span::State) {
         Ok(system) => system,
         Err(reason) => return Ok(Found { end: End::Unsupported(reason), ..nothing }),
     };
-    let (conjecturer, prover) = (Conjecturer::new(&system, budget), Prover::new(algorithm, settings, budget));
-    let mut refiner =
-        Refiner { algorithm, system: &system, conjecturer, prover, budget, timeout: settings.condition, rejected: BTreeSet::new() };
+    let (conjecturer, prover) =
+        (Conjecturer::new(&system, budget), Prover::new(algorithm, settings, budget));
+    let mut refiner = Refiner {
+        algorithm,
+        system: &system,
+        conjecturer,
+        prover,
+        budget,
+        timeout: settings.condition,
+        rejected: BTreeSet::new(),
+    };
     let mut best = refiner.best()?;
     let all: Vec<(ClauseId, Function)> = best.invariants.clone();
     // Dropping a clause takes a hypothesis from the others, which are therefore tried again.
@@ -88,18 +113,25 @@ pub(crate) fn refine(algorithm: &Algorithm, settings: &Settings, budget: &Budget
         Ok(extended) if !functions.is_empty() => extended,
         _ => algorithm.clone(),
     };
-    let is_dropped = |(clause, _): &(ClauseId, Function)| best.invariants.iter().all(|(kept, _)| kept != clause);
+    let is_dropped =
+        |(clause, _): &(ClauseId, Function)| best.invariants.iter().all(|(kept, _)| kept != clause);
     let conjectured = all.into_iter().filter(is_dropped).map(|(_, function)| function).collect();
     let lacking = refiner.conjecturer.lacking(&best.conjecture).into_iter();
-    let end = match lacking.map(|name| name.unwrap_or_else(|| "definedness".into())).collect::<Vec<_>>() {
+    let end = match lacking
+        .map(|name| name.unwrap_or_else(|| "definedness".into()))
+        .collect::<Vec<_>>()
+    {
         lacking if lacking.is_empty() => End::Complete,
         lacking if budget.goes_on(String::new) => End::Lacking(lacking),
         lacking => End::OutOfTime(lacking),
     };
     let search = &refiner.conjecturer.search;
-    let (drawn, largest) = (search.clauses().len(), search.sizes().map(|size| size.n).max().unwrap_or(0));
-    let (states, explored, searched) = (search.sampled_rows() as u64, largest as usize, largest as u32);
-    let left = Left { drawn, states, explored, reachable: drawn, inductive: functions.len(), searched };
+    let (drawn, largest) =
+        (search.clauses().len(), search.sizes().map(|size| size.n).max().unwrap_or(0));
+    let (states, explored, searched) =
+        (search.sampled_rows() as u64, largest as usize, largest as u32);
+    let left =
+        Left { drawn, states, explored, reachable: drawn, inductive: functions.len(), searched };
     Ok(Found { functions, algorithm, ways: refiner.prover.ways, end, conjectured, left })
 }
 
@@ -114,7 +146,10 @@ impl Refiner<'_> {
                 break;
             }
             let conjecture = self.conjecturer.conjecture();
-            if conjecture.implied.len() < best.proved().implied.len() + usize::from(best.open.iter().any(|open| open.function.is_some())) {
+            if conjecture.implied.len()
+                < best.proved().implied.len()
+                    + usize::from(best.open.iter().any(|open| open.function.is_some()))
+            {
                 break;
             }
             let candidate = self.candidate(conjecture)?;
@@ -123,8 +158,13 @@ impl Refiner<'_> {
                 best = candidate;
             }
         }
-        if best.open.iter().any(|open| open.function.is_some() && open.refuted.is_none()) && !self.budget.is_spent() {
-            let timeout = self.timeout.saturating_mul(PATIENCE).min(self.budget.left() / best.open.len() as u32);
+        if best.open.iter().any(|open| open.function.is_some() && open.refuted.is_none())
+            && !self.budget.is_spent()
+        {
+            let timeout = self
+                .timeout
+                .saturating_mul(PATIENCE)
+                .min(self.budget.left() / best.open.len() as u32);
             best.open = self.prover.attempt(&best.functions(), &BTreeSet::new(), timeout)?;
         }
         Ok(best)
@@ -152,32 +192,52 @@ impl Refiner<'_> {
     /// Lets the prover try a conjecture, with lemmas if they help.
     fn candidate(&mut self, conjecture: Conjecture) -> Result<Candidate, SolverError> {
         let clauses = conjecture.clauses();
-        let literals: Vec<_> = clauses.iter().map(|(clause, rounds)| (self.conjecturer.literals(*clause), rounds.clone())).collect();
-        let functions = naming::functions(self.algorithm, &self.system.atoms, Span::State, &literals);
-        let mut candidate =
-            Candidate { conjecture, invariants: clauses.into_keys().zip(functions).collect(), lemmas: vec![], open: vec![] };
+        let literals: Vec<_> = clauses
+            .iter()
+            .map(|(clause, rounds)| (self.conjecturer.literals(*clause), rounds.clone()))
+            .collect();
+        let functions =
+            naming::functions(self.algorithm, &self.system.atoms, Span::State, &literals);
+        let mut candidate = Candidate {
+            conjecture,
+            invariants: clauses.into_keys().zip(functions).collect(),
+            lemmas: vec![],
+            open: vec![],
+        };
         if !candidate.invariants.is_empty() {
-            candidate.open = self.prover.attempt(&candidate.functions(), &candidate.conjecture.conditions(), self.timeout)?;
+            candidate.open = self.prover.attempt(
+                &candidate.functions(),
+                &candidate.conjecture.conditions(),
+                self.timeout,
+            )?;
         }
         for _ in 0..MAX_SPLITS {
-            if candidate.open.is_empty() || candidate.open.iter().any(|open| open.refuted.is_some()) || !self.split(&mut candidate)? {
+            if candidate.open.is_empty()
+                || candidate.open.iter().any(|open| open.refuted.is_some())
+                || !self.split(&mut candidate)?
+            {
                 break;
             }
         }
         Ok(candidate)
     }
 
-    /// Adds lemmas for the open conditions, if they are proved and leave fewer open. Returns whether there were lemmas to try.
+    /// Adds lemmas for the open conditions, if they are proved and leave fewer open. Returns
+    /// whether there were lemmas to try.
     fn split(&mut self, candidate: &mut Candidate) -> Result<bool, SolverError> {
-        let Ok(algorithm) = extended(self.algorithm, &joined(candidate.functions())) else { return Ok(false) };
+        let Ok(algorithm) = extended(self.algorithm, &joined(candidate.functions())) else {
+            return Ok(false);
+        };
         let names: Vec<&str> = candidate.open.iter().map(|open| open.condition.as_str()).collect();
         let new = lemmas(&algorithm, &names, &self.rejected, self.budget);
         if new.is_empty() {
             return Ok(false);
         }
         let functions: Vec<&Function> = candidate.functions().into_iter().chain(&new).collect();
-        let open = self.prover.attempt(&functions, &candidate.conjecture.conditions(), self.timeout)?;
-        let is_open = |lemma: &&Function| open.iter().any(|open| open.function.as_ref() == Some(&lemma.name));
+        let open =
+            self.prover.attempt(&functions, &candidate.conjecture.conditions(), self.timeout)?;
+        let is_open =
+            |lemma: &&Function| open.iter().any(|open| open.function.as_ref() == Some(&lemma.name));
         if candidate.lemmas.iter().chain(&new).any(|lemma| is_open(&lemma)) {
             self.rejected.extend(new.iter().filter(is_open).map(|lemma| lemma.body.clone()));
         } else if open.len() < candidate.open.len() {

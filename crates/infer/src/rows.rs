@@ -1,10 +1,12 @@
 //! Rows, and the cheapest clause that tells one row from many.
 //!
-//! A *row* has the truth values of all atoms for two processes and a key in one state. A clause holds in a state if it holds in each of its
-//! rows. A clause that is false in a row r and true in the rows P has, for each row of P, an atom on which that row differs from r. So the
-//! clause is a hitting set, and a branch-and-bound search finds the cheapest without listing candidates.
+//! A *row* has the truth values of all atoms for two processes and a key in one state. A clause
+//! holds in a state if it holds in each of its rows. A clause that is false in a row r and true in
+//! the rows P has, for each row of P, an atom on which that row differs from r. So the clause is a
+//! hitting set, and a branch-and-bound search finds the cheapest without listing candidates.
 //!
-//! Example: with the atoms a, b, c, the clause `!a || c` excludes the row 110 and allows 010 and 111.
+//! Example: with the atoms a, b, c, the clause `!a || c` excludes the row 110 and allows 010
+//! and 111.
 
 use rustc_hash::FxHashSet;
 
@@ -25,7 +27,9 @@ pub(crate) struct Row(Box<[u64]>);
 impl Row {
     pub fn new(values: impl ExactSizeIterator<Item = bool>) -> Row {
         let mut words = vec![0; values.len().div_ceil(64)];
-        values.enumerate().for_each(|(atom, value)| words[atom / 64] |= u64::from(value) << (atom % 64));
+        values
+            .enumerate()
+            .for_each(|(atom, value)| words[atom / 64] |= u64::from(value) << (atom % 64));
         Row(words.into())
     }
     fn has(&self, atom: usize) -> bool {
@@ -66,7 +70,8 @@ pub(crate) struct Grammar {
     pub costs: Vec<[Option<u32>; 2]>,
     /// Whether each atom has the key.
     pub keyed: Vec<bool>,
-    /// The atoms that say that the key is in a collection. A clause with the key has the negation of one, besides its other literals.
+    /// The atoms that say that the key is in a collection. A clause with the key has the negation
+    /// of one, besides its other literals.
     pub guards: Vec<usize>,
     pub max_literals: usize,
     /// No clause contains all literals of one of these, unless it has a further one that is exempt.
@@ -77,23 +82,53 @@ pub(crate) struct Grammar {
 impl Grammar {
     /// `None` if the clause does not belong to the grammar.
     pub fn cost(&self, clause: &[Literal]) -> Option<u32> {
-        let cost = clause.iter().map(|literal| self.costs[literal.atom][usize::from(literal.positive)]).sum();
+        let cost = clause
+            .iter()
+            .map(|literal| self.costs[literal.atom][usize::from(literal.positive)])
+            .sum();
         if self.is_banned(clause) { None } else { cost }
     }
     pub fn is_banned(&self, clause: &[Literal]) -> bool {
-        let is_exempt = |banned: &[Literal]| self.exempt.iter().any(|literal| clause.contains(literal) && !banned.contains(literal));
-        self.banned.iter().any(|banned| banned.iter().all(|literal| clause.contains(literal)) && !is_exempt(banned))
+        let is_exempt = |banned: &[Literal]| {
+            self.exempt.iter().any(|literal| clause.contains(literal) && !banned.contains(literal))
+        };
+        self.banned.iter().any(|banned| {
+            banned.iter().all(|literal| clause.contains(literal)) && !is_exempt(banned)
+        })
     }
 
-    /// The cheapest clause below the cost `bound` that one of `rows` violates and no allowed row does. Adds its branches to `work`.
-    pub fn separate(&self, rows: &[Row], allowed: &Allowed, bound: u32, work: &mut u64) -> Option<Vec<Literal>> {
+    /// The cheapest clause below the cost `bound` that one of `rows` violates and no allowed row
+    /// does. Adds its branches to `work`.
+    pub fn separate(
+        &self,
+        rows: &[Row],
+        allowed: &Allowed,
+        bound: u32,
+        work: &mut u64,
+    ) -> Option<Vec<Literal>> {
         let mut targets: Vec<Target<'_>> = vec![];
         for row in rows.iter().filter(|row| !allowed.known.contains(row)) {
-            let guards = self.guards.iter().copied().filter(|guard| row.has(*guard) && self.costs[*guard][0].is_some());
-            targets.extend(std::iter::once(None).chain(guards.map(Some)).filter_map(|guard| Target::new(self, row, guard, allowed, work)));
+            let guards = self
+                .guards
+                .iter()
+                .copied()
+                .filter(|guard| row.has(*guard) && self.costs[*guard][0].is_some());
+            targets.extend(
+                std::iter::once(None)
+                    .chain(guards.map(Some))
+                    .filter_map(|guard| Target::new(self, row, guard, allowed, work)),
+            );
         }
         let cheapest = self.costs.iter().flatten().flatten().copied().min().unwrap_or(1);
-        let mut search = Search { grammar: self, cheapest, bound, best: None, chosen: vec![], branches: 0, work };
+        let mut search = Search {
+            grammar: self,
+            cheapest,
+            bound,
+            best: None,
+            chosen: vec![],
+            branches: 0,
+            work,
+        };
         // Short clauses come first, because their costs prune the search for longer ones.
         for length in 0..=self.max_literals {
             for target in &targets {
@@ -113,18 +148,28 @@ struct Target<'a> {
     guard: Option<usize>,
     /// The atoms whose literal is permitted and false in the row.
     permitted: Vec<u64>,
-    /// For each allowed row that the guard does not allow already, the permitted atoms on which it differs. The smallest sets come first.
+    /// For each allowed row that the guard does not allow already, the permitted atoms on which it
+    /// differs. The smallest sets come first.
     differences: Vec<u64>,
 }
 
 impl<'a> Target<'a> {
     /// `None` if no clause can exclude the row.
-    fn new(grammar: &Grammar, row: &'a Row, guard: Option<usize>, allowed: &Allowed, work: &mut u64) -> Option<Target<'a>> {
-        let is_permitted =
-            |atom: usize| grammar.costs[atom][usize::from(!row.has(atom))].is_some() && (guard.is_some() || !grammar.keyed[atom]);
+    fn new(
+        grammar: &Grammar,
+        row: &'a Row,
+        guard: Option<usize>,
+        allowed: &Allowed,
+        work: &mut u64,
+    ) -> Option<Target<'a>> {
+        let is_permitted = |atom: usize| {
+            grammar.costs[atom][usize::from(!row.has(atom))].is_some()
+                && (guard.is_some() || !grammar.keyed[atom])
+        };
         let permitted = Row::new((0..grammar.costs.len()).map(is_permitted)).0.into_vec();
         let mut sizes = vec![];
-        for other in allowed.rows.iter().filter(|other| guard.is_none_or(|guard| other.has(guard))) {
+        for other in allowed.rows.iter().filter(|other| guard.is_none_or(|guard| other.has(guard)))
+        {
             let size: u32 = difference(row, other, &permitted).map(u64::count_ones).sum();
             if size == 0 {
                 return None;
@@ -134,12 +179,18 @@ impl<'a> Target<'a> {
         *work += (allowed.rows.len() * (4 + permitted.len()) / 16) as u64;
         sizes.sort_by_key(|(size, _)| *size);
         let mut differences = Vec::with_capacity(sizes.len() * permitted.len());
-        sizes.into_iter().for_each(|(_, other)| differences.extend(difference(row, other, &permitted)));
+        sizes
+            .into_iter()
+            .for_each(|(_, other)| differences.extend(difference(row, other, &permitted)));
         Some(Target { row, guard, permitted, differences })
     }
 }
 
-fn difference<'a>(row: &'a Row, other: &'a Row, permitted: &'a [u64]) -> impl Iterator<Item = u64> + 'a {
+fn difference<'a>(
+    row: &'a Row,
+    other: &'a Row,
+    permitted: &'a [u64],
+) -> impl Iterator<Item = u64> + 'a {
     row.0.iter().zip(&other.0).zip(permitted).map(|((a, b), permitted)| (a ^ b) & permitted)
 }
 
@@ -155,12 +206,22 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    /// Adds at most `length` of the `free` atoms to the chosen ones, which hit the first `from` differences.
-    fn extend(&mut self, target: &Target<'_>, mut free: Vec<u64>, from: usize, cost: u32, length: usize) {
+    /// Adds at most `length` of the `free` atoms to the chosen ones, which hit the first `from`
+    /// differences.
+    fn extend(
+        &mut self,
+        target: &Target<'_>,
+        mut free: Vec<u64>,
+        from: usize,
+        cost: u32,
+        length: usize,
+    ) {
         self.branches += 1;
         let differences = target.differences.chunks_exact(free.len().max(1)).enumerate().skip(from);
         let mut scanned = 0;
-        let mut missed = differences.inspect(|_| scanned += 1).filter(|(_, set)| !self.chosen.iter().any(|atom| has(set, *atom)));
+        let mut missed = differences
+            .inspect(|_| scanned += 1)
+            .filter(|(_, set)| !self.chosen.iter().any(|atom| has(set, *atom)));
         let Some((first, set)) = missed.next() else { return self.accept(target, cost) };
         if length == 0 || cost + self.cheapest >= self.bound || self.branches > MAX_BRANCHES {
             return;
@@ -179,7 +240,9 @@ impl Search<'_> {
                 word &= word - 1;
                 // Later branches need not try this atom again.
                 free[index] &= !(1 << (atom % 64));
-                let cost = cost + self.grammar.costs[atom][usize::from(!target.row.has(atom))].unwrap_or(self.bound);
+                let cost = cost
+                    + self.grammar.costs[atom][usize::from(!target.row.has(atom))]
+                        .unwrap_or(self.bound);
                 if cost < self.bound {
                     self.chosen.push(atom);
                     if is_last {
@@ -194,7 +257,11 @@ impl Search<'_> {
     }
 
     fn accept(&mut self, target: &Target<'_>, cost: u32) {
-        let mut clause: Vec<Literal> = self.chosen.iter().map(|&atom| Literal { atom, positive: !target.row.has(atom) }).collect();
+        let mut clause: Vec<Literal> = self
+            .chosen
+            .iter()
+            .map(|&atom| Literal { atom, positive: !target.row.has(atom) })
+            .collect();
         clause.sort_unstable();
         if cost < self.bound && !self.grammar.is_banned(&clause) {
             (self.bound, self.best) = (cost, Some(clause));
@@ -216,29 +283,49 @@ mod tests {
     fn the_clause_is_as_cheap_as_the_best_of_all_clauses() {
         let mut state = 1u64;
         let mut next = |bound: u64| {
-            state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+            state = state
+                .wrapping_mul(6_364_136_223_846_793_005)
+                .wrapping_add(1_442_695_040_888_963_407);
             (state >> 33) % bound
         };
         let mut outcomes = [0; 2];
         for _ in 0..400 {
-            let costs = (0..ATOMS).map(|_| [(); 2].map(|()| (next(6) > 0).then(|| 10 + next(10) as u32))).collect();
+            let costs = (0..ATOMS)
+                .map(|_| [(); 2].map(|()| (next(6) > 0).then(|| 10 + next(10) as u32)))
+                .collect();
             let keyed = (0..ATOMS).map(|atom| atom < 3).collect();
-            let grammar = Grammar { costs, keyed, guards: vec![0], max_literals: 3, banned: vec![], exempt: vec![] };
+            let grammar = Grammar {
+                costs,
+                keyed,
+                guards: vec![0],
+                max_literals: 3,
+                banned: vec![],
+                exempt: vec![],
+            };
             let mut allowed = Allowed::default();
             allowed.extend((0..next(60)).map(|_| row(next(128))).collect());
             let targets = [row(next(128)), row(next(128))];
-            let separates = |clause: &[Literal]| allowed.rows().iter().all(|row| !row.violates(clause));
-            let all = targets.iter().flat_map(|target| (0..1 << ATOMS).map(move |set: u32| (target, set)));
+            let separates =
+                |clause: &[Literal]| allowed.rows().iter().all(|row| !row.violates(clause));
+            let all = targets
+                .iter()
+                .flat_map(|target| (0..1 << ATOMS).map(move |set: u32| (target, set)));
             let costs = all.filter_map(|(target, set)| {
                 let is_guarded = set & 1 == 1 && target.has(0);
-                let clause: Vec<Literal> =
-                    (0..ATOMS).filter(|atom| set >> atom & 1 == 1).map(|atom| Literal { atom, positive: !target.has(atom) }).collect();
-                let fits = (is_guarded || set & 7 == 0) && clause.len() <= 3 + usize::from(is_guarded);
+                let clause: Vec<Literal> = (0..ATOMS)
+                    .filter(|atom| set >> atom & 1 == 1)
+                    .map(|atom| Literal { atom, positive: !target.has(atom) })
+                    .collect();
+                let fits =
+                    (is_guarded || set & 7 == 0) && clause.len() <= 3 + usize::from(is_guarded);
                 grammar.cost(&clause).filter(|_| fits && separates(&clause))
             });
             let found = grammar.separate(&targets, &allowed, 1000, &mut 0);
             assert_eq!(found.as_ref().and_then(|clause| grammar.cost(clause)), costs.min());
-            assert!(found.iter().all(|clause| separates(clause) && targets.iter().any(|target| target.violates(clause))));
+            assert!(
+                found.iter().all(|clause| separates(clause)
+                    && targets.iter().any(|target| target.violates(clause)))
+            );
             outcomes[usize::from(found.is_some())] += 1;
         }
         assert!(outcomes.iter().all(|count| *count > 20), "{outcomes:?}");

@@ -8,31 +8,52 @@ use heardof_syntax::lower::{self, Item, Rules};
 use syn::punctuated::Punctuated;
 use syn::{Attribute, Ident, ItemFn, Meta, Token};
 
-/// Reads functions that are marked `#[invariant]` or `#[lemma]`. One without a mark becomes a property.
+/// Reads functions that are marked `#[invariant]` or `#[lemma]`. One without a mark becomes a
+/// property.
 ///
 /// # Errors
 /// What is wrong with the first function that cannot be read.
 pub(crate) fn read(source: &str) -> Result<Vec<SpecText>, String> {
     let file = syn::parse_file(source).map_err(|error| error.to_string())?;
-    let function = |item: &syn::Item| if let syn::Item::Fn(function) = item { spec(function) } else { Err("expected a function".into()) };
+    let function = |item: &syn::Item| {
+        if let syn::Item::Fn(function) = item {
+            spec(function)
+        } else {
+            Err("expected a function".into())
+        }
+    };
     file.items.iter().map(function).collect()
 }
 
 fn spec(item: &ItemFn) -> Result<SpecText, String> {
     let mut errors = Errors::default();
-    let lowered = lower::function(&item.sig, &item.block, None, &Rules::of(Item::Spec), &mut errors);
+    let lowered =
+        lower::function(&item.sig, &item.block, None, &Rules::of(Item::Spec), &mut errors);
     if let Some(error) = errors.into_iter().next() {
         return Err(error.to_string());
     }
-    let mut function: Function = text::parse_functions(&lowered.text).map_err(|error| error.to_string())?.pop().ok_or("expected a body")?;
+    let mut function: Function = text::parse_functions(&lowered.text)
+        .map_err(|error| error.to_string())?
+        .pop()
+        .ok_or("expected a body")?;
     // The ascriptions mark borrows and the types of the systems, and the positions are in no file.
     function.body.iter_mut().for_each(|body| {
-        body.walk_mut(&mut |e| *e = heardof_core::ir::Expr { node: e.unascribed().node.clone(), at: Pos::default() });
+        body.walk_mut(&mut |e| {
+            *e = heardof_core::ir::Expr { node: e.unascribed().node.clone(), at: Pos::default() }
+        });
     });
     let kind = item.attrs.first().map_or(Some(SpecKind::Property), mark);
-    let kind = kind.ok_or_else(|| format!("`{}`: expected `#[invariant]` or `#[lemma]`", function.name))?;
+    let kind =
+        kind.ok_or_else(|| format!("`{}`: expected `#[invariant]` or `#[lemma]`", function.name))?;
     let speaks = if function.params.len() == 2 { Speaks::Step } else { Speaks::State };
-    Ok(SpecText { name: function.name.clone(), kind, speaks, problem: None, doc: String::new(), function })
+    Ok(SpecText {
+        name: function.name.clone(),
+        kind,
+        speaks,
+        problem: None,
+        doc: String::new(),
+        function,
+    })
 }
 
 /// The marks that inference writes.
@@ -41,13 +62,23 @@ fn mark(attribute: &Attribute) -> Option<SpecKind> {
         let names = list.parse_args_with(Punctuated::<Ident, Token![,]>::parse_terminated).ok()?;
         Some(names.iter().map(Ident::to_string).collect::<Vec<String>>())
     };
-    let argument = if let Meta::List(list) = &attribute.meta { Some(list.parse_args::<Meta>().ok()?) } else { None };
+    let argument = if let Meta::List(list) = &attribute.meta {
+        Some(list.parse_args::<Meta>().ok()?)
+    } else {
+        None
+    };
     Some(match (attribute.path().get_ident()?.to_string().as_str(), argument) {
         ("invariant", None) => SpecKind::Invariant(Boundary::Phase),
-        ("invariant", Some(Meta::Path(path))) if path.is_ident("always") => SpecKind::Invariant(Boundary::Always),
-        ("invariant", Some(Meta::List(list))) if list.path.is_ident("before") => SpecKind::Invariant(Boundary::Before(rounds(&list)?)),
+        ("invariant", Some(Meta::Path(path))) if path.is_ident("always") => {
+            SpecKind::Invariant(Boundary::Always)
+        }
+        ("invariant", Some(Meta::List(list))) if list.path.is_ident("before") => {
+            SpecKind::Invariant(Boundary::Before(rounds(&list)?))
+        }
         ("lemma", None) => SpecKind::Lemma { rounds: vec![] },
-        ("lemma", Some(Meta::List(list))) if list.path.is_ident("rounds") => SpecKind::Lemma { rounds: rounds(&list)? },
+        ("lemma", Some(Meta::List(list))) if list.path.is_ident("rounds") => {
+            SpecKind::Lemma { rounds: rounds(&list)? }
+        }
         _ => return None,
     })
 }
@@ -64,7 +95,10 @@ fn occurrences<'a>(expression: &'a str, variable: &'a str) -> impl Iterator<Item
     expression.match_indices(variable).map(|(at, _)| at).filter(move |&at| {
         let (before, after) = (&expression[..at], &expression[at + variable.len()..]);
         let is_member = before.ends_with(['.', ':', '#']) && !before.ends_with("..");
-        !is_member && !before.ends_with(is_word) && !after.starts_with(is_word) && !after.starts_with(':')
+        !is_member
+            && !before.ends_with(is_word)
+            && !after.starts_with(is_word)
+            && !after.starts_with(':')
     })
 }
 
@@ -96,9 +130,19 @@ mod tests {
 
     #[test]
     fn only_invariants_and_lemmas_are_read() {
-        let kind = |mark: &str| read(&format!("{mark} pub fn f(s: &System<Self>) -> bool {{ true }}")).map(|specs| specs[0].kind.clone());
-        assert_eq!(kind("#[invariant(before(A, B))]"), Ok(SpecKind::Invariant(Boundary::Before(vec!["A".into(), "B".into()]))));
+        let kind = |mark: &str| {
+            read(&format!("{mark} pub fn f(s: &System<Self>) -> bool {{ true }}"))
+                .map(|specs| specs[0].kind.clone())
+        };
+        assert_eq!(
+            kind("#[invariant(before(A, B))]"),
+            Ok(SpecKind::Invariant(Boundary::Before(vec!["A".into(), "B".into()])))
+        );
         assert_eq!(kind("#[lemma]"), Ok(SpecKind::Lemma { rounds: vec![] }));
-        assert!(["#[safety]", "#[resilience]", "#[invariant(never)]", "struct A;"].iter().all(|mark| kind(mark).is_err()));
+        assert!(
+            ["#[safety]", "#[resilience]", "#[invariant(never)]", "struct A;"]
+                .iter()
+                .all(|mark| kind(mark).is_err())
+        );
     }
 }

@@ -1,11 +1,14 @@
 //! The search for clauses that prove a goal in all small systems.
 //!
-//! A goal is a condition, or that a clause holds initially or after a round. For each counterexample to a goal, the search looks for a
-//! clause that excludes its first state and allows all rows that are known to be needed. That clause becomes a goal in turn. If there is
-//! none, every inductive set of clauses allows that state, and so its successors: their rows become needed, which refutes the goal.
+//! A goal is a condition, or that a clause holds initially or after a round. For each
+//! counterexample to a goal, the search looks for a clause that excludes its first state and allows
+//! all rows that are known to be needed. That clause becomes a goal in turn. If there is none,
+//! every inductive set of clauses allows that state, and so its successors: their rows become
+//! needed, which refutes the goal.
 //!
-//! Example: for One-Third Rule, two different decisions give `decision(i) = decision(j)`. A round that breaks this clause starts in a
-//! state in which few processes hold a decided value, which gives the clause that two thirds hold it.
+//! Example: for One-Third Rule, two different decisions give `decision(i) = decision(j)`. A round
+//! that breaks this clause starts in a state in which few processes hold a decided value, which
+//! gives the clause that two thirds hold it.
 
 mod minimal;
 
@@ -49,7 +52,8 @@ pub(crate) struct Level {
 }
 
 impl Level {
-    /// In the order in which they are tried. A proof without counts is the easiest to read and to complete.
+    /// In the order in which they are tried. A proof without counts is the easiest to read and to
+    /// complete.
     pub const ALL: [Level; 5] = [
         Level { tier: Tier::Core, has_counts: false },
         Level { tier: Tier::Core, has_counts: true },
@@ -109,7 +113,8 @@ impl<'a> Search<'a> {
         let allowed = vec![Allowed::default(); system.open.rounds.len()];
         let grammar = system.grammar(Tier::Core, &[], |_| true);
         let (banned, clauses, checked, supports, counting, established) = Default::default();
-        let (instances, walker, level, sampled) = (system.instances(), Walker::new(), Level::ALL[0], allowed.clone());
+        let (instances, walker, level, sampled) =
+            (system.instances(), Walker::new(), Level::ALL[0], allowed.clone());
         let grammars = [grammar.clone(), grammar];
         let mut search = Search {
             system,
@@ -138,9 +143,14 @@ impl<'a> Search<'a> {
     fn sample(&mut self, go_on: &dyn Fn(&Self) -> bool) {
         for instance in 0..self.instances.len() {
             let (limit, mut fruitless) = (self.work() + SAMPLING_WORK, 0);
-            while fruitless < FRUITLESS_RUNS && self.work() < limit && go_on(self) && self.walker.start(&mut self.instances[instance]) {
+            while fruitless < FRUITLESS_RUNS
+                && self.work() < limit
+                && go_on(self)
+                && self.walker.start(&mut self.instances[instance])
+            {
                 let rounds = SAMPLED_PHASES * self.allowed.len();
-                fruitless = if self.allow_run(instance, None, rounds) > 0 { 0 } else { fruitless + 1 };
+                fruitless =
+                    if self.allow_run(instance, None, rounds) > 0 { 0 } else { fruitless + 1 };
             }
         }
         self.sampled = self.allowed.clone();
@@ -165,19 +175,29 @@ impl<'a> Search<'a> {
 
     /// Adds a size to the small systems. Returns whether it is new, and not too large.
     pub fn add_size(&mut self, size: Size) -> bool {
-        let instance = self.sizes().all(|known| known != size).then(|| self.system.instance(size)).flatten();
+        let instance =
+            self.sizes().all(|known| known != size).then(|| self.system.instance(size)).flatten();
         let is_added = instance.is_some();
         self.instances.extend(instance);
         self.established.clear();
         is_added
     }
-    /// Excludes a clause, and all that contain it. The same clause for the processes that have not halted is offered instead: these take
-    /// part in every round, which makes it much easier to prove.
+    /// Excludes a clause, and all that contain it. The same clause for the processes that have not
+    /// halted is offered instead: these take part in every round, which makes it much easier to
+    /// prove.
     pub fn ban(&mut self, clause: ClauseId) {
         let mut weaker = self.clauses[clause].clone();
-        let is_about = |process| weaker.iter().any(|literal| mentions(&self.system.atoms[literal.atom].texts[1], process));
+        let is_about = |process| {
+            weaker
+                .iter()
+                .any(|literal| mentions(&self.system.atoms[literal.atom].texts[1], process))
+        };
         let is_new = |halted: &Literal| weaker.iter().all(|literal| literal.atom != halted.atom);
-        let halted = self.system.halted.iter().filter(|(process, halted)| is_about(process) && is_new(halted));
+        let halted = self
+            .system
+            .halted
+            .iter()
+            .filter(|(process, halted)| is_about(process) && is_new(halted));
         weaker.extend(halted.map(|(_, halted)| *halted).collect::<Vec<_>>());
         weaker.sort_unstable();
         if weaker.len() > self.clauses[clause].len() {
@@ -191,14 +211,22 @@ impl<'a> Search<'a> {
     /// Forgets the rows that only the previous grammar could not exclude.
     fn use_level(&mut self, level: Level) {
         self.level = level;
-        let grammar = |has_counts: bool| self.system.grammar(level.tier, &self.banned, |atom| has_counts || atom.kind != Kind::Count);
+        let grammar = |has_counts: bool| {
+            self.system
+                .grammar(level.tier, &self.banned, |atom| has_counts || atom.kind != Kind::Count)
+        };
         self.grammars = [grammar(level.has_counts), grammar(false)];
         self.allowed.clone_from(&self.sampled);
         self.checked.clear();
     }
 
     /// Finds clauses of a level that are inductive and imply a condition, in all small systems.
-    pub fn prove(&mut self, condition: usize, level: Level, go_on: &dyn Fn(&Self) -> bool) -> Result<(), Failure> {
+    pub fn prove(
+        &mut self,
+        condition: usize,
+        level: Level,
+        go_on: &dyn Fn(&Self) -> bool,
+    ) -> Result<(), Failure> {
         // Without a small system every goal would hold.
         if self.instances.is_empty() {
             return Err(Failure::NoClauses);
@@ -219,16 +247,26 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
-    /// The items that a condition needs in the first `sizes` instances, directly or not. `None` if one of them was refuted on the way.
-    fn close(&mut self, condition: usize, sizes: usize, go_on: &dyn Fn(&Self) -> bool) -> Result<Option<BTreeSet<Item>>, Failure> {
-        let (mut goals, mut items, mut next) = (vec![Goal::Condition(condition)], BTreeSet::new(), 0);
+    /// The items that a condition needs in the first `sizes` instances, directly or not. `None` if
+    /// one of them was refuted on the way.
+    fn close(
+        &mut self,
+        condition: usize,
+        sizes: usize,
+        go_on: &dyn Fn(&Self) -> bool,
+    ) -> Result<Option<BTreeSet<Item>>, Failure> {
+        let (mut goals, mut items, mut next) =
+            (vec![Goal::Condition(condition)], BTreeSet::new(), 0);
         while let Some(&goal) = goals.get(next) {
             next += 1;
             match self.settle(goal, sizes, &items, go_on)? {
                 Settled::Holds(support) => {
                     let round = self.round(goal);
                     goals.extend(
-                        support.into_iter().filter(|clause| items.insert((round, *clause))).flat_map(|clause| self.goals((round, clause))),
+                        support
+                            .into_iter()
+                            .filter(|clause| items.insert((round, *clause)))
+                            .flat_map(|clause| self.goals((round, clause))),
                     );
                 }
                 Settled::Fails if next == 1 => return Err(Failure::NoClauses),
@@ -241,7 +279,10 @@ impl<'a> Search<'a> {
     /// What an item needs.
     fn goals(&self, (round, clause): Item) -> impl Iterator<Item = Goal> + use<> {
         let previous = round.checked_sub(1).unwrap_or(self.allowed.len() - 1);
-        (round == 0).then_some(Goal::Initial(clause)).into_iter().chain([Goal::After(previous, clause)])
+        (round == 0)
+            .then_some(Goal::Initial(clause))
+            .into_iter()
+            .chain([Goal::After(previous, clause)])
     }
     /// The round before which a goal assumes its support.
     fn round(&self, goal: Goal) -> usize {
@@ -252,43 +293,76 @@ impl<'a> Search<'a> {
         }
     }
     fn counts(&self, clause: ClauseId) -> bool {
-        self.clauses[clause].iter().any(|literal| self.system.atoms[literal.atom].kind == Kind::Count)
+        self.clauses[clause]
+            .iter()
+            .any(|literal| self.system.atoms[literal.atom].kind == Kind::Count)
     }
     fn cost(&self, clause: ClauseId) -> u32 {
-        let cost = |literal: &Literal| self.system.atoms[literal.atom].costs[usize::from(literal.positive)].map_or(0, |(cost, _)| cost);
+        let cost = |literal: &Literal| {
+            self.system.atoms[literal.atom].costs[usize::from(literal.positive)]
+                .map_or(0, |(cost, _)| cost)
+        };
         self.clauses[clause].iter().map(cost).sum()
     }
 
     /// Whether no allowed row violates an item, and it is not banned.
     fn is_alive(&mut self, item @ (round, clause): Item) -> bool {
         let (rows, literals) = (self.allowed[round].rows(), &self.clauses[clause]);
-        let checked = self.checked.entry(item).or_insert_with(|| (!self.grammars[0].is_banned(literals)).then_some(0));
-        *checked = checked.filter(|from| !rows[*from..].iter().any(|row| row.violates(literals))).map(|_| rows.len());
+        let checked = self
+            .checked
+            .entry(item)
+            .or_insert_with(|| (!self.grammars[0].is_banned(literals)).then_some(0));
+        *checked = checked
+            .filter(|from| !rows[*from..].iter().any(|row| row.violates(literals)))
+            .map(|_| rows.len());
         checked.is_some()
     }
 
-    /// Finds the clauses from which a goal follows in the first `sizes` instances. Those among the `needed` items are preferred.
-    fn settle(&mut self, goal: Goal, sizes: usize, needed: &BTreeSet<Item>, go_on: &dyn Fn(&Self) -> bool) -> Result<Settled, Failure> {
+    /// Finds the clauses from which a goal follows in the first `sizes` instances. Those among the
+    /// `needed` items are preferred.
+    fn settle(
+        &mut self,
+        goal: Goal,
+        sizes: usize,
+        needed: &BTreeSet<Item>,
+        go_on: &dyn Fn(&Self) -> bool,
+    ) -> Result<Settled, Failure> {
         let (round, mut support) = (self.round(goal), BTreeSet::new());
         for instance in 0..sizes {
             let known = self.supports.remove(&(goal, instance));
-            let alive: Vec<ClauseId> = known.iter().flatten().copied().filter(|clause| self.is_alive((round, *clause))).collect();
+            let alive: Vec<ClauseId> = known
+                .iter()
+                .flatten()
+                .copied()
+                .filter(|clause| self.is_alive((round, *clause)))
+                .collect();
             let core = if known.is_some_and(|known| known == alive) {
                 alive
             } else {
                 self.revisions += 1;
-                let mut assumed: Vec<ClauseId> =
-                    support.iter().copied().chain(alive.into_iter().filter(|clause| !support.contains(clause))).collect();
+                let mut assumed: Vec<ClauseId> = support
+                    .iter()
+                    .copied()
+                    .chain(alive.into_iter().filter(|clause| !support.contains(clause)))
+                    .collect();
                 let core = loop {
                     if !go_on(self) {
                         return Err(Failure::OutOfWork);
                     }
                     match self.ask(goal, instance, &assumed) {
-                        Outcome::Follows(core) => break core.into_iter().map(|position| assumed[position]).collect(),
+                        Outcome::Follows(core) => {
+                            break core.into_iter().map(|position| assumed[position]).collect();
+                        }
                         // The prover has the last word.
                         Outcome::Unknown => break assumed,
-                        Outcome::Fails if !std::mem::replace(&mut self.is_sampled, true) => self.sample(go_on),
-                        Outcome::Fails if let Some(clause) = self.exclude(goal, instance, needed) => assumed.push(clause),
+                        Outcome::Fails if !std::mem::replace(&mut self.is_sampled, true) => {
+                            self.sample(go_on)
+                        }
+                        Outcome::Fails
+                            if let Some(clause) = self.exclude(goal, instance, needed) =>
+                        {
+                            assumed.push(clause)
+                        }
                         Outcome::Fails => return Ok(self.refute(goal, instance)),
                     }
                 };
@@ -301,18 +375,23 @@ impl<'a> Search<'a> {
     }
 
     fn ask(&mut self, goal: Goal, instance: usize, assumed: &[ClauseId]) -> Outcome {
-        let assumed: Vec<&[Literal]> = assumed.iter().map(|clause| &self.clauses[*clause][..]).collect();
+        let assumed: Vec<&[Literal]> =
+            assumed.iter().map(|clause| &self.clauses[*clause][..]).collect();
         let hypotheses: Vec<Term>;
         let (stage, question) = match goal {
             Goal::Condition(number) => {
                 let condition = &self.system.open.goals[number].condition;
-                hypotheses = condition.hypotheses.iter().map(|hypothesis| hypothesis.formula).collect();
+                hypotheses =
+                    condition.hypotheses.iter().map(|hypothesis| hypothesis.formula).collect();
                 (self.stage(number), Question::Formula(&hypotheses, condition.goal))
             }
-            Goal::Initial(clause) => (Stage::Initial, Question::Clause(&self.clauses[clause], Side::Before)),
-            Goal::After(round, clause) => {
-                (Stage::Through(round), Question::Clause(&self.clauses[clause], Side::after(round, self.allowed.len())))
+            Goal::Initial(clause) => {
+                (Stage::Initial, Question::Clause(&self.clauses[clause], Side::Before))
             }
+            Goal::After(round, clause) => (
+                Stage::Through(round),
+                Question::Clause(&self.clauses[clause], Side::after(round, self.allowed.len())),
+            ),
         };
         self.instances[instance].ask(stage, &assumed, Side::Before, question)
     }
@@ -320,19 +399,35 @@ impl<'a> Search<'a> {
         let goal = &self.system.open.goals[number];
         match goal.condition.kind {
             ConditionKind::Liveness => Stage::Alone(number),
-            _ if goal.condition.hypotheses.iter().any(|hypothesis| hypothesis.origin().round().is_some()) => Stage::Through(goal.round),
+            _ if goal
+                .condition
+                .hypotheses
+                .iter()
+                .any(|hypothesis| hypothesis.origin().round().is_some()) =>
+            {
+                Stage::Through(goal.round)
+            }
             _ => Stage::Before(goal.round),
         }
     }
 
     /// A clause that excludes the first state of the last counterexample.
-    fn exclude(&mut self, goal: Goal, instance: usize, needed: &BTreeSet<Item>) -> Option<ClauseId> {
+    fn exclude(
+        &mut self,
+        goal: Goal,
+        instance: usize,
+        needed: &BTreeSet<Item>,
+    ) -> Option<ClauseId> {
         let rows = self.instances[instance].rows(Side::Before);
         match goal {
             Goal::Initial(_) => None,
-            // From counts, a property of one state may follow only by induction over n, which the prover cannot do. So it should follow
-            // without them, and only the rounds that change it need a counting argument.
-            Goal::Condition(number) if matches!(self.stage(number), Stage::Before(_)) && !self.counting.contains(&number) => {
+            // From counts, a property of one state may follow only by induction over n, which the
+            // prover cannot do. So it should follow without them, and only the rounds that change
+            // it need a counting argument.
+            Goal::Condition(number)
+                if matches!(self.stage(number), Stage::Before(_))
+                    && !self.counting.contains(&number) =>
+            {
                 self.cheapest(goal, &rows, needed, false).or_else(|| {
                     self.counting.insert(number);
                     self.cheapest(goal, &rows, needed, true)
@@ -342,14 +437,27 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// The cheapest clause that one of the rows violates. A clause is cheaper the more it is in use already.
-    fn cheapest(&mut self, goal: Goal, rows: &[Row], needed: &BTreeSet<Item>, may_count: bool) -> Option<ClauseId> {
+    /// The cheapest clause that one of the rows violates. A clause is cheaper the more it is in use
+    /// already.
+    fn cheapest(
+        &mut self,
+        goal: Goal,
+        rows: &[Row],
+        needed: &BTreeSet<Item>,
+        may_count: bool,
+    ) -> Option<ClauseId> {
         let (round, rounds) = (self.round(goal), self.allowed.len());
         let mut best = None;
         for clause in 0..self.clauses.len() {
-            let is_used = |round| needed.contains(&(round, clause)) || self.established.contains(&(round, clause));
+            let is_used = |round| {
+                needed.contains(&(round, clause)) || self.established.contains(&(round, clause))
+            };
             let cost = match self.grammars[usize::from(!may_count)].cost(&self.clauses[clause]) {
-                _ if !may_count && self.counts(clause) || !rows.iter().any(|row| row.violates(&self.clauses[clause])) => continue,
+                _ if !may_count && self.counts(clause)
+                    || !rows.iter().any(|row| row.violates(&self.clauses[clause])) =>
+                {
+                    continue;
+                }
                 _ if goal == Goal::After(round, clause) => 0,
                 _ if is_used(round) || self.offered.contains(&clause) => self.cost(clause) / 4,
                 Some(cost) if (0..rounds).any(is_used) => cost / 2,
@@ -362,7 +470,12 @@ impl<'a> Search<'a> {
         }
         self.work += (self.clauses.len() * rows.len() / 8) as u64;
         let bound = best.map_or(MAX_COST, |(cost, _)| cost);
-        let Some(new) = self.grammars[usize::from(!may_count)].separate(rows, &self.allowed[round], bound, &mut self.work) else {
+        let Some(new) = self.grammars[usize::from(!may_count)].separate(
+            rows,
+            &self.allowed[round],
+            bound,
+            &mut self.work,
+        ) else {
             return best.map(|(_, clause)| clause);
         };
         self.clauses.push(new);
@@ -380,12 +493,14 @@ impl<'a> Search<'a> {
         Settled::Fails
     }
 
-    /// Allows the state of the last assignment, which is an initial one or follows `previous`, and those of a random run from it.
-    /// Returns how many rows are new.
+    /// Allows the state of the last assignment, which is an initial one or follows `previous`, and
+    /// those of a random run from it. Returns how many rows are new.
     fn allow_run(&mut self, instance: usize, mut previous: Option<usize>, steps: usize) -> usize {
         let (instance, rounds, mut new) = (&mut self.instances[instance], self.allowed.len(), 0);
         for step in 0..=steps {
-            let (round, side) = previous.map_or((0, Side::Before), |round| ((round + 1) % rounds, Side::after(round, rounds)));
+            let (round, side) = previous.map_or((0, Side::Before), |round| {
+                ((round + 1) % rounds, Side::after(round, rounds))
+            });
             new += self.allowed[round].extend(instance.rows(side));
             if step == steps || !self.walker.step(instance, round, previous.is_none()) {
                 break;

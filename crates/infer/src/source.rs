@@ -31,7 +31,8 @@ pub fn joined<'a>(functions: impl IntoIterator<Item = &'a Function>) -> String {
     functions.into_iter().map(|function| function.source.as_str()).collect()
 }
 
-/// The algorithm with the invariants and lemmas of `source` at the end of its specification. They have to be proved like written ones.
+/// The algorithm with the invariants and lemmas of `source` at the end of its specification. They
+/// have to be proved like written ones.
 ///
 /// # Errors
 /// If `source` has anything else, or does not fit the algorithm.
@@ -50,20 +51,27 @@ pub fn extended(algorithm: &Algorithm, source: &str) -> Result<Algorithm, Source
     Ok(extended)
 }
 
-/// The text of a file with `source` at the end of the block that names its type at `at`. The line ends and a byte-order mark stay.
+/// The text of a file with `source` at the end of the block that names its type at `at`. The line
+/// ends and a byte-order mark stay.
 ///
 /// # Errors
 /// If the text does not parse, or has no such block.
 pub fn inserted(text: &str, at: Pos, source: &str) -> Result<String, SourceError> {
     let content = text.strip_prefix('\u{feff}').unwrap_or(text);
     let mut finder = BlockFinder { at, found: None };
-    finder.visit_file(&syn::parse_file(content).map_err(|error| SourceError::Unreadable(error.to_string()))?);
+    finder.visit_file(
+        &syn::parse_file(content).map_err(|error| SourceError::Unreadable(error.to_string()))?,
+    );
     let (first, end) = finder.found.ok_or(SourceError::NoBlock(at))?;
     let lines: Vec<&str> = content.split_inclusive('\n').collect();
     let (first, last) = (lines[first - 1], lines[end.line - 1]);
     let column: usize = last.chars().take(end.column).map(char::len_utf8).sum();
-    let (before, after) = text.split_at(text.len() - content.len() + lines[..end.line - 1].concat().len() + column);
-    let (indent, line_end) = (&first[..first.len() - first.trim_start().len()], if content.contains("\r\n") { "\r\n" } else { "\n" });
+    let (before, after) =
+        text.split_at(text.len() - content.len() + lines[..end.line - 1].concat().len() + column);
+    let (indent, line_end) = (
+        &first[..first.len() - first.trim_start().len()],
+        if content.contains("\r\n") { "\r\n" } else { "\n" },
+    );
     let added: String = source.lines().flat_map(|line| [indent, line, line_end]).collect();
     Ok(format!("{}{line_end}{added}{indent}{after}", before.trim_end()))
 }
@@ -78,7 +86,8 @@ impl Visit<'_> for BlockFinder {
     fn visit_item_impl(&mut self, item: &syn::ItemImpl) {
         let start = item.self_ty.span().start();
         if (start.line, start.column + 1) == (self.at.line as usize, self.at.column as usize) {
-            self.found = Some((item.impl_token.span.start().line, item.brace_token.span.close().start()));
+            self.found =
+                Some((item.impl_token.span.start().line, item.brace_token.span.close().start()));
         }
     }
 }
@@ -91,12 +100,23 @@ mod tests {
     fn the_functions_end_the_block_and_the_rest_of_the_file_stays() {
         let table = [
             ("impl A {}\n// }\n", (1, 6), "impl A {\n    f\n}\n// }\n"),
-            ("\u{feff}impl B {}\r\nimpl A { // é\r\n}\r\n", (2, 6), "\u{feff}impl B {}\r\nimpl A { // é\r\n    f\r\n}\r\n"),
-            ("mod m {\n    impl A { /* é */ }\n}", (2, 10), "mod m {\n    impl A { /* é */\n        f\n    }\n}"),
+            (
+                "\u{feff}impl B {}\r\nimpl A { // é\r\n}\r\n",
+                (2, 6),
+                "\u{feff}impl B {}\r\nimpl A { // é\r\n    f\r\n}\r\n",
+            ),
+            (
+                "mod m {\n    impl A { /* é */ }\n}",
+                (2, 10),
+                "mod m {\n    impl A { /* é */\n        f\n    }\n}",
+            ),
         ];
         for (text, (line, column), expected) in table {
             assert_eq!(inserted(text, Pos { line, column }, "    f\n").as_deref(), Ok(expected));
         }
-        assert_eq!(inserted("impl A {}", Pos::default(), ""), Err(SourceError::NoBlock(Pos::default())));
+        assert_eq!(
+            inserted("impl A {}", Pos::default(), ""),
+            Err(SourceError::NoBlock(Pos::default()))
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! One-Third Rule from its text alone, end to end: the invariants that the properties need, proved for every n.
+//! One-Third Rule from its text alone, end to end: the invariants that the properties need, proved
+//! for every n.
 //!
 //! Needs z3; without it nothing is tested, which is said.
 
@@ -12,8 +13,13 @@ use heardof_test_support::not_tested;
 use std::time::Duration;
 
 fn report(algorithm: &Algorithm, budget: u64) -> Option<Report> {
-    let settings =
-        Settings { solver: Choice::Z3, seed: 0, threads: 2, condition: Duration::from_secs(60), budget: Duration::from_secs(budget) };
+    let settings = Settings {
+        solver: Choice::Z3,
+        seed: 0,
+        threads: 2,
+        condition: Duration::from_secs(60),
+        budget: Duration::from_secs(budget),
+    };
     match infer(algorithm, &settings, &|_| {}) {
         Ok(report) => Some(report),
         Err(InferError::Solver(error)) => {
@@ -34,7 +40,10 @@ fn agreement_rests_on_a_quorum_and_validity_on_inputs() {
     assert_eq!(properties, ["agreement", "validity", "irrevocability"]);
     let text = report.invariants.iter().map(source).collect::<Vec<_>>().join("\n");
     assert!(text.contains("> 2 * s.n()"), "no agreement without a quorum:\n{text}");
-    assert!(text.contains("s.exists(|q| s.initially(q).x == s[i].x)"), "no validity without inputs:\n{text}");
+    assert!(
+        text.contains("s.exists(|q| s.initially(q).x == s[i].x)"),
+        "no validity without inputs:\n{text}"
+    );
     assert!(report.invariants.len() <= 5, "a person reads a few lines:\n{text}");
 }
 
@@ -50,7 +59,12 @@ fn what_does_not_hold_is_not_proved() {
     });
     let Some(report) = report(&algorithm, 600) else { return };
     assert!(!report.holds());
-    let open: Vec<&str> = report.properties.iter().filter(|p| !p.missing.is_empty()).map(|p| p.name.as_str()).collect();
+    let open: Vec<&str> = report
+        .properties
+        .iter()
+        .filter(|p| !p.missing.is_empty())
+        .map(|p| p.name.as_str())
+        .collect();
     assert!(open.contains(&"agreement"), "{:?}", report.properties);
     assert!(!open.contains(&"validity"), "{:?}", report.properties);
 }

@@ -1,4 +1,5 @@
-//! What is printed is Rust: pasted into a `#[spec]` block it compiles, and is read back as the candidate it was printed from.
+//! What is printed is Rust: pasted into a `#[spec]` block it compiles, and is read back as the
+//! candidate it was printed from.
 
 use heardof::prelude::*;
 use heardof_core::describe::describe;
@@ -94,9 +95,19 @@ fn what_is_pasted_is_what_was_inferred() {
     let filled = of(&pasted);
     let mut looked_at = 0;
     for spec in pasted.specs.iter().filter(|s| s.problem.is_none()) {
-        let candidate = filled.iter().find(|c| c.name == spec.name).unwrap_or_else(|| panic!("no template gives {}", spec.name));
-        let text = heardof_core::ir::text::print(&placeless(spec.function.body.as_ref().expect("it has a text")));
-        assert_eq!(heardof_core::ir::text::print(&candidate.formula), text, "{}", line(&candidate.formula));
+        let candidate = filled
+            .iter()
+            .find(|c| c.name == spec.name)
+            .unwrap_or_else(|| panic!("no template gives {}", spec.name));
+        let text = heardof_core::ir::text::print(&placeless(
+            spec.function.body.as_ref().expect("it has a text"),
+        ));
+        assert_eq!(
+            heardof_core::ir::text::print(&candidate.formula),
+            text,
+            "{}",
+            line(&candidate.formula)
+        );
         looked_at += 1;
     }
     assert_eq!(looked_at, 12);

@@ -1,8 +1,10 @@
-//! Whether a history of concurrent operations is linearizable: as if each had happened at one moment between its call and its return.
+//! Whether a history of concurrent operations is linearizable: as if each had happened at one
+//! moment between its call and its return.
 //!
-//! The search of [Wing, Gong, Testing and verifying concurrent objects, 1993] with the memory of [Lowe, Testing for linearizability, 2017]: operations are taken in every order
-//! that their times allow, and no set of operations that leads to the same state is looked at twice. Objects are independent, so each key is judged by
-//! itself [Herlihy, Wing, TOPLAS 1990, Theorem 1].
+//! The search of [Wing, Gong, Testing and verifying concurrent objects, 1993] with the memory of
+//! [Lowe, Testing for linearizability, 2017]: operations are taken in every order that their times
+//! allow, and no set of operations that leads to the same state is looked at twice. Objects are
+//! independent, so each key is judged by itself [Herlihy, Wing, TOPLAS 1990, Theorem 1].
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,7 +29,8 @@ pub struct Operation<O: Object> {
     pub input: O::Input,
     /// When it was called.
     pub called: u64,
-    /// When it returned, and its result; `None` if it is unknown whether it took effect, or ever will.
+    /// When it returned, and its result; `None` if it is unknown whether it took effect, or ever
+    /// will.
     pub returned: Option<(u64, O::Output)>,
 }
 
@@ -38,7 +41,8 @@ pub fn broken<O: Object>(history: &[Operation<O>]) -> Option<u64> {
     of_key.into_iter().find(|(_, operations)| !is_linearizable(operations)).map(|(key, _)| key)
 }
 
-/// Calls and returns in the order of their times, as a list from which operations are taken and to which they are given back.
+/// Calls and returns in the order of their times, as a list from which operations are taken and to
+/// which they are given back.
 struct Events {
     /// The operation, and whether it is its return. The first and the last are none.
     of: Vec<(usize, bool)>,
@@ -51,7 +55,10 @@ struct Events {
 impl Events {
     fn new<O: Object>(operations: &[&Operation<O>]) -> Events {
         let calls = operations.iter().enumerate().map(|(k, o)| (o.called, false, k));
-        let returns = operations.iter().enumerate().filter_map(|(k, o)| Some((o.returned.as_ref()?.0, true, k)));
+        let returns = operations
+            .iter()
+            .enumerate()
+            .filter_map(|(k, o)| Some((o.returned.as_ref()?.0, true, k)));
         let mut times: Vec<(u64, bool, usize)> = calls.chain(returns).collect();
         // At equal times calls sort first, so the operations count as concurrent.
         times.sort_unstable();
@@ -64,7 +71,8 @@ impl Events {
             }
         }
         let end = times.len() + 1;
-        let of = std::iter::once((usize::MAX, false)).chain(times.iter().map(|(_, returns, k)| (*k, *returns)));
+        let of = std::iter::once((usize::MAX, false))
+            .chain(times.iter().map(|(_, returns, k)| (*k, *returns)));
         Events {
             of: of.chain([(usize::MAX, false)]).collect(),
             next: (1..=end + 1).collect(),
@@ -82,14 +90,20 @@ impl Events {
     }
 }
 
-/// For each operation that never returned the last one before that did not either, and asked for the same: it may as well have happened first. So of
-/// many whose outcome is unknown only their number matters, and not which of them happened.
+/// For each operation that never returned the last one before that did not either, and asked for
+/// the same: it may as well have happened first. So of many whose outcome is unknown only their
+/// number matters, and not which of them happened.
 fn twins<O: Object>(operations: &[&Operation<O>]) -> Vec<Option<usize>> {
-    let mut unknown: Vec<usize> = (0..operations.len()).filter(|k| operations[*k].returned.is_none()).collect();
+    let mut unknown: Vec<usize> =
+        (0..operations.len()).filter(|k| operations[*k].returned.is_none()).collect();
     unknown.sort_by_key(|k| operations[*k].called);
     let mut twins = vec![None; operations.len()];
     for (place, k) in unknown.iter().enumerate() {
-        twins[*k] = unknown[..place].iter().rev().copied().find(|before| operations[*before].input == operations[*k].input);
+        twins[*k] = unknown[..place]
+            .iter()
+            .rev()
+            .copied()
+            .find(|before| operations[*before].input == operations[*k].input);
     }
     twins
 }
@@ -108,7 +122,8 @@ fn is_linearizable<O: Object>(operations: &[&Operation<O>]) -> bool {
                 continue;
             }
             let (next, output) = O::step(&state, &operations[k].input);
-            let fits = operations[k].returned.as_ref().is_none_or(|(_, returned)| *returned == output);
+            let fits =
+                operations[k].returned.as_ref().is_none_or(|(_, returned)| *returned == output);
             taken[k / 64] ^= 1 << (k % 64);
             if fits && seen.insert((taken.clone(), next.clone())) {
                 path.push((k, std::mem::replace(&mut state, next)));
@@ -163,7 +178,12 @@ mod tests {
             let value: u32 = what[1..].parse().expect("a value");
             let (called, returned) = times.split_once('-').expect("two times");
             let returned = returned.parse().ok().map(|at| (at, value));
-            Operation { key: 0, input: what.starts_with('w').then_some(value), called: called.parse().expect("a time"), returned }
+            Operation {
+                key: 0,
+                input: what.starts_with('w').then_some(value),
+                called: called.parse().expect("a time"),
+                returned,
+            }
         };
         text.split(',').map(one).collect()
     }
@@ -214,12 +234,15 @@ mod tests {
         }
     }
 
-    /// Many operations over many keys, each at a moment within its times; some return nothing. Then one read is changed.
+    /// Many operations over many keys, each at a moment within its times; some return nothing. Then
+    /// one read is changed.
     #[test]
     fn a_long_history_is_judged_key_by_key() {
         let (mut bits, mut values) = (7_u64, [0_u32; 1000]);
         let mut chance = |below: u64| {
-            bits = bits.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+            bits = bits
+                .wrapping_mul(6_364_136_223_846_793_005)
+                .wrapping_add(1_442_695_040_888_963_407);
             (bits >> 33) % below
         };
         let mut all: Vec<Operation<Register>> = vec![];
@@ -232,7 +255,11 @@ mod tests {
             all.push(Operation { key, input, called: now - chance(100), returned });
         }
         assert_eq!(broken(&all), None);
-        let last = all.iter_mut().rev().find(|o| o.input.is_none() && o.returned.is_some()).expect("a read");
+        let last = all
+            .iter_mut()
+            .rev()
+            .find(|o| o.input.is_none() && o.returned.is_some())
+            .expect("a read");
         last.returned = last.returned.map(|(at, _)| (at, 99));
         let key = last.key;
         assert_eq!(broken(&all), Some(key));

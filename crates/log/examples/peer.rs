@@ -1,4 +1,5 @@
-//! A bare replica for the [benchmark](harness): its clients are served in its own loop. SIGTERM ends it.
+//! A bare replica for the [benchmark](harness): its clients are served in its own loop. SIGTERM
+//! ends it.
 
 mod harness;
 
@@ -20,7 +21,11 @@ impl StateMachine for Fold {
         [self.count, self.fold].iter().for_each(|word| out.extend_from_slice(&word.to_le_bytes()));
     }
     fn restore(&mut self, snapshot: &[u8]) -> bool {
-        let word = |k: usize| snapshot.get(8 * k..8 * k + 8).and_then(|bytes| Some(u64::from_le_bytes(bytes.try_into().ok()?)));
+        let word = |k: usize| {
+            snapshot
+                .get(8 * k..8 * k + 8)
+                .and_then(|bytes| Some(u64::from_le_bytes(bytes.try_into().ok()?)))
+        };
         word(0).zip(word(1)).map(|(count, fold)| *self = Fold { count, fold }).is_some()
     }
 }
@@ -29,11 +34,17 @@ struct Harness;
 
 impl Protocol for Harness {
     type Connection = ();
-    fn hear(&mut self, (): &mut (), bytes: &[u8], replica: &mut dyn ReplicaHandle) -> Option<usize> {
+    fn hear(
+        &mut self,
+        (): &mut (),
+        bytes: &[u8],
+        replica: &mut dyn ReplicaHandle,
+    ) -> Option<usize> {
         let mut rest = bytes;
         while let Some(request) = harness::request(&mut rest) {
             match u64::from_le_bytes(*request.first_chunk::<8>()?) {
-                ASK_LEADER => replica.say(&if replica.leads() { ASK_LEADER } else { NOT_LEADER }.to_le_bytes()),
+                ASK_LEADER => replica
+                    .say(&if replica.leads() { ASK_LEADER } else { NOT_LEADER }.to_le_bytes()),
                 ASK_DIGEST => replica.say(&replica.digest().to_le_bytes()),
                 _ => replica.submit(request),
             }
@@ -47,6 +58,11 @@ impl Protocol for Harness {
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     signal_hook::flag::register(signal_hook::consts::SIGTERM, ENDS.clone())?;
-    heardof_log::run_as(&Config { ends: || ENDS.load(Relaxed), ..harness::config()? }, &Start::Member, Fold::default(), Harness)?;
+    heardof_log::run_as(
+        &Config { ends: || ENDS.load(Relaxed), ..harness::config()? },
+        &Start::Member,
+        Fold::default(),
+        Harness,
+    )?;
     Ok(())
 }

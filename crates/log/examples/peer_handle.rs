@@ -1,4 +1,5 @@
-//! The same [benchmark](harness) through a handle: Tokio tasks propose typed commands and await their answers.
+//! The same [benchmark](harness) through a handle: Tokio tasks propose typed commands and await
+//! their answers.
 //!
 //! The replica runs on the thread of these tasks. With `--own-thread` it has a thread of its own.
 
@@ -28,10 +29,15 @@ impl State for Fold {
     }
 }
 
-/// The replies to the requests of one read, and the commands that must be applied before they are sent.
+/// The replies to the requests of one read, and the commands that must be applied before they are
+/// sent.
 type Replies = (Vec<u8>, Vec<Pending<()>>);
 
-async fn read_requests(log: Log<Fold>, mut client: OwnedReadHalf, replies: Sender<Replies>) -> Option<()> {
+async fn read_requests(
+    log: Log<Fold>,
+    mut client: OwnedReadHalf,
+    replies: Sender<Replies>,
+) -> Option<()> {
     let (mut buffer, mut filled) = (vec![0; 1 << 20], 0);
     loop {
         filled += client.read(&mut buffer[filled..]).await.ok().filter(|count| *count > 0)?;
@@ -72,8 +78,18 @@ async fn serve() -> Result<(), Box<dyn std::error::Error>> {
     let config = harness::config()?;
     let listener = TcpListener::bind(config.client_addresses[config.me].to_string()).await?;
     // The client port is taken, so both addresses of the replica share the other one.
-    let at = |service: &str| config.peer_addresses.iter().map(|port| format!("{port}/{service}").parse()).collect::<Result<_, _>>();
-    let builder = Builder::new(Config { peer_addresses: at("votes")?, client_addresses: at("log")?, ..config });
+    let at = |service: &str| {
+        config
+            .peer_addresses
+            .iter()
+            .map(|port| format!("{port}/{service}").parse())
+            .collect::<Result<_, _>>()
+    };
+    let builder = Builder::new(Config {
+        peer_addresses: at("votes")?,
+        client_addresses: at("log")?,
+        ..config
+    });
     let log = if std::env::args().any(|word| word == "--own-thread") {
         builder.open(Fold::default()).await?
     } else {

@@ -1,11 +1,14 @@
-//! Three replicas on loopback, and clients in the process of the leader: requests of 12 bytes, 300 in a slot. Prints how many a second are executed by all.
+//! Three replicas on loopback, and clients in the process of the leader: requests of 12 bytes, 300
+//! in a slot. Prints how many a second are executed by all.
 //!
 //! `cargo run --profile production -p heardof-log --example workload`
 
 use heardof_algorithms::SlotVoting;
 use heardof_core::Pid;
 use heardof_log::{Batch, Members, Replica, Setup, StateMachine, WINDOW, fingerprint};
-use heardof_net::{Clients, Cluster, SHORTEST_SLEEP, ServeOptions, Service, reserve_addresses, serve, unix_time};
+use heardof_net::{
+    Clients, Cluster, SHORTEST_SLEEP, ServeOptions, Service, reserve_addresses, serve, unix_time,
+};
 use heardof_node::{App, InstanceId, Join, Node};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -27,7 +30,9 @@ struct Fold(u64, u64);
 impl StateMachine for Fold {
     #[inline]
     fn apply(&mut self, command: &[u8], answer: &mut Vec<u8>) {
-        let word = |from: usize| command[from..from + 4].iter().fold(0, |word, byte| word << 8 | u64::from(*byte));
+        let word = |from: usize| {
+            command[from..from + 4].iter().fold(0, |word, byte| word << 8 | u64::from(*byte))
+        };
         self.0 += 1;
         self.1 = (self.1 ^ word(0) ^ word(4) << 32 ^ word(8)).wrapping_mul(0x9e37_79b9_7f4a_7c15);
         answer.extend_from_slice(&self.1.to_le_bytes());
@@ -36,7 +41,11 @@ impl StateMachine for Fold {
         [self.0, self.1].iter().for_each(|word| out.extend_from_slice(&word.to_le_bytes()));
     }
     fn restore(&mut self, snapshot: &[u8]) -> bool {
-        let word = |from: usize| snapshot.get(from..from + 8).map(|word| u64::from_le_bytes(word.try_into().expect("eight bytes")));
+        let word = |from: usize| {
+            snapshot
+                .get(from..from + 8)
+                .map(|word| u64::from_le_bytes(word.try_into().expect("eight bytes")))
+        };
         word(0).zip(word(8)).map(|(count, fold)| *self = Fold(count, fold)).is_some()
     }
 }
@@ -63,7 +72,8 @@ struct Host<'a> {
     is_done: bool,
     /// For each replica what it misses.
     behind: &'a [Mutex<Missing>; 3],
-    /// When they began, in nanoseconds, and how many requests had been executed a second later and at the end.
+    /// When they began, in nanoseconds, and how many requests had been executed a second later and
+    /// at the end.
     begun: Option<u64>,
     counts: [u64; 2],
 }
@@ -88,7 +98,8 @@ impl Host<'_> {
             if let Some(slot) = other.from.take() {
                 match self.replica.log_from(slot) {
                     Some(log) => {
-                        let batches = log.map(|bytes| Batch::from_bytes(bytes).expect("it was one"));
+                        let batches =
+                            log.map(|bytes| Batch::from_bytes(bytes).expect("it was one"));
                         other.slots = (slot..).zip(batches).take(4 * WINDOW as usize).collect();
                     }
                     None => other.state = Some(self.replica.snapshot()),
@@ -140,7 +151,9 @@ impl Service<SlotVoting<Batch>> for Host<'_> {
     }
     fn answer(&mut self, _: &mut Clients) {
         let (goes_on, idle) = (self.total.load(Relaxed) == u64::MAX, &mut self.idle);
-        self.replica.answers(|answered, _| idle.extend(answered.iter().filter(|_| goes_on).map(|answered| answered.session)));
+        self.replica.answers(|answered, _| {
+            idle.extend(answered.iter().filter(|_| goes_on).map(|answered| answered.session))
+        });
     }
     fn patience(&self) -> Duration {
         if self.idle.is_empty() { Duration::from_millis(10) } else { Duration::ZERO }
@@ -150,24 +163,50 @@ impl Service<SlotVoting<Batch>> for Host<'_> {
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     // No client comes from elsewhere, so the second address of each replica is not used.
     let addresses = reserve_addresses(3)?;
-    let cluster = &Cluster::parse("workload", &Members::first(&addresses, &addresses).cluster_file(Setup::TIMEOUT))?;
+    let cluster = &Cluster::parse(
+        "workload",
+        &Members::first(&addresses, &addresses).cluster_file(Setup::TIMEOUT),
+    )?;
     let behind = &Default::default();
     let (total, done) = (&AtomicU64::new(u64::MAX), &AtomicU64::new(0));
     let run = |me: usize| {
         let replica = Replica::new(Pid::new(me), 3, me as u64, Fold::default());
         let idle = (0..if me == 0 { CLIENTS } else { 0 }).collect();
-        let mut host = Host { me, replica, idle, asked: 0, total, done, is_done: false, behind, begun: None, counts: [0; 2] };
+        let mut host = Host {
+            me,
+            replica,
+            idle,
+            asked: 0,
+            total,
+            done,
+            is_done: false,
+            behind,
+            begun: None,
+            counts: [0; 2],
+        };
         let slots = 4 * WINDOW as usize;
-        let options =
-            ServeOptions { linger: SHORTEST_SLEEP, max_instances: slots, max_finished: slots, ..ServeOptions::new(fingerprint()) };
-        serve(cluster, Pid::new(me), &options, &mut host).map(|_| (host.counts, [host.replica.machine().0, host.replica.machine().1]))
+        let options = ServeOptions {
+            linger: SHORTEST_SLEEP,
+            max_instances: slots,
+            max_finished: slots,
+            ..ServeOptions::new(fingerprint())
+        };
+        serve(cluster, Pid::new(me), &options, &mut host)
+            .map(|_| (host.counts, [host.replica.machine().0, host.replica.machine().1]))
     };
     let ends = thread::scope(|scope| {
         let replicas: Vec<_> = (0..3).map(|me| scope.spawn(move || run(me))).collect();
-        replicas.into_iter().map(|replica| replica.join().expect("it does not panic")).collect::<Result<Vec<_>, _>>()
+        replicas
+            .into_iter()
+            .map(|replica| replica.join().expect("it does not panic"))
+            .collect::<Result<Vec<_>, _>>()
     })?;
     let ([before, after], state) = ends[0];
     assert!(ends.iter().all(|(_, other)| *other == state), "all replicas have executed the same");
-    println!("{} requests a second; all replicas agree on {}", (after - before) / SECONDS, state[0]);
+    println!(
+        "{} requests a second; all replicas agree on {}",
+        (after - before) / SECONDS,
+        state[0]
+    );
     Ok(())
 }

@@ -1,5 +1,6 @@
-//! Operates a cluster from outside: members, leadership, snapshots, backups and certificates. Any replica accepts requests. If the replicas
-//! have a secret ([`Setup::secret`](crate::Setup)), the caller must know it.
+//! Operates a cluster from outside: members, leadership, snapshots, backups and certificates. Any
+//! replica accepts requests. If the replicas have a secret ([`Setup::secret`](crate::Setup)), the
+//! caller must know it.
 
 mod operations;
 
@@ -34,17 +35,24 @@ pub struct Access {
 
 impl fmt::Debug for Access {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Access").field("secret", &redacted(&self.secret)).field("has_certificate", &self.certificate.is_some()).finish()
+        f.debug_struct("Access")
+            .field("secret", &redacted(&self.secret))
+            .field("has_certificate", &self.certificate.is_some())
+            .finish()
     }
 }
 
 impl Access {
-    /// Takes the replicas' secret (empty if they have none) and, for TLS, a folder with any certificate from their authority.
+    /// Takes the replicas' secret (empty if they have none) and, for TLS, a folder with any
+    /// certificate from their authority.
     ///
     /// # Errors
     /// If there is no certificate.
     pub fn of(secret: &str, certificates: Option<&Path>) -> Result<Access, NetError> {
-        Ok(Access { secret: secret.into(), certificate: certificates.map(heardof_net::Access::open).transpose()? })
+        Ok(Access {
+            secret: secret.into(),
+            certificate: certificates.map(heardof_net::Access::open).transpose()?,
+        })
     }
 }
 
@@ -57,28 +65,38 @@ pub(crate) fn request(access: &Access, question: &str) -> Vec<u8> {
 
 /// A replica closes its connections for a moment when the members change.
 fn is_reconnecting(error: &io::Error) -> bool {
-    matches!(error.kind(), io::ErrorKind::ConnectionRefused | io::ErrorKind::ConnectionReset | io::ErrorKind::UnexpectedEof)
+    matches!(
+        error.kind(),
+        io::ErrorKind::ConnectionRefused
+            | io::ErrorKind::ConnectionReset
+            | io::ErrorKind::UnexpectedEof
+    )
 }
 
 /// One question, one answer.
 fn ask(access: &Access, address: &Address, question: &str) -> io::Result<String> {
     let out = request(access, question);
-    let length = |answer: &[u8]| answer.first_chunk().map(|length| 4 + u32::from_le_bytes(*length) as usize);
+    let length =
+        |answer: &[u8]| answer.first_chunk().map(|length| 4 + u32::from_le_bytes(*length) as usize);
     let is_whole = |answer: &[u8]| length(answer).is_some_and(|length| answer.len() >= length);
     // The time-out of the socket does not end an answer that trickles in.
     let deadline = Deadline::after(PATIENCE);
-    let is_over = |answer: &[u8]| is_whole(answer) || !answer.is_empty() && deadline.remaining().is_none();
-    let silent = || io::Error::new(io::ErrorKind::TimedOut, format!("no answer within {PATIENCE:?}"));
-    let answer = match heardof_net::ask_at(address, access.certificate.as_ref(), &out, PATIENCE, is_over) {
-        Ok(answer) if is_whole(&answer) => answer,
-        Err(error) if error.kind() != io::ErrorKind::WouldBlock => return Err(error),
-        _ => return Err(silent()),
-    };
+    let is_over =
+        |answer: &[u8]| is_whole(answer) || !answer.is_empty() && deadline.remaining().is_none();
+    let silent =
+        || io::Error::new(io::ErrorKind::TimedOut, format!("no answer within {PATIENCE:?}"));
+    let answer =
+        match heardof_net::ask_at(address, access.certificate.as_ref(), &out, PATIENCE, is_over) {
+            Ok(answer) if is_whole(&answer) => answer,
+            Err(error) if error.kind() != io::ErrorKind::WouldBlock => return Err(error),
+            _ => return Err(silent()),
+        };
     let text = answer.get(4 + 1 + 8..).unwrap_or_default();
     String::from_utf8(text.to_vec()).map_err(|_| io::Error::other("the answer is not valid UTF-8"))
 }
 
-/// Requests to the replica at a client address. All of them block, and fail if no replica answers or the request is refused.
+/// Requests to the replica at a client address. All of them block, and fail if no replica answers
+/// or the request is refused.
 #[derive(Clone, Debug)]
 pub struct Admin {
     access: Access,
@@ -97,7 +115,8 @@ impl Admin {
         Members::parse(&text).ok_or_else(|| io::Error::other(text))
     }
 
-    /// The addresses and lag of members and learners. Empty if that replica's release does not report them.
+    /// The addresses and lag of members and learners. Empty if that replica's release does not
+    /// report them.
     pub fn progress(&self) -> io::Result<Vec<Progress>> {
         Ok(self.heartbeat()?.replicas)
     }
@@ -107,8 +126,9 @@ impl Admin {
         Ok(Heartbeat::parse(&self.read(&Heartbeat::default().to_string())?).unwrap_or_default())
     }
 
-    /// Removes the replica of this [name](Location::name), if it is a member. Returns the members after that. If it fails
-    /// after 20 seconds, the removal may be in a slot that is decided when a majority returns.
+    /// Removes the replica of this [name](Location::name), if it is a member. Returns the members
+    /// after that. If it fails after 20 seconds, the removal may be in a slot that is decided when
+    /// a majority returns.
     pub fn remove(&self, name: &str) -> io::Result<Members> {
         self.change(Change::Remove(crate::identity(name)))
     }
@@ -127,17 +147,25 @@ impl Admin {
     /// Asks until it is as wished.
     fn change(&self, change: Change) -> io::Result<Members> {
         let deadline = Deadline::after(CHANGE_TIMEOUT);
-        let mut known: Vec<Location> = self.progress()?.into_iter().filter_map(|replica| replica.location).collect();
+        let mut known: Vec<Location> =
+            self.progress()?.into_iter().filter_map(|replica| replica.location).collect();
         if known.is_empty() {
             known = self.members()?.list.iter().filter_map(Location::of).collect();
         }
         let others = known.into_iter().map(|location| location.clients).collect();
         let has_time = || deadline.remaining().is_some();
-        repeat(&self.address, others, |at, question| ask(&self.access, at, question), has_time, change)
+        repeat(
+            &self.address,
+            others,
+            |at, question| ask(&self.access, at, question),
+            has_time,
+            change,
+        )
     }
 }
 
-/// Repeats a request until the members are as wished. It follows referrals to the leader, and tries another replica after an error.
+/// Repeats a request until the members are as wished. It follows referrals to the leader, and tries
+/// another replica after an error.
 fn repeat(
     first: &Address,
     others: Vec<Address>,
@@ -153,9 +181,12 @@ fn repeat(
                 (Some(members), _) if change.is_done(&members) => return Ok(members),
                 (_, Some(("error", why))) => return Err(io::Error::other(why.to_string())),
                 (_, Some(("ask", leader))) => {
-                    // If the leader is down, the next election may need the vote of the replica that waits here.
+                    // If the leader is down, the next election may need the vote of the replica
+                    // that waits here.
                     let known = has_failed.then(|| Members::parse(&ask(&at, "").ok()?)).flatten();
-                    if let Some(members) = known.filter(|members| change.is_done_at_follower(members)) {
+                    if let Some(members) =
+                        known.filter(|members| change.is_done_at_follower(members))
+                    {
                         return Ok(members);
                     }
                     at = leader.parse().unwrap_or(at);
@@ -169,7 +200,8 @@ fn repeat(
     }
     Err(io::Error::new(
         io::ErrorKind::TimedOut,
-        "the change was not decided in time; is a majority of the replicas up, also of those that remain?",
+        "the change was not decided in time; is a majority of the replicas up, also of those that \
+         remain?",
     ))
 }
 
@@ -181,9 +213,11 @@ pub fn members(access: &Access, client_address: SocketAddr) -> io::Result<Member
     Admin::new(access, client_address.into()).members()
 }
 
-/// Adds a replica and returns the new members. An existing member with the same address stays unchanged: see [`Member::life`].
+/// Adds a replica and returns the new members. An existing member with the same address stays
+/// unchanged: see [`Member::life`].
 ///
-/// The new member counts towards the majority at once. Prefer [`join`](crate::join), which adds a replica only after it has caught up.
+/// The new member counts towards the majority at once. Prefer [`join`](crate::join), which adds a
+/// replica only after it has caught up.
 ///
 /// # Errors
 /// If no replica answers, or the request is refused.
@@ -195,7 +229,11 @@ pub fn join(access: &Access, client_address: SocketAddr, member: Member) -> io::
 ///
 /// # Errors
 /// If no replica answers, or the request is refused.
-pub fn remove(access: &Access, client_address: SocketAddr, peer: SocketAddr) -> io::Result<Members> {
+pub fn remove(
+    access: &Access,
+    client_address: SocketAddr,
+    peer: SocketAddr,
+) -> io::Result<Members> {
     Admin::new(access, client_address.into()).remove(&peer.to_string())
 }
 
@@ -222,9 +260,19 @@ mod tests {
                 }
                 Ok(if question.is_empty() { known.to_string() } else { "ask 127.0.0.1:2".into() })
             };
-            let answer =
-                repeat(&follower, vec![], ask, || PATIENCE * timeouts.get() < CHANGE_TIMEOUT, change).map_err(|error| error.kind());
-            let expected = if is_confirmed { (Ok(known.clone()), PATIENCE) } else { (Err(io::ErrorKind::TimedOut), CHANGE_TIMEOUT) };
+            let answer = repeat(
+                &follower,
+                vec![],
+                ask,
+                || PATIENCE * timeouts.get() < CHANGE_TIMEOUT,
+                change,
+            )
+            .map_err(|error| error.kind());
+            let expected = if is_confirmed {
+                (Ok(known.clone()), PATIENCE)
+            } else {
+                (Err(io::ErrorKind::TimedOut), CHANGE_TIMEOUT)
+            };
             assert_eq!((answer, PATIENCE * timeouts.get()), expected, "{case}");
         }
     }

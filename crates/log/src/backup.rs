@@ -1,4 +1,5 @@
-//! The file of a backup: a [snapshot](crate::Replica::snapshot) in records, which is written and read as a stream.
+//! The file of a backup: a [snapshot](crate::Replica::snapshot) in records, which is written and
+//! read as a stream.
 //!
 //! ```text
 //!   heardof backup 1\n
@@ -21,14 +22,16 @@ const MAGIC: &[u8] = b"heardof backup ";
 const FORMAT: &str = "1";
 const MAX_FIRST_LINE_BYTES: u64 = 32;
 const MAX_RECORD_BYTES: usize = 1 << 20;
-/// A backup is synced after so many bytes. One sync of gigabytes would hold up the votes on the same disk.
+/// A backup is synced after so many bytes. One sync of gigabytes would hold up the votes on the
+/// same disk.
 const SYNC_BYTES: u64 = 8 << 20;
 
 /// What a backup contains.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Backup {
-    /// The cluster that it was taken from; `None` during an upgrade from a release without identities.
+    /// The cluster that it was taken from; `None` during an upgrade from a release without
+    /// identities.
     pub cluster: Option<ClusterId>,
     /// It has the effect of all slots before this one.
     pub slot: u64,
@@ -54,13 +57,21 @@ pub enum BackupError {
     #[error("{0}: it exists and is no backup, so it is not replaced")]
     Occupied(PathBuf),
     /// The file does not begin as a backup does.
-    #[error("{0}: expected a backup, found another kind of file; a compressed backup has to be unpacked first")]
+    #[error(
+        "{0}: expected a backup, found another kind of file; a compressed backup has to be \
+         unpacked first"
+    )]
     NotABackup(PathBuf),
     /// The file was copied as text.
-    #[error("{0}: the line ends or the encoding of the backup were converted; copy it as a binary file")]
+    #[error(
+        "{0}: the line ends or the encoding of the backup were converted; copy it as a binary file"
+    )]
     Converted(PathBuf),
     /// A later release has written the file.
-    #[error("{0}: the backup has a format that this release cannot read; use the release that has written it")]
+    #[error(
+        "{0}: the backup has a format that this release cannot read; use the release that has \
+         written it"
+    )]
     UnknownFormat(PathBuf),
     /// The end of the file is missing.
     #[error("{0}: the backup is truncated")]
@@ -86,7 +97,8 @@ impl Backup {
     }
 
     fn of(head: &HeadSplitter, path: &Path, bytes: u64) -> Result<Backup, BackupError> {
-        let (slot, time, cluster) = head.position().ok_or_else(|| BackupError::UnknownFormat(path.into()))?;
+        let (slot, time, cluster) =
+            head.position().ok_or_else(|| BackupError::UnknownFormat(path.into()))?;
         Ok(Backup { cluster, slot, time: Duration::from_millis(time), bytes })
     }
 }
@@ -99,13 +111,24 @@ pub(crate) fn open(env: &Environment, path: &Path) -> Result<Box<dyn File>, Back
     env.files.open(path, Mode::Read).map_err(io_error(path))
 }
 
-/// Gives `state` the bytes of the state machine, each after its checksum has matched. Returns the head of the snapshot, too.
-pub(crate) fn read(file: impl Read, path: &Path, mut state: impl FnMut(&[u8])) -> Result<(Backup, HeadSplitter), BackupError> {
+/// Gives `state` the bytes of the state machine, each after its checksum has matched. Returns the
+/// head of the snapshot, too.
+pub(crate) fn read(
+    file: impl Read,
+    path: &Path,
+    mut state: impl FnMut(&[u8]),
+) -> Result<(Backup, HeadSplitter), BackupError> {
     let (mut file, mut line) = (BufReader::new(file), vec![]);
-    let mut at = file.by_ref().take(MAX_FIRST_LINE_BYTES).read_until(b'\n', &mut line).map_err(io_error(path))? as u64;
+    let mut at = file
+        .by_ref()
+        .take(MAX_FIRST_LINE_BYTES)
+        .read_until(b'\n', &mut line)
+        .map_err(io_error(path))? as u64;
     check_first_line(&line, path)?;
     let mut fill = |bytes: &mut [u8]| match file.read_exact(bytes) {
-        Err(error) if error.kind() == ErrorKind::UnexpectedEof => Err(BackupError::Truncated(path.into())),
+        Err(error) if error.kind() == ErrorKind::UnexpectedEof => {
+            Err(BackupError::Truncated(path.into()))
+        }
         result => result.map_err(io_error(path)),
     };
     let (mut head, mut record, mut checksum) = (HeadSplitter::default(), vec![], 0);
@@ -139,17 +162,21 @@ fn first_line() -> Vec<u8> {
 }
 
 fn check_first_line(line: &[u8], path: &Path) -> Result<(), BackupError> {
-    let ascii: Vec<u8> = line.iter().copied().filter(|byte| byte.is_ascii() && *byte != 0).collect();
+    let ascii: Vec<u8> =
+        line.iter().copied().filter(|byte| byte.is_ascii() && *byte != 0).collect();
     match line {
         _ if line == first_line() => Ok(()),
         _ if first_line().starts_with(line) => Err(BackupError::Truncated(path.into())),
         _ if !ascii.starts_with(MAGIC) => Err(BackupError::NotABackup(path.into())),
-        _ if !line.starts_with(MAGIC) || line.ends_with(b"\r\n") => Err(BackupError::Converted(path.into())),
+        _ if !line.starts_with(MAGIC) || line.ends_with(b"\r\n") => {
+            Err(BackupError::Converted(path.into()))
+        }
         _ => Err(BackupError::UnknownFormat(path.into())),
     }
 }
 
-/// Writes a backup under a temporary name. The file gets its name when it is complete and durable, and is removed otherwise.
+/// Writes a backup under a temporary name. The file gets its name when it is complete and durable,
+/// and is removed otherwise.
 pub(crate) struct Writer {
     files: Arc<dyn FileSystem>,
     path: PathBuf,
@@ -165,7 +192,9 @@ pub(crate) struct Writer {
 
 impl Writer {
     pub(crate) fn create(env: &Environment, path: &Path) -> Result<Writer, BackupError> {
-        if path.file_name().is_none() || !is_replaceable(&*env.files, path).map_err(io_error(path))? {
+        if path.file_name().is_none()
+            || !is_replaceable(&*env.files, path).map_err(io_error(path))?
+        {
             return Err(BackupError::Occupied(path.into()));
         }
         let mut temporary = path.as_os_str().to_owned();
@@ -190,7 +219,8 @@ impl Writer {
     /// Appends the next bytes of the snapshot.
     pub(crate) fn put(&mut self, mut bytes: &[u8]) -> Result<(), BackupError> {
         while !bytes.is_empty() {
-            let (first, rest) = bytes.split_at(bytes.len().min(self.max_record_bytes - self.record.len()));
+            let (first, rest) =
+                bytes.split_at(bytes.len().min(self.max_record_bytes - self.record.len()));
             self.record.extend_from_slice(first);
             bytes = rest;
             if self.record.len() == self.max_record_bytes {
@@ -203,7 +233,11 @@ impl Writer {
     fn write_record(&mut self) -> io::Result<()> {
         self.head.put(&self.record, |_| ());
         self.checksum = extend_checksum(self.checksum, &self.record);
-        for bytes in [&(self.record.len() as u32).to_le_bytes()[..], &self.record, &self.checksum.to_le_bytes()] {
+        for bytes in [
+            &(self.record.len() as u32).to_le_bytes()[..],
+            &self.record,
+            &self.checksum.to_le_bytes(),
+        ] {
             self.file.write_all(bytes)?;
             self.written += bytes.len() as u64;
         }
@@ -246,7 +280,10 @@ fn is_replaceable(files: &dyn FileSystem, path: &Path) -> io::Result<bool> {
         return Ok(false);
     }
     let mut start = vec![];
-    match files.open(path, Mode::Read).and_then(|file| file.take(MAGIC.len() as u64).read_to_end(&mut start)) {
+    match files
+        .open(path, Mode::Read)
+        .and_then(|file| file.take(MAGIC.len() as u64).read_to_end(&mut start))
+    {
         Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
         _ => Ok(MAGIC.starts_with(&start)),
     }

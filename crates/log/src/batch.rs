@@ -1,4 +1,5 @@
-//! The value that a slot of the log decides: client commands, in order, and optionally the next leader.
+//! The value that a slot of the log decides: client commands, in order, and optionally the next
+//! leader.
 //!
 //! ```text
 //!   origin 8 │ number 8 │ lead 2 │ time 8 │ record │ record │ ..
@@ -6,17 +7,18 @@
 //!                                           └ origin:  mark 4   │ origin 8: whose sessions the commands that follow belong to
 //! ```
 //!
-//! **Time.** Keys and leases expire by the log's clock: the greatest time of the applied batches, in milliseconds since 1970. It advances
-//! like a monotonic clock, even if wall clocks jump:
+//! **Time.** Keys and leases expire by the log's clock: the greatest time of the applied batches,
+//! in milliseconds since 1970. It advances like a monotonic clock, even if wall clocks jump:
 //!
-//! - A running replica proposes the last log time that it knows, plus the time elapsed on its monotonic clock. So a new leader continues
-//!   where the last one stopped.
-//! - A replica that has just started asks a running one. If none knows the time, because the log is new or all were down, the leader uses
-//!   its wall clock, but never less than the log's time: so the downtime counts. The log's clock stands still for the third of a second in
-//!   which they ask.
+//! - A running replica proposes the last log time that it knows, plus the time elapsed on its
+//!   monotonic clock. So a new leader continues where the last one stopped.
+//! - A replica that has just started asks a running one. If none knows the time, because the log is
+//!   new or all were down, the leader uses its wall clock, but never less than the log's time: so
+//!   the downtime counts. The log's clock stands still for the third of a second in which they ask.
 //! - The clock slews toward the leader's wall clock by a thousandth of the elapsed time.
 //!
-//! Logs of earlier versions have the same format, with the leader's wall-clock time, and continue from their last time.
+//! Logs of earlier versions have the same format, with the leader's wall-clock time, and continue
+//! from their last time.
 //!
 //! Cheap to clone: rounds and the archive of the node share the bytes.
 
@@ -89,7 +91,9 @@ impl Record<'_> {
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
         match self {
             Record::Origin(origin) => put_origin(out, *origin),
-            Record::Command { session, number, bytes } => put_command(out, *session, *number, bytes),
+            Record::Command { session, number, bytes } => {
+                put_command(out, *session, *number, bytes)
+            }
         }
     }
 }
@@ -123,7 +127,13 @@ pub(crate) fn are_commands(bytes: &[u8]) -> bool {
 
 /// The sessions of commands.
 pub(crate) fn speakers(records: &[u8]) -> Vec<u32> {
-    Records(records).filter_map(|record| if let Record::Command { session, .. } = record { Some(session) } else { None }).collect()
+    Records(records)
+        .filter_map(
+            |record| {
+                if let Record::Command { session, .. } = record { Some(session) } else { None }
+            },
+        )
+        .collect()
 }
 
 /// The length of the records at the beginning that fit into `room`.
@@ -139,8 +149,9 @@ pub(crate) fn whole(records: &[u8], room: usize) -> usize {
 }
 
 impl Batch {
-    /// Creates a batch. The pair of `origin` and `number` must be unique; `time` is the creation time, in milliseconds since 1970;
-    /// `records` is the output of [`put_command`] and [`put_origin`].
+    /// Creates a batch. The pair of `origin` and `number` must be unique; `time` is the creation
+    /// time, in milliseconds since 1970; `records` is the output of [`put_command`] and
+    /// [`put_origin`].
     pub fn new(origin: u64, number: u64, lead: Option<Pid>, time: u64, records: &[u8]) -> Batch {
         let mut bytes = vec![0; HEADER];
         bytes.extend_from_slice(records);
@@ -148,7 +159,13 @@ impl Batch {
     }
 
     /// The same, from a buffer with room for the header before the records.
-    pub(crate) fn filled(bytes: &mut [u8], origin: u64, number: u64, lead: Option<Pid>, time: u64) -> Batch {
+    pub(crate) fn filled(
+        bytes: &mut [u8],
+        origin: u64,
+        number: u64,
+        lead: Option<Pid>,
+        time: u64,
+    ) -> Batch {
         bytes[..8].copy_from_slice(&origin.to_le_bytes());
         bytes[8..16].copy_from_slice(&number.to_le_bytes());
         bytes[16..18].copy_from_slice(&lead.map_or(NOBODY, |p| p.index() as u16).to_le_bytes());
@@ -162,7 +179,9 @@ impl Batch {
     }
 
     pub(crate) fn with_text(origin: u64, number: u64, text: &impl fmt::Display) -> Batch {
-        let header = [&origin.to_le_bytes()[..], &number.to_le_bytes(), &CHANGE.to_le_bytes(), &[0; 8]].concat();
+        let header =
+            [&origin.to_le_bytes()[..], &number.to_le_bytes(), &CHANGE.to_le_bytes(), &[0; 8]]
+                .concat();
         Batch([header, text.to_string().into_bytes()].concat().into())
     }
 
@@ -238,7 +257,14 @@ impl Batch {
 
 impl fmt::Debug for Batch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "batch {} of {:x}: {} bytes, {} records", self.number(), self.origin(), self.0.len(), self.records().count())?;
+        write!(
+            f,
+            "batch {} of {:x}: {} bytes, {} records",
+            self.number(),
+            self.origin(),
+            self.0.len(),
+            self.records().count()
+        )?;
         self.lead().map_or(Ok(()), |p| write!(f, ", {p} is to lead"))
     }
 }
@@ -253,7 +279,8 @@ impl Value for Batch {
     }
     fn from_datum(datum: &Datum) -> Option<Batch> {
         let Datum::Text(text) = datum else { return None };
-        let digits: Vec<u8> = text.chars().map(|c| c.to_digit(16).map(|d| d as u8)).collect::<Option<_>>()?;
+        let digits: Vec<u8> =
+            text.chars().map(|c| c.to_digit(16).map(|d| d as u8)).collect::<Option<_>>()?;
         let bytes: Vec<u8> = digits.chunks_exact(2).map(|pair| pair[0] << 4 | pair[1]).collect();
         Batch::from_bytes(&bytes).ok()
     }
@@ -287,14 +314,23 @@ mod tests {
             Record::Origin(0x1234_5678_9abc_def0),
             Record::Command { session: 0, number: u32::MAX, bytes: b"" },
         ];
-        for batch in [decode_all(&encoded(&batch)).expect("a batch"), Batch::from_datum(&batch.to_datum()).expect("a batch")] {
-            assert_eq!((batch.origin(), batch.number(), batch.lead(), batch.time()), (5, 6, Some(Pid::new(2)), 7));
+        for batch in [
+            decode_all(&encoded(&batch)).expect("a batch"),
+            Batch::from_datum(&batch.to_datum()).expect("a batch"),
+        ] {
+            assert_eq!(
+                (batch.origin(), batch.number(), batch.lead(), batch.time()),
+                (5, 6, Some(Pid::new(2)), 7)
+            );
             assert_eq!(batch.records().collect::<Vec<_>>(), expected);
         }
         assert_eq!(Batch::new(5, 6, None, 0, &[]).lead(), None);
         let members = Members { epoch: 7, list: vec![] };
         let change: Batch = decode_all(&encoded(&Batch::change(5, 6, &members))).expect("a batch");
-        assert_eq!((change.changes(), change.lead(), change.records().count()), (Some(members), None, 0));
+        assert_eq!(
+            (change.changes(), change.lead(), change.records().count()),
+            (Some(members), None, 0)
+        );
         assert_eq!(Batch::new(5, 6, None, 0, &[]).changes(), None);
     }
 

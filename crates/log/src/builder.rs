@@ -3,7 +3,10 @@
 use crate::environment::Environment;
 use crate::handle::Launcher;
 use crate::settings::Settings;
-use crate::{Address, Config, Error, Event, LocalReplica, Log, Pending, Protocol, Replicated, RestoreError, Restored, Start, StateMachine};
+use crate::{
+    Address, Config, Error, Event, LocalReplica, Log, Pending, Protocol, Replicated, RestoreError,
+    Restored, Start, StateMachine,
+};
 use heardof_net::{NetError, Served};
 use std::convert::Infallible;
 use std::fmt;
@@ -45,7 +48,8 @@ impl Builder {
         Builder { start, ..self }
     }
 
-    /// Replaces [`Config::on_event`]. The closure runs on the replica's thread. `tracing` gets the events in any case.
+    /// Replaces [`Config::on_event`]. The closure runs on the replica's thread. `tracing` gets the
+    /// events in any case.
     pub fn on_event(mut self, on_event: impl Fn(&Event) + Send + Sync + 'static) -> Builder {
         self.settings.events.set_callback(Arc::new(on_event));
         self
@@ -57,21 +61,24 @@ impl Builder {
         self
     }
 
-    /// Keeps so many bytes of the last applied commands in memory, for [subscriptions](Log::subscribe). By default none are kept. Each
-    /// command counts with 80 bytes more than its encoding.
+    /// Keeps so many bytes of the last applied commands in memory, for
+    /// [subscriptions](Log::subscribe). By default none are kept. Each command counts with 80 bytes
+    /// more than its encoding.
     pub fn keep_entries(mut self, bytes: usize) -> Builder {
         self.settings.kept_entries = bytes;
         self
     }
 
-    /// Keeps at least so many bytes of the log in memory for replicas that are behind, and twice as many while one of them receives a
-    /// snapshot. That must hold what is written during the transfer. The default is 64 MB, and the minimum 1 MB.
+    /// Keeps at least so many bytes of the log in memory for replicas that are behind, and twice as
+    /// many while one of them receives a snapshot. That must hold what is written during the
+    /// transfer. The default is 64 MB, and the minimum 1 MB.
     pub fn retain_log(mut self, bytes: usize) -> Builder {
         self.settings.retained_log = bytes.clamp(1 << 20, usize::MAX / 4);
         self
     }
 
-    /// Listens for peers at this address, such as `0.0.0.0:7100`. The one in the [`Config`] is then only advertised to other replicas.
+    /// Listens for peers at this address, such as `0.0.0.0:7100`. The one in the [`Config`] is then
+    /// only advertised to other replicas.
     pub fn listen_for_peers(mut self, address: Address) -> Builder {
         self.settings.listen.peers = Some(address);
         self
@@ -83,31 +90,53 @@ impl Builder {
         self
     }
 
-    /// [Reloads the certificates](Log::reload_certificates) whenever the closure returns true, for example after a signal. The replica
-    /// calls it in every turn of its loop, and reports the result as the event `certificates` or `certificates_refused`.
-    pub fn reload_certificates_when(mut self, is_due: impl Fn() -> bool + Send + Sync + 'static) -> Builder {
+    /// [Reloads the certificates](Log::reload_certificates) whenever the closure returns true, for
+    /// example after a signal. The replica calls it in every turn of its loop, and reports the
+    /// result as the event `certificates` or `certificates_refused`.
+    pub fn reload_certificates_when(
+        mut self,
+        is_due: impl Fn() -> bool + Send + Sync + 'static,
+    ) -> Builder {
         self.settings.reloads = Some(Arc::new(is_due));
         self
     }
 
-    /// Makes a [backup](Log::backup) the data of the only member of a new cluster, and blocks until that is durable. The configuration
-    /// lists this replica alone, with an empty data directory. Afterwards [open](Builder::open) it, and let the others [join](Log::join).
+    /// Makes a [backup](Log::backup) the data of the only member of a new cluster, and blocks until
+    /// that is durable. The configuration lists this replica alone, with an empty data directory.
+    /// Afterwards [open](Builder::open) it, and let the others [join](Log::join).
     ///
-    /// `state` is as for the first start of a replica. A state on disk must be empty, and has the content of the backup afterwards.
+    /// `state` is as for the first start of a replica. A state on disk must be empty, and has the
+    /// content of the backup afterwards.
     ///
     /// # Errors
     /// If the backup is damaged or of another state machine, or the replica has data already.
-    pub fn restore<S: Replicated>(self, file: impl AsRef<Path>, state: S) -> Result<Restored, RestoreError> {
+    pub fn restore<S: Replicated>(
+        self,
+        file: impl AsRef<Path>,
+        state: S,
+    ) -> Result<Restored, RestoreError> {
         let settings = self.settings.clone();
-        let restored = crate::handle::with_machine(&settings, state, |machine| Ok::<_, Infallible>(self.restore_machine(file, machine)));
-        restored.unwrap_or_else(|panic| Err(RestoreError::Failed(if let Error::Failed(why) = panic { why } else { panic.to_string() })))
+        let restored = crate::handle::with_machine(&settings, state, |machine| {
+            Ok::<_, Infallible>(self.restore_machine(file, machine))
+        });
+        restored.unwrap_or_else(|panic| {
+            Err(RestoreError::Failed(if let Error::Failed(why) = panic {
+                why
+            } else {
+                panic.to_string()
+            }))
+        })
     }
 
     /// Like [`restore`](Builder::restore), for a machine that is to be [run](Builder::run).
     ///
     /// # Errors
     /// Those of that function.
-    pub fn restore_machine<S: StateMachine>(self, file: impl AsRef<Path>, machine: S) -> Result<Restored, RestoreError> {
+    pub fn restore_machine<S: StateMachine>(
+        self,
+        file: impl AsRef<Path>,
+        machine: S,
+    ) -> Result<Restored, RestoreError> {
         let (env, path) = (Environment::os(), file.as_ref());
         crate::run::restore(&env, &self.settings, (crate::backup::open(&env, path)?, path), machine)
     }
@@ -120,35 +149,50 @@ impl Builder {
         Log::launch(self.settings.for_new_run(), self.start, state)
     }
 
-    /// Like [`open`](Builder::open), but the replica has no thread: the caller runs the [`LocalReplica`] in its own event loop. For a
-    /// joiner or a learner, the call blocks until a member has answered.
+    /// Like [`open`](Builder::open), but the replica has no thread: the caller runs the
+    /// [`LocalReplica`] in its own event loop. For a joiner or a learner, the call blocks until a
+    /// member has answered.
     ///
     /// # Errors
-    /// If the configuration is invalid or names a [shared thread](Config::thread), or no member answers. The pending handle has the others.
-    pub fn open_local<S: Replicated>(self, state: S) -> Result<(LocalReplica, Pending<Log<S>>), Error> {
+    /// If the configuration is invalid or names a [shared thread](Config::thread), or no member
+    /// answers. The pending handle has the others.
+    pub fn open_local<S: Replicated>(
+        self,
+        state: S,
+    ) -> Result<(LocalReplica, Pending<Log<S>>), Error> {
         let (launcher, pending) = Launcher::new(self.settings.for_new_run());
         launcher.into_local(&self.start, state).map(|replica| (replica, pending))
     }
 
-    /// [Recovers](crate::recover) the folder of a log that began with this state, as [`Log::recover`] does.
+    /// [Recovers](crate::recover) the folder of a log that began with this state, as
+    /// [`Log::recover`] does.
     ///
     /// # Errors
     /// Those of that function.
     pub fn recover<S: Replicated>(self, state: S) -> Result<u64, Error> {
-        crate::handle::with_machine(&self.settings, state, |machine| crate::recover(&self.settings, machine))
+        crate::handle::with_machine(&self.settings, state, |machine| {
+            crate::recover(&self.settings, machine)
+        })
     }
 
     /// Replicates `machine` for clients that speak `protocol`, as [`run_as`](crate::run_as) does.
     ///
     /// # Errors
     /// Those of that function.
-    pub fn run<S: StateMachine, F: Protocol>(self, machine: S, protocol: F) -> Result<Served, NetError> {
+    pub fn run<S: StateMachine, F: Protocol>(
+        self,
+        machine: S,
+        protocol: F,
+    ) -> Result<Served, NetError> {
         crate::run::run_with(&self.settings.for_new_run(), &self.start, machine, protocol)
     }
 }
 
 impl fmt::Debug for Builder {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Builder").field("config", &self.settings.config).field("start", &self.start).finish_non_exhaustive()
+        f.debug_struct("Builder")
+            .field("config", &self.settings.config)
+            .field("start", &self.start)
+            .finish_non_exhaustive()
     }
 }

@@ -1,17 +1,20 @@
 //! The identity of a cluster, and the check whether two replicas belong to the same one.
 //!
-//! The leader proposes a [`Charter`] as soon as all members run a release that knows charters. The first one in the log counts. Until a
-//! replica knows the charter, it is recognised by the founders of its log.
+//! The leader proposes a [`Charter`] as soon as all members run a release that knows charters. The
+//! first one in the log counts. Until a replica knows the charter, it is recognised by the founders
+//! of its log.
 
 use crate::environment::System;
 use crate::injected_bug::{Bug, injected};
 use std::fmt;
 use std::str::FromStr;
 
-/// The version of the protocol between replicas that this release speaks. Charters exist since 2; earlier releases report nothing.
+/// The version of the protocol between replicas that this release speaks. Charters exist since 2;
+/// earlier releases report nothing.
 pub(crate) const PROTOCOL: u32 = 2;
 
-/// The identity of a cluster: a random number that is drawn once, and that all its replicas store. It is shown as 32 hexadecimal digits.
+/// The identity of a cluster: a random number that is drawn once, and that all its replicas store.
+/// It is shown as 32 hexadecimal digits.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct ClusterId(pub(crate) u128);
 
@@ -27,14 +30,17 @@ impl fmt::Display for ClusterId {
     }
 }
 
-/// The numbers by which the replicas that began a log knew each other. Two such lists of one log share a number: of any two founders, at
-/// least one has heard the other in the life in which that one began. Empty if a replica has not begun the log.
+/// The numbers by which the replicas that began a log knew each other. Two such lists of one log
+/// share a number: of any two founders, at least one has heard the other in the life in which that
+/// one began. Empty if a replica has not begun the log.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Founders(pub(crate) Vec<u64>);
 
 impl Founders {
     fn exclude(&self, other: &Founders) -> bool {
-        !self.0.is_empty() && !other.0.is_empty() && !self.0.iter().any(|founder| other.0.contains(founder))
+        !self.0.is_empty()
+            && !other.0.is_empty()
+            && !self.0.iter().any(|founder| other.0.contains(founder))
     }
 
     pub(crate) fn parse(words: &[&str]) -> Option<Founders> {
@@ -49,7 +55,8 @@ impl fmt::Display for Founders {
     }
 }
 
-/// The log entry that gives a cluster its identity: `cluster ID FOUNDER..`. It also says that all members speak [`PROTOCOL`] 2.
+/// The log entry that gives a cluster its identity: `cluster ID FOUNDER..`. It also says that all
+/// members speak [`PROTOCOL`] 2.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Charter {
     pub(crate) id: ClusterId,
@@ -57,7 +64,8 @@ pub(crate) struct Charter {
 }
 
 impl Charter {
-    /// A restored cluster has no founders. In their place it has 0 and the time of the restore, which are the numbers of no replica.
+    /// A restored cluster has no founders. In their place it has 0 and the time of the restore,
+    /// which are the numbers of no replica.
     pub(crate) fn restored(id: ClusterId, at: u64) -> Charter {
         Charter { id, founders: Founders(vec![0, at]) }
     }
@@ -77,8 +85,13 @@ impl fmt::Display for Charter {
 impl FromStr for Charter {
     type Err = ();
     fn from_str(line: &str) -> Result<Charter, ()> {
-        let ["cluster", id, ref founders @ ..] = line.split(' ').collect::<Vec<_>>()[..] else { return Err(()) };
-        Ok(Charter { id: ClusterId(u128::from_str_radix(id, 16).map_err(drop)?), founders: Founders::parse(founders).ok_or(())? })
+        let ["cluster", id, ref founders @ ..] = line.split(' ').collect::<Vec<_>>()[..] else {
+            return Err(());
+        };
+        Ok(Charter {
+            id: ClusterId(u128::from_str_radix(id, 16).map_err(drop)?),
+            founders: Founders::parse(founders).ok_or(())?,
+        })
     }
 }
 
@@ -108,7 +121,9 @@ pub(crate) enum Mismatch {
 impl fmt::Display for Mismatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Mismatch::EarlierRelease => f.write_str("the other replica runs an earlier release, but this cluster is upgraded"),
+            Mismatch::EarlierRelease => f.write_str(
+                "the other replica runs an earlier release, but this cluster is upgraded",
+            ),
             Mismatch::Identity { own, theirs } => write!(f, "cluster {own} here, {theirs} there"),
             Mismatch::Founders => f.write_str("the logs were begun by different replicas"),
         }
@@ -132,13 +147,16 @@ impl Credentials {
         match (self, theirs) {
             _ if injected(Bug::IdentityUnchecked) => Ok(()),
             (Chartered(own), Chartered(theirs)) if own.id == theirs.id => Ok(()),
-            (Chartered(own), Chartered(theirs)) => Err(Mismatch::Identity { own: own.id, theirs: theirs.id }),
-            (Chartered(_), EarlierRelease) | (EarlierRelease, Chartered(_)) => Err(Mismatch::EarlierRelease),
-            (Founded(own) | Chartered(Charter { founders: own, .. }), Founded(theirs) | Chartered(Charter { founders: theirs, .. }))
-                if own.exclude(theirs) =>
-            {
-                Err(Mismatch::Founders)
+            (Chartered(own), Chartered(theirs)) => {
+                Err(Mismatch::Identity { own: own.id, theirs: theirs.id })
             }
+            (Chartered(_), EarlierRelease) | (EarlierRelease, Chartered(_)) => {
+                Err(Mismatch::EarlierRelease)
+            }
+            (
+                Founded(own) | Chartered(Charter { founders: own, .. }),
+                Founded(theirs) | Chartered(Charter { founders: theirs, .. }),
+            ) if own.exclude(theirs) => Err(Mismatch::Founders),
             _ => Ok(()),
         }
     }
@@ -162,7 +180,11 @@ mod tests {
             (founded(&[1]), founded(&[2]), false),
             (founded(&[1]), Credentials::EarlierRelease, true),
         ] {
-            assert_eq!([one.admit(&other).is_ok(), other.admit(&one).is_ok()], [is_admitted; 2], "{one:?}, {other:?}");
+            assert_eq!(
+                [one.admit(&other).is_ok(), other.admit(&one).is_ok()],
+                [is_admitted; 2],
+                "{one:?}, {other:?}"
+            );
         }
     }
 }

@@ -13,36 +13,49 @@ use std::time::Duration;
 pub struct Config {
     /// The index of this replica in the address lists.
     pub me: usize,
-    /// The addresses for consensus traffic. Without [certificates](Config::certificates), they must be reachable only by replicas.
+    /// The addresses for consensus traffic. Without [certificates](Config::certificates), they must
+    /// be reachable only by replicas.
     pub peer_addresses: Vec<Address>,
     /// The addresses at which replicas accept forwarded commands and catch-up requests.
     pub client_addresses: Vec<Address>,
     /// The [names](Location::name) of the replicas, as far as they have any.
     pub names: Vec<Option<String>>,
-    /// How long the leader may be silent before another replica takes over. Distant replicas use six round trips if that is more.
+    /// How long the leader may be silent before another replica takes over. Distant replicas use
+    /// six round trips if that is more.
     pub timeout: Duration,
-    /// The folder in which this replica keeps log, votes and snapshots. Without one, commands survive as long as a majority does not crash.
+    /// The folder in which this replica keeps log, votes and snapshots. Without one, commands
+    /// survive as long as a majority does not crash.
     pub storage: Option<PathBuf>,
-    /// The secret with which replicas authenticate to each other at the client addresses; empty for none.
+    /// The secret with which replicas authenticate to each other at the client addresses; empty for
+    /// none.
     pub secret: String,
-    /// The folder with this replica's certificate ([`Location::certificate_names`]) and that of the authority: then all connections use TLS.
+    /// The folder with this replica's certificate ([`Location::certificate_names`]) and that of the
+    /// authority: then all connections use TLS.
     pub certificates: Option<PathBuf>,
-    /// The version of proposed commands; `None` means [`State::VERSION`](crate::State::VERSION). For a rolling upgrade, first restart every
-    /// replica with the new program and the old version here, then again without it.
+    /// The version of proposed commands; `None` means [`State::VERSION`](crate::State::VERSION).
+    /// For a rolling upgrade, first restart every replica with the new program and the old version
+    /// here, then again without it.
     pub propose_as: Option<u16>,
-    /// How often the replicas compare their states, by the clock of the log; the same on all of them. Zero: never.
+    /// How often the replicas compare their states, by the clock of the log; the same on all of
+    /// them. Zero: never.
     pub compare_every: Duration,
     /// The thread that a [`Log`](crate::Log) shares with others; `None`: it has its own.
     pub thread: Option<SharedThread>,
-    /// Returns true to stop the replica. It first answers the commands it has accepted, and hands over if it leads.
+    /// Returns true to stop the replica. It first answers the commands it has accepted, and hands
+    /// over if it leads.
     pub ends: fn() -> bool,
-    /// Receives events for the operator, on the replica's thread. The default prints the warning `unprotected` to standard error.
+    /// Receives events for the operator, on the replica's thread. The default prints the warning
+    /// `unprotected` to standard error.
     pub on_event: fn(&Event),
 }
 
 impl Config {
     /// Replica `me` of those at these addresses: without a disk, in a private network.
-    pub fn new(me: usize, peer_addresses: Vec<SocketAddr>, client_addresses: Vec<SocketAddr>) -> Config {
+    pub fn new(
+        me: usize,
+        peer_addresses: Vec<SocketAddr>,
+        client_addresses: Vec<SocketAddr>,
+    ) -> Config {
         Config {
             me,
             peer_addresses: peer_addresses.into_iter().map(Address::from).collect(),
@@ -60,18 +73,22 @@ impl Config {
         }
     }
 
-    /// Like [`new`](Config::new), from comma-separated lists: `a=db1:7100,b=db2:7100` and `db1:7200,db2:7200`. Names are optional.
+    /// Like [`new`](Config::new), from comma-separated lists: `a=db1:7100,b=db2:7100` and
+    /// `db1:7200,db2:7200`. Names are optional.
     ///
     /// # Errors
     /// A message, if a list is invalid.
     pub fn parse(me: usize, peers: &str, clients: &str) -> Result<Config, String> {
         let mut config = Config::new(me, vec![], vec![]);
         for peer in peers.split(',').map(str::trim) {
-            let (name, address) = peer.split_once('=').map_or((None, peer), |(name, address)| (Some(name.into()), address));
+            let (name, address) = peer
+                .split_once('=')
+                .map_or((None, peer), |(name, address)| (Some(name.into()), address));
             config.names.push(name);
             config.peer_addresses.push(address.parse()?);
         }
-        config.client_addresses = clients.split(',').map(|address| address.trim().parse()).collect::<Result<_, _>>()?;
+        config.client_addresses =
+            clients.split(',').map(|address| address.trim().parse()).collect::<Result<_, _>>()?;
         config.locations().map(|_| config)
     }
 
@@ -82,13 +99,25 @@ impl Config {
     pub fn locations(&self) -> Result<Vec<Location>, String> {
         let (peers, clients) = (self.peer_addresses.len(), self.client_addresses.len());
         if peers != clients {
-            return Err(format!("expected as many client addresses as peer addresses, found {clients} and {peers}"));
+            return Err(format!(
+                "expected as many client addresses as peer addresses, found {clients} and {peers}"
+            ));
         }
         if self.me >= peers {
-            return Err(format!("expected a replica index below {peers}, which is the number of addresses, found me = {}", self.me));
+            return Err(format!(
+                "expected a replica index below {peers}, which is the number of addresses, found \
+                 me = {}",
+                self.me
+            ));
         }
         let mut all: Vec<Location> = vec![];
-        for (k, (peers, clients)) in self.peer_addresses.iter().cloned().zip(self.client_addresses.iter().cloned()).enumerate() {
+        for (k, (peers, clients)) in self
+            .peer_addresses
+            .iter()
+            .cloned()
+            .zip(self.client_addresses.iter().cloned())
+            .enumerate()
+        {
             let location = Location { name: self.names.get(k).cloned().flatten(), peers, clients };
             location.check()?;
             if all.iter().any(|other| other.identity() == location.identity()) {
@@ -102,8 +131,11 @@ impl Config {
     /// A warning if other machines can reach this client address, and need no credentials there.
     pub(crate) fn access_warning(&self, clients: &Address) -> Option<Event> {
         let host = clients.host();
-        let is_loopback = host.parse().map_or(host == "localhost", |ip: std::net::IpAddr| ip.to_canonical().is_loopback());
-        let why = "without a secret or certificates, anybody who reaches this address can read the state and remove replicas";
+        let is_loopback = host
+            .parse()
+            .map_or(host == "localhost", |ip: std::net::IpAddr| ip.to_canonical().is_loopback());
+        let why = "without a secret or certificates, anybody who reaches this address can read \
+                   the state and remove replicas";
         let is_open = !is_loopback && self.secret.is_empty() && self.certificates.is_none();
         is_open.then(|| Event::warn(UNPROTECTED).with("clients", clients).with("why", why))
     }
@@ -159,15 +191,19 @@ pub struct Setup {
     pub doors: Vec<SocketAddr>,
     /// How long to wait for a silent leader.
     pub timeout: Duration,
-    /// The folder for this replica's durable state. With `None` the state is only in memory, and is lost if all replicas stop at once.
+    /// The folder for this replica's durable state. With `None` the state is only in memory, and is
+    /// lost if all replicas stop at once.
     pub storage: Option<PathBuf>,
-    /// The secret with which replicas authenticate at the client addresses, so that no client can impersonate one; empty for none. It does
-    /// not protect the peer addresses: without TLS, those must be reachable only by replicas.
+    /// The secret with which replicas authenticate at the client addresses, so that no client can
+    /// impersonate one; empty for none. It does not protect the peer addresses: without TLS, those
+    /// must be reachable only by replicas.
     pub secret: String,
-    /// The folder with the certificate of this replica, by [`certificate_names`], and that of the authority. All connections are secured then: replicas
-    /// show each other their certificates, clients see them and need none.
+    /// The folder with the certificate of this replica, by [`certificate_names`], and that of the
+    /// authority. All connections are secured then: replicas show each other their certificates,
+    /// clients see them and need none.
     pub certificates: Option<PathBuf>,
-    /// Returns true to stop the replica. It first answers the commands it has accepted, and hands over if it leads.
+    /// Returns true to stop the replica. It first answers the commands it has accepted, and hands
+    /// over if it leads.
     pub ends: fn() -> bool,
     /// Receives events for the operator.
     pub tell: fn(&Event),
@@ -177,18 +213,37 @@ impl Setup {
     /// The default leader time-out, 50 ms.
     pub const TIMEOUT: Duration = Duration::from_millis(50);
 
-    /// Replica `me` of a cluster with the peer addresses `peers` and the client addresses `doors`. It runs in memory, in a private network,
-    /// until it is killed.
+    /// Replica `me` of a cluster with the peer addresses `peers` and the client addresses `doors`.
+    /// It runs in memory, in a private network, until it is killed.
     pub fn new(me: usize, peers: Vec<SocketAddr>, doors: Vec<SocketAddr>) -> Setup {
         let (timeout, secret) = (Setup::TIMEOUT, String::new());
-        Setup { me, peers, doors, timeout, storage: None, secret, certificates: None, ends: || false, tell: print_if_unprotected }
+        Setup {
+            me,
+            peers,
+            doors,
+            timeout,
+            storage: None,
+            secret,
+            certificates: None,
+            ends: || false,
+            tell: print_if_unprotected,
+        }
     }
 }
 
 impl From<&Setup> for Config {
     fn from(setup: &Setup) -> Config {
-        let Setup { me, peers, doors, timeout, storage, secret, certificates, ends, tell } = setup.clone();
-        Config { timeout, storage, secret, certificates, ends, on_event: tell, ..Config::new(me, peers, doors) }
+        let Setup { me, peers, doors, timeout, storage, secret, certificates, ends, tell } =
+            setup.clone();
+        Config {
+            timeout,
+            storage,
+            secret,
+            certificates,
+            ends,
+            on_event: tell,
+            ..Config::new(me, peers, doors)
+        }
     }
 }
 
@@ -205,10 +260,16 @@ mod tests {
     fn an_open_port_is_reported_and_a_secret_is_not_printed() {
         let open = Config::new(0, vec![], vec![]);
         let protected = Config { secret: "sesame".into(), ..open.clone() };
-        for (address, is_reachable) in
-            [("127.0.0.2:1", false), ("[::1]:1", false), ("localhost:1", false), ("0.0.0.0:1", true), ("db:1", true)]
-        {
-            let warns = |config: &Config| config.access_warning(&address.parse().expect("an address")).is_some();
+        for (address, is_reachable) in [
+            ("127.0.0.2:1", false),
+            ("[::1]:1", false),
+            ("localhost:1", false),
+            ("0.0.0.0:1", true),
+            ("db:1", true),
+        ] {
+            let warns = |config: &Config| {
+                config.access_warning(&address.parse().expect("an address")).is_some()
+            };
             assert_eq!((warns(&open), warns(&protected)), (is_reachable, false), "{address}");
         }
         let setup = Setup { secret: "sesame".into(), ..Setup::new(0, vec![], vec![]) };

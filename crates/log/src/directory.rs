@@ -1,7 +1,8 @@
-//! The addresses of the replicas. The log decides the [`Members`](crate::Members) but not their addresses, so a replica can move without a
-//! majority.
+//! The addresses of the replicas. The log decides the [`Members`](crate::Members) but not their
+//! addresses, so a replica can move without a majority.
 //!
-//! A replica knows addresses from its configuration and from heartbeats. It keeps both in the file `addresses` of its folder:
+//! A replica knows addresses from its configuration and from heartbeats. It keeps both in the file
+//! `addresses` of its folder:
 //!
 //! ```text
 //!   addresses 1
@@ -23,7 +24,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 const FORMAT: &str = "addresses 1";
-/// The upper half of the identities of names: the prefix that is reserved for discarded traffic (RFC 6666).
+/// The upper half of the identities of names: the prefix that is reserved for discarded traffic
+/// (RFC 6666).
 const NAMED: u128 = 0x0100 << 48;
 
 /// A replica and its addresses.
@@ -37,8 +39,8 @@ pub struct Location {
     pub clients: Address,
 }
 
-/// The identifier of the named replica in [`Member::peer`], in its folder and in its certificate. These hold a socket address, so any other
-/// name is mapped to an address that no machine has.
+/// The identifier of the named replica in [`Member::peer`], in its folder and in its certificate.
+/// These hold a socket address, so any other name is mapped to an address that no machine has.
 pub fn identity(name: &str) -> SocketAddr {
     let digest = digest_bytes(name.to_ascii_lowercase().as_bytes());
     name.parse().unwrap_or_else(|_| (Ipv6Addr::from(NAMED << 64 | u128::from(digest)), 1).into())
@@ -50,16 +52,22 @@ impl Location {
     /// # Errors
     /// A message, if the name or an address is invalid.
     pub fn parse(peers: &str, clients: &str) -> Result<Location, String> {
-        let (name, peers) = peers.split_once('=').map_or((None, peers), |(name, peers)| (Some(name.to_string()), peers));
+        let (name, peers) = peers
+            .split_once('=')
+            .map_or((None, peers), |(name, peers)| (Some(name.to_string()), peers));
         let location = Location { name, peers: peers.parse()?, clients: clients.parse()? };
         location.check().map(|()| location)
     }
 
     pub(crate) fn check(&self) -> Result<(), String> {
-        let is_name =
-            |name: &str| (1..=512).contains(&name.len()) && name.bytes().all(|c| c.is_ascii_alphanumeric() || b"-._:/[]%".contains(&c));
+        let is_name = |name: &str| {
+            (1..=512).contains(&name.len())
+                && name.bytes().all(|c| c.is_ascii_alphanumeric() || b"-._:/[]%".contains(&c))
+        };
         match &self.name {
-            Some(name) if !is_name(name) => Err(format!("{name:?}: expected a name of letters, digits and dashes, or an earlier address")),
+            Some(name) if !is_name(name) => Err(format!(
+                "{name:?}: expected a name of letters, digits and dashes, or an earlier address"
+            )),
             _ => Ok(()),
         }
     }
@@ -76,18 +84,32 @@ impl Location {
 
     /// The names in its certificate: its identity, and the hosts to which clients connect.
     pub fn certificate_names(&self) -> Vec<String> {
-        let mut names = vec![holder(self.identity()), self.clients.host(), self.peers.host(), "localhost".into()];
+        let mut names = vec![
+            holder(self.identity()),
+            self.clients.host(),
+            self.peers.host(),
+            "localhost".into(),
+        ];
         names.dedup();
         names
     }
 
     pub(crate) fn member(&self, life: u64) -> Member {
-        Member { peer: self.identity(), door: self.clients.plain().unwrap_or_else(|| self.identity()), life }
+        Member {
+            peer: self.identity(),
+            door: self.clients.plain().unwrap_or_else(|| self.identity()),
+            life,
+        }
     }
 
-    /// The owner of its files. The identity of a replica stays the same, whereas its process id changes with the members.
+    /// The owner of its files. The identity of a replica stays the same, whereas its process id
+    /// changes with the members.
     pub(crate) fn owner(&self) -> Owner {
-        Owner { cluster: digest_bytes(self.identity().to_string().as_bytes()), fingerprint: crate::fingerprint(), process: Pid::new(0) }
+        Owner {
+            cluster: digest_bytes(self.identity().to_string().as_bytes()),
+            fingerprint: crate::fingerprint(),
+            process: Pid::new(0),
+        }
     }
 
     pub(crate) fn plain(peers: SocketAddr, clients: SocketAddr) -> Location {
@@ -97,7 +119,8 @@ impl Location {
     /// Where a member is that has never moved, if the log contains that.
     pub(crate) fn of(member: &Member) -> Option<Location> {
         let is_named = |address: SocketAddr| matches!(address.ip(), IpAddr::V6(ip) if ip.to_bits() >> 64 == NAMED);
-        (!is_named(member.peer) && !is_named(member.door)).then(|| Location::plain(member.peer, member.door))
+        (!is_named(member.peer) && !is_named(member.door))
+            .then(|| Location::plain(member.peer, member.door))
     }
 
     /// Whether its [`Member`] contains all of it.
@@ -115,7 +138,10 @@ impl fmt::Display for Location {
 
 /// The name by which a certificate proves an identity.
 pub(crate) fn holder(identity: SocketAddr) -> String {
-    format!("replica-{}.heardof-store", identity.to_string().replace(['.', ':'], "-").replace(['[', ']'], ""))
+    format!(
+        "replica-{}.heardof-store",
+        identity.to_string().replace(['.', ':'], "-").replace(['[', ']'], "")
+    )
 }
 
 /// The locations that do not follow from the members.
@@ -142,17 +168,30 @@ impl Endpoints {
 
 impl Directory {
     /// What the folder has stored, and what is new in the configuration.
-    pub(crate) fn open(files: &Arc<dyn FileSystem>, folder: Option<&Path>, given: Vec<Location>) -> Result<Directory, NetError> {
+    pub(crate) fn open(
+        files: &Arc<dyn FileSystem>,
+        folder: Option<&Path>,
+        given: Vec<Location>,
+    ) -> Result<Directory, NetError> {
         let mut directory = Directory::default();
         if let Some(path) = folder.map(|folder| folder.join("addresses")) {
-            let wrong = || io::Error::other(format!("expected the format `{FORMAT}`; delete this file to use the configured addresses"));
-            let parse = |bytes: Vec<u8>| directory.read(&String::from_utf8_lossy(&bytes)).ok_or_else(wrong);
+            let wrong = || {
+                io::Error::other(format!(
+                    "expected the format `{FORMAT}`; delete this file to use the configured \
+                     addresses"
+                ))
+            };
+            let parse =
+                |bytes: Vec<u8>| directory.read(&String::from_utf8_lossy(&bytes)).ok_or_else(wrong);
             let read = files.read(&path).and_then(|bytes| bytes.map_or(Ok(()), parse));
             read.map_err(|error| NetError::File { path: path.clone(), error })?;
             directory.file = Some((files.clone(), path));
         }
         let before = std::mem::replace(&mut directory.given, given.clone());
-        given.iter().filter(|location| !before.contains(location)).for_each(|location| _ = directory.learn(location));
+        given
+            .iter()
+            .filter(|location| !before.contains(location))
+            .for_each(|location| _ = directory.learn(location));
         Ok(directory)
     }
 
@@ -160,7 +199,9 @@ impl Directory {
         let mut lines = text.trim_start_matches('\u{feff}').lines();
         lines.next().filter(|line| *line == FORMAT)?;
         for line in lines {
-            let [kind, peers, clients] = line.split(' ').collect::<Vec<_>>()[..] else { return None };
+            let [kind, peers, clients] = line.split(' ').collect::<Vec<_>>()[..] else {
+                return None;
+            };
             let location = Location::parse(peers, clients).ok()?;
             match kind {
                 "given" => self.given.push(location),
@@ -173,10 +214,15 @@ impl Directory {
 
     /// Writes the file, if there is anything to remember.
     pub(crate) fn store(&self) -> io::Result<()> {
-        let Some((files, path)) = self.file.as_ref().filter(|_| !self.known.is_empty()) else { return Ok(()) };
+        let Some((files, path)) = self.file.as_ref().filter(|_| !self.known.is_empty()) else {
+            return Ok(());
+        };
         let given = self.given.iter().map(|location| format!("given {location}\n"));
         let known = self.known.values().map(|location| format!("known {location}\n"));
-        files.replace(path, format!("{FORMAT}\n{}", given.chain(known).collect::<String>()).as_bytes())
+        files.replace(
+            path,
+            format!("{FORMAT}\n{}", given.chain(known).collect::<String>()).as_bytes(),
+        )
     }
 
     pub(crate) fn locate(&self, member: &Member) -> Option<Location> {
@@ -187,9 +233,13 @@ impl Directory {
         self.locate(member).map_or_else(|| member.peer.to_string(), |location| location.name())
     }
 
-    /// Returns whether that is new. A plain location counts only where a replica has moved back: behind proxies each replica has its own list.
+    /// Returns whether that is new. A plain location counts only where a replica has moved back:
+    /// behind proxies each replica has its own list.
     pub(crate) fn learn(&mut self, location: &Location) -> bool {
-        let is_new = self.known.get(&location.identity()).map_or(!location.is_plain(), |known| known != location);
+        let is_new = self
+            .known
+            .get(&location.identity())
+            .map_or(!location.is_plain(), |known| known != location);
         if is_new {
             self.known.insert(location.identity(), location.clone());
         }
@@ -206,16 +256,24 @@ mod tests {
         let folder = std::env::temp_dir().join(format!("heardof-directory-{}", std::process::id()));
         std::fs::create_dir_all(&folder).expect("there is room");
         let files = crate::environment::Environment::os().files;
-        let at = |host: &str| Location::parse(&format!("a={host}:1"), &format!("{host}:2")).expect("addresses");
+        let at = |host: &str| {
+            Location::parse(&format!("a={host}:1"), &format!("{host}:2")).expect("addresses")
+        };
         // One start after the other: what is configured, what counts, and what a heartbeat brings.
-        for (given, expected, learned) in [("one", "one", "two"), ("one", "two", "two"), ("three", "three", "three")] {
-            let mut directory = Directory::open(&files, Some(&folder), vec![at(given)]).expect("its own file");
+        for (given, expected, learned) in
+            [("one", "one", "two"), ("one", "two", "two"), ("three", "three", "three")]
+        {
+            let mut directory =
+                Directory::open(&files, Some(&folder), vec![at(given)]).expect("its own file");
             assert_eq!(directory.locate(&at("any").member(0)), Some(at(expected)));
             assert_eq!(directory.learn(&at(learned)), learned != expected);
             directory.store().expect("there is room");
         }
         std::fs::write(folder.join("addresses"), "addresses 2\n").expect("there is room");
-        assert!(Directory::open(&files, Some(&folder), vec![]).is_err_and(|error| error.to_string().contains(FORMAT)));
+        assert!(
+            Directory::open(&files, Some(&folder), vec![])
+                .is_err_and(|error| error.to_string().contains(FORMAT))
+        );
         std::fs::remove_dir_all(folder).expect("it is there");
     }
 }

@@ -1,11 +1,14 @@
-//! The storage of a replica: journals, and a snapshot of the state before them. `files` lists what a data directory contains.
+//! The storage of a replica: journals, and a snapshot of the state before them. `files` lists what
+//! a data directory contains.
 //!
-//! The next journal is prepared while the current one is in use. When the journals have grown long, a snapshot for the start of the next
-//! journal is written in the background; it makes the older files obsolete. Replicas that started together stagger their snapshots.
+//! The next journal is prepared while the current one is in use. When the journals have grown long,
+//! a snapshot for the start of the next journal is written in the background; it makes the older
+//! files obsolete. Replicas that started together stagger their snapshots.
 //!
-//! Once the disk has filled up, the log saves space: it prepares and reuses no files, and writes snapshots often enough that journals take
-//! a quarter of the space that the log had. If the journals have taken the last byte, deleting the file `reserve` makes space for the
-//! snapshot that replaces them.
+//! Once the disk has filled up, the log saves space: it prepares and reuses no files, and writes
+//! snapshots often enough that journals take a quarter of the space that the log had. If the
+//! journals have taken the last byte, deleting the file `reserve` makes space for the snapshot that
+//! replaces them.
 
 mod files;
 mod journal_file;
@@ -30,15 +33,18 @@ use std::io::{self, ErrorKind};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-/// The size of the journal after a restart. It is needed at once, and so is smaller than the others.
+/// The size of the journal after a restart. It is needed at once, and so is smaller than the
+/// others.
 const RESTART_JOURNAL_BYTES: u64 = 8 << 20;
 /// The next journal begins when the current one has this much space left.
 const SWITCH_BYTES: u64 = 2 << 20;
 /// Journals of this total size need no snapshot.
 const MIN_BYTES_BEFORE_SNAPSHOT: u64 = 256 << 20;
-/// The same for a state machine with its own storage, which is only synced. A restart reads these journals.
+/// The same for a state machine with its own storage, which is only synced. A restart reads these
+/// journals.
 const MIN_BYTES_BEFORE_CHECKPOINT: u64 = 60 << 20;
-/// The pause before a write to a full disk is tried again, and before the next attempt to free space, in nanoseconds.
+/// The pause before a write to a full disk is tried again, and before the next attempt to free
+/// space, in nanoseconds.
 const RETRY_WRITE: u64 = 100_000_000;
 const RETRY_COMPACTION: u64 = 1_000_000_000;
 
@@ -89,7 +95,8 @@ struct Snapshots {
     uses_reserve: bool,
     /// The replica has taken the state of another one, which no snapshot on this disk has yet.
     is_missing: bool,
-    /// How many slots are applied in the one that the job writes, in the last durable one of this run, and in one that an operator waits for.
+    /// How many slots are applied in the one that the job writes, in the last durable one of this
+    /// run, and in one that an operator waits for.
     job_slot: u64,
     slot: Option<u64>,
     requested_slot: Option<u64>,
@@ -107,11 +114,13 @@ impl Disk {
     /// Opens or creates the folder, and returns what it has stored.
     ///
     /// # Errors
-    /// If it cannot be read or written, another process uses it, or it cannot be trusted: then the replica must not take part.
+    /// If it cannot be read or written, another process uses it, or it cannot be trusted: then the
+    /// replica must not take part.
     pub fn open(folder: &Path, owner: Owner) -> Result<(Disk, Past), NetError> {
         let mut snapshot = None;
         let opened = Disk::load(&Environment::os(), folder, owner, &mut snapshot);
-        let (disk, Loaded { past, .. }) = opened.map_err(|error| error.into_public(folder.display()))?;
+        let (disk, Loaded { past, .. }) =
+            opened.map_err(|error| error.into_public(folder.display()))?;
         Ok((disk, Past { snapshot, ..past }))
     }
 
@@ -125,13 +134,17 @@ impl Disk {
         replica.resume_storage();
         replica.take_failure().map_or(Ok(()), Err)?;
         let stored = replica.applied();
-        let blame = |error: ReplicaError| if stored > 0 { error.blame_state(directory) } else { error };
-        let (mut disk, Loaded { mut past, standing, journaled, .. }) = Disk::load(env, directory, own.owner(), replica).map_err(blame)?;
+        let blame =
+            |error: ReplicaError| if stored > 0 { error.blame_state(directory) } else { error };
+        let (mut disk, Loaded { mut past, standing, journaled, .. }) =
+            Disk::load(env, directory, own.owner(), replica).map_err(blame)?;
         if stored > 0 && disk.is_new() {
             return Err(ReplicaError::StateWithoutLog.at(directory));
         }
         if stored > journaled {
-            past.votes_from = past.votes_from.filter(|from| replica.keeps_place(own.identity(), &standing, *from, journaled));
+            past.votes_from = past
+                .votes_from
+                .filter(|from| replica.keeps_place(own.identity(), &standing, *from, journaled));
         }
         if replica.has_own_storage() {
             disk.snapshots.min_bytes = MIN_BYTES_BEFORE_CHECKPOINT;
@@ -140,13 +153,22 @@ impl Disk {
         replica.take_failure().map_or(Ok(disk), |failure| Err(blame(failure.at(directory))))
     }
 
-    fn load(env: &Environment, directory: &Path, owner: Owner, loader: &mut dyn Loader) -> Result<(Disk, Loaded), ReplicaError> {
+    fn load(
+        env: &Environment,
+        directory: &Path,
+        owner: Owner,
+        loader: &mut dyn Loader,
+    ) -> Result<(Disk, Loaded), ReplicaError> {
         let files = Files::new(env, directory);
         let lock = files.lock(owner.process)?;
         let loaded = load(&files, &owner, loader)?;
-        // What a crash has left: files that were not finished, and those that the snapshot has replaced. The name of the snapshot may not
-        // be durable yet if only the process has died.
-        env.files.sync_directory(directory).map_err(|error| NetError::Storage { process: owner.process, path: directory.into(), error })?;
+        // What a crash has left: files that were not finished, and those that the snapshot has
+        // replaced. The name of the snapshot may not be durable yet if only the process has died.
+        env.files.sync_directory(directory).map_err(|error| NetError::Storage {
+            process: owner.process,
+            path: directory.into(),
+            error,
+        })?;
         ["new", "next"].into_iter().for_each(|name| files.discard_all(name, u64::MAX));
         ["snapshot", "journal"].into_iter().for_each(|name| files.discard_all(name, loaded.first));
         let disk = Disk {
@@ -159,7 +181,11 @@ impl Disk {
             older_bytes: 0,
             votes: loaded.past.votes.clone(),
             stuck: None,
-            snapshots: Snapshots { bytes: loaded.snapshot_bytes, min_bytes: MIN_BYTES_BEFORE_SNAPSHOT, ..Snapshots::default() },
+            snapshots: Snapshots {
+                bytes: loaded.snapshot_bytes,
+                min_bytes: MIN_BYTES_BEFORE_SNAPSHOT,
+                ..Snapshots::default()
+            },
             commit_timer: CommitTimer::default(),
             scarcity: None,
             is_closing: false,
@@ -183,9 +209,11 @@ impl Disk {
         Files::new(env, directory).numbers("journal").is_ok_and(|journals| !journals.is_empty())
     }
 
-    /// Whether a restart would find the members of this epoch, and a state that is at most a few slots behind that of the replica.
+    /// Whether a restart would find the members of this epoch, and a state that is at most a few
+    /// slots behind that of the replica.
     pub(crate) fn has_state(&self, epoch: u64) -> bool {
-        let has_epoch = self.current.as_ref().is_some_and(|(journal, _)| journal.sealed_epoch() == epoch);
+        let has_epoch =
+            self.current.as_ref().is_some_and(|(journal, _)| journal.sealed_epoch() == epoch);
         has_epoch && !self.snapshots.is_missing && self.stuck.is_none()
     }
 
@@ -199,7 +227,8 @@ impl Disk {
         self.snapshots.slot
     }
 
-    /// Writes a snapshot as soon as possible, unless one has so many applied slots. A full disk cancels the request.
+    /// Writes a snapshot as soon as possible, unless one has so many applied slots. A full disk
+    /// cancels the request.
     pub(crate) fn request_snapshot(&mut self, slot: u64) {
         self.snapshots.requested_slot = Some(slot);
     }
@@ -214,8 +243,9 @@ impl Disk {
         self.snapshots.is_postponed = is_postponed;
     }
 
-    /// Starts writing, for a replica restored from the result of [`open`](Disk::open). The last write of the previous incarnation may be
-    /// torn, so a new journal begins. On a full disk the replica waits for space, and meanwhile sends nothing that must be durable.
+    /// Starts writing, for a replica restored from the result of [`open`](Disk::open). The last
+    /// write of the previous incarnation may be torn, so a new journal begins. On a full disk the
+    /// replica waits for space, and meanwhile sends nothing that must be durable.
     ///
     /// # Errors
     /// If the disk does not work.
@@ -229,7 +259,8 @@ impl Disk {
         // No client waits yet for a replica on its first start.
         let sizes = [JOURNAL_BYTES, RESTART_JOURNAL_BYTES].map(|size| self.files.env.scaled(size));
         let path = self.temporary_path();
-        let file = JournalFile::create(&self.files, path, if is_new { &sizes } else { &sizes[1..] })?;
+        let file =
+            JournalFile::create(&self.files, path, if is_new { &sizes } else { &sizes[1..] })?;
         let has_no_space = file.capacity == 0;
         let (journal, first) = Journal::new(&self.owner, replica, std::mem::take(&mut self.votes));
         self.current = Some((journal, file));
@@ -238,17 +269,24 @@ impl Disk {
         }
         self.write(first, replica, 0)?;
         let (me, n) = replica.place();
-        self.older_bytes = self.files.env.scaled(self.snapshots.min_bytes) / n as u64 * (me.index() % n) as u64;
+        self.older_bytes =
+            self.files.env.scaled(self.snapshots.min_bytes) / n as u64 * (me.index() % n) as u64;
         self.snapshots.is_due = !is_new;
         Ok(())
     }
 
-    /// The name of a file that keeps a directory from being new. With `is_shared`, only the files of a log count.
-    pub(crate) fn first_file(env: &Environment, directory: &Path, is_shared: bool) -> io::Result<Option<String>> {
+    /// The name of a file that keeps a directory from being new. With `is_shared`, only the files
+    /// of a log count.
+    pub(crate) fn first_file(
+        env: &Environment,
+        directory: &Path,
+        is_shared: bool,
+    ) -> io::Result<Option<String>> {
         Files::new(env, directory).first_file(is_shared)
     }
 
-    /// Makes the state of a replica that does not run the content of a new directory. No replica starts from it until all is durable.
+    /// Makes the state of a replica that does not run the content of a new directory. No replica
+    /// starts from it until all is durable.
     pub(crate) fn create<S: StateMachine>(
         env: &Environment,
         directory: &Path,
@@ -258,15 +296,22 @@ impl Disk {
         let (mut disk, _) = Disk::load(env, directory, owner, &mut None)?;
         let fail = |error| NetError::File { path: directory.into(), error };
         if !disk.is_new() {
-            return Err(fail(io::Error::other("another process has used the data directory meanwhile")).into());
+            return Err(fail(io::Error::other(
+                "another process has used the data directory meanwhile",
+            ))
+            .into());
         }
         disk.files.begin_restore().map_err(fail)?;
         disk.replace(replica)?;
         Ok(disk.files.end_restore().map_err(fail)?)
     }
 
-    /// Replaces the content of the directory by the state of a replica that does not run, and waits until that is durable.
-    pub(crate) fn replace<S: StateMachine>(&mut self, replica: &mut Replica<S>) -> Result<(), ReplicaError> {
+    /// Replaces the content of the directory by the state of a replica that does not run, and waits
+    /// until that is durable.
+    pub(crate) fn replace<S: StateMachine>(
+        &mut self,
+        replica: &mut Replica<S>,
+    ) -> Result<(), ReplicaError> {
         self.begin(replica)?;
         if self.stuck.is_some() {
             return Err(self.storage_error(ErrorKind::StorageFull.into()).into());
@@ -277,26 +322,42 @@ impl Disk {
         replica.take_failure().map_or(Ok(()), Err)
     }
 
-    /// Makes new entries durable and returns the instances that waited for them. `now` is in nanoseconds since any fixed moment.
+    /// Makes new entries durable and returns the instances that waited for them. `now` is in
+    /// nanoseconds since any fixed moment.
     ///
     /// # Errors
-    /// If the disk can no longer be trusted, or the state machine cannot write a snapshot: the replica must stop, and restarts with what is
-    /// readable.
-    pub fn sync<S: StateMachine>(&mut self, replica: &mut Replica<S>, now: u64) -> Result<Vec<(InstanceId, u64)>, NetError> {
+    /// If the disk can no longer be trusted, or the state machine cannot write a snapshot: the
+    /// replica must stop, and restarts with what is readable.
+    pub fn sync<S: StateMachine>(
+        &mut self,
+        replica: &mut Replica<S>,
+        now: u64,
+    ) -> Result<Vec<(InstanceId, u64)>, NetError> {
         let resumed = self.persist(replica, now)?;
-        replica.failure().map_or(Ok(resumed), |failure| Err(self.storage_error(io::Error::other(failure.to_string()))))
+        replica.failure().map_or(Ok(resumed), |failure| {
+            Err(self.storage_error(io::Error::other(failure.to_string())))
+        })
     }
 
     /// Like [`sync`](Disk::sync), but leaves a failure of the state machine in the replica.
-    pub(crate) fn persist<S: StateMachine>(&mut self, replica: &mut Replica<S>, now: u64) -> Result<Resumed, NetError> {
+    pub(crate) fn persist<S: StateMachine>(
+        &mut self,
+        replica: &mut Replica<S>,
+        now: u64,
+    ) -> Result<Resumed, NetError> {
         self.write_and_compact(replica, now).map_err(|error| self.storage_error(error))
     }
 
-    fn write_and_compact<S: StateMachine>(&mut self, replica: &mut Replica<S>, now: u64) -> io::Result<Resumed> {
+    fn write_and_compact<S: StateMachine>(
+        &mut self,
+        replica: &mut Replica<S>,
+        now: u64,
+    ) -> io::Result<Resumed> {
         let Some((journal, _)) = &mut self.current else { return Ok(vec![]) };
         let is_continuous = journal.note(replica);
         let is_last = self.is_closing && replica.snapshot_slot() < replica.applied();
-        let commits = is_continuous && (is_last || self.commit_timer.is_due(replica, now, self.files.env.size_divisor));
+        let commits = is_continuous
+            && (is_last || self.commit_timer.is_due(replica, now, self.files.env.size_divisor));
         let write = match self.stuck.take() {
             // The clock starts again in each epoch.
             Some((write, retry_at)) if now < retry_at && retry_at <= now + RETRY_WRITE => {
@@ -305,11 +366,19 @@ impl Disk {
             }
             Some((write, _)) => Some(write),
             None if self.snapshots.uses_reserve => None,
-            None if commits || self.is_closing || replica.has_failed() => journal.write_last(replica),
+            None if commits || self.is_closing || replica.has_failed() => {
+                journal.write_last(replica)
+            }
             None => journal.write(replica),
         };
         let mut resumed = write.map_or(Ok(vec![]), |write| self.write(write, replica, now))?;
-        if commits && self.stuck.is_none() && self.current.as_ref().is_some_and(|(journal, _)| journal.sealed() == replica.applied()) {
+        if commits
+            && self.stuck.is_none()
+            && self
+                .current
+                .as_ref()
+                .is_some_and(|(journal, _)| journal.sealed() == replica.applied())
+        {
             replica.commit_storage();
         }
         if let Some(job) = self.snapshots.job.take_if(|job| job.is_finished()) {
@@ -335,11 +404,16 @@ impl Disk {
     }
 
     fn needs_snapshot(&self) -> bool {
-        let Snapshots { job, bytes, min_bytes, is_due, is_postponed, is_missing, .. } = &self.snapshots;
+        let Snapshots { job, bytes, min_bytes, is_due, is_postponed, is_missing, .. } =
+            &self.snapshots;
         let used = self.journal_bytes();
-        let limit = self.scarcity.map_or_else(|| self.files.env.scaled(*min_bytes).max(*bytes), |scarcity| scarcity.max_journal_bytes);
+        let limit = self.scarcity.map_or_else(
+            || self.files.env.scaled(*min_bytes).max(*bytes),
+            |scarcity| scarcity.max_journal_bytes,
+        );
         let is_long = if *is_postponed { used > 2 * limit } else { used > limit || *is_due };
-        (is_long || *is_missing || self.snapshots.requested_slot > self.snapshots.slot) && job.is_none()
+        (is_long || *is_missing || self.snapshots.requested_slot > self.snapshots.slot)
+            && job.is_none()
     }
 
     fn journal_bytes(&self) -> u64 {
@@ -352,7 +426,12 @@ impl Disk {
     }
 
     /// Writes, or waits until there is space.
-    fn write<S: StateMachine>(&mut self, write: Write, replica: &mut Replica<S>, now: u64) -> io::Result<Resumed> {
+    fn write<S: StateMachine>(
+        &mut self,
+        write: Write,
+        replica: &mut Replica<S>,
+        now: u64,
+    ) -> io::Result<Resumed> {
         let Some((_, file)) = &mut self.current else { return Ok(vec![]) };
         match file.append(&self.files, &write.bytes) {
             Ok(()) => self.publish().map(|()| write.done(replica)),
@@ -365,28 +444,38 @@ impl Disk {
         }
     }
 
-    /// Names the current journal after its first write, and then records that it exists. No message depends on it before that.
+    /// Names the current journal after its first write, and then records that it exists. No message
+    /// depends on it before that.
     #[inline]
     fn publish(&mut self) -> io::Result<()> {
-        let Some(path) = self.current.as_mut().and_then(|(_, file)| file.temporary.take()) else { return Ok(()) };
-        let published = self.files.rename(&path, &self.files.path("journal", self.filled.end)).and_then(|()| {
-            self.filled.end += 1;
-            self.files.set_marker(&self.filled)
-        });
+        let Some(path) = self.current.as_mut().and_then(|(_, file)| file.temporary.take()) else {
+            return Ok(());
+        };
+        let published =
+            self.files.rename(&path, &self.files.path("journal", self.filled.end)).and_then(|()| {
+                self.filled.end += 1;
+                self.files.set_marker(&self.filled)
+            });
         // Not to be taken for a full disk, after which the replica would go on.
         published.map_err(|error| io::Error::other(format!("cannot name the new journal: {error}")))
     }
 
-    /// Switches to a new journal, which starts with the votes that may still be needed. Everything else must already be written, or be in
-    /// the snapshot that follows. If there is no space for this, the old journal stays in use.
-    fn switch<S: StateMachine>(&mut self, replica: &mut Replica<S>, mut file: JournalFile) -> io::Result<Resumed> {
+    /// Switches to a new journal, which starts with the votes that may still be needed. Everything
+    /// else must already be written, or be in the snapshot that follows. If there is no space for
+    /// this, the old journal stays in use.
+    fn switch<S: StateMachine>(
+        &mut self,
+        replica: &mut Replica<S>,
+        mut file: JournalFile,
+    ) -> io::Result<Resumed> {
         let Some((old, _)) = &self.current else { return Ok(vec![]) };
         let (journal, first) = Journal::new(&self.owner, replica, old.votes().clone());
         if let Err(error) = file.append(&self.files, &first.bytes) {
             file.discard(&self.files);
             return Err(error);
         }
-        let (mut old, old_file) = self.current.replace((journal, file)).expect("there was a journal");
+        let (mut old, old_file) =
+            self.current.replace((journal, file)).expect("there was a journal");
         self.publish()?;
         self.older_bytes += old_file.used;
         old_file.discard(&self.files);
@@ -396,7 +485,8 @@ impl Disk {
         Ok(resumed)
     }
 
-    /// Prepares the next journal, and switches to it if this one is used up or a snapshot is needed.
+    /// Prepares the next journal, and switches to it if this one is used up or a snapshot is
+    /// needed.
     fn rotate<S: StateMachine>(
         &mut self,
         replica: &mut Replica<S>,
@@ -406,14 +496,18 @@ impl Disk {
     ) -> io::Result<Resumed> {
         let Some((_, JournalFile { used, capacity, .. })) = self.current else { return Ok(vec![]) };
         // A journal that was being prepared when the disk filled up is finished at once.
-        let needs_snapshot = needs_snapshot || self.scarcity.is_some() && self.snapshots.job.is_none();
+        let needs_snapshot =
+            needs_snapshot || self.scarcity.is_some() && self.snapshots.job.is_none();
         let quarter = capacity / 4;
         if used <= quarter && !needs_snapshot && self.next.is_none() {
             return Ok(vec![]);
         }
-        let [size, margin] = [JOURNAL_BYTES, SWITCH_BYTES].map(|bytes| self.files.env.scaled(bytes));
-        // Filling starts after a quarter of the current journal, and ends shortly before that is used up.
-        let due = size * used.saturating_sub(quarter) / (capacity - quarter).saturating_sub(2 * margin).max(1);
+        let [size, margin] =
+            [JOURNAL_BYTES, SWITCH_BYTES].map(|bytes| self.files.env.scaled(bytes));
+        // Filling starts after a quarter of the current journal, and ends shortly before that is
+        // used up.
+        let due = size * used.saturating_sub(quarter)
+            / (capacity - quarter).saturating_sub(2 * margin).max(1);
         let next = self.next.take().unwrap_or_else(|| {
             let path = self.temporary_path();
             NextJournal::start(&self.files, path)
@@ -447,21 +541,31 @@ impl Disk {
             self.files.discard_all("spare", u64::MAX);
         }
         let quarter = (self.journal_bytes() + self.snapshots.bytes) / 4;
-        let Scarcity { max_journal_bytes, retry_at } = self.scarcity.unwrap_or(Scarcity { max_journal_bytes: quarter, retry_at: now });
-        let max_journal_bytes = max_journal_bytes.min(quarter).max(self.files.env.scaled(GROWTH_BYTES));
+        let Scarcity { max_journal_bytes, retry_at } =
+            self.scarcity.unwrap_or(Scarcity { max_journal_bytes: quarter, retry_at: now });
+        let max_journal_bytes =
+            max_journal_bytes.min(quarter).max(self.files.env.scaled(GROWTH_BYTES));
         self.scarcity = Some(Scarcity { max_journal_bytes, retry_at });
     }
 
-    /// On a small disk: begins a journal without filling it, and a snapshot that replaces those before.
-    fn free_space<S: StateMachine>(&mut self, replica: &mut Replica<S>, now: u64) -> io::Result<Resumed> {
+    /// On a small disk: begins a journal without filling it, and a snapshot that replaces those
+    /// before.
+    fn free_space<S: StateMachine>(
+        &mut self,
+        replica: &mut Replica<S>,
+        now: u64,
+    ) -> io::Result<Resumed> {
         let Some(Scarcity { retry_at, .. }) = &mut self.scarcity else { return Ok(vec![]) };
         if now < *retry_at && *retry_at <= now + RETRY_COMPACTION {
             return Ok(vec![]);
         }
         *retry_at = now + RETRY_COMPACTION;
-        let uses_reserve = self.stuck.is_some() && self.files.env.files.remove(&self.files.directory.join(RESERVE)).is_ok();
+        let uses_reserve = self.stuck.is_some()
+            && self.files.env.files.remove(&self.files.directory.join(RESERVE)).is_ok();
         let path = self.temporary_path();
-        match JournalFile::create(&self.files, path, &[]).and_then(|file| self.switch(replica, file)) {
+        match JournalFile::create(&self.files, path, &[])
+            .and_then(|file| self.switch(replica, file))
+        {
             Ok(resumed) => {
                 self.start_snapshot(replica);
                 self.snapshots.uses_reserve = uses_reserve;
@@ -477,13 +581,16 @@ impl Disk {
         let (state, owner, files) = (replica.checkpoint_writer(), self.owner, self.files.clone());
         let min_bytes = files.env.scaled(self.snapshots.min_bytes);
         let (number, keeps_spares) = (self.filled.end - 1, self.scarcity.is_none());
-        (self.older_bytes, self.snapshots.is_due, self.snapshots.job_slot) = (0, false, replica.applied());
+        (self.older_bytes, self.snapshots.is_due, self.snapshots.job_slot) =
+            (0, false, replica.applied());
         self.snapshots.job = Some(self.files.env.spawn(move || {
             let [new, path] = ["new", "snapshot"].map(|name| files.path(name, number));
             let mut file = files.open(&new, Mode::Create)?;
-            let written = write_snapshot_file(&owner, &|take| state(take) || injected(Bug::WriteUnchecked), |part| {
-                files.write_slowly(&mut *file, part)
-            });
+            let written = write_snapshot_file(
+                &owner,
+                &|take| state(take) || injected(Bug::WriteUnchecked),
+                |part| files.write_slowly(&mut *file, part),
+            );
             drop(state);
             let Ok(Some(length)) = written else {
                 files.discard(&new);
@@ -497,7 +604,11 @@ impl Disk {
         }));
     }
 
-    fn end_snapshot<S: StateMachine>(&mut self, job: Job<io::Result<Option<u64>>>, replica: &mut Replica<S>) -> io::Result<()> {
+    fn end_snapshot<S: StateMachine>(
+        &mut self,
+        job: Job<io::Result<Option<u64>>>,
+        replica: &mut Replica<S>,
+    ) -> io::Result<()> {
         self.snapshots.uses_reserve = false;
         match job.join() {
             Ok(Ok(Some(length))) => {
@@ -512,7 +623,8 @@ impl Disk {
     }
 }
 
-/// Stops the background jobs before the lock is released: they would remove files under the next replica in this directory.
+/// Stops the background jobs before the lock is released: they would remove files under the next
+/// replica in this directory.
 impl Drop for Disk {
     fn drop(&mut self) {
         self.files.close();

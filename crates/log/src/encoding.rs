@@ -1,7 +1,8 @@
 //! Encodes commands and snapshots. A value is read back unchanged, or the result is an error.
 //!
-//! Format 1 is positional MessagePack. Format 2 is CBOR with field and variant names; [`wire`] describes it. For example,
-//! `encode_command(Format::Cbor, &Some(7), &mut out)` appends `C1 02 CE 07`, and [`decode_command`] returns `Some(7)` for these bytes.
+//! Format 1 is positional MessagePack. Format 2 is CBOR with field and variant names; [`wire`]
+//! describes it. For example, `encode_command(Format::Cbor, &Some(7), &mut out)` appends
+//! `C1 02 CE 07`, and [`decode_command`] returns `Some(7)` for these bytes.
 
 mod census;
 #[cfg(test)]
@@ -28,7 +29,8 @@ use input::{Slice, Stream};
 use serde::{Serialize, de::DeserializeOwned};
 use std::{io, mem};
 
-/// The first byte of a command in any format after the first. MessagePack never uses it. The format number follows.
+/// The first byte of a command in any format after the first. MessagePack never uses it. The format
+/// number follows.
 const COMMAND_MARKER: u8 = 0xC1;
 
 /// An encoding of commands and snapshots.
@@ -55,8 +57,13 @@ impl Format {
     }
 }
 
-/// Appends `command` to `out` and verifies that it decodes to the same value. After an error `out` is unchanged.
-pub(crate) fn encode_command<T: Serialize + DeserializeOwned>(format: Format, command: &T, out: &mut Vec<u8>) -> Result<(), EncodeError> {
+/// Appends `command` to `out` and verifies that it decodes to the same value. After an error `out`
+/// is unchanged.
+pub(crate) fn encode_command<T: Serialize + DeserializeOwned>(
+    format: Format,
+    command: &T,
+    out: &mut Vec<u8>,
+) -> Result<(), EncodeError> {
     let start = out.len();
     append_verified(format, command, out).inspect_err(|_| out.truncate(start))
 }
@@ -74,8 +81,9 @@ pub(crate) fn command_format(bytes: &[u8]) -> Result<Format, DecodeError> {
 
 /// Decodes a command of either format.
 ///
-/// In format 2, a stored field that `T` does not know is an error, unless its name is in `retired` or its value is empty. The names of
-/// such empty fields are passed to `dropped`, once each and only if decoding succeeds.
+/// In format 2, a stored field that `T` does not know is an error, unless its name is in `retired`
+/// or its value is empty. The names of such empty fields are passed to `dropped`, once each and
+/// only if decoding succeeds.
 #[inline]
 pub(crate) fn decode_command<T: Serialize + DeserializeOwned>(
     bytes: &[u8],
@@ -97,8 +105,13 @@ pub(crate) fn decode_command<T: Serialize + DeserializeOwned>(
     Ok(command)
 }
 
-/// Writes `value` without a prefix, in many small writes: `out` should be buffered. Does not flush, and does not verify the round trip.
-pub(crate) fn write_value<T: Serialize>(format: Format, value: &T, mut out: impl io::Write) -> Result<(), EncodeError> {
+/// Writes `value` without a prefix, in many small writes: `out` should be buffered. Does not flush,
+/// and does not verify the round trip.
+pub(crate) fn write_value<T: Serialize>(
+    format: Format,
+    value: &T,
+    mut out: impl io::Write,
+) -> Result<(), EncodeError> {
     match format {
         Format::MessagePack => {
             // `rmp_serde` limits the nesting only when it reads.
@@ -109,7 +122,8 @@ pub(crate) fn write_value<T: Serialize>(format: Format, value: &T, mut out: impl
     }
 }
 
-/// Reads exactly one value. In format 2, a stored field that `T` does not know is an error, unless its name is in `retired`.
+/// Reads exactly one value. In format 2, a stored field that `T` does not know is an error, unless
+/// its name is in `retired`.
 pub(crate) fn read_value<T: Serialize + DeserializeOwned>(
     format: Format,
     input: &mut impl io::BufRead,
@@ -130,32 +144,45 @@ pub(crate) fn read_value<T: Serialize + DeserializeOwned>(
     Ok(value)
 }
 
-fn append_verified<T: Serialize + DeserializeOwned>(format: Format, command: &T, out: &mut Vec<u8>) -> Result<(), EncodeError> {
+fn append_verified<T: Serialize + DeserializeOwned>(
+    format: Format,
+    command: &T,
+    out: &mut Vec<u8>,
+) -> Result<(), EncodeError> {
     // This comes first because it enforces the nesting limit for format 1 too.
     let expected = fingerprint(command)?;
     let start = out.len();
     let decoded: T = match format {
         Format::MessagePack => {
             rmp_serde::encode::write(out, command)?;
-            rmp_serde::from_slice(&out[start..]).map_err(|error| EncodeError::Unreadable(error.into()))?
+            rmp_serde::from_slice(&out[start..])
+                .map_err(|error| EncodeError::Unreadable(error.into()))?
         }
         Format::Cbor => {
             out.extend_from_slice(&[COMMAND_MARKER, format.number()]);
             encode(command, &mut Output(&mut *out))?;
-            let mut decoder = Decoder::new(Slice::new(&out[start + 2..]), &[], EmptyFields::Drop, ());
+            let mut decoder =
+                Decoder::new(Slice::new(&out[start + 2..]), &[], EmptyFields::Drop, ());
             decoder.read_all().map_err(|error| EncodeError::Unreadable(*error))?
         }
     };
     // Only the discriminant distinguishes untagged variants with equal contents.
-    let is_same = mem::discriminant(command) == mem::discriminant(&decoded) && fingerprint(&decoded)? == expected;
+    let is_same = mem::discriminant(command) == mem::discriminant(&decoded)
+        && fingerprint(&decoded)? == expected;
     if is_same { Ok(()) } else { Err(EncodeError::Altered) }
 }
 
-/// Decodes a command again, with a census. Returns the empty fields that serde dropped from its buffers.
+/// Decodes a command again, with a census. Returns the empty fields that serde dropped from its
+/// buffers.
 #[cold]
-fn audit_command<T: Serialize + DeserializeOwned>(body: &[u8], retired: &[&str]) -> Result<Vec<String>, DecodeError> {
+fn audit_command<T: Serialize + DeserializeOwned>(
+    body: &[u8],
+    retired: &[&str],
+) -> Result<Vec<String>, DecodeError> {
     let mut census = Census::new(retired);
-    let command: T = Decoder::new(Slice::new(body), retired, EmptyFields::Drop, &mut census).read_all().map_err(|error| *error)?;
+    let command: T = Decoder::new(Slice::new(body), retired, EmptyFields::Drop, &mut census)
+        .read_all()
+        .map_err(|error| *error)?;
     Ok(census.compare(&command)?.into_iter().map(|field| field.name).collect())
 }
 

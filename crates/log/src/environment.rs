@@ -1,4 +1,5 @@
-//! What a replica needs of its machine: wall clock, random numbers, background jobs and files. The network is in `network`.
+//! What a replica needs of its machine: wall clock, random numbers, background jobs and files. The
+//! network is in `network`.
 //!
 //! The simulation implements these traits, and so runs the code that ships.
 
@@ -22,7 +23,8 @@ pub(crate) trait System: Send + Sync {
     fn worker(&self) -> Box<dyn Worker>;
     /// Pauses the calling background job.
     fn pause(&self, duration: Duration);
-    /// The length of a queue that a background job fills. The simulation runs a job in one step, so there it must not wait for room.
+    /// The length of a queue that a background job fills. The simulation runs a job in one step, so
+    /// there it must not wait for room.
     fn queue_length(&self, wanted: usize) -> usize {
         wanted
     }
@@ -30,7 +32,8 @@ pub(crate) trait System: Send + Sync {
 
 /// A background thread. It runs its tasks in order, also after this handle is dropped.
 pub(crate) trait Worker: Send + Sync {
-    /// Queues a task. The simulation runs each task in one step, so a task must not wait for the replica.
+    /// Queues a task. The simulation runs each task in one step, so a task must not wait for the
+    /// replica.
     fn submit(&self, task: Task);
     /// Blocks until all queued tasks have run.
     fn drain(&self);
@@ -41,7 +44,8 @@ pub(crate) trait Worker: Send + Sync {
 pub(crate) struct Environment {
     pub(crate) system: Arc<dyn System>,
     pub(crate) files: Arc<dyn FileSystem>,
-    /// Sizes of journals and of the retained log are divided by this. The simulation reaches their limits with few commands.
+    /// Sizes of journals and of the retained log are divided by this. The simulation reaches their
+    /// limits with few commands.
     pub(crate) size_divisor: u64,
 }
 
@@ -58,7 +62,10 @@ impl Environment {
     }
 
     /// Runs `work` on a new background thread.
-    pub(crate) fn spawn<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> Job<T> {
+    pub(crate) fn spawn<T: Send + 'static>(
+        &self,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Job<T> {
         Job::on(self.system.worker(), work)
     }
 
@@ -104,7 +111,9 @@ impl<T: Send + 'static> Job<T> {
         if !self.is_finished() {
             self.worker.drain();
         }
-        lock(&self.result).take().unwrap_or_else(|| Err(Box::new("the background thread exited before the job ran")))
+        lock(&self.result)
+            .take()
+            .unwrap_or_else(|| Err(Box::new("the background thread exited before the job ran")))
     }
 }
 
@@ -119,7 +128,8 @@ pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// A thread that may serialize or deserialize. An unoptimised program needs more than the default stack for the deepest values.
+/// A thread that may serialize or deserialize. An unoptimised program needs more than the default
+/// stack for the deepest values.
 pub(crate) fn thread(name: &str) -> std::thread::Builder {
     std::thread::Builder::new().name(name.into()).stack_size(32 << 20)
 }
@@ -142,7 +152,9 @@ impl System for Os {
 
     fn worker(&self) -> Box<dyn Worker> {
         let (tasks, queue) = channel::<Task>();
-        thread("heardof-job").spawn(move || queue.into_iter().for_each(|task| task())).expect("the system has room for another thread");
+        thread("heardof-job")
+            .spawn(move || queue.into_iter().for_each(|task| task()))
+            .expect("the system has room for another thread");
         Box::new(tasks)
     }
 

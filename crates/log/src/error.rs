@@ -14,7 +14,8 @@ pub(crate) enum ReplicaError {
     Environment(#[from] NetError),
     #[error("configuration: {0}")]
     Config(String),
-    /// The replica through which this one joins or follows does not answer, or its answer is of no use.
+    /// The replica through which this one joins or follows does not answer, or its answer is of no
+    /// use.
     #[error("{0}: {1}")]
     Contact(String, io::Error),
     /// The state machine cannot go on, with its reason if it gives one.
@@ -24,43 +25,59 @@ pub(crate) enum ReplicaError {
     #[error("slot {slot} of the log was written by a later release: upgrade this replica")]
     UnknownEntry { slot: u64 },
     /// The data of this replica belongs to another cluster than the other members.
-    #[error("the data of this replica belongs to another cluster ({0}); start it with its own data directory, or an empty one")]
+    #[error(
+        "the data of this replica belongs to another cluster ({0}); start it with its own data \
+         directory, or an empty one"
+    )]
     OtherCluster(Mismatch),
     /// This replica has created a cluster although it is a member of this older one.
     #[error(
-        "this replica has created a new cluster although it is a member of cluster {0}, which lacks the writes since; \
-         start it with an empty data directory"
+        "this replica has created a new cluster although it is a member of cluster {0}, which \
+         lacks the writes since; start it with an empty data directory"
     )]
     SplitFrom(ClusterId),
-    #[error("this replica was removed from the cluster; to add it again, join with an empty data directory")]
+    #[error(
+        "this replica was removed from the cluster; to add it again, join with an empty data \
+         directory"
+    )]
     Removed,
     /// The replica has begun to join, and was started without a contact.
-    #[error("this replica has not finished joining; start it again with the address of a member to join")]
+    #[error(
+        "this replica has not finished joining; start it again with the address of a member to \
+         join"
+    )]
     NotJoined,
     /// The leader has refused to add this replica, for this reason.
     #[error("the leader refuses to add this replica: {0}")]
     JoinRefused(String),
-    #[error("this replica was not added in time; is a majority of the members up? Start it again to retry")]
+    #[error(
+        "this replica was not added in time; is a majority of the members up? Start it again to \
+         retry"
+    )]
     JoinTimedOut,
     #[error("expected a storage folder with a log to recover, found none")]
     NothingToRecover,
     /// The own storage of the state machine has applied slots, but the data directory is new.
     #[error(
-        "the state on disk belongs to a log, but this data directory has none; start the replica with the data directory of that \
-         state, or remove the state, too"
+        "the state on disk belongs to a log, but this data directory has none; start the replica \
+         with the data directory of that state, or remove the state, too"
     )]
     StateWithoutLog,
     #[error(
-        "the state on disk belongs to another cluster than this data directory ({0}); start the replica with the two that belong together"
+        "the state on disk belongs to another cluster than this data directory ({0}); start the \
+         replica with the two that belong together"
     )]
     ForeignState(Mismatch),
     /// A majority has another state after the same log.
-    #[error("the state differs from that of a majority at slot {slot}; start the replica with an empty folder to take theirs")]
+    #[error(
+        "the state differs from that of a majority at slot {slot}; start the replica with an \
+         empty folder to take theirs"
+    )]
     Diverged { slot: u64 },
     /// Another replica has applied a different log before this slot.
     #[error(
-        "another replica has decided a different log before slot {slot}; was a data directory restored from a copy? \
-         Both histories are kept: see \"Two histories\" in the manual"
+        "another replica has decided a different log before slot {slot}; was a data directory \
+         restored from a copy? Both histories are kept: see \"Two histories\" in the manual"
     )]
     Conflict { slot: u64 },
     /// An error that concerns this file or directory.
@@ -86,30 +103,49 @@ impl ReplicaError {
         ReplicaError::At(path.into(), self.into())
     }
 
-    /// For an error in opening `directory` beside a state on disk that has the identity of a cluster.
+    /// For an error in opening `directory` beside a state on disk that has the identity of a
+    /// cluster.
     pub(crate) fn blame_state(self, directory: &Path) -> ReplicaError {
         match self {
             ReplicaError::At(path, error) => match *error {
-                ReplicaError::OtherCluster(mismatch) => ReplicaError::ForeignState(mismatch).at(directory),
+                ReplicaError::OtherCluster(mismatch) => {
+                    ReplicaError::ForeignState(mismatch).at(directory)
+                }
                 error => error.at(path),
             },
             error => error,
         }
     }
 
-    /// Whether the data directory holds a history that the cluster does not have, so that no replica may start from it again.
+    /// Whether the data directory holds a history that the cluster does not have, so that no
+    /// replica may start from it again.
     pub(crate) fn condemns_directory(&self) -> bool {
-        matches!(self, ReplicaError::Diverged { .. } | ReplicaError::Conflict { .. } | ReplicaError::SplitFrom(_))
+        matches!(
+            self,
+            ReplicaError::Diverged { .. }
+                | ReplicaError::Conflict { .. }
+                | ReplicaError::SplitFrom(_)
+        )
     }
 
     /// Converts it for the public interface. `replica` is the name of this replica.
     pub(crate) fn into_public(self, replica: impl ToString) -> NetError {
         match self {
             ReplicaError::Environment(error) => error,
-            ReplicaError::At(path, error) => NetError::File { path, error: io::Error::other(error.to_string()) },
-            ReplicaError::Config(problem) => NetError::Cluster { file: "configuration".into(), line: None, problem },
-            ReplicaError::Contact(file, error) => NetError::Cluster { file, line: None, problem: error.to_string() },
-            other => NetError::Cluster { file: replica.to_string(), line: None, problem: other.to_string() },
+            ReplicaError::At(path, error) => {
+                NetError::File { path, error: io::Error::other(error.to_string()) }
+            }
+            ReplicaError::Config(problem) => {
+                NetError::Cluster { file: "configuration".into(), line: None, problem }
+            }
+            ReplicaError::Contact(file, error) => {
+                NetError::Cluster { file, line: None, problem: error.to_string() }
+            }
+            other => NetError::Cluster {
+                file: replica.to_string(),
+                line: None,
+                problem: other.to_string(),
+            },
         }
     }
 }

@@ -12,7 +12,8 @@ pub enum Level {
     Warn,
 }
 
-/// An event. It is displayed as key=value pairs: `level=info event=leader slot=17 leader=127.0.0.1:7101`.
+/// An event. It is displayed as key=value pairs:
+/// `level=info event=leader slot=17 leader=127.0.0.1:7101`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Event {
     /// Its severity.
@@ -55,7 +56,8 @@ struct Details<'a>(&'a [(&'static str, String)]);
 impl Display for Details<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (name, value) in self.0 {
-            let is_word = !value.is_empty() && value.chars().all(|c| c.is_ascii_graphic() && c != '"' && c != '=');
+            let is_word = !value.is_empty()
+                && value.chars().all(|c| c.is_ascii_graphic() && c != '"' && c != '=');
             if is_word { write!(f, " {name}={value}")? } else { write!(f, " {name}={value:?}")? }
         }
         Ok(())
@@ -84,8 +86,12 @@ impl EventSink {
     pub(crate) fn emit(&self, emitted: &Event) {
         let (replica, event, details) = (&*self.replica, emitted.event, Details(&emitted.fields));
         match emitted.level {
-            Level::Info => tracing::info!(target: "heardof_log", replica, event, "{event}{details}"),
-            Level::Warn => tracing::warn!(target: "heardof_log", replica, event, "{event}{details}"),
+            Level::Info => {
+                tracing::info!(target: "heardof_log", replica, event, "{event}{details}")
+            }
+            Level::Warn => {
+                tracing::warn!(target: "heardof_log", replica, event, "{event}{details}")
+            }
         }
         (self.callback)(emitted);
     }
@@ -95,7 +101,8 @@ impl EventSink {
 pub fn date(unix: u64) -> String {
     let (mut day, milliseconds) = (unix / 86_400_000, unix % 86_400_000);
     let (mut year, mut month) = (1970, 0);
-    let is_leap = |year: u64| year.is_multiple_of(4) && !year.is_multiple_of(100) || year.is_multiple_of(400);
+    let is_leap =
+        |year: u64| year.is_multiple_of(4) && !year.is_multiple_of(100) || year.is_multiple_of(400);
     while day >= 365 + u64::from(is_leap(year)) {
         day -= 365 + u64::from(is_leap(year));
         year += 1;
@@ -105,9 +112,17 @@ pub fn date(unix: u64) -> String {
         day -= months[month];
         month += 1;
     }
-    let (seconds, mut text) = (milliseconds / 1000, format!("{year}-{:02}-{:02}", month + 1, day + 1));
+    let (seconds, mut text) =
+        (milliseconds / 1000, format!("{year}-{:02}-{:02}", month + 1, day + 1));
     // Nothing goes wrong with a string.
-    let _ = write!(text, "T{:02}:{:02}:{:02}.{:03}Z", seconds / 3600, seconds / 60 % 60, seconds % 60, milliseconds % 1000);
+    let _ = write!(
+        text,
+        "T{:02}:{:02}:{:02}.{:03}Z",
+        seconds / 3600,
+        seconds / 60 % 60,
+        seconds % 60,
+        milliseconds % 1000
+    );
     text
 }
 
@@ -122,7 +137,10 @@ mod tests {
     #[test]
     fn programs_can_read_it() {
         let event = Event::warn("refused").with("peer", 2).with("why", "it says \"hello\"\n");
-        assert_eq!(event.to_string(), r#"level=warn event=refused peer=2 why="it says \"hello\"\n""#);
+        assert_eq!(
+            event.to_string(),
+            r#"level=warn event=refused peer=2 why="it says \"hello\"\n""#
+        );
     }
 
     #[test]

@@ -21,7 +21,8 @@ impl Shared {
         let written = shared.written.clone();
         let write = move || {
             let mut bytes = vec![];
-            // Were it to grow in between, the old and the new place of its bytes would take as much again. Room that is not used takes none.
+            // Were it to grow in between, the old and the new place of its bytes would take as much
+            // again. Room that is not used takes none.
             let _ = bytes.try_reserve(in_memory().unwrap_or(0));
             state(&mut bytes);
             written.get_or_init(|| Snapshot::new(slot, bytes, PART));
@@ -40,9 +41,12 @@ impl Shared {
     }
 }
 
-/// How many bytes this process has in memory: its state is hardly longer. None where the system does not say.
+/// How many bytes this process has in memory: its state is hardly longer. None where the system
+/// does not say.
 pub(crate) fn in_memory() -> Option<usize> {
     let status = std::fs::read_to_string("/proc/self/status").ok()?;
-    let kilobytes = status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.trim().strip_suffix(" kB")?.parse::<usize>().ok());
+    let kilobytes = status.lines().find_map(|line| {
+        line.strip_prefix("VmRSS:")?.trim().strip_suffix(" kB")?.parse::<usize>().ok()
+    });
     Some(kilobytes? * 1024)
 }

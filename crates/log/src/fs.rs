@@ -1,4 +1,5 @@
-//! The file system of a replica. Files and directories are created so that only their owner can read them.
+//! The file system of a replica. Files and directories are created so that only their owner can
+//! read them.
 
 use heardof_net::FileLock;
 use std::io::{self, Read, Seek, Write};
@@ -28,7 +29,8 @@ pub(crate) trait File: Read + Write + Seek + Send + Sync {
     fn sync_all(&mut self) -> io::Result<()>;
 }
 
-/// The file operations that a replica uses. A change of a directory is durable after [`sync_directory`](FileSystem::sync_directory).
+/// The file operations that a replica uses. A change of a directory is durable after
+/// [`sync_directory`](FileSystem::sync_directory).
 pub(crate) trait FileSystem: Send + Sync {
     /// Creates a directory and its missing ancestors, durably.
     fn create_directory(&self, path: &Path) -> io::Result<()>;
@@ -41,7 +43,8 @@ pub(crate) trait FileSystem: Send + Sync {
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
     fn remove(&self, path: &Path) -> io::Result<()>;
 
-    /// Whether something else than a regular file is at this path, such as a directory, a link or a device.
+    /// Whether something else than a regular file is at this path, such as a directory, a link or a
+    /// device.
     fn is_special(&self, _path: &Path) -> bool {
         false
     }
@@ -77,7 +80,10 @@ pub(crate) struct OsFiles;
 
 impl FileSystem for OsFiles {
     fn create_directory(&self, path: &Path) -> io::Result<()> {
-        let missing: Vec<&Path> = path.ancestors().take_while(|path| !path.as_os_str().is_empty() && !path.is_dir()).collect();
+        let missing: Vec<&Path> = path
+            .ancestors()
+            .take_while(|path| !path.as_os_str().is_empty() && !path.is_dir())
+            .collect();
         std::fs::create_dir_all(parent(path))?;
         let mut builder = std::fs::DirBuilder::new();
         #[cfg(unix)]
@@ -91,7 +97,9 @@ impl FileSystem for OsFiles {
     }
 
     fn list(&self, path: &Path) -> io::Result<Vec<String>> {
-        std::fs::read_dir(path)?.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect()
+        std::fs::read_dir(path)?
+            .map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned()))
+            .collect()
     }
 
     fn lock(&self, path: &Path) -> io::Result<Option<Lock>> {
@@ -100,13 +108,18 @@ impl FileSystem for OsFiles {
 
     fn open(&self, path: &Path, mode: Mode) -> io::Result<Box<dyn File>> {
         let mut options = std::fs::OpenOptions::new();
-        options.read(mode == Mode::Read).write(mode != Mode::Read).create(mode != Mode::Read).truncate(mode == Mode::Create);
+        options
+            .read(mode == Mode::Read)
+            .write(mode != Mode::Read)
+            .create(mode != Mode::Read)
+            .truncate(mode == Mode::Create);
         #[cfg(unix)]
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
         let file = options.open(path)?;
         #[cfg(unix)]
         if mode == Mode::Write {
-            // A file that is reused may come from a release that let everybody read it. Some file systems have no permissions.
+            // A file that is reused may come from a release that let everybody read it. Some file
+            // systems have no permissions.
             let _ = file.set_permissions(std::os::unix::fs::PermissionsExt::from_mode(0o600));
         }
         Ok(Box::new(file))

@@ -72,7 +72,8 @@ thread_local! {
     static ENCODED: RefCell<Vec<u8>> = const { RefCell::new(vec![]) };
 }
 
-/// A replica in this process. Clones are handles of the same replica; it ends when the last one is dropped.
+/// A replica in this process. Clones are handles of the same replica; it ends when the last one is
+/// dropped.
 pub struct Log<S: Replicated>(Arc<Handle<S>>);
 
 struct Handle<S: Replicated>(Arc<Queue<S>>);
@@ -96,8 +97,9 @@ impl<S: Replicated> std::fmt::Debug for Log<S> {
 }
 
 impl<S: Replicated> Log<S> {
-    /// Starts a replica with the initial state `S::default()`. Completes when the replica takes part: at once if its folder has its
-    /// votes, otherwise with a majority of the others, and with all of them when the log begins. Dropping the result before that stops the replica.
+    /// Starts a replica with the initial state `S::default()`. Completes when the replica takes
+    /// part: at once if its folder has its votes, otherwise with a majority of the others, and with
+    /// all of them when the log begins. Dropping the result before that stops the replica.
     ///
     /// # Errors
     /// Those of the environment, such as an address in use or a folder of another replica.
@@ -116,8 +118,9 @@ impl<S: Replicated> Log<S> {
         Log::start(config, Start::Member, state)
     }
 
-    /// Joins running replicas, one of which has this client address, and needs a [folder](Config::storage). The configuration names this
-    /// replica alone. Completes when it has caught up and was added.
+    /// Joins running replicas, one of which has this client address, and needs a
+    /// [folder](Config::storage). The configuration names this replica alone. Completes when it has
+    /// caught up and was added.
     ///
     /// # Errors
     /// As for [`open`](Log::open); also if no replica answers there, or the others do not agree.
@@ -128,7 +131,8 @@ impl<S: Replicated> Log<S> {
         Log::start(config, Start::Join(client_address), S::default())
     }
 
-    /// Follows running replicas as a learner: it has the state, proposes and reads, but does not vote and has no folder.
+    /// Follows running replicas as a learner: it has the state, proposes and reads, but does not
+    /// vote and has no folder.
     ///
     /// # Errors
     /// As for [`join`](Log::join).
@@ -158,9 +162,13 @@ impl<S: Replicated> Log<S> {
                 Err(error) => return failed(error.to_string()),
             };
             let shared = config.thread.clone();
-            let replica = async move |scheduler: Scheduler| _ = launcher.run(&scheduler, &admission, state).await;
+            let replica = async move |scheduler: Scheduler| {
+                _ = launcher.run(&scheduler, &admission, state).await
+            };
             match shared {
-                Some(shared) => shared.spawn(replica).unwrap_or_else(|error| failed(error.to_string())),
+                Some(shared) => {
+                    shared.spawn(replica).unwrap_or_else(|error| failed(error.to_string()))
+                }
                 None => Scheduler::block_on(replica),
             }
         };
@@ -170,7 +178,8 @@ impl<S: Replicated> Log<S> {
         }
     }
 
-    /// [Recovers](crate::recover) the folder of a log that began with this state, and blocks until that is done.
+    /// [Recovers](crate::recover) the folder of a log that began with this state, and blocks until
+    /// that is done.
     ///
     /// # Errors
     /// Those of that function.
@@ -182,8 +191,8 @@ impl<S: Replicated> Log<S> {
         Log(Arc::new(Handle(queue)))
     }
 
-    /// Executes a command once on every replica. Completes when this replica has executed it. The call itself blocks only while
-    /// [`MAX_QUEUED`] bytes of requests wait.
+    /// Executes a command once on every replica. Completes when this replica has executed it. The
+    /// call itself blocks only while [`MAX_QUEUED`] bytes of requests wait.
     ///
     /// # Errors
     /// [`Error::is_not_executed`] says whether the command may have changed anything.
@@ -191,10 +200,14 @@ impl<S: Replicated> Log<S> {
         self.propose_one(&command, true)
     }
 
-    /// Proposes commands in this order, but not as a transaction. The replica is woken after the last one, so they take fewer slots than
-    /// separate proposals.
-    pub fn propose_all(&self, commands: impl IntoIterator<Item = S::Command>) -> Vec<Pending<S::Answer>> {
-        let answers = commands.into_iter().map(|command| self.propose_one(&command, false)).collect();
+    /// Proposes commands in this order, but not as a transaction. The replica is woken after the
+    /// last one, so they take fewer slots than separate proposals.
+    pub fn propose_all(
+        &self,
+        commands: impl IntoIterator<Item = S::Command>,
+    ) -> Vec<Pending<S::Answer>> {
+        let answers =
+            commands.into_iter().map(|command| self.propose_one(&command, false)).collect();
         self.0.0.wake();
         answers
     }
@@ -205,8 +218,8 @@ impl<S: Replicated> Log<S> {
         pending
     }
 
-    /// Like [`propose`](Log::propose), as a request that can have a [deadline](Request::timeout) and can be [cancelled](Request::cancel).
-    /// The call never blocks.
+    /// Like [`propose`](Log::propose), as a request that can have a [deadline](Request::timeout)
+    /// and can be [cancelled](Request::cancel). The call never blocks.
     pub fn submit(&self, command: S::Command) -> Request<S::Answer> {
         let (reply, request) = Request::new();
         self.enqueue(None, &command, reply, true);
@@ -214,16 +227,21 @@ impl<S: Replicated> Log<S> {
     }
 
     /// Like [`submit`](Log::submit), but a command with this id is executed only once. After a
-    /// [transient](RequestError::is_transient) error, submit the same command with the same id again, at any replica: it gets the first
-    /// answer. [`State::ANSWERS`] says how long ids are kept.
+    /// [transient](RequestError::is_transient) error, submit the same command with the same id
+    /// again, at any replica: it gets the first answer. [`State::ANSWERS`] says how long ids are
+    /// kept.
     pub fn submit_once(&self, id: &RequestId, command: S::Command) -> Request<S::Answer> {
         let (reply, request) = Request::new();
         let refusal = |why: String| Error::Refused(why).into();
         match S::Executor::ANSWERS.0 {
-            None => reply.send(Err(refusal("the state keeps no answers: set its `ANSWERS` to `Answers::KEPT`".into()))),
+            None => reply.send(Err(refusal(
+                "the state keeps no answers: set its `ANSWERS` to `Answers::KEPT`".into(),
+            ))),
             Some(_) if !(1..=RequestId::MAX_CLIENT).contains(&id.client.len()) => {
                 let (most, found) = (RequestId::MAX_CLIENT, id.client.len());
-                reply.send(Err(refusal(format!("expected a client name of 1 to {most} bytes in the request id, found {found}"))));
+                reply.send(Err(refusal(format!(
+                    "expected a client name of 1 to {most} bytes in the request id, found {found}"
+                ))));
             }
             Some(_) if self.0.0.format() != Format::Cbor => reply.send(Err(RequestError::Busy)),
             Some(keeping) => {
@@ -235,19 +253,30 @@ impl<S: Replicated> Log<S> {
         request
     }
 
-    fn enqueue(&self, tag: Option<Tag<'_>>, command: &S::Command, reply: Reply<S::Answer>, wakes: bool) {
+    fn enqueue(
+        &self,
+        tag: Option<Tag<'_>>,
+        command: &S::Command,
+        reply: Reply<S::Answer>,
+        wakes: bool,
+    ) {
         let mut bytes = ENCODED.take();
         let format = self.0.0.format();
         if let Err(error) = encode_command(format, command, &mut bytes) {
-            let until = if format == Format::MessagePack { " until all replicas are upgraded" } else { "" };
-            return reply.fail(Error::Refused(format!("the command cannot be stored{until}: {error}")));
+            let until =
+                if format == Format::MessagePack { " until all replicas are upgraded" } else { "" };
+            return reply
+                .fail(Error::Refused(format!("the command cannot be stored{until}: {error}")));
         }
         if bytes.len() > MAX_PROPOSAL {
-            return reply
-                .fail(Error::Refused(format!("the command has {} bytes, but the log accepts at most {MAX_PROPOSAL}", bytes.len())));
+            return reply.fail(Error::Refused(format!(
+                "the command has {} bytes, but the log accepts at most {MAX_PROPOSAL}",
+                bytes.len()
+            )));
         }
         if let Some(tag) = tag {
-            // The digest comes after the encoding, which has refused a command that is nested too deeply.
+            // The digest comes after the encoding, which has refused a command that is nested too
+            // deeply.
             let length = bytes.len();
             Tag { digest: digest::command_digest(command), ..tag }.write(&mut bytes);
             bytes.rotate_left(length);
@@ -259,27 +288,36 @@ impl<S: Replicated> Log<S> {
         ENCODED.set(bytes);
     }
 
-    /// Reads the state as of now: with the effect of every command that was answered anywhere before this call. Takes no place in the log.
-    /// `read` runs on the replica's thread, so it should copy what it needs and return.
+    /// Reads the state as of now: with the effect of every command that was answered anywhere
+    /// before this call. Takes no place in the log. `read` runs on the replica's thread, so it
+    /// should copy what it needs and return.
     ///
     /// # Errors
     /// If the replica has ended, or `read` panics.
-    pub fn read<T: Send + 'static>(&self, read: impl FnOnce(&S) -> T + Send + 'static) -> Pending<T> {
+    pub fn read<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&S) -> T + Send + 'static,
+    ) -> Pending<T> {
         self.ask(|view| read(view.state))
     }
 
-    fn ask<T: Send + 'static>(&self, read: impl FnOnce(View<'_, S>) -> T + Send + 'static) -> Pending<T> {
+    fn ask<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(View<'_, S>) -> T + Send + 'static,
+    ) -> Pending<T> {
         let (sender, pending) = Pending::new();
         self.0.0.ask(Box::new(move |view, answering| {
-            let answer =
-                view.and_then(|view| catch_unwind(AssertUnwindSafe(|| read(view))).map_err(|panic| Error::Panicked(message(&*panic))));
+            let answer = view.and_then(|view| {
+                catch_unwind(AssertUnwindSafe(|| read(view)))
+                    .map_err(|panic| Error::Panicked(message(&*panic)))
+            });
             answering.send(Reply::Plain(sender), answer.map_err(Into::into))
         }));
         pending
     }
 
-    /// Follows the commands that this replica applies after this [index](Applied::index); 0 is the beginning of the log. The replica must
-    /// [keep entries](crate::Builder::keep_entries).
+    /// Follows the commands that this replica applies after this [index](Applied::index); 0 is the
+    /// beginning of the log. The replica must [keep entries](crate::Builder::keep_entries).
     pub fn subscribe(&self, after: u64) -> Subscription<S> {
         Subscription::new(self.0.0.entries.clone(), after)
     }
@@ -288,7 +326,10 @@ impl<S: Replicated> Log<S> {
     ///
     /// # Errors
     /// Those of a read.
-    pub fn read_and_subscribe<T: Send + 'static>(&self, read: impl FnOnce(&S) -> T + Send + 'static) -> Pending<(T, Subscription<S>)> {
+    pub fn read_and_subscribe<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&S) -> T + Send + 'static,
+    ) -> Pending<(T, Subscription<S>)> {
         let entries = self.0.0.entries.clone();
         self.ask(|view| (read(view.state), Subscription::new(entries, view.last_index)))
     }
@@ -308,7 +349,8 @@ impl<S: Replicated> Log<S> {
         Watch::new(self.0.0.board.clone())
     }
 
-    /// Stops the replica. It first hands over if it leads, and answers the requests it has accepted.
+    /// Stops the replica. It first hands over if it leads, and answers the requests it has
+    /// accepted.
     pub fn close(&self) -> Pending<()> {
         let (sender, pending) = Pending::new();
         self.0.0.close(Some(sender));
@@ -329,28 +371,48 @@ impl<S: Replicated> Launcher<S> {
     pub(crate) fn into_local(self, start: &Start, state: S) -> Result<LocalReplica, Error> {
         let queue = self.0.clone();
         if queue.settings.thread.is_some() {
-            return Err(Error::Failed("a local replica runs on the caller's thread: expected no `Config::thread`".into()));
+            return Err(Error::Failed(
+                "a local replica runs on the caller's thread: expected no `Config::thread`".into(),
+            ));
         }
-        let admission = Admission::ask(&Environment::os(), &queue.settings, start).map_err(|error| Error::Failed(error.to_string()))?;
-        let replica = async move |scheduler: Scheduler| _ = self.run(&scheduler, &admission, state).await;
-        LocalReplica::new(replica, move || queue.end(&Error::Closed)).map_err(|error| Error::Failed(error.to_string()))
+        let admission = Admission::ask(&Environment::os(), &queue.settings, start)
+            .map_err(|error| Error::Failed(error.to_string()))?;
+        let replica =
+            async move |scheduler: Scheduler| _ = self.run(&scheduler, &admission, state).await;
+        LocalReplica::new(replica, move || queue.end(&Error::Closed))
+            .map_err(|error| Error::Failed(error.to_string()))
     }
 
-    /// Runs the replica, and answers what is open when it ends. Returns how it has ended, or the message of a panic.
-    pub(crate) async fn run(self, driver: &impl Driver, admission: &Admission, state: S) -> Result<Result<(), ReplicaError>, String> {
+    /// Runs the replica, and answers what is open when it ends. Returns how it has ended, or the
+    /// message of a panic.
+    pub(crate) async fn run(
+        self,
+        driver: &impl Driver,
+        admission: &Admission,
+        state: S,
+    ) -> Result<Result<(), ReplicaError>, String> {
         let (Launcher(queue), env) = (self, &admission.env);
         let config = &queue.settings.0;
         let version = config.propose_as.unwrap_or(S::Executor::VERSION).min(S::Executor::VERSION);
         let requests = Rc::new(RefCell::new(Requests::new(env.system.random(), version)));
         let program = Program::new(queue.clone(), requests.clone(), env.system.clone());
         let mut run = Box::pin(async {
-            let machine = Machine::new(env, state, requests.clone(), queue.entries.clone(), config.events.clone());
+            let machine = Machine::new(
+                env,
+                state,
+                requests.clone(),
+                queue.entries.clone(),
+                config.events.clone(),
+            );
             crate::run::replicate(driver, admission, config, machine, program).await.map(drop)
         });
-        let poll = |context: &mut std::task::Context<'_>| match catch_unwind(AssertUnwindSafe(|| run.as_mut().poll(context))) {
-            Ok(poll) => poll.map(Ok),
-            Err(panic) => Poll::Ready(Err(message(&*panic))),
-        };
+        let poll =
+            |context: &mut std::task::Context<'_>| match catch_unwind(AssertUnwindSafe(|| {
+                run.as_mut().poll(context)
+            })) {
+                Ok(poll) => poll.map(Ok),
+                Err(panic) => Poll::Ready(Err(message(&*panic))),
+            };
         let ending = std::future::poll_fn(poll).await;
         // After a panic it still has the state, whose storage must be closed when `close` returns.
         drop(run);
@@ -367,17 +429,31 @@ impl<S: Replicated> Launcher<S> {
     }
 }
 
-/// Gives `work` the machine of a replica that does not run, and turns its errors and panics into [`Error::Failed`].
+/// Gives `work` the machine of a replica that does not run, and turns its errors and panics into
+/// [`Error::Failed`].
 pub(crate) fn with_machine<S: Replicated, T, E: ToString>(
     settings: &Settings,
     state: S,
     work: impl FnOnce(Machine<S>) -> Result<T, E>,
 ) -> Result<T, Error> {
-    let done = catch_unwind(AssertUnwindSafe(|| work(machine_at_rest(&Environment::os(), settings, state))));
-    done.map_err(|panic| Error::Failed(message(&*panic)))?.map_err(|error| Error::Failed(error.to_string()))
+    let done = catch_unwind(AssertUnwindSafe(|| {
+        work(machine_at_rest(&Environment::os(), settings, state))
+    }));
+    done.map_err(|panic| Error::Failed(message(&*panic)))?
+        .map_err(|error| Error::Failed(error.to_string()))
 }
 
-pub(crate) fn machine_at_rest<S: Replicated>(env: &Environment, settings: &Settings, state: S) -> Machine<S> {
+pub(crate) fn machine_at_rest<S: Replicated>(
+    env: &Environment,
+    settings: &Settings,
+    state: S,
+) -> Machine<S> {
     let requests = Rc::new(RefCell::new(Requests::new(env.system.random(), S::Executor::VERSION)));
-    Machine::new(env, state, requests, Arc::new(Entries::new(settings.kept_entries)), settings.events.clone())
+    Machine::new(
+        env,
+        state,
+        requests,
+        Arc::new(Entries::new(settings.kept_entries)),
+        settings.events.clone(),
+    )
 }

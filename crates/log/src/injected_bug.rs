@@ -1,4 +1,5 @@
-//! Bugs to inject, as in `heardof_node`: plausible mistakes that the simulation of whole logs must find (`testing/canaries`).
+//! Bugs to inject, as in `heardof_node`: plausible mistakes that the simulation of whole logs must
+//! find (`testing/canaries`).
 
 heardof_core::bugs! {
     /// A command that comes again is executed again.
@@ -35,11 +36,13 @@ heardof_core::bugs! {
     PanicUnrecorded "panic-unrecorded",
     /// Replicas of different clusters work together.
     IdentityUnchecked "identity-unchecked",
-    /// A replica with an empty data directory creates a cluster without waiting for calls of an existing one.
+    /// A replica with an empty data directory creates a cluster without waiting for calls of an
+    /// existing one.
     FoundsAtOnce "founds-at-once",
     /// A joiner asks to be added before it has caught up.
     JoinerUnprepared "joiner-unprepared",
-    /// A joiner does not store its request, and so counts as a replica that has lost its votes after a crash.
+    /// A joiner does not store its request, and so counts as a replica that has lost its votes
+    /// after a crash.
     TicketLost "ticket-lost",
     /// A removed replica asks to be added again.
     RemovedRejoins "removed-rejoins",

@@ -8,7 +8,8 @@
 //!   standing             the identity of the cluster, and how this replica has joined it
 //! ```
 //!
-//! So each value is written once. A mark is only written with the next vote: a replica that loses it can learn its position again.
+//! So each value is written once. A mark is only written with the next vote: a replica that loses
+//! it can learn its position again.
 
 mod batches;
 mod reading;
@@ -33,7 +34,8 @@ use std::collections::BTreeMap;
 const MARK: u64 = u64::MAX;
 const LIVES: u64 = u64::MAX - 1;
 const STANDING: u64 = u64::MAX - 2;
-/// How many slots a replica may lead beyond what it has applied, before something must be written again.
+/// How many slots a replica may lead beyond what it has applied, before something must be written
+/// again.
 const AHEAD: u64 = 4 * WINDOW;
 /// How many bytes may wait for a vote to be written with.
 const MUCH: usize = 1 << 20;
@@ -48,8 +50,9 @@ pub struct Journal {
     epoch: u64,
     /// Votes in slots that are not applied.
     votes: BTreeMap<u64, Vote>,
-    /// What the slots from the first to the second have decided can be read. What was before is in the snapshot, if that was written in time, or
-    /// in journals before: a replica that has taken the state of another one has slots of which neither knows.
+    /// What the slots from the first to the second have decided can be read. What was before is in
+    /// the snapshot, if that was written in time, or in journals before: a replica that has taken
+    /// the state of another one has slots of which neither knows.
     begun: u64,
     noted: u64,
     /// How many bytes are not written, more or less.
@@ -72,15 +75,16 @@ pub struct Write {
     pub bytes: Vec<u8>,
     /// Instances, and the rounds that they enter.
     waits: Vec<(InstanceId, u64)>,
-    /// In which epoch of the replicas: in the next one an instance with the same number waits for votes of its own.
+    /// In which epoch of the replicas: in the next one an instance with the same number waits for
+    /// votes of its own.
     epoch: u64,
     /// After this write, the replica may lead the slots before this one.
     pub reserves: u64,
 }
 
 impl Write {
-    /// Reports the write as durable, so the replica may lead further slots. Returns the instances that resume, and the rounds that they
-    /// enter.
+    /// Reports the write as durable, so the replica may lead further slots. Returns the instances
+    /// that resume, and the rounds that they enter.
     pub fn done<S: StateMachine>(self, replica: &mut Replica<S>) -> Vec<(InstanceId, u64)> {
         replica.reserve(self.reserves);
         if self.epoch == replica.epoch() { self.waits } else { vec![] }
@@ -101,8 +105,13 @@ fn read_vote(round: u64, bytes: &[u8]) -> Option<Vote> {
 }
 
 impl Journal {
-    /// Starts a journal at the position of `replica` and returns its first write. It belongs with a current [snapshot](write_snapshot).
-    pub fn new<S: StateMachine>(owner: &Owner, replica: &Replica<S>, votes: BTreeMap<u64, Vote>) -> (Journal, Write) {
+    /// Starts a journal at the position of `replica` and returns its first write. It belongs with a
+    /// current [snapshot](write_snapshot).
+    pub fn new<S: StateMachine>(
+        owner: &Owner,
+        replica: &Replica<S>,
+        votes: BTreeMap<u64, Vote>,
+    ) -> (Journal, Write) {
         let (mut bytes, log) = storage::create(owner);
         let noted = replica.applied();
         let mut journal = Journal {
@@ -123,7 +132,10 @@ impl Journal {
         let Journal { log, votes, .. } = &mut journal;
         votes.retain(|slot, _| *slot >= noted);
         votes.iter().for_each(|(slot, kept)| put_vote(log, *slot, kept));
-        replica.remembered().iter().for_each(|(slot, batch)| log.put_parts(*slot, None, &[batch.bytes()]));
+        replica
+            .remembered()
+            .iter()
+            .for_each(|(slot, batch)| log.put_parts(*slot, None, &[batch.bytes()]));
         let first = journal.seal(replica);
         bytes.extend(first.bytes);
         (journal, Write { bytes, ..first })
@@ -144,7 +156,8 @@ impl Journal {
         self.sealed_epoch
     }
 
-    /// Takes the instances that wait for unwritten votes: a new journal that starts with all votes serves them as well.
+    /// Takes the instances that wait for unwritten votes: a new journal that starts with all votes
+    /// serves them as well.
     pub(crate) fn take_waits(&mut self) -> Vec<(InstanceId, u64)> {
         std::mem::take(&mut self.waits)
     }
@@ -154,7 +167,8 @@ impl Journal {
         self.votes
     }
 
-    /// Collects the replica's new entries. Returns false if it has installed another replica's state, which only a snapshot can store.
+    /// Collects the replica's new entries. Returns false if it has installed another replica's
+    /// state, which only a snapshot can store.
     pub fn note<S: StateMachine>(&mut self, replica: &mut Replica<S>) -> bool {
         if self.epoch != replica.epoch() {
             self.epoch = replica.epoch();
@@ -162,7 +176,8 @@ impl Journal {
         }
         for (slot, kept) in replica.votes_to_store() {
             self.waits.push((slot, kept.round));
-            // What a slot has decided may have been learned while its instance went on here. Its votes must not be taken for that.
+            // What a slot has decided may have been learned while its instance went on here. Its
+            // votes must not be taken for that.
             if slot >= self.noted && !injected(Bug::VoteUnkept) {
                 self.size += kept.x.bytes().len();
                 put_vote(&mut self.log, slot, &kept);
@@ -182,15 +197,19 @@ impl Journal {
 
     /// The next write, if one is due, for example because an instance waits for it.
     pub fn write<S: StateMachine>(&mut self, replica: &Replica<S>) -> Option<Write> {
-        let urgent = !self.waits.is_empty() || self.size > MUCH || replica.applied() + AHEAD / 2 > self.reserved;
+        let urgent = !self.waits.is_empty()
+            || self.size > MUCH
+            || replica.applied() + AHEAD / 2 > self.reserved;
         // Without it a restart before the first vote would count as the loss of the disk.
-        let has_place = replica.votes_from() != self.votes_from || *replica.standing() != self.standing;
+        let has_place =
+            replica.votes_from() != self.votes_from || *replica.standing() != self.standing;
         // A removed replica exits when the others have stored the change.
         let has_members = self.sealed_epoch != replica.members().epoch;
         (urgent || has_place || has_members).then(|| self.seal(replica))
     }
 
-    /// Like [`write`](Journal::write), for a replica that is about to exit: its next start is to find every slot that it has applied.
+    /// Like [`write`](Journal::write), for a replica that is about to exit: its next start is to
+    /// find every slot that it has applied.
     pub(crate) fn write_last<S: StateMachine>(&mut self, replica: &Replica<S>) -> Option<Write> {
         if self.noted > self.sealed { Some(self.seal(replica)) } else { self.write(replica) }
     }
@@ -208,7 +227,11 @@ impl Journal {
             self.log.put_parts(STANDING, None, &[self.standing.to_string().as_bytes()]);
         }
         (self.sealed, self.sealed_epoch) = (self.noted, replica.members().epoch);
-        self.log.put_parts(MARK, Some(self.noted), &[&self.reserved.to_le_bytes(), &from.to_le_bytes(), &self.begun.to_le_bytes()]);
+        self.log.put_parts(
+            MARK,
+            Some(self.noted),
+            &[&self.reserved.to_le_bytes(), &from.to_le_bytes(), &self.begun.to_le_bytes()],
+        );
         self.size = 0;
         Write {
             bytes: self.log.seal().expect("there is a mark"),
@@ -236,7 +259,17 @@ mod tests {
             let mut replica = Replica::new(Pid::new(0), 3, 7, Plain::default());
             let mut journal = Journal::new(&owner, &replica, BTreeMap::new()).0;
             let x = Batch::new(7, 1, None, 0, &[]);
-            replica.keep(5, 2, &SlotVoting { x, ts: Some(Phase::new(0)), vote: None, ready: false, decision: None });
+            replica.keep(
+                5,
+                2,
+                &SlotVoting {
+                    x,
+                    ts: Some(Phase::new(0)),
+                    vote: None,
+                    ready: false,
+                    decision: None,
+                },
+            );
             assert!(journal.note(&mut replica));
             let write = journal.write(&replica).expect("somebody waits");
             // The replicas change while the disk works.
@@ -256,7 +289,8 @@ mod tests {
         slots.for_each(|slot| replica.learn(slot, batch(slot)));
     }
 
-    /// A replica takes the state of another one, votes in later slots, which are decided, and dies before that state is on its disk. What it knows has a gap.
+    /// A replica takes the state of another one, votes in later slots, which are decided, and dies
+    /// before that state is on its disk. What it knows has a gap.
     #[test]
     fn what_was_decided_after_a_gap_is_remembered() {
         let me = Pid::new(2);
@@ -278,7 +312,17 @@ mod tests {
         for slot in begins..ends {
             // In half of the slots it had no vote, or another one.
             if slot % 2 == 0 {
-                replica.keep(slot, 2, &SlotVoting { x: batch(slot), ts: Some(Phase::new(0)), vote: None, ready: false, decision: None });
+                replica.keep(
+                    slot,
+                    2,
+                    &SlotVoting {
+                        x: batch(slot),
+                        ts: Some(Phase::new(0)),
+                        vote: None,
+                        ready: false,
+                        decision: None,
+                    },
+                );
             }
             assert!(journal.note(&mut replica));
             learn(&mut replica, slot..slot + 1);
@@ -289,17 +333,26 @@ mod tests {
         // It may die again when its disk has a snapshot of before the gap, and nothing older.
         let mut snapshot = None;
         for lives in 2..5 {
-            let past = Past::read(&owner, snapshot.take(), journals.iter().map(Vec::as_slice)).expect("it is whole");
-            let mut replica = Replica::recovered(me, 3, lives, Plain::default(), past).expect("its own state");
+            let past = Past::read(&owner, snapshot.take(), journals.iter().map(Vec::as_slice))
+                .expect("it is whole");
+            let mut replica =
+                Replica::recovered(me, 3, lives, Plain::default(), past).expect("its own state");
             assert_eq!(replica.applied(), 10, "life {lives}");
-            assert_eq!(replica.reach(), Some(ends), "life {lives}: a read must not miss what this replica has voted for");
+            assert_eq!(
+                replica.reach(),
+                Some(ends),
+                "life {lives}: a read must not miss what this replica has voted for"
+            );
             let (journal, first) = Journal::new(&owner, &replica, BTreeMap::new());
             (snapshot, journals) = (Some(replica.snapshot()), vec![first.bytes]);
             drop(journal);
 
             // The others have forgotten the last slots, or never knew what they have decided.
             learn(&mut replica, 10..begins - 1);
-            assert!(matches!(replica.join(begins), Join::Finished), "life {lives}: it votes again in a slot that is decided");
+            assert!(
+                matches!(replica.join(begins), Join::Finished),
+                "life {lives}: it votes again in a slot that is decided"
+            );
             learn(&mut replica, begins - 1..begins);
             assert_eq!(replica.applied(), ends, "life {lives}: what was decided is lost");
         }

@@ -1,12 +1,13 @@
-//! A replicated log to embed in a program: every replica executes the same commands in the same order, so all hold the same state.
+//! A replicated log to embed in a program: every replica executes the same commands in the same
+//! order, so all hold the same state.
 //!
 //! ```text
 //!   your code ──propose──► [`Log`] ──► a slot of the log, decided by a majority ──► [`State::apply`] on every replica ──► answer
 //!   your code ──read─────► [`Log`] ──► asks a majority how far the log is       ──► your closure on the local state
 //! ```
 //!
-//! A state and its commands are ordinary types with `serde`. A handle works from async code of any runtime (`.await`) and from threads
-//! (`.wait()`):
+//! A state and its commands are ordinary types with `serde`. A handle works from async code of any
+//! runtime (`.await`) and from threads (`.wait()`):
 //!
 //! ```no_run
 //! use heardof_log::{Config, Entry, Log, State};
@@ -52,12 +53,15 @@
 //! # }
 //! ```
 //!
-//! Each answer is one that a single copy of the state could have given, at a moment between question and answer (linearizability).
+//! Each answer is one that a single copy of the state could have given, at a moment between
+//! question and answer (linearizability).
 //!
-//! A state that keeps its own storage implements [`DiskState`]. [`Log::submit_once`] retries a command safely, and [`Log::subscribe`] follows
-//! the applied ones. [`Builder`] has the settings beyond a [`Config`].
+//! A state that keeps its own storage implements [`DiskState`]. [`Log::submit_once`] retries a
+//! command safely, and [`Log::subscribe`] follows the applied ones. [`Builder`] has the settings
+//! beyond a [`Config`].
 //!
-//! A server that speaks a protocol of its own on its sockets implements [`StateMachine`] and [`Protocol`] instead, and calls [`run()`].
+//! A server that speaks a protocol of its own on its sockets implements [`StateMachine`] and
+//! [`Protocol`] instead, and calls [`run()`].
 //!
 //! | module | has |
 //! |---|---|
@@ -122,16 +126,24 @@ pub use directory::{Location, identity};
 pub use disk::Disk;
 pub use events::Event;
 pub use handle::Operation;
-pub use handle::{Answers, Applied, Replicated, Request, RequestError, RequestId, Subscription, SubscriptionError};
+pub use handle::{
+    Answers, Applied, Replicated, Request, RequestError, RequestId, Subscription, SubscriptionError,
+};
 pub use handle::{Commit, DiskSnapshot, DiskState, OnDisk, StorageError};
-pub use handle::{Entry, Error, LocalReplica, Log, MAX_PROPOSAL, MAX_QUEUED, Pending, State, Status, Watch};
+pub use handle::{
+    Entry, Error, LocalReplica, Log, MAX_PROPOSAL, MAX_QUEUED, Pending, State, Status, Watch,
+};
 pub use heardof_net::{Address, SharedThread};
-pub use machine::{Fault, Frozen, FrozenDigest, SnapshotReader, SnapshotWriter, StateMachine, TakePiece};
+pub use machine::{
+    Fault, Frozen, FrozenDigest, SnapshotReader, SnapshotWriter, StateMachine, TakePiece,
+};
 pub use members::{Member, Members};
 pub use metrics::{Metrics, Sample};
 pub use operation::OperationError;
 pub use progress::{Health, Progress, Role};
-pub use replica::{Answered, Begun, ForwardReason, Incarnations, Past, Replica, VOTES, Vote, WINDOW};
+pub use replica::{
+    Answered, Begun, ForwardReason, Incarnations, Past, Replica, VOTES, Vote, WINDOW,
+};
 pub use run::{RestoreError, Restored};
 pub use run::{Start, join, recover, run, run_as};
 pub use server::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Server, Wait, Wake};

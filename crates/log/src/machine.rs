@@ -3,7 +3,8 @@
 use std::any::Any;
 use std::sync::{Arc, Mutex, OnceLock};
 
-/// A frozen copy of the state, which appends itself as [`StateMachine::snapshot`] does, possibly in another thread.
+/// A frozen copy of the state, which appends itself as [`StateMachine::snapshot`] does, possibly in
+/// another thread.
 pub type Frozen = Box<dyn FnOnce(&mut Vec<u8>) + Send>;
 
 /// A frozen copy of the state, which computes its digest in another thread.
@@ -12,8 +13,9 @@ pub type FrozenDigest = Box<dyn FnOnce() -> u64 + Send + Sync>;
 /// Takes the next bytes of a snapshot; false: no more are needed.
 pub type TakePiece<'a> = dyn FnMut(&[u8]) -> bool + 'a;
 
-/// A frozen copy of the state, which can be written repeatedly, in any thread, in pieces of any length. Returns whether the whole
-/// state was written and taken. A replica stops if its own snapshot is incomplete.
+/// A frozen copy of the state, which can be written repeatedly, in any thread, in pieces of any
+/// length. Returns whether the whole state was written and taken. A replica stops if its own
+/// snapshot is incomplete.
 pub type SnapshotWriter = Arc<dyn Fn(&mut TakePiece<'_>) -> bool + Send + Sync>;
 
 /// Why a state machine cannot go on: see [`StateMachine::fault`].
@@ -43,19 +45,21 @@ pub struct Committed {
     pub(crate) slot: u64,
     /// The head of the replica's snapshot at that slot; empty before the first commit.
     pub(crate) head: Vec<u8>,
-    /// The life of the replica that has committed it, which is another one after a snapshot was installed.
+    /// The life of the replica that has committed it, which is another one after a snapshot was
+    /// installed.
     pub(crate) life: u64,
     /// The length of the commands since.
     pub(crate) open_bytes: usize,
 }
 
-/// The replicated state. All replicas execute the same commands in the same order, so the state must depend on nothing else: no clock, no
-/// random numbers.
+/// The replicated state. All replicas execute the same commands in the same order, so the state
+/// must depend on nothing else: no clock, no random numbers.
 pub trait StateMachine {
     /// Executes a command and appends its answer.
     fn apply(&mut self, command: &[u8], answer: &mut Vec<u8>);
-    /// Why the machine cannot go on, for example after a command that it cannot decode, or a snapshot that it cannot read or write. The
-    /// replica checks this after each command, stops with this error, and leaves its stored data for a program that can read it.
+    /// Why the machine cannot go on, for example after a command that it cannot decode, or a
+    /// snapshot that it cannot read or write. The replica checks this after each command, stops
+    /// with this error, and leaves its stored data for a program that can read it.
     fn fault(&self) -> Option<&Fault> {
         None
     }
@@ -63,50 +67,58 @@ pub trait StateMachine {
     fn needs_preview(&self) -> bool {
         false
     }
-    /// Shows each command in the journals at a restart, before any of them is executed. Some may never be decided.
+    /// Shows each command in the journals at a restart, before any of them is executed. Some may
+    /// never be decided.
     fn preview(&mut self, _command: &[u8]) {}
-    /// Whether a command changes nothing, whatever the state: then it needs no place in the log, and [`read`](StateMachine::read) answers it.
+    /// Whether a command changes nothing, whatever the state: then it needs no place in the log,
+    /// and [`read`](StateMachine::read) answers it.
     fn is_read(&self, _command: &[u8]) -> bool {
         false
     }
-    /// Appends the answer of such a command, as [`apply`](StateMachine::apply) does. Other replicas do not execute it.
+    /// Appends the answer of such a command, as [`apply`](StateMachine::apply) does. Other replicas
+    /// do not execute it.
     fn read(&mut self, command: &[u8], answer: &mut Vec<u8>) {
         self.apply(command, answer);
     }
-    /// Receives the log's clock at the time the leader proposed the following commands, in milliseconds since 1970. It never decreases, and
-    /// is the same on all replicas.
+    /// Receives the log's clock at the time the leader proposed the following commands, in
+    /// milliseconds since 1970. It never decreases, and is the same on all replicas.
     fn time(&mut self, _now: u64) {}
-    /// The command version that the log uses: older replicas, which know no later commands, may take part. 0 if the log records none yet.
+    /// The command version that the log uses: older replicas, which know no later commands, may
+    /// take part. 0 if the log records none yet.
     fn version(&self) -> u32 {
         u32::MAX
     }
-    /// The names that have appeared since the last call and that this replica's clients may [wait](crate::Protocol::waits) for. `listens`
-    /// is whether any client waits. Not part of the replicated state.
+    /// The names that have appeared since the last call and that this replica's clients may
+    /// [wait](crate::Protocol::waits) for. `listens` is whether any client waits. Not part of the
+    /// replicated state.
     fn appeared(&mut self, _listens: bool) -> Vec<Vec<u8>> {
         vec![]
     }
-    /// The version of this program. Replicas report others of another version, and compare no digests with them.
+    /// The version of this program. Replicas report others of another version, and compare no
+    /// digests with them.
     fn program_version(&self) -> u32 {
         0
     }
-    /// Freezes the state for a digest that replicas compare. Equal states must have equal digests, also after a snapshot was restored.
-    /// `None` disables the comparison.
+    /// Freezes the state for a digest that replicas compare. Equal states must have equal digests,
+    /// also after a snapshot was restored. `None` disables the comparison.
     fn digest(&self) -> Option<FrozenDigest> {
         None
     }
     /// Appends the whole state.
     fn snapshot(&self, out: &mut Vec<u8>);
-    /// Freezes the state, to be written while commands continue. No client is answered until this returns, so override it for a large state
-    /// that can be copied quickly.
+    /// Freezes the state, to be written while commands continue. No client is answered until this
+    /// returns, so override it for a large state that can be copied quickly.
     fn freeze(&self) -> Frozen {
         let mut written = vec![];
         self.snapshot(&mut written);
         Box::new(move |out| out.append(&mut written))
     }
-    /// Restores the output of [`snapshot`](StateMachine::snapshot). Returns false if the bytes are invalid; the state may then be anything.
+    /// Restores the output of [`snapshot`](StateMachine::snapshot). Returns false if the bytes are
+    /// invalid; the state may then be anything.
     fn restore(&mut self, snapshot: &[u8]) -> bool;
-    /// Like [`freeze`](StateMachine::freeze), but streams the state to another replica. For a large state, override this and the next two
-    /// methods: replicas then never hold a whole snapshot in memory, and catch up sooner.
+    /// Like [`freeze`](StateMachine::freeze), but streams the state to another replica. For a large
+    /// state, override this and the next two methods: replicas then never hold a whole snapshot in
+    /// memory, and catch up sooner.
     fn snapshot_writer(&self) -> SnapshotWriter {
         let (state, written) = (Mutex::new(Some(self.freeze())), OnceLock::new());
         Arc::new(move |take| {
@@ -123,7 +135,8 @@ pub trait StateMachine {
     fn snapshot_reader(&self) -> Box<dyn SnapshotReader> {
         Box::new(vec![])
     }
-    /// Installs the state that this [reader](StateMachine::snapshot_reader) has read. Returns false if the snapshot was incomplete.
+    /// Installs the state that this [reader](StateMachine::snapshot_reader) has read. Returns false
+    /// if the snapshot was incomplete.
     fn adopt(&mut self, reader: Box<dyn SnapshotReader>) -> bool {
         let reader: Box<dyn Any> = reader;
         reader.downcast::<Vec<u8>>().is_ok_and(|bytes| self.restore(&bytes))

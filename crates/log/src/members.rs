@@ -1,5 +1,5 @@
-//! The membership, which the log itself decides. One replica joins or leaves at a time. From the next slot on, the members form a new
-//! cluster, whose processes ignore those of the old one.
+//! The membership, which the log itself decides. One replica joins or leaves at a time. From the
+//! next slot on, the members form a new cluster, whose processes ignore those of the old one.
 
 use crate::cluster::PROTOCOL;
 use std::fmt::{self, Write as _};
@@ -12,7 +12,8 @@ pub(crate) const CHANGE_TIMEOUT: Duration = Duration::from_secs(20);
 /// A replica, as others reach it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Member {
-    /// Its [identity](crate::identity): its peer address, unless it has a name or has moved. No two replicas have the same.
+    /// Its [identity](crate::identity): its peer address, unless it has a name or has moved. No two
+    /// replicas have the same.
     pub peer: SocketAddr,
     /// Its client address.
     pub door: SocketAddr,
@@ -38,7 +39,14 @@ impl fmt::Display for Member {
 impl Members {
     /// The initial members. `peers` and `doors` must have the same length.
     pub fn first(peers: &[SocketAddr], doors: &[SocketAddr]) -> Members {
-        Members { epoch: 0, list: peers.iter().zip(doors).map(|(peer, door)| Member { peer: *peer, door: *door, life: 0 }).collect() }
+        Members {
+            epoch: 0,
+            list: peers
+                .iter()
+                .zip(doors)
+                .map(|(peer, door)| Member { peer: *peer, door: *door, life: 0 })
+                .collect(),
+        }
     }
 
     /// The process id of the replica with this address.
@@ -57,7 +65,9 @@ impl Members {
     /// # Errors
     /// A message, if `peer` is not a member or is the only one.
     pub fn without(&self, peer: SocketAddr) -> Result<Members, String> {
-        let gone = self.place(peer).ok_or_else(|| format!("{peer}: expected one of the replicas:\n{self}"))?;
+        let gone = self
+            .place(peer)
+            .ok_or_else(|| format!("{peer}: expected one of the replicas:\n{self}"))?;
         if self.list.len() < 2 {
             return Err(format!("{peer} is the only replica"));
         }
@@ -73,7 +83,11 @@ impl Members {
         let member = |line: &str| {
             let mut words = line.split(' ');
             let (peer, door, life) = (words.next()?, words.next()?, words.next()?);
-            Some(Member { peer: peer.parse().ok()?, door: door.parse().ok()?, life: life.parse().ok()? })
+            Some(Member {
+                peer: peer.parse().ok()?,
+                door: door.parse().ok()?,
+                life: life.parse().ok()?,
+            })
         };
         Some(Members { epoch, list: rest.lines().map(member).collect::<Option<_>>()? })
     }
@@ -87,14 +101,19 @@ impl fmt::Display for Members {
 }
 
 impl Members {
-    /// The name of the cluster. It differs for each epoch, so replicas of different epochs ignore each other.
+    /// The name of the cluster. It differs for each epoch, so replicas of different epochs ignore
+    /// each other.
     pub fn cluster(&self) -> String {
         format!("log {}", self.epoch)
     }
 
     /// The cluster file of these replicas.
     pub fn cluster_file(&self, timeout: Duration) -> String {
-        let mut text = format!("cluster = \"{}\"\ntransport = \"tcp\"\nround_timeout = \"{}ms\"\n", self.cluster(), timeout.as_millis());
+        let mut text = format!(
+            "cluster = \"{}\"\ntransport = \"tcp\"\nround_timeout = \"{}ms\"\n",
+            self.cluster(),
+            timeout.as_millis()
+        );
         text += "[parameters]\nfirst = \"p0\"\nshortcut = \"true\"\n";
         for (id, Member { peer, .. }) in self.list.iter().enumerate() {
             // Nothing goes wrong with a string.
@@ -148,7 +167,10 @@ mod tests {
         let three = two.with(Member { peer: address(3), door: address(13), life: 5 });
         assert_eq!((three.epoch, three.place(address(3))), (1, Some(2)));
         let others = three.without(address(1)).expect("it is there");
-        assert_eq!((others.epoch, others.place(address(3)), others.place(address(1))), (2, Some(1), None));
+        assert_eq!(
+            (others.epoch, others.place(address(3)), others.place(address(1))),
+            (2, Some(1), None)
+        );
         assert!(others.without(address(1)).is_err());
         let one = others.without(address(2)).expect("it is there");
         assert!(one.without(address(3)).is_err());

@@ -25,7 +25,8 @@ pub struct Metrics {
 }
 
 impl Metrics {
-    /// The metrics that every replica has. A [`Log`](crate::Log::metrics) adds those of its requests.
+    /// The metrics that every replica has. A [`Log`](crate::Log::metrics) adds those of its
+    /// requests.
     pub fn new(of: &Figures, health: &Health) -> Metrics {
         Metrics { samples: vec![], replicas: health.replicas.clone() }.with([
             ("slots_applied_total", of.applied, "Slots of the log that are applied."),
@@ -36,14 +37,33 @@ impl Metrics {
             ("connections", of.connections as u64, "Connections of clients and replicas."),
             ("commands_open", of.open, "Commands of this replica's clients that are in flight."),
             ("disk_full_total", of.full_disk, "How often the disk was full."),
-            ("ready", health.is_ready.into(), "1 if this replica has the state and reaches a majority that votes."),
-            ("verified_slot", health.verified.unwrap_or(0), "The last slot at which a majority had the state of this replica."),
-            ("replicas_differing", health.differing as u64, "Replicas whose state differed from this one's at the last comparison."),
+            (
+                "ready",
+                health.is_ready.into(),
+                "1 if this replica has the state and reaches a majority that votes.",
+            ),
+            (
+                "verified_slot",
+                health.verified.unwrap_or(0),
+                "The last slot at which a majority had the state of this replica.",
+            ),
+            (
+                "replicas_differing",
+                health.differing as u64,
+                "Replicas whose state differed from this one's at the last comparison.",
+            ),
         ])
     }
 
-    pub(crate) fn with(mut self, more: impl IntoIterator<Item = (&'static str, u64, &'static str)>) -> Metrics {
-        self.samples.extend(more.into_iter().map(|(name, value, help)| Sample { name, value, help }));
+    pub(crate) fn with(
+        mut self,
+        more: impl IntoIterator<Item = (&'static str, u64, &'static str)>,
+    ) -> Metrics {
+        self.samples.extend(more.into_iter().map(|(name, value, help)| Sample {
+            name,
+            value,
+            help,
+        }));
         self
     }
 
@@ -57,11 +77,21 @@ impl Metrics {
         self.samples.iter().find(|sample| sample.name == name).map(|sample| sample.value)
     }
 
-    /// Writes a gauge with a line for each replica. Names contain nothing that a label would have to escape.
-    fn by_replica(&self, f: &mut fmt::Formatter<'_>, name: &str, help: &str, value: fn(&Progress) -> Option<u64>) -> fmt::Result {
+    /// Writes a gauge with a line for each replica. Names contain nothing that a label would have
+    /// to escape.
+    fn by_replica(
+        &self,
+        f: &mut fmt::Formatter<'_>,
+        name: &str,
+        help: &str,
+        value: fn(&Progress) -> Option<u64>,
+    ) -> fmt::Result {
         writeln!(f, "# HELP heardof_{name} {help}\n# TYPE heardof_{name} gauge")?;
-        let mut known = self.replicas.iter().filter_map(|replica| Some((replica.name(), value(replica)?)));
-        known.try_for_each(|(replica, value)| writeln!(f, "heardof_{name}{{replica=\"{replica}\"}} {value}"))
+        let mut known =
+            self.replicas.iter().filter_map(|replica| Some((replica.name(), value(replica)?)));
+        known.try_for_each(|(replica, value)| {
+            writeln!(f, "heardof_{name}{{replica=\"{replica}\"}} {value}")
+        })
     }
 }
 
@@ -69,9 +99,20 @@ impl fmt::Display for Metrics {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for Sample { name, value, help } in &self.samples {
             let kind = if name.ends_with("_total") { "counter" } else { "gauge" };
-            writeln!(f, "# HELP heardof_{name} {help}\n# TYPE heardof_{name} {kind}\nheardof_{name} {value}")?;
+            writeln!(
+                f,
+                "# HELP heardof_{name} {help}\n# TYPE heardof_{name} {kind}\nheardof_{name} \
+                 {value}"
+            )?;
         }
-        self.by_replica(f, "replica_up", "1 if that replica answers.", |of| Some((of.role != Role::Silent).into()))?;
-        self.by_replica(f, "replica_slots_behind", "Slots by which that replica lags the furthest.", |of| of.behind)
+        self.by_replica(f, "replica_up", "1 if that replica answers.", |of| {
+            Some((of.role != Role::Silent).into())
+        })?;
+        self.by_replica(
+            f,
+            "replica_slots_behind",
+            "Slots by which that replica lags the furthest.",
+            |of| of.behind,
+        )
     }
 }

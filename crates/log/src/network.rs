@@ -1,6 +1,8 @@
-//! The connections at the client address of a replica: those of clients, and those with other replicas.
+//! The connections at the client address of a replica: those of clients, and those with other
+//! replicas.
 //!
-//! [`Clients`] implements this with sockets, and documents the methods. The simulation has its own implementation.
+//! [`Clients`] implements this with sockets, and documents the methods. The simulation has its own
+//! implementation.
 
 use heardof_core::Pid;
 use heardof_net::{Address, ClientId, Clients, Endpoint, NetError, Waker};

@@ -1,6 +1,8 @@
-//! What an operator asks of a running replica, through its [handle](crate::Log) or through [`Admin`](crate::admin::Admin).
+//! What an operator asks of a running replica, through its [handle](crate::Log) or through
+//! [`Admin`](crate::admin::Admin).
 //!
-//! Over a connection, a request and its answers are questions about the members. Earlier releases answer them with the members.
+//! Over a connection, a request and its answers are questions about the members. Earlier releases
+//! answer them with the members.
 //!
 //! ```text
 //!   operation:snapshot ──► wait, wait .. ──► done SLOT  or  failed CAUSE DETAIL
@@ -34,8 +36,12 @@ pub enum OperationError {
     /// The leader refuses to change the members, for this reason.
     #[error("the members cannot be changed: {0}")]
     Refused(String),
-    /// The log has made no progress for the operation. A removal or a transfer may still take effect.
-    #[error("the operation did not complete within {CHANGE_TIMEOUT:?}; is a majority of the replicas up?")]
+    /// The log has made no progress for the operation. A removal or a transfer may still take
+    /// effect.
+    #[error(
+        "the operation did not complete within {CHANGE_TIMEOUT:?}; is a majority of the replicas \
+         up?"
+    )]
     TimedOut,
     /// A snapshot needs a data directory.
     #[error("this replica has no data directory for a snapshot")]
@@ -69,7 +75,8 @@ pub enum OperationError {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Action {
     ListMembers,
-    /// `was_member`: this operation has seen the replica among the members, so its absence means success.
+    /// `was_member`: this operation has seen the replica among the members, so its absence means
+    /// success.
     Remove {
         name: String,
         was_member: bool,
@@ -106,9 +113,14 @@ impl Action {
     }
 
     pub(crate) fn parse(request: &str) -> Option<Action> {
-        let transfer = request.strip_prefix(PREFIX)?.strip_prefix("transfer:").map(|name| Action::Transfer(name.into()));
+        let transfer = request
+            .strip_prefix(PREFIX)?
+            .strip_prefix("transfer:")
+            .map(|name| Action::Transfer(name.into()));
         let others = [Action::Snapshot, Action::StreamBackup, Action::ReloadCertificates];
-        transfer.or_else(|| others.into_iter().find(|action| action.request().as_deref() == Some(request)))
+        transfer.or_else(|| {
+            others.into_iter().find(|action| action.request().as_deref() == Some(request))
+        })
     }
 }
 
@@ -146,7 +158,8 @@ pub(crate) fn parse_answer(text: &str) -> Answer {
     }
 }
 
-/// An operation of a handle, with the channel for its answer. Dropping it tells the caller that the replica has stopped.
+/// An operation of a handle, with the channel for its answer. Dropping it tells the caller that the
+/// replica has stopped.
 pub(crate) type Order = (Action, oneshot::Sender<Answer>);
 
 /// What the handles of one replica share with its servers, through all epochs.

@@ -12,7 +12,8 @@
 //!   time NANOSECONDS                                when the question was sent; the answer repeats it
 //! ```
 //!
-//! A later version may add lines, and words at the end of any line but the credentials: a reader ignores them.
+//! A later version may add lines, and words at the end of any line but the credentials: a reader
+//! ignores them.
 
 use crate::Location;
 use crate::cluster::{ClusterId, Credentials, Founders, PROTOCOL};
@@ -43,7 +44,8 @@ pub enum Role {
 }
 
 impl Role {
-    const ALL: [Role; 6] = [Role::Leader, Role::Follower, Role::Starting, Role::Learner, Role::Earlier, Role::Silent];
+    const ALL: [Role; 6] =
+        [Role::Leader, Role::Follower, Role::Starting, Role::Learner, Role::Earlier, Role::Silent];
 
     /// The name of the role.
     pub fn name(self) -> &'static str {
@@ -67,7 +69,8 @@ pub struct Progress {
     pub location: Option<Location>,
     /// Its role.
     pub role: Role,
-    /// How many slots the furthest replica has applied and it has not; `None`: it has never reported.
+    /// How many slots the furthest replica has applied and it has not; `None`: it has never
+    /// reported.
     pub behind: Option<u64>,
 }
 
@@ -94,7 +97,8 @@ pub struct Health {
     pub verified: Option<u64>,
     /// How many replicas had another state than this one when they last compared.
     pub differing: usize,
-    /// The identity of the cluster. `None` until all members run a release that knows identities, and for a moment at the first start.
+    /// The identity of the cluster. `None` until all members run a release that knows identities,
+    /// and for a moment at the first start.
     pub cluster: Option<ClusterId>,
 }
 
@@ -116,9 +120,14 @@ pub(crate) struct Callee {
 }
 
 impl Callee {
-    /// In the first epoch each replica has the members from its own configuration, so only their places can be compared.
+    /// In the first epoch each replica has the members from its own configuration, so only their
+    /// places can be compared.
     pub(crate) fn is(&self, other: &Callee) -> bool {
-        if (self.epoch, other.epoch) == (0, 0) { self.process == other.process } else { self.identity == other.identity }
+        if (self.epoch, other.epoch) == (0, 0) {
+            self.process == other.process
+        } else {
+            self.identity == other.identity
+        }
     }
 }
 
@@ -156,25 +165,46 @@ impl Heartbeat {
         for line in text.strip_prefix(MARK)?.lines().skip(1) {
             match line.split(' ').collect::<Vec<_>>()[..] {
                 ["from", identity, applied, version, ..] => {
-                    beat.from =
-                        Some(Sender { identity: identity.parse().ok()?, applied: applied.parse().ok()?, version: version.parse().ok()? });
+                    beat.from = Some(Sender {
+                        identity: identity.parse().ok()?,
+                        applied: applied.parse().ok()?,
+                        version: version.parse().ok()?,
+                    });
                 }
                 ["to", epoch, process, identity, ..] => {
-                    beat.to = Some(Callee { epoch: epoch.parse().ok()?, process: process.parse().ok()?, identity: identity.parse().ok()? });
+                    beat.to = Some(Callee {
+                        epoch: epoch.parse().ok()?,
+                        process: process.parse().ok()?,
+                        identity: identity.parse().ok()?,
+                    });
                 }
-                ["replica", identity, role, behind, ref location @ ..] => beat.replicas.push(Progress {
-                    identity: identity.parse().ok()?,
-                    location: location.first_chunk().and_then(|[peers, clients]| Location::parse(peers, clients).ok()),
-                    role: Role::ALL.into_iter().find(|known| known.name() == role).unwrap_or(Role::Starting),
-                    behind: behind.parse().ok(),
-                }),
-                ["digest", slot, digest, ..] => beat.digests.push((slot.parse().ok()?, digest.parse().ok()?)),
+                ["replica", identity, role, behind, ref location @ ..] => {
+                    beat.replicas.push(Progress {
+                        identity: identity.parse().ok()?,
+                        location: location
+                            .first_chunk()
+                            .and_then(|[peers, clients]| Location::parse(peers, clients).ok()),
+                        role: Role::ALL
+                            .into_iter()
+                            .find(|known| known.name() == role)
+                            .unwrap_or(Role::Starting),
+                        behind: behind.parse().ok(),
+                    })
+                }
+                ["digest", slot, digest, ..] => {
+                    beat.digests.push((slot.parse().ok()?, digest.parse().ok()?))
+                }
                 ["protocol", _, number, members, ..] => {
-                    beat.epoch = Some(Epoch { number: number.parse().ok()?, members: members.parse().ok()? })
+                    beat.epoch =
+                        Some(Epoch { number: number.parse().ok()?, members: members.parse().ok()? })
                 }
                 ["cluster", ..] => beat.credentials = Credentials::Chartered(line.parse().ok()?),
-                ["founders", ref founders @ ..] => beat.credentials = Credentials::Founded(Founders::parse(founders)?),
-                ["history", slot, hash, ..] => beat.histories.push((slot.parse().ok()?, hash.parse().ok()?)),
+                ["founders", ref founders @ ..] => {
+                    beat.credentials = Credentials::Founded(Founders::parse(founders)?)
+                }
+                ["history", slot, hash, ..] => {
+                    beat.histories.push((slot.parse().ok()?, hash.parse().ok()?))
+                }
                 ["time", time, ..] => beat.time = Some(time.parse().ok()?),
                 _ => {}
             }
@@ -192,15 +222,26 @@ impl Heartbeat {
 impl fmt::Display for Heartbeat {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{MARK}1")?;
-        self.from.iter().try_for_each(|from| writeln!(f, "from {} {} {}", from.identity, from.applied, from.version))?;
-        self.to.iter().try_for_each(|to| writeln!(f, "to {} {} {}", to.epoch, to.process, to.identity))?;
+        self.from.iter().try_for_each(|from| {
+            writeln!(f, "from {} {} {}", from.identity, from.applied, from.version)
+        })?;
+        self.to
+            .iter()
+            .try_for_each(|to| writeln!(f, "to {} {} {}", to.epoch, to.process, to.identity))?;
         for Progress { identity, location, role, behind } in &self.replicas {
-            write!(f, "replica {identity} {} {}", role.name(), behind.map_or("-".into(), |behind| behind.to_string()))?;
+            write!(
+                f,
+                "replica {identity} {} {}",
+                role.name(),
+                behind.map_or("-".into(), |behind| behind.to_string())
+            )?;
             location.iter().try_for_each(|location| write!(f, " {location}"))?;
             writeln!(f)?;
         }
         self.digests.iter().try_for_each(|(slot, digest)| writeln!(f, "digest {slot} {digest}"))?;
-        self.epoch.iter().try_for_each(|epoch| writeln!(f, "protocol {PROTOCOL} {} {}", epoch.number, epoch.members))?;
+        self.epoch.iter().try_for_each(|epoch| {
+            writeln!(f, "protocol {PROTOCOL} {} {}", epoch.number, epoch.members)
+        })?;
         match &self.credentials {
             Credentials::EarlierRelease => {}
             Credentials::Founded(founders) => writeln!(f, "founders{founders}")?,
@@ -217,8 +258,8 @@ mod tests {
 
     #[test]
     fn a_heartbeat_of_a_later_version_is_understood() {
-        let text = "heartbeat 1\nfrom 127.0.0.1:1 7 2\nto 3 1 127.0.0.1:2\nreplica 127.0.0.1:1 leader 0 127.0.0.1:1=db:1 db:2\n\
-                    replica 127.0.0.1:2 silent -\ndigest 5 99\n";
+        let text = "heartbeat 1\nfrom 127.0.0.1:1 7 2\nto 3 1 127.0.0.1:2\nreplica 127.0.0.1:1 \
+                    leader 0 127.0.0.1:1=db:1 db:2\nreplica 127.0.0.1:2 silent -\ndigest 5 99\n";
         let later = text.replace("heartbeat 1", "heartbeat 2\nzone west").replace('\n', " more\n");
         for read in [text, &later] {
             assert_eq!(Heartbeat::parse(read).map(|beat| beat.to_string()).as_deref(), Some(text));

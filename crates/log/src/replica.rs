@@ -1,12 +1,14 @@
-//! One replica of the log, without I/O: in which slots it votes, what it proposes, what it has applied.
+//! One replica of the log, without I/O: in which slots it votes, what it proposes, what it has
+//! applied.
 //!
 //! ```text
 //!   slots   0 ··· applied │ ················ window ················ │ not to be joined yet
 //!           └ in the log ─┘ └ instances of SlotVoting, many at once ─┘
 //! ```
 //!
-//! The leader of a slot, a parameter of its instance, is decided by the slots that are a [`WINDOW`] before it. A replica that has not applied those must
-//! not join: it would not know the leader. That is the invariant of the log; what a slot decides is safe by the proof of SlotVoting.
+//! The leader of a slot, a parameter of its instance, is decided by the slots that are a [`WINDOW`]
+//! before it. A replica that has not applied those must not join: it would not know the leader.
+//! That is the invariant of the log; what a slot decides is safe by the proof of SlotVoting.
 //!
 //! # Where to look
 //!
@@ -18,8 +20,9 @@
 //!                 └──────── sent again until it is applied: retry ◄───────────────────────┘
 //! ```
 //!
-//! The session of a client numbers its commands, and each replica executes only the next one. So a command is executed once, even if it is sent twice. The
-//! replica that has the client answers from its own state: no answer has to find its way back.
+//! The session of a client numbers its commands, and each replica executes only the next one. So a
+//! command is executed once, even if it is sent twice. The replica that has the client answers from
+//! its own state: no answer has to find its way back.
 //!
 //! | module | what it owns |
 //! |---|---|
@@ -145,7 +148,8 @@ struct Executed {
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// The replica at process `me` of `n`. No two replicas, and no two runs of one, have the same `incarnation`.
+    /// The replica at process `me` of `n`. No two replicas, and no two runs of one, have the same
+    /// `incarnation`.
     pub fn new(me: Pid, n: usize, incarnation: u64, machine: S) -> Replica<S> {
         Replica {
             me,
@@ -181,19 +185,25 @@ impl<S: StateMachine> Replica<S> {
         self.incarnation
     }
 
-    /// Whether it remembers all its votes and knows the leader. A new replica must first learn the slot at which its epoch begins.
+    /// Whether it remembers all its votes and knows the leader. A new replica must first learn the
+    /// slot at which its epoch begins.
     #[inline]
     pub fn is_member(&self) -> bool {
         self.may_vote_in(self.applied)
     }
 
-    /// Whether it is a running member that knows its epoch, and no earlier incarnation has voted in this slot without a record.
+    /// Whether it is a running member that knows its epoch, and no earlier incarnation has voted in
+    /// this slot without a record.
     #[inline]
     fn may_vote_in(&self, slot: u64) -> bool {
-        self.recovery.participation.includes(slot) && self.knows_epoch() && !self.is_learner() && !self.has_failed()
+        self.recovery.participation.includes(slot)
+            && self.knows_epoch()
+            && !self.is_learner()
+            && !self.has_failed()
     }
 
-    /// Whether it follows the log without a vote. Its process id is the one after those of the members.
+    /// Whether it follows the log without a vote. Its process id is the one after those of the
+    /// members.
     #[inline]
     pub(crate) fn is_learner(&self) -> bool {
         self.me.index() == self.membership.n
@@ -217,7 +227,8 @@ impl<S: StateMachine> Replica<S> {
     pub fn applied(&self) -> u64 {
         self.applied
     }
-    /// How many commands of this replica's clients are not applied yet, plus one if reads are waiting.
+    /// How many commands of this replica's clients are not applied yet, plus one if reads are
+    /// waiting.
     pub fn open(&self) -> u64 {
         self.commands.open + u64::from(self.reads.wait())
     }
@@ -233,7 +244,11 @@ impl<S: StateMachine> Replica<S> {
     /// If it is longer than [`MAX_COMMAND`].
     #[inline]
     pub fn submit(&mut self, session: u32, command: &[u8]) {
-        assert!(command.len() <= MAX_COMMAND, "expected a command of at most {MAX_COMMAND} bytes, found {}", command.len());
+        assert!(
+            command.len() <= MAX_COMMAND,
+            "expected a command of at most {MAX_COMMAND} bytes, found {}",
+            command.len()
+        );
         if !self.takes_read(session, command) {
             self.commands.push(session, command);
         }
@@ -244,7 +259,8 @@ impl<S: StateMachine> Replica<S> {
         self.commands.next_number(session)
     }
 
-    /// Proposes waiting commands, and handles slots that have made no progress for `patience` nanoseconds, the time-out.
+    /// Proposes waiting commands, and handles slots that have made no progress for `patience`
+    /// nanoseconds, the time-out.
     pub fn turn(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64, patience: u64) {
         if self.has_left_epoch() || self.has_failed() {
             return;
@@ -292,7 +308,8 @@ impl<S: StateMachine> Replica<S> {
         self.advance();
     }
 
-    /// Applies what is next, at once: the message that comes after a decision may be of a slot that this makes room for.
+    /// Applies what is next, at once: the message that comes after a decision may be of a slot that
+    /// this makes room for.
     fn advance(&mut self) {
         while !self.has_left_epoch()
             && !self.has_failed()
@@ -309,7 +326,9 @@ impl<S: StateMachine> Replica<S> {
         self.integrity.extend(batch);
         if !batch.has_commands() {
             match (batch.changes(), batch.charter()) {
-                (Some(members), _) if members.epoch == self.membership.members.epoch + 1 => return self.apply_change(members),
+                (Some(members), _) if members.epoch == self.membership.members.epoch + 1 => {
+                    return self.apply_change(members);
+                }
                 // The leader has proposed it more than once.
                 (Some(_), _) => {}
                 (None, Some(charter)) => self.apply_charter(charter),
@@ -324,7 +343,10 @@ impl<S: StateMachine> Replica<S> {
                 self.clock.is_in_log();
             }
         }
-        let is_replaced = self.proposals.close(slot).is_some_and(|number| (batch.origin(), batch.number()) != (self.incarnation, number));
+        let is_replaced = self
+            .proposals
+            .close(slot)
+            .is_some_and(|number| (batch.origin(), batch.number()) != (self.incarnation, number));
         self.machine.enter_slot(slot);
         let Executed { own, foreign, has_gap } = self.execute(batch);
         if own || foreign {
@@ -370,10 +392,12 @@ impl<S: StateMachine> Replica<S> {
                 }
             };
             let last = self.sessions.last_mut(sessions, session);
-            // Not the next one: it was executed before, or comes again after the one that is missing.
+            // Not the next one: it was executed before, or comes again after the one that is
+            // missing.
             let again = injected(Bug::Twice) && number == *last;
             if number != last.wrapping_add(1) && !again {
-                executed.has_gap |= incarnation == self.incarnation && number.wrapping_sub(*last) < 1 << 31;
+                executed.has_gap |=
+                    incarnation == self.incarnation && number.wrapping_sub(*last) < 1 << 31;
                 continue;
             }
             *last = number;
@@ -404,7 +428,11 @@ impl<S: StateMachine> Replica<S> {
 impl<S> fmt::Debug for Replica<S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (known, terms) = (self.decisions.count(), self.leadership.terms());
-        write!(f, "{}: {} slots applied, {known} more decided, {terms:?}, ", self.me, self.applied)?;
+        write!(
+            f,
+            "{}: {} slots applied, {known} more decided, {terms:?}, ",
+            self.me, self.applied
+        )?;
         write!(f, "{:?}, {} parts of others, ", self.commands, self.forwarded.to_propose.len())?;
         write!(
             f,

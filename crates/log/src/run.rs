@@ -14,7 +14,9 @@ use crate::error::ReplicaError;
 use crate::operation::CloseOnDrop;
 use crate::server::{Ending, Parts};
 use crate::settings::Settings;
-use crate::{Config, Disk, Event, Location, Members, Protocol, Server, Setup, StateMachine, directory};
+use crate::{
+    Config, Disk, Event, Location, Members, Protocol, Server, Setup, StateMachine, directory,
+};
 use heardof_core::Pid;
 use heardof_net::{Address, Cluster, NetError, Scheduler, Served, TransportKind, serve_on};
 use std::net::SocketAddr;
@@ -24,13 +26,15 @@ use std::net::SocketAddr;
 pub enum Start {
     /// It is one of the configured replicas, or of those that its folder knows.
     Member,
-    /// It follows running replicas, one of which has this client address, and is added to them when it has caught up. It needs a folder.
+    /// It follows running replicas, one of which has this client address, and is added to them when
+    /// it has caught up. It needs a folder.
     Join(Address),
     /// It follows those replicas without a vote, and has no folder.
     Learner(Address),
 }
 
-/// Replicates `machine` for clients that speak `protocol`, until this replica is removed from the others, or [asked to end](Setup::ends).
+/// Replicates `machine` for clients that speak `protocol`, until this replica is removed from the
+/// others, or [asked to end](Setup::ends).
 ///
 /// A sum that any number of clients add to, a number a line:
 ///
@@ -77,16 +81,25 @@ pub enum Start {
 ///
 /// # Errors
 /// Those of the environment, such as a port in use, and of a set-up that makes no sense.
-pub fn run<S: StateMachine, F: Protocol>(setup: &Setup, machine: S, protocol: F) -> Result<Served, NetError> {
+pub fn run<S: StateMachine, F: Protocol>(
+    setup: &Setup,
+    machine: S,
+    protocol: F,
+) -> Result<Served, NetError> {
     run_as(&setup.into(), &Start::Member, machine, protocol)
 }
 
-/// Joins the cluster of the replica at `client_address`, then continues as [`run`]. `setup` must list only this replica, and have a storage
-/// folder.
+/// Joins the cluster of the replica at `client_address`, then continues as [`run`]. `setup` must
+/// list only this replica, and have a storage folder.
 ///
 /// # Errors
 /// As for [`run`]; also if no replica answers there, or the request is refused.
-pub fn join<S: StateMachine, F: Protocol>(setup: &Setup, client_address: SocketAddr, machine: S, protocol: F) -> Result<Served, NetError> {
+pub fn join<S: StateMachine, F: Protocol>(
+    setup: &Setup,
+    client_address: SocketAddr,
+    machine: S,
+    protocol: F,
+) -> Result<Served, NetError> {
     run_as(&setup.into(), &Start::Join(client_address.into()), machine, protocol)
 }
 
@@ -94,7 +107,12 @@ pub fn join<S: StateMachine, F: Protocol>(setup: &Setup, client_address: SocketA
 ///
 /// # Errors
 /// As for those; also if the state of this replica differs from that of a majority.
-pub fn run_as<S: StateMachine, F: Protocol>(config: &Config, start: &Start, machine: S, protocol: F) -> Result<Served, NetError> {
+pub fn run_as<S: StateMachine, F: Protocol>(
+    config: &Config,
+    start: &Start,
+    machine: S,
+    protocol: F,
+) -> Result<Served, NetError> {
     run_with(&config.clone().into(), start, machine, protocol)
 }
 
@@ -104,24 +122,36 @@ pub(crate) fn run_with<S: StateMachine, F: Protocol>(
     machine: S,
     protocol: F,
 ) -> Result<Served, NetError> {
-    let admission = Admission::ask(&Environment::os(), config, start).map_err(|error| error.into_public("configuration"))?;
-    let served = Scheduler::block_on(async |scheduler| replicate(&scheduler, &admission, config, machine, protocol).await);
+    let admission = Admission::ask(&Environment::os(), config, start)
+        .map_err(|error| error.into_public("configuration"))?;
+    let served = Scheduler::block_on(async |scheduler| {
+        replicate(&scheduler, &admission, config, machine, protocol).await
+    });
     served.map_err(|error| error.into_public(admission.own.name()))
 }
 
-/// Makes the replica in a folder the only member, after most others are lost for good. Commands that only those had stored are lost with
-/// them. No replica may run meanwhile. Returns how many slots the folder had.
+/// Makes the replica in a folder the only member, after most others are lost for good. Commands
+/// that only those had stored are lost with them. No replica may run meanwhile. Returns how many
+/// slots the folder had.
 ///
 /// # Errors
 /// If the folder has no log of this replica, is in use, or cannot be written.
 pub fn recover<S: StateMachine>(config: &Config, machine: S) -> Result<u64, NetError> {
-    let admission = Admission::ask(&Environment::os(), config, &Start::Member).map_err(|error| error.into_public("configuration"))?;
-    recover_directory(&admission, config, machine).map_err(|error| error.into_public(admission.own.name()))
+    let admission = Admission::ask(&Environment::os(), config, &Start::Member)
+        .map_err(|error| error.into_public("configuration"))?;
+    recover_directory(&admission, config, machine)
+        .map_err(|error| error.into_public(admission.own.name()))
 }
 
-pub(crate) fn recover_directory<S: StateMachine>(admission: &Admission, config: &Config, machine: S) -> Result<u64, ReplicaError> {
-    let directory = config.storage.as_deref().filter(|directory| Disk::exists(&admission.env, directory));
-    let (mut disk, mut replica) = admission.restore(directory.ok_or(ReplicaError::NothingToRecover)?, machine)?;
+pub(crate) fn recover_directory<S: StateMachine>(
+    admission: &Admission,
+    config: &Config,
+    machine: S,
+) -> Result<u64, ReplicaError> {
+    let directory =
+        config.storage.as_deref().filter(|directory| Disk::exists(&admission.env, directory));
+    let (mut disk, mut replica) =
+        admission.restore(directory.ok_or(ReplicaError::NothingToRecover)?, machine)?;
     let kept = replica.go_on_alone(admission.own.member(0));
     match replica.take_failure() {
         Some(failure) => Err(failure),
@@ -130,13 +160,22 @@ pub(crate) fn recover_directory<S: StateMachine>(admission: &Admission, config: 
     }
 }
 
-/// Connects a server to the network and the clock for one epoch: [`serve_on`] with sockets, or the simulation.
+/// Connects a server to the network and the clock for one epoch: [`serve_on`] with sockets, or the
+/// simulation.
 pub(crate) trait Driver {
-    async fn serve<S: StateMachine, F: Protocol>(&self, server: &mut Server<S, F>, cluster: &Cluster) -> Result<Served, NetError>;
+    async fn serve<S: StateMachine, F: Protocol>(
+        &self,
+        server: &mut Server<S, F>,
+        cluster: &Cluster,
+    ) -> Result<Served, NetError>;
 }
 
 impl Driver for Scheduler {
-    async fn serve<S: StateMachine, F: Protocol>(&self, server: &mut Server<S, F>, cluster: &Cluster) -> Result<Served, NetError> {
+    async fn serve<S: StateMachine, F: Protocol>(
+        &self,
+        server: &mut Server<S, F>,
+        cluster: &Cluster,
+    ) -> Result<Served, NetError> {
         let (me, options, clients) = (server.me(), server.options(), server.client_address());
         serve_on(self, cluster, me, (&options, clients.as_ref()), server).await
     }
@@ -157,7 +196,9 @@ pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
     let mut me = replica.place().0;
     let mut parts: Parts<S, F> = (replica, disk, protocol);
     let mut directory = admission.directory(config)?;
-    config.access_warning(config.listen.clients.as_ref().unwrap_or(&own.clients)).inspect(|warning| config.events.emit(warning));
+    config
+        .access_warning(config.listen.clients.as_ref().unwrap_or(&own.clients))
+        .inspect(|warning| config.events.emit(warning));
     loop {
         let mut cluster = cluster(config, &mut members, me, own)?;
         let mut server = Server::new(env, me, members, config, directory, parts);
@@ -170,10 +211,13 @@ pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
             Ending::Redirected(later) => later.clone(),
         };
         let event = Event::info("members").with("slot", replica.applied());
-        config.events.emit(&event.with("epoch", members.epoch).with("replicas", members.list.len()));
+        config
+            .events
+            .emit(&event.with("epoch", members.epoch).with("replicas", members.list.len()));
         let Some(next) = admission.place(&replica, &members) else {
             if !replica.knows_place() {
-                let why = "the cluster does not list this replica; to add it, join with an empty data directory";
+                let why = "the cluster does not list this replica; to add it, join with an empty \
+                           data directory";
                 config.events.emit(&Event::warn("not_a_member").with("why", why));
             }
             return Ok(served);
@@ -186,15 +230,22 @@ pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
     }
 }
 
-/// The cluster of an epoch. A learner adds itself to the members, for it listens at its addresses, too.
-fn cluster(config: &Config, members: &mut Members, me: Pid, own: &Location) -> Result<Cluster, NetError> {
+/// The cluster of an epoch. A learner adds itself to the members, for it listens at its addresses,
+/// too.
+fn cluster(
+    config: &Config,
+    members: &mut Members,
+    me: Pid,
+    own: &Location,
+) -> Result<Cluster, NetError> {
     if me.index() == members.list.len() {
         members.list.push(own.member(0));
     }
     let mut cluster = Cluster::parse("set-up", &members.cluster_file(config.timeout))?;
     if let Some(folder) = &config.certificates {
         (cluster.transport, cluster.certificates) = (TransportKind::Tls, folder.clone());
-        cluster.holders = members.list.iter().map(|member| directory::holder(member.peer)).collect();
+        cluster.holders =
+            members.list.iter().map(|member| directory::holder(member.peer)).collect();
     }
     Ok(cluster)
 }

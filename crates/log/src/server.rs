@@ -5,7 +5,8 @@
 //!   client ◄── [`Protocol`] ◄── answer ◄── state      └──► the leader's port, if not; the answer comes from the own state all the same
 //! ```
 //!
-//! Replicas are each other's clients: a connection whose first byte is 0 carries commands for the leader, and the log for a replica that is behind.
+//! Replicas are each other's clients: a connection whose first byte is 0 carries commands for the
+//! leader, and the log for a replica that is behind.
 //!
 //! Each part of a [`Server`] is a type in a module of its own:
 //!
@@ -84,8 +85,8 @@ use heardof_algorithms::SlotVoting;
 use heardof_core::Pid;
 use heardof_net::clients::{MOST_UNUSED, TOO_MUCH_TO_READ};
 use heardof_net::{
-    Address, ClientId, Clients, Cluster, Extensions, FromClient, NetError, Refused, SHORTEST_SLEEP, Scheduler, ServeOptions, Served,
-    Service, serve_on,
+    Address, ClientId, Clients, Cluster, Extensions, FromClient, NetError, Refused, SHORTEST_SLEEP,
+    Scheduler, ServeOptions, Served, Service, serve_on,
 };
 use heardof_node::{Alarm, App, InstanceId, Join, Node};
 use std::time::Duration;
@@ -130,8 +131,9 @@ pub struct Server<S, F: Protocol> {
 }
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
-    /// Runs process `me` of the cluster until [`Setup::ends`] returns true, or the replicas change. Clients connect at the addresses in `members`. The replica, its disk
-    /// and the protocol are returned as they are then.
+    /// Runs process `me` of the cluster until [`Setup::ends`] returns true, or the replicas change.
+    /// Clients connect at the addresses in `members`. The replica, its disk and the protocol are
+    /// returned as they are then.
     ///
     /// # Errors
     /// Those of [`heardof_net::serve`].
@@ -141,13 +143,27 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         (members, setup): (&Members, &Setup),
         parts: Parts<S, F>,
     ) -> Result<(Served, Parts<S, F>), NetError> {
-        let config = Settings::from(Config { timeout: cluster.round_timeout, ..Config::from(setup) });
-        let mut server = Server::new(&Environment::os(), me, members.clone(), &config, Directory::default(), parts);
+        let config =
+            Settings::from(Config { timeout: cluster.round_timeout, ..Config::from(setup) });
+        let mut server = Server::new(
+            &Environment::os(),
+            me,
+            members.clone(),
+            &config,
+            Directory::default(),
+            parts,
+        );
         // Its caller goes on with the members of the log, so it cannot be redirected.
         server.peers.changes.may_redirect = false;
-        let (options, clients, name) = (server.options(), server.client_address(), server.name(me.index()));
-        let served = Scheduler::block_on(async |on| serve_on(&on, cluster, me, (&options, clients.as_ref()), &mut server).await)?;
-        server.finish().map(|(_, parts, _)| (served, parts)).map_err(|error| error.into_public(name))
+        let (options, clients, name) =
+            (server.options(), server.client_address(), server.name(me.index()));
+        let served = Scheduler::block_on(async |on| {
+            serve_on(&on, cluster, me, (&options, clients.as_ref()), &mut server).await
+        })?;
+        server
+            .finish()
+            .map(|(_, parts, _)| (served, parts))
+            .map_err(|error| error.into_public(name))
     }
 
     pub(crate) fn new(
@@ -204,22 +220,32 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         ServeOptions {
             linger: SHORTEST_SLEEP,
             votes: if self.disk.is_some() { VOTES } else { 0 },
-            // Replicas that come from the last epoch are connected soon; one that has joined may take longer.
-            gather: if self.members.epoch == 0 { Duration::from_secs(1) } else { Duration::from_nanos(self.timing.timeout()) },
+            // Replicas that come from the last epoch are connected soon; one that has joined may
+            // take longer.
+            gather: if self.members.epoch == 0 {
+                Duration::from_secs(1)
+            } else {
+                Duration::from_nanos(self.timing.timeout())
+            },
             max_instances: 4 * WINDOW as usize,
             max_finished: 4 * WINDOW as usize,
             ..ServeOptions::new(crate::fingerprint())
         }
     }
 
-    /// Takes a server apart that has ended. A data directory with a history of its own is marked, so that a restart does not serve it.
+    /// Takes a server apart that has ended. A data directory with a history of its own is marked,
+    /// so that a restart does not serve it.
     pub(crate) fn finish(mut self) -> Result<(Ending, Parts<S, F>, Directory), ReplicaError> {
         self.operations.pass_on();
         if let Some(failure) = self.replica.take_failure() {
             if failure.condemns_directory()
-                && let Some(Err(error)) = self.disk.as_ref().map(|disk| disk.condemn(&failure.to_string()))
+                && let Some(Err(error)) =
+                    self.disk.as_ref().map(|disk| disk.condemn(&failure.to_string()))
             {
-                self.events.emit(&Event::warn("diverged").with("why", format_args!("the data directory cannot be marked: {error}")));
+                self.events.emit(
+                    &Event::warn("diverged")
+                        .with("why", format_args!("the data directory cannot be marked: {error}")),
+                );
             }
             return Err(failure);
         }
@@ -252,7 +278,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.operate(clients);
         self.forward(clients);
         self.ask_for_reads(clients);
-        if self.now >= self.peers.ask_at && (self.replica.has_left_epoch() || !self.replica.is_member()) {
+        if self.now >= self.peers.ask_at
+            && (self.replica.has_left_epoch() || !self.replica.is_member())
+        {
             self.peers.ask_at = self.now + ASK_PEERS_AGAIN;
             match (self.replica.is_learner(), self.replica.has_left_epoch()) {
                 _ if self.peers.changes.is_retired => self.ask_who_has_moved(clients),
@@ -269,7 +297,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     fn answer_clients(&mut self, clients: &mut impl Network) {
         let Server { replica, protocol, connections, waiting, embedded, .. } = self;
-        for client in replica.overflowed_sessions().map(|session| connections.by_session.get(session)) {
+        for client in
+            replica.overflowed_sessions().map(|session| connections.by_session.get(session))
+        {
             if !embedded.as_mut().is_some_and(|embedded| embedded.forget(client)) {
                 clients.cut(client);
             }
@@ -279,11 +309,16 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             if embedded.as_mut().is_some_and(|embedded| embedded.answered(client, answered)) {
                 return;
             }
-            let Some(Connection::Client(connection, flow)) = connections.all.get_mut(&client) else { return };
+            let Some(Connection::Client(connection, flow)) = connections.all.get_mut(&client)
+            else {
+                return;
+            };
             let first = flow.first;
             clients.write(client, |out| {
                 // The next client in the same place does not get them.
-                for answered in answered.iter().filter(|answered| answered.number.wrapping_sub(first) < 1 << 31) {
+                for answered in
+                    answered.iter().filter(|answered| answered.number.wrapping_sub(first) < 1 << 31)
+                {
                     flow.answer(answered.to - answered.from);
                     protocol.answer(connection, &bytes[answered.from..answered.to], out);
                 }
@@ -294,10 +329,25 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         });
     }
 
-    /// Takes what a connection has sent. Returns how many bytes are used; `None`: the connection is to be closed.
+    /// Takes what a connection has sent. Returns how many bytes are used; `None`: the connection is
+    /// to be closed.
     fn client_says(&mut self, client: ClientId, bytes: &[u8]) -> Option<usize> {
-        let Server { replica, protocol, connections, peers, me, disk, shutdown, now, waiting, versions, heartbeats, .. } = self;
-        let state = ServerState::of(replica, versions, disk.as_ref(), connections, &heartbeats.health);
+        let Server {
+            replica,
+            protocol,
+            connections,
+            peers,
+            me,
+            disk,
+            shutdown,
+            now,
+            waiting,
+            versions,
+            heartbeats,
+            ..
+        } = self;
+        let state =
+            ServerState::of(replica, versions, disk.as_ref(), connections, &heartbeats.health);
         let Connections { all, by_session, held, is_full, out, overflow, .. } = connections;
         let connection = all.entry(client).or_insert(Connection::New);
         if let Connection::New | Connection::Certified = connection {
@@ -310,14 +360,19 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let (connection, flow) = match connection {
             Connection::Client(connection, flow) => (connection, flow),
             Connection::Called => return self.replica_says(client, true, bytes),
-            Connection::New | Connection::Certified | Connection::Caller { .. } => return self.replica_says(client, false, bytes),
+            Connection::New | Connection::Certified | Connection::Caller { .. } => {
+                return self.replica_says(client, false, bytes);
+            }
         };
-        if shutdown.is_draining() || overflow.contains(&client) && !protocol.is_health_check(bytes) {
+        if shutdown.is_draining() || overflow.contains(&client) && !protocol.is_health_check(bytes)
+        {
             return Some(0);
         }
-        let mut handle = Handle { replica, me: *me, client, flow, waiting, state, calls: Calls::default() };
+        let mut handle =
+            Handle { replica, me: *me, client, flow, waiting, state, calls: Calls::default() };
         let used = protocol.hear(connection, bytes, &mut handle);
-        let (open, room, is_busy) = (handle.flow.open, handle.room(), handle.replica.waiting() > WAITING);
+        let (open, room, is_busy) =
+            (handle.flow.open, handle.room(), handle.replica.waiting() > WAITING);
         let Calls { said, refused, woken } = handle.calls;
         let waits = protocol.waits(connection).is_some();
         if used.is_some_and(|used| used > 0) {
@@ -449,12 +504,17 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         if let Some(patience) = self.operations.patience() {
             return patience;
         }
-        // A new cluster takes several turns to begin, which no message triggers if it has one replica.
+        // A new cluster takes several turns to begin, which no message triggers if it has one
+        // replica.
         let is_beginning = self.peers.identity.is_upgrading() && self.now < catch_up::SETTLED;
         if self.outgoing.is_being_written() || self.catch_up.waits() || is_beginning {
             return SHORTEST_SLEEP;
         }
-        let patience = if self.replica.open() > 0 { Duration::from_nanos(self.timing.election_timeout() / 2) } else { Duration::MAX };
+        let patience = if self.replica.open() > 0 {
+            Duration::from_nanos(self.timing.election_timeout() / 2)
+        } else {
+            Duration::MAX
+        };
         patience.min(self.waiting.patience(self.now))
     }
 }

@@ -5,7 +5,8 @@ use crate::batch::Record;
 /// The largest number of missing commands of one session that [`Sessions::include`] notices.
 const MAX_DEFICIT: u32 = 1 << 16;
 
-/// Which command of each session was executed last, by the incarnation of the replica that has the client.
+/// Which command of each session was executed last, by the incarnation of the replica that has the
+/// client.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Sessions(pub(crate) Vec<LastCommands>);
 
@@ -36,8 +37,12 @@ impl Sessions {
         earlier.0.iter().all(|LastCommands { incarnation, numbers }| {
             let place = self.0.iter().position(|known| known.incarnation == *incarnation);
             let own = |session: usize| place.map_or(0, |place| self.last(place, session as u32));
-            // Numbers wrap around, so a session that was far ahead here cannot be told from one that is behind. A small deficit can.
-            numbers.iter().enumerate().all(|(session, last)| !(1..MAX_DEFICIT).contains(&last.wrapping_sub(own(session))))
+            // Numbers wrap around, so a session that was far ahead here cannot be told from one
+            // that is behind. A small deficit can.
+            numbers
+                .iter()
+                .enumerate()
+                .all(|(session, last)| !(1..MAX_DEFICIT).contains(&last.wrapping_sub(own(session))))
         })
     }
 

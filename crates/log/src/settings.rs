@@ -1,4 +1,5 @@
-//! All settings of one replica. [`Config`] cannot get more fields, so the later ones are here; [`Builder`](crate::Builder) sets them.
+//! All settings of one replica. [`Config`] cannot get more fields, so the later ones are here;
+//! [`Builder`](crate::Builder) sets them.
 
 use crate::events::EventSink;
 use crate::operation::Control;
@@ -23,7 +24,8 @@ pub(crate) struct Settings {
     pub(crate) listen: Listen,
     /// Returns true to reload the certificates.
     pub(crate) reloads: Option<StopCondition>,
-    /// Belongs to one run of one replica, so a [`Builder`](crate::Builder), which may be a clone, replaces it at each start.
+    /// Belongs to one run of one replica, so a [`Builder`](crate::Builder), which may be a clone,
+    /// replaces it at each start.
     pub(crate) control: Arc<Control>,
 }
 
@@ -40,11 +42,15 @@ impl Listen {
             match listen {
                 Some(listen) if listen.service() != advertised.service() => {
                     return Err(format!(
-                        "expected the same service in the listen address {listen} and the advertised address {advertised}"
+                        "expected the same service in the listen address {listen} and the \
+                         advertised address {advertised}"
                     ));
                 }
                 Some(_) if advertised.is_unspecified() => {
-                    return Err(format!("expected an advertised address that other replicas can call, found {advertised}"));
+                    return Err(format!(
+                        "expected an advertised address that other replicas can call, found \
+                         {advertised}"
+                    ));
                 }
                 _ => {}
             }
@@ -56,7 +62,8 @@ impl Listen {
 impl From<Config> for Settings {
     fn from(config: Config) -> Settings {
         let name = config.locations().map_or(String::new(), |all| all[config.me].name());
-        let (events, stops) = (EventSink::new(&name, Arc::new(config.on_event)), Arc::new(config.ends));
+        let (events, stops) =
+            (EventSink::new(&name, Arc::new(config.on_event)), Arc::new(config.ends));
         Settings {
             config,
             events,

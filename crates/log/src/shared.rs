@@ -1,4 +1,5 @@
-//! What `heardof-runtime` shares with the handle of a log, for example `let (sender, pending) = channel()`. No stable API.
+//! What `heardof-runtime` shares with the handle of a log, for example
+//! `let (sender, pending) = channel()`. No stable API.
 
 use crate::encoding::{Format, decode_command, encode_command};
 use crate::{Error, Pending, environment};
@@ -20,11 +21,14 @@ pub fn known<T>(answer: Result<T, Error>) -> Pending<T> {
 
 /// Appends a value in format 2, and verifies that it is read back unchanged.
 pub fn encode<T: Serialize + DeserializeOwned>(value: &T, out: &mut Vec<u8>) -> Result<(), Error> {
-    encode_command(Format::Cbor, value, out).map_err(|error| Error::Refused(format!("the value cannot be stored: {error}")))
+    encode_command(Format::Cbor, value, out)
+        .map_err(|error| Error::Refused(format!("the value cannot be stored: {error}")))
 }
 
 /// Reads what [`encode`] wrote.
-pub fn decode<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<T, impl std::fmt::Display + use<T>> {
+pub fn decode<T: Serialize + DeserializeOwned>(
+    bytes: &[u8],
+) -> Result<T, impl std::fmt::Display + use<T>> {
     decode_command(bytes, &[], &mut |_| ())
 }
 

@@ -1,4 +1,5 @@
-//! What a data directory records about the place of its replica in the cluster. Each journal has it as text:
+//! What a data directory records about the place of its replica in the cluster. Each journal has it
+//! as text:
 //!
 //! ```text
 //!   standing 1
@@ -7,7 +8,8 @@
 //!   joiner IDENTITY CLIENTS EPOCH ADMITTED    if the replica was started to join; `-` until it is a member
 //! ```
 //!
-//! Releases that know no charters refuse a journal with this entry, and so cannot misread the newer formats beside it.
+//! Releases that know no charters refuse a journal with this entry, and so cannot misread the newer
+//! formats beside it.
 
 use crate::cluster::Charter;
 use crate::members::Member;
@@ -18,17 +20,20 @@ const FORMAT: &str = "standing 1";
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Standing {
     pub(crate) charter: Option<Charter>,
-    /// Stands for the directory where a log begins: a directory with this number has recorded every vote of its replica.
+    /// Stands for the directory where a log begins: a directory with this number has recorded every
+    /// vote of its replica.
     pub(crate) life: Option<u64>,
     pub(crate) ticket: Option<Ticket>,
 }
 
-/// A request to join. It is durable before it is sent, so a replica that crashes at any point continues the same request.
+/// A request to join. It is durable before it is sent, so a replica that crashes at any point
+/// continues the same request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Ticket {
     /// The entry that it asks for in the list of members.
     pub(crate) member: Member,
-    /// The epoch of the cluster when the replica started to join. Earlier epochs may list an earlier replica of the same name.
+    /// The epoch of the cluster when the replica started to join. Earlier epochs may list an
+    /// earlier replica of the same name.
     pub(crate) epoch: u64,
     /// The first epoch in which it has found itself among the members.
     pub(crate) admitted: Option<u64>,
@@ -43,8 +48,13 @@ impl Standing {
             match line.split(' ').collect::<Vec<_>>()[..] {
                 ["life", life] => standing.life = Some(life.parse().ok()?),
                 ["joiner", peer, door, epoch, admitted] => {
-                    let member = Member { peer: peer.parse().ok()?, door: door.parse().ok()?, life: standing.life? };
-                    let admitted = if admitted == "-" { None } else { Some(admitted.parse().ok()?) };
+                    let member = Member {
+                        peer: peer.parse().ok()?,
+                        door: door.parse().ok()?,
+                        life: standing.life?,
+                    };
+                    let admitted =
+                        if admitted == "-" { None } else { Some(admitted.parse().ok()?) };
                     standing.ticket = Some(Ticket { member, epoch: epoch.parse().ok()?, admitted });
                 }
                 _ => standing.charter = Some(line.parse().ok()?),
@@ -60,7 +70,13 @@ impl fmt::Display for Standing {
         self.charter.iter().try_for_each(|charter| writeln!(f, "{charter}"))?;
         self.life.iter().try_for_each(|life| writeln!(f, "life {life}"))?;
         self.ticket.iter().try_for_each(|Ticket { member, epoch, admitted }| {
-            writeln!(f, "joiner {} {} {epoch} {}", member.peer, member.door, admitted.map_or("-".into(), |epoch| epoch.to_string()))
+            writeln!(
+                f,
+                "joiner {} {} {epoch} {}",
+                member.peer,
+                member.door,
+                admitted.map_or("-".into(), |epoch| epoch.to_string())
+            )
         })
     }
 }

@@ -53,7 +53,12 @@ pub fn configs(n: usize) -> Vec<Config> {
     let addresses = reserve_addresses(2 * n).expect("there are free ports").leak();
     let (peers, clients): (&[SocketAddr], &[SocketAddr]) = addresses.split_at(n);
     // Longer than a busy machine lets a thread wait.
-    (0..n).map(|me| Config { timeout: Duration::from_millis(200), ..Config::new(me, peers.to_vec(), clients.to_vec()) }).collect()
+    (0..n)
+        .map(|me| Config {
+            timeout: Duration::from_millis(200),
+            ..Config::new(me, peers.to_vec(), clients.to_vec())
+        })
+        .collect()
 }
 
 pub fn open(configs: &[Config]) -> Vec<Log<Counters>> {

@@ -36,7 +36,8 @@ fn what_is_answered_once_is_seen_everywhere() {
     }
     // The same without a thread that waits, and many at once.
     let sum = block_on(async {
-        let all: Vec<_> = (0..1000).map(|k| logs[k % 3].propose(Command::Add("b".into(), 1))).collect();
+        let all: Vec<_> =
+            (0..1000).map(|k| logs[k % 3].propose(Command::Add("b".into(), 1))).collect();
         for one in all {
             one.await.expect("it is executed");
         }
@@ -55,10 +56,14 @@ fn a_command_that_panics_changes_nothing_and_stops_nobody() {
         let answer = logs[0].propose(Command::Take("a".into(), take)).wait();
         match expected {
             Some(left) => assert_eq!(answer, Ok(left)),
-            None => assert!(matches!(&answer, Err(Error::Panicked(why)) if why.starts_with("a has")), "{answer:?}"),
+            None => assert!(
+                matches!(&answer, Err(Error::Panicked(why)) if why.starts_with("a has")),
+                "{answer:?}"
+            ),
         }
     }
-    let states: Vec<Counters> = logs.iter().map(|log| log.read(Clone::clone).wait().expect("it answers")).collect();
+    let states: Vec<Counters> =
+        logs.iter().map(|log| log.read(Clone::clone).wait().expect("it answers")).collect();
     assert!(states.iter().all(|state| state.counts["a"] == 0), "{states:?}");
     let read = logs[2].read(|state| state.counts["nothing"]).wait();
     assert!(matches!(read, Err(Error::Panicked(_))), "{read:?}");
@@ -70,7 +75,10 @@ fn long_commands_are_executed_and_too_long_ones_refused() {
     let logs = open(&configs(3));
     for length in [0, 100, 48 << 10, 3 << 20] {
         let before = logs[1].read(|state| state.text).wait().expect("it answers");
-        assert_eq!(logs[0].propose(Command::Text("x".repeat(length))).wait(), Ok(before + length as u64));
+        assert_eq!(
+            logs[0].propose(Command::Text("x".repeat(length))).wait(),
+            Ok(before + length as u64)
+        );
     }
     let refused = logs[0].propose(Command::Text("x".repeat(MAX_PROPOSAL))).wait();
     assert!(matches!(&refused, Err(Error::Refused(why)) if why.contains("at most")), "{refused:?}");
@@ -89,17 +97,24 @@ fn what_is_closed_says_so() {
     // The others go on, and it may come back.
     let other = (leader + 1) % 3;
     assert_eq!(add(&logs[other], "a", 1), Ok(2));
-    let again: Log<Counters> = Log::open(configs[leader].clone()).wait().expect("it takes part again");
+    let again: Log<Counters> =
+        Log::open(configs[leader].clone()).wait().expect("it takes part again");
     assert_eq!(again.read(|state| state.counts["a"]).wait(), Ok(2));
 }
 
 #[test]
 fn a_wrong_configuration_is_told() {
     let config = configs(3).remove(0);
-    let short = Config { client_addresses: config.client_addresses[1..].to_vec(), ..config.clone() };
-    for (config, expected) in [(Config { me: 3, ..config }, "found me = 3"), (short, "found 2 and 3")] {
+    let short =
+        Config { client_addresses: config.client_addresses[1..].to_vec(), ..config.clone() };
+    for (config, expected) in
+        [(Config { me: 3, ..config }, "found me = 3"), (short, "found 2 and 3")]
+    {
         let refused = Log::<Counters>::open(config).wait();
-        assert!(matches!(&refused, Err(Error::Failed(why)) if why.contains(expected)), "{refused:?}");
+        assert!(
+            matches!(&refused, Err(Error::Failed(why)) if why.contains(expected)),
+            "{refused:?}"
+        );
     }
 }
 
@@ -108,7 +123,10 @@ fn a_port_in_use_is_told() {
     let taken = std::net::TcpListener::bind("127.0.0.1:0").expect("there is a free port");
     let address = taken.local_addr().expect("it has an address");
     let refused = Log::<Counters>::open(Config::new(0, vec![address], vec![address])).wait();
-    assert!(matches!(&refused, Err(Error::Failed(why)) if why.contains(&address.to_string())), "{refused:?}");
+    assert!(
+        matches!(&refused, Err(Error::Failed(why)) if why.contains(&address.to_string())),
+        "{refused:?}"
+    );
 }
 
 #[test]

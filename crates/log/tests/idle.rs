@@ -1,11 +1,13 @@
-//! A cluster without clients whose leader is gone. What needs the log to advance must cause the election that no command causes.
+//! A cluster without clients whose leader is gone. What needs the log to advance must cause the
+//! election that no command causes.
 
 use crate::cluster::{add, configs, eventually, open};
 use crate::members::{folder, with_disks};
 use heardof_log::admin::{Access, Admin};
 use heardof_log::{Config, Log};
 
-/// Stopped replicas whose folders have one command, the leader first. It stops last, so it cannot hand over.
+/// Stopped replicas whose folders have one command, the leader first. It stops last, so it cannot
+/// hand over.
 fn stopped(name: &str, n: usize) -> Vec<Config> {
     let folder = folder(name);
     let mut configs = with_disks(n, &folder);
@@ -22,7 +24,8 @@ fn stopped(name: &str, n: usize) -> Vec<Config> {
 fn a_replica_that_has_lost_its_folder_takes_part_again() {
     for (case, n, lost, started) in [("lost-leader", 3, 0, 0..3), ("lost-follower", 5, 4, 1..5)] {
         let configs = stopped(case, n);
-        std::fs::remove_dir_all(configs[lost].storage.as_ref().expect("it has a folder")).expect("it was there");
+        std::fs::remove_dir_all(configs[lost].storage.as_ref().expect("it has a folder"))
+            .expect("it was there");
         let opening = std::thread::spawn(move || open(&configs[started]));
         eventually(case, || opening.is_finished());
         assert_eq!(add(&opening.join().expect("all take part")[0], "a", 1), Ok(2), "{case}");
@@ -35,8 +38,10 @@ fn a_replica_can_be_removed() {
     for (case, n, removed) in [("removed-leader", 3, 0), ("removed-follower", 4, 3)] {
         let configs = stopped(case, n);
         let logs = open(&configs[1..]);
-        let admin = Admin::new(&Access::default(), configs[1].client_addresses[configs[1].me].clone());
-        let members = admin.remove(&configs[0].peer_addresses[configs[removed].me].to_string()).expect(case);
+        let admin =
+            Admin::new(&Access::default(), configs[1].client_addresses[configs[1].me].clone());
+        let members =
+            admin.remove(&configs[0].peer_addresses[configs[removed].me].to_string()).expect(case);
         assert_eq!((members.list.len(), add(&logs[0], "a", 1)), (n - 1, Ok(2)), "{case}");
     }
 }
@@ -48,7 +53,9 @@ fn a_replica_can_join_and_restart() {
     let _running = open(&members[1..]);
     let new = Config { storage: Some(folder("joining")), ..configs(1).remove(0) };
     for sum in [2, 3] {
-        let joined = Log::join(new.clone(), members[1].client_addresses[members[1].me].clone()).wait().expect("it is let in");
+        let joined = Log::join(new.clone(), members[1].client_addresses[members[1].me].clone())
+            .wait()
+            .expect("it is let in");
         assert_eq!(add(&joined, "a", 1), Ok(sum));
         joined.close().wait().expect("it ends");
     }

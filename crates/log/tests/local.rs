@@ -16,7 +16,9 @@ use tokio::net::unix::pipe::Receiver;
 use tokio::task::{LocalSet, spawn_blocking, spawn_local};
 
 fn open_local(config: &Config) -> (LocalReplica, Pending<Log<Counters>>) {
-    Builder::new(config.clone()).open_local(Counters::default()).expect("the configuration is valid")
+    Builder::new(config.clone())
+        .open_local(Counters::default())
+        .expect("the configuration is valid")
 }
 
 fn increment(log: &Log<Counters>) -> Pending<u64> {
@@ -38,7 +40,8 @@ async fn local_replicas_go_on_after_a_change_of_members() {
     let configs = with_disks(3, &folder("local"));
     let program = async {
         let (replicas, opening): (Vec<_>, Vec<_>) = configs.iter().map(open_local).unzip();
-        let tasks: Vec<_> = replicas.into_iter().map(|replica| spawn_local(drive(replica))).collect();
+        let tasks: Vec<_> =
+            replicas.into_iter().map(|replica| spawn_local(drive(replica))).collect();
         let mut logs = vec![];
         for log in opening {
             logs.push(log.await.expect("it takes part"));
@@ -46,11 +49,15 @@ async fn local_replicas_go_on_after_a_change_of_members() {
         for (log, count) in logs.iter().zip(1..) {
             assert_eq!(increment(log).await, Ok(count));
         }
-        let (address, removed) = (configs[0].client_addresses[0].clone(), configs[2].peer_addresses[2].to_string());
+        let (address, removed) =
+            (configs[0].client_addresses[0].clone(), configs[2].peer_addresses[2].to_string());
         let remove = move || Admin::new(&Access::default(), address).remove(&removed);
         spawn_blocking(remove).await.expect("it does not panic").expect("the replica is removed");
         let log = logs[0].clone();
-        assert_eq!(spawn_blocking(move || add(&log, "a", 1)).await.expect("another thread may block"), Ok(4));
+        assert_eq!(
+            spawn_blocking(move || add(&log, "a", 1)).await.expect("another thread may block"),
+            Ok(4)
+        );
         drop(logs.remove(1));
         let task = tasks.into_iter().nth(1).expect("there are three");
         task.await.expect("it does not panic").expect("it ends with its last handle");
@@ -61,7 +68,11 @@ async fn local_replicas_go_on_after_a_change_of_members() {
 #[tokio::test]
 async fn a_request_makes_the_descriptor_readable() {
     let (mut replica, log) = alone();
-    let descriptor = replica.as_fd().try_clone_to_owned().and_then(Receiver::from_owned_fd_unchecked).expect("it can be watched");
+    let descriptor = replica
+        .as_fd()
+        .try_clone_to_owned()
+        .and_then(Receiver::from_owned_fd_unchecked)
+        .expect("it can be watched");
     let without_timer = async {
         while let Some(idle) = replica.turn() {
             if !idle.is_zero() {
@@ -70,7 +81,8 @@ async fn a_request_makes_the_descriptor_readable() {
             }
         }
     };
-    let client = spawn_blocking(move || [(); 20].map(|()| add(&log, "a", 1)).into_iter().next_back());
+    let client =
+        spawn_blocking(move || [(); 20].map(|()| add(&log, "a", 1)).into_iter().next_back());
     tokio::select! {
         biased;
         answer = tokio::time::timeout(Duration::from_secs(60), client) => assert_eq!(answer.expect("in time").ok(), Some(Some(Ok(20)))),
@@ -82,11 +94,15 @@ async fn a_request_makes_the_descriptor_readable() {
 fn the_thread_of_a_local_replica_never_blocks() {
     let (replica, log) = alone();
     assert!(catch_unwind(AssertUnwindSafe(|| increment(&log).wait())).is_err());
-    assert!(catch_unwind(AssertUnwindSafe(|| log.submit(Command::Add("a".into(), 1)).wait())).is_err());
+    assert!(
+        catch_unwind(AssertUnwindSafe(|| log.submit(Command::Add("a".into(), 1)).wait())).is_err()
+    );
     assert!(catch_unwind(AssertUnwindSafe(|| log.members().wait())).is_err());
     let waiting = increment(&log);
     let [.., refused] = [(); 3].map(|()| log.propose(Command::Text("x".repeat(MAX_QUEUED / 3))));
-    assert!(matches!(refused.wait(), Err(Error::Refused(why)) if why.contains("this thread runs a replica")));
+    assert!(
+        matches!(refused.wait(), Err(Error::Refused(why)) if why.contains("this thread runs a replica"))
+    );
     drop(replica);
     assert_eq!([waiting.wait(), increment(&log).wait()], [Err(Error::Closed), Err(Error::Closed)]);
 }
@@ -94,8 +110,11 @@ fn the_thread_of_a_local_replica_never_blocks() {
 #[test]
 fn a_local_replica_that_cannot_run_says_why() {
     let config = configs(1).remove(0);
-    let shared = Config { thread: Some(SharedThread::new().expect("there are threads")), ..config.clone() };
-    let error = Builder::new(shared).open_local(Counters::default()).expect_err("it cannot be on two threads");
+    let shared =
+        Config { thread: Some(SharedThread::new().expect("there are threads")), ..config.clone() };
+    let error = Builder::new(shared)
+        .open_local(Counters::default())
+        .expect_err("it cannot be on two threads");
     assert!(error.to_string().contains("Config::thread"), "{error}");
     let (replica, log) = open_local(&config);
     drop(replica);

@@ -14,7 +14,10 @@ pub fn folder(name: &str) -> PathBuf {
 
 /// Configurations of so many replicas, each with a subfolder named by its process id.
 pub fn with_disks(n: usize, folder: &Path) -> Vec<Config> {
-    configs(n).into_iter().map(|config| Config { storage: Some(folder.join(config.me.to_string())), ..config }).collect()
+    configs(n)
+        .into_iter()
+        .map(|config| Config { storage: Some(folder.join(config.me.to_string())), ..config })
+        .collect()
 }
 
 #[test]
@@ -35,7 +38,8 @@ fn a_replica_that_is_far_behind_gets_the_state() {
     let logs = open(&configs);
     logs[2].close().wait().expect("it ends");
     // More than the others keep of the log.
-    let texts: Vec<_> = (0..72).map(|_| logs[1].propose(Command::Text("x".repeat(1 << 20)))).collect();
+    let texts: Vec<_> =
+        (0..72).map(|_| logs[1].propose(Command::Text("x".repeat(1 << 20)))).collect();
     texts.into_iter().for_each(|text| _ = text.wait().expect("it is executed"));
     add(&logs[1], "a", 5).expect("it is executed");
     let again: Log<Counters> = Log::open(configs[2].clone()).wait().expect("it takes part again");
@@ -47,17 +51,22 @@ fn a_replica_that_is_far_behind_gets_the_state() {
 #[test]
 fn handles_outlive_changes_of_the_replicas() {
     let folder = folder("members");
-    let disk = |k: usize, config: Config| Config { storage: Some(folder.join(k.to_string())), ..config };
-    let all: Vec<Config> = configs(3).into_iter().enumerate().map(|(k, config)| disk(k, config)).collect();
+    let disk =
+        |k: usize, config: Config| Config { storage: Some(folder.join(k.to_string())), ..config };
+    let all: Vec<Config> =
+        configs(3).into_iter().enumerate().map(|(k, config)| disk(k, config)).collect();
     let logs = open(&all);
     let address = all[0].client_addresses[1].clone();
     let admin = Admin::new(&Access::default(), address.clone());
-    let learner: Log<Counters> = Log::follow(configs(1).remove(0), address.clone()).wait().expect("it follows");
+    let learner: Log<Counters> =
+        Log::follow(configs(1).remove(0), address.clone()).wait().expect("it follows");
     std::thread::scope(|scope| {
         let loads: Vec<_> = logs[1..]
             .iter()
             .chain([&learner])
-            .map(|log| scope.spawn(move || (0..400).filter(|_| add(log, "load", 1).is_ok()).count()))
+            .map(|log| {
+                scope.spawn(move || (0..400).filter(|_| add(log, "load", 1).is_ok()).count())
+            })
             .collect();
         let fourth = disk(3, configs(1).remove(0));
         let joined: Log<Counters> = Log::join(fourth, address).wait().expect("it is let in");
@@ -86,14 +95,24 @@ fn a_replica_without_a_usable_folder_is_not_added() {
     let first = Config { storage: Some(folder.clone()), ..configs(1).remove(0) };
     let address = first.client_addresses[0].clone();
     let _running = open(&[first]);
-    for (case, storage) in [("in use", folder.clone()), ("below a file", folder.join("lock/data"))] {
+    for (case, storage) in [("in use", folder.clone()), ("below a file", folder.join("lock/data"))]
+    {
         let new = Config { storage: Some(storage), ..configs(1).remove(0) };
         assert!(Log::<Counters>::join(new, address.clone()).wait().is_err(), "{case}");
-        assert_eq!(Admin::new(&Access::default(), address.clone()).members().expect("it answers").list.len(), 1, "{case}");
+        assert_eq!(
+            Admin::new(&Access::default(), address.clone())
+                .members()
+                .expect("it answers")
+                .list
+                .len(),
+            1,
+            "{case}"
+        );
     }
 }
 
-/// Without the removed replica, no majority would decide the slots that the one with the empty folder waits for.
+/// Without the removed replica, no majority would decide the slots that the one with the empty
+/// folder waits for.
 #[test]
 fn a_removal_waits_until_a_majority_of_the_rest_votes() {
     let folder = folder("rest");
@@ -102,7 +121,10 @@ fn a_removal_waits_until_a_majority_of_the_rest_votes() {
     logs[2].close().wait().expect("it ends");
     std::fs::remove_dir_all(folder.join("2")).expect("it was there");
     assert_eq!(add(&logs[0], "a", 1), Ok(1));
-    let (admin, name) = (Admin::new(&Access::default(), configs[0].client_addresses[0].clone()), configs[1].peer_addresses[1].to_string());
+    let (admin, name) = (
+        Admin::new(&Access::default(), configs[0].client_addresses[0].clone()),
+        configs[1].peer_addresses[1].to_string(),
+    );
     let removal = std::thread::spawn(move || admin.remove(&name));
     let opening = std::thread::spawn(move || open(&configs[2..]));
     eventually("it takes part again", || opening.is_finished());

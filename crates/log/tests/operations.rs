@@ -11,7 +11,10 @@ fn name(config: &Config) -> String {
 }
 
 fn admin(config: &Config, certificates: Option<&Path>) -> Admin {
-    Admin::new(&Access::of("", certificates).expect("they are there"), config.client_addresses[config.me].clone())
+    Admin::new(
+        &Access::of("", certificates).expect("they are there"),
+        config.client_addresses[config.me].clone(),
+    )
 }
 
 #[test]
@@ -24,7 +27,9 @@ fn handles_and_admin_transfer_snapshot_and_remove() {
     eventually("the successor leads", || logs[2].status().leads);
     admin(&configs[0], None).transfer_leadership(&name(&configs[1])).expect("it runs");
     eventually("the successor leads", || logs[1].status().leads);
-    assert!(matches!(admin(&configs[0], None).transfer_leadership("typo"), Err(OperationError::NotAMember(name)) if name == "typo"));
+    assert!(
+        matches!(admin(&configs[0], None).transfer_leadership("typo"), Err(OperationError::NotAMember(name)) if name == "typo")
+    );
     assert!(matches!(logs[0].remove_member("typo").wait(), Err(OperationError::NotAMember(_))));
 
     let applied = logs[0].status().applied;
@@ -33,9 +38,14 @@ fn handles_and_admin_transfer_snapshot_and_remove() {
 
     logs[0].remove_member(&name(&configs[1])).wait().expect("a majority is up");
     let members = logs[0].members().wait().expect("it runs");
-    assert_eq!(members.iter().map(Progress::name).collect::<Vec<_>>(), [name(&configs[0]), name(&configs[2])]);
+    assert_eq!(
+        members.iter().map(Progress::name).collect::<Vec<_>>(),
+        [name(&configs[0]), name(&configs[2])]
+    );
     assert_eq!(add(&logs[2], "a", 1), Ok(2));
-    eventually("the removed replica ends", || matches!(logs[1].members().wait(), Err(OperationError::Stopped)));
+    eventually("the removed replica ends", || {
+        matches!(logs[1].members().wait(), Err(OperationError::Stopped))
+    });
 }
 
 #[test]
@@ -44,7 +54,12 @@ fn replicas_without_disks_and_certificates_name_what_they_lack() {
     let logs = open(&configs);
     assert!(matches!(admin(&configs[0], None).snapshot(), Err(OperationError::NoDataDirectory)));
     assert!(matches!(logs[0].reload_certificates().wait(), Err(OperationError::NoCertificates)));
-    logs.iter().for_each(|log| assert!(matches!(log.remove_member(&name(&configs[1])).wait(), Err(OperationError::Refused(_)))));
+    logs.iter().for_each(|log| {
+        assert!(matches!(
+            log.remove_member(&name(&configs[1])).wait(),
+            Err(OperationError::Refused(_))
+        ))
+    });
 }
 
 #[test]
@@ -53,33 +68,58 @@ fn a_replica_listens_at_other_addresses_than_it_advertises() {
     let (peers, clients) = (listen.peer_addresses[0].clone(), listen.client_addresses[0].clone());
     let builder = Builder::new(advertised.clone()).listen_for_peers(peers.clone());
     let shared: Address = format!("{clients}/orders").parse().expect("an address");
-    let refusal = builder.clone().listen_for_clients(shared).open(Counters::default()).wait().expect_err("callers would name no service");
+    let refusal = builder
+        .clone()
+        .listen_for_clients(shared)
+        .open(Counters::default())
+        .wait()
+        .expect_err("callers would name no service");
     assert!(refusal.to_string().contains("expected the same service"), "{refusal}");
-    let _log = builder.listen_for_clients(clients.clone()).open(Counters::default()).wait().expect("the ports are free");
+    let _log = builder
+        .listen_for_clients(clients.clone())
+        .open(Counters::default())
+        .wait()
+        .expect("the ports are free");
     let location = admin(&listen, None).progress().expect("it listens there").remove(0).location;
     assert_eq!(location, advertised.locations().expect("it is valid").pop());
     let is_open = |address: &Address| std::net::TcpStream::connect(address.to_string()).is_ok();
-    assert_eq!([&peers, &advertised.peer_addresses[0], &advertised.client_addresses[0]].map(is_open), [true, false, false]);
+    assert_eq!(
+        [&peers, &advertised.peer_addresses[0], &advertised.client_addresses[0]].map(is_open),
+        [true, false, false]
+    );
 }
 
 #[test]
 fn certificates_are_replaced_without_a_restart_and_bad_ones_are_refused() {
     let folder = folder("reload");
     let [first, second, live] = ["first", "second", "live"].map(|name| folder.join(name));
-    let secure = |config: Config, certificates: &Path| Config { certificates: Some(certificates.into()), ..config };
+    let secure = |config: Config, certificates: &Path| Config {
+        certificates: Some(certificates.into()),
+        ..config
+    };
     let config = secure(with_disks(1, &folder).remove(0), &live);
     let joiner = secure(with_disks(1, &folder.join("joiner")).remove(0), &first);
-    let holders = [&config, &joiner].map(|config| config.locations().expect("it is valid")[0].certificate_names());
-    [&first, &second].into_iter().for_each(|folder| heardof_net::issue_certificates(folder, &holders).expect("there is room"));
+    let holders = [&config, &joiner]
+        .map(|config| config.locations().expect("it is valid")[0].certificate_names());
+    [&first, &second].into_iter().for_each(|folder| {
+        heardof_net::issue_certificates(folder, &holders).expect("there is room")
+    });
     let own = holders[0][0].split('.').next().expect("it has a name");
     let (certificate, key) = (format!("{own}.pem"), format!("{own}.key"));
     let install = |from: &Path, names: &[&str]| {
-        names.iter().for_each(|name| _ = std::fs::copy(from.join(name), live.join(name)).expect("it is there"))
+        names.iter().for_each(|name| {
+            _ = std::fs::copy(from.join(name), live.join(name)).expect("it is there")
+        })
     };
     std::fs::create_dir(&live).expect("there is room");
     install(&first, &["ca.pem", &certificate, &key]);
     let log = open(std::slice::from_ref(&config)).remove(0);
-    let refusal = || admin(&config, Some(&first)).reload_certificates().expect_err("the files do not fit").to_string();
+    let refusal = || {
+        admin(&config, Some(&first))
+            .reload_certificates()
+            .expect_err("the files do not fit")
+            .to_string()
+    };
 
     install(&second, &[&key]);
     assert!(refusal().contains("KeyMismatch"), "{}", refusal());
@@ -88,10 +128,15 @@ fn certificates_are_replaced_without_a_restart_and_bad_ones_are_refused() {
     std::fs::write(live.join(&certificate), "").expect("there is room");
     assert!(refusal().contains("expected a certificate in PEM, found none"), "{}", refusal());
     // A change of the members opens the ports anew, with the certificates in memory.
-    let _joined: Log<Counters> = Log::join(joiner, config.client_addresses[0].clone()).wait().expect("the earlier certificates are in use");
+    let _joined: Log<Counters> = Log::join(joiner, config.client_addresses[0].clone())
+        .wait()
+        .expect("the earlier certificates are in use");
     assert_eq!(add(&log, "a", 1), Ok(1));
 
     install(&second, &["ca.pem", &certificate, &key]);
     log.reload_certificates().wait().expect("the files fit");
-    assert_eq!([&first, &second].map(|folder| admin(&config, Some(folder)).members().is_ok()), [false, true]);
+    assert_eq!(
+        [&first, &second].map(|folder| admin(&config, Some(folder)).members().is_ok()),
+        [false, true]
+    );
 }

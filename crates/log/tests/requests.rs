@@ -19,15 +19,31 @@ fn a_retry_gets_the_first_answer_at_any_replica() {
     assert_eq!(add_once(&logs[0], &RequestId::new(&id.client, RequestId::WINDOW), 1), Ok(11));
     assert_eq!(add_once(&logs[0], &id, 5), Err(RequestError::TooOld));
 
-    let (id, take) = (RequestId::new("x".repeat(RequestId::MAX_CLIENT), u64::MAX), Command::Take("a".into(), 20));
-    assert!(matches!(logs[0].submit_once(&id, take.clone()).wait(), Err(RequestError::NotExecuted(Error::Panicked(_)))));
+    let (id, take) = (
+        RequestId::new("x".repeat(RequestId::MAX_CLIENT), u64::MAX),
+        Command::Take("a".into(), 20),
+    );
+    assert!(matches!(
+        logs[0].submit_once(&id, take.clone()).wait(),
+        Err(RequestError::NotExecuted(Error::Panicked(_)))
+    ));
     assert_eq!(add(&logs[0], "a", 10), Ok(21));
-    assert_eq!(logs[1].submit_once(&id, take).wait(), Ok(1), "a command that has panicked is not recorded");
+    assert_eq!(
+        logs[1].submit_once(&id, take).wait(),
+        Ok(1),
+        "a command that has panicked is not recorded"
+    );
 
     let (id, long) = (RequestId::new("long", 0), Command::Text("x".repeat(200_000)));
-    assert_eq!([0, 1].map(|k| logs[k].submit_once(&id, long.clone()).wait()), [Ok(200_000), Ok(200_000)]);
+    assert_eq!(
+        [0, 1].map(|k| logs[k].submit_once(&id, long.clone()).wait()),
+        [Ok(200_000), Ok(200_000)]
+    );
     for client in [String::new(), "x".repeat(RequestId::MAX_CLIENT + 1)] {
-        assert!(matches!(add_once(&logs[0], &RequestId::new(client, 0), 1), Err(RequestError::NotExecuted(Error::Refused(_)))));
+        assert!(matches!(
+            add_once(&logs[0], &RequestId::new(client, 0), 1),
+            Err(RequestError::NotExecuted(Error::Refused(_)))
+        ));
     }
 }
 
@@ -37,10 +53,16 @@ fn without_a_majority_a_request_times_out_and_is_never_executed() {
     let (logs, soon) = (open(&configs), Duration::from_millis(20));
     logs[1].close().wait().expect("it ends");
     eventually("the other one notices", || !logs[0].status().health.is_ready);
-    assert_eq!(logs[0].submit(Command::Add("a".into(), 1)).timeout(soon).wait(), Err(RequestError::Cancelled));
+    assert_eq!(
+        logs[0].submit(Command::Add("a".into(), 1)).timeout(soon).wait(),
+        Err(RequestError::Cancelled)
+    );
     drop(logs[0].submit(Command::Add("a".into(), 10)));
     assert_eq!(logs[0].read(|_| ()).timeout(soon).wait(), Err(RequestError::Unknown));
-    let (held, behind) = (logs[0].submit(Command::Add("a".into(), 100)), logs[0].propose(Command::Add("a".into(), 1000)));
+    let (held, behind) = (
+        logs[0].submit(Command::Add("a".into(), 100)),
+        logs[0].propose(Command::Add("a".into(), 1000)),
+    );
     let _restarted = open(&configs[1..]);
     assert_eq!((held.wait(), behind.wait()), (Ok(100), Ok(1100)));
 }
@@ -51,7 +73,8 @@ struct Sum<const KEEPS: bool>(u64);
 impl<const KEEPS: bool> State for Sum<KEEPS> {
     type Command = ();
     type Answer = u64;
-    const ANSWERS: Answers<u64> = if KEEPS { Answers::kept_for(Duration::ZERO) } else { Answers::NOT_KEPT };
+    const ANSWERS: Answers<u64> =
+        if KEEPS { Answers::kept_for(Duration::ZERO) } else { Answers::NOT_KEPT };
     fn apply(&mut self, (): (), _: &Entry) -> u64 {
         self.0 += 1;
         self.0
@@ -64,8 +87,12 @@ fn ids_expire_and_stop_a_program_that_keeps_no_answers() {
     let keeping = [0, 1].map(|k| Log::<Sum<true>>::open(configs[k].clone()));
     let other = Log::<Sum<false>>::open(configs[2].clone()).wait().expect("it takes part");
     let keeping = keeping.map(|log| log.wait().expect("it takes part"));
-    assert!(matches!(other.submit_once(&id, ()).wait(), Err(RequestError::NotExecuted(Error::Refused(why))) if why.contains("ANSWERS")));
+    assert!(
+        matches!(other.submit_once(&id, ()).wait(), Err(RequestError::NotExecuted(Error::Refused(why))) if why.contains("ANSWERS"))
+    );
     assert_eq!(keeping[0].submit_once(&id, ()).wait(), Ok(1));
-    assert!(matches!(other.read(|_| ()).wait(), Err(Error::Failed(why)) if why.contains("ANSWERS")));
+    assert!(
+        matches!(other.read(|_| ()).wait(), Err(Error::Failed(why)) if why.contains("ANSWERS"))
+    );
     eventually("the id expires", || keeping[1].submit_once(&id, ()).wait() == Ok(2));
 }

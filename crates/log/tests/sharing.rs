@@ -8,20 +8,43 @@ use std::time::Duration;
 
 #[test]
 fn logs_share_a_thread_and_a_port() {
-    let (ports, certificates) = (reserve_addresses(3).expect("there are free ports").leak(), folder("shared certificates"));
+    let (ports, certificates) =
+        (reserve_addresses(3).expect("there are free ports").leak(), folder("shared certificates"));
     let threads = [(); 3].map(|()| SharedThread::new().expect("there are threads"));
     let config = |log: u64, me: usize| {
-        let list = |of: &str| ports.iter().map(|port| format!("localhost:{}/{of}{log}", port.port())).collect::<Vec<_>>().join(",");
+        let list = |of: &str| {
+            ports
+                .iter()
+                .map(|port| format!("localhost:{}/{of}{log}", port.port()))
+                .collect::<Vec<_>>()
+                .join(",")
+        };
         let config = Config::parse(me, &list("peers"), &list("clients")).expect("addresses");
         let certificates = (log == 1).then(|| certificates.clone());
-        Config { thread: Some(threads[me].clone()), timeout: Duration::from_millis(200), certificates, ..config }
+        Config {
+            thread: Some(threads[me].clone()),
+            timeout: Duration::from_millis(200),
+            certificates,
+            ..config
+        }
     };
-    let names: Vec<_> = config(1, 0).locations().expect("addresses").iter().map(Location::certificate_names).collect();
+    let names: Vec<_> = config(1, 0)
+        .locations()
+        .expect("addresses")
+        .iter()
+        .map(Location::certificate_names)
+        .collect();
     issue_certificates(&certificates, &names).expect("there is room");
-    let logs = open(&(0..10).flat_map(|log| (0..3).map(move |me| config(log, me))).collect::<Vec<_>>());
-    let thread = |log: &Log<Counters>| log.read(|_| std::thread::current().id()).wait().expect("it answers");
+    let logs =
+        open(&(0..10).flat_map(|log| (0..3).map(move |me| config(log, me))).collect::<Vec<_>>());
+    let thread =
+        |log: &Log<Counters>| log.read(|_| std::thread::current().id()).wait().expect("it answers");
     for (replicas, more) in logs.chunks(3).zip(1..) {
-        assert_eq!([0, 1, 2].map(|me| add(&replicas[me], "a", more)), [Ok(more), Ok(2 * more), Ok(3 * more)], "each has its own state");
+        assert_eq!(
+            [0, 1, 2].map(|me| add(&replicas[me], "a", more)),
+            [Ok(more), Ok(2 * more), Ok(3 * more)],
+            "each has its own state"
+        );
         assert_eq!(thread(&replicas[1]), thread(&logs[1]));
     }
     logs[0].close().wait().expect("it ends");

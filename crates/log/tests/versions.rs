@@ -23,10 +23,13 @@ impl<const V: u16> State for Sum<V> {
 fn an_old_program_ends_rather_than_guess() {
     let configs = configs(3);
     let old = Log::<Sum<1>>::open(configs[0].clone());
-    let new: Vec<Pending<Log<Sum<2>>>> =
-        configs[1..].iter().map(|config| Log::open(Config { propose_as: Some(1), ..config.clone() })).collect();
+    let new: Vec<Pending<Log<Sum<2>>>> = configs[1..]
+        .iter()
+        .map(|config| Log::open(Config { propose_as: Some(1), ..config.clone() }))
+        .collect();
     let old = old.wait().expect("it takes part");
-    let new: Vec<Log<Sum<2>>> = new.into_iter().map(|log| log.wait().expect("it takes part")).collect();
+    let new: Vec<Log<Sum<2>>> =
+        new.into_iter().map(|log| log.wait().expect("it takes part")).collect();
     // While new programs speak as the old one does, all go on.
     assert_eq!(new[0].propose(1).wait(), Ok((1, 1)));
     assert_eq!(old.propose(1).wait(), Ok((2, 1)));
@@ -36,7 +39,11 @@ fn an_old_program_ends_rather_than_guess() {
     let refused = loop {
         // The old one ends when it comes to that command, and may take one before.
         if let Err(why) = old.propose(0).wait() {
-            break if why == Error::Unknown { old.propose(0).wait().expect_err("it has ended") } else { why };
+            break if why == Error::Unknown {
+                old.propose(0).wait().expect_err("it has ended")
+            } else {
+                why
+            };
         }
     };
     assert!(matches!(&refused, Error::Failed(why) if why.contains("version 2")), "{refused:?}");
@@ -46,13 +53,24 @@ fn an_old_program_ends_rather_than_guess() {
 #[test]
 fn a_rolling_upgrade_loses_nothing_and_is_reported() {
     static IS_REPORTED: AtomicBool = AtomicBool::new(false);
-    let on_event = |event: &Event| _ = IS_REPORTED.fetch_or(event.event == "other_version", Ordering::Relaxed);
+    let on_event =
+        |event: &Event| _ = IS_REPORTED.fetch_or(event.event == "other_version", Ordering::Relaxed);
     let configs = configs(3);
-    let old = [0, 1, 2].map(|me| Log::<Sum<1>>::open(configs[me].clone())).map(|log| log.wait().expect("it takes part"));
+    let old = [0, 1, 2]
+        .map(|me| Log::<Sum<1>>::open(configs[me].clone()))
+        .map(|log| log.wait().expect("it takes part"));
     let mut new: Vec<Log<Sum<2>>> = vec![];
     for (step, propose_as) in [1, 1, 1, 2, 2, 2].into_iter().enumerate() {
         old.get(step).map_or_else(|| new[step - 3].close(), Log::close).wait().expect("it ends");
-        new.push(Log::open(Config { propose_as: Some(propose_as), on_event, ..configs[step % 3].clone() }).wait().expect("it is back"));
+        new.push(
+            Log::open(Config {
+                propose_as: Some(propose_as),
+                on_event,
+                ..configs[step % 3].clone()
+            })
+            .wait()
+            .expect("it is back"),
+        );
         assert_eq!(new[step].propose(1).wait(), Ok((step as u64 + 1, propose_as)));
     }
     assert!(IS_REPORTED.load(Ordering::Relaxed));

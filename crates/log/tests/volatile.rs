@@ -1,8 +1,10 @@
-//! Why a replica may keep only its votes (`Replica::recovered`, `VOTES`): all states, mailboxes and phases of three processes with two values.
+//! Why a replica may keep only its votes (`Replica::recovered`, `VOTES`): all states, mailboxes and
+//! phases of three processes with two values.
 //!
-//! A restarted process continues in a later phase with its last vote. To the others it looks like a process that heard no messages for the
-//! rest of the phase in which it crashed, given two facts about SlotVoting: what it heard since its vote leaves no trace when the phase
-//! ends, and no process reads its own decision.
+//! A restarted process continues in a later phase with its last vote. To the others it looks like a
+//! process that heard no messages for the rest of the phase in which it crashed, given two facts
+//! about SlotVoting: what it heard since its vote leaves no trace when the phase ends, and no
+//! process reads its own decision.
 
 use heardof_algorithms::SlotVoting;
 use heardof_algorithms::slot_voting::{Acknowledge, Collect, Decide, Leader, Propose};
@@ -19,7 +21,9 @@ fn states(phase: usize) -> Vec<State> {
     let mut states = vec![];
     for x in [1, 2] {
         for ts in std::iter::once(None).chain((0..=phase).map(|phase| Some(Phase::new(phase)))) {
-            for (vote, decision) in options.into_iter().flat_map(|vote| options.map(|decision| (vote, decision))) {
+            for (vote, decision) in
+                options.into_iter().flat_map(|vote| options.map(|decision| (vote, decision)))
+            {
                 states.extend([false, true].map(|ready| State { x, ts, vote, ready, decision }));
             }
         }
@@ -31,7 +35,9 @@ fn states(phase: usize) -> Vec<State> {
 fn mailboxes<M: Clone>(messages: &[M]) -> Vec<Mailbox<M>> {
     let mut all = vec![vec![]];
     for q in Pid::all(N) {
-        let heard = |so_far: &Vec<(Pid, M)>| messages.iter().map(|m| [&so_far[..], &[(q, m.clone())]].concat()).collect::<Vec<_>>();
+        let heard = |so_far: &Vec<(Pid, M)>| {
+            messages.iter().map(|m| [&so_far[..], &[(q, m.clone())]].concat()).collect::<Vec<_>>()
+        };
         all.extend(all.iter().flat_map(heard).collect::<Vec<_>>());
     }
     all.into_iter().map(|heard| heard.into_iter().collect()).collect()
@@ -45,7 +51,11 @@ fn contexts(phase: usize) -> impl Iterator<Item = Context<Leader>> {
     Pid::all(N).flat_map(|p| [(p, false), (p, true)]).map(of)
 }
 
-fn after<R: Round<State>>(state: &State, mailbox: &Mailbox<R::Message>, ctx: &Context<Leader>) -> State {
+fn after<R: Round<State>>(
+    state: &State,
+    mailbox: &Mailbox<R::Message>,
+    ctx: &Context<Leader>,
+) -> State {
     let mut state = state.clone();
     R::update(&mut state, mailbox, ctx);
     state
@@ -62,20 +72,41 @@ fn what_is_heard_after_a_vote_is_gone_when_the_phase_ends() {
     for phase in 0..2 {
         for ctx in contexts(phase) {
             for state in states(phase) {
-                let silent = after::<Decide>(&after::<Acknowledge>(&state, &Mailbox::default(), &ctx), &Mailbox::default(), &ctx);
-                for acknowledged in mailboxes(&[()]).iter().map(|heard| after::<Acknowledge>(&state, heard, &ctx)) {
-                    for decided in mailboxes(&[()]).iter().map(|heard| after::<Decide>(&acknowledged, heard, &ctx)) {
+                let silent = after::<Decide>(
+                    &after::<Acknowledge>(&state, &Mailbox::default(), &ctx),
+                    &Mailbox::default(),
+                    &ctx,
+                );
+                for acknowledged in
+                    mailboxes(&[()]).iter().map(|heard| after::<Acknowledge>(&state, heard, &ctx))
+                {
+                    for decided in mailboxes(&[()])
+                        .iter()
+                        .map(|heard| after::<Decide>(&acknowledged, heard, &ctx))
+                    {
                         assert_eq!(known(&decided), known(&silent), "{state:?} at {}", ctx.id());
                         compared += 1;
                     }
                 }
-                // Before its vote, too: what it is told of estimates goes no further than its proposal.
+                // Before its vote, too: what it is told of estimates goes no further than its
+                // proposal.
                 let silent = after::<Decide>(&state, &Mailbox::default(), &ctx);
-                for told in mailboxes(&[(1, None), (2, Some(Phase::new(0)))]).iter().map(|heard| after::<Collect>(&state, heard, &ctx)) {
-                    assert_eq!(known(&after::<Decide>(&told, &Mailbox::default(), &ctx)), known(&silent), "{state:?} at {}", ctx.id());
+                for told in mailboxes(&[(1, None), (2, Some(Phase::new(0)))])
+                    .iter()
+                    .map(|heard| after::<Collect>(&state, heard, &ctx))
+                {
+                    assert_eq!(
+                        known(&after::<Decide>(&told, &Mailbox::default(), &ctx)),
+                        known(&silent),
+                        "{state:?} at {}",
+                        ctx.id()
+                    );
                 }
                 // And this is what it comes back with.
-                assert_eq!(known(&silent), State { x: state.x, ts: state.ts, vote: None, ready: false, decision: None });
+                assert_eq!(
+                    known(&silent),
+                    State { x: state.x, ts: state.ts, vote: None, ready: false, decision: None }
+                );
             }
         }
     }
@@ -92,7 +123,10 @@ fn nobody_asks_for_a_decision() {
                 assert_eq!(Acknowledge::send(other, &ctx), Acknowledge::send(&state, &ctx));
                 assert_eq!(Decide::send(other, &ctx), Decide::send(&state, &ctx));
                 for heard in mailboxes(&[1, 2]) {
-                    assert_eq!(known(&after::<Propose>(other, &heard, &ctx)), known(&after::<Propose>(&state, &heard, &ctx)));
+                    assert_eq!(
+                        known(&after::<Propose>(other, &heard, &ctx)),
+                        known(&after::<Propose>(&state, &heard, &ctx))
+                    );
                 }
             };
             same(&known(&state));

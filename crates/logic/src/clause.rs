@@ -1,15 +1,19 @@
 //! From formulas to clauses: what the ground engine instantiates.
 //!
-//! A [`Clause`] is a quantifier-free matrix over universally quantified variables. The passes, each its own module, in their order:
+//! A [`Clause`] is a quantifier-free matrix over universally quantified variables. The passes, each
+//! its own module, in their order:
 //!
-//! 1. `equations`: a hypothesis `∃S ∀i. HO(i) = S` (or `∀i,j. HO(i) = HO(j)`) makes every `HO(_)` one set constant;
+//! 1. `equations`: a hypothesis `∃S ∀i. HO(i) = S` (or `∀i,j. HO(i) = HO(j)`) makes every `HO(_)`
+//!    one set constant;
 //! 2. `normal`: negation normal form where quantifiers are, then quantifiers pushed inwards;
 //! 3. `skolem`: existential quantifiers become functions of the universal ones that occur;
-//! 4. `naming`: comprehensions become functors of their parameters, so that congruence knows `|{j | x(j) = u}| = |{j | x(j) = v}|` when u = v;
+//! 4. `naming`: comprehensions become functors of their parameters, so that congruence knows
+//!    `|{j | x(j) = u}| = |{j | x(j) = v}|` when u = v;
 //! 5. the matrix: a quantified disjunct beside another one gets a name.
 //!
-//! Worked example: `∀i. decided(i) ⇒ 3·|{j | x(j) = decision(i)}| > 2·n`, negated, is the two ground clauses `decided(i1)` and
-//! `3·|C0(decision(i1))| ≤ 2·n` with the Skolem constant `i1` and the definition `C0(v) = {j | x(j) = v}`.
+//! Worked example: `∀i. decided(i) ⇒ 3·|{j | x(j) = decision(i)}| > 2·n`, negated, is the two
+//! ground clauses `decided(i1)` and `3·|C0(decision(i1))| ≤ 2·n` with the Skolem constant `i1` and
+//! the definition `C0(v) = {j | x(j) = v}`.
 
 mod equations;
 mod naming;
@@ -49,7 +53,8 @@ pub struct Definition {
     pub parameters: Vec<Var>,
     /// The element.
     pub element: Var,
-    /// The body; with quantifiers the functor is described by clauses, and membership in it stays an atom.
+    /// The body; with quantifiers the functor is described by clauses, and membership in it stays
+    /// an atom.
     pub body: Term,
 }
 
@@ -60,15 +65,18 @@ pub struct Clauses {
     pub list: Vec<Clause>,
     /// The named comprehensions.
     pub definitions: BTreeMap<Fun, Definition>,
-    /// A comprehension over a quantified set occurs, which no functor of processes and values can name: nothing may be concluded.
+    /// A comprehension over a quantified set occurs, which no functor of processes and values can
+    /// name: nothing may be concluded.
     pub beyond: bool,
     /// Skolem functions that give a process that holds a value of a set of values.
     pub holders: BTreeSet<Fun>,
     /// How many symbols there were when the assumptions had become clauses.
     pub symbols: usize,
-    /// Sets that the assumptions do not speak of, in the order in which they came, and which symbols their definitions brought.
+    /// Sets that the assumptions do not speak of, in the order in which they came, and which
+    /// symbols their definitions brought.
     pub later: Vec<(Fun, Range<usize>)>,
-    /// Sort of the elements and template to functor: comprehensions equal up to parameters share one.
+    /// Sort of the elements and template to functor: comprehensions equal up to parameters share
+    /// one.
     templates: BTreeMap<(Sort, Term), Fun>,
     /// The variables that stand for parameters in templates, by sort and position.
     formals: BTreeMap<(Sort, usize), Var>,
@@ -77,7 +85,8 @@ pub struct Clauses {
 }
 
 impl Clauses {
-    /// The clauses of the conjunction of `assumptions`; a condition's goal comes negated, as the last of them.
+    /// The clauses of the conjunction of `assumptions`; a condition's goal comes negated, as the
+    /// last of them.
     pub fn new(terms: &mut Terms, assumptions: &[Term]) -> Clauses {
         let assumptions = equations::eliminate(terms, assumptions);
         let mut clauses = Clauses::default();
@@ -104,7 +113,9 @@ impl Clauses {
             return;
         }
         match terms.node(formula).clone() {
-            TermNode::And(list) => list.iter().for_each(|&part| self.split(terms, part, scope, source)),
+            TermNode::And(list) => {
+                list.iter().for_each(|&part| self.split(terms, part, scope, source))
+            }
             TermNode::Forall(vars, body) => {
                 let scope: Vec<Var> = scope.iter().chain(vars.iter()).copied().collect();
                 self.split(terms, body, &scope, source);
@@ -114,8 +125,15 @@ impl Clauses {
         }
     }
 
-    /// One universal disjunct is drawn in front; of several quantified ones each gets a name: `nm(x) ∨ ..` and `nm(x) ⇒ part`.
-    fn split_disjunction(&mut self, terms: &mut Terms, list: &[Term], scope: &[Var], source: Source) {
+    /// One universal disjunct is drawn in front; of several quantified ones each gets a name:
+    /// `nm(x) ∨ ..` and `nm(x) ⇒ part`.
+    fn split_disjunction(
+        &mut self,
+        terms: &mut Terms,
+        list: &[Term],
+        scope: &[Var],
+        source: Source,
+    ) {
         let quantified = list.iter().filter(|&&part| terms.facts(part).quantified).count();
         let mut parts = Vec::new();
         for &part in list {
@@ -129,14 +147,16 @@ impl Clauses {
                 self.split(terms, whole, &scope, source);
                 return;
             }
-            let over: Vec<Var> = scope.iter().copied().filter(|v| terms.free(part).contains(v)).collect();
+            let over: Vec<Var> =
+                scope.iter().copied().filter(|v| terms.free(part).contains(v)).collect();
             let sorts: Vec<Sort> = over.iter().map(|&v| terms.variable_sort(v)).collect();
             let name = terms.declare("part", &sorts, Sort::Bool, Role::Part);
             let arguments: Vec<Term> = over.iter().map(|&v| terms.var(v)).collect();
             let atom = terms.app(name, &arguments);
             parts.push(atom);
             let not_atom = terms.not(atom);
-            let conjuncts = if let TermNode::And(list) = terms.node(part) { list.to_vec() } else { vec![part] };
+            let conjuncts =
+                if let TermNode::And(list) = terms.node(part) { list.to_vec() } else { vec![part] };
             for conjunct in conjuncts {
                 let implied = terms.or([not_atom, conjunct]);
                 self.split(terms, implied, scope, source);
@@ -159,7 +179,12 @@ impl Clauses {
     pub fn expand(&self, terms: &mut Terms, formula: Term) -> Term {
         self.expand_within(terms, formula, &mut BTreeMap::new())
     }
-    fn expand_within(&self, terms: &mut Terms, formula: Term, memo: &mut BTreeMap<Term, Term>) -> Term {
+    fn expand_within(
+        &self,
+        terms: &mut Terms,
+        formula: Term,
+        memo: &mut BTreeMap<Term, Term>,
+    ) -> Term {
         if let Some(&done) = memo.get(&formula) {
             return done;
         }
@@ -170,7 +195,11 @@ impl Clauses {
                 None => formula,
             },
             _ => {
-                let children: Vec<Term> = terms.children(formula).into_iter().map(|c| self.expand_within(terms, c, memo)).collect();
+                let children: Vec<Term> = terms
+                    .children(formula)
+                    .into_iter()
+                    .map(|c| self.expand_within(terms, c, memo))
+                    .collect();
                 terms.rebuild(&node, &children)
             }
         };
@@ -184,7 +213,8 @@ impl Clauses {
         if terms.facts(definition.body).quantified {
             return None;
         }
-        let mut map: Vec<(Var, Term)> = definition.parameters.iter().copied().zip(arguments.iter().copied()).collect();
+        let mut map: Vec<(Var, Term)> =
+            definition.parameters.iter().copied().zip(arguments.iter().copied()).collect();
         map.push((definition.element, element));
         Some(terms.substitute(definition.body, &map))
     }

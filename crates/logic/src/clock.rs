@@ -1,4 +1,5 @@
-//! The clock. Attempts are limited by work ([`crate::effort`]); the clock is their outer limit, and this is the only module of the prover that reads it.
+//! The clock. Attempts are limited by work ([`crate::effort`]); the clock is their outer limit, and
+//! this is the only module of the prover that reads it.
 
 use std::time::{Duration, Instant};
 

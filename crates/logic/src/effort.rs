@@ -1,11 +1,12 @@
 //! A measure of work that is the same on a busy and on an idle machine.
 //!
-//! An attempt at a proof ends after an amount of work, so that its outcome does not depend on what else the machine does. The solver
-//! reports the resources that each of its answers took, and the ground engine counts the instances that it evaluates. Both are given as
-//! the time that they take on an idle machine. The clock is the outer limit: [`SLACK`] times that time.
+//! An attempt at a proof ends after an amount of work, so that its outcome does not depend on what
+//! else the machine does. The solver reports the resources that each of its answers took, and the
+//! ground engine counts the instances that it evaluates. Both are given as the time that they take
+//! on an idle machine. The clock is the outer limit: [`SLACK`] times that time.
 //!
-//! Worked example: a budget of 10 s is used up after 10 s on an idle machine, after 20 s beside a process that takes half of the core, and
-//! after 30 s in any case.
+//! Worked example: a budget of 10 s is used up after 10 s on an idle machine, after 20 s beside a
+//! process that takes half of the core, and after 30 s in any case.
 
 use crate::clock::Stopwatch;
 use std::sync::Arc;
@@ -24,8 +25,8 @@ pub struct Effort {
 }
 
 impl Effort {
-    /// The same counter, for attempts that may take `allowance` longer on the clock. Without it a short attempt ends by the clock whenever
-    /// the machine is busy for a moment.
+    /// The same counter, for attempts that may take `allowance` longer on the clock. Without it a
+    /// short attempt ends by the clock whenever the machine is busy for a moment.
     pub fn allowing(&self, allowance: Duration) -> Effort {
         Effort { allowance, ..self.clone() }
     }
@@ -39,7 +40,11 @@ impl Effort {
     }
     /// Measures from now on.
     pub fn meter(&self) -> Meter {
-        Meter { from: self.done.load(Ordering::Relaxed), effort: self.clone(), clock: Stopwatch::start() }
+        Meter {
+            from: self.done.load(Ordering::Relaxed),
+            effort: self.clone(),
+            clock: Stopwatch::start(),
+        }
     }
 }
 
@@ -91,7 +96,8 @@ mod tests {
     #[test]
     fn an_allowance_keeps_the_clock_from_ending_a_short_attempt() {
         let (budget, effort) = (Duration::from_micros(1), Effort::default());
-        let (strict, patient) = (effort.meter(), effort.allowing(Duration::from_secs(3600)).meter());
+        let (strict, patient) =
+            (effort.meter(), effort.allowing(Duration::from_secs(3600)).meter());
         while !strict.exceeds(budget) {}
         assert_eq!(patient.left(budget), budget);
         effort.add(budget);

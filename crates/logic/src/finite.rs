@@ -1,19 +1,25 @@
 //! Finite models: is there one with few processes?
 //!
-//! A model found is a counterexample when the formulas are the negation of a condition. [`search`] asks the solver once for each number of
-//! processes n = 1, 2, …; the formulas are expanded for it (`expand`), its answer is read into a [`Model`] (`extract`) and then validated
-//! by [`evaluate`], which knows nothing of the expansion. **Only a validated model is ever reported.**
+//! A model found is a counterexample when the formulas are the negation of a condition. [`search`]
+//! asks the solver once for each number of processes n = 1, 2, …; the formulas are expanded for it
+//! (`expand`), its answer is read into a [`Model`] (`extract`) and then validated by [`evaluate`],
+//! which knows nothing of the expansion. **Only a validated model is ever reported.**
 //!
-//! Where there are collections ([`crate::keys`]), short ones are tried first, and those of the state are finite.
+//! Where there are collections ([`crate::keys`]), short ones are tried first, and those of the
+//! state are finite.
 //!
-//! Elements of opaque sorts are interchangeable, so of models that differ by a permutation of them only one is searched (`expand`).
+//! Elements of opaque sorts are interchangeable, so of models that differ by a permutation of them
+//! only one is searched (`expand`).
 //!
-//! What a model means. Processes and opaque sorts are finite, and quantifiers over them try everything. Numbers (`Int`, `Value`, `Time`)
-//! are all integers, in the model as in the formula: `∀v` is about all of them. The *search* guesses that few matter: it tries −1 … n + 1
-//! and what lies next to the numerals in the formulas. The *evaluator* does not guess; when it cannot decide a quantifier over all integers
-//! from finitely many, there is no model. So `sat` is right for unbounded numbers, and nothing at all follows from not finding a model.
+//! What a model means. Processes and opaque sorts are finite, and quantifiers over them try
+//! everything. Numbers (`Int`, `Value`, `Time`) are all integers, in the model as in the formula:
+//! `∀v` is about all of them. The *search* guesses that few matter: it tries −1 … n + 1 and what
+//! lies next to the numerals in the formulas. The *evaluator* does not guess; when it cannot decide
+//! a quantifier over all integers from finitely many, there is no model. So `sat` is right for
+//! unbounded numbers, and nothing at all follows from not finding a model.
 //!
-//! Worked example: for `|A| > 2·|B|`, `B ≠ ∅` there is none with n = 1 and n = 2, and one with n = 3: A = {p0, p1, p2}, B = {p0}.
+//! Worked example: for `|A| > 2·|B|`, `B ≠ ∅` there is none with n = 1 and n = 2, and one with n =
+//! 3: A = {p0, p1, p2}, B = {p0}.
 
 pub mod broken;
 pub mod core;
@@ -53,7 +59,8 @@ pub const MOST_NUMBERS: usize = 64;
 
 /// The neighbours of numerals below this bound are tried.
 const NUMERAL_BOUND: u64 = 1 << 40;
-/// So are those of these numerals, which stand for the ends of 64-bit types. Sums of a few of them stay far below 2^63.
+/// So are those of these numerals, which stand for the ends of 64-bit types. Sums of a few of them
+/// stay far below 2^63.
 const TYPE_ENDS: [u64; 2] = [1 << 50, 1 << 51];
 
 /// The bounds on the lengths and keys of collections that are tried before all numbers are.
@@ -75,7 +82,8 @@ pub struct Sizes {
 pub enum Outcome {
     /// A model, found right.
     Found(Box<Model>),
-    /// None was found; for each size and attempt that could not be searched or whose model was not accepted, why.
+    /// None was found; for each size and attempt that could not be searched or whose model was not
+    /// accepted, why.
     NotFound(Vec<String>),
 }
 
@@ -108,25 +116,34 @@ impl fmt::Display for Obstacle {
 
 /// Looks for a model of all formulas, which are closed, size by size.
 ///
-/// `solver` is used in scopes of its own and must have been started without a logic or with one that includes `QF_UFLIA`.
+/// `solver` is used in scopes of its own and must have been started without a logic or with one
+/// that includes `QF_UFLIA`.
 ///
 /// # Errors
 /// When the solver is gone.
-pub fn search(solver: &mut Solver, terms: &Terms, formulas: &[Term], sizes: &Sizes) -> Result<Outcome, SolverError> {
+pub fn search(
+    solver: &mut Solver,
+    terms: &Terms,
+    formulas: &[Term],
+    sizes: &Sizes,
+) -> Result<Outcome, SolverError> {
     let mut failures = Vec::new();
     for scope in universes(terms, formulas, sizes) {
         match attempt(solver, terms, formulas, &scope) {
             Ok(Some(model)) => return Ok(Outcome::Found(Box::new(model))),
             Ok(None) => {}
-            Err(Obstacle::Solver(error)) if !matches!(error, SolverError::Refused { .. }) => return Err(error),
+            Err(Obstacle::Solver(error)) if !matches!(error, SolverError::Refused { .. }) => {
+                return Err(error);
+            }
             Err(obstacle) => failures.push(format!("n = {}: {obstacle}", scope.frame.n)),
         }
     }
     Ok(Outcome::NotFound(failures))
 }
 
-/// As [`search`], but all questions together take about `budget` of work, and only the universes with the numbers `wanted` are tried.
-/// Those that turn out to have no model are removed from its start: a later search of the same sizes continues where this one ended.
+/// As [`search`], but all questions together take about `budget` of work, and only the universes
+/// with the numbers `wanted` are tried. Those that turn out to have no model are removed from its
+/// start: a later search of the same sizes continues where this one ended.
 ///
 /// # Errors
 /// When the solver is gone.
@@ -139,7 +156,12 @@ pub fn resume(
     wanted: &mut Range<usize>,
 ) -> Result<Option<Box<Model>>, SolverError> {
     let meter = solver.effort().meter();
-    for (k, scope) in universes(terms, formulas, sizes).into_iter().enumerate().take(wanted.end).skip(wanted.start) {
+    for (k, scope) in universes(terms, formulas, sizes)
+        .into_iter()
+        .enumerate()
+        .take(wanted.end)
+        .skip(wanted.start)
+    {
         if meter.exceeds(budget) {
             break;
         }
@@ -147,7 +169,9 @@ pub fn resume(
         let outcome = attempt(solver, terms, formulas, &scope);
         match outcome {
             Ok(Some(model)) => return Ok(Some(Box::new(model))),
-            Err(Obstacle::Solver(error)) if !matches!(error, SolverError::Refused { .. }) => return Err(error),
+            Err(Obstacle::Solver(error)) if !matches!(error, SolverError::Refused { .. }) => {
+                return Err(error);
+            }
             Err(Obstacle::Undecided(_)) => {}
             Ok(None) | Err(_) => wanted.start += usize::from(k == wanted.start),
         }
@@ -155,15 +179,22 @@ pub fn resume(
     Ok(None)
 }
 
-/// The universes of all sizes, in the order in which they are tried: the shortest collections first, then the fewest processes.
+/// The universes of all sizes, in the order in which they are tried: the shortest collections
+/// first, then the fewest processes.
 fn universes(terms: &Terms, formulas: &[Term], sizes: &Sizes) -> Vec<Scope> {
-    let mut all: Vec<Scope> = (sizes.from.max(1)..=sizes.to).flat_map(|n| scopes(terms, formulas, n)).collect();
+    let mut all: Vec<Scope> =
+        (sizes.from.max(1)..=sizes.to).flat_map(|n| scopes(terms, formulas, n)).collect();
     all.sort_by_key(|scope| scope.short.as_ref().map_or(i64::MAX, |short| short.longest));
     all
 }
 
 /// One question: a model of this size, judged.
-fn attempt(solver: &mut Solver, terms: &Terms, formulas: &[Term], scope: &Scope) -> Result<Option<Model>, Obstacle> {
+fn attempt(
+    solver: &mut Solver,
+    terms: &Terms,
+    formulas: &[Term],
+    scope: &Scope,
+) -> Result<Option<Model>, Obstacle> {
     let mut expander = Expander::new(terms, scope);
     let mut expanded = Vec::new();
     for (k, &formula) in formulas.iter().enumerate() {
@@ -186,7 +217,12 @@ fn attempt(solver: &mut Solver, terms: &Terms, formulas: &[Term], scope: &Scope)
     for &formula in formulas {
         match evaluate::holds(terms, &model, formula) {
             Ok(true) => {}
-            Ok(false) => return Err(Obstacle::Rejected(format!("`{}` is false in it", shorten(&terms.show(formula))))),
+            Ok(false) => {
+                return Err(Obstacle::Rejected(format!(
+                    "`{}` is false in it",
+                    shorten(&terms.show(formula))
+                )));
+            }
             Err(why) => return Err(Obstacle::Rejected(why.to_string())),
         }
     }
@@ -207,7 +243,11 @@ fn scopes(terms: &Terms, formulas: &[Term], n: u32) -> Vec<Scope> {
     let roomy: Vec<u32> = (0..terms.opaque_sorts())
         .map(|k| {
             let constants = mentioned.constants.get(&Sort::Opaque(k)).copied().unwrap_or(0);
-            if mentioned.sorts.contains(&Sort::Process) { n.max(constants).min(5) + 1 } else { constants.clamp(1, 5) + 1 }
+            if mentioned.sorts.contains(&Sort::Process) {
+                n.max(constants).min(5) + 1
+            } else {
+                constants.clamp(1, 5) + 1
+            }
         })
         .collect();
     let mut numbers: BTreeSet<i64> = (-1..=i64::from(n) + 1).collect();
@@ -216,17 +256,34 @@ fn scopes(terms: &Terms, formulas: &[Term], n: u32) -> Vec<Scope> {
     let scope = |opaque: Vec<u32>, bounded: bool| {
         // Of numbers, values of the system only: what is counted follows from them.
         let symbol = |fun: &&Fun| terms.symbol(**fun);
-        let tells = |fun: &&Fun| symbol(fun).result.is_number() && symbol(fun).arguments.iter().all(|sort| *sort == Sort::Process);
-        let witnesses = if bounded { vec![] } else { mentioned.functions.iter().filter(tells).copied().collect() };
-        Scope { frame: Model { n, opaque, numbers: numbers.clone(), tables: BTreeMap::new() }, bounded, witnesses, short: None }
+        let tells = |fun: &&Fun| {
+            symbol(fun).result.is_number()
+                && symbol(fun).arguments.iter().all(|sort| *sort == Sort::Process)
+        };
+        let witnesses = if bounded {
+            vec![]
+        } else {
+            mentioned.functions.iter().filter(tells).copied().collect()
+        };
+        Scope {
+            frame: Model { n, opaque, numbers: numbers.clone(), tables: BTreeMap::new() },
+            bounded,
+            witnesses,
+            short: None,
+        }
     };
     let mut scopes = vec![];
     if keys::occur(terms, formulas) {
         let classes = Classes::new(terms, [formulas]);
         for longest in LONGEST {
-            let mut short = Scope { short: Some(Short { classes: classes.clone(), longest }), ..scope(roomy.clone(), true) };
-            // Enough for a term of office in each entry and one more. Large numerals are mostly the limits of types.
-            let largest = numbers.range(..=MOST_SHORT_NUMBER).last().copied().unwrap_or(0).max(longest + 1);
+            let mut short = Scope {
+                short: Some(Short { classes: classes.clone(), longest }),
+                ..scope(roomy.clone(), true)
+            };
+            // Enough for a term of office in each entry and one more. Large numerals are mostly the
+            // limits of types.
+            let largest =
+                numbers.range(..=MOST_SHORT_NUMBER).last().copied().unwrap_or(0).max(longest + 1);
             short.frame.numbers = (-1..=largest).collect();
             scopes.push(short);
         }
@@ -261,7 +318,10 @@ fn mentioned(terms: &Terms, formulas: &[Term]) -> Mentioned {
             continue;
         }
         match terms.node(term) {
-            TermNode::Int(value) if value.unsigned_abs() < NUMERAL_BOUND || TYPE_ENDS.contains(&value.unsigned_abs()) => {
+            TermNode::Int(value)
+                if value.unsigned_abs() < NUMERAL_BOUND
+                    || TYPE_ENDS.contains(&value.unsigned_abs()) =>
+            {
                 mentioned.numerals.insert(*value);
             }
             TermNode::Var(var) => {

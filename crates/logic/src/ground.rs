@@ -1,20 +1,26 @@
 //! The ground engine: model-driven instantiation with counting lemmas.
 //!
-//! An incremental solver of ground formulas (uninterpreted functions and linear integer arithmetic) is asked again and again. While it
-//! has a model, the engine looks for a reason why the model is wrong, in this order:
+//! An incremental solver of ground formulas (uninterpreted functions and linear integer arithmetic)
+//! is asked again and again. While it has a model, the engine looks for a reason why the model is
+//! wrong, in this order:
 //!
-//! 1. an instance of a clause that the model makes false (`instances`), over the terms that matter in the model (`relevant`);
+//! 1. an instance of a clause that the model makes false (`instances`), over the terms that matter
+//!    in the model (`relevant`);
 //! 2. a trivial fact about a cardinality: `0 ≤ |S| ≤ n`, `e ∈ S ⇒ |S| ≥ 1`;
 //! 3. a counting lemma that refutes the model's cardinality literals (`cut`), without new terms;
-//! 4. a witness that the cardinalities force: an element of a type that no known element has (`count`, of values `values`);
+//! 4. a witness that the cardinalities force: an element of a type that no known element has
+//!    (`count`, of values `values`);
 //! 5. cardinalities that the known types realise: another model, looked at again.
 //!
-//! When nothing is left at a level, the level rises: older terms first. `unsat` is a proof for every n: the ground formulas follow from
-//! the clauses, and each carries its reason ([`Why`]). Anything else is no answer.
+//! When nothing is left at a level, the level rises: older terms first. `unsat` is a proof for
+//! every n: the ground formulas follow from the clauses, and each carries its reason ([`Why`]).
+//! Anything else is no answer.
 //!
-//! Worked example: `|A| > n/2`, `|B| > n/2`, `∀i. ¬(i ∈ A ∧ i ∈ B)`. No ground terms but the cardinalities; the first model says
+//! Worked example: `|A| > n/2`, `|B| > n/2`, `∀i. ¬(i ∈ A ∧ i ∈ B)`. No ground terms but the
+//! cardinalities; the first model says
 //! |A| = |B| = 1, n = 1. No instance is false. The linear program finds 2·|A| > n ∧ 2·|B| > n impossible for the types ∅, {A}, {B}; the
-//! solver, asked for an element in both, instantiates the clause at it and finds none: `|A| + |B| ≤ n` is asserted. unsat.
+//! solver, asked for an element in both, instantiates the clause at it and finds none:
+//! `|A| + |B| ≤ n` is asserted. unsat.
 
 mod count;
 mod cut;
@@ -47,12 +53,17 @@ use relevant::{Generations, Relevant, Walk};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// The preferred name of the probe. If a symbol of the problem has this name, the probe's gets a suffix.
+/// The preferred name of the probe. If a symbol of the problem has this name, the probe's gets a
+/// suffix.
 const PROBE: &str = "any";
 
-/// The probe that an engine has declared: the arbitrary process at which the context of a counting lemma is instantiated.
+/// The probe that an engine has declared: the arbitrary process at which the context of a counting
+/// lemma is instantiated.
 pub fn probe(terms: &Terms) -> Option<Fun> {
-    terms.symbols().find(|(_, symbol)| symbol.role == Role::Witness && symbol.name.starts_with(PROBE)).map(|(fun, _)| fun)
+    terms
+        .symbols()
+        .find(|(_, symbol)| symbol.role == Role::Witness && symbol.name.starts_with(PROBE))
+        .map(|(fun, _)| fun)
 }
 
 /// Limits and choices of a run.
@@ -62,19 +73,26 @@ pub struct Options {
     pub levels: u32,
     /// The work that it may take.
     pub budget: Duration,
-    /// The most false instances of one clause that are asserted for one model; where there is a limit, terms that are the same in the
-    /// model count as one.
+    /// The most false instances of one clause that are asserted for one model; where there is a
+    /// limit, terms that are the same in the model count as one.
     pub most: usize,
-    /// How many times the generation of a term counts in an instance that makes a counted set of it. A larger factor puts off the sets
-    /// of younger processes; levels mean less then.
+    /// How many times the generation of a term counts in an instance that makes a counted set of
+    /// it. A larger factor puts off the sets of younger processes; levels mean less then.
     pub counted: u32,
-    /// Whether a known element blocks a new witness only if its membership follows from the relevant literals.
+    /// Whether a known element blocks a new witness only if its membership follows from the
+    /// relevant literals.
     pub strict_witnesses: bool,
 }
 
 impl Default for Options {
     fn default() -> Options {
-        Options { levels: 2, budget: Duration::from_secs(20), most: usize::MAX, counted: 1, strict_witnesses: false }
+        Options {
+            levels: 2,
+            budget: Duration::from_secs(20),
+            most: usize::MAX,
+            counted: 1,
+            strict_witnesses: false,
+        }
     }
 }
 
@@ -92,7 +110,8 @@ pub enum Why {
     Nonempty,
     /// An instance of a clause (no terms: the clause is ground).
     Instance(usize, Vec<Term>),
-    /// Of the set: `0 ≤ |S|` and `|S| ≤ n`; with an element: in S it makes |S| at least 1, outside less than n.
+    /// Of the set: `0 ≤ |S|` and `|S| ≤ n`; with an element: in S it makes |S| at least 1, outside
+    /// less than n.
     Trivial(Term, Option<Term>),
     /// A counting lemma: the rule of the module `cut`.
     Counting(Lemma),
@@ -122,7 +141,8 @@ impl Lemma {
     }
 }
 
-/// What tells counting lemmas apart: the sets with their coefficients, the bound, the elements counted exactly.
+/// What tells counting lemmas apart: the sets with their coefficients, the bound, the elements
+/// counted exactly.
 type LemmaKey = (Vec<(i64, Term)>, i64, Vec<Term>);
 
 /// A ground formula and its reason.
@@ -132,7 +152,8 @@ pub struct Fact {
     pub formula: Term,
     /// Why it may be.
     pub why: Why,
-    /// For a witness lemma `linear ∨ pattern`: its two sides. Where the linear one is true the witness does not matter.
+    /// For a witness lemma `linear ∨ pattern`: its two sides. Where the linear one is true the
+    /// witness does not matter.
     sides: Option<(Term, Term)>,
 }
 
@@ -187,14 +208,16 @@ pub struct Engine<'a> {
     unprimed: BTreeMap<Fun, Fun>,
     /// Ground terms of the clauses themselves.
     constants: Vec<Term>,
-    /// Some process: there is one, even where no term speaks of any. Not the pricer's arbitrary element, which must occur nowhere else.
+    /// Some process: there is one, even where no term speaks of any. Not the pricer's arbitrary
+    /// element, which must occur nowhere else.
     someone: Term,
     /// Figures.
     pub figures: Figures,
 }
 
 impl<'a> Engine<'a> {
-    /// An engine on fresh scopes of two solvers: one keeps the ground formulas, the other answers questions about single elements.
+    /// An engine on fresh scopes of two solvers: one keeps the ground formulas, the other answers
+    /// questions about single elements.
     ///
     /// # Errors
     /// When a solver died.
@@ -213,7 +236,11 @@ impl<'a> Engine<'a> {
         let classes = classes(terms, clauses);
         let mut generations = Generations::default();
         generations.keyed = classes.is_some();
-        let constants = clauses.list.iter().flat_map(|c| ground_terms(terms, c.matrix, generations.keyed)).collect::<BTreeSet<Term>>();
+        let constants = clauses
+            .list
+            .iter()
+            .flat_map(|c| ground_terms(terms, c.matrix, generations.keyed))
+            .collect::<BTreeSet<Term>>();
         Ok(Engine {
             terms,
             clauses,
@@ -269,8 +296,11 @@ impl<'a> Engine<'a> {
             let mut realised = 0;
             loop {
                 self.figures.level = level;
-                let (found, next) =
-                    self.improve(&mut model, level, if realised < MAX_REALISED { LastResort::Realise } else { LastResort::Stop })?;
+                let (found, next) = self.improve(
+                    &mut model,
+                    level,
+                    if realised < MAX_REALISED { LastResort::Realise } else { LastResort::Stop },
+                )?;
                 if found {
                     break;
                 }
@@ -282,7 +312,10 @@ impl<'a> Engine<'a> {
                     model = next;
                     continue;
                 }
-                if self.options.strict_witnesses && level > 0 && self.improve(&mut model, level, LastResort::StrictWitness)?.0 {
+                if self.options.strict_witnesses
+                    && level > 0
+                    && self.improve(&mut model, level, LastResort::StrictWitness)?.0
+                {
                     break;
                 }
                 realised = 0;
@@ -294,15 +327,27 @@ impl<'a> Engine<'a> {
         }
     }
 
-    /// Looks for something to assert against the model; otherwise, perhaps, another model of the same formulas.
-    fn improve(&mut self, model: &mut Model, level: u32, last: LastResort) -> Result<(bool, Option<Model>), SolverError> {
+    /// Looks for something to assert against the model; otherwise, perhaps, another model of the
+    /// same formulas.
+    fn improve(
+        &mut self,
+        model: &mut Model,
+        level: u32,
+        last: LastResort,
+    ) -> Result<(bool, Option<Model>), SolverError> {
         let mut relevant = self.relevant(model);
         let Some(found) = self.instances.look(
             self.terms,
             self.clauses,
             model,
             &relevant,
-            &Bounds { level, most: self.options.most, counted: self.options.counted, meter: &self.meter, budget: self.options.budget },
+            &Bounds {
+                level,
+                most: self.options.most,
+                counted: self.options.counted,
+                meter: &self.meter,
+                budget: self.options.budget,
+            },
         ) else {
             return Ok((false, None));
         };
@@ -377,7 +422,8 @@ impl<'a> Engine<'a> {
     fn model(&mut self) -> Result<Model, SolverError> {
         let applications = self.emitter.applications().to_vec();
         let mut ignored = String::new();
-        let names: Vec<String> = applications.iter().map(|&t| self.emitter.name(self.terms, t, &mut ignored)).collect();
+        let names: Vec<String> =
+            applications.iter().map(|&t| self.emitter.name(self.terms, t, &mut ignored)).collect();
         let values = self.solver.values(&names.iter().map(String::as_str).collect::<Vec<_>>())?;
         let mut numbers = BTreeMap::new();
         let mut read = Vec::new();
@@ -391,7 +437,8 @@ impl<'a> Engine<'a> {
 /// How often a model's cardinalities are made real at one level.
 const MAX_REALISED: usize = 4;
 
-/// A value as the model has it: integers and truth values as they are, others numbered by their text.
+/// A value as the model has it: integers and truth values as they are, others numbered by their
+/// text.
 fn number(sort: Sort, text: &str, numbers: &mut BTreeMap<(Sort, String), Value>) -> Value {
     let plain: String = text.chars().filter(|c| !matches!(c, '(' | ')' | ' ')).collect();
     match (sort, plain.as_str()) {
@@ -428,8 +475,8 @@ fn classes(terms: &mut Terms, clauses: &Clauses) -> Option<Classes> {
     Some(classes)
 }
 
-/// Closed subterms of a matrix that may stand for variables. Numerals, and sums if there are collections, only where a function is applied
-/// to them.
+/// Closed subterms of a matrix that may stand for variables. Numerals, and sums if there are
+/// collections, only where a function is applied to them.
 fn ground_terms(terms: &Terms, matrix: Term, keyed: bool) -> Vec<Term> {
     let mut found = Vec::new();
     let mut seen = BTreeSet::new();
@@ -441,7 +488,11 @@ fn ground_terms(terms: &Terms, matrix: Term, keyed: bool) -> Vec<Term> {
         }
         if let TermNode::App(fun, list) = terms.node(term) {
             let sort = terms.sort(term);
-            if !terms.facts(term).open && sort != Sort::Bool && sort.element().is_none() && Some(*fun) != n {
+            if !terms.facts(term).open
+                && sort != Sort::Bool
+                && sort.element().is_none()
+                && Some(*fun) != n
+            {
                 found.push(term);
             }
             found.extend(list.iter().filter(|&&argument| match terms.node(argument) {

@@ -1,4 +1,5 @@
-//! Bugs to inject, which the campaign of random algorithms has to find (`testing/canaries`). `heardof_prove::injected_bug` describes them.
+//! Bugs to inject, which the campaign of random algorithms has to find (`testing/canaries`).
+//! `heardof_prove::injected_bug` describes them.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 

@@ -1,11 +1,13 @@
 //! Which numbers are keys of collections: positions in a log, slots of a map.
 //!
-//! A collection is a function of a process and a key. Keys, terms of office and counters may all have the sort `Int`, but numbers that no
-//! formula compares with each other are as good as numbers of different sorts. So they are divided into classes. Classes only guide the
-//! searches: no verdict depends on them being right.
+//! A collection is a function of a process and a key. Keys, terms of office and counters may all
+//! have the sort `Int`, but numbers that no formula compares with each other are as good as numbers
+//! of different sorts. So they are divided into classes. Classes only guide the searches: no
+//! verdict depends on them being right.
 //!
-//! Worked example: in `∀i, k. k < len(i) ⇒ entry(i, k) ≤ term(i)` the variable k, the results of `len` and the second argument of `entry`
-//! are one class, a class of keys. The results of `entry` and `term` are another.
+//! Worked example: in `∀i, k. k < len(i) ⇒ entry(i, k) ≤ term(i)` the variable k, the results of
+//! `len` and the second argument of `entry` are one class, a class of keys. The results of `entry`
+//! and `term` are another.
 
 use crate::term::{Fun, Role, Sort, Symbol, Term, TermNode, Terms, Var};
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,7 +17,8 @@ pub fn occur(terms: &Terms, formulas: &[Term]) -> bool {
     terms.occurring(formulas).into_iter().any(|fun| is_collection(terms.symbol(fun)))
 }
 
-/// Whether a symbol is a part of a collection: in the state with any keys, in an input or in a message with integers as keys.
+/// Whether a symbol is a part of a collection: in the state with any keys, in an input or in a
+/// message with integers as keys.
 pub(crate) fn is_collection(symbol: &Symbol) -> bool {
     let takes = |sort| symbol.arguments.contains(&sort);
     match symbol.role {
@@ -50,7 +53,8 @@ pub struct Classes {
 }
 
 impl Classes {
-    /// The classes of groups of formulas. A variable that occurs in two groups counts as two variables.
+    /// The classes of groups of formulas. A variable that occurs in two groups counts as two
+    /// variables.
     pub fn new<'a>(terms: &Terms, groups: impl IntoIterator<Item = &'a [Term]>) -> Classes {
         let mut classes = Classes::default();
         if let Some(n) = terms.find("n") {
@@ -62,7 +66,9 @@ impl Classes {
             formulas.iter().for_each(|&formula| _ = walk.place(formula));
         }
         for (fun, symbol) in terms.symbols().filter(|(_, symbol)| is_collection(symbol)) {
-            for (position, _) in symbol.arguments.iter().enumerate().filter(|(_, sort)| sort.is_number()) {
+            for (position, _) in
+                symbol.arguments.iter().enumerate().filter(|(_, sort)| sort.is_number())
+            {
                 classes.keys.insert(classes.of(Place::Argument(fun, position)));
             }
         }
@@ -105,14 +111,18 @@ struct Walk<'a> {
 }
 
 impl Walk<'_> {
-    /// Joins what a term compares, and returns the place of a number, or of the elements of a set of numbers.
+    /// Joins what a term compares, and returns the place of a number, or of the elements of a set
+    /// of numbers.
     fn place(&mut self, term: Term) -> Option<Place> {
         if let Some(&known) = self.seen.get(&term) {
             return known;
         }
-        let below: Vec<Option<Place>> = self.terms.children(term).into_iter().map(|child| self.place(child)).collect();
+        let below: Vec<Option<Place>> =
+            self.terms.children(term).into_iter().map(|child| self.place(child)).collect();
         let place = match *self.terms.node(term) {
-            TermNode::Var(var) | TermNode::Comprehension(var, _) => Some(Place::Variable(self.group, var)),
+            TermNode::Var(var) | TermNode::Comprehension(var, _) => {
+                Some(Place::Variable(self.group, var))
+            }
             TermNode::Card(_) => Some(Place::Count),
             TermNode::App(fun, _) => {
                 for (position, argument) in below.into_iter().enumerate() {
@@ -136,24 +146,39 @@ mod tests {
 
     #[test]
     fn a_field_with_any_key_is_a_collection() {
-        for (arguments, expected) in [(&[Sort::Process][..], false), (&[Sort::Process; 2], true), (&[Sort::Process, Sort::Time], true)] {
-            let field = Symbol { name: "field".into(), arguments: arguments.to_vec(), result: Sort::Bool, role: Role::State };
+        for (arguments, expected) in [
+            (&[Sort::Process][..], false),
+            (&[Sort::Process; 2], true),
+            (&[Sort::Process, Sort::Time], true),
+        ] {
+            let field = Symbol {
+                name: "field".into(),
+                arguments: arguments.to_vec(),
+                result: Sort::Bool,
+                role: Role::State,
+            };
             assert_eq!(is_collection(&field), expected, "{arguments:?}");
         }
     }
 
     #[test]
     fn what_is_compared_with_a_key_is_a_key() {
-        let declarations = "(declare-sort Pid 0)(declare-fun entry (Pid Int) Int)(declare-fun len (Pid) Int)(declare-fun x () Int)";
+        let declarations = "(declare-sort Pid 0)(declare-fun entry (Pid Int) Int)(declare-fun len \
+                            (Pid) Int)(declare-fun x () Int)";
         for (claim, expected) in [
             ("(< (entry i k) x)", [true, false, false]),
             ("(< (entry i (+ k x)) 3)", [true, true, false]),
             ("(< (entry i k) (ite (< x 0) k 0))", [true, false, true]),
         ] {
-            let script = read_one(declarations, &format!("(forall ((i Pid) (k Int)) (=> (< k (len i)) {claim}))")).expect("a formula");
+            let script = read_one(
+                declarations,
+                &format!("(forall ((i Pid) (k Int)) (=> (< k (len i)) {claim}))"),
+            )
+            .expect("a formula");
             let (terms, formulas) = (&script.terms, [script.assertions[0].formula]);
             let classes = Classes::new(terms, [&formulas[..]]);
-            let is_key = |name| classes.is_key(Place::Result(terms.find(name).expect("it is declared")));
+            let is_key =
+                |name| classes.is_key(Place::Result(terms.find(name).expect("it is declared")));
             assert!(occur(terms, &formulas), "{claim}");
             assert_eq!(["len", "x", "entry"].map(is_key), expected, "{claim}");
         }

@@ -1,4 +1,5 @@
-//! First-order formulas with sets and cardinalities: proofs and finite models by an SMT solver. This crate knows nothing of algorithms.
+//! First-order formulas with sets and cardinalities: proofs and finite models by an SMT solver.
+//! This crate knows nothing of algorithms.
 //!
 //! | module | has |
 //! |---|---|

@@ -1,8 +1,10 @@
 //! Limits on the work, the memory and the time of passes over terms.
 //!
-//! A formula shares its subterms, so a pass can take exponentially longer than the formula is large. No pass has to guard against that
-//! itself: [`Terms`](crate::term::Terms) counts every term that is read or built, and once a limit is exceeded the stack unwinds to
-//! [`within`], which returns an error. The panic hook is not called. Limits belong to the thread; outside of `within` there are none.
+//! A formula shares its subterms, so a pass can take exponentially longer than the formula is
+//! large. No pass has to guard against that itself: [`Terms`](crate::term::Terms) counts every term
+//! that is read or built, and once a limit is exceeded the stack unwinds to [`within`], which
+//! returns an error. The panic hook is not called. Limits belong to the thread; outside of `within`
+//! there are none.
 //!
 //! ```
 //! use heardof_logic::limit::{Exceeded, Limits, within};
@@ -62,7 +64,9 @@ pub enum Exceeded {
 impl fmt::Display for Exceeded {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Exceeded::Memory(bytes) => write!(f, "the memory limit of {} MiB was reached", bytes >> 20),
+            Exceeded::Memory(bytes) => {
+                write!(f, "the memory limit of {} MiB was reached", bytes >> 20)
+            }
             Exceeded::Steps(steps) => write!(f, "the limit of {steps} steps was reached"),
             Exceeded::Time => f.write_str("the time limit was reached"),
             Exceeded::Number => f.write_str("a constant in a formula does not fit into 64 bits"),
@@ -89,9 +93,11 @@ thread_local! {
 /// Runs `work` under `limits`, which replace those of an enclosing call until it returns.
 ///
 /// # Errors
-/// When a limit is exceeded. Terms remain valid then; anything else that `work` was changing may be incomplete.
+/// When a limit is exceeded. Terms remain valid then; anything else that `work` was changing may be
+/// incomplete.
 pub fn within<T>(limits: Limits, work: impl FnOnce() -> T) -> Result<T, Exceeded> {
-    let outer = USAGE.replace(Some(Usage { limits, clock: Stopwatch::start(), steps: 0, bytes: 0 }));
+    let outer =
+        USAGE.replace(Some(Usage { limits, clock: Stopwatch::start(), steps: 0, bytes: 0 }));
     let outer_steps = STEPS_SINCE_CHECK.replace(0);
     let result = catch_unwind(AssertUnwindSafe(work));
     USAGE.set(outer);
@@ -143,7 +149,8 @@ pub fn allocate(bytes: usize) {
     }
 }
 
-/// The result of checked arithmetic on the constants of a formula. A wrapped number would make the formula wrong.
+/// The result of checked arithmetic on the constants of a formula. A wrapped number would make the
+/// formula wrong.
 ///
 /// # Panics
 /// When there is none, outside of [`within`].
@@ -181,8 +188,14 @@ mod tests {
         let mut terms = Terms::new();
         let formula = shared(&mut terms);
         assert_eq!(terms.extent(formula).size, u32::MAX);
-        assert_eq!(within(ROOMY.and_steps(10_000), || terms.show(formula)), Err(Exceeded::Steps(10_000)));
-        assert_eq!(within(ROOMY.and_time(Duration::ZERO), || terms.show(formula)), Err(Exceeded::Time));
+        assert_eq!(
+            within(ROOMY.and_steps(10_000), || terms.show(formula)),
+            Err(Exceeded::Steps(10_000))
+        );
+        assert_eq!(
+            within(ROOMY.and_time(Duration::ZERO), || terms.show(formula)),
+            Err(Exceeded::Time)
+        );
     }
 
     #[test]

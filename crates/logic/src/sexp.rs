@@ -1,8 +1,9 @@
 //! S-expressions: what SMT-LIB files are written in and what solvers answer.
 //!
-//! Worked example: `(get-value (x)) ; why` reads as one list of an atom and a list; `|a b|` is the atom `a b`; `"say ""hi"""` is the
-//! text `say "hi"`. Every expression knows the line and column where it begins. Nothing that is read can make the reader panic, and the
-//! depth of nesting is bounded ([`DEPTH`]), so that nothing that walks an expression can run out of stack.
+//! Worked example: `(get-value (x)) ; why` reads as one list of an atom and a list; `|a b|` is the
+//! atom `a b`; `"say ""hi"""` is the text `say "hi"`. Every expression knows the line and column
+//! where it begins. Nothing that is read can make the reader panic, and the depth of nesting is
+//! bounded ([`DEPTH`]), so that nothing that walks an expression can run out of stack.
 
 use std::fmt;
 
@@ -68,7 +69,9 @@ impl Sexp {
         match &self.kind {
             SexpKind::Atom(text) => text.parse().ok(),
             SexpKind::List(list) => match list.as_slice() {
-                [minus, number] if minus.atom() == Some("-") => format!("-{}", number.atom()?).parse().ok(),
+                [minus, number] if minus.atom() == Some("-") => {
+                    format!("-{}", number.atom()?).parse().ok()
+                }
                 _ => None,
             },
             SexpKind::Text(_) => None,
@@ -87,7 +90,10 @@ impl Sexp {
 impl fmt::Display for Sexp {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.kind {
-            SexpKind::Atom(text) if text.is_empty() || text.chars().any(|c| c.is_whitespace() || "()\";|".contains(c)) => {
+            SexpKind::Atom(text)
+                if text.is_empty()
+                    || text.chars().any(|c| c.is_whitespace() || "()\";|".contains(c)) =>
+            {
                 write!(f, "|{text}|")
             }
             SexpKind::Atom(text) => f.write_str(text),
@@ -127,12 +133,15 @@ impl std::error::Error for Malformed {}
 /// When parentheses, bars or quotes do not pair up, or lists are nested deeper than [`DEPTH`].
 pub fn read(text: &str) -> Result<Vec<Sexp>, Malformed> {
     let mut reader = Reader { rest: text.chars().peekable(), at: Place { line: 1, column: 1 } };
-    // The lists not yet closed, outermost first, each with its place; what is complete goes to the last of them or to `done`.
+    // The lists not yet closed, outermost first, each with its place; what is complete goes to the
+    // last of them or to `done`.
     let mut open: Vec<(Place, Vec<Sexp>)> = Vec::new();
     let mut done = Vec::new();
     while let Some((at, token)) = reader.token()? {
         let complete = match token {
-            Token::Open if open.len() == DEPTH => return Err(Malformed { at, what: "lists are nested too deeply" }),
+            Token::Open if open.len() == DEPTH => {
+                return Err(Malformed { at, what: "lists are nested too deeply" });
+            }
             Token::Open => {
                 open.push((at, Vec::new()));
                 continue;
@@ -185,8 +194,12 @@ impl Reader<'_> {
                 }
                 '(' => Token::Open,
                 ')' => Token::Close,
-                '|' => Token::Leaf(SexpKind::Atom(self.until('|').ok_or(Malformed { at, what: "this `|` is never closed" })?)),
-                '"' => Token::Leaf(SexpKind::Text(self.text().ok_or(Malformed { at, what: "this string is never closed" })?)),
+                '|' => Token::Leaf(SexpKind::Atom(
+                    self.until('|').ok_or(Malformed { at, what: "this `|` is never closed" })?,
+                )),
+                '"' => Token::Leaf(SexpKind::Text(
+                    self.text().ok_or(Malformed { at, what: "this string is never closed" })?,
+                )),
                 _ => Token::Leaf(SexpKind::Atom(self.atom(c))),
             };
             return Ok(Some((at, token)));
@@ -260,7 +273,8 @@ mod tests {
 
     #[test]
     fn numbers_and_places() {
-        let list = read("5 (- 7)\n  (- 9223372036854775808) 9223372036854775808 (- a) (- -1)").unwrap();
+        let list =
+            read("5 (- 7)\n  (- 9223372036854775808) 9223372036854775808 (- a) (- -1)").unwrap();
         let numbers: Vec<Option<i64>> = list.iter().map(Sexp::integer).collect();
         assert_eq!(numbers, [Some(5), Some(-7), Some(i64::MIN), None, None, None]);
         assert_eq!(list[2].at.to_string(), "2:3");
@@ -270,7 +284,10 @@ mod tests {
     fn depth_is_bounded() {
         let nested = |depth: usize| "(".repeat(depth) + &")".repeat(depth);
         assert!(read(&nested(DEPTH)).is_ok());
-        assert_eq!(shown(&nested(DEPTH + 1)), format!("1:{}: lists are nested too deeply", DEPTH + 1));
+        assert_eq!(
+            shown(&nested(DEPTH + 1)),
+            format!("1:{}: lists are nested too deeply", DEPTH + 1)
+        );
     }
 
     fn any_sexp() -> impl Strategy<Value = Sexp> {
@@ -280,7 +297,8 @@ mod tests {
             any::<String>().prop_map(move |text| Sexp { at, kind: SexpKind::Text(text) }),
         ];
         leaf.prop_recursive(4, 30, 5, move |inner| {
-            prop::collection::vec(inner, 0..5).prop_map(move |list| Sexp { at, kind: SexpKind::List(list) })
+            prop::collection::vec(inner, 0..5)
+                .prop_map(move |list| Sexp { at, kind: SexpKind::List(list) })
         })
     }
 

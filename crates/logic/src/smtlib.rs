@@ -1,4 +1,5 @@
-//! SMT-LIB files with finite sets and cardinalities, in the concrete syntax of cvc5, read into [`Terms`].
+//! SMT-LIB files with finite sets and cardinalities, in the concrete syntax of cvc5, read into
+//! [`Terms`].
 //!
 //! Worked example: from
 //!
@@ -9,12 +10,14 @@
 //! (assert (! (> (set.card (set.comprehension ((i Pid)) (= (d i) 1) i)) (div n 2)) :named most))
 //! ```
 //!
-//! one assertion called `most` is read: `n < 2·|{i | d(i) = 1}|`. The sort `Pid`, or else the one whose universe the text mentions, is the
-//! processes: finite, not empty. Other declared sorts are opaque. Passes:
+//! one assertion called `most` is read: `n < 2·|{i | d(i) = 1}|`. The sort `Pid`, or else the one
+//! whose universe the text mentions, is the processes: finite, not empty. Other declared sorts are
+//! opaque. Passes:
 //!
-//! 1. `types`: sorts and data types; every value becomes a list of plain terms. An `(Option Int)` is a truth value and an integer, a
-//!    pair its components. Data types must not be recursive.
-//! 2. `elaborate` and `operators`: terms; definitions are inlined, each time with variables of their own.
+//! 1. `types`: sorts and data types; every value becomes a list of plain terms. An `(Option Int)`
+//!    is a truth value and an integer, a pair its components. Data types must not be recursive.
+//! 2. `elaborate` and `operators`: terms; definitions are inlined, each time with variables of
+//!    their own.
 //! 3. `divide`: `(div t k)` disappears into the inequality around it.
 //!
 //! What is not understood is an error with its line and column; nothing is skipped.
@@ -52,7 +55,8 @@ pub struct Script {
     pub status: Option<Status>,
     /// The size of the smallest model that the file claims.
     pub smallest_n: Option<u32>,
-    /// Whether the file claims that the assertions but [`NEGATED_CONCLUSION`] contradict each other.
+    /// Whether the file claims that the assertions but [`NEGATED_CONCLUSION`] contradict each
+    /// other.
     pub vacuous: bool,
 }
 
@@ -105,7 +109,8 @@ fn wrong<T>(at: Place, what: impl Into<String>) -> Result<T> {
 /// # Errors
 /// Where something is not understood.
 pub fn read(text: &str) -> Result<Script> {
-    let commands = sexp::read(text).map_err(|error| Unreadable { at: error.at, what: error.what.to_string() })?;
+    let commands = sexp::read(text)
+        .map_err(|error| Unreadable { at: error.at, what: error.what.to_string() })?;
     let mut reader = elaborate::Reader::new(process_sort(&commands));
     for command in &commands {
         reader.command(command)?;
@@ -126,14 +131,23 @@ fn process_sort(commands: &[Sexp]) -> String {
     fn universe(sexp: &Sexp) -> Option<String> {
         let list = sexp.list()?;
         match list {
-            [word, what, sort] if word.atom() == Some("as") && what.atom() == Some("set.universe") => {
+            [word, what, sort]
+                if word.atom() == Some("as") && what.atom() == Some("set.universe") =>
+            {
                 sort.headed("Set").and_then(|set| set.get(1)?.atom().map(str::to_string))
             }
             _ => list.iter().find_map(universe),
         }
     }
     let declared = |name: &str| {
-        commands.iter().filter_map(|command| command.headed("declare-sort")).any(|c| c.get(1).and_then(Sexp::atom) == Some(name))
+        commands
+            .iter()
+            .filter_map(|command| command.headed("declare-sort"))
+            .any(|c| c.get(1).and_then(Sexp::atom) == Some(name))
     };
-    if declared("Pid") { "Pid".to_string() } else { commands.iter().find_map(universe).unwrap_or_else(|| "Pid".to_string()) }
+    if declared("Pid") {
+        "Pid".to_string()
+    } else {
+        commands.iter().find_map(universe).unwrap_or_else(|| "Pid".to_string())
+    }
 }

@@ -1,16 +1,18 @@
 //! `solve FILE.smt2`: is there an n for which all assertions of a file hold?
 //!
-//! Worked example: `(assert (> (set.card A) (set.card B)))` is `sat`, with a model of one process; together with
-//! `(assert (set.subset A B))` it is `unsat`, for every n.
+//! Worked example: `(assert (> (set.card A) (set.card B)))` is `sat`, with a model of one process;
+//! together with `(assert (set.subset A B))` it is `unsat`, for every n.
 //!
-//! 1. The file is read ([`crate::smtlib`]), and functions of sets that are defined by an assertion are inlined (`unfold`).
+//! 1. The file is read ([`crate::smtlib`]), and functions of sets that are defined by an assertion
+//!    are inlined (`unfold`).
 //! 2. Models with one and two processes are searched ([`crate::finite`]).
 //! 3. Each [`Prover`] tries to show that there is no model for any n.
 //! 4. Larger models are searched.
 //!
-//! `sat` comes with a model that has been validated independently of how it was found; `unsat` relies on a prover. Everything else is
-//! `unknown`. When the file is a verification condition, with its negated conclusion marked, and is `unsat`, the other assertions are tried
-//! alone: if they contradict each other, nothing has been proved.
+//! `sat` comes with a model that has been validated independently of how it was found; `unsat`
+//! relies on a prover. Everything else is `unknown`. When the file is a verification condition,
+//! with its negated conclusion marked, and is `unsat`, the other assertions are tried alone: if
+//! they contradict each other, nothing has been proved.
 
 pub mod ground;
 pub mod quantified;
@@ -43,7 +45,13 @@ pub struct Settings {
 
 impl Default for Settings {
     fn default() -> Settings {
-        Settings { solver: Choice::Z3, seed: 0, limit: Duration::from_secs(3), total: Duration::from_secs(9), largest: 5 }
+        Settings {
+            solver: Choice::Z3,
+            seed: 0,
+            limit: Duration::from_secs(3),
+            total: Duration::from_secs(9),
+            largest: 5,
+        }
     }
 }
 
@@ -56,7 +64,12 @@ impl Settings {
         Solver::start(&self.solver, &self.options(self.limit))
     }
     fn options(&self, limit: Duration) -> Options {
-        Options { logic: Some("ALL".to_string()), limit: limit.min(self.limit).max(LEAST), seed: self.seed, ..Options::default() }
+        Options {
+            logic: Some("ALL".to_string()),
+            limit: limit.min(self.limit).max(LEAST),
+            seed: self.seed,
+            ..Options::default()
+        }
     }
 }
 
@@ -71,7 +84,12 @@ pub trait Prover {
     ///
     /// # Errors
     /// When the solver it uses fails.
-    fn refute(&mut self, terms: &mut Terms, formulas: &[Term], time: Duration) -> Result<Refutation, SolverError>;
+    fn refute(
+        &mut self,
+        terms: &mut Terms,
+        formulas: &[Term],
+        time: Duration,
+    ) -> Result<Refutation, SolverError>;
 }
 
 /// What a [`Prover`] found.
@@ -116,8 +134,12 @@ impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Verdict::Sat(_) => f.write_str("sat"),
-            Verdict::Unsat { hypotheses: Hypotheses::Inconsistent, .. } => f.write_str("unsat (inconsistent hypotheses)"),
-            Verdict::Unsat { hypotheses: Hypotheses::Unclear, .. } => f.write_str("unsat (hypotheses not shown satisfiable)"),
+            Verdict::Unsat { hypotheses: Hypotheses::Inconsistent, .. } => {
+                f.write_str("unsat (inconsistent hypotheses)")
+            }
+            Verdict::Unsat { hypotheses: Hypotheses::Unclear, .. } => {
+                f.write_str("unsat (hypotheses not shown satisfiable)")
+            }
             Verdict::Unsat { .. } => f.write_str("unsat"),
             Verdict::Unknown(_) => f.write_str("unknown"),
         }
@@ -183,14 +205,22 @@ pub fn solve(text: &str, settings: &Settings) -> Result<Solved, SolveError> {
 ///
 /// # Errors
 /// When the file is not understood, or the solver fails.
-pub fn solve_with(text: &str, settings: &Settings, provers: &mut [&mut dyn Prover]) -> Result<Solved, SolveError> {
+pub fn solve_with(
+    text: &str,
+    settings: &Settings,
+    provers: &mut [&mut dyn Prover],
+) -> Result<Solved, SolveError> {
     let mut script = smtlib::read(text).map_err(SolveError::Unreadable)?;
     unfold::definitions(&mut script);
     let verdict = verdict(&mut script, settings, provers)?;
     Ok(Solved { script, verdict })
 }
 
-fn verdict(script: &mut Script, settings: &Settings, provers: &mut [&mut dyn Prover]) -> Result<Verdict, SolverError> {
+fn verdict(
+    script: &mut Script,
+    settings: &Settings,
+    provers: &mut [&mut dyn Prover],
+) -> Result<Verdict, SolverError> {
     let formulas: Vec<Term> = script.assertions.iter().map(|a| a.formula).collect();
     let mut run = Run { settings, solver: settings.start()?, clock: Stopwatch::start() };
     if contradiction(&script.terms, &formulas) {
@@ -238,26 +268,44 @@ impl Run<'_> {
         self.settings.total.saturating_sub(self.clock.elapsed())
     }
 
-    /// Models of these sizes. A question takes a quarter of the time left at most, as there are several.
-    fn search(&mut self, terms: &Terms, formulas: &[Term], sizes: &Sizes) -> Result<Outcome, SolverError> {
+    /// Models of these sizes. A question takes a quarter of the time left at most, as there are
+    /// several.
+    fn search(
+        &mut self,
+        terms: &Terms,
+        formulas: &[Term],
+        sizes: &Sizes,
+    ) -> Result<Outcome, SolverError> {
         self.solver.reset(&self.settings.options(self.left() / 4));
         finite::search(&mut self.solver, terms, formulas, sizes)
     }
 
     /// What becomes of the assertions without the negated conclusion.
-    fn hypotheses(&mut self, script: &mut Script, provers: &mut [&mut dyn Prover]) -> Result<Hypotheses, SolverError> {
-        let hypotheses: Vec<Term> = script.assertions.iter().filter(|a| a.name != NEGATED_CONCLUSION).map(|a| a.formula).collect();
+    fn hypotheses(
+        &mut self,
+        script: &mut Script,
+        provers: &mut [&mut dyn Prover],
+    ) -> Result<Hypotheses, SolverError> {
+        let hypotheses: Vec<Term> = script
+            .assertions
+            .iter()
+            .filter(|a| a.name != NEGATED_CONCLUSION)
+            .map(|a| a.formula)
+            .collect();
         if hypotheses.len() == script.assertions.len() {
             return Ok(Hypotheses::NotMarked);
         }
         if contradiction(&script.terms, &hypotheses) {
             return Ok(Hypotheses::Inconsistent);
         }
-        if let Outcome::Found(_) = self.search(&script.terms, &hypotheses, &Sizes { from: 1, to: self.settings.largest })? {
+        if let Outcome::Found(_) =
+            self.search(&script.terms, &hypotheses, &Sizes { from: 1, to: self.settings.largest })?
+        {
             return Ok(Hypotheses::Satisfiable);
         }
         for prover in provers {
-            if prover.refute(&mut script.terms, &hypotheses, self.left() / 2)? == Refutation::Unsat {
+            if prover.refute(&mut script.terms, &hypotheses, self.left() / 2)? == Refutation::Unsat
+            {
                 return Ok(Hypotheses::Inconsistent);
             }
         }

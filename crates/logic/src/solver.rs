@@ -13,10 +13,11 @@
 //! # Ok(()) }
 //! ```
 //!
-//! Commands are buffered until a query and then written in one piece. Every query is followed by an `echo` of a marker, so that queries and
-//! answers cannot get out of step: the output before the marker is the answer, including the solver's error messages. A check ends after an
-//! amount of work (see [`crate::effort`]); it then answers `unknown`, and the solver remains usable. If it runs for [`Options::grace`]
-//! beyond the time allowed for this work, the process is killed.
+//! Commands are buffered until a query and then written in one piece. Every query is followed by an
+//! `echo` of a marker, so that queries and answers cannot get out of step: the output before the
+//! marker is the answer, including the solver's error messages. A check ends after an amount of
+//! work (see [`crate::effort`]); it then answers `unknown`, and the solver remains usable. If it
+//! runs for [`Options::grace`] beyond the time allowed for this work, the process is killed.
 
 mod error;
 mod fetch;
@@ -44,7 +45,8 @@ use std::time::Duration;
 /// The longest answer that is read, in bytes.
 pub const LONGEST_ANSWER: usize = 64 << 20;
 
-/// How long z3 takes on an idle machine for one unit of the resources that it counts, on average over the proofs of the catalogue.
+/// How long z3 takes on an idle machine for one unit of the resources that it counts, on average
+/// over the proofs of the catalogue.
 const NANOSECONDS: u128 = 400;
 
 /// What z3 says, in the middle of an answer, when the answer takes more work than a check may.
@@ -100,14 +102,16 @@ impl fmt::Display for Version {
     }
 }
 
-/// How to run it. The same options and commands give the same answers; with cvc5, up to the time limit.
+/// How to run it. The same options and commands give the same answers; with cvc5, up to the time
+/// limit.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Options {
     /// The `set-logic`, when any.
     pub logic: Option<String>,
     /// The work for a check.
     pub limit: Duration,
-    /// How much longer than its limit it may be silent before it is killed; also the time for everything but checks.
+    /// How much longer than its limit it may be silent before it is killed; also the time for
+    /// everything but checks.
     pub grace: Duration,
     /// The seed of every random choice it makes.
     pub seed: u32,
@@ -117,7 +121,13 @@ pub struct Options {
 
 impl Default for Options {
     fn default() -> Options {
-        Options { logic: None, limit: Duration::from_secs(10), grace: Duration::from_secs(5), seed: 0, cores: false }
+        Options {
+            logic: None,
+            limit: Duration::from_secs(10),
+            grace: Duration::from_secs(5),
+            seed: 0,
+            cores: false,
+        }
     }
 }
 
@@ -216,7 +226,8 @@ impl Solver {
         }
     }
 
-    /// Forgets everything: as after [`Solver::start`] with these options, without the cost of a process.
+    /// Forgets everything: as after [`Solver::start`] with these options, without the cost of a
+    /// process.
     pub fn reset(&mut self, options: &Options) {
         self.pending.clear();
         self.assumed = false;
@@ -242,12 +253,14 @@ impl Solver {
     pub fn count_in(&mut self, effort: &Effort) {
         self.effort = effort.clone();
     }
-    /// Writes down, from now on, every command as it is sent and every answer as a comment: a file to run again.
+    /// Writes down, from now on, every command as it is sent and every answer as a comment: a file
+    /// to run again.
     pub fn record(&mut self, transcript: Box<dyn Write + Send>) {
         self.transcript = Some(transcript);
     }
 
-    /// A command that has no answer. It is written when a question is asked; if the solver refuses it, that question says so.
+    /// A command that has no answer. It is written when a question is asked; if the solver refuses
+    /// it, that question says so.
     pub fn send(&mut self, command: &str) {
         self.pending.push_str(command);
         self.pending.push('\n');
@@ -260,7 +273,10 @@ impl Solver {
             Brand::Z3 => {
                 let resources = (limit.as_nanos() / NANOSECONDS).clamp(1, u32::MAX as u128 - 1);
                 self.send(&format!("(set-option :rlimit {resources})"));
-                self.send(&format!("(set-option :timeout {})", milliseconds(self.effort.clock_limit(limit))));
+                self.send(&format!(
+                    "(set-option :timeout {})",
+                    milliseconds(self.effort.clock_limit(limit))
+                ));
             }
             Brand::Cvc5 => self.send(&format!("(set-option :tlimit-per {})", milliseconds(limit))),
         }
@@ -308,7 +324,10 @@ impl Solver {
         };
         // `(:reason-unknown why)`, where `why` is a word or a string.
         let why = reason.first().and_then(Sexp::list).and_then(|list| list.get(1));
-        Ok(Answer::Unknown(why.map_or_else(|| "no reason given".to_string(), |why| why.to_string().trim_matches('"').to_string())))
+        Ok(Answer::Unknown(why.map_or_else(
+            || "no reason given".to_string(),
+            |why| why.to_string().trim_matches('"').to_string(),
+        )))
     }
 
     /// Asks, and counts what it took.
@@ -322,8 +341,14 @@ impl Solver {
         }
         let both = format!("{question}\n(get-info :rlimit)");
         let mut answers = self.ask(&both, limit).inspect_err(|_| self.effort.add(self.limit))?;
-        let reported = answers.last().and_then(Sexp::list).and_then(|list| list.get(1)).and_then(Sexp::integer);
-        let Some(resources) = reported.and_then(|count| u64::try_from(count).ok()) else { return Err(nonsense(question, &answers)) };
+        let reported = answers
+            .last()
+            .and_then(Sexp::list)
+            .and_then(|list| list.get(1))
+            .and_then(Sexp::integer);
+        let Some(resources) = reported.and_then(|count| u64::try_from(count).ok()) else {
+            return Err(nonsense(question, &answers));
+        };
         answers.pop();
         let taken = resources.saturating_sub(self.resources);
         self.resources = resources;
@@ -340,16 +365,20 @@ impl Solver {
             return Ok(Vec::new());
         }
         let question = format!("(get-value ({}))", terms.join(" "));
-        let answers = self.ask(&question, self.grace).inspect_err(|_| self.effort.add(self.limit))?;
+        let answers =
+            self.ask(&question, self.grace).inspect_err(|_| self.effort.add(self.limit))?;
         let pairs = match answers.as_slice() {
             [one] => one.list().filter(|list| list.len() == terms.len()),
             _ => None,
         };
-        let second = |pair: &Sexp| pair.list().filter(|pair| pair.len() == 2).map(|pair| pair[1].clone());
-        pairs.and_then(|pairs| pairs.iter().map(second).collect()).ok_or_else(|| nonsense(&question, &answers))
+        let second =
+            |pair: &Sexp| pair.list().filter(|pair| pair.len() == 2).map(|pair| pair[1].clone());
+        pairs
+            .and_then(|pairs| pairs.iter().map(second).collect())
+            .ok_or_else(|| nonsense(&question, &answers))
     }
-    /// After `unsat`: names of assertions that suffice for it, or after [`Solver::check_assuming`] the assumptions that do.
-    /// [`Options::cores`] must be set.
+    /// After `unsat`: names of assertions that suffice for it, or after [`Solver::check_assuming`]
+    /// the assumptions that do. [`Options::cores`] must be set.
     ///
     /// # Errors
     /// As [`Solver::check`].
@@ -378,8 +407,14 @@ impl Solver {
             self.process.kill();
             return Err(SolverError::Late { after: limit });
         }
-        let answers = sexp::read(&text).map_err(|_| SolverError::Nonsense { question: question.to_string(), said: text.clone() })?;
-        match answers.iter().find(|answer| answer.headed("error").is_some() || answer.atom() == Some("unsupported")) {
+        let answers = sexp::read(&text).map_err(|_| SolverError::Nonsense {
+            question: question.to_string(),
+            said: text.clone(),
+        })?;
+        match answers
+            .iter()
+            .find(|answer| answer.headed("error").is_some() || answer.atom() == Some("unsupported"))
+        {
             // z3 may notice only at the next command that its time is up.
             Some(error) if overrun(&error.to_string()) => {
                 self.process.kill();
@@ -405,8 +440,11 @@ impl Solver {
                     return Err(SolverError::Died { how: self.process.obituary(last) });
                 }
             }
-            // Some solvers echo the quotes, too; the word is the last thing before the solver waits for us.
-            let tail = String::from_utf8_lossy(&heard[heard.len().saturating_sub(word.len() + 4)..]).into_owned();
+            // Some solvers echo the quotes, too; the word is the last thing before the solver waits
+            // for us.
+            let tail =
+                String::from_utf8_lossy(&heard[heard.len().saturating_sub(word.len() + 4)..])
+                    .into_owned();
             if tail.ends_with('\n') && tail.trim_end().trim_matches('"').ends_with(word) {
                 let text = String::from_utf8_lossy(&heard);
                 let end = text.rfind(word).unwrap_or(text.len());
@@ -414,15 +452,17 @@ impl Solver {
             }
             if heard.len() > LONGEST_ANSWER {
                 self.process.kill();
-                return Err(SolverError::Died { how: format!("killed, as it answered more than {LONGEST_ANSWER} bytes") });
+                return Err(SolverError::Died {
+                    how: format!("killed, as it answered more than {LONGEST_ANSWER} bytes"),
+                });
             }
         }
     }
     fn note(&mut self, text: &str) -> Result<(), SolverError> {
         match &mut self.transcript {
-            Some(transcript) => {
-                transcript.write_all(text.as_bytes()).map_err(|error| SolverError::Transcript { reason: error.to_string() })
-            }
+            Some(transcript) => transcript
+                .write_all(text.as_bytes())
+                .map_err(|error| SolverError::Transcript { reason: error.to_string() }),
             None => Ok(()),
         }
     }
@@ -444,18 +484,29 @@ fn nonsense(question: &str, answers: &[Sexp]) -> SolverError {
     SolverError::Nonsense { question: question.to_string(), said: said.join(" ") }
 }
 
-fn launch(program: &str, package: &'static str, arguments: &[&str]) -> Result<Process, SolverError> {
+fn launch(
+    program: &str,
+    package: &'static str,
+    arguments: &[&str],
+) -> Result<Process, SolverError> {
     Process::start(program, arguments).map_err(|error| match error.kind() {
-        std::io::ErrorKind::NotFound => SolverError::NotFound { program: program.to_string(), package },
+        std::io::ErrorKind::NotFound => {
+            SolverError::NotFound { program: program.to_string(), package }
+        }
         _ => SolverError::NotStarted { program: program.to_string(), reason: error.to_string() },
     })
 }
 
-/// What programs were found to be: a process costs as much as an easy proof, and each is asked only once.
+/// What programs were found to be: a process costs as much as an easy proof, and each is asked only
+/// once.
 static KNOWN: Mutex<BTreeMap<String, (Brand, Version)>> = Mutex::new(BTreeMap::new());
 
 /// Which solver `program` is, and that it is recent enough.
-fn version_of(program: &str, package: &'static str, limit: Duration) -> Result<(Brand, Version), SolverError> {
+fn version_of(
+    program: &str,
+    package: &'static str,
+    limit: Duration,
+) -> Result<(Brand, Version), SolverError> {
     let known = || KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
     if let Some(found) = known().get(program) {
         return Ok(*found);
@@ -465,7 +516,11 @@ fn version_of(program: &str, package: &'static str, limit: Duration) -> Result<(
     Ok(found)
 }
 
-fn ask_version(program: &str, package: &'static str, limit: Duration) -> Result<(Brand, Version), SolverError> {
+fn ask_version(
+    program: &str,
+    package: &'static str,
+    limit: Duration,
+) -> Result<(Brand, Version), SolverError> {
     let mut process = launch(program, package, &["--version"])?;
     process.close();
     let mut said = Vec::new();
@@ -478,10 +533,16 @@ fn ask_version(program: &str, package: &'static str, limit: Duration) -> Result<
     }
     let said = String::from_utf8_lossy(&said);
     let first: String = said.lines().next().unwrap_or_default().chars().take(200).collect();
-    let (brand, version) =
-        version_in(&first).ok_or_else(|| SolverError::NoVersion { program: program.to_string(), said: first.clone() })?;
+    let (brand, version) = version_in(&first).ok_or_else(|| SolverError::NoVersion {
+        program: program.to_string(),
+        said: first.clone(),
+    })?;
     if version < brand.oldest() {
-        return Err(SolverError::TooOld { program: program.to_string(), found: version.to_string(), wanted: brand.oldest().to_string() });
+        return Err(SolverError::TooOld {
+            program: program.to_string(),
+            found: version.to_string(),
+            wanted: brand.oldest().to_string(),
+        });
     }
     Ok((brand, version))
 }
@@ -489,9 +550,13 @@ fn ask_version(program: &str, package: &'static str, limit: Duration) -> Result<
 /// `Z3 version 4.8.12 - 64 bit`, `This is cvc5 version 1.0.3`.
 fn version_in(line: &str) -> Option<(Brand, Version)> {
     let lower = line.to_lowercase();
-    let brand = [Brand::Z3, Brand::Cvc5].into_iter().find(|brand| lower.split_whitespace().any(|word| word == brand.name()))?;
+    let brand = [Brand::Z3, Brand::Cvc5]
+        .into_iter()
+        .find(|brand| lower.split_whitespace().any(|word| word == brand.name()))?;
     let number = lower.split_once("version ")?.1.split_whitespace().next()?;
-    let mut parts = number.split('.').map(|part| part.chars().take_while(char::is_ascii_digit).collect::<String>().parse().ok());
+    let mut parts = number
+        .split('.')
+        .map(|part| part.chars().take_while(char::is_ascii_digit).collect::<String>().parse().ok());
     let mut part = || parts.next().flatten();
     Some((brand, Version([part()?, part()?, part().unwrap_or(0)])))
 }

@@ -1,8 +1,9 @@
 //! Typed terms and formulas with sets and cardinalities, hash-consed.
 //!
-//! A [`Term`] is an index into [`Terms`]; equal terms have equal indices, so that passes memoise in plain vectors. The constructors
-//! of [`Terms`] simplify as they build and take set algebra apart at once: what remains of sets is membership, cardinality, set-valued
-//! functions such as `HO` and comprehensions. `e ∈ A ∪ B` is built as `e ∈ A ∨ e ∈ B`, `A = B` between sets as
+//! A [`Term`] is an index into [`Terms`]; equal terms have equal indices, so that passes memoise in
+//! plain vectors. The constructors of [`Terms`] simplify as they build and take set algebra apart
+//! at once: what remains of sets is membership, cardinality, set-valued functions such as `HO` and
+//! comprehensions. `e ∈ A ∪ B` is built as `e ∈ A ∨ e ∈ B`, `A = B` between sets as
 //! `∀e (e ∈ A ⇔ e ∈ B) ∧ |A| = |B|`.
 //!
 //! Worked example: `|{j ∈ HO(i) | x(j) = v}| > 2n/3` is
@@ -25,8 +26,8 @@ pub use show::Wording;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-/// The sorts. `Value`, `Time` and `Int` are all integers to the solver; they are kept apart because quantifiers over one are never
-/// instantiated by terms of another.
+/// The sorts. `Value`, `Time` and `Int` are all integers to the solver; they are kept apart because
+/// quantifiers over one are never instantiated by terms of another.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Sort {
     /// Truth values.
@@ -62,7 +63,9 @@ impl Sort {
             Sort::IntSet => Some(Sort::Int),
             Sort::TimeSet => Some(Sort::Time),
             Sort::OpaqueSet(k) => Some(Sort::Opaque(k)),
-            Sort::Bool | Sort::Int | Sort::Process | Sort::Value | Sort::Time | Sort::Opaque(_) => None,
+            Sort::Bool | Sort::Int | Sort::Process | Sort::Value | Sort::Time | Sort::Opaque(_) => {
+                None
+            }
         }
     }
     /// The sort of sets of it; there are none of truth values and of sets.
@@ -73,7 +76,12 @@ impl Sort {
             Sort::Int => Some(Sort::IntSet),
             Sort::Time => Some(Sort::TimeSet),
             Sort::Opaque(k) => Some(Sort::OpaqueSet(k)),
-            Sort::Bool | Sort::ProcessSet | Sort::ValueSet | Sort::IntSet | Sort::TimeSet | Sort::OpaqueSet(_) => None,
+            Sort::Bool
+            | Sort::ProcessSet
+            | Sort::ValueSet
+            | Sort::IntSet
+            | Sort::TimeSet
+            | Sort::OpaqueSet(_) => None,
         }
     }
     /// Whether the solver sees integers.
@@ -91,7 +99,11 @@ impl fmt::Display for Sort {
             Sort::Value => f.write_str("Value"),
             Sort::Time => f.write_str("Time"),
             Sort::Opaque(k) => write!(f, "S{k}"),
-            Sort::ProcessSet | Sort::ValueSet | Sort::IntSet | Sort::TimeSet | Sort::OpaqueSet(_) => {
+            Sort::ProcessSet
+            | Sort::ValueSet
+            | Sort::IntSet
+            | Sort::TimeSet
+            | Sort::OpaqueSet(_) => {
                 let element = self.element().unwrap_or(Sort::Process);
                 write!(f, "(Set {element})")
             }
@@ -225,8 +237,15 @@ pub struct Terms {
     free: Vec<Box<[Var]>>,
 }
 
-#[expect(clippy::disallowed_types, reason = "the default hasher is random; this one has fixed keys")]
-type Index = std::collections::HashMap<TermNode, Term, std::hash::BuildHasherDefault<std::hash::DefaultHasher>>;
+#[expect(
+    clippy::disallowed_types,
+    reason = "the default hasher is random; this one has fixed keys"
+)]
+type Index = std::collections::HashMap<
+    TermNode,
+    Term,
+    std::hash::BuildHasherDefault<std::hash::DefaultHasher>,
+>;
 
 impl Terms {
     /// No terms yet but the symbol `n`, the number of processes.
@@ -238,10 +257,18 @@ impl Terms {
 
     // Symbols and variables.
 
-    /// Declares a symbol. A name that is taken or has other characters gets a number behind it: the symbol's name is then another.
+    /// Declares a symbol. A name that is taken or has other characters gets a number behind it: the
+    /// symbol's name is then another.
     pub fn declare(&mut self, name: &str, arguments: &[Sort], result: Sort, role: Role) -> Fun {
-        let stem: String = name.chars().map(|c| if c.is_ascii_alphanumeric() || c == '_' { c } else { '_' }).collect();
-        let stem = if stem.starts_with(|c: char| c.is_ascii_alphabetic()) { stem } else { format!("s{stem}") };
+        let stem: String = name
+            .chars()
+            .map(|c| if c.is_ascii_alphanumeric() || c == '_' { c } else { '_' })
+            .collect();
+        let stem = if stem.starts_with(|c: char| c.is_ascii_alphabetic()) {
+            stem
+        } else {
+            format!("s{stem}")
+        };
         let mut unique = stem.clone();
         let mut k = 1;
         while self.names.contains_key(&unique) {
@@ -274,7 +301,9 @@ impl Terms {
     /// What people call a sort: an opaque one by the name of its declaration.
     pub fn sort_name(&self, sort: Sort) -> String {
         match (sort, sort.element()) {
-            (Sort::Opaque(k), _) => self.sorts.get(k as usize).cloned().unwrap_or_else(|| sort.to_string()),
+            (Sort::Opaque(k), _) => {
+                self.sorts.get(k as usize).cloned().unwrap_or_else(|| sort.to_string())
+            }
             (_, Some(element)) => format!("(Set {})", self.sort_name(element)),
             _ => sort.to_string(),
         }
@@ -355,7 +384,10 @@ impl Terms {
     fn children_of(node: &TermNode) -> Vec<Term> {
         match node {
             TermNode::Bool(_) | TermNode::Int(_) | TermNode::Var(_) => Vec::new(),
-            TermNode::App(_, list) | TermNode::And(list) | TermNode::Or(list) | TermNode::Add(list) => list.to_vec(),
+            TermNode::App(_, list)
+            | TermNode::And(list)
+            | TermNode::Or(list)
+            | TermNode::Add(list) => list.to_vec(),
             TermNode::Not(a)
             | TermNode::Mul(_, a)
             | TermNode::Forall(_, a)
@@ -364,7 +396,10 @@ impl Terms {
             | TermNode::Comprehension(_, a) => {
                 vec![*a]
             }
-            TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b) | TermNode::Member(a, b) => vec![*a, *b],
+            TermNode::Eq(a, b)
+            | TermNode::Le(a, b)
+            | TermNode::Lt(a, b)
+            | TermNode::Member(a, b) => vec![*a, *b],
             TermNode::Ite(a, b, c) => vec![*a, *b, *c],
         }
     }

@@ -1,7 +1,9 @@
-//! From a parsed item to what stands beside it. One file for each attribute; every expansion re-emits its item, with the marks taken
-//! off, and implements the traits of the core crate, with an empty text if there are errors, so that one mistake shows once.
+//! From a parsed item to what stands beside it. One file for each attribute; every expansion
+//! re-emits its item, with the marks taken off, and implements the traits of the core crate, with
+//! an empty text if there are errors, so that one mistake shows once.
 //!
-//! Worked example: `#[round] impl<V: Value> Round<X<V>> for Propose { .. }` is re-emitted, and beside it
+//! Worked example: `#[round] impl<V: Value> Round<X<V>> for Propose { .. }` is re-emitted, and
+//! beside it
 //!
 //! ```text
 //! impl<V: Value> ::heardof::__private::RoundText<X<V>> for Propose {
@@ -12,7 +14,8 @@
 //! }
 //! ```
 //!
-//! Everything is named through `::heardof::__private`, so that a user's own names cannot come in between.
+//! Everything is named through `::heardof::__private`, so that a user's own names cannot come in
+//! between.
 
 pub mod data;
 pub mod derive;
@@ -35,13 +38,17 @@ use quote::{ToTokens, format_ident, quote, quote_spanned};
 use std::collections::BTreeSet;
 use syn::{Item, Path, PathArguments};
 
-/// Reads the item of an attribute and writes what stands beside it, with the errors. Tokens that are no item, and an item on which the
-/// attribute does not belong, are given back as they were.
-fn with_item(tokens: TokenStream, expand: impl FnOnce(Item, &mut Errors) -> Read<TokenStream>) -> TokenStream {
+/// Reads the item of an attribute and writes what stands beside it, with the errors. Tokens that
+/// are no item, and an item on which the attribute does not belong, are given back as they were.
+fn with_item(
+    tokens: TokenStream,
+    expand: impl FnOnce(Item, &mut Errors) -> Read<TokenStream>,
+) -> TokenStream {
     let mut errors = Errors::default();
     match syn::parse2::<Item>(tokens.clone()) {
         Ok(item) => {
-            let expanded = expand(item, &mut errors).unwrap_or_else(|item| item.into_token_stream());
+            let expanded =
+                expand(item, &mut errors).unwrap_or_else(|item| item.into_token_stream());
             with_errors(expanded, errors)
         }
         Err(error) => {
@@ -59,7 +66,8 @@ fn with_errors(tokens: TokenStream, errors: Errors) -> TokenStream {
 
 /// The expression `Source { text, helpers }`; empty if there are errors.
 fn source<'a>(functions: impl IntoIterator<Item = &'a Lowered>, errors: &Errors) -> TokenStream {
-    let functions: Vec<&Lowered> = if errors.is_empty() { functions.into_iter().collect() } else { vec![] };
+    let functions: Vec<&Lowered> =
+        if errors.is_empty() { functions.into_iter().collect() } else { vec![] };
     let text = functions.iter().map(|f| f.text.as_str()).collect::<Vec<_>>().join("\n");
     let mut helpers: Vec<&Path> = vec![];
     for path in functions.iter().flat_map(|f| &f.helpers) {
@@ -76,7 +84,8 @@ fn source<'a>(functions: impl IntoIterator<Item = &'a Lowered>, errors: &Errors)
     let source = quote!(::heardof::__private::Source { text: #text, helpers: ::heardof::__private::std::vec![#(#helpers),*] });
     let mut builtins: Vec<&(Path, String)> = functions.iter().flat_map(|f| &f.builtins).collect();
     builtins.dedup();
-    let checks: Vec<TokenStream> = builtins.into_iter().filter_map(|(path, name)| names::is_ours(path, name)).collect();
+    let checks: Vec<TokenStream> =
+        builtins.into_iter().filter_map(|(path, name)| names::is_ours(path, name)).collect();
     if checks.is_empty() { source } else { quote!({ #(#checks)* #source }) }
 }
 
@@ -85,7 +94,10 @@ fn with_aliases(text: &str, functions: &[&Lowered]) -> TokenStream {
     const OF_LANGUAGE: [&str; 6] = ["Context", "Faults", "Phase", "Pid", "Progress", "String"];
     let texts = functions.iter().map(|f| &f.text).filter(|text| text.starts_with("(fn "));
     let words = texts.flat_map(|text| text.split(['"', '(', ')', '<', '>', '[', ';', ',', ' ']));
-    let names: BTreeSet<&str> = words.filter_map(|word| word.strip_suffix(UNRESOLVED)).filter(|name| !OF_LANGUAGE.contains(name)).collect();
+    let names: BTreeSet<&str> = words
+        .filter_map(|word| word.strip_suffix(UNRESOLVED))
+        .filter(|name| !OF_LANGUAGE.contains(name))
+        .collect();
     let probe = |name: &str| {
         let ty = syn::parse_str::<syn::Ident>(name).ok()?;
         Some(quote!((#name, ::heardof::__private::Probe::<#ty>::sort())))
@@ -112,7 +124,8 @@ fn problem_marker(problem: &Path) -> Path {
     marker
 }
 
-/// The hidden function of a problem that returns its specification functions and those of its supertraits.
+/// The hidden function of a problem that returns its specification functions and those of its
+/// supertraits.
 fn with_supertraits(problem: &Path) -> Option<proc_macro2::Ident> {
     problem.segments.last().map(|last| format_ident!("__heardof_all_of_{}", last.ident))
 }

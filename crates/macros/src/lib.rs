@@ -1,4 +1,5 @@
-//! The attributes and derives of Heardof. They read an item of Rust and write, next to the untouched item, the same item as data.
+//! The attributes and derives of Heardof. They read an item of Rust and write, next to the
+//! untouched item, the same item as data.
 //!
 //! | attribute | on | writes |
 //! |---|---|---|
@@ -10,7 +11,8 @@
 //! | [`macro@native`] | any of these | takes it out of the subset, with a reason |
 //! | [`derive@State`], [`derive@Data`] | types | everything the tools need of a value |
 //!
-//! `heardof-syntax` reads the items and reports the errors, all of an item at once; `expand` writes what stands beside them.
+//! `heardof-syntax` reads the items and reports the errors, all of an item at once; `expand` writes
+//! what stands beside them.
 //!
 //! Worked example:
 //!
@@ -23,7 +25,8 @@
 //! }
 //! ```
 //!
-//! is kept, and beside it `impl RoundText<Flood<V>> for Exchange` returns the text (without the positions that every list carries)
+//! is kept, and beside it `impl RoundText<Flood<V>> for Exchange` returns the text (without the
+//! positions that every list carries)
 //!
 //! ```text
 //! (fn send (p _ctx) (call broadcast (field p x)))
@@ -36,7 +39,8 @@ mod expand;
 
 use proc_macro::TokenStream;
 
-/// On `impl Process for P`: the text of `init`, `coordinator`, `halted` and `faults`, as far as they are written.
+/// On `impl Process for P`: the text of `init`, `coordinator`, `halted` and `faults`, as far as
+/// they are written.
 #[proc_macro_attribute]
 pub fn process(args: TokenStream, item: TokenStream) -> TokenStream {
     expand::process::expand(args.into(), item.into()).into()
@@ -44,8 +48,8 @@ pub fn process(args: TokenStream, item: TokenStream) -> TokenStream {
 
 /// On `impl Round<P> for R`: the text of `send`, `update` and, if written, `ready`.
 ///
-/// A body outside the subset is an error at the offending expression; `#[native("why")]` on the `impl` or on one of its functions
-/// takes it out of the subset instead.
+/// A body outside the subset is an error at the offending expression; `#[native("why")]` on the
+/// `impl` or on one of its functions takes it out of the subset instead.
 #[proc_macro_attribute]
 pub fn round(args: TokenStream, item: TokenStream) -> TokenStream {
     expand::round::expand(args.into(), item.into()).into()
@@ -64,43 +68,49 @@ pub fn round(args: TokenStream, item: TokenStream) -> TokenStream {
 /// | `#[resilience]` | `(n, q)` | a constraint on the parameters |
 /// | `#[termination]` | `(s)` | what the last stage must imply |
 ///
-/// Functions without a mark are helpers, called as `Self::name(..)`. A problem's path brings two names into play, the trait and a
-/// hidden type beside it: import a problem by a glob (`use heardof::prelude::*`), or write its path.
+/// Functions without a mark are helpers, called as `Self::name(..)`. A problem's path brings two
+/// names into play, the trait and a hidden type beside it: import a problem by a glob
+/// (`use heardof::prelude::*`), or write its path.
 #[proc_macro_attribute]
 pub fn spec(args: TokenStream, item: TokenStream) -> TokenStream {
     expand::spec::expand(args.into(), item.into()).into()
 }
 
-/// On `trait Problem: Process`: marked functions (see [`macro@spec`]) have bodies and are taken over by `#[spec(Problem)]`; the others
-/// are methods that an algorithm gives by `#[pure] impl Problem for P`.
+/// On `trait Problem: Process`: marked functions (see [`macro@spec`]) have bodies and are taken
+/// over by `#[spec(Problem)]`; the others are methods that an algorithm gives by
+/// `#[pure] impl Problem for P`.
 #[proc_macro_attribute]
 pub fn problem(args: TokenStream, item: TokenStream) -> TokenStream {
     expand::problem::expand(args.into(), item.into()).into()
 }
 
-/// On a function, a constant, `impl T` or `impl Default for T`: helpers that rounds and specifications may call. On `impl Problem for P`:
-/// the methods that the problem asks for. On `use std::cmp::{max, min};`: makes these two known.
+/// On a function, a constant, `impl T` or `impl Default for T`: helpers that rounds and
+/// specifications may call. On `impl Problem for P`: the methods that the problem asks for. On
+/// `use std::cmp::{max, min};`: makes these two known.
 ///
 /// All methods of a type are in one block.
 ///
-/// A helper is inlined in logic, so it must not call itself. Call it where its module is in scope by glob, or as `module::helper(..)`:
-/// its text is known to a hidden function beside it.
+/// A helper is inlined in logic, so it must not call itself. Call it where its module is in scope
+/// by glob, or as `module::helper(..)`: its text is known to a hidden function beside it.
 #[proc_macro_attribute]
 pub fn pure(args: TokenStream, item: TokenStream) -> TokenStream {
     expand::pure::expand(args.into(), item.into()).into()
 }
 
-/// `#[native("reason")]` with one of the other attributes, on the whole item or on one function: ordinary Rust outside the subset. It
-/// runs, but it has no text: what needs the text is *unknown*, with the reason.
+/// `#[native("reason")]` with one of the other attributes, on the whole item or on one function:
+/// ordinary Rust outside the subset. It runs, but it has no text: what needs the text is *unknown*,
+/// with the reason.
 #[proc_macro_attribute]
 pub fn native(args: TokenStream, item: TokenStream) -> TokenStream {
     expand::native::expand(args.into(), item.into()).into()
 }
 
-/// A message, input, parameter or field: `Value`, `Clone`, `PartialEq`, `Eq`, `Hash`, `Debug`, `PartialOrd`, `Ord`, where the type
-/// parameters have them; ordered by declaration, then field by field. On structs and enums of up to 256 variants.
+/// A message, input, parameter or field: `Value`, `Clone`, `PartialEq`, `Eq`, `Hash`, `Debug`,
+/// `PartialOrd`, `Ord`, where the type parameters have them; ordered by declaration, then field by
+/// field. On structs and enums of up to 256 variants.
 ///
-/// Do not derive any of these yourself: `rustc` reports two implementations. `#[derive(Data, Copy, Default)]` is fine.
+/// Do not derive any of these yourself: `rustc` reports two implementations.
+/// `#[derive(Data, Copy, Default)]` is fine.
 #[proc_macro_derive(Data)]
 pub fn data(item: TokenStream) -> TokenStream {
     expand::data::expand(item.into()).into()
@@ -108,8 +118,9 @@ pub fn data(item: TokenStream) -> TokenStream {
 
 /// The state of a process: all of [`derive@Data`], and `State`. On structs with named fields.
 ///
-/// `#[parameters(Q)]` and `#[requests(C)]` on the struct name what an instance is started with and what the application may ask for;
-/// `#[output]` on a field makes the node report its changes, `#[ghost]` keeps it for specifications only.
+/// `#[parameters(Q)]` and `#[requests(C)]` on the struct name what an instance is started with and
+/// what the application may ask for; `#[output]` on a field makes the node report its changes,
+/// `#[ghost]` keeps it for specifications only.
 #[proc_macro_derive(State, attributes(parameters, requests, output, ghost))]
 pub fn state(item: TokenStream) -> TokenStream {
     expand::state::expand(item.into()).into()

@@ -1,4 +1,5 @@
-//! Where a process listens: `10.0.0.7:7100`, `db1.example:7100`, or `db1.example:7100/orders` on a port that services share.
+//! Where a process listens: `10.0.0.7:7100`, `db1.example:7100`, or `db1.example:7100/orders` on a
+//! port that services share.
 
 use crate::clock::now;
 use heardof_core::value::digest_bytes;
@@ -30,7 +31,11 @@ enum Host {
 impl Address {
     /// The socket address, if there is neither a host name nor a service name.
     pub fn plain(&self) -> Option<SocketAddr> {
-        if let (Host::Ip(address), None) = (&self.host, &self.service) { Some(*address) } else { None }
+        if let (Host::Ip(address), None) = (&self.host, &self.service) {
+            Some(*address)
+        } else {
+            None
+        }
     }
 
     /// The IP address or the host name.
@@ -46,7 +51,8 @@ impl Address {
         self.service.as_deref()
     }
 
-    /// Whether it is `0.0.0.0` or `::`, at which a process can listen and no other machine can call it.
+    /// Whether it is `0.0.0.0` or `::`, at which a process can listen and no other machine can call
+    /// it.
     pub fn is_unspecified(&self) -> bool {
         matches!(self.host, Host::Ip(address) if address.ip().is_unspecified())
     }
@@ -57,9 +63,16 @@ impl Address {
             Host::Ip(address) => return Ok(vec![*address]),
             Host::Name(name, port) => (name.as_str(), *port),
         };
-        let mut found: Vec<_> = (name, port).to_socket_addrs().map_err(|error| io::Error::other(format!("{name}: {error}")))?.collect();
+        let mut found: Vec<_> = (name, port)
+            .to_socket_addrs()
+            .map_err(|error| io::Error::other(format!("{name}: {error}")))?
+            .collect();
         found.sort();
-        if found.is_empty() { Err(io::Error::other(format!("{name} has no IP address"))) } else { Ok(found) }
+        if found.is_empty() {
+            Err(io::Error::other(format!("{name} has no IP address")))
+        } else {
+            Ok(found)
+        }
     }
 
     pub(crate) fn tag(&self) -> Option<Tag> {
@@ -76,16 +89,24 @@ impl From<SocketAddr> for Address {
 impl FromStr for Address {
     type Err = String;
     fn from_str(text: &str) -> Result<Address, String> {
-        let is_name =
-            |name: &str| (1..=253).contains(&name.len()) && name.bytes().all(|c| c.is_ascii_alphanumeric() || b"-._".contains(&c));
-        let (host, service) = text.split_once('/').map_or((text, None), |(host, service)| (host, Some(service)));
+        let is_name = |name: &str| {
+            (1..=253).contains(&name.len())
+                && name.bytes().all(|c| c.is_ascii_alphanumeric() || b"-._".contains(&c))
+        };
+        let (host, service) =
+            text.split_once('/').map_or((text, None), |(host, service)| (host, Some(service)));
         let named = || {
             // Digits alone are a mistyped IP address.
-            let (name, port) = host.rsplit_once(':').filter(|(name, _)| is_name(name) && name.contains(char::is_alphabetic))?;
+            let (name, port) = host
+                .rsplit_once(':')
+                .filter(|(name, _)| is_name(name) && name.contains(char::is_alphabetic))?;
             Some(Host::Name(name.to_ascii_lowercase(), port.parse().ok()?))
         };
-        let host = host.parse().ok().map(Host::Ip).or_else(named).filter(|_| service.is_none_or(is_name));
-        let host = host.ok_or_else(|| format!("{text}: expected an address such as 127.0.0.1:7100 or db1.example:7100"))?;
+        let host =
+            host.parse().ok().map(Host::Ip).or_else(named).filter(|_| service.is_none_or(is_name));
+        let host = host.ok_or_else(|| {
+            format!("{text}: expected an address such as 127.0.0.1:7100 or db1.example:7100")
+        })?;
         Ok(Address { host, service: service.map(String::from) })
     }
 }
@@ -100,7 +121,8 @@ impl fmt::Display for Address {
     }
 }
 
-/// The address of another process, which may be unknown and may change while a node runs. Clones share it.
+/// The address of another process, which may be unknown and may change while a node runs. Clones
+/// share it.
 #[derive(Clone, Debug, Default)]
 pub struct Endpoint(Arc<Mutex<Target>>);
 
@@ -139,13 +161,16 @@ impl Endpoint {
         }
     }
 
-    /// Where the next connection goes, if that is known. Each call starts a look-up of a host name and uses the result of the last one, so
-    /// a node never waits for a name server.
+    /// Where the next connection goes, if that is known. Each call starts a look-up of a host name
+    /// and uses the result of the last one, so a node never waits for a name server.
     pub(crate) fn next(&self) -> Option<(SocketAddr, Option<Tag>)> {
         self.next_by(Address::resolve)
     }
 
-    fn next_by(&self, resolve: fn(&Address) -> io::Result<Vec<SocketAddr>>) -> Option<(SocketAddr, Option<Tag>)> {
+    fn next_by(
+        &self,
+        resolve: fn(&Address) -> io::Result<Vec<SocketAddr>>,
+    ) -> Option<(SocketAddr, Option<Tag>)> {
         let mut target = self.target();
         let address = target.address.clone()?;
         let tag = address.tag();
@@ -158,7 +183,11 @@ impl Endpoint {
             LookUp::Ended(at) => now() >= at + LOOK_UP_AGAIN,
         };
         let endpoint = self.clone();
-        if is_due && std::thread::Builder::new().spawn(move || endpoint.looked_up(&address, resolve(&address))).is_ok() {
+        if is_due
+            && std::thread::Builder::new()
+                .spawn(move || endpoint.looked_up(&address, resolve(&address)))
+                .is_ok()
+        {
             target.look_up = LookUp::Running;
         }
         let turn = target.calls.checked_rem(target.resolved.len())?;
@@ -197,10 +226,27 @@ mod tests {
 
     #[test]
     fn addresses_are_written_as_they_are_read() {
-        for text in ["127.0.0.1:7100", "[::1]:1", "db-1.example:7100", "db:1/orders", "127.0.0.1:1/a.b"] {
-            assert_eq!(text.parse::<Address>().map(|address| address.to_string()).as_deref(), Ok(text));
+        for text in
+            ["127.0.0.1:7100", "[::1]:1", "db-1.example:7100", "db:1/orders", "127.0.0.1:1/a.b"]
+        {
+            assert_eq!(
+                text.parse::<Address>().map(|address| address.to_string()).as_deref(),
+                Ok(text)
+            );
         }
-        for text in ["", "db", ":1", "db:", "db:70000", "127.0.1:1", "a b:1", "db:1/", "db:1/a b", "::1:1", "http://db:1"] {
+        for text in [
+            "",
+            "db",
+            ":1",
+            "db:",
+            "db:70000",
+            "127.0.1:1",
+            "a b:1",
+            "db:1/",
+            "db:1/a b",
+            "::1:1",
+            "http://db:1",
+        ] {
             assert!(text.parse::<Address>().is_err(), "{text}");
         }
     }
@@ -219,6 +265,9 @@ mod tests {
         assert!(arrives(|_| Ok(vec![([127, 0, 0, 1], 1).into()]), 1));
         assert!(arrives(|_| Ok(vec![([127, 0, 0, 2], 1).into()]), 2));
         endpoint.looked_up(&address, Err(io::ErrorKind::TimedOut.into()));
-        assert!(arrives(|_| Err(io::ErrorKind::TimedOut.into()), 2), "without a name server the last address stays");
+        assert!(
+            arrives(|_| Err(io::ErrorKind::TimedOut.into()), 2),
+            "without a name server the last address stays"
+        );
     }
 }

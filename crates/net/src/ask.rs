@@ -23,8 +23,8 @@ impl Access {
     }
 }
 
-/// Sends `question` and reads until `is_whole` accepts the answer. With `access`, both sides present a certificate, and the server's has to
-/// be for its IP address.
+/// Sends `question` and reads until `is_whole` accepts the answer. With `access`, both sides
+/// present a certificate, and the server's has to be for its IP address.
 ///
 /// # Errors
 /// If the connection fails, or nothing arrives for `patience`.
@@ -60,11 +60,17 @@ pub fn ask_at(
     Ok(answer)
 }
 
-/// Like [`ask_at`], for an answer that is read while it arrives. A read fails if nothing arrives for `patience`.
+/// Like [`ask_at`], for an answer that is read while it arrives. A read fails if nothing arrives
+/// for `patience`.
 ///
 /// # Errors
 /// If the host is unknown, or the connection fails.
-pub fn ask_for_stream(address: &Address, access: Option<&Access>, question: &[u8], patience: Duration) -> io::Result<Box<dyn Read + Send>> {
+pub fn ask_for_stream(
+    address: &Address,
+    access: Option<&Access>,
+    question: &[u8],
+    patience: Duration,
+) -> io::Result<Box<dyn Read + Send>> {
     let mut socket = Err(io::ErrorKind::NotFound.into());
     for address in address.resolve()? {
         socket = socket.or_else(|_: io::Error| TcpStream::connect_timeout(&address, patience));
@@ -85,7 +91,10 @@ pub fn ask_for_stream(address: &Address, access: Option<&Access>, question: &[u8
     }
 }
 
-fn send(mut stream: impl Read + Write + Send + 'static, question: &[u8]) -> io::Result<Box<dyn Read + Send>> {
+fn send(
+    mut stream: impl Read + Write + Send + 'static,
+    question: &[u8],
+) -> io::Result<Box<dyn Read + Send>> {
     stream.write_all(question)?;
     stream.flush()?;
     Ok(Box::new(stream))

@@ -5,10 +5,11 @@
 //!   client ◄── bytes ◄── what it answers, one write a turn
 //! ```
 //!
-//! If a client does not read its replies, the node stops reading its requests, and disconnects it when too much is queued. Other clients
-//! are not affected.
+//! If a client does not read its replies, the node stops reading its requests, and disconnects it
+//! when too much is queued. Other clients are not affected.
 //!
-//! At the limit of open files further clients wait, unless the service asks for an [overflow](Clients::allow_overflow).
+//! At the limit of open files further clients wait, unless the service asks for an
+//! [overflow](Clients::allow_overflow).
 
 mod overflow;
 
@@ -31,18 +32,21 @@ use std::time::Duration;
 /// A connection; no number is used twice.
 pub type ClientId = u64;
 
-/// The maximum number of clients, if the limit on open files allows it. Further clients wait until one disconnects.
+/// The maximum number of clients, if the limit on open files allows it. Further clients wait until
+/// one disconnects.
 pub const MAX_CLIENTS: usize = 16_384;
 /// The file descriptors reserved for disks and peers.
 const NOT_FOR_CLIENTS: usize = 64;
 /// The node stops reading from a client with more than this many bytes of queued replies.
 pub const ENOUGH_TO_READ: usize = 1 << 20;
-/// A client with more than this many bytes of queued replies is disconnected. Two replies of the maximum length fit.
+/// A client with more than this many bytes of queued replies is disconnected. Two replies of the
+/// maximum length fit.
 pub const TOO_MUCH_TO_READ: usize = 160 << 20;
-/// The node stops reading from a client while more than this many of its bytes are unconsumed. Any unit that the service parses as a whole
-/// has to be shorter.
+/// The node stops reading from a client while more than this many of its bytes are unconsumed. Any
+/// unit that the service parses as a whole has to be shorter.
 pub const MOST_UNUSED: usize = 1 << 20;
-/// When the queued replies of all clients exceed this many bytes, clients with more than 64 KiB are disconnected.
+/// When the queued replies of all clients exceed this many bytes, clients with more than 64 KiB are
+/// disconnected.
 pub const TOO_MUCH_FOR_ALL: usize = 1 << 30;
 const FEW: usize = 64 * 1024;
 /// A connection with another process ends when nothing arrives there for so long.
@@ -74,7 +78,8 @@ impl Waker {
 /// What comes from a client.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum FromClient<'a> {
-    /// It has presented a certificate of the cluster's authority, which ordinary clients lack. Reported before any bytes.
+    /// It has presented a certificate of the cluster's authority, which ordinary clients lack.
+    /// Reported before any bytes.
     Vouched,
     /// Received bytes, starting at the first unconsumed one.
     Bytes(&'a [u8]),
@@ -105,8 +110,12 @@ struct Client {
 /// How many clients this process may have: there are open files for so many.
 fn most_clients() -> usize {
     let limits = std::fs::read_to_string("/proc/self/limits").unwrap_or_default();
-    let files = limits.lines().find_map(|line| line.strip_prefix("Max open files")?.split_whitespace().next()?.parse::<usize>().ok());
-    files.map_or(MAX_CLIENTS, |files| files.saturating_sub(NOT_FOR_CLIENTS).max(files / 2).min(MAX_CLIENTS))
+    let files = limits.lines().find_map(|line| {
+        line.strip_prefix("Max open files")?.split_whitespace().next()?.parse::<usize>().ok()
+    });
+    files.map_or(MAX_CLIENTS, |files| {
+        files.saturating_sub(NOT_FOR_CLIENTS).max(files / 2).min(MAX_CLIENTS)
+    })
 }
 
 /// The clients of a process.
@@ -162,10 +171,14 @@ impl Clients {
     pub fn bind(&mut self, me: Pid, address: Option<&Address>) -> Result<(), NetError> {
         (self.listener, self.knocks) = (None, false);
         let Some(address) = address else { return Ok(()) };
-        self.listener.insert(Listener::bind(me, address)?).register(&self.registry, Token(FIRST)).map_err(NetError::Network)
+        self.listener
+            .insert(Listener::bind(me, address)?)
+            .register(&self.registry, Token(FIRST))
+            .map_err(NetError::Network)
     }
 
-    /// Takes a place for a client in this process, which has no connection: what is sent there is dropped.
+    /// Takes a place for a client in this process, which has no connection: what is sent there is
+    /// dropped.
     pub fn reserve(&mut self) -> ClientId {
         self.places.push(None);
         self.next += 1;
@@ -190,8 +203,8 @@ impl Clients {
         !self.unread.is_empty() || !self.gone.is_empty()
     }
 
-    /// Connects to another process as a client, without blocking. With TLS, that process has to present its certificate. A failure to
-    /// connect is reported later.
+    /// Connects to another process as a client, without blocking. With TLS, that process has to
+    /// present its certificate. A failure to connect is reported later.
     ///
     /// # Errors
     /// If the operating system cannot start the connection attempt.
@@ -219,7 +232,11 @@ impl Clients {
     #[inline]
     pub fn write(&mut self, client: ClientId, write: impl FnOnce(&mut Vec<u8>)) {
         let at = place(client);
-        let Some(Some(found)) = self.places.get_mut(at).filter(|found| found.as_ref().is_some_and(|c| c.id == client)) else { return };
+        let Some(Some(found)) =
+            self.places.get_mut(at).filter(|found| found.as_ref().is_some_and(|c| c.id == client))
+        else {
+            return;
+        };
         let before = found.out.rest().len();
         if before == 0 {
             self.waiting.push(at);
@@ -246,7 +263,11 @@ impl Clients {
     /// Ends a connection at once, whatever is under way: the other side may be out of reach.
     pub fn cut(&mut self, client: ClientId) {
         let at = place(client);
-        if self.places.get(at).is_some_and(|found| found.as_ref().is_some_and(|found| found.id == client)) {
+        if self
+            .places
+            .get(at)
+            .is_some_and(|found| found.as_ref().is_some_and(|found| found.id == client))
+        {
             self.close(at);
         }
     }
@@ -263,7 +284,12 @@ impl Clients {
     }
 
     /// `called`: this process has called that one.
-    fn admit(&mut self, mut stream: TcpStream, called: Option<Pid>, tag: Option<Tag>) -> io::Result<ClientId> {
+    fn admit(
+        &mut self,
+        mut stream: TcpStream,
+        called: Option<Pid>,
+        tag: Option<Tag>,
+    ) -> io::Result<ClientId> {
         let place = self.free.pop().unwrap_or_else(|| {
             self.places.push(None);
             self.places.len() - 1
@@ -306,8 +332,13 @@ impl Clients {
         }
     }
 
-    /// Does what the events say. `hear` says how many of the bytes it has used, or `None` to hang up.
-    pub(crate) fn turn(&mut self, events: &Events, hear: &mut dyn FnMut(ClientId, FromClient<'_>) -> Option<usize>) {
+    /// Does what the events say. `hear` says how many of the bytes it has used, or `None` to hang
+    /// up.
+    pub(crate) fn turn(
+        &mut self,
+        events: &Events,
+        hear: &mut dyn FnMut(ClientId, FromClient<'_>) -> Option<usize>,
+    ) {
         let unread = std::mem::take(&mut self.unread);
         for place in unread {
             if let Some(Some(client)) = self.places.get_mut(place) {
@@ -324,7 +355,8 @@ impl Clients {
                     let Some(Some(client)) = self.places.get_mut(place) else { continue };
                     if event.is_writable() {
                         client.blocked = false;
-                        // A client that is being disconnected in this turn may still receive the reason.
+                        // A client that is being disconnected in this turn may still receive the
+                        // reason.
                         if !client.out.rest().is_empty() {
                             self.put(place);
                         }
@@ -350,8 +382,11 @@ impl Clients {
         while self.knocks && self.may_accept() {
             let Some(listener) = &self.listener else { return };
             match listener.accept() {
-                // One that the system does not watch is of no use: it is dropped, and may come again.
-                Ok((stream, _)) => _ = self.admit(stream, None, None).map(|client| self.note_accepted(client)),
+                // One that the system does not watch is of no use: it is dropped, and may come
+                // again.
+                Ok((stream, _)) => {
+                    _ = self.admit(stream, None, None).map(|client| self.note_accepted(client))
+                }
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) if would_block(&error) => self.knocks = false,
                 // Too many open files, perhaps: it is tried again in the next turn.
@@ -361,7 +396,12 @@ impl Clients {
     }
 
     /// `again`: what was kept is worth another look, whether more has come or not.
-    fn read(&mut self, place: usize, again: bool, hear: &mut dyn FnMut(ClientId, FromClient<'_>) -> Option<usize>) {
+    fn read(
+        &mut self,
+        place: usize,
+        again: bool,
+        hear: &mut dyn FnMut(ClientId, FromClient<'_>) -> Option<usize>,
+    ) {
         let Some(Some(client)) = self.places.get_mut(place) else { return };
         if client.more || client.last {
             return;
@@ -385,7 +425,8 @@ impl Clients {
                 }
             }
         }
-        // Few bytes are heard together with those that come. Many lie still, and what comes is put behind them.
+        // Few bytes are heard together with those that come. Many lie still, and what comes is put
+        // behind them.
         let had = if has_backlog { 0 } else { waits };
         self.buffer[..had].copy_from_slice(&client.kept.rest()[..had]);
         let mut filled = had;
@@ -403,23 +444,33 @@ impl Clients {
                 Ok(count) => {
                     filled += count;
                     if filled < had + READ && !client.closed {
-                        // Less than there was room for: that was all. The system tells when there is more.
+                        // Less than there was room for: that was all. The system tells when there
+                        // is more.
                         break false;
                     }
                 }
-                Err(error) if would_block(&error) || error.kind() == ErrorKind::NotConnected => break false,
+                Err(error) if would_block(&error) || error.kind() == ErrorKind::NotConnected => {
+                    break false;
+                }
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(_) => break true,
             }
         };
-        if filled > 0 && !std::mem::replace(&mut client.introduced, true) && client.stream.is_vouched_for() {
+        if filled > 0
+            && !std::mem::replace(&mut client.introduced, true)
+            && client.stream.is_vouched_for()
+        {
             hear(id, FromClient::Vouched);
         }
         if has_backlog {
             client.kept.end().extend_from_slice(&self.buffer[..filled]);
         }
         let bytes = if has_backlog { client.kept.rest() } else { &self.buffer[..filled] };
-        let used = if filled > had || again && had > 0 { hear(id, FromClient::Bytes(bytes)) } else { Some(0) };
+        let used = if filled > had || again && had > 0 {
+            hear(id, FromClient::Bytes(bytes))
+        } else {
+            Some(0)
+        };
         let (all, first) = (bytes.len(), used.unwrap_or(0).min(bytes.len()));
         if has_backlog {
             client.kept.skip(first);
@@ -463,7 +514,9 @@ impl Clients {
     fn tagged(&mut self, place: usize, process: Pid) {
         self.places[place] = self.places[place].take().map(|client| {
             let stream = match (&self.tls, client.stream) {
-                (Some(tls), Stream::Plain(stream)) => Stream::Secured(tls.connect(stream, process).into()),
+                (Some(tls), Stream::Plain(stream)) => {
+                    Stream::Secured(tls.connect(stream, process).into())
+                }
                 (_, stream) => stream,
             };
             Client { stream, untagged: None, ..client }
@@ -476,7 +529,9 @@ impl Clients {
         if let Some((process, tag)) = client.untagged {
             return match client.stream.write(&tag) {
                 Ok(count) if count == tag.len() => self.tagged(place, process),
-                Err(error) if would_block(&error) || error.kind() == ErrorKind::NotConnected => client.blocked = true,
+                Err(error) if would_block(&error) || error.kind() == ErrorKind::NotConnected => {
+                    client.blocked = true
+                }
                 _ => self.close(place),
             };
         }
@@ -488,7 +543,9 @@ impl Clients {
                     client.out.skip(count);
                     self.unwritten -= count;
                 }
-                Err(error) if would_block(&error) || error.kind() == ErrorKind::NotConnected => client.blocked = true,
+                Err(error) if would_block(&error) || error.kind() == ErrorKind::NotConnected => {
+                    client.blocked = true
+                }
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(_) => return self.close(place),
             }
@@ -504,7 +561,8 @@ impl Clients {
     }
 }
 
-/// The index of a client: below [`MAX_CLIENTS`] plus a few for outgoing connections. It is reused after the client disconnects.
+/// The index of a client: below [`MAX_CLIENTS`] plus a few for outgoing connections. It is reused
+/// after the client disconnects.
 pub fn place(client: ClientId) -> usize {
     (client & ((1 << 20) - 1)) as usize
 }

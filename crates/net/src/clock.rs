@@ -14,11 +14,14 @@ pub(crate) fn cpu_time() -> Option<Duration> {
     text.split_whitespace().next()?.parse().ok().map(Duration::from_nanos)
 }
 
-/// Wall-clock milliseconds since 1970. The value may jump, so use it only for times that users specify, such as the expiry of a key.
+/// Wall-clock milliseconds since 1970. The value may jump, so use it only for times that users
+/// specify, such as the expiry of a key.
 #[expect(clippy::disallowed_types, reason = "see above")]
 pub fn unix_time() -> u64 {
     use std::time::SystemTime;
-    SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).map_or(0, |since| since.as_millis() as u64)
+    SystemTime::now()
+        .duration_since(SystemTime::UNIX_EPOCH)
+        .map_or(0, |since| since.as_millis() as u64)
 }
 
 /// A moment of the monotonic clock by which a blocking operation has to end.

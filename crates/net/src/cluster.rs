@@ -41,20 +41,31 @@ pub const MAX_ROUND_TIMEOUT: Duration = Duration::from_secs(3600);
 /// The folder with the certificates where the file names none.
 pub const CERTIFICATES: &str = "certificates";
 
-/// The assumption that the network authenticates senders. An algorithm for Byzantine processes needs it to run without TLS.
+/// The assumption that the network authenticates senders. An algorithm for Byzantine processes
+/// needs it to run without TLS.
 pub const AUTHENTIC_LINKS: &str = "authentic_links";
 
-/// The safety predicates that the algorithm does not enforce by waiting: the network must keep them.
+/// The safety predicates that the algorithm does not enforce by waiting: the network must keep
+/// them.
 pub fn assumed_predicates(algorithm: &Algorithm) -> Vec<String> {
     if Typed::new(algorithm).is_ok_and(|typed| typed.blocks_in_every_round()) {
         return vec![];
     }
-    algorithm.specs.iter().filter(|spec| spec.kind == SpecKind::Safety).map(|spec| spec.name.clone()).collect()
+    algorithm
+        .specs
+        .iter()
+        .filter(|spec| spec.kind == SpecKind::Safety)
+        .map(|spec| spec.name.clone())
+        .collect()
 }
 
-/// Why an algorithm with an assumed predicate allows no restart: the heard-of set of the process is empty in the rounds that it missed.
+/// Why an algorithm with an assumed predicate allows no restart: the heard-of set of the process is
+/// empty in the rounds that it missed.
 pub fn must_not_restart(algorithm: &str, predicate: &str) -> String {
-    format!("{algorithm} assumes `{predicate}` of every round, so a crashed process must not restart: it has missed rounds")
+    format!(
+        "{algorithm} assumes `{predicate}` of every round, so a crashed process must not restart: \
+         it has missed rounds"
+    )
 }
 
 /// What becomes of a process that has crashed.
@@ -88,19 +99,24 @@ pub struct Cluster {
     pub transport: TransportKind,
     /// How long a round waits for messages at first.
     pub round_timeout: Duration,
-    /// Where the certificates for [`TransportKind::Tls`] are: `ca.pem`, and `p0.pem` and `p0.key` for process 0.
+    /// Where the certificates for [`TransportKind::Tls`] are: `ca.pem`, and `p0.pem` and `p0.key`
+    /// for process 0.
     pub certificates: PathBuf,
-    /// The names in the processes' certificates, which also name their files. Empty: `p0.demo` and so on.
+    /// The names in the processes' certificates, which also name their files. Empty: `p0.demo` and
+    /// so on.
     pub holders: Vec<String>,
-    /// The safety predicates that the operator trusts the network to keep, and perhaps [`AUTHENTIC_LINKS`].
+    /// The safety predicates that the operator trusts the network to keep, and perhaps
+    /// [`AUTHENTIC_LINKS`].
     pub assume: Vec<String>,
-    /// How a crashed process recovers. `None`, for a cluster without a file: from disk if its options name a storage folder.
+    /// How a crashed process recovers. `None`, for a cluster without a file: from disk if its
+    /// options name a storage folder.
     pub recovery: Option<Recovery>,
     /// The share of incoming frames that is thrown away, for tests.
     pub loss: f64,
     /// Where the processes are, by id.
     pub addresses: Vec<SocketAddr>,
-    /// The addresses to use instead, by id, if processes have host names, share ports or may move. Not for UDP.
+    /// The addresses to use instead, by id, if processes have host names, share ports or may move.
+    /// Not for UDP.
     pub endpoints: Vec<Endpoint>,
     parameters: BTreeMap<String, toml::Value>,
 }
@@ -140,7 +156,8 @@ fn wrong<T>(at: &Spanned<T>, problem: String) -> Problem {
 impl Cluster {
     /// Reads a cluster file.
     pub fn read(path: &Path) -> Result<Cluster, NetError> {
-        let text = std::fs::read_to_string(path).map_err(|error| NetError::File { path: path.to_path_buf(), error })?;
+        let text = std::fs::read_to_string(path)
+            .map_err(|error| NetError::File { path: path.to_path_buf(), error })?;
         Cluster::parse(&path.display().to_string(), &text)
     }
 
@@ -150,7 +167,8 @@ impl Cluster {
             .map_err(|error| (error.span(), error.message().replace('\n', ", ")))
             .and_then(|parsed| Cluster::from_file(file, parsed));
         parsed.map_err(|(span, problem)| {
-            let line = span.map(|span| 1 + text[..span.start.min(text.len())].matches('\n').count());
+            let line =
+                span.map(|span| 1 + text[..span.start.min(text.len())].matches('\n').count());
             NetError::Cluster { file: file.to_string(), line, problem }
         })
     }
@@ -177,19 +195,39 @@ impl Cluster {
     fn from_file(file: &str, parsed: File) -> Result<Cluster, Problem> {
         let transport = match &parsed.transport {
             None => TransportKind::Udp,
-            Some(name) => TransportKind::from_name(name.get_ref())
-                .ok_or_else(|| wrong(name, format!("expected transport \"udp\", \"tcp\" or \"tls\", found {:?}", name.get_ref())))?,
+            Some(name) => TransportKind::from_name(name.get_ref()).ok_or_else(|| {
+                wrong(
+                    name,
+                    format!(
+                        "expected transport \"udp\", \"tcp\" or \"tls\", found {:?}",
+                        name.get_ref()
+                    ),
+                )
+            })?,
         };
         let round_timeout = match &parsed.round_timeout {
             None => DEFAULT_ROUND_TIMEOUT,
             Some(text) => duration(text.get_ref())
                 .filter(|d| !d.is_zero() && *d <= MAX_ROUND_TIMEOUT)
-                .ok_or_else(|| wrong(text, format!("expected a round_timeout such as \"50ms\", found {:?}", text.get_ref())))?,
+                .ok_or_else(|| {
+                    wrong(
+                        text,
+                        format!(
+                            "expected a round_timeout such as \"50ms\", found {:?}",
+                            text.get_ref()
+                        ),
+                    )
+                })?,
         };
         let loss = match &parsed.loss {
             None => 0.0,
             Some(loss) if (0.0..1.0).contains(loss.get_ref()) => *loss.get_ref(),
-            Some(loss) => return Err(wrong(loss, format!("expected a loss from 0 to below 1, found {}", loss.get_ref()))),
+            Some(loss) => {
+                return Err(wrong(
+                    loss,
+                    format!("expected a loss from 0 to below 1, found {}", loss.get_ref()),
+                ));
+            }
         };
         let folder = Path::new(file).parent().unwrap_or(Path::new(""));
         Ok(Cluster {
@@ -215,7 +253,10 @@ impl Cluster {
     }
 
     pub(crate) fn endpoint(&self, process: Pid) -> Endpoint {
-        self.endpoints.get(process.index()).cloned().unwrap_or_else(|| self.addresses[process.index()].into())
+        self.endpoints
+            .get(process.index())
+            .cloned()
+            .unwrap_or_else(|| self.addresses[process.index()].into())
     }
 
     /// The process with this id, if the file has it.
@@ -223,37 +264,53 @@ impl Cluster {
         if id < self.n() {
             return Ok(Pid::new(id));
         }
-        Err(self.problem(format!("expected an id of 0 to {}, because the cluster has {} processes; found {id}", self.n() - 1, self.n())))
+        Err(self.problem(format!(
+            "expected an id of 0 to {}, because the cluster has {} processes; found {id}",
+            self.n() - 1,
+            self.n()
+        )))
     }
 
     /// Checks that the process has a storage folder exactly if `recovery` requires one.
     pub(crate) fn admits(&self, storage: Option<&Path>) -> Result<(), NetError> {
         match (self.recovery, storage) {
-            (Some(Recovery::Disk), None) => {
-                Err(self.problem("recovery = \"disk\": expected a storage folder for the durable state of the process, found none".into()))
-            }
+            (Some(Recovery::Disk), None) => Err(self.problem(
+                "recovery = \"disk\": expected a storage folder for the durable state of the \
+                 process, found none"
+                    .into(),
+            )),
             (Some(Recovery::None), Some(folder)) => {
                 let folder = folder.display();
-                Err(self.problem(format!("expected recovery = \"disk\" for a process with a storage folder, found \"none\" and {folder}")))
+                Err(self.problem(format!(
+                    "expected recovery = \"disk\" for a process with a storage folder, found \
+                     \"none\" and {folder}"
+                )))
             }
             _ => Ok(()),
         }
     }
 
-    /// Checks that the cluster may run this algorithm. Returns the safety predicates that are [assumed](assumed_predicates).
+    /// Checks that the cluster may run this algorithm. Returns the safety predicates that are
+    /// [assumed](assumed_predicates).
     ///
     /// # Errors
-    /// If the file names another algorithm or does not accept an assumption, or if processes would restart although they must not.
+    /// If the file names another algorithm or does not accept an assumption, or if processes would
+    /// restart although they must not.
     pub fn accepts(&self, algorithm: &Algorithm, restarts: bool) -> Result<Vec<String>, NetError> {
         let (name, assumed) = (&algorithm.name, assumed_predicates(algorithm));
         if let Some(other) = self.algorithm.as_ref().filter(|other| *other != name) {
             return Err(self.problem(format!("the cluster runs {other}, not {name}")));
         }
         if let Some(missing) = assumed.iter().find(|predicate| !self.assume.contains(predicate)) {
-            return Err(self.problem(format!("{name} assumes `{missing}` of the network; accept it with assume = [{missing:?}]")));
+            return Err(self.problem(format!(
+                "{name} assumes `{missing}` of the network; accept it with assume = [{missing:?}]"
+            )));
         }
         match assumed.first().filter(|_| restarts) {
-            Some(predicate) => Err(self.problem(format!("expected recovery = \"none\": {}", must_not_restart(name, predicate)))),
+            Some(predicate) => Err(self.problem(format!(
+                "expected recovery = \"none\": {}",
+                must_not_restart(name, predicate)
+            ))),
             None => Ok(assumed),
         }
     }
@@ -264,23 +321,39 @@ impl Cluster {
         let fields: &[(&str, Sort)] = match &sort {
             Sort::Unit => &[],
             Sort::Struct(_, fields) => fields,
-            other => return Err(self.problem(format!("expected parameters of struct type, found {other}: give them in code"))),
+            other => {
+                return Err(self.problem(format!(
+                    "expected parameters of struct type, found {other}: give them in code"
+                )));
+            }
         };
-        if let Some(unknown) = self.parameters.keys().find(|key| !fields.iter().any(|(name, _)| name == key)) {
+        if let Some(unknown) =
+            self.parameters.keys().find(|key| !fields.iter().any(|(name, _)| name == key))
+        {
             let names: Vec<&str> = fields.iter().map(|(name, _)| *name).collect();
-            let expected = if names.is_empty() { "no parameters".to_string() } else { format!("the parameters {}", names.join(", ")) };
-            return Err(self.problem(format!("[parameters]: expected {expected}, found `{unknown}`")));
+            let expected = if names.is_empty() {
+                "no parameters".to_string()
+            } else {
+                format!("the parameters {}", names.join(", "))
+            };
+            return Err(
+                self.problem(format!("[parameters]: expected {expected}, found `{unknown}`"))
+            );
         }
         let mut values = vec![];
         for (name, sort) in fields {
             let value = self.parameters.get(*name);
-            let value = value.ok_or_else(|| self.problem(format!("[parameters]: expected `{name}`, a {sort}, found none")))?;
+            let value = value.ok_or_else(|| {
+                self.problem(format!("[parameters]: expected `{name}`, a {sort}, found none"))
+            })?;
             let text = match value {
                 toml::Value::String(text) => text.clone(),
                 other => other.to_string(),
             };
             let datum = Datum::parse(&text, sort);
-            let datum = datum.map_err(|e| self.problem(format!("[parameters] {name}: expected a {sort}, found {value}: {e}")))?;
+            let datum = datum.map_err(|e| {
+                self.problem(format!("[parameters] {name}: expected a {sort}, found {value}: {e}"))
+            })?;
             values.push(format!("{name}: {datum}"));
         }
         let text = match &sort {
@@ -308,8 +381,14 @@ fn recovery(text: Option<&Spanned<String>>) -> Result<Recovery, Problem> {
     match text.get_ref().as_str() {
         "none" => Ok(Recovery::None),
         "disk" => Ok(Recovery::Disk),
-        "quorum" => Err(wrong(text, "expected recovery \"none\" or \"disk\", found \"quorum\", which is not implemented".into())),
-        other => Err(wrong(text, format!("expected recovery \"none\" or \"disk\", found {other:?}"))),
+        "quorum" => Err(wrong(
+            text,
+            "expected recovery \"none\" or \"disk\", found \"quorum\", which is not implemented"
+                .into(),
+        )),
+        other => {
+            Err(wrong(text, format!("expected recovery \"none\" or \"disk\", found {other:?}")))
+        }
     }
 }
 
@@ -317,28 +396,56 @@ fn recovery(text: Option<&Spanned<String>>) -> Result<Recovery, Problem> {
 fn addresses(entries: &[ProcessEntry]) -> Result<Vec<SocketAddr>, Problem> {
     let n = entries.len();
     if n == 0 || n > MAX_PROCESSES {
-        return Err((None, format!("expected 1 to {MAX_PROCESSES} entries [[process]], found {n}")));
+        return Err((
+            None,
+            format!("expected 1 to {MAX_PROCESSES} entries [[process]], found {n}"),
+        ));
     }
     let mut by_id: BTreeMap<usize, SocketAddr> = BTreeMap::new();
     for ProcessEntry { id, address } in entries {
         let number = usize::try_from(*id.get_ref()).ok().filter(|k| *k < n);
-        let number =
-            number.ok_or_else(|| wrong(id, format!("expected an id of 0 to {} in a cluster of {n}, found {}", n - 1, id.get_ref())))?;
+        let number = number.ok_or_else(|| {
+            wrong(
+                id,
+                format!(
+                    "expected an id of 0 to {} in a cluster of {n}, found {}",
+                    n - 1,
+                    id.get_ref()
+                ),
+            )
+        })?;
         let parsed = address.get_ref().parse::<SocketAddr>();
-        let parsed =
-            parsed.map_err(|_| wrong(address, format!("expected an address such as \"127.0.0.1:7000\", found {:?}", address.get_ref())))?;
+        let parsed = parsed.map_err(|_| {
+            wrong(
+                address,
+                format!(
+                    "expected an address such as \"127.0.0.1:7000\", found {:?}",
+                    address.get_ref()
+                ),
+            )
+        })?;
         if let Some((other, _)) = by_id.iter().find(|(_, known)| **known == parsed) {
-            return Err(wrong(address, format!("expected a unique address for process {number}, found that of process {other}, {parsed}")));
+            return Err(wrong(
+                address,
+                format!(
+                    "expected a unique address for process {number}, found that of process \
+                     {other}, {parsed}"
+                ),
+            ));
         }
         if by_id.insert(number, parsed).is_some() {
-            return Err(wrong(id, format!("expected each id once, found a second process {number}")));
+            return Err(wrong(
+                id,
+                format!("expected each id once, found a second process {number}"),
+            ));
         }
     }
     // n entries, all ids below n, none twice: all are there, in order.
     Ok(by_id.into_values().collect())
 }
 
-/// Parses a whole number with its unit: `50ms`, `2s`, `100us`, `1500ns`, `1m`. All command lines and configuration files use it.
+/// Parses a whole number with its unit: `50ms`, `2s`, `100us`, `1500ns`, `1m`. All command lines
+/// and configuration files use it.
 pub fn duration(text: &str) -> Option<Duration> {
     let digits = text.find(|c: char| !c.is_ascii_digit())?;
     let count: u64 = text[..digits].parse().ok()?;
@@ -366,7 +473,9 @@ pub enum TransportKind {
 impl TransportKind {
     /// By its name in cluster files and on the command line.
     pub fn from_name(name: &str) -> Option<TransportKind> {
-        [TransportKind::Udp, TransportKind::Tcp, TransportKind::Tls].into_iter().find(|kind| kind.to_string() == name)
+        [TransportKind::Udp, TransportKind::Tcp, TransportKind::Tls]
+            .into_iter()
+            .find(|kind| kind.to_string() == name)
     }
 }
 

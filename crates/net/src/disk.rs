@@ -1,12 +1,15 @@
-//! The log of a process in a file: `p0.log` in a folder, and beside it `p0.lock`, which a running process holds.
+//! The log of a process in a file: `p0.log` in a folder, and beside it `p0.lock`, which a running
+//! process holds.
 //!
-//! The records of one turn of the loop form one batch: one write and one sync, after which the waiting instances continue. If the disk is
-//! full, the batch is retried and its instances keep waiting. After any other write or sync error the content of the file is unknown, so
-//! the process stops. On restart it recovers as after a crash.
+//! The records of one turn of the loop form one batch: one write and one sync, after which the
+//! waiting instances continue. If the disk is full, the batch is retried and its instances keep
+//! waiting. After any other write or sync error the content of the file is unknown, so the process
+//! stops. On restart it recovers as after a crash.
 //!
-//! The file grows with every round. It is compacted at the start, and when it has grown to several times its compacted length: a new file
-//! is written, synced and renamed over the old one. If there is no space for that, the old file stays in use. A journal that has
-//! only gained keys has nothing to drop, and is left alone.
+//! The file grows with every round. It is compacted at the start, and when it has grown to several
+//! times its compacted length: a new file is written, synced and renamed over the old one. If there
+//! is no space for that, the old file stays in use. A journal that has only gained keys has nothing
+//! to drop, and is left alone.
 
 mod mark;
 
@@ -60,8 +63,8 @@ impl Medium for File {
 pub(crate) struct Disk {
     process: Pid,
     path: PathBuf,
-    /// Locked while the process runs. The log itself cannot be the lock: compaction replaces it, and a process that had just opened the old
-    /// file would find it unlocked.
+    /// Locked while the process runs. The log itself cannot be the lock: compaction replaces it,
+    /// and a process that had just opened the old file would find it unlocked.
     _lock: FileLock,
     pub(crate) medium: Box<dyn Medium>,
     log: Log,
@@ -123,21 +126,35 @@ impl Disk {
     /// Opens the log of a process in this folder, or begins one.
     ///
     /// # Errors
-    /// If it cannot be read or written, another process uses it, or it cannot be trusted: then the process must not take part.
-    pub(crate) fn open(folder: &Path, owner: &Owner, truncation: Truncation) -> Result<Opened, NetError> {
+    /// If it cannot be read or written, another process uses it, or it cannot be trusted: then the
+    /// process must not take part.
+    pub(crate) fn open(
+        folder: &Path,
+        owner: &Owner,
+        truncation: Truncation,
+    ) -> Result<Opened, NetError> {
         let process = owner.process;
-        let [path, lock] = ["log", "lock"].map(|extension| folder.join(format!("{process}.{extension}")));
+        let [path, lock] =
+            ["log", "lock"].map(|extension| folder.join(format!("{process}.{extension}")));
         create_directory(folder, sync_directory).map_err(failed(process, folder))?;
-        let Some(held) = FileLock::acquire(&lock).map_err(failed(process, &lock))? else { return Err(NetError::Locked { path, process }) };
+        let Some(held) = FileLock::acquire(&lock).map_err(failed(process, &lock))? else {
+            return Err(NetError::Locked { path, process });
+        };
         let fail = failed(process, &path);
         let bytes = match std::fs::read(&path) {
             Err(error) if error.kind() == ErrorKind::NotFound => vec![],
             read => read.map_err(&fail)?,
         };
-        let found = storage::recover(owner, &bytes).map_err(|refusal| NetError::Refused { path: path.clone(), refusal })?;
-        let (mut mark, bound) = (truncation == Truncation::Refused).then(|| Mark::open(&path)).transpose().map_err(&fail)?.unzip();
+        let found = storage::recover(owner, &bytes)
+            .map_err(|refusal| NetError::Refused { path: path.clone(), refusal })?;
+        let (mut mark, bound) = (truncation == Truncation::Refused)
+            .then(|| Mark::open(&path))
+            .transpose()
+            .map_err(&fail)?
+            .unzip();
         if Some(found.whole as u64) < bound {
-            let refusal = Refusal::Damaged { at: found.whole, why: "the log ends here, but has been longer" };
+            let refusal =
+                Refusal::Damaged { at: found.whole, why: "the log ends here, but has been longer" };
             return Err(NetError::Refused { path: path.clone(), refusal });
         }
         mark.iter_mut().try_for_each(Mark::clear).map_err(&fail)?;
@@ -154,15 +171,27 @@ impl Disk {
         };
         let (medium, anew_at) = (Box::new(file), long(length));
         let keys = if full == 0 { Keys::of(&found.entries) } else { Keys::Replaced };
-        let mut disk =
-            Disk { process, path: path.clone(), _lock: held, medium, log, length, anew_at, keys, mark, waits: vec![], stuck: None, full };
+        let mut disk = Disk {
+            process,
+            path: path.clone(),
+            _lock: held,
+            medium,
+            log,
+            length,
+            anew_at,
+            keys,
+            mark,
+            waits: vec![],
+            stuck: None,
+            full,
+        };
         disk.raise_mark();
         Ok(Opened { disk, entries: found.entries })
     }
 }
 
-/// Creates a directory and its missing ancestors, and calls `sync` with the parent of each. Without that sync, a power failure can remove
-/// the new directory together with the synced files in it.
+/// Creates a directory and its missing ancestors, and calls `sync` with the parent of each. Without
+/// that sync, a power failure can remove the new directory together with the synced files in it.
 fn create_directory(path: &Path, sync: impl FnMut(&Path) -> io::Result<()>) -> io::Result<()> {
     let is_missing = |directory: &&Path| !directory.as_os_str().is_empty() && !directory.exists();
     let missing: Vec<&Path> = path.ancestors().take_while(is_missing).collect();
@@ -170,7 +199,8 @@ fn create_directory(path: &Path, sync: impl FnMut(&Path) -> io::Result<()>) -> i
     missing.into_iter().map(parent_directory).try_for_each(sync)
 }
 
-/// The directory that contains `path`. For a bare name, `Path::parent` returns an empty path, which cannot be opened.
+/// The directory that contains `path`. For a bare name, `Path::parent` returns an empty path, which
+/// cannot be opened.
 fn parent_directory(path: &Path) -> &Path {
     path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
@@ -184,12 +214,20 @@ fn long(length: u64) -> u64 {
     SMALL.max(GROWTH * length)
 }
 
-/// Puts a log with only these entries in the place of the one at `path`; its length comes last. `None`: there is no room for it, and the
-/// old one stays.
-fn written_anew(path: &Path, owner: &Owner, entries: &BTreeMap<InstanceId, Entry>) -> io::Result<Option<(File, Log, u64)>> {
+/// Puts a log with only these entries in the place of the one at `path`; its length comes last.
+/// `None`: there is no room for it, and the old one stays.
+fn written_anew(
+    path: &Path,
+    owner: &Owner,
+    entries: &BTreeMap<InstanceId, Entry>,
+) -> io::Result<Option<(File, Log, u64)>> {
     let (mut bytes, mut log) = storage::create(owner);
     let mut batched = 0;
-    for (instance, entry @ (Entry::State { bytes: content, .. } | Entry::Over { bytes: content })) in entries {
+    for (
+        instance,
+        entry @ (Entry::State { bytes: content, .. } | Entry::Over { bytes: content }),
+    ) in entries
+    {
         log.put(*instance, entry);
         batched += content.len();
         if batched >= BATCH {
@@ -225,7 +263,8 @@ fn write(path: &Path, bytes: &[u8]) -> io::Result<File> {
 }
 
 impl Disk {
-    /// Something is to be durable with the next [`commit`](Disk::commit); `waits`: the round that waits for it.
+    /// Something is to be durable with the next [`commit`](Disk::commit); `waits`: the round that
+    /// waits for it.
     pub(crate) fn put(&mut self, instance: InstanceId, entry: &Entry, waits: Option<u64>) {
         self.log.put(instance, entry);
         self.keys = match self.keys {
@@ -235,7 +274,8 @@ impl Disk {
         self.waits.extend(waits.map(|round| (instance, round)));
     }
 
-    /// Makes the pending entries durable. Returns the instances and rounds that may continue: none while the disk is full.
+    /// Makes the pending entries durable. Returns the instances and rounds that may continue: none
+    /// while the disk is full.
     pub(crate) fn commit(&mut self, now: Instant) -> Result<Vec<(InstanceId, u64)>, NetError> {
         let mut done = vec![];
         if let Some(stuck) = self.stuck.take() {
@@ -254,11 +294,17 @@ impl Disk {
         Ok(done)
     }
 
-    fn write(&mut self, batch: Vec<u8>, waits: Vec<(InstanceId, u64)>, now: Instant) -> Result<Vec<(InstanceId, u64)>, NetError> {
+    fn write(
+        &mut self,
+        batch: Vec<u8>,
+        waits: Vec<(InstanceId, u64)>,
+        now: Instant,
+    ) -> Result<Vec<(InstanceId, u64)>, NetError> {
         match self.medium.append(&batch) {
             Ok(()) => {}
             Err(error) if is_full(&error) => {
-                // Part of it may have been written. That goes, so that the next try stands where this one did.
+                // Part of it may have been written. That goes, so that the next try stands where
+                // this one did.
                 self.medium.cut(self.length).map_err(failed(self.process, &self.path))?;
                 self.full += 1;
                 self.stuck = Some(Stuck { batch, waits, again: now + FULL });
@@ -266,9 +312,11 @@ impl Disk {
             }
             Err(error) => return Err(failed(self.process, &self.path)(error)),
         }
-        // A sync that fails is never repeated: the system may have thrown away what it could not write, and say that all is well.
+        // A sync that fails is never repeated: the system may have thrown away what it could not
+        // write, and say that all is well.
         self.medium.sync().map_err(failed(self.process, &self.path))?;
-        // The mark leaves out the last batch, so that a torn one is dropped as in a log without a mark.
+        // The mark leaves out the last batch, so that a torn one is dropped as in a log without a
+        // mark.
         self.raise_mark();
         self.length += batch.len() as u64;
         Ok(waits)
@@ -284,7 +332,8 @@ impl Disk {
         self.stuck.is_some()
     }
 
-    /// When to call [`commit`](Disk::commit) again, because the disk was full or entries are pending.
+    /// When to call [`commit`](Disk::commit) again, because the disk was full or entries are
+    /// pending.
     pub(crate) fn again(&self, now: Instant) -> Option<Instant> {
         let put = (!self.waits.is_empty()).then_some(now);
         self.stuck.as_ref().map(|stuck| stuck.again).or(put)
@@ -292,16 +341,22 @@ impl Disk {
 
     /// Writes the log anew if it has grown long. To be called when nothing waits.
     pub(crate) fn tidy(&mut self, owner: &Owner) -> Result<(), NetError> {
-        if self.length < self.anew_at || self.keys != Keys::Replaced || self.stuck.is_some() || !self.waits.is_empty() {
+        if self.length < self.anew_at
+            || self.keys != Keys::Replaced
+            || self.stuck.is_some()
+            || !self.waits.is_empty()
+        {
             return Ok(());
         }
         let fail = failed(self.process, &self.path);
         let bytes = std::fs::read(&self.path).map_err(&fail)?;
-        let found = storage::recover(owner, &bytes).map_err(|refusal| NetError::Refused { path: self.path.clone(), refusal })?;
+        let found = storage::recover(owner, &bytes)
+            .map_err(|refusal| NetError::Refused { path: self.path.clone(), refusal })?;
         self.mark.iter_mut().try_for_each(Mark::clear).map_err(&fail)?;
         match written_anew(&self.path, owner, &found.entries).map_err(&fail)? {
             Some((file, log, length)) => {
-                (self.medium, self.log, self.length, self.anew_at) = (Box::new(file), log, length, long(length));
+                (self.medium, self.log, self.length, self.anew_at) =
+                    (Box::new(file), log, length, long(length));
                 self.keys = Keys::of(&found.entries);
             }
             None => (self.full, self.anew_at) = (self.full + 1, self.length + SMALL),

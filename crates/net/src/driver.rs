@@ -14,7 +14,10 @@ use heardof_core::spec::Specified;
 use heardof_core::trace::{Header, Record, RoundRecord};
 use heardof_core::{Datum, Pid};
 use heardof_node::storage::Entry;
-use heardof_node::{Alarm, App, Config, Counters, Engine, Hosted, InstanceId, Join, Monitor, Node, Output, Seen, Status, Timing};
+use heardof_node::{
+    Alarm, App, Config, Counters, Engine, Hosted, InstanceId, Join, Monitor, Node, Output, Seen,
+    Status, Timing,
+};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -28,8 +31,8 @@ const LONGEST_WAIT: Duration = Duration::from_millis(100);
 /// A retired process answers stragglers at most so many times as long as [`Options::linger`].
 const LONGEST_LINGER: u32 = 10;
 
-/// A process that knows that all have finished exits after this many round time-outs of silence. Until then it answers the peers that do
-/// not know yet, which ask at growing intervals.
+/// A process that knows that all have finished exits after this many round time-outs of silence.
+/// Until then it answers the peers that do not know yet, which ask at growing intervals.
 const SILENCE: u32 = 5;
 
 /// How a process runs, besides what the cluster file says.
@@ -39,15 +42,16 @@ pub struct Options {
     pub fingerprint: u64,
     /// Where to write the heard-of trace.
     pub trace: Option<PathBuf>,
-    /// The folder for the durable state. Restarted with the same folder, the process continues where it was. Without a folder it must not
-    /// be restarted.
+    /// The folder for the durable state. Restarted with the same folder, the process continues
+    /// where it was. Without a folder it must not be restarted.
     pub storage: Option<PathBuf>,
     /// How long to wait for the first peer before giving up.
     pub wait: Duration,
     /// How long to wait for the last peers before the first round, once some are there.
     pub gather: Duration,
-    /// How long to wait in a round that others have left for messages that may still come; `None`: a quarter of the round time-out.
-    /// As long as the round time-out for algorithms that assume synchrony.
+    /// How long to wait in a round that others have left for messages that may still come; `None`:
+    /// a quarter of the round time-out. As long as the round time-out for algorithms that assume
+    /// synchrony.
     pub grace: Option<Duration>,
     /// How long to answer stragglers after the last one was heard.
     pub linger: Duration,
@@ -62,7 +66,8 @@ pub struct Options {
 }
 
 impl Options {
-    /// The defaults: `wait` 10 s, `gather` 1 s, `linger` 2 s, no time limit, no trace, and a [random](random_seed) seed.
+    /// The defaults: `wait` 10 s, `gather` 1 s, `linger` 2 s, no time limit, no trace, and a
+    /// [random](random_seed) seed.
     pub fn new(fingerprint: u64) -> Options {
         Options {
             fingerprint,
@@ -89,7 +94,8 @@ pub enum Event<'a> {
     Remembered(&'a [(&'static str, Datum)]),
     /// It refuses a peer. Reported once for each peer and reason.
     Refused(&'a Refused),
-    /// An assumed safety predicate was violated, as far as this process can see. The algorithm's guarantees no longer apply.
+    /// An assumed safety predicate was violated, as far as this process can see. The algorithm's
+    /// guarantees no longer apply.
     Broken {
         /// The safety predicate.
         predicate: &'static str,
@@ -118,7 +124,8 @@ pub enum Ending {
 pub struct Outcome {
     /// Why it ended.
     pub ending: Ending,
-    /// The outputs that changed: field, value and round. A recovered output has the round in which the process resumed.
+    /// The outputs that changed: field, value and round. A recovered output has the round in which
+    /// the process resumed.
     pub outputs: Vec<(&'static str, Datum, u64)>,
     /// The process that forwarded the outputs, if this one did not compute them.
     pub forwarded_by: Option<Pid>,
@@ -180,8 +187,9 @@ struct Driver<'a, P: Specified> {
 
 /// Runs process `me` of the cluster to its end, and passes each event to `on_news`.
 ///
-/// The parameters of the algorithm come from the cluster file. Every record of the trace is written before a frame that depends on it is
-/// sent, so the trace of a process that is killed replays; with [`Options::storage`] it goes on when the process is started again.
+/// The parameters of the algorithm come from the cluster file. Every record of the trace is written
+/// before a frame that depends on it is sent, so the trace of a process that is killed replays;
+/// with [`Options::storage`] it goes on when the process is started again.
 pub fn run<P: Specified>(
     cluster: &Cluster,
     me: Pid,
@@ -190,7 +198,8 @@ pub fn run<P: Specified>(
     on_news: &mut dyn FnMut(&Event<'_>),
 ) -> Result<Outcome, NetError> {
     let identity = Identity::of::<P>(cluster, me, options.fingerprint)?;
-    let (host, entries) = Host::open(cluster, &identity, options.storage.as_deref(), own_seed(options, me))?;
+    let (host, entries) =
+        Host::open(cluster, &identity, options.storage.as_deref(), own_seed(options, me))?;
     run_on::<P>((host, entries), cluster, me, input, options, on_news)
 }
 
@@ -223,15 +232,25 @@ fn alone(cluster: &Cluster, me: Pid, waited: Duration) -> NetError {
 }
 
 /// Passes a recorded round to the monitor, and reports the assumed predicates that it violates.
-fn watch<P: Specified>(monitor: &mut Monitor<P>, record: &RoundRecord, on_news: &mut dyn FnMut(&Event<'_>)) {
+fn watch<P: Specified>(
+    monitor: &mut Monitor<P>,
+    record: &RoundRecord,
+    on_news: &mut dyn FnMut(&Event<'_>),
+) {
     let heard = record.heard.iter().map(|(q, _)| *q).collect();
     for predicate in monitor.round(record.round, heard, record.coin.unwrap_or(false)) {
         on_news(&Event::Broken { predicate, round: record.round });
     }
 }
 
-/// Reports refused peers, and a disk that has filled up or has room again. `waits_for_room` is what was reported last.
-fn report_host(host: &mut Host, outcome: &mut Outcome, waits_for_room: &mut bool, on_news: &mut dyn FnMut(&Event<'_>)) {
+/// Reports refused peers, and a disk that has filled up or has room again. `waits_for_room` is what
+/// was reported last.
+fn report_host(
+    host: &mut Host,
+    outcome: &mut Outcome,
+    waits_for_room: &mut bool,
+    on_news: &mut dyn FnMut(&Event<'_>),
+) {
     while let Some(refused) = host.refused() {
         on_news(&Event::Refused(&refused));
         outcome.refused.push(refused);
@@ -244,7 +263,11 @@ fn report_host(host: &mut Host, outcome: &mut Outcome, waits_for_room: &mut bool
 
 /// Why an instance has stopped.
 fn stopped(alarm: Option<Alarm>, round: u64) -> Ending {
-    Ending::Stopped(alarm.unwrap_or_else(|| Alarm::Panic { round, function: "?", what: "stopped without an alarm".into() }))
+    Ending::Stopped(alarm.unwrap_or_else(|| Alarm::Panic {
+        round,
+        function: "?",
+        what: "stopped without an alarm".into(),
+    }))
 }
 
 /// [`run`] with network and disk open, and what was found there.
@@ -260,8 +283,10 @@ fn run_on<P: Specified>(
     let n = cluster.n();
     let config = config(cluster, me, options, &host);
     let monitor = Monitor::new(me, n, parameters.clone());
-    let trace_header = Header::of::<P>(options.fingerprint, &cluster.name, me, n, &parameters, &input);
-    let mut hosted = Hosted { node: Node::<P>::new(config).map_err(NetError::Start)?, app: Single(None) };
+    let trace_header =
+        Header::of::<P>(options.fingerprint, &cluster.name, me, n, &parameters, &input);
+    let mut hosted =
+        Hosted { node: Node::<P>::new(config).map_err(NetError::Start)?, app: Single(None) };
     crate::keys::equip(&mut hosted.node, cluster, me)?;
     hosted.node.expect_liars(host.identity.liars);
     if cluster.transport != TransportKind::Udp {
@@ -275,8 +300,13 @@ fn run_on<P: Specified>(
         (Some(path), None) => Some(TraceFile::create(path, &trace_header, P::faults(&parameters))?),
     };
     match back {
-        Some(entry) => hosted.node.recover(INSTANCE, entry, &mut hosted.app).map_err(NetError::Recover)?,
-        None => hosted.node.handle_propose(0, INSTANCE, parameters, input, &mut hosted.app).map_err(NetError::Propose)?,
+        Some(entry) => {
+            hosted.node.recover(INSTANCE, entry, &mut hosted.app).map_err(NetError::Recover)?
+        }
+        None => hosted
+            .node
+            .handle_propose(0, INSTANCE, parameters, input, &mut hosted.app)
+            .map_err(NetError::Propose)?,
     }
     let recovered = back.and_then(|_| hosted.node.round(INSTANCE));
     let driver = Driver {
@@ -332,19 +362,27 @@ impl<P: Specified> Driver<'_, P> {
             self.settle()?;
             let now = self.host.elapsed();
             // A process that has recovered its decision needs no peers.
-            if cluster.n() > 1 && now >= self.options.wait && !self.hosted.node.heard_anybody() && self.retired.is_none() {
+            if cluster.n() > 1
+                && now >= self.options.wait
+                && !self.hosted.node.heard_anybody()
+                && self.retired.is_none()
+            {
                 return Err(alone(cluster, me, self.options.wait));
             }
             if let Some(ending) = self.ending(now, cluster.round_timeout) {
                 return Ok(self.finish(ending, now));
             }
             let (straggler, heard) = (&mut self.straggler, &mut self.heard);
-            self.host.wait(self.host.idle(&self.hosted).min(LONGEST_WAIT), &mut self.hosted, &mut |node, from, now| {
-                *heard = Duration::from_nanos(now);
-                if node.unfinished(INSTANCE).contains(&from) {
-                    *straggler = *heard;
-                }
-            })?;
+            self.host.wait(
+                self.host.idle(&self.hosted).min(LONGEST_WAIT),
+                &mut self.hosted,
+                &mut |node, from, now| {
+                    *heard = Duration::from_nanos(now);
+                    if node.unfinished(INSTANCE).contains(&from) {
+                        *straggler = *heard;
+                    }
+                },
+            )?;
         }
     }
 
@@ -362,11 +400,18 @@ impl<P: Specified> Driver<'_, P> {
                     outcome.outputs.push((field, value.clone(), *round));
                 }
                 Output::Forwarded { round, from, outputs } => {
-                    outcome.outputs = outputs.iter().map(|(field, value)| (*field, value.clone(), *round)).collect();
+                    outcome.outputs = outputs
+                        .iter()
+                        .map(|(field, value)| (*field, value.clone(), *round))
+                        .collect();
                     outcome.forwarded_by = Some(*from);
                 }
                 Output::Alarm(what) => *alarm = Some(what.clone()),
-                Output::Record(Record::Round(record)) if !is_helping && outcome.forwarded_by.is_none() => watch(monitor, record, on_news),
+                Output::Record(Record::Round(record))
+                    if !is_helping && outcome.forwarded_by.is_none() =>
+                {
+                    watch(monitor, record, on_news)
+                }
                 _ => {}
             }
             on_news(&Event::Output(output));
@@ -378,8 +423,10 @@ impl<P: Specified> Driver<'_, P> {
         {
             let (round, datum) = (hosted.node.round(INSTANCE).unwrap_or(0), outputs.to_datum());
             let fields = P::fields().into_iter().filter(|field| field.output);
-            let told: Vec<(&'static str, Datum)> = fields.filter_map(|f| Some((f.name, datum.field(f.name)?.clone()))).collect();
-            outcome.outputs = told.iter().map(|(field, value)| (*field, value.clone(), round)).collect();
+            let told: Vec<(&'static str, Datum)> =
+                fields.filter_map(|f| Some((f.name, datum.field(f.name)?.clone()))).collect();
+            outcome.outputs =
+                told.iter().map(|(field, value)| (*field, value.clone(), round)).collect();
             on_news(&Event::Remembered(&told));
         }
         Ok(())
@@ -395,7 +442,11 @@ impl<P: Specified> Driver<'_, P> {
                 let retired = *self.retired.get_or_insert(now);
                 let quiet = now >= self.straggler.max(retired) + options.linger;
                 let too_long = now >= retired + options.linger * LONGEST_LINGER;
-                let complete = self.hosted.node.all_finished(INSTANCE).then(|| *self.complete.get_or_insert(now));
+                let complete = self
+                    .hosted
+                    .node
+                    .all_finished(INSTANCE)
+                    .then(|| *self.complete.get_or_insert(now));
                 let silence = (round_timeout * SILENCE).min(options.linger);
                 let told = complete.is_some_and(|since| now >= since.max(self.heard) + silence);
                 if quiet || too_long || told {

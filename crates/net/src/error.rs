@@ -39,7 +39,10 @@ pub enum NetError {
         why: String,
     },
     /// The durable state cannot be read, written or synced.
-    #[error("{path}: {process} cannot persist its state: {error}; the process has stopped, and recovers from its disk when restarted")]
+    #[error(
+        "{path}: {process} cannot persist its state: {error}; the process has stopped, and \
+         recovers from its disk when restarted"
+    )]
     Storage {
         /// The process that owns the disk.
         process: Pid,
@@ -69,7 +72,8 @@ pub enum NetError {
     /// An instance cannot be recovered.
     #[error("{0}")]
     Recover(#[source] RecoverError),
-    /// The operating system's event queue for sockets cannot be set up or polled, for example because too many files are open.
+    /// The operating system's event queue for sockets cannot be set up or polled, for example
+    /// because too many files are open.
     #[error("cannot set up or poll the event queue for sockets: {0}")]
     Network(#[source] io::Error),
     /// The process cannot listen at its address.
@@ -84,7 +88,10 @@ pub enum NetError {
         error: io::Error,
     },
     /// No other process was heard in time.
-    #[error("no other process was heard within {waited:?}: expected at least one of {}", list(peers))]
+    #[error(
+        "no other process was heard within {waited:?}: expected at least one of {}",
+        list(peers)
+    )]
     Alone {
         /// How long the process waited.
         waited: Duration,
@@ -100,7 +107,11 @@ pub enum NetError {
 }
 
 fn listen_cause(me: Pid, error: &io::Error) -> String {
-    if error.kind() == io::ErrorKind::AddrInUse { format!("the port is in use; is {me} running already?") } else { error.to_string() }
+    if error.kind() == io::ErrorKind::AddrInUse {
+        format!("the port is in use; is {me} running already?")
+    } else {
+        error.to_string()
+    }
 }
 
 fn list(peers: &[(Pid, SocketAddr)]) -> String {

@@ -1,7 +1,8 @@
 //! Invalid datagrams, to test how a process handles them.
 //!
-//! Random bytes, damaged and cut frames, frames of other clusters, algorithms and versions, of unknown senders, with huge round numbers
-//! and with payloads that are no messages. All of it must be dropped, counted and forgotten.
+//! Random bytes, damaged and cut frames, frames of other clusters, algorithms and versions, of
+//! unknown senders, with huge round numbers and with payloads that are no messages. All of it must
+//! be dropped, counted and forgotten.
 
 use heardof_core::Pid;
 use heardof_node::limits::{MAX_FRAME, MAX_ROUNDS_AHEAD};
@@ -43,12 +44,16 @@ impl Garbage {
 
     /// A frame of the cluster, but for its round and payload, which no process would send.
     fn frame(&mut self, header: Header) -> Vec<u8> {
-        let kind = [SectionKind::Message, SectionKind::Pull, SectionKind::Ask][self.below(3) as usize];
+        let kind =
+            [SectionKind::Message, SectionKind::Pull, SectionKind::Ask][self.below(3) as usize];
         let round = (MAX_ROUNDS_AHEAD << 8) + (self.random() >> 1);
         let length = self.below(40);
         let payload = self.bytes(length);
         let mut sections = vec![];
-        wire::put_section(&mut sections, &Section { kind, instance: 0, count: 1, round, payload: &payload });
+        wire::put_section(
+            &mut sections,
+            &Section { kind, instance: 0, count: 1, round, payload: &payload },
+        );
         wire::frame(&header, &sections)
     }
 
@@ -88,15 +93,29 @@ impl Garbage {
             }
             6 => self.frame(header),
             7 => {
-                // A round that may well be the current one, a payload that is a message of no type in use.
+                // A round that may well be the current one, a payload that is a message of no type
+                // in use.
                 let mut sections = vec![];
-                let (kind, payload) =
-                    if self.below(2) == 0 { (SectionKind::Message, [0xff; 97]) } else { (SectionKind::Decision, [0xff; 97]) };
-                wire::put_section(&mut sections, &Section { kind, instance: self.below(2), count: 1, round: 0, payload: &payload });
+                let (kind, payload) = if self.below(2) == 0 {
+                    (SectionKind::Message, [0xff; 97])
+                } else {
+                    (SectionKind::Decision, [0xff; 97])
+                };
+                wire::put_section(
+                    &mut sections,
+                    &Section {
+                        kind,
+                        instance: self.below(2),
+                        count: 1,
+                        round: 0,
+                        payload: &payload,
+                    },
+                );
                 wire::frame(&header, &sections)
             }
             _ => {
-                let length = if self.below(100) == 0 { MAX_FRAME as u64 + 100 } else { self.below(1500) };
+                let length =
+                    if self.below(100) == 0 { MAX_FRAME as u64 + 100 } else { self.below(1500) };
                 let mut frame = wire::frame(&header, &[]);
                 frame.extend(self.bytes(length));
                 frame.truncate(65_507);
@@ -107,13 +126,22 @@ impl Garbage {
 }
 
 /// Sends `count` datagrams from `socket` to `to`. Returns how many the operating system accepted.
-pub fn throw(socket: &UdpSocket, to: SocketAddr, garbage: &mut Garbage, count: usize) -> io::Result<usize> {
+pub fn throw(
+    socket: &UdpSocket,
+    to: SocketAddr,
+    garbage: &mut Garbage,
+    count: usize,
+) -> io::Result<usize> {
     let mut taken = 0;
     for _ in 0..count {
         match socket.send_to(&garbage.datagram(), to) {
             Ok(_) => taken += 1,
             // The port is closed or the buffers are full: the datagram is just lost.
-            Err(error) if matches!(error.kind(), io::ErrorKind::ConnectionRefused | io::ErrorKind::WouldBlock) => {}
+            Err(error)
+                if matches!(
+                    error.kind(),
+                    io::ErrorKind::ConnectionRefused | io::ErrorKind::WouldBlock
+                ) => {}
             Err(error) => return Err(error),
         }
     }

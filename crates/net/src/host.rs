@@ -5,8 +5,9 @@
 //!                                                └────► what does not depend on the disk leaves at once
 //! ```
 //!
-//! **Persist before send**: an instance that waits for the disk has queued no message that depends on its record. So queued frames may be
-//! sent before the sync, and messages that depend on the record are sent after it.
+//! **Persist before send**: an instance that waits for the disk has queued no message that depends
+//! on its record. So queued frames may be sent before the sync, and messages that depend on the
+//! record are sent after it.
 
 use crate::clients::Clients;
 use crate::clock::now;
@@ -44,39 +45,67 @@ pub(crate) struct TraceFile {
 
 impl TraceFile {
     /// Begins a trace. It has the received messages if `faults` allows lies.
-    pub(crate) fn create(path: &Path, header: &Header, faults: Faults) -> Result<TraceFile, NetError> {
+    pub(crate) fn create(
+        path: &Path,
+        header: &Header,
+        faults: Faults,
+    ) -> Result<TraceFile, NetError> {
         TraceFile::begin(path, header.lines_for_lies(faults).unwrap_or_else(|| header.lines()))
     }
 
     /// Begins a trace whose rounds may lack the digest of the state.
-    pub(crate) fn create_long_lived(path: &Path, header: &Header, faults: Faults) -> Result<TraceFile, NetError> {
-        TraceFile::begin(path, header.lines_for_lies(faults).unwrap_or_else(|| header.lines_long_lived()))
+    pub(crate) fn create_long_lived(
+        path: &Path,
+        header: &Header,
+        faults: Faults,
+    ) -> Result<TraceFile, NetError> {
+        TraceFile::begin(
+            path,
+            header.lines_for_lies(faults).unwrap_or_else(|| header.lines_long_lived()),
+        )
     }
 
     fn begin(path: &Path, lines: String) -> Result<TraceFile, NetError> {
         let fail = |error| NetError::File { path: path.to_path_buf(), error };
         let has_messages = has_messages(lines.as_bytes());
-        let mut trace = TraceFile { path: path.to_path_buf(), file: File::create(path).map_err(fail)?, lines, has_messages };
+        let mut trace = TraceFile {
+            path: path.to_path_buf(),
+            file: File::create(path).map_err(fail)?,
+            lines,
+            has_messages,
+        };
         trace.flush()?;
         Ok(trace)
     }
 
-    /// Goes on with a trace. A line that was not written to its end is cut off: nothing that depends on it was sent.
+    /// Goes on with a trace. A line that was not written to its end is cut off: nothing that
+    /// depends on it was sent.
     pub(crate) fn append(path: &Path) -> Result<TraceFile, NetError> {
         let fail = |error| NetError::File { path: path.to_path_buf(), error };
         let bytes = std::fs::read(path).map_err(|error| {
             let missing = error.kind() == ErrorKind::NotFound;
-            fail(if missing { io::Error::other("expected the trace from before the restart, found no file") } else { error })
+            fail(if missing {
+                io::Error::other("expected the trace from before the restart, found no file")
+            } else {
+                error
+            })
         })?;
         let whole = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
         let file = OpenOptions::new().append(true).open(path).map_err(fail)?;
         file.set_len(whole as u64).map_err(fail)?;
-        Ok(TraceFile { path: path.to_path_buf(), file, lines: String::new(), has_messages: has_messages(&bytes) })
+        Ok(TraceFile {
+            path: path.to_path_buf(),
+            file,
+            lines: String::new(),
+            has_messages: has_messages(&bytes),
+        })
     }
 
     fn flush(&mut self) -> Result<(), NetError> {
         if !self.lines.is_empty() {
-            self.file.write_all(self.lines.as_bytes()).map_err(|error| NetError::File { path: self.path.clone(), error })?;
+            self.file
+                .write_all(self.lines.as_bytes())
+                .map_err(|error| NetError::File { path: self.path.clone(), error })?;
             self.lines.clear();
         }
         Ok(())
@@ -105,9 +134,13 @@ impl Loss {
     }
 }
 
-/// The frame header of process `me`. Its fingerprint also covers the size of the cluster and the parameters, so processes that disagree on
-/// these refuse each other's frames.
-pub fn frame_header<P: Process>(cluster: &Cluster, me: Pid, fingerprint: u64) -> Result<wire::Header, NetError> {
+/// The frame header of process `me`. Its fingerprint also covers the size of the cluster and the
+/// parameters, so processes that disagree on these refuse each other's frames.
+pub fn frame_header<P: Process>(
+    cluster: &Cluster,
+    me: Pid,
+    fingerprint: u64,
+) -> Result<wire::Header, NetError> {
     Identity::of::<P>(cluster, me, fingerprint).map(|identity| identity.header)
 }
 
@@ -126,28 +159,43 @@ impl Identity {
     ///
     /// # Errors
     /// If the parameters do not fit, or processes may lie and could speak in the name of others.
-    pub(crate) fn of<P: Process>(cluster: &Cluster, me: Pid, fingerprint: u64) -> Result<Identity, NetError> {
+    pub(crate) fn of<P: Process>(
+        cluster: &Cluster,
+        me: Pid,
+        fingerprint: u64,
+    ) -> Result<Identity, NetError> {
         let parameters: P::Parameters = cluster.parameters()?;
-        let liars = if let Faults::Byzantine { at_most } = P::faults(&parameters) { at_most } else { 0 };
-        let vouched = cluster.transport == TransportKind::Tls || cluster.assume.iter().any(|assumed| assumed == AUTHENTIC_LINKS);
+        let liars =
+            if let Faults::Byzantine { at_most } = P::faults(&parameters) { at_most } else { 0 };
+        let vouched = cluster.transport == TransportKind::Tls
+            || cluster.assume.iter().any(|assumed| assumed == AUTHENTIC_LINKS);
         if liars > 0 && !vouched {
             let (name, transport) = (algorithm_name::<P>(), cluster.transport);
             return Err(cluster.problem(format!(
-                "{name} tolerates Byzantine processes, but over {transport} one can impersonate another: expected transport = \"tls\", \
-                 or assume = [{AUTHENTIC_LINKS:?}] if the network authenticates senders"
+                "{name} tolerates Byzantine processes, but over {transport} one can impersonate \
+                 another: expected transport = \"tls\", or assume = [{AUTHENTIC_LINKS:?}] if the \
+                 network authenticates senders"
             )));
         }
-        // Processes with different public keys would lose each other's messages, so they refuse each other as for different parameters.
-        let keys = crate::keys::digest::<P>(cluster)?.map(|digest| format!(" and signers.pem {digest:016x}"));
+        // Processes with different public keys would lose each other's messages, so they refuse
+        // each other as for different parameters.
+        let keys = crate::keys::digest::<P>(cluster)?
+            .map(|digest| format!(" and signers.pem {digest:016x}"));
         let parameters = format!("{}{}", parameters.to_datum(), keys.unwrap_or_default());
         let greeting = Greeting::of::<P>(&cluster.name, fingerprint, cluster.n(), &parameters);
-        Ok(Identity { header: header(cluster, me, fingerprint, &parameters), greeting, liars, certificates: Certificates::default() })
+        Ok(Identity {
+            header: header(cluster, me, fingerprint, &parameters),
+            greeting,
+            liars,
+            certificates: Certificates::default(),
+        })
     }
 }
 
 fn header(cluster: &Cluster, me: Pid, fingerprint: u64, parameters: &str) -> wire::Header {
     let world = format!("{fingerprint:016x} {} {parameters}", cluster.n());
-    let (cluster, fingerprint) = (digest_bytes(cluster.name.as_bytes()), digest_bytes(world.as_bytes()));
+    let (cluster, fingerprint) =
+        (digest_bytes(cluster.name.as_bytes()), digest_bytes(world.as_bytes()));
     wire::Header { cluster, fingerprint, sender: me }
 }
 
@@ -176,7 +224,8 @@ pub(crate) fn nanos(duration: Duration) -> u64 {
 }
 
 impl Host {
-    /// Opens network and disk, and says what was durable: `None` without a disk. `seed` is that of injected loss.
+    /// Opens network and disk, and says what was durable: `None` without a disk. `seed` is that of
+    /// injected loss.
     pub(crate) fn open(
         cluster: &Cluster,
         identity: &Identity,
@@ -195,7 +244,11 @@ impl Host {
     ) -> Result<(Host, Option<BTreeMap<InstanceId, Entry>>), NetError> {
         cluster.admits(storage)?;
         let Identity { header, greeting, .. } = identity;
-        let owner = Owner { cluster: header.cluster, fingerprint: header.fingerprint, process: header.sender };
+        let owner = Owner {
+            cluster: header.cluster,
+            fingerprint: header.fingerprint,
+            process: header.sender,
+        };
         let (disk, entries) = storage
             .map(|folder| Disk::open(folder, &owner, truncation))
             .transpose()?
@@ -224,19 +277,32 @@ impl Host {
         ))
     }
 
-    /// Lets clients in at this address, if there is one; secured if the connections of the processes are.
-    pub(crate) fn clients(&self, cluster: &Cluster, me: Pid, address: Option<&Address>) -> Result<Clients, NetError> {
-        let tls = (cluster.transport == TransportKind::Tls).then(|| Tls::open(cluster, me, &self.identity.certificates)).transpose()?;
+    /// Lets clients in at this address, if there is one; secured if the connections of the
+    /// processes are.
+    pub(crate) fn clients(
+        &self,
+        cluster: &Cluster,
+        me: Pid,
+        address: Option<&Address>,
+    ) -> Result<Clients, NetError> {
+        let tls = (cluster.transport == TransportKind::Tls)
+            .then(|| Tls::open(cluster, me, &self.identity.certificates))
+            .transpose()?;
         let registry = self.transport.registry().try_clone().map_err(NetError::Network)?;
         let mut clients = Clients::new(registry, tls);
         clients.bind(me, address).map(|()| clients)
     }
 
-    /// Lets the other nodes of this thread run instead of waiting so long. Returns how long it may still [wait](Host::wait).
+    /// Lets the other nodes of this thread run instead of waiting so long. Returns how long it may
+    /// still [wait](Host::wait).
     pub(crate) async fn yield_to(&self, scheduler: &Scheduler, at_most: Duration) -> Duration {
-        // The scheduler learns only of new events, and not of those for which the last wait had no room.
-        let has_more = self.transport.has_more() || self.events().iter().count() >= self.events().capacity();
-        scheduler.wait(self.transport.registry(), if has_more { Duration::ZERO } else { at_most }).await
+        // The scheduler learns only of new events, and not of those for which the last wait had no
+        // room.
+        let has_more =
+            self.transport.has_more() || self.events().iter().count() >= self.events().capacity();
+        scheduler
+            .wait(self.transport.registry(), if has_more { Duration::ZERO } else { at_most })
+            .await
     }
 
     /// What the last wait was told of the network.
@@ -279,7 +345,8 @@ impl Host {
         timer.min(disk).saturating_sub(now - self.start)
     }
 
-    /// Waits at most so long for frames, hands them to the node, tells `heard` of those it took, and fires the timers that are due.
+    /// Waits at most so long for frames, hands them to the node, tells `heard` of those it took,
+    /// and fires the timers that are due.
     pub(crate) fn wait(
         &mut self,
         at_most: Duration,
@@ -312,7 +379,11 @@ impl Host {
     }
 
     /// Reports the node's outputs, persists its records and sends its frames.
-    pub(crate) fn settle(&mut self, node: &mut dyn Engine, tell: &mut dyn FnMut(InstanceId, &Output)) -> Result<(), NetError> {
+    pub(crate) fn settle(
+        &mut self,
+        node: &mut dyn Engine,
+        tell: &mut dyn FnMut(InstanceId, &Output),
+    ) -> Result<(), NetError> {
         for _ in 0..SYNCS_PER_TURN {
             self.outputs(node, tell)?;
             while let Some(to) = node.poll_transmit(&mut self.frame) {
@@ -333,7 +404,11 @@ impl Host {
         self.outputs(node, tell)
     }
 
-    fn outputs(&mut self, node: &mut dyn Engine, tell: &mut dyn FnMut(InstanceId, &Output)) -> Result<(), NetError> {
+    fn outputs(
+        &mut self,
+        node: &mut dyn Engine,
+        tell: &mut dyn FnMut(InstanceId, &Output),
+    ) -> Result<(), NetError> {
         if let Some(trace) = self.trace.as_mut().filter(|trace| trace.has_messages) {
             trace.lines.extend(node.take_received().iter().map(|received| received.line()));
         }
@@ -345,11 +420,21 @@ impl Host {
                     }
                 }
                 Output::Persist { round, bytes } => {
-                    let disk = self.disk.as_mut().expect("a node parks its instances only where there is a disk");
-                    disk.put(instance, &Entry::State { round: *round, bytes: bytes.clone() }, Some(*round));
+                    let disk = self
+                        .disk
+                        .as_mut()
+                        .expect("a node parks its instances only where there is a disk");
+                    disk.put(
+                        instance,
+                        &Entry::State { round: *round, bytes: bytes.clone() },
+                        Some(*round),
+                    );
                 }
                 Output::Over { bytes } => {
-                    let disk = self.disk.as_mut().expect("a node parks its instances only where there is a disk");
+                    let disk = self
+                        .disk
+                        .as_mut()
+                        .expect("a node parks its instances only where there is a disk");
                     disk.put(instance, &Entry::Over { bytes: bytes.clone() }, None);
                 }
                 _ => {}

@@ -1,4 +1,5 @@
-//! The Ed25519 keys of a cluster whose algorithm has signatures. They are in the folder of its certificates:
+//! The Ed25519 keys of a cluster whose algorithm has signatures. They are in the folder of its
+//! certificates:
 //!
 //! ```text
 //!   signers.pem   the public keys in the order of the ids, the same everywhere
@@ -24,7 +25,8 @@ use std::time::Duration;
 pub(crate) const SIGNERS: &str = "signers.pem";
 
 /// What precedes the 32 bytes of an Ed25519 public key in DER (RFC 8410).
-const PUBLIC_PREFIX: [u8; 12] = [0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x03, 0x21, 0x00];
+const PUBLIC_PREFIX: [u8; 12] =
+    [0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x03, 0x21, 0x00];
 
 /// How often this process has signed, and how often it has verified.
 static SIGNED: AtomicU64 = AtomicU64::new(0);
@@ -52,7 +54,9 @@ impl Keys for Ed25519Keys {
 
     fn verify(&self, signer: Pid, text: &[u8], signature: &Signature) -> bool {
         VERIFIED.fetch_add(1, Relaxed);
-        self.public.get(signer.index()).is_some_and(|key| UnparsedPublicKey::new(&ED25519, key).verify(text, signature).is_ok())
+        self.public.get(signer.index()).is_some_and(|key| {
+            UnparsedPublicKey::new(&ED25519, key).verify(text, signature).is_ok()
+        })
     }
 }
 
@@ -62,9 +66,12 @@ fn fail(path: &Path, why: String) -> NetError {
 
 fn read(path: &Path) -> Result<Vec<u8>, NetError> {
     if !path.exists() {
-        let remedy =
-            "copy it from where `heardof certificates` has created the keys of this cluster, or run that command if there are none";
-        return Err(fail(path, format!("the algorithm has signatures, but this file is missing; {remedy}")));
+        let remedy = "copy it from where `heardof certificates` has created the keys of this \
+                      cluster, or run that command if there are none";
+        return Err(fail(
+            path,
+            format!("the algorithm has signatures, but this file is missing; {remedy}"),
+        ));
     }
     read_pem(path)
 }
@@ -77,12 +84,24 @@ fn public_keys(cluster: &Cluster) -> Result<Vec<[u8; 32]>, NetError> {
         let key = der.strip_prefix(&PUBLIC_PREFIX).and_then(|key| <[u8; 32]>::try_from(key).ok());
         key.ok_or_else(|| fail(&signers, "expected only Ed25519 keys".into()))
     };
-    let public = SubjectPublicKeyInfoDer::pem_slice_iter(&read(&signers)?).map(key).collect::<Result<Vec<_>, _>>()?;
+    let public = SubjectPublicKeyInfoDer::pem_slice_iter(&read(&signers)?)
+        .map(key)
+        .collect::<Result<Vec<_>, _>>()?;
     if public.len() != cluster.n() {
-        return Err(fail(&signers, format!("expected {} public keys in PEM, one for each process, found {}", cluster.n(), public.len())));
+        return Err(fail(
+            &signers,
+            format!(
+                "expected {} public keys in PEM, one for each process, found {}",
+                cluster.n(),
+                public.len()
+            ),
+        ));
     }
     match (0..public.len()).find(|k| public[..*k].contains(&public[*k])) {
-        Some(twice) => Err(fail(&signers, format!("p{twice} has the key of another process, which could then sign for both"))),
+        Some(twice) => Err(fail(
+            &signers,
+            format!("p{twice} has the key of another process, which could then sign for both"),
+        )),
         None => Ok(public),
     }
 }
@@ -93,7 +112,8 @@ fn public_keys(cluster: &Cluster) -> Result<Vec<[u8; 32]>, NetError> {
 /// If a file is missing or has no such keys, or the files do not belong together.
 pub fn signing_keys(cluster: &Cluster, me: Pid) -> Result<Arc<dyn Keys>, NetError> {
     let (public, private) = (public_keys(cluster)?, private_file(cluster, me));
-    let der = PrivatePkcs8KeyDer::from_pem_slice(&read(&private)?).map_err(|error| unreadable(&private, error, "a private key"))?;
+    let der = PrivatePkcs8KeyDer::from_pem_slice(&read(&private)?)
+        .map_err(|error| unreadable(&private, error, "a private key"))?;
     let own = Ed25519KeyPair::from_pkcs8_maybe_unchecked(der.secret_pkcs8_der());
     let own = own.map_err(|_| fail(&private, "expected an Ed25519 key".into()))?;
     if public.get(me.index()).is_none_or(|key| key != own.public_key().as_ref()) {
@@ -104,17 +124,24 @@ pub fn signing_keys(cluster: &Cluster, me: Pid) -> Result<Arc<dyn Keys>, NetErro
 
 /// Whether the algorithm has signatures, and the cluster's parameters admit a faulty process.
 fn needs_keys<P: Process>(cluster: &Cluster) -> bool {
-    let is_benign = |given| matches!(P::faults(&given), Faults::Benign | Faults::Byzantine { at_most: 0 });
+    let is_benign =
+        |given| matches!(P::faults(&given), Faults::Benign | Faults::Byzantine { at_most: 0 });
     statement_sort::<P>().is_some() && !cluster.parameters().is_ok_and(is_benign)
 }
 
 /// A digest of the public keys, if they are needed.
 pub(crate) fn digest<P: Process>(cluster: &Cluster) -> Result<Option<u64>, NetError> {
-    needs_keys::<P>(cluster).then(|| Ok(digest_bytes(public_keys(cluster)?.as_flattened()))).transpose()
+    needs_keys::<P>(cluster)
+        .then(|| Ok(digest_bytes(public_keys(cluster)?.as_flattened())))
+        .transpose()
 }
 
 /// Gives the node its keys, if they are needed.
-pub(crate) fn equip<P: Process>(node: &mut Node<P>, cluster: &Cluster, me: Pid) -> Result<(), NetError> {
+pub(crate) fn equip<P: Process>(
+    node: &mut Node<P>,
+    cluster: &Cluster,
+    me: Pid,
+) -> Result<(), NetError> {
     if needs_keys::<P>(cluster) {
         node.set_keys(signing_keys(cluster, me)?);
     }
@@ -134,7 +161,8 @@ pub struct SigningCost {
 }
 
 impl SigningCost {
-    /// Counts the operations so far, and times a sample of each kind with the keys of `me`. `None` if there were none.
+    /// Counts the operations so far, and times a sample of each kind with the keys of `me`. `None`
+    /// if there were none.
     ///
     /// # Errors
     /// Those of [`signing_keys`].
@@ -146,12 +174,19 @@ impl SigningCost {
         }
         let (keys, text) = (signing_keys(cluster, me)?, |k: u32| k.to_le_bytes().repeat(20));
         let start = cpu_time();
-        let signatures: Vec<_> = (0..SAMPLE).filter_map(|k| Some((k, keys.sign(me, &text(k))?))).collect();
+        let signatures: Vec<_> =
+            (0..SAMPLE).filter_map(|k| Some((k, keys.sign(me, &text(k))?))).collect();
         let middle = cpu_time();
-        assert!(signatures.iter().all(|(k, signature)| keys.verify(me, &text(*k), signature)), "the keys belong together");
-        let scaled = |from: Duration, to: Duration, count: u64| to.saturating_sub(from).mul_f64(count as f64 / f64::from(SAMPLE));
-        let cpu =
-            start.zip(middle).zip(cpu_time()).map(|((start, middle), end)| scaled(start, middle, signed) + scaled(middle, end, verified));
+        assert!(
+            signatures.iter().all(|(k, signature)| keys.verify(me, &text(*k), signature)),
+            "the keys belong together"
+        );
+        let scaled = |from: Duration, to: Duration, count: u64| {
+            to.saturating_sub(from).mul_f64(count as f64 / f64::from(SAMPLE))
+        };
+        let cpu = start.zip(middle).zip(cpu_time()).map(|((start, middle), end)| {
+            scaled(start, middle, signed) + scaled(middle, end, verified)
+        });
         Ok(Some(SigningCost { signed, verified, cpu }))
     }
 }
@@ -163,7 +198,8 @@ mod tests {
     use std::fs;
 
     fn cluster(name: &str) -> Cluster {
-        let mut cluster = Cluster::local(name, TransportKind::Tls, vec![([127, 0, 0, 1], 1).into(); 2]);
+        let mut cluster =
+            Cluster::local(name, TransportKind::Tls, vec![([127, 0, 0, 1], 1).into(); 2]);
         cluster.certificates = crate::disk::tests::folder(name);
         make_certificates(&cluster).expect("the folder is new");
         cluster
@@ -185,12 +221,17 @@ mod tests {
         let signers = cluster.certificates.join(SIGNERS);
         let public = fs::read_to_string(&signers).expect("it was made");
         let first = &public[..public.len() / 2];
-        let error = || signing_keys(&cluster, p).err().map(|error| error.to_string()).unwrap_or_default();
-        for (text, words) in [(first.to_string(), "expected 2 public keys"), (first.repeat(2), "p1 has the key of another")] {
+        let error =
+            || signing_keys(&cluster, p).err().map(|error| error.to_string()).unwrap_or_default();
+        for (text, words) in [
+            (first.to_string(), "expected 2 public keys"),
+            (first.repeat(2), "p1 has the key of another"),
+        ] {
             fs::write(&signers, text).expect("written");
             assert!(error().contains(words), "{}", error());
         }
-        let wide: Vec<u8> = format!("\u{feff}{public}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let wide: Vec<u8> =
+            format!("\u{feff}{public}").encode_utf16().flat_map(u16::to_le_bytes).collect();
         for (bytes, words) in [(&wide[..], "UTF-16"), (&public.as_bytes()[..50], "ends within")] {
             fs::write(&signers, bytes).expect("written");
             assert!(error().contains(words), "{}", error());
@@ -199,7 +240,9 @@ mod tests {
         assert_eq!(error(), "");
         fs::rename(private_file(&cluster, q), private_file(&cluster, p)).expect("renamed");
         assert!(error().contains("not the key that signers.pem has for p0"), "{}", error());
-        [signers, private_file(&cluster, p)].iter().for_each(|file| fs::remove_file(file).expect("removed"));
+        [signers, private_file(&cluster, p)]
+            .iter()
+            .for_each(|file| fs::remove_file(file).expect("removed"));
         assert!(error().contains("this file is missing"), "{}", error());
         make_certificates(&cluster).expect("it adds the signing keys");
         assert_eq!(error(), "");

@@ -1,4 +1,5 @@
-//! Processes of a real cluster: the node of `heardof-node` with sockets, a clock and a file for its trace.
+//! Processes of a real cluster: the node of `heardof-node` with sockets, a clock and a file for its
+//! trace.
 //!
 //! ```text
 //!   cluster.toml ──► [`Cluster`] ──┐                 ┌── transport: UDP, TCP or TLS, one readiness queue, no threads
@@ -43,7 +44,9 @@ pub use certificates::{issue_certificates, make_certificates};
 pub use clients::{ClientId, Clients, FromClient, Waker};
 pub use clock::{Deadline, unix_time};
 pub use cluster::{Cluster, Recovery, TransportKind};
-pub use driver::{Application, Ending, Event, Options, Outcome, Report, Session, Summary, run, run_long_lived};
+pub use driver::{
+    Application, Ending, Event, Options, Outcome, Report, Session, Summary, run, run_long_lived,
+};
 pub use driver::{FaultyOptions, run_faulty};
 pub use error::NetError;
 pub use host::frame_header;

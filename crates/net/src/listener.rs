@@ -44,7 +44,8 @@ pub(crate) struct Inbox {
     tag: Tag,
     /// Locked only so that `Clients` is `Sync`.
     accepted: Mutex<Receiver<Accepted>>,
-    /// Becomes readable with each connection. A node has only one waker, which belongs to its application.
+    /// Becomes readable with each connection. A node has only one waker, which belongs to its
+    /// application.
     signal: UdpSocket,
 }
 
@@ -76,7 +77,9 @@ impl Listener {
     pub(crate) fn register(&mut self, registry: &Registry, token: Token) -> io::Result<()> {
         match self {
             Listener::Own(listener) => registry.register(listener, token, Interest::READABLE),
-            Listener::Shared(inbox) => registry.register(&mut inbox.signal, token, Interest::READABLE),
+            Listener::Shared(inbox) => {
+                registry.register(&mut inbox.signal, token, Interest::READABLE)
+            }
         }
     }
 
@@ -85,7 +88,12 @@ impl Listener {
             Listener::Own(listener) => listener.accept(),
             Listener::Shared(inbox) => {
                 while inbox.signal.recv(&mut [0]).is_ok() {}
-                inbox.accepted.lock().unwrap_or_else(PoisonError::into_inner).try_recv().map_err(|_| ErrorKind::WouldBlock.into())
+                inbox
+                    .accepted
+                    .lock()
+                    .unwrap_or_else(PoisonError::into_inner)
+                    .try_recv()
+                    .map_err(|_| ErrorKind::WouldBlock.into())
             }
         }
     }
@@ -103,7 +111,9 @@ impl Inbox {
             Entry::Vacant(place) => place.insert(Port::open(address)?),
         };
         let mut services = lock(&port.services);
-        let Entry::Vacant(place) = services.entry(tag) else { return Err(ErrorKind::AddrInUse.into()) };
+        let Entry::Vacant(place) = services.entry(tag) else {
+            return Err(ErrorKind::AddrInUse.into());
+        };
         let (sender, accepted) = sync_channel(BACKLOG);
         place.insert((sender, socket));
         Ok(Inbox { address, tag, accepted: Mutex::new(accepted), signal })
@@ -132,14 +142,17 @@ impl Port {
         poll.registry().register(&mut listener, PORT, Interest::READABLE)?;
         let (close, services) = (Waker::new(poll.registry(), CLOSE)?, Arc::<Services>::default());
         let shared = services.clone();
-        let thread = std::thread::Builder::new().name("heardof-port".into()).spawn(move || dispatch(poll, &listener, &shared))?;
+        let thread = std::thread::Builder::new()
+            .name("heardof-port".into())
+            .spawn(move || dispatch(poll, &listener, &shared))?;
         Ok(Port { services, close, thread })
     }
 }
 
 /// Accepts connections until the port is closed. Of too many without a tag the oldest is dropped.
 fn dispatch(mut poll: Poll, listener: &TcpListener, services: &Services) {
-    let (mut events, mut untagged, mut last) = (Events::with_capacity(BACKLOG), BTreeMap::<Token, Accepted>::new(), CLOSE);
+    let (mut events, mut untagged, mut last) =
+        (Events::with_capacity(BACKLOG), BTreeMap::<Token, Accepted>::new(), CLOSE);
     while !events.iter().any(|event| event.token() == CLOSE) {
         let mut route = |accepted| route(accepted, poll.registry(), services);
         for token in events.iter().map(|event| event.token()) {
@@ -161,10 +174,16 @@ fn dispatch(mut poll: Poll, listener: &TcpListener, services: &Services) {
 }
 
 /// Passes a connection to its service, or closes it. Returns it if its tag has not arrived yet.
-fn route((mut stream, from): Accepted, registry: &Registry, services: &Services) -> Option<Accepted> {
+fn route(
+    (mut stream, from): Accepted,
+    registry: &Registry,
+    services: &Services,
+) -> Option<Accepted> {
     let mut tag = Tag::default();
     match stream.peek(&mut tag) {
-        Ok(count) if count == tag.len() => stream.read_exact(&mut tag).and_then(|()| registry.deregister(&mut stream)).ok()?,
+        Ok(count) if count == tag.len() => {
+            stream.read_exact(&mut tag).and_then(|()| registry.deregister(&mut stream)).ok()?
+        }
         Ok(count) => return (count > 0).then_some((stream, from)),
         Err(error) => return would_block(&error).then_some((stream, from)),
     }
@@ -184,16 +203,26 @@ mod tests {
     #[test]
     fn a_shared_port_routes_by_tag_and_closes_with_its_last_service() {
         let port = crate::reserve_addresses(1).expect("there are free ports").leak()[0];
-        let at = |service: &str| format!("{port}/{service}").parse::<Address>().expect("an address");
+        let at =
+            |service: &str| format!("{port}/{service}").parse::<Address>().expect("an address");
         let bind = |service: &str| Listener::bind(Pid::new(0), &at(service));
         let [a, b] = ["a", "b"].map(|service| bind(service).expect("it is free"));
         assert!(bind("a").is_err());
-        let call = |bytes: &[u8]| std::net::TcpStream::connect(port).and_then(|mut stream| stream.write_all(bytes).map(|()| stream));
+        let call = |bytes: &[u8]| {
+            std::net::TcpStream::connect(port)
+                .and_then(|mut stream| stream.write_all(bytes).map(|()| stream))
+        };
         let tag = at("b").tag().expect("it has a service");
         let mut slow = call(&tag[..3]).expect("it listens");
-        assert_eq!(call(&[7; 8]).and_then(|mut stranger| stranger.read(&mut [0])).ok(), Some(0), "there is no such service");
+        assert_eq!(
+            call(&[7; 8]).and_then(|mut stranger| stranger.read(&mut [0])).ok(),
+            Some(0),
+            "there is no such service"
+        );
         slow.write_all(&tag[3..]).expect("it is still open");
-        let accept = |_| b.accept().inspect_err(|_| std::thread::park_timeout(Duration::from_millis(10))).ok();
+        let accept = |_| {
+            b.accept().inspect_err(|_| std::thread::park_timeout(Duration::from_millis(10))).ok()
+        };
         assert_eq!((0..6000).find_map(accept).map(|(_, from)| from), slow.local_addr().ok());
         assert!(a.accept().is_err());
         drop((a, b));

@@ -1,12 +1,13 @@
-//! Load for a benchmark: one process keeps a fixed number of instances in flight, and all processes decide each of them.
+//! Load for a benchmark: one process keeps a fixed number of instances in flight, and all processes
+//! decide each of them.
 //!
 //! ```text
 //!   proposer   ▓▓▓▓▓▓▓▓ in flight ─► decided ─► as many new ones, in the same turn
 //!   the others join what they hear of
 //! ```
 //!
-//! Nothing is batched: every value has an instance of its own. The latency of an instance is the time from its proposal until the proposer
-//! knows the decision.
+//! Nothing is batched: every value has an instance of its own. The latency of an instance is the
+//! time from its proposal until the proposer knows the decision.
 
 use crate::clock::cpu_time;
 use crate::{Cluster, NetError, ServeOptions, Served, Service, serve};
@@ -52,7 +53,8 @@ pub struct Measured {
     pub served: Served,
 }
 
-/// The algorithm under load: what a process proposes in an instance, or would, and a digest of what was decided.
+/// The algorithm under load: what a process proposes in an instance, or would, and a digest of what
+/// was decided.
 pub struct Workload<P: Process> {
     /// The input of a process in an instance. Use distinct inputs for a realistic load.
     pub input: fn(InstanceId, Pid) -> P::Input,
@@ -138,11 +140,15 @@ impl<P: Process> Bench<'_, P> {
     fn propose(&mut self, node: &mut Node<P>, now: u64) {
         let begun = self.begun.get_or_insert_with(|| (now, cpu_time())).0;
         // Those decided out of order are not in flight any more.
-        while now - begun < nanos(self.load.lasts) && self.proposed - self.count < self.load.in_flight {
+        while now - begun < nanos(self.load.lasts)
+            && self.proposed - self.count < self.load.in_flight
+        {
             let (id, input) = (self.proposed, (self.workload.input)(self.proposed, self.me));
             self.proposed += 1;
             self.proposed_at.push_back(now);
-            self.alarms += u64::from(node.handle_propose(now, id, self.parameters.clone(), input, self).is_err());
+            self.alarms += u64::from(
+                node.handle_propose(now, id, self.parameters.clone(), input, self).is_err(),
+            );
         }
     }
 }
@@ -156,7 +162,10 @@ impl<P: Process> App<P> for Bench<'_, P> {
         match instance.checked_sub(self.floor) {
             Some(k) if !is_over(k) => {
                 self.begun.get_or_insert_with(|| (self.now, cpu_time()));
-                Join::Yes { parameters: self.parameters.clone(), input: (self.workload.input)(instance, self.me) }
+                Join::Yes {
+                    parameters: self.parameters.clone(),
+                    input: (self.workload.input)(instance, self.me),
+                }
             }
             _ => Join::Finished,
         }
@@ -172,7 +181,9 @@ impl<P: Process> App<P> for Bench<'_, P> {
         }
         self.decided[k] = true;
         self.count += 1;
-        self.digest = self.digest.wrapping_add(((self.workload.decision)(outputs) ^ instance).wrapping_mul(0x9e37_79b9_7f4a_7c15));
+        self.digest = self.digest.wrapping_add(
+            ((self.workload.decision)(outputs) ^ instance).wrapping_mul(0x9e37_79b9_7f4a_7c15),
+        );
         self.fresh.extend(self.proposed_at.get(k));
         while self.decided.front() == Some(&true) {
             self.decided.pop_front();
@@ -186,7 +197,9 @@ impl<P: Process> Service<P> for Bench<'_, P> {
     fn turn(&mut self, node: &mut Node<P>, now: u64) -> bool {
         self.now = now;
         self.fresh.drain(..).for_each(|at| self.latency.saturating_record(now - at));
-        for ((known, at), count) in [(&mut self.last, self.count), (&mut self.heard, node.counters().frames_in)] {
+        for ((known, at), count) in
+            [(&mut self.last, self.count), (&mut self.heard, node.counters().frames_in)]
+        {
             if *known != count {
                 (*known, *at) = (count, now);
             }
@@ -198,7 +211,8 @@ impl<P: Process> Service<P> for Bench<'_, P> {
         // While instances run, a peer may be busy for a whole round.
         let quiet = if node.live() > 0 { QUIET.max(self.round_timeout) } else { QUIET };
         let is_quiet = now - self.heard.1 >= nanos(quiet);
-        now - begun < nanos(self.load.lasts) || !is_quiet && now - begun < nanos(self.load.lasts + self.load.patience)
+        now - begun < nanos(self.load.lasts)
+            || !is_quiet && now - begun < nanos(self.load.lasts + self.load.patience)
     }
 
     fn alarm(&mut self, _: InstanceId, _: &Alarm) {

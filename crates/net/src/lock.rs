@@ -9,7 +9,8 @@ use std::path::Path;
 pub struct FileLock(File);
 
 impl FileLock {
-    /// Creates the file, with mode 0600 on Unix, and locks it. Returns `None` if it is locked already.
+    /// Creates the file, with mode 0600 on Unix, and locks it. Returns `None` if it is locked
+    /// already.
     ///
     /// # Errors
     /// If the file cannot be created, or its file system has no locks.
@@ -25,12 +26,14 @@ impl FileLock {
 
 impl Drop for FileLock {
     fn drop(&mut self) {
-        // Closing is not enough: a child process that another thread is starting has a copy of the descriptor until its `exec`.
+        // Closing is not enough: a child process that another thread is starting has a copy of the
+        // descriptor until its `exec`.
         let _ = self.0.unlock();
     }
 }
 
-/// Options that create a file with mode 0600 on Unix. Another user who could open a lock file could also hold its lock.
+/// Options that create a file with mode 0600 on Unix. Another user who could open a lock file could
+/// also hold its lock.
 pub(crate) fn owner_only() -> OpenOptions {
     #[cfg_attr(not(unix), expect(unused_mut, reason = "only Unix has modes"))]
     let mut options = OpenOptions::new();

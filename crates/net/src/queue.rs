@@ -3,8 +3,8 @@
 /// A buffer of up to this capacity is never shrunk.
 const ROOM: usize = 64 * 1024;
 
-/// A FIFO of bytes. Consuming does not shift the rest each time: that would make a connection slowest when its backlog is largest, so the
-/// backlog from a short stall would never clear.
+/// A FIFO of bytes. Consuming does not shift the rest each time: that would make a connection
+/// slowest when its backlog is largest, so the backlog from a short stall would never clear.
 #[derive(Default)]
 pub(crate) struct Queue {
     bytes: Vec<u8>,
@@ -24,7 +24,8 @@ impl Queue {
         &mut self.bytes
     }
 
-    /// The first `count` bytes are used. After a backlog, most of the room that it took is given back.
+    /// The first `count` bytes are used. After a backlog, most of the room that it took is given
+    /// back.
     #[inline]
     pub(crate) fn skip(&mut self, count: usize) {
         self.used += count;

@@ -5,7 +5,8 @@
 //!                                    └─► no: the peer is told who speaks here, so that it says who it is; after a second it is told of anyway
 //! ```
 //!
-//! Each peer is reported once per reason, for a limited number of reasons, so invalid traffic cannot flood the log.
+//! Each peer is reported once per reason, for a limited number of reasons, so invalid traffic
+//! cannot flood the log.
 
 use crate::clock::now;
 use heardof_core::Pid;
@@ -113,15 +114,33 @@ impl fmt::Display for Refused {
             None => write!(f, "a sender at {} ", self.address)?,
         }
         match &self.why {
-            Why::Version { found } => write!(f, "speaks another version of the protocol: expected {VERSION}, found {found}"),
-            Why::Cluster { expected, found } => write!(f, "belongs to another cluster: expected {expected:?}, found {found:?}"),
-            Why::Algorithm { expected, found } => write!(f, "runs another algorithm: expected {expected}, found {found}"),
-            Why::Fingerprint { algorithm, expected, found } => {
-                write!(f, "runs another version of {algorithm}: expected fingerprint {expected:016x}, found {found:016x}")
+            Why::Version { found } => write!(
+                f,
+                "speaks another version of the protocol: expected {VERSION}, found {found}"
+            ),
+            Why::Cluster { expected, found } => {
+                write!(f, "belongs to another cluster: expected {expected:?}, found {found:?}")
             }
-            Why::Size { expected, found } => write!(f, "has a cluster file of another size: expected {expected} processes, found {found}"),
-            Why::Parameters { expected, found } => write!(f, "runs with other parameters: expected {expected}, found {found}"),
-            Why::Unknown => f.write_str("differs in algorithm, version, cluster or parameters; it has not reported which"),
+            Why::Algorithm { expected, found } => {
+                write!(f, "runs another algorithm: expected {expected}, found {found}")
+            }
+            Why::Fingerprint { algorithm, expected, found } => {
+                write!(
+                    f,
+                    "runs another version of {algorithm}: expected fingerprint {expected:016x}, \
+                     found {found:016x}"
+                )
+            }
+            Why::Size { expected, found } => write!(
+                f,
+                "has a cluster file of another size: expected {expected} processes, found {found}"
+            ),
+            Why::Parameters { expected, found } => {
+                write!(f, "runs with other parameters: expected {expected}, found {found}")
+            }
+            Why::Unknown => f.write_str(
+                "differs in algorithm, version, cluster or parameters; it has not reported which",
+            ),
             Why::Claims { claims } => write!(f, "claims to be {claims}"),
             Why::NoFrames => f.write_str("sends no valid frames: does it use another transport?"),
             Why::Stranger => f.write_str("is unknown: expected an address of the cluster file"),
@@ -142,17 +161,41 @@ pub(crate) struct Greeting {
 }
 
 impl Greeting {
-    pub(crate) fn of<P: Process>(cluster: &str, fingerprint: u64, n: usize, parameters: &str) -> Greeting {
-        Greeting { cluster: shown(cluster), algorithm: algorithm_name::<P>(), fingerprint, n, parameters: shown(parameters) }
+    pub(crate) fn of<P: Process>(
+        cluster: &str,
+        fingerprint: u64,
+        n: usize,
+        parameters: &str,
+    ) -> Greeting {
+        Greeting {
+            cluster: shown(cluster),
+            algorithm: algorithm_name::<P>(),
+            fingerprint,
+            n,
+            parameters: shown(parameters),
+        }
     }
 
     pub(crate) fn bytes(&self) -> Vec<u8> {
-        encoded(&(self.cluster.clone(), self.algorithm.clone(), self.fingerprint, self.n, self.parameters.clone()))
+        encoded(&(
+            self.cluster.clone(),
+            self.algorithm.clone(),
+            self.fingerprint,
+            self.n,
+            self.parameters.clone(),
+        ))
     }
 
     fn read(bytes: &[u8]) -> Option<Greeting> {
-        let (cluster, algorithm, fingerprint, n, parameters): (String, String, u64, usize, String) = decode_all(bytes).ok()?;
-        Some(Greeting { cluster: shown(&cluster), algorithm: shown(&algorithm), fingerprint, n, parameters: shown(&parameters) })
+        let (cluster, algorithm, fingerprint, n, parameters): (String, String, u64, usize, String) =
+            decode_all(bytes).ok()?;
+        Some(Greeting {
+            cluster: shown(&cluster),
+            algorithm: shown(&algorithm),
+            fingerprint,
+            n,
+            parameters: shown(&parameters),
+        })
     }
 
     /// What makes `theirs` another world.
@@ -203,7 +246,15 @@ pub(crate) struct Refusals {
 impl Refusals {
     pub(crate) fn new(header: Header, greeting: Greeting, addresses: &[SocketAddr]) -> Refusals {
         let peers = addresses.iter().map(|_| Peer::default()).collect();
-        Refusals { header, greeting, addresses: addresses.to_vec(), peers, told: vec![], news: VecDeque::new(), greet: vec![] }
+        Refusals {
+            header,
+            greeting,
+            addresses: addresses.to_vec(),
+            peers,
+            told: vec![],
+            news: VecDeque::new(),
+            greet: vec![],
+        }
     }
 
     /// The next refusal to report.
@@ -219,9 +270,14 @@ impl Refusals {
     /// Queues a refusal for reporting, unless it is known or exceeds the limit.
     pub(crate) fn tell(&mut self, refused: Refused) {
         // Strangers have as many ports as they like.
-        let is_same = |other: &&Refused| other.peer == refused.peer && (other.peer.is_some() || other.address.ip() == refused.address.ip());
+        let is_same = |other: &&Refused| {
+            other.peer == refused.peer
+                && (other.peer.is_some() || other.address.ip() == refused.address.ip())
+        };
         let is_known = self.told.iter().filter(is_same).any(|other| other.why == refused.why);
-        if !is_known && self.told.iter().filter(|other| other.peer == refused.peer).count() < REASONS {
+        if !is_known
+            && self.told.iter().filter(|other| other.peer == refused.peer).count() < REASONS
+        {
             self.told.push(refused.clone());
             self.news.push_back(refused);
         }
@@ -230,7 +286,10 @@ impl Refusals {
     /// The node has not taken this frame.
     #[cold]
     pub(crate) fn frame(&mut self, from: Pid, bytes: &[u8]) {
-        let (Some(names), Some(peer)) = (wire::names(bytes), self.peers.get_mut(from.index())) else { return };
+        let (Some(names), Some(peer)) = (wire::names(bytes), self.peers.get_mut(from.index()))
+        else {
+            return;
+        };
         if names == (VERSION, self.header.cluster, self.header.fingerprint) {
             // The frame is damaged, or names the wrong sender.
             if let Ok(frame) = wire::decode(bytes)
@@ -304,7 +363,13 @@ mod tests {
     }
 
     fn ours() -> Greeting {
-        Greeting { cluster: "demo".into(), algorithm: "paxos".into(), fingerprint: 1, n: 3, parameters: "()".into() }
+        Greeting {
+            cluster: "demo".into(),
+            algorithm: "paxos".into(),
+            fingerprint: 1,
+            n: 3,
+            parameters: "()".into(),
+        }
     }
 
     fn header(fingerprint: u64, sender: usize) -> Header {
@@ -328,21 +393,41 @@ mod tests {
             greeting
         };
         let cases: [(Greeting, &str); 6] = [
-            (other(|g| g.cluster = "prod\u{1b}[2J".into()), "belongs to another cluster: expected \"demo\", found \"prod\u{fffd}[2J\""),
-            (other(|g| g.algorithm = "ben_or".into()), "runs another algorithm: expected paxos, found ben_or"),
+            (
+                other(|g| g.cluster = "prod\u{1b}[2J".into()),
+                "belongs to another cluster: expected \"demo\", found \"prod\u{fffd}[2J\"",
+            ),
+            (
+                other(|g| g.algorithm = "ben_or".into()),
+                "runs another algorithm: expected paxos, found ben_or",
+            ),
             (
                 other(|g| g.fingerprint = 0x89ab),
-                "runs another version of paxos: expected fingerprint 0000000000000001, found 00000000000089ab",
+                "runs another version of paxos: expected fingerprint 0000000000000001, found \
+                 00000000000089ab",
             ),
-            (other(|g| g.n = 5), "has a cluster file of another size: expected 3 processes, found 5"),
-            (other(|g| g.parameters = "f".repeat(999)), "runs with other parameters: expected (), found ffffff"),
-            (ours(), "differs in algorithm, version, cluster or parameters; it has not reported which"),
+            (
+                other(|g| g.n = 5),
+                "has a cluster file of another size: expected 3 processes, found 5",
+            ),
+            (
+                other(|g| g.parameters = "f".repeat(999)),
+                "runs with other parameters: expected (), found ffffff",
+            ),
+            (
+                ours(),
+                "differs in algorithm, version, cluster or parameters; it has not reported which",
+            ),
         ];
         for (k, (theirs, expected)) in cases.iter().enumerate() {
             let hello = wire::hello(&header(100 + k as u64, 2), &theirs.bytes());
             (0..3).for_each(|_| refusals.frame(Pid::new(2), &hello));
             let lines = lines(&mut refusals);
-            assert!(lines.len() == 1 && lines[0].starts_with(&format!("p2 at 127.0.0.1:7002 {expected}")), "{lines:?}");
+            assert!(
+                lines.len() == 1
+                    && lines[0].starts_with(&format!("p2 at 127.0.0.1:7002 {expected}")),
+                "{lines:?}"
+            );
             assert!(lines[0].len() < 300);
         }
         assert_eq!(refusals.greet(), [Pid::new(2)], "once a second");
@@ -355,7 +440,8 @@ mod tests {
         let silent = wire::frame(&header(5, 1), &[]);
         refusals.frame(p1, &silent);
         assert_eq!((refusals.greet(), lines(&mut refusals)), (vec![p1], vec![]));
-        refusals.peers[1].since = refusals.peers[1].since.map(|(since, next)| (since - GREETING, next - GREETING));
+        refusals.peers[1].since =
+            refusals.peers[1].since.map(|(since, next)| (since - GREETING, next - GREETING));
         (0..3).for_each(|_| refusals.frame(p1, &silent));
         assert_eq!((refusals.greet(), lines(&mut refusals).len()), (vec![p1], 1));
     }
@@ -375,9 +461,14 @@ mod tests {
             refusals.tell(Refused { peer: None, address: address(port), why: Why::Stranger });
         }
         let expected = [
-            format!("p1 at 127.0.0.1:7001 speaks another version of the protocol: expected {VERSION}, found {}", VERSION - 1),
+            format!(
+                "p1 at 127.0.0.1:7001 speaks another version of the protocol: expected {VERSION}, \
+                 found {}",
+                VERSION - 1
+            ),
             "p1 at 127.0.0.1:7001 claims to be p2".to_string(),
-            "a sender at 127.0.0.1:0 is unknown: expected an address of the cluster file".to_string(),
+            "a sender at 127.0.0.1:0 is unknown: expected an address of the cluster file"
+                .to_string(),
         ];
         assert_eq!(lines(&mut refusals), expected);
     }
@@ -386,10 +477,16 @@ mod tests {
     fn garbage_makes_no_flood() {
         let mut refusals = refusals();
         for k in 0..10_000 {
-            refusals.frame(Pid::new(1), &wire::hello(&header(1000 + k, 1), &Greeting { fingerprint: k, ..ours() }.bytes()));
+            refusals.frame(
+                Pid::new(1),
+                &wire::hello(&header(1000 + k, 1), &Greeting { fingerprint: k, ..ours() }.bytes()),
+            );
             let address = SocketAddr::from(([10, 0, (k >> 8) as u8, k as u8], 1));
             refusals.tell(Refused { peer: None, address, why: Why::Stranger });
         }
-        assert_eq!((lines(&mut refusals).len(), refusals.peers[1].worlds.len()), (2 * REASONS, REASONS));
+        assert_eq!(
+            (lines(&mut refusals).len(), refusals.peers[1].worlds.len()),
+            (2 * REASONS, REASONS)
+        );
     }
 }

@@ -5,16 +5,21 @@
 //!   └─────────────────────────────────────────────────────────────────────────────────────────────────────────────┘
 //! ```
 //!
-//! Each turn handles its input as a batch. Decisions are reported before the application proposes, new proposals share frames with those
-//! decisions, and all records share one sync. So the busier a node is, the less a decision costs.
+//! Each turn handles its input as a batch. Decisions are reported before the application proposes,
+//! new proposals share frames with those decisions, and all records share one sync. So the busier a
+//! node is, the less a decision costs.
 
 use crate::disk::Truncation;
 use crate::host::{Host, Identity, TraceFile, nanos};
-use crate::{Address, Certificates, ClientId, Clients, Cluster, FromClient, NetError, Refused, Scheduler};
+use crate::{
+    Address, Certificates, ClientId, Clients, Cluster, FromClient, NetError, Refused, Scheduler,
+};
 use heardof_core::Pid;
 use heardof_core::process::Process;
 use heardof_core::trace::Header;
-use heardof_node::{Alarm, App, Config, Counters, Engine, Hosted, InstanceId, LongLived, Node, Output, Timing};
+use heardof_node::{
+    Alarm, App, Config, Counters, Engine, Hosted, InstanceId, LongLived, Node, Output, Timing,
+};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -22,14 +27,16 @@ use std::time::Duration;
 /// How long a node sleeps at most before it asks the application.
 const LONGEST_WAIT: Duration = Duration::from_millis(100);
 
-/// The minimum sleep of a node, unless the network wakes it: one tick of the scheduler. Few rounds end at their deadline, and a shorter
-/// sleep makes the kernel reprogram its timer each time, which costs more than the rest of the turn.
+/// The minimum sleep of a node, unless the network wakes it: one tick of the scheduler. Few rounds
+/// end at their deadline, and a shorter sleep makes the kernel reprogram its timer each time, which
+/// costs more than the rest of the turn.
 pub const SHORTEST_SLEEP: Duration = Duration::from_millis(10);
 
 /// An application that proposes by itself.
 pub trait Service<P: Process>: App<P> {
-    /// Called once a turn, after everything that has come was handled, and at least ten times a second. `now` is in nanoseconds since
-    /// the node started. Proposals go to the node, with the service as its application. False: the node ends.
+    /// Called once a turn, after everything that has come was handled, and at least ten times a
+    /// second. `now` is in nanoseconds since the node started. Proposals go to the node, with the
+    /// service as its application. False: the node ends.
     fn turn(&mut self, node: &mut Node<P>, now: u64) -> bool;
 
     /// Called once, before the node is made.
@@ -40,8 +47,9 @@ pub trait Service<P: Process>: App<P> {
     /// Called once, before the node starts.
     fn begin(&mut self, _node: &mut Node<P>) {}
 
-    /// Called after sending. Makes the states passed to [`App::keep`] durable, and confirms them with [`Node::handle_durable`]. Returns
-    /// whether there were any; if so, the next turn starts at once.
+    /// Called after sending. Makes the states passed to [`App::keep`] durable, and confirms them
+    /// with [`Node::handle_durable`]. Returns whether there were any; if so, the next turn starts
+    /// at once.
     ///
     /// # Errors
     /// If the disk cannot be trusted any more: the node ends.
@@ -49,7 +57,8 @@ pub trait Service<P: Process>: App<P> {
         Ok(false)
     }
 
-    /// Handles input from a client. Returns how many bytes were consumed; the rest is offered again with later bytes. `None` disconnects.
+    /// Handles input from a client. Returns how many bytes were consumed; the rest is offered again
+    /// with later bytes. `None` disconnects.
     fn client(&mut self, _client: ClientId, _what: FromClient<'_>) -> Option<usize> {
         None
     }
@@ -65,7 +74,8 @@ pub trait Service<P: Process>: App<P> {
     /// Something went wrong with an instance.
     fn alarm(&mut self, _instance: InstanceId, _alarm: &Alarm) {}
 
-    /// The node refuses a peer, which needs the operator's attention. Called once for each peer and reason.
+    /// The node refuses a peer, which needs the operator's attention. Called once for each peer and
+    /// reason.
     fn refused(&mut self, _refused: &Refused) {}
 }
 
@@ -75,13 +85,15 @@ pub trait Service<P: Process>: App<P> {
 pub struct Extensions {
     /// Makes the node [long-lived](Node::long_lived).
     pub long_lived: Option<LongLived>,
-    /// The file for the recording of a long-lived node, and its header. After a restart the recording continues.
+    /// The file for the recording of a long-lived node, and its header. After a restart the
+    /// recording continues.
     pub recording: Option<(PathBuf, Header)>,
     /// See [`Node::check_amnesia`]. A log that was truncated is then refused, too.
     pub checks_amnesia: bool,
     /// The opposite of [`Config::passes_on`].
     pub withholds_outputs: bool,
-    /// With a clone of these, the service can [reload](Certificates::reload) the certificates of its node.
+    /// With a clone of these, the service can [reload](Certificates::reload) the certificates of
+    /// its node.
     pub certificates: Certificates,
 }
 
@@ -92,11 +104,13 @@ pub struct ServeOptions {
     pub fingerprint: u64,
     /// The folder for the durable state. With `None` the process must not be restarted.
     pub storage: Option<PathBuf>,
-    /// The address for clients, if any. With [`TransportKind::Tls`](crate::TransportKind) they use TLS too, but need no certificate.
+    /// The address for clients, if any. With [`TransportKind::Tls`](crate::TransportKind) they use
+    /// TLS too, but need no certificate.
     pub clients: Option<SocketAddr>,
     /// How long to wait for the last peers before the first round, once some are there.
     pub gather: Duration,
-    /// How long to wait in a round that others have left for messages that may still come; `None`: a quarter of the round time-out.
+    /// How long to wait in a round that others have left for messages that may still come; `None`:
+    /// a quarter of the round time-out.
     pub grace: Option<Duration>,
     /// See [`Config::linger`].
     pub linger: Duration,
@@ -143,17 +157,26 @@ pub struct Served {
     pub full_disk: u64,
 }
 
-/// Runs process `me` of the cluster until the service ends it. Durable instances are recovered first, and the service receives the
-/// decisions of the retired ones.
+/// Runs process `me` of the cluster until the service ends it. Durable instances are recovered
+/// first, and the service receives the decisions of the retired ones.
 ///
 /// # Errors
-/// Only those of the environment: a port in use, a disk that fails or whose content cannot be trusted.
-pub fn serve<P: Process>(cluster: &Cluster, me: Pid, options: &ServeOptions, service: &mut impl Service<P>) -> Result<Served, NetError> {
+/// Only those of the environment: a port in use, a disk that fails or whose content cannot be
+/// trusted.
+pub fn serve<P: Process>(
+    cluster: &Cluster,
+    me: Pid,
+    options: &ServeOptions,
+    service: &mut impl Service<P>,
+) -> Result<Served, NetError> {
     let clients = options.clients.map(Address::from);
-    Scheduler::block_on(async |scheduler| serve_on(&scheduler, cluster, me, (options, clients.as_ref()), service).await)
+    Scheduler::block_on(async |scheduler| {
+        serve_on(&scheduler, cluster, me, (options, clients.as_ref()), service).await
+    })
 }
 
-/// The same on a thread that may be [shared](crate::SharedThread), and with any kind of address instead of [`ServeOptions::clients`].
+/// The same on a thread that may be [shared](crate::SharedThread), and with any kind of address
+/// instead of [`ServeOptions::clients`].
 ///
 /// # Errors
 /// As for [`serve`].
@@ -193,7 +216,11 @@ pub async fn serve_on<P: Process>(
         if !goes_on {
             break;
         }
-        let idle = if durable || clients.has_more() { Duration::ZERO } else { host.idle(&hosted).min(hosted.app.patience()) };
+        let idle = if durable || clients.has_more() {
+            Duration::ZERO
+        } else {
+            host.idle(&hosted).min(hosted.app.patience())
+        };
         let sleep = if idle.is_zero() { idle } else { idle.clamp(SHORTEST_SLEEP, LONGEST_WAIT) };
         let sleep = host.yield_to(scheduler, sleep).await;
         host.wait(sleep, &mut hosted, &mut |_, _, _| ())?;
@@ -224,9 +251,12 @@ fn open<P: Process>(
         grace: nanos(options.grace.unwrap_or(cluster.round_timeout / 4)),
         gather: nanos(options.gather),
     };
-    let seed = options.seed.wrapping_add((me.index() as u64 + 1).wrapping_mul(0xd134_2543_de82_ef95));
-    let truncation = if extensions.checks_amnesia { Truncation::Refused } else { Truncation::Unnoticed };
-    let (mut host, entries) = Host::open_with(cluster, &identity, options.storage.as_deref(), seed, truncation)?;
+    let seed =
+        options.seed.wrapping_add((me.index() as u64 + 1).wrapping_mul(0xd134_2543_de82_ef95));
+    let truncation =
+        if extensions.checks_amnesia { Truncation::Refused } else { Truncation::Unnoticed };
+    let (mut host, entries) =
+        Host::open_with(cluster, &identity, options.storage.as_deref(), seed, truncation)?;
     let recording = extensions.recording.filter(|_| extensions.long_lived.is_some());
     let config = Config {
         timing,
@@ -257,7 +287,9 @@ fn open<P: Process>(
     host.trace = match recording {
         None => None,
         Some((path, _)) if node.status(0).is_some() => Some(TraceFile::append(&path)?),
-        Some((path, header)) => Some(TraceFile::create_long_lived(&path, &header, P::faults(&cluster.parameters()?))?),
+        Some((path, header)) => {
+            Some(TraceFile::create_long_lived(&path, &header, P::faults(&cluster.parameters()?))?)
+        }
     };
     Ok((host, node))
 }

@@ -8,8 +8,9 @@ use mio::net::TcpStream;
 use std::io::{self, Read, Write};
 use std::time::Duration;
 
-/// Makes the kernel close a connection whose sent data is unacknowledged for `after`. By default it retries for minutes, at intervals so
-/// long that a connection may stay silent after an outage for as long as the outage lasted.
+/// Makes the kernel close a connection whose sent data is unacknowledged for `after`. By default it
+/// retries for minutes, at intervals so long that a connection may stay silent after an outage for
+/// as long as the outage lasted.
 pub(crate) fn ends_when_lost(socket: &TcpStream, after: Duration) {
     // It is still a connection without.
     #[cfg(any(target_os = "linux", target_os = "android"))]
@@ -18,18 +19,21 @@ pub(crate) fn ends_when_lost(socket: &TcpStream, after: Duration) {
     let _ = (socket, after);
 }
 
-/// TCP keep-alive: the idle time before the first probe, the interval between probes, and their number.
+/// TCP keep-alive: the idle time before the first probe, the interval between probes, and their
+/// number.
 const IDLE: (Duration, Duration, u32) = (Duration::from_secs(60), Duration::from_secs(10), 3);
 
 /// Makes the kernel close a connection whose peer has vanished, even if there is nothing to send.
 pub(crate) fn ends_when_dead(socket: &TcpStream) {
     let (idle, again, times) = IDLE;
     // It is still a connection without.
-    let _ = socket2::SockRef::from(socket)
-        .set_tcp_keepalive(&socket2::TcpKeepalive::new().with_time(idle).with_interval(again).with_retries(times));
+    let _ = socket2::SockRef::from(socket).set_tcp_keepalive(
+        &socket2::TcpKeepalive::new().with_time(idle).with_interval(again).with_retries(times),
+    );
 }
 
-/// Reading and writing never block. Whatever there is to read is read: less than there was room for means that this was all.
+/// Reading and writing never block. Whatever there is to read is read: less than there was room for
+/// means that this was all.
 pub(crate) enum Stream {
     /// As it is.
     Plain(TcpStream),
@@ -61,7 +65,8 @@ impl Stream {
         }
     }
 
-    /// Why reading failed, if the peer is refused or refuses this process. Told once; the connection may stay until the peer has read it.
+    /// Why reading failed, if the peer is refused or refuses this process. Told once; the
+    /// connection may stay until the peer has read it.
     pub(crate) fn refusal(&mut self) -> Option<Why> {
         match self {
             Stream::Plain(_) => None,
@@ -69,13 +74,15 @@ impl Stream {
         }
     }
 
-    /// Identifies the sender from the first frame of a connection, which has to match its certificate, if any. The error has the holder of
-    /// the certificate and the reason.
+    /// Identifies the sender from the first frame of a connection, which has to match its
+    /// certificate, if any. The error has the holder of the certificate and the reason.
     #[cold]
     pub(crate) fn hello(&self, bytes: &[u8], n: usize) -> Result<Pid, (Option<Pid>, Why)> {
         let holder = self.holder();
         let why = match wire::decode(bytes) {
-            Ok(Frame { header: Header { sender, .. }, .. }) if sender.index() < n && holder.is_none_or(|holder| holder == sender) => {
+            Ok(Frame { header: Header { sender, .. }, .. })
+                if sender.index() < n && holder.is_none_or(|holder| holder == sender) =>
+            {
                 return Ok(sender);
             }
             Ok(frame) => Why::Claims { claims: frame.header.sender },

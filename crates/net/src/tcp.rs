@@ -1,16 +1,20 @@
-//! Frames over TCP: one connection for each pair of processes, opened by the first one that has a frame to send.
+//! Frames over TCP: one connection for each pair of processes, opened by the first one that has a
+//! frame to send.
 //!
 //! ```text
 //!   p0 ── call ──► p1     p1 answers on the same connection: what the system acknowledges travels with what the processes say
 //!   p0 ◄── call ── p1     both at once: the call of the higher id is used, the other one ends
 //! ```
 //!
-//! A frame is preceded by its length: four bytes, little-endian. The caller first sends a hello, which identifies the sender of all its
-//! frames. Without TLS that identity is trusted; with TLS it has to match the certificate. A connection that fails or violates the protocol
-//! is closed. Frames sent before the next connection attempt are dropped, as the model allows: they would arrive too late anyway.
+//! A frame is preceded by its length: four bytes, little-endian. The caller first sends a hello,
+//! which identifies the sender of all its frames. Without TLS that identity is trusted; with TLS it
+//! has to match the certificate. A connection that fails or violates the protocol is closed. Frames
+//! sent before the next connection attempt are dropped, as the model allows: they would arrive too
+//! late anyway.
 //!
-//! All connections read into one buffer, from which frames are delivered without copying. A connection stores only its incomplete frame.
-//! Outgoing frames are collected for each peer and written together.
+//! All connections read into one buffer, from which frames are delivered without copying. A
+//! connection stores only its incomplete frame. Outgoing frames are collected for each peer and
+//! written together.
 
 use crate::Cluster;
 use crate::address::{Endpoint, Tag};
@@ -33,15 +37,19 @@ use std::time::{Duration, Instant};
 pub const OUTBOX_BYTES: usize = 8 * 1024 * 1024;
 /// How many wait for one that has not answered its call yet.
 const FIRST_BYTES: usize = 64 * 1024;
-/// The shortest and the longest pause before a peer is called again; the first is also that after a failed accept.
+/// The shortest and the longest pause before a peer is called again; the first is also that after a
+/// failed accept.
 pub const BACK_OFF: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(200));
-/// How long a connection may take to come about, to say hello, to complete a frame, and to accept something.
+/// How long a connection may take to come about, to say hello, to complete a frame, and to accept
+/// something.
 pub const STALL: Duration = Duration::from_secs(1);
-/// A peer that has answered in a moment is thought to be out of reach when it is silent for so long.
+/// A peer that has answered in a moment is thought to be out of reach when it is silent for so
+/// long.
 pub const LOST: Duration = Duration::from_millis(250);
 /// How many calls are answered at once, for each process of the cluster.
 pub const CONNECTIONS_PER_PEER: usize = 4;
-/// How many bytes are read at once, and how often from one connection before others have their turn.
+/// How many bytes are read at once, and how often from one connection before others have their
+/// turn.
 pub const READ: (usize, usize) = (256 * 1024, 4);
 
 /// How often is looked for connections that stall.
@@ -80,7 +88,8 @@ enum Line {
 /// A connection with a peer, or with a caller that has not identified itself yet.
 struct Connection {
     stream: Stream,
-    /// Where the peer is. The system does not tell any more once both sides have ended the connection.
+    /// Where the peer is. The system does not tell any more once both sides have ended the
+    /// connection.
     address: SocketAddr,
     with: Option<Pid>,
     /// This process has called.
@@ -162,7 +171,13 @@ impl Tcp {
     }
 
     /// Does what the events say.
-    pub(crate) fn turn(&mut self, now: Instant, events: &Events, losses: &mut Losses, frame: &mut impl FnMut(Pid, &[u8])) {
+    pub(crate) fn turn(
+        &mut self,
+        now: Instant,
+        events: &Events,
+        losses: &mut Losses,
+        frame: &mut impl FnMut(Pid, &[u8]),
+    ) {
         self.now = now;
         for place in std::mem::take(&mut self.unread) {
             if let Some(Some(connection)) = self.connections.get_mut(place) {
@@ -194,10 +209,15 @@ impl Tcp {
         }
         match &peer.line {
             Line::Down => {}
-            // Do not lose the first frames: followers may first talk to each other when their leader is gone.
-            Line::Calling(..) if peer.out.len() + LENGTH + frame.len() > FIRST_BYTES => losses.overflow += 1,
+            // Do not lose the first frames: followers may first talk to each other when their
+            // leader is gone.
+            Line::Calling(..) if peer.out.len() + LENGTH + frame.len() > FIRST_BYTES => {
+                losses.overflow += 1
+            }
             Line::Calling(..) => peer.put(frame),
-            Line::Up(_) if peer.out.len() - peer.written + LENGTH + frame.len() > OUTBOX_BYTES => losses.overflow += 1,
+            Line::Up(_) if peer.out.len() - peer.written + LENGTH + frame.len() > OUTBOX_BYTES => {
+                losses.overflow += 1
+            }
             Line::Up(_) => {
                 if peer.out.is_empty() {
                     self.waiting.push(to.index());
@@ -273,28 +293,42 @@ impl Tcp {
         })
     }
 
-    /// A place for an accepted connection. If all are taken, evicts the oldest unidentified connection, so that many silent connections
-    /// cannot lock out the peers.
+    /// A place for an accepted connection. If all are taken, evicts the oldest unidentified
+    /// connection, so that many silent connections cannot lock out the peers.
     fn place(&mut self, losses: &mut Losses) -> Option<usize> {
-        let answered = || self.connections.iter().enumerate().filter_map(|(place, c)| Some((place, c.as_ref().filter(|c| !c.called)?)));
+        let answered = || {
+            self.connections
+                .iter()
+                .enumerate()
+                .filter_map(|(place, c)| Some((place, c.as_ref().filter(|c| !c.called)?)))
+        };
         if answered().count() < CONNECTIONS_PER_PEER * self.peers.len() {
             return Some(self.free());
         }
         losses.strangers += 1;
-        let oldest = answered().filter(|(_, connection)| connection.with.is_none()).min_by_key(|(_, connection)| connection.since);
+        let oldest = answered()
+            .filter(|(_, connection)| connection.with.is_none())
+            .min_by_key(|(_, connection)| connection.since);
         let place = oldest.map(|(place, _)| place)?;
         self.connections[place] = None;
         Some(place)
     }
 
-    /// A caller has identified itself. Frames to it now use this connection, unless this process has also called and has the higher id.
+    /// A caller has identified itself. Frames to it now use this connection, unless this process
+    /// has also called and has the higher id.
     #[cold]
     fn said_hello(&mut self, place: usize, caller: Pid) {
-        let is_old = |c: &Option<Connection>| c.as_ref().is_some_and(|c| c.with == Some(caller) && !c.called);
-        let mut others: Vec<usize> = (0..self.connections.len()).filter(|k| *k != place && is_old(&self.connections[*k])).collect();
+        let is_old = |c: &Option<Connection>| {
+            c.as_ref().is_some_and(|c| c.with == Some(caller) && !c.called)
+        };
+        let mut others: Vec<usize> = (0..self.connections.len())
+            .filter(|k| *k != place && is_old(&self.connections[*k]))
+            .collect();
         if others.len() >= CONNECTIONS_PER_PEER {
-            // It may call again where this process still holds old connections, but not without end: the places are for all.
-            others.sort_by_key(|k| self.connections[*k].as_ref().map(|connection| connection.since));
+            // It may call again where this process still holds old connections, but not without
+            // end: the places are for all.
+            others
+                .sort_by_key(|k| self.connections[*k].as_ref().map(|connection| connection.since));
             self.hang_up(others[0]);
         }
         let Some(peer) = &mut self.peers[caller.index()] else { return };
@@ -324,7 +358,13 @@ impl Tcp {
     }
 
     /// Something happened to a connection.
-    fn happened(&mut self, place: usize, event: &Event, losses: &mut Losses, frame: &mut impl FnMut(Pid, &[u8])) {
+    fn happened(
+        &mut self,
+        place: usize,
+        event: &Event,
+        losses: &mut Losses,
+        frame: &mut impl FnMut(Pid, &[u8]),
+    ) {
         let Some(Some(connection)) = self.connections.get_mut(place) else { return };
         connection.closed |= event.is_read_closed();
         // What is read may be what a secured connection waited for.
@@ -333,7 +373,9 @@ impl Tcp {
             self.read(place, losses, frame);
         }
         let with = self.connections[place].as_ref().and_then(|connection| connection.with);
-        if let Some(p) = with.filter(|p| self.peers[p.index()].as_ref().is_some_and(|peer| !peer.out.is_empty())) {
+        if let Some(p) =
+            with.filter(|p| self.peers[p.index()].as_ref().is_some_and(|peer| !peer.out.is_empty()))
+        {
             self.write(p.index());
         }
     }
@@ -341,7 +383,8 @@ impl Tcp {
     /// Reads a connection and hands over its frames.
     fn read(&mut self, place: usize, losses: &mut Losses, frame: &mut impl FnMut(Pid, &[u8])) {
         let Some(Some(connection)) = self.connections.get_mut(place) else { return };
-        let mut reading = Reading { buffer: &mut self.buffer, now: self.now, n: self.peers.len(), losses };
+        let mut reading =
+            Reading { buffer: &mut self.buffer, now: self.now, n: self.peers.len(), losses };
         let was_silent = connection.with.is_none();
         match connection.read(&mut reading, frame) {
             Ok(true) if !std::mem::replace(&mut connection.more, true) => self.unread.push(place),
@@ -350,14 +393,22 @@ impl Tcp {
             Err(_) => {
                 let (why, called) = (connection.stream.refusal(), connection.called);
                 let Some(why) = why else { return self.hang_up(place) };
-                losses.refuse(connection.with.or(connection.stream.holder()), connection.address, why);
-                // An incoming connection stays open until the caller has read the reason, or stalls.
+                losses.refuse(
+                    connection.with.or(connection.stream.holder()),
+                    connection.address,
+                    why,
+                );
+                // An incoming connection stays open until the caller has read the reason, or
+                // stalls.
                 if called {
                     return self.hang_up(place);
                 }
             }
         }
-        if was_silent && let Some(caller) = self.connections[place].as_ref().and_then(|connection| connection.with) {
+        if was_silent
+            && let Some(caller) =
+                self.connections[place].as_ref().and_then(|connection| connection.with)
+        {
             self.said_hello(place, caller);
         }
     }
@@ -370,11 +421,15 @@ impl Tcp {
             other => return peer.line = other,
         };
         let address = match (stream.take_error(), stream.peer_addr()) {
-            // If the port has no listener, the kernel may choose it as the source port. The socket then connects to itself and blocks the
-            // port.
-            (Ok(None), Ok(address)) if stream.local_addr().is_ok_and(|own| own == address) => return peer.down(self.now),
+            // If the port has no listener, the kernel may choose it as the source port. The socket
+            // then connects to itself and blocks the port.
+            (Ok(None), Ok(address)) if stream.local_addr().is_ok_and(|own| own == address) => {
+                return peer.down(self.now);
+            }
             (Ok(None), Ok(address)) => address,
-            (Ok(None), Err(error)) if error.kind() == ErrorKind::NotConnected => return peer.line = Line::Calling(stream, since),
+            (Ok(None), Err(error)) if error.kind() == ErrorKind::NotConnected => {
+                return peer.line = Line::Calling(stream, since);
+            }
             _ => return peer.down(self.now),
         };
         if peer.tag.is_some_and(|tag| stream.write_all(&tag).is_err()) {
@@ -407,8 +462,10 @@ impl Tcp {
         let now = self.now;
         let stalls = |since: Instant| now >= since + STALL;
         for place in 0..self.connections.len() {
-            let is_stuck =
-                |c: &Connection| (c.with.is_none() || !c.half.is_empty()) && !c.more && stalls(c.since) || c.blocked.is_some_and(stalls);
+            let is_stuck = |c: &Connection| {
+                (c.with.is_none() || !c.half.is_empty()) && !c.more && stalls(c.since)
+                    || c.blocked.is_some_and(stalls)
+            };
             if self.connections[place].as_ref().is_some_and(is_stuck) {
                 self.hang_up(place);
             }
@@ -486,11 +543,26 @@ struct Reading<'a> {
 
 impl Connection {
     fn new(stream: Stream, address: SocketAddr, with: Option<Pid>, now: Instant) -> Connection {
-        Connection { stream, address, with, called: with.is_some(), half: vec![], since: now, blocked: None, more: false, closed: false }
+        Connection {
+            stream,
+            address,
+            with,
+            called: with.is_some(),
+            half: vec![],
+            since: now,
+            blocked: None,
+            more: false,
+            closed: false,
+        }
     }
 
-    /// Hands over the frames that are there; true if there may be more. An error ends the connection.
-    fn read(&mut self, reading: &mut Reading<'_>, frame: &mut impl FnMut(Pid, &[u8])) -> io::Result<bool> {
+    /// Hands over the frames that are there; true if there may be more. An error ends the
+    /// connection.
+    fn read(
+        &mut self,
+        reading: &mut Reading<'_>,
+        frame: &mut impl FnMut(Pid, &[u8]),
+    ) -> io::Result<bool> {
         for _ in 0..READ.1 {
             let had = self.half.len();
             reading.buffer[..had].copy_from_slice(&self.half);
@@ -517,7 +589,12 @@ impl Connection {
     }
 
     /// Hands over the frames in the first `filled` bytes of the buffer; how many bytes they took.
-    fn frames(&mut self, filled: usize, reading: &mut Reading<'_>, frame: &mut impl FnMut(Pid, &[u8])) -> io::Result<usize> {
+    fn frames(
+        &mut self,
+        filled: usize,
+        reading: &mut Reading<'_>,
+        frame: &mut impl FnMut(Pid, &[u8]),
+    ) -> io::Result<usize> {
         let mut rest = &reading.buffer[..filled];
         while let Some((length, after)) = rest.split_first_chunk::<LENGTH>() {
             let length = u32::from_le_bytes(*length) as usize;

@@ -1,5 +1,5 @@
-//! Nodes without a thread of their own: several share one, or an application polls one in its event loop. Each is a future that yields
-//! where it would wait for the network.
+//! Nodes without a thread of their own: several share one, or an application polls one in its event
+//! loop. Each is a future that yields where it would wait for the network.
 
 use crate::clock::now;
 use mio::{Events, Poll, Registry, Token};
@@ -24,24 +24,28 @@ const STACK_BYTES: usize = 32 << 20;
 type Task = Pin<Box<dyn Future<Output = ()>>>;
 type Start = Box<dyn FnOnce(Scheduler) -> Task + Send>;
 
-/// A thread on which nodes take turns. It ends when all of them have ended and the last clone is dropped.
+/// A thread on which nodes take turns. It ends when all of them have ended and the last clone is
+/// dropped.
 #[derive(Clone, Debug)]
 pub struct SharedThread {
     starts: Sender<Start>,
     waker: Arc<mio::Waker>,
 }
 
-/// A node in the event loop of an application. On Unix, its file descriptor becomes readable when it needs a [turn](PolledNode::turn).
+/// A node in the event loop of an application. On Unix, its file descriptor becomes readable when
+/// it needs a [turn](PolledNode::turn).
 #[non_exhaustive]
 pub struct PolledNode {
-    /// The node has a new event queue each time it is served, and the application watches one descriptor.
+    /// The node has a new event queue each time it is served, and the application watches one
+    /// descriptor.
     poll: Poll,
     events: Events,
     waiter: Rc<Waiter>,
     task: Option<Task>,
 }
 
-/// How a node waits: by blocking its own thread, or by yielding to a [`SharedThread`] or to the owner of a [`PolledNode`].
+/// How a node waits: by blocking its own thread, or by yielding to a [`SharedThread`] or to the
+/// owner of a [`PolledNode`].
 #[derive(Debug)]
 pub struct Scheduler(Option<Rc<Waiter>>);
 
@@ -63,7 +67,8 @@ impl SharedThread {
     /// If the system has no more threads or open files.
     pub fn new() -> io::Result<SharedThread> {
         let (poll, (starts, started)) = (Poll::new()?, channel());
-        let (waker, registry) = (mio::Waker::new(poll.registry(), Token(0))?.into(), poll.registry().try_clone()?);
+        let (waker, registry) =
+            (mio::Waker::new(poll.registry(), Token(0))?.into(), poll.registry().try_clone()?);
         std::thread::Builder::new()
             .name("heardof-shared".into())
             .stack_size(STACK_BYTES)
@@ -71,7 +76,8 @@ impl SharedThread {
         Ok(SharedThread { starts, waker })
     }
 
-    /// Runs a node here. It may await nothing but [`serve_on`](crate::serve_on), and has to catch its panics.
+    /// Runs a node here. It may await nothing but [`serve_on`](crate::serve_on), and has to catch
+    /// its panics.
     ///
     /// # Errors
     /// If the thread has ended by a panic.
@@ -83,7 +89,8 @@ impl SharedThread {
 }
 
 fn take_turns(mut poll: Poll, registry: &Rc<Registry>, started: &Receiver<Start>) {
-    let (mut nodes, mut events, mut token) = (BTreeMap::<Token, (Rc<Waiter>, Task)>::new(), Events::with_capacity(256), Token(0));
+    let (mut nodes, mut events, mut token) =
+        (BTreeMap::<Token, (Rc<Waiter>, Task)>::new(), Events::with_capacity(256), Token(0));
     loop {
         match started.try_recv() {
             Ok(start) => {
@@ -97,16 +104,23 @@ fn take_turns(mut poll: Poll, registry: &Rc<Registry>, started: &Receiver<Start>
         }
         let due = nodes.values().map(|(waiter, _)| waiter.due.get()).min();
         // A wait that is interrupted is repeated.
-        let _ = poll.poll(&mut events, Some(due.map_or(IDLE, |due| due.saturating_duration_since(now()))));
+        let _ = poll
+            .poll(&mut events, Some(due.map_or(IDLE, |due| due.saturating_duration_since(now()))));
         let now = now();
-        events.iter().filter_map(|event| nodes.get(&event.token())).for_each(|(waiter, _)| waiter.due.set(now));
-        nodes
-            .retain(|_, (waiter, task)| waiter.due.get() > now || task.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending());
+        events
+            .iter()
+            .filter_map(|event| nodes.get(&event.token()))
+            .for_each(|(waiter, _)| waiter.due.set(now));
+        nodes.retain(|_, (waiter, task)| {
+            waiter.due.get() > now
+                || task.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending()
+        });
     }
 }
 
 impl PolledNode {
-    /// Prepares a node, which starts in its first turn. It may await nothing but [`serve_on`](crate::serve_on).
+    /// Prepares a node, which starts in its first turn. It may await nothing but
+    /// [`serve_on`](crate::serve_on).
     ///
     /// # Errors
     /// If the system has no more open files.
@@ -117,13 +131,16 @@ impl PolledNode {
         Ok(PolledNode { poll, events: Events::with_capacity(4), waiter, task: Some(task) })
     }
 
-    /// Runs one turn of the node. Returns the longest time until the next one, or `None` if the node has ended.
+    /// Runs one turn of the node. Returns the longest time until the next one, or `None` if the
+    /// node has ended.
     pub fn turn(&mut self) -> Option<Duration> {
-        // Linux derives the readiness of nested event queues from the innermost one. Elsewhere only polling resets it.
+        // Linux derives the readiness of nested event queues from the innermost one. Elsewhere only
+        // polling resets it.
         if cfg!(not(target_os = "linux")) {
             let _ = self.poll.poll(&mut self.events, Some(Duration::ZERO));
         }
-        self.task.take_if(|task| task.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_ready());
+        self.task
+            .take_if(|task| task.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_ready());
         self.task.as_ref().map(|_| self.waiter.due.get().saturating_duration_since(now()))
     }
 }
@@ -137,7 +154,9 @@ impl std::os::fd::AsFd for PolledNode {
 
 impl std::fmt::Debug for PolledNode {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("PolledNode").field("has_ended", &self.task.is_none()).finish_non_exhaustive()
+        f.debug_struct("PolledNode")
+            .field("has_ended", &self.task.is_none())
+            .finish_non_exhaustive()
     }
 }
 
@@ -149,7 +168,9 @@ impl Scheduler {
     pub fn block_on<T>(node: impl AsyncFnOnce(Scheduler) -> T) -> T {
         match pin!(node(Scheduler(None))).poll(&mut Context::from_waker(Waker::noop())) {
             task::Poll::Ready(result) => result,
-            task::Poll::Pending => panic!("a node run by `Scheduler::block_on` must await nothing but `serve_on`"),
+            task::Poll::Pending => {
+                panic!("a node run by `Scheduler::block_on` must await nothing but `serve_on`")
+            }
         }
     }
 
@@ -158,13 +179,23 @@ impl Scheduler {
         self.0.as_ref().inspect(|waiter| waiter.is_watched.set(false));
     }
 
-    /// Lets other nodes run until `network` has events, at most so long. Returns how long the node may still block.
+    /// Lets other nodes run until `network` has events, at most so long. Returns how long the node
+    /// may still block.
     pub(crate) async fn wait(&self, network: &Registry, at_most: Duration) -> Duration {
         let Some(waiter) = &self.0 else { return at_most };
         waiter.is_watched.set(waiter.is_watched.get() || waiter.watch(network).is_ok());
-        waiter.due.set(now() + if waiter.is_watched.get() { at_most } else { at_most.min(UNWATCHED) });
+        waiter
+            .due
+            .set(now() + if waiter.is_watched.get() { at_most } else { at_most.min(UNWATCHED) });
         let mut has_yielded = false;
-        std::future::poll_fn(|_| if std::mem::replace(&mut has_yielded, true) { task::Poll::Ready(()) } else { task::Poll::Pending }).await;
+        std::future::poll_fn(|_| {
+            if std::mem::replace(&mut has_yielded, true) {
+                task::Poll::Ready(())
+            } else {
+                task::Poll::Pending
+            }
+        })
+        .await;
         Duration::ZERO
     }
 }
@@ -174,12 +205,15 @@ impl Waiter {
         Waiter { registry, token, due: now().into(), is_watched: false.into() }
     }
 
-    /// The queue of a node's events is readable when it has some. Registering it reports those that are there already.
+    /// The queue of a node's events is readable when it has some. Registering it reports those that
+    /// are there already.
     #[cfg(unix)]
     fn watch(&self, network: &Registry) -> io::Result<()> {
         let queue = std::os::fd::AsRawFd::as_raw_fd(network);
         let (queue, readable) = (&mut mio::unix::SourceFd(&queue), mio::Interest::READABLE);
-        self.registry.reregister(queue, self.token, readable).or_else(|_| self.registry.register(queue, self.token, readable))
+        self.registry
+            .reregister(queue, self.token, readable)
+            .or_else(|_| self.registry.register(queue, self.token, readable))
     }
 
     #[cfg(not(unix))]

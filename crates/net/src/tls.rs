@@ -5,11 +5,12 @@
 //!                   p0.pem  p0.key    of process 0, for the name `p0.demo`, if the cluster is called `demo`
 //! ```
 //!
-//! A process that connects to p1 requires the name `p1.demo`. The accepting process identifies the caller by its certificate, and the hello
-//! has to match. A certificate for several processes is refused, because it would let one impersonate another.
+//! A process that connects to p1 requires the name `p1.demo`. The accepting process identifies the
+//! caller by its certificate, and the hello has to match. A certificate for several processes is
+//! refused, because it would let one impersonate another.
 //!
-//! Clients see the certificate of the process and need none themselves. A caller on the client port that presents a certificate of the
-//! authority is reported to the service as authenticated.
+//! Clients see the certificate of the process and need none themselves. A caller on the client port
+//! that presents a certificate of the authority is reported to the service as authenticated.
 
 use crate::error::would_block;
 use crate::refused::Why;
@@ -23,7 +24,8 @@ use rustls::pki_types::pem::{self, PemObject};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use rustls::{
-    AlertDescription, CertificateError, ClientConfig, ClientConnection, Connection, RootCertStore, ServerConfig, ServerConnection,
+    AlertDescription, CertificateError, ClientConfig, ClientConnection, Connection, RootCertStore,
+    ServerConfig, ServerConnection,
 };
 use std::fmt::{self, Display};
 use std::fs;
@@ -40,7 +42,11 @@ pub(crate) const AUTHORITY_KEY: &str = "ca.key";
 
 /// The name that the certificate of a process is for.
 pub fn certificate_name(cluster: &Cluster, process: Pid) -> String {
-    cluster.holders.get(process.index()).cloned().unwrap_or_else(|| format!("{process}.{}", cluster.name))
+    cluster
+        .holders
+        .get(process.index())
+        .cloned()
+        .unwrap_or_else(|| format!("{process}.{}", cluster.name))
 }
 
 /// Where certificate and key of a process are.
@@ -56,7 +62,8 @@ pub(crate) fn files_of(folder: &Path, name: &str) -> (PathBuf, PathBuf) {
 
 /// The certificates of a process, which can be replaced while it runs. Clones share them.
 ///
-/// The first node that [gets](crate::Extensions::certificates) them reads the files. Later nodes use what is in memory.
+/// The first node that [gets](crate::Extensions::certificates) them reads the files. Later nodes
+/// use what is in memory.
 #[derive(Clone, Default)]
 #[non_exhaustive]
 pub struct Certificates(Arc<Mutex<Option<Loaded>>>);
@@ -99,13 +106,16 @@ struct Credentials {
 }
 
 impl Certificates {
-    /// Reads the files again. New connections use them, and open ones stay. Returns false if no node has used TLS with these.
+    /// Reads the files again. New connections use them, and open ones stay. Returns false if no
+    /// node has used TLS with these.
     ///
     /// # Errors
-    /// If a file is missing or unreadable, or the certificate does not fit the key, the authority, this process or the present time. The
-    /// earlier certificates then stay in use.
+    /// If a file is missing or unreadable, or the certificate does not fit the key, the authority,
+    /// this process or the present time. The earlier certificates then stay in use.
     pub fn reload(&self) -> Result<bool, NetError> {
-        let Some(source) = self.lock().as_ref().map(|loaded| loaded.source.clone()) else { return Ok(false) };
+        let Some(source) = self.lock().as_ref().map(|loaded| loaded.source.clone()) else {
+            return Ok(false);
+        };
         let (loaded, credentials) = source.load()?;
         credentials.verify(&source.names.0[source.me.index()]).map_err(|why| source.error(&why))?;
         *self.lock() = Some(loaded);
@@ -119,7 +129,9 @@ impl Certificates {
 
 impl fmt::Debug for Certificates {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Certificates").field(&self.lock().as_ref().map(|loaded| &loaded.source.certificate)).finish()
+        f.debug_tuple("Certificates")
+            .field(&self.lock().as_ref().map(|loaded| &loaded.source.certificate))
+            .finish()
     }
 }
 
@@ -131,12 +143,21 @@ impl Source {
     fn load(&self) -> Result<(Loaded, Credentials), NetError> {
         let credentials = Credentials::read(&self.authority, &self.certificate, &self.key)?;
         let client = credentials.client().map_err(|error| self.error(&error))?.into();
-        let server = |anybody| credentials.server(anybody).map(Arc::new).map_err(|error| self.error(&error));
-        let loaded = Loaded { client, server: server(false)?, for_clients: server(true)?, source: self.clone() };
+        let server =
+            |anybody| credentials.server(anybody).map(Arc::new).map_err(|error| self.error(&error));
+        let loaded = Loaded {
+            client,
+            server: server(false)?,
+            for_clients: server(true)?,
+            source: self.clone(),
+        };
         // Report a wrong certificate now, before every peer refuses it.
         match self.names.holder(&credentials.chain[0]) {
             Ok(holder) if holder == self.me => Ok((loaded, credentials)),
-            Ok(holder) => Err(self.error(&format!("expected the certificate of {}, found that of {holder}", self.me))),
+            Ok(holder) => Err(self.error(&format!(
+                "expected the certificate of {}, found that of {holder}",
+                self.me
+            ))),
             Err(why) => Err(self.error(&format!("a certificate {why}"))),
         }
     }
@@ -146,20 +167,36 @@ impl Tls {
     /// Reads the files into `certificates`, unless an earlier node has.
     ///
     /// # Errors
-    /// If a file is missing or no certificate, key and certificate do not fit, or the cluster's name cannot be a part of one.
-    pub(crate) fn open(cluster: &Cluster, me: Pid, certificates: &Certificates) -> Result<Tls, NetError> {
+    /// If a file is missing or no certificate, key and certificate do not fit, or the cluster's
+    /// name cannot be a part of one.
+    pub(crate) fn open(
+        cluster: &Cluster,
+        me: Pid,
+        certificates: &Certificates,
+    ) -> Result<Tls, NetError> {
         let name = |q| {
             let problem = |_| {
                 let found = &cluster.name;
-                cluster.problem(format!("with TLS, expected a cluster name of letters, digits, `-` and `.`, found {found:?}"))
+                cluster.problem(format!(
+                    "with TLS, expected a cluster name of letters, digits, `-` and `.`, found \
+                     {found:?}"
+                ))
             };
             ServerName::try_from(certificate_name(cluster, q)).map_err(problem)
         };
         let names = Names(Pid::all(cluster.n()).map(name).collect::<Result<_, _>>()?);
         let (certificate, key) = certificate_files(cluster, me);
-        let source = Source { authority: cluster.certificates.join(AUTHORITY), certificate, key, me, names: names.clone() };
+        let source = Source {
+            authority: cluster.certificates.join(AUTHORITY),
+            certificate,
+            key,
+            me,
+            names: names.clone(),
+        };
         match &mut *certificates.lock() {
-            Some(loaded) if loaded.source.certificate == source.certificate => loaded.source = source,
+            Some(loaded) if loaded.source.certificate == source.certificate => {
+                loaded.source = source
+            }
             other => *other = Some(source.load()?.0),
         }
         Ok(Tls { certificates: certificates.clone(), names })
@@ -171,14 +208,25 @@ impl Tls {
 
     /// A connection to process `to`.
     pub(crate) fn connect(&self, socket: TcpStream, to: Pid) -> Secured {
-        let session = ClientConnection::new(self.current(|loaded| &loaded.client), self.names.0[to.index()].clone());
-        Secured::new(self, socket, session.expect("a configuration with TLS 1.3 has what a connection needs").into())
+        let session = ClientConnection::new(
+            self.current(|loaded| &loaded.client),
+            self.names.0[to.index()].clone(),
+        );
+        Secured::new(
+            self,
+            socket,
+            session.expect("a configuration with TLS 1.3 has what a connection needs").into(),
+        )
     }
 
     /// Secures a connection accepted from a peer.
     pub(crate) fn accept(&self, socket: TcpStream) -> Secured {
         let session = ServerConnection::new(self.current(|loaded| &loaded.server));
-        Secured::new(self, socket, session.expect("a configuration with TLS 1.3 has what a connection needs").into())
+        Secured::new(
+            self,
+            socket,
+            session.expect("a configuration with TLS 1.3 has what a connection needs").into(),
+        )
     }
 
     /// The same, of a client.
@@ -197,14 +245,20 @@ impl Names {
         let holders: Vec<Pid> = Pid::all(self.0.len()).filter(is_for).collect();
         match holders[..] {
             [holder] => Ok(holder),
-            [] => Err(format!("for no process of this cluster: expected a name such as {}", self.0[0].to_str())),
+            [] => Err(format!(
+                "for no process of this cluster: expected a name such as {}",
+                self.0[0].to_str()
+            )),
             [p, q, ..] => Err(format!("for {p} and {q}: expected one for a single process")),
         }
     }
 }
 
 fn provider() -> Arc<CryptoProvider> {
-    #[expect(deprecated, reason = "it says that `ring` has no post-quantum key exchange: see docs/reasons/node.md")]
+    #[expect(
+        deprecated,
+        reason = "it says that `ring` has no post-quantum key exchange: see docs/reasons/node.md"
+    )]
     ring::default_provider().into()
 }
 
@@ -212,7 +266,8 @@ const VERSIONS: &[&rustls::SupportedProtocolVersion] = &[&rustls::version::TLS13
 
 impl Credentials {
     fn client(&self) -> Result<ClientConfig, rustls::Error> {
-        let client = ClientConfig::builder_with_provider(provider()).with_protocol_versions(VERSIONS)?;
+        let client =
+            ClientConfig::builder_with_provider(provider()).with_protocol_versions(VERSIONS)?;
         let client = client.with_root_certificates(self.roots.clone());
         let mut client = client.with_client_auth_cert(self.chain.clone(), self.key.clone_key())?;
         // Connections are few and last long, and each is to show a certificate.
@@ -224,8 +279,11 @@ impl Credentials {
     fn server(&self, anybody: bool) -> Result<ServerConfig, Box<dyn std::error::Error>> {
         let verifier = WebPkiClientVerifier::builder_with_provider(self.roots.clone(), provider());
         let verifier = if anybody { verifier.allow_unauthenticated() } else { verifier }.build()?;
-        let server = ServerConfig::builder_with_provider(provider()).with_protocol_versions(VERSIONS)?;
-        let mut server = server.with_client_cert_verifier(verifier).with_single_cert(self.chain.clone(), self.key.clone_key())?;
+        let server =
+            ServerConfig::builder_with_provider(provider()).with_protocol_versions(VERSIONS)?;
+        let mut server = server
+            .with_client_cert_verifier(verifier)
+            .with_single_cert(self.chain.clone(), self.key.clone_key())?;
         server.send_tls13_tickets = 0;
         Ok(server)
     }
@@ -233,13 +291,18 @@ impl Credentials {
     /// Checks the certificate as a peer with the same authority does, whichever of the two calls.
     fn verify(&self, name: &ServerName<'_>) -> Result<(), Box<dyn std::error::Error>> {
         let (own, intermediates, now) = (&self.chain[0], &self.chain[1..], UnixTime::now());
-        let caller = WebPkiServerVerifier::builder_with_provider(self.roots.clone(), provider()).build()?;
-        let callee = WebPkiClientVerifier::builder_with_provider(self.roots.clone(), provider()).build()?;
-        match caller.verify_server_cert(own, intermediates, name, &[], now).and(callee.verify_client_cert(own, intermediates, now)) {
+        let caller =
+            WebPkiServerVerifier::builder_with_provider(self.roots.clone(), provider()).build()?;
+        let callee =
+            WebPkiClientVerifier::builder_with_provider(self.roots.clone(), provider()).build()?;
+        match caller
+            .verify_server_cert(own, intermediates, name, &[], now)
+            .and(callee.verify_client_cert(own, intermediates, now))
+        {
             Ok(_) => Ok(()),
-            Err(rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature)) => {
-                Err(format!("it is not signed by the authority in {AUTHORITY}").into())
-            }
+            Err(rustls::Error::InvalidCertificate(
+                CertificateError::UnknownIssuer | CertificateError::BadSignature,
+            )) => Err(format!("it is not signed by the authority in {AUTHORITY}").into()),
             Err(rustls::Error::InvalidCertificate(error)) => Err(error.to_string().into()),
             Err(error) => Err(error.into()),
         }
@@ -248,31 +311,46 @@ impl Credentials {
     fn read(authority: &Path, certificate: &Path, key: &Path) -> Result<Credentials, NetError> {
         let mut roots = RootCertStore::empty();
         for root in certificates(authority)? {
-            roots.add(root).map_err(|error| NetError::Certificate { path: authority.into(), why: error.to_string() })?;
+            roots.add(root).map_err(|error| NetError::Certificate {
+                path: authority.into(),
+                why: error.to_string(),
+            })?;
         }
         let chain = certificates(certificate)?;
-        let key = PrivateKeyDer::from_pem_slice(&read_pem(key)?).map_err(|error| unreadable(key, error, "a private key"))?;
+        let key = PrivateKeyDer::from_pem_slice(&read_pem(key)?)
+            .map_err(|error| unreadable(key, error, "a private key"))?;
         Ok(Credentials { roots: roots.into(), chain, key })
     }
 }
 
-/// A client configuration from any certificate in this folder and its authority, for interactive tools.
+/// A client configuration from any certificate in this folder and its authority, for interactive
+/// tools.
 pub(crate) fn anybody(folder: &Path) -> Result<Arc<ClientConfig>, NetError> {
     let fail = |error| NetError::File { path: folder.into(), error };
-    let files = fs::read_dir(folder).and_then(|files| files.map(|file| Ok(file?.path())).collect::<io::Result<Vec<_>>>()).map_err(fail)?;
-    let certificate = |key: &PathBuf| key.extension().is_some_and(|kind| kind == "key") && *key != folder.join(AUTHORITY_KEY);
+    let files = fs::read_dir(folder)
+        .and_then(|files| files.map(|file| Ok(file?.path())).collect::<io::Result<Vec<_>>>())
+        .map_err(fail)?;
+    let certificate = |key: &PathBuf| {
+        key.extension().is_some_and(|kind| kind == "key") && *key != folder.join(AUTHORITY_KEY)
+    };
     let key = files.into_iter().filter(certificate).min();
-    let key =
-        key.ok_or_else(|| NetError::Certificate { path: folder.into(), why: "expected a certificate and its key, found none".into() })?;
+    let key = key.ok_or_else(|| NetError::Certificate {
+        path: folder.into(),
+        why: "expected a certificate and its key, found none".into(),
+    })?;
     let certificate = key.with_extension("pem");
     let client = Credentials::read(&folder.join(AUTHORITY), &certificate, &key)?.client();
-    client.map(Arc::new).map_err(|error| NetError::Certificate { path: certificate, why: error.to_string() })
+    client
+        .map(Arc::new)
+        .map_err(|error| NetError::Certificate { path: certificate, why: error.to_string() })
 }
 
 fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, NetError> {
     let read = CertificateDer::pem_slice_iter(&read_pem(path)?).collect::<Result<Vec<_>, _>>();
     match read {
-        Ok(found) if found.is_empty() => Err(unreadable(path, pem::Error::NoItemsFound, "a certificate")),
+        Ok(found) if found.is_empty() => {
+            Err(unreadable(path, pem::Error::NoItemsFound, "a certificate"))
+        }
         other => other.map_err(|error| unreadable(path, error, "a certificate")),
     }
 }
@@ -280,8 +358,14 @@ fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, NetError> {
 /// The text of a PEM file, without a byte-order mark.
 pub(crate) fn read_pem(path: &Path) -> Result<Vec<u8>, NetError> {
     let bytes = fs::read(path).map_err(|error| NetError::File { path: path.into(), error })?;
-    if matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [b'-' | b'p', 0, ..] | [0, b'-' | b'p', ..]) {
-        return Err(NetError::Certificate { path: path.into(), why: "expected PEM in ASCII or UTF-8, found UTF-16".into() });
+    if matches!(
+        bytes[..],
+        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [b'-' | b'p', 0, ..] | [0, b'-' | b'p', ..]
+    ) {
+        return Err(NetError::Certificate {
+            path: path.into(),
+            why: "expected PEM in ASCII or UTF-8, found UTF-16".into(),
+        });
     }
     Ok(bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes).to_vec())
 }
@@ -290,11 +374,16 @@ pub(crate) fn unreadable(path: &Path, error: pem::Error, expected: &str) -> NetE
     let path = path.to_path_buf();
     match error {
         pem::Error::Io(error) => NetError::File { path, error },
-        pem::Error::NoItemsFound => NetError::Certificate { path, why: format!("expected {expected} in PEM, found none") },
-        pem::Error::MissingSectionEnd { .. } => {
-            NetError::Certificate { path, why: format!("expected {expected} in PEM, but the file ends within one") }
+        pem::Error::NoItemsFound => {
+            NetError::Certificate { path, why: format!("expected {expected} in PEM, found none") }
         }
-        other => NetError::Certificate { path, why: format!("expected {expected} in PEM: {other}") },
+        pem::Error::MissingSectionEnd { .. } => NetError::Certificate {
+            path,
+            why: format!("expected {expected} in PEM, but the file ends within one"),
+        },
+        other => {
+            NetError::Certificate { path, why: format!("expected {expected} in PEM: {other}") }
+        }
     }
 }
 
@@ -306,7 +395,8 @@ pub(crate) struct Secured {
     /// The caller needs no certificate.
     anybody: bool,
     holder: Option<Pid>,
-    /// Bytes that are encrypted and not yet handed to the system: they count as written when they are.
+    /// Bytes that are encrypted and not yet handed to the system: they count as written when they
+    /// are.
     taken: usize,
     end: End,
 }
@@ -322,7 +412,15 @@ enum End {
 
 impl Secured {
     fn new(tls: &Tls, socket: TcpStream, session: Connection) -> Secured {
-        Secured { socket, session, names: tls.names.clone(), anybody: false, holder: None, taken: 0, end: End::Open }
+        Secured {
+            socket,
+            session,
+            names: tls.names.clone(),
+            anybody: false,
+            holder: None,
+            taken: 0,
+            end: End::Open,
+        }
     }
 
     pub(crate) fn holder(&self) -> Option<Pid> {
@@ -331,7 +429,8 @@ impl Secured {
 
     /// Whether it has shown a certificate of the authority.
     pub(crate) fn is_vouched_for(&self) -> bool {
-        !self.session.is_handshaking() && self.session.peer_certificates().is_some_and(|shown| !shown.is_empty())
+        !self.session.is_handshaking()
+            && self.session.peer_certificates().is_some_and(|shown| !shown.is_empty())
     }
 
     /// Tells the peer that nothing more comes.
@@ -381,7 +480,11 @@ impl Secured {
         {
             match self.names.holder(certificate) {
                 Ok(holder) => self.holder = Some(holder),
-                Err(why) => return Err(self.refuse(Why::Certificate { why: format!("its certificate is {why}") })),
+                Err(why) => {
+                    return Err(
+                        self.refuse(Why::Certificate { why: format!("its certificate is {why}") })
+                    );
+                }
             }
         }
         Ok(())
@@ -394,13 +497,24 @@ fn why(error: rustls::Error) -> Why {
     let certificate = |why: &str| Why::Certificate { why: why.into() };
     match error {
         // `BadSignature` means another authority with the same name.
-        Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature) => {
-            certificate("its certificate is not signed by this cluster's authority")
-        }
-        Error::InvalidCertificate(CertificateError::NotValidForNameContext { expected, presented }) => {
-            let found: Vec<&str> = presented.iter().map(|name| name.trim_start_matches("DnsName(\"").trim_end_matches("\")")).collect();
+        Error::InvalidCertificate(
+            CertificateError::UnknownIssuer | CertificateError::BadSignature,
+        ) => certificate("its certificate is not signed by this cluster's authority"),
+        Error::InvalidCertificate(CertificateError::NotValidForNameContext {
+            expected,
+            presented,
+        }) => {
+            let found: Vec<&str> = presented
+                .iter()
+                .map(|name| name.trim_start_matches("DnsName(\"").trim_end_matches("\")"))
+                .collect();
             let found = if found.is_empty() { "none".into() } else { found.join(", ") };
-            Why::Certificate { why: format!("expected a certificate for {}, found one for {found}", expected.to_str()) }
+            Why::Certificate {
+                why: format!(
+                    "expected a certificate for {}, found one for {found}",
+                    expected.to_str()
+                ),
+            }
         }
         Error::InvalidCertificate(error) => Why::Certificate { why: error.to_string() },
         Error::NoCertificatesPresented => certificate("it presents no certificate"),
@@ -468,16 +582,28 @@ mod tests {
 
     #[test]
     fn a_certificate_is_for_one_process() {
-        let mut cluster = Cluster::local("demo.test", TransportKind::Tls, (1..4).map(|port| ([127, 0, 0, 1], port).into()).collect());
-        cluster.certificates = std::env::temp_dir().join(format!("heardof-holder-{}", std::process::id()));
+        let mut cluster = Cluster::local(
+            "demo.test",
+            TransportKind::Tls,
+            (1..4).map(|port| ([127, 0, 0, 1], port).into()).collect(),
+        );
+        cluster.certificates =
+            std::env::temp_dir().join(format!("heardof-holder-{}", std::process::id()));
         make_certificates(&cluster).expect("made");
-        let tls = Tls::open(&cluster, Pid::new(1), &Default::default()).expect("what was made can be read");
+        let tls = Tls::open(&cluster, Pid::new(1), &Default::default())
+            .expect("what was made can be read");
         let again = make_certificates(&cluster).expect_err("they are there").to_string();
         assert!(again.ends_with("ca.pem: the file exists and was not overwritten"), "{again}");
         let [(c0, k0), (c1, k1)] = [0, 1].map(|k| certificate_files(&cluster, Pid::new(k)));
         std::fs::copy(&c1, &c0).and_then(|_| std::fs::copy(k1, k0)).expect("copied");
-        let swapped = Tls::open(&cluster, Pid::new(0), &Default::default()).err().expect("of another process").to_string();
-        assert_eq!(swapped, format!("{}: expected the certificate of p0, found that of p1", c0.display()));
+        let swapped = Tls::open(&cluster, Pid::new(0), &Default::default())
+            .err()
+            .expect("of another process")
+            .to_string();
+        assert_eq!(
+            swapped,
+            format!("{}: expected the certificate of p0, found that of p1", c0.display())
+        );
         std::fs::remove_dir_all(&cluster.certificates).expect("removed");
         let holder = |names: &[&str]| {
             let names: Vec<String> = names.iter().map(|name| name.to_string()).collect();
@@ -485,9 +611,15 @@ mod tests {
         };
         assert_eq!(holder(&["p2.demo.test", "mail.example.org"]), Ok(Pid::new(2)));
         let several = Err("for p0 and p1: expected one for a single process".to_string());
-        assert_eq!([holder(&["p0.demo.test", "p1.demo.test"]), holder(&["*.demo.test"])], [several.clone(), several]);
+        assert_eq!(
+            [holder(&["p0.demo.test", "p1.demo.test"]), holder(&["*.demo.test"])],
+            [several.clone(), several]
+        );
         let nobody = "for no process of this cluster: expected a name such as p0.demo.test";
-        assert_eq!([holder(&["p3.demo.test"]), holder(&["p0.other"])], [Err(nobody.to_string()), Err(nobody.to_string())]);
+        assert_eq!(
+            [holder(&["p3.demo.test"]), holder(&["p0.other"])],
+            [Err(nobody.to_string()), Err(nobody.to_string())]
+        );
     }
 
     #[test]
@@ -495,9 +627,14 @@ mod tests {
         let addresses = vec![([127, 0, 0, 1], 1).into()];
         let refused = |name: &str| {
             let cluster = Cluster::local(name, TransportKind::Tls, addresses.clone());
-            Tls::open(&cluster, Pid::new(0), &Default::default()).err().expect("refused").to_string()
+            Tls::open(&cluster, Pid::new(0), &Default::default())
+                .err()
+                .expect("refused")
+                .to_string()
         };
-        assert!(refused("a b").contains("with TLS, expected a cluster name of letters, digits, `-` and `.`, found \"a b\""));
+        assert!(refused("a b").contains(
+            "with TLS, expected a cluster name of letters, digits, `-` and `.`, found \"a b\""
+        ));
         assert!(refused("demo").starts_with("certificates/ca.pem: "));
     }
 }

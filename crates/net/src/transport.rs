@@ -1,7 +1,8 @@
 //! The network interface of a driver: receive and send frames.
 //!
-//! It uses one readiness queue of the operating system and no thread. Frames are delivered directly from the read buffer. Outgoing frames
-//! are collected until [`Transport::flush`], which does one write per connection.
+//! It uses one readiness queue of the operating system and no thread. Frames are delivered directly
+//! from the read buffer. Outgoing frames are collected until [`Transport::flush`], which does one
+//! write per connection.
 
 use crate::clock::now;
 use crate::listener::Listener;
@@ -33,19 +34,40 @@ pub(crate) struct Transport {
 
 impl Transport {
     /// Listens at the own address. `hello` is the frame that a connection starts with.
-    pub(crate) fn open(cluster: &Cluster, me: Pid, hello: &[u8], certificates: &Certificates) -> Result<Transport, NetError> {
+    pub(crate) fn open(
+        cluster: &Cluster,
+        me: Pid,
+        hello: &[u8],
+        certificates: &Certificates,
+    ) -> Result<Transport, NetError> {
         let listen = |error| NetError::Listen { me, address: cluster.addresses[me.index()], error };
         let poll = Poll::new().map_err(NetError::Network)?;
         let registry = poll.registry().try_clone().map_err(NetError::Network)?;
         let link = match cluster.transport {
-            TransportKind::Udp => Link::Udp(Udp::open(&cluster.addresses, me, &registry).map_err(listen)?),
+            TransportKind::Udp => {
+                Link::Udp(Udp::open(&cluster.addresses, me, &registry).map_err(listen)?)
+            }
             TransportKind::Tcp | TransportKind::Tls => {
-                let tls = (cluster.transport == TransportKind::Tls).then(|| Tls::open(cluster, me, certificates)).transpose()?;
-                let own = cluster.endpoint(me).address().unwrap_or_else(|| cluster.addresses[me.index()].into());
-                Link::Tcp(Tcp::open(cluster, me, Listener::bind(me, &own)?, hello, registry, tls).map_err(listen)?.into())
+                let tls = (cluster.transport == TransportKind::Tls)
+                    .then(|| Tls::open(cluster, me, certificates))
+                    .transpose()?;
+                let own = cluster
+                    .endpoint(me)
+                    .address()
+                    .unwrap_or_else(|| cluster.addresses[me.index()].into());
+                Link::Tcp(
+                    Tcp::open(cluster, me, Listener::bind(me, &own)?, hello, registry, tls)
+                        .map_err(listen)?
+                        .into(),
+                )
             }
         };
-        Ok(Transport { poll, events: Events::with_capacity(EVENTS), link, losses: Losses::default() })
+        Ok(Transport {
+            poll,
+            events: Events::with_capacity(EVENTS),
+            link,
+            losses: Losses::default(),
+        })
     }
 
     /// Whether something can be read without waiting.
@@ -83,7 +105,8 @@ impl Transport {
         self.poll.registry()
     }
 
-    /// Sends a frame, at the latest with the next [`flush`](Transport::flush), or drops it: the network may lose what it likes.
+    /// Sends a frame, at the latest with the next [`flush`](Transport::flush), or drops it: the
+    /// network may lose what it likes.
     pub(crate) fn send(&mut self, to: Pid, frame: &[u8]) {
         match &mut self.link {
             Link::Udp(udp) => udp.send(to, frame, &mut self.losses),

@@ -1,4 +1,5 @@
-//! Frames as UDP datagrams. The source address identifies the sender, because a process sends from its listening socket.
+//! Frames as UDP datagrams. The source address identifies the sender, because a process sends from
+//! its listening socket.
 
 use crate::error::would_block;
 use crate::refused::{Losses, Why};
@@ -29,14 +30,25 @@ impl Udp {
         registry.register(&mut socket, Token(0), Interest::READABLE)?;
         let known = Pid::all(addresses.len()).map(|q| (addresses[q.index()], q)).collect();
         // One byte more than the longest frame, so that a longer datagram is seen to be too long.
-        Ok(Udp { socket, addresses: addresses.to_vec(), known, buffer: vec![0; MAX_FRAME + 1], more: false })
+        Ok(Udp {
+            socket,
+            addresses: addresses.to_vec(),
+            known,
+            buffer: vec![0; MAX_FRAME + 1],
+            more: false,
+        })
     }
 
     pub(crate) fn has_more(&self) -> bool {
         self.more
     }
 
-    pub(crate) fn receive(&mut self, is_ready: bool, losses: &mut Losses, frame: &mut impl FnMut(Pid, &[u8])) {
+    pub(crate) fn receive(
+        &mut self,
+        is_ready: bool,
+        losses: &mut Losses,
+        frame: &mut impl FnMut(Pid, &[u8]),
+    ) {
         if !is_ready && !self.more {
             return;
         }

@@ -1,4 +1,5 @@
-//! What the fuzzer begins with and what it has found, without a fuzzer: see `fuzz/src/lib.rs`. `BLESS=1` writes the seeds.
+//! What the fuzzer begins with and what it has found, without a fuzzer: see `fuzz/src/lib.rs`.
+//! `BLESS=1` writes the seeds.
 
 use crate::cluster_files;
 use crate::frames;

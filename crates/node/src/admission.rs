@@ -1,8 +1,9 @@
-//! Keeps a process out that has lost its state. For example, p1 restarts with an empty directory, p0 answers that it has heard p1, and p1
-//! never votes again.
+//! Keeps a process out that has lost its state. For example, p1 restarts with an empty directory,
+//! p0 answers that it has heard p1, and p1 never votes again.
 //!
-//! A process without durable state starts only when every peer has confirmed that it never heard this process in a round. If f peers may lie,
-//! it cannot wait for the last f, and believes only f + 1 witnesses. A process that is admitted by mistake counts as a faulty one.
+//! A process without durable state starts only when every peer has confirmed that it never heard
+//! this process in a round. If f peers may lie, it cannot wait for the last f, and believes only
+//! f + 1 witnesses. A process that is admitted by mistake counts as a faulty one.
 
 use heardof_core::{Pid, Set};
 
@@ -22,7 +23,13 @@ pub(crate) struct Admission {
 
 impl Admission {
     pub(crate) fn new(me: Pid, n: usize, faulty: usize, nonce: u64) -> Admission {
-        Admission { nonce, missing: Pid::all(n).filter(|q| *q != me).collect(), witnesses: Set::new(), faulty, heard: vec![false; n] }
+        Admission {
+            nonce,
+            missing: Pid::all(n).filter(|q| *q != me).collect(),
+            witnesses: Set::new(),
+            faulty,
+            heard: vec![false; n],
+        }
     }
 
     pub(crate) fn is_granted(&self) -> bool {
@@ -46,7 +53,8 @@ impl Admission {
         }
     }
 
-    /// The process has its state. Its records do not say whom it has heard, so it assumes everybody.
+    /// The process has its state. Its records do not say whom it has heard, so it assumes
+    /// everybody.
     pub(crate) fn recovered(&mut self) {
         self.missing.clear();
         self.heard.fill(true);

@@ -16,23 +16,27 @@ pub enum Join<P: Process> {
     },
     /// Not now. The messages are dropped, and their senders continue without this process.
     No,
-    /// The instance has finished here, and the node has forgotten it. The application must track finished instances, or a late message
-    /// would start one again.
+    /// The instance has finished here, and the node has forgotten it. The application must track
+    /// finished instances, or a late message would start one again.
     Finished,
 }
 
 /// The application. Its panics are not caught.
 pub trait App<P: Process> {
-    /// A message has arrived for an unknown instance. Called for each such message until the answer is [`Join::Yes`].
+    /// A message has arrived for an unknown instance. Called for each such message until the answer
+    /// is [`Join::Yes`].
     fn join(&mut self, instance: InstanceId) -> Join<P>;
-    /// An instance has decided. Only the output fields of `outputs` count. It is the local state, or that of the process `told_by`, which
-    /// finished earlier and forwarded it. Called once per instance; the node then remembers the instance for a while to answer stragglers.
+    /// An instance has decided. Only the output fields of `outputs` count. It is the local state,
+    /// or that of the process `told_by`, which finished earlier and forwarded it. Called once per
+    /// instance; the node then remembers the instance for a while to answer stragglers.
     fn decided(&mut self, instance: InstanceId, outputs: &P, told_by: Option<Pid>);
-    /// An instance has halted without its outputs, so [`decided`](App::decided) is never called for it. It has [finished](Join::Finished)
-    /// all the same, and must not be joined or proposed again.
+    /// An instance has halted without its outputs, so [`decided`](App::decided) is never called for
+    /// it. It has [finished](Join::Finished) all the same, and must not be joined or proposed
+    /// again.
     fn halted(&mut self, _instance: InstanceId) {}
     /// With [`Config::votes`](crate::Config::votes): make this state durable, then call
-    /// [`Node::handle_durable`](crate::Node::handle_durable). Only then does the instance enter `round`.
+    /// [`Node::handle_durable`](crate::Node::handle_durable). Only then does the instance enter
+    /// `round`.
     fn keep(&mut self, _instance: InstanceId, _round: u64, _state: &P) {}
 }
 
@@ -51,7 +55,8 @@ impl<P: Process, A: App<P> + ?Sized> App<P> for &mut A {
     }
 }
 
-/// An application that joins no instance and ignores decisions, for nodes whose instances are all proposed explicitly.
+/// An application that joins no instance and ignores decisions, for nodes whose instances are all
+/// proposed explicitly.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct NoApp;
 

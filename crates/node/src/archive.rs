@@ -1,7 +1,7 @@
 //! The outputs of retired instances, stored to answer stragglers.
 //!
-//! A ring buffer holds the most recent ones. So an instance frees its place in the slab at once, and the next instance finds that memory in
-//! the cache, however many are remembered.
+//! A ring buffer holds the most recent ones. So an instance frees its place in the slab at once,
+//! and the next instance finds that memory in the cache, however many are remembered.
 
 use crate::InstanceId;
 use crate::decision::Decision;
@@ -33,10 +33,17 @@ impl<P: Process> Archive<P> {
         self.ring.len()
     }
 
-    /// Adds an instance to the last `limit` (at least 1). Returns its position and the instance that it evicts, if any. `outputs` is
-    /// swapped with the evicted state, or cloned while the ring grows.
+    /// Adds an instance to the last `limit` (at least 1). Returns its position and the instance
+    /// that it evicts, if any. `outputs` is swapped with the evicted state, or cloned while the
+    /// ring grows.
     #[inline]
-    pub(crate) fn put(&mut self, limit: usize, id: InstanceId, round: u64, outputs: &mut P) -> (u32, Option<InstanceId>) {
+    pub(crate) fn put(
+        &mut self,
+        limit: usize,
+        id: InstanceId,
+        round: u64,
+        outputs: &mut P,
+    ) -> (u32, Option<InstanceId>) {
         if self.ring.len() < limit {
             self.ring.push(Archived { id, round, outputs: outputs.clone() });
             return (self.ring.len() as u32 - 1, None);

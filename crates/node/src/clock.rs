@@ -1,21 +1,25 @@
 //! Round deadlines and the adaptive time-out.
 //!
-//! A round's deadline is fixed when the round is entered, so a trickle of messages never extends it (a journal
-//! [postpones](RoundClock::postpone) it until the round's messages leave). The only evidence that the time-out is
-//! too short is a late message for a round that ended at its deadline. The time-out then grows by half, at most once per round and up to
-//! [`MAX_BACK_OFF`] times the configured value. Otherwise it shrinks by 1/32 per round. It shrinks so slowly because two processes that
-//! take turns being a round ahead may produce a late message only once in many rounds. Loss and crashes produce none, and longer rounds
-//! would not help against them. Most instances are too short to adapt, so each starts with the time-out that earlier ones needed
+//! A round's deadline is fixed when the round is entered, so a trickle of messages never extends it
+//! (a journal [postpones](RoundClock::postpone) it until the round's messages leave). The only
+//! evidence that the time-out is too short is a late message for a round that ended at its
+//! deadline. The time-out then grows by half, at most once per round and up to [`MAX_BACK_OFF`]
+//! times the configured value. Otherwise it shrinks by 1/32 per round. It shrinks so slowly because
+//! two processes that take turns being a round ahead may produce a late message only once in many
+//! rounds. Loss and crashes produce none, and longer rounds would not help against them. Most
+//! instances are too short to adapt, so each starts with the time-out that earlier ones needed
 //! ([`Pace`]).
 //!
-//! Late messages do not reveal every race, so the minimum time-out of an undecided instance also grows with its round number: [`patience`].
-//! Dwork, Lynch and Stockmeyer (Consensus in the presence of partial synchrony, J. ACM 1988) get long enough rounds in the same way.
+//! Late messages do not reveal every race, so the minimum time-out of an undecided instance also
+//! grows with its round number: [`patience`]. Dwork, Lynch and Stockmeyer (Consensus in the
+//! presence of partial synchrony, J. ACM 1988) get long enough rounds in the same way.
 
 use crate::Timing;
 use crate::injected_bug::{Bug, injected};
 use crate::limits::MAX_BACK_OFF;
 
-/// The initial time-out of new instances, learned from recent ones. It grows at once and shrinks slowly.
+/// The initial time-out of new instances, learned from recent ones. It grows at once and shrinks
+/// slowly.
 #[derive(Debug)]
 pub(crate) struct Pace(u64);
 
@@ -61,11 +65,20 @@ pub(crate) struct RoundClock {
 impl RoundClock {
     /// A clock whose rounds take `timeout` at first.
     pub(crate) fn new(timeout: u64) -> Self {
-        RoundClock { timeout, deadline: 0, ask_at: 0, follow_at: NEVER, hurried: 0, asked: 0, too_short: false, cut_short: false }
+        RoundClock {
+            timeout,
+            deadline: 0,
+            ask_at: 0,
+            follow_at: NEVER,
+            hurried: 0,
+            asked: 0,
+            too_short: false,
+            cut_short: false,
+        }
     }
 
-    /// Starts a round at `now`. `by_deadline`: the previous round ended at its deadline. The time-out does not shrink below `patience`
-    /// times the configured one.
+    /// Starts a round at `now`. `by_deadline`: the previous round ended at its deadline. The
+    /// time-out does not shrink below `patience` times the configured one.
     #[inline(always)]
     pub(crate) fn enter(&mut self, timing: &Timing, now: u64, by_deadline: bool, patience: u64) {
         let base = timing.round_timeout.saturating_mul(patience.clamp(1, MAX_BACK_OFF));
@@ -73,7 +86,8 @@ impl RoundClock {
             self.timeout = timing.round_timeout;
         } else if self.too_short {
             self.too_short = false;
-            self.timeout = (self.timeout + self.timeout / 2).min(timing.round_timeout.saturating_mul(MAX_BACK_OFF));
+            self.timeout = (self.timeout + self.timeout / 2)
+                .min(timing.round_timeout.saturating_mul(MAX_BACK_OFF));
         } else {
             self.timeout = (self.timeout - self.timeout / 32).max(base);
         }
@@ -131,13 +145,16 @@ impl RoundClock {
         self.follow_at != NEVER && now >= self.follow_at
     }
 
-    /// Whether it is time to request missing messages. If so, schedules the next request after a longer interval.
+    /// Whether it is time to request missing messages. If so, schedules the next request after a
+    /// longer interval.
     pub(crate) fn asks(&mut self, timing: &Timing, now: u64) -> bool {
         let due = now >= self.ask_at;
         if due {
             self.asked = self.asked.saturating_add(1);
             let longest = timing.round_timeout.saturating_mul(MAX_BACK_OFF);
-            let every = (0..self.asked).fold(self.timeout, |every, _| if every < longest { every + every / 2 } else { every });
+            let every = (0..self.asked).fold(self.timeout, |every, _| {
+                if every < longest { every + every / 2 } else { every }
+            });
             self.ask_at = now.saturating_add(every.min(longest));
         }
         due
@@ -178,7 +195,10 @@ mod tests {
         c.late(1);
         c.ahead(&TIMING, 5);
         c.ahead(&TIMING, 500);
-        assert!(c.expired(1000) && !c.may_follow(14) && c.may_follow(15), "neither a late message nor a second one ahead moves it");
+        assert!(
+            c.expired(1000) && !c.may_follow(14) && c.may_follow(15),
+            "neither a late message nor a second one ahead moves it"
+        );
         assert_eq!((c.next(0), c.next(15), c.next(1000)), (15, 1000, 1000));
         assert!(c.asks(&TIMING, 1000) && !c.asks(&TIMING, 1000));
         assert_eq!(c.next(1000), 2500, "asked again after one and a half time-outs");
@@ -190,7 +210,11 @@ mod tests {
         pace.learn(&TIMING, 4000);
         assert_eq!(pace.timeout(), 4000);
         (0..20).for_each(|_| pace.learn(&TIMING, 1000));
-        assert!((2000..4000).contains(&pace.timeout()), "one short instance is no sign yet: {}", pace.timeout());
+        assert!(
+            (2000..4000).contains(&pace.timeout()),
+            "one short instance is no sign yet: {}",
+            pace.timeout()
+        );
         (0..200).for_each(|_| pace.learn(&TIMING, 1000));
         assert_eq!(pace.timeout(), 1000);
     }
@@ -199,7 +223,11 @@ mod tests {
     fn time_outs_grow_while_messages_come_late_and_recover() {
         let mut c = clock();
         c.enter(&TIMING, 0, true, 1);
-        assert_eq!(c.timeout(), 1000, "a round left at its deadline is no sign: the message may be lost");
+        assert_eq!(
+            c.timeout(),
+            1000,
+            "a round left at its deadline is no sign: the message may be lost"
+        );
         for _ in 0..20 {
             c.late(1);
             c.enter(&TIMING, 0, true, 1);
@@ -226,7 +254,8 @@ mod tests {
         assert_eq!(c.timeout(), 1000 * MAX_BACK_OFF);
     }
 
-    /// A simulation found two processes that never hear each other, and see a late message in only one round of eight.
+    /// A simulation found two processes that never hear each other, and see a late message in only
+    /// one round of eight.
     #[test]
     fn a_sign_in_every_eighth_round_is_enough_to_grow() {
         let mut c = clock();

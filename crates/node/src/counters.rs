@@ -32,7 +32,8 @@ counters! {
     wrong_cluster,
     /// Frames of another algorithm, or of another version of this one.
     wrong_fingerprint,
-    /// Frames whose sender is not one of the n, is this process, or differs from the one that the transport reports.
+    /// Frames whose sender is not one of the n, is this process, or differs from the one that the
+    /// transport reports.
     unknown_sender,
     /// Sections of an instance that the application does not join, each instance counted.
     unknown_instance,
@@ -48,7 +49,8 @@ counters! {
     decided,
     /// Instances stopped by an alarm.
     stopped,
-    /// Messages that cannot be decoded as the round's message type, or whose signatures or values are refused. They count as lost.
+    /// Messages that cannot be decoded as the round's message type, or whose signatures or values
+    /// are refused. They count as lost.
     messages_malformed,
     /// Messages of rounds already left.
     messages_late,
@@ -56,9 +58,11 @@ counters! {
     messages_duplicate,
     /// Messages that claim a round too far ahead.
     messages_too_far_ahead,
-    /// Early messages dropped because their sender exceeded its quota, in one instance or in the whole node.
+    /// Early messages dropped because their sender exceeded its quota, in one instance or in the
+    /// whole node.
     early_dropped,
-    /// Outgoing messages dropped because their send queue is full, or because they do not fit into a frame.
+    /// Outgoing messages dropped because their send queue is full, or because they do not fit into
+    /// a frame.
     lane_full,
     /// Rounds executed.
     rounds,

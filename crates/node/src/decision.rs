@@ -45,15 +45,20 @@ impl<P: Process> Decision<'_, P> {
         match section.kind {
             SectionKind::Here => {}
             SectionKind::Decision => {
-                let Some((_, wants_reply)) = decode::<P>(shared, section.payload) else { return Peer::Unknown };
+                let Some((_, wants_reply)) = decode::<P>(shared, section.payload) else {
+                    return Peer::Unknown;
+                };
                 shared.counters.decisions_known += 1;
                 if wants_reply {
                     Decision { wants_reply: false, ..self }.send(shared, from);
                 }
                 return Peer::Finished;
             }
-            // The sender is slow, and needs no help: the last acknowledgement of every phase is late.
-            SectionKind::Message if self.is_of_last_phase(section.round) => shared.counters.messages_late += 1,
+            // The sender is slow, and needs no help: the last acknowledgement of every phase is
+            // late.
+            SectionKind::Message if self.is_of_last_phase(section.round) => {
+                shared.counters.messages_late += 1
+            }
             _ if injected(Bug::SilentInTheEnd) => {}
             SectionKind::Message | SectionKind::Ask | SectionKind::Pull => self.send(shared, from),
         }
@@ -68,7 +73,8 @@ impl<P: Process> Decision<'_, P> {
     pub(crate) fn send(&self, shared: &mut Shared, to: Pid) {
         let mut payload = std::mem::take(&mut shared.scratch);
         payload.clear();
-        payload.push(if self.wants_reply { 0 } else { NO_REPLY } | if self.helps { HELPS } else { 0 });
+        payload
+            .push(if self.wants_reply { 0 } else { NO_REPLY } | if self.helps { HELPS } else { 0 });
         self.outputs.encode(&mut payload);
         if payload.len() > shared.send_queues.limit()
             && let Some(outputs) = only_outputs(self.outputs)
@@ -100,8 +106,9 @@ pub(crate) fn is_of_helper(payload: &[u8]) -> bool {
 
 /// The outputs in a payload, and whether its sender wants a reply. A malformed payload is counted.
 pub(crate) fn decode<P: Process>(shared: &mut Shared, payload: &[u8]) -> Option<(P, bool)> {
-    let decoded =
-        payload.split_first().and_then(|(flag, state)| Some((shared.run(Doing::Decode, || decode_all(state)).ok()?, flag & NO_REPLY == 0)));
+    let decoded = payload.split_first().and_then(|(flag, state)| {
+        Some((shared.run(Doing::Decode, || decode_all(state)).ok()?, flag & NO_REPLY == 0))
+    });
     shared.counters.decisions_malformed += u64::from(decoded.is_none());
     decoded
 }

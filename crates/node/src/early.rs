@@ -1,8 +1,9 @@
-//! Messages of later phases, kept until their phase is entered. Those of the same phase are in their mailboxes already.
+//! Messages of later phases, kept until their phase is entered. Those of the same phase are in
+//! their mailboxes already.
 //!
-//! Each sender has a quota per instance and one for the whole node, so it can neither exhaust the memory nor evict other senders' messages.
-//! Above the quota, its message of the highest round is dropped: the nearest rounds are needed first, and later messages can be requested
-//! again.
+//! Each sender has a quota per instance and one for the whole node, so it can neither exhaust the
+//! memory nor evict other senders' messages. Above the quota, its message of the highest round is
+//! dropped: the nearest rounds are needed first, and later messages can be requested again.
 
 use crate::limits::{EARLY_BYTES, EARLY_BYTES_PER_SENDER, EARLY_PER_SENDER};
 use heardof_core::Pid;
@@ -24,7 +25,11 @@ pub(crate) struct Kept {
 impl Kept {
     /// An empty account for n senders.
     pub(crate) fn new(n: usize) -> Kept {
-        Kept { of: vec![0; n], share: (EARLY_BYTES / n).max(EARLY_BYTES_PER_SENDER), per_instance: EARLY_BYTES_PER_SENDER }
+        Kept {
+            of: vec![0; n],
+            share: (EARLY_BYTES / n).max(EARLY_BYTES_PER_SENDER),
+            per_instance: EARLY_BYTES_PER_SENDER,
+        }
     }
 
     /// Raises the limits so that a message of this length fits.
@@ -49,8 +54,8 @@ pub(crate) struct Early {
 }
 
 impl Early {
-    /// Stores a message. Returns how many messages were dropped, possibly including this one. A second message of the same sender and round
-    /// is ignored.
+    /// Stores a message. Returns how many messages were dropped, possibly including this one. A
+    /// second message of the same sender and round is ignored.
     pub(crate) fn insert(&mut self, from: Pid, round: u64, payload: &[u8], kept: &mut Kept) -> u64 {
         let share = self.shares.entry(from).or_default();
         share.entry(round).or_insert_with(|| {
@@ -62,7 +67,8 @@ impl Early {
             || kept.of[from.index()] > kept.share
             || share.values().map(Vec::len).sum::<usize>() > kept.per_instance
         {
-            // Stop when this instance has nothing left to drop: messages of other instances are never evicted.
+            // Stop when this instance has nothing left to drop: messages of other instances are
+            // never evicted.
             let Some((_, payload)) = share.pop_last() else { break };
             kept.give_back(from, &payload);
             dropped += 1;
@@ -138,10 +144,15 @@ mod tests {
         let (p, q, kept) = (Pid::new(0), Pid::new(1), &mut Kept::new(2));
         let payload = vec![0; 60_000];
         let mut instances: Vec<Early> = (0..1000).map(|_| Early::default()).collect();
-        let dropped: u64 = instances.iter_mut().map(|early| early.insert(p, 7, &payload, kept)).sum();
+        let dropped: u64 =
+            instances.iter_mut().map(|early| early.insert(p, 7, &payload, kept)).sum();
         let fit = EARLY_BYTES / 2 / (payload.len() + AROUND);
         assert_eq!((1000 - dropped, kept.total()), (fit as u64, fit * (payload.len() + AROUND)));
-        assert_eq!(instances[999].insert(q, 7, &payload, kept), 0, "another sender has its own share");
+        assert_eq!(
+            instances[999].insert(q, 7, &payload, kept),
+            0,
+            "another sender has its own share"
+        );
         assert_eq!(instances[0].insert(p, 5, &payload, kept), 1);
         assert_eq!(instances[0].take(6, kept), [(p, 5, payload.clone())], "the nearer round stays");
         instances.into_iter().for_each(|early| early.drop_all(kept));

@@ -1,5 +1,5 @@
-//! The signatures behind the `Signed` and `Certificate` values of one instance. Values do not contain them, so states, digests and
-//! recordings are those of the model. Format `signatures 1`:
+//! The signatures behind the `Signed` and `Certificate` values of one instance. Values do not
+//! contain them, so states, digests and recordings are those of the model. Format `signatures 1`:
 //!
 //! ```text
 //! payload      message | proof ..                  one for each claim of the message, in the order of its encoding
@@ -9,8 +9,9 @@
 //! signed text  "heardof signatures 1" | cluster name | fingerprint u64 | instance u64 | round u64 | signer u16 | statement
 //! ```
 //!
-//! A signature has the round in which its signer first used it, and counts only in messages of that round or later ones. Otherwise a faulty
-//! process could show a slow process what a fast one signs later, which no lock-step run does.
+//! A signature has the round in which its signer first used it, and counts only in messages of that
+//! round or later ones. Otherwise a faulty process could show a slow process what a fast one signs
+//! later, which no lock-step run does.
 //!
 //! Example: with n = 4 and f = 1, a `Certificate` takes 3 × 74 bytes besides its statement.
 
@@ -42,7 +43,8 @@ impl fmt::Debug for dyn Keys {
     }
 }
 
-/// The keys of a node before [`Node::set_keys`](crate::Node::set_keys). Using them stops the instance.
+/// The keys of a node before [`Node::set_keys`](crate::Node::set_keys). Using them stops the
+/// instance.
 struct NoKeys;
 
 impl Keys for NoKeys {
@@ -64,7 +66,9 @@ pub(crate) struct Signing {
 impl Signing {
     /// `None` if `P` has no signatures.
     pub(crate) fn of<P: Process>() -> Option<Box<Signing>> {
-        statement_sort::<P>().map(|statement| Box::new(Signing { statement: statement.into(), keys: Arc::new(NoKeys) }))
+        statement_sort::<P>().map(|statement| {
+            Box::new(Signing { statement: statement.into(), keys: Arc::new(NoKeys) })
+        })
     }
 }
 
@@ -72,11 +76,13 @@ impl Signing {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum EvidenceError {
-    /// The evidence is too short or too long, or the signers of a certificate are not distinct processes in order.
+    /// The evidence is too short or too long, or the signers of a certificate are not distinct
+    /// processes in order.
     Malformed,
     /// A signature is of a later round than its message.
     FromTheFuture,
-    /// A signature is not that of its signer for this cluster, algorithm, instance, round and statement.
+    /// A signature is not that of its signer for this cluster, algorithm, instance, round and
+    /// statement.
     Invalid,
 }
 
@@ -111,7 +117,10 @@ impl Dated {
     }
 
     fn read(input: &mut &[u8]) -> Option<Dated> {
-        Some(Dated { round: u64::decode(input).ok()?, signature: take(input, size_of::<Signature>()).ok()?.try_into().ok()? })
+        Some(Dated {
+            round: u64::decode(input).ok()?,
+            signature: take(input, size_of::<Signature>()).ok()?.try_into().ok()?,
+        })
     }
 }
 
@@ -160,28 +169,58 @@ pub struct Evidence {
 }
 
 impl Evidence {
-    /// An empty store, for an instance with up to `faulty` Byzantine processes. `statement` is the result of [`statement_sort`].
-    pub fn new(config: &Config, instance: InstanceId, faulty: usize, statement: impl Into<Arc<Sort>>, keys: Arc<dyn Keys>) -> Evidence {
+    /// An empty store, for an instance with up to `faulty` Byzantine processes. `statement` is the
+    /// result of [`statement_sort`].
+    pub fn new(
+        config: &Config,
+        instance: InstanceId,
+        faulty: usize,
+        statement: impl Into<Arc<Sort>>,
+        keys: Arc<dyn Keys>,
+    ) -> Evidence {
         let mut scope = b"heardof signatures 1".to_vec();
         config.cluster.encode(&mut scope);
         (config.fingerprint, instance).encode(&mut scope);
         let n = config.n;
         let quorum = (0..=n).find(|count| is_quorum(*count, n, faulty)).unwrap_or(n + 1);
-        Evidence { keys, statement: statement.into(), scope, n, quorum, known: BTreeMap::new(), kept: 0 }
+        Evidence {
+            keys,
+            statement: statement.into(),
+            scope,
+            n,
+            quorum,
+            known: BTreeMap::new(),
+            kept: 0,
+        }
     }
 
     /// Verifies the `evidence` of a `value` that belongs to `round`, and remembers it.
     ///
     /// # Errors
     /// If any signature is wrong. Nothing is remembered then.
-    pub fn accept(&mut self, round: u64, value: &Datum, mut evidence: &[u8]) -> Result<(), EvidenceError> {
+    pub fn accept(
+        &mut self,
+        round: u64,
+        value: &Datum,
+        mut evidence: &[u8],
+    ) -> Result<(), EvidenceError> {
         let (input, mut verified) = (&mut evidence, vec![]);
         for (claim, statement) in self.claims(value) {
             let mut signatures = vec![];
             for _ in 0..self.needed(claim) {
-                let signer = if let Claim::Signed(signer, _) = claim { Some(signer) } else { Pid::decode(input).ok() };
-                let is_next = |signer: &Pid| signer.index() < self.n && signatures.last().is_none_or(|(last, _)| last < signer);
-                let (signer, dated) = signer.filter(is_next).zip(Dated::read(input)).ok_or(EvidenceError::Malformed)?;
+                let signer = if let Claim::Signed(signer, _) = claim {
+                    Some(signer)
+                } else {
+                    Pid::decode(input).ok()
+                };
+                let is_next = |signer: &Pid| {
+                    signer.index() < self.n
+                        && signatures.last().is_none_or(|(last, _)| last < signer)
+                };
+                let (signer, dated) = signer
+                    .filter(is_next)
+                    .zip(Dated::read(input))
+                    .ok_or(EvidenceError::Malformed)?;
                 self.verify(round, signer, &statement, dated)?;
                 signatures.push((signer, dated));
             }
@@ -197,35 +236,49 @@ impl Evidence {
         Ok(())
     }
 
-    /// Appends the evidence of a value that is sent or stored in `round`. It signs the `Signed` values of this process.
+    /// Appends the evidence of a value that is sent or stored in `round`. It signs the `Signed`
+    /// values of this process.
     ///
     /// # Panics
-    /// If a signature is unknown. Only code that builds such values behind the tools' back can cause that.
+    /// If a signature is unknown. Only code that builds such values behind the tools' back can
+    /// cause that.
     pub(crate) fn attach(&mut self, round: u64, value: &Datum, out: &mut Vec<u8>) {
         for (claim, statement) in self.claims(value) {
             if let Claim::Signed(signer, _) = claim {
                 self.sign(round, signer, &statement);
             }
             let signatures = self.signatures(round, claim, &statement);
-            assert!(signatures.len() == self.needed(claim), "this process lacks the signatures of {}", claim.statement());
+            assert!(
+                signatures.len() == self.needed(claim),
+                "this process lacks the signatures of {}",
+                claim.statement()
+            );
             write(claim, &signatures, out);
         }
     }
 
-    /// For a faulty member: appends the best evidence that it has seen or that its keys can sign. What is missing is filled with
-    /// signatures of later rounds, of other statements or of other signers.
+    /// For a faulty member: appends the best evidence that it has seen or that its keys can sign.
+    /// What is missing is filled with signatures of later rounds, of other statements or of other
+    /// signers.
     pub fn forge(&mut self, round: u64, value: &Datum, out: &mut Vec<u8>) {
         for (claim, statement) in self.claims(value) {
             Pid::all(self.n).for_each(|signer| self.sign(round, signer, &statement));
-            let mut signatures: BTreeMap<Pid, Dated> = self.signatures(round, claim, &statement).into_iter().collect();
-            let signers: Vec<Pid> = if let Claim::Signed(signer, _) = claim { vec![signer] } else { Pid::all(self.n).collect() };
+            let mut signatures: BTreeMap<Pid, Dated> =
+                self.signatures(round, claim, &statement).into_iter().collect();
+            let signers: Vec<Pid> = if let Claim::Signed(signer, _) = claim {
+                vec![signer]
+            } else {
+                Pid::all(self.n).collect()
+            };
             for signer in signers {
                 if signatures.len() < self.needed(claim) {
                     let all = || self.known.get(&statement).into_iter().chain(self.known.values());
-                    let other = all()
-                        .find_map(|known| known.get(signer))
-                        .or_else(|| all().find_map(|k| k.signatures.first().map(|(_, dated)| *dated)));
-                    signatures.entry(signer).or_insert(other.unwrap_or(Dated { round, signature: [0; _] }));
+                    let other = all().find_map(|known| known.get(signer)).or_else(|| {
+                        all().find_map(|k| k.signatures.first().map(|(_, dated)| *dated))
+                    });
+                    signatures
+                        .entry(signer)
+                        .or_insert(other.unwrap_or(Dated { round, signature: [0; _] }));
                 }
             }
             write(claim, &signatures.into_iter().collect::<Vec<_>>(), out);
@@ -237,10 +290,13 @@ impl Evidence {
         self.known.len() > 2 * self.kept + 16
     }
 
-    /// Forgets the statements that neither the `state` before `round` has, nor a message of that round or a later one.
+    /// Forgets the statements that neither the `state` before `round` has, nor a message of that
+    /// round or a later one.
     pub(crate) fn collect(&mut self, round: u64, state: &Datum) {
         for (_, statement) in self.claims(state) {
-            self.known.entry(statement).and_modify(|known| known.used_in = known.used_in.max(round));
+            self.known
+                .entry(statement)
+                .and_modify(|known| known.used_in = known.used_in.max(round));
         }
         self.known.retain(|_, known| known.used_in >= round);
         self.kept = self.known.len();
@@ -250,7 +306,8 @@ impl Evidence {
     fn claims<'a>(&self, value: &'a Datum) -> Vec<(Claim<'a>, Vec<u8>)> {
         let with_bytes = |claim: Claim<'a>| {
             let mut bytes = vec![];
-            canonical::encode(claim.statement(), &self.statement, &mut bytes).expect("all statements of an algorithm have one sort");
+            canonical::encode(claim.statement(), &self.statement, &mut bytes)
+                .expect("all statements of an algorithm have one sort");
             (claim, bytes)
         };
         Claim::all_in(value).into_iter().map(with_bytes).collect()
@@ -267,12 +324,23 @@ impl Evidence {
         text
     }
 
-    fn verify(&self, round: u64, signer: Pid, statement: &[u8], dated: Dated) -> Result<(), EvidenceError> {
+    fn verify(
+        &self,
+        round: u64,
+        signer: Pid,
+        statement: &[u8],
+        dated: Dated,
+    ) -> Result<(), EvidenceError> {
         if dated.round > round {
             return Err(EvidenceError::FromTheFuture);
         }
         let is_known = self.known.get(statement).and_then(|known| known.get(signer)) == Some(dated);
-        let is_valid = is_known || self.keys.verify(signer, &self.text(dated.round, signer, statement), &dated.signature);
+        let is_valid = is_known
+            || self.keys.verify(
+                signer,
+                &self.text(dated.round, signer, statement),
+                &dated.signature,
+            );
         if is_valid { Ok(()) } else { Err(EvidenceError::Invalid) }
     }
 
@@ -282,14 +350,21 @@ impl Evidence {
         if known.is_none_or(|dated| dated.round > round)
             && let Some(signature) = self.keys.sign(signer, &self.text(round, signer, statement))
         {
-            self.known.entry(statement.to_vec()).or_default().insert(round, signer, Dated { round, signature });
+            self.known.entry(statement.to_vec()).or_default().insert(
+                round,
+                signer,
+                Dated { round, signature },
+            );
         }
     }
 
     /// The known signatures that support a claim in `round`, at most as many as it needs.
     fn signatures(&self, round: u64, claim: Claim<'_>, statement: &[u8]) -> Vec<(Pid, Dated)> {
-        let all = self.known.get(statement).into_iter().flat_map(|known| &known.signatures).copied();
-        let counts = |(by, dated): &(Pid, Dated)| dated.round <= round && !matches!(claim, Claim::Signed(signer, _) if signer != *by);
+        let all =
+            self.known.get(statement).into_iter().flat_map(|known| &known.signatures).copied();
+        let counts = |(by, dated): &(Pid, Dated)| {
+            dated.round <= round && !matches!(claim, Claim::Signed(signer, _) if signer != *by)
+        };
         all.filter(counts).take(self.needed(claim)).collect()
     }
 }

@@ -1,5 +1,5 @@
-//! A faulty member, for the simulator and for tests on real networks. It runs one or two ordinary nodes under one id, rewrites their
-//! frames, and adds its own.
+//! A faulty member, for the simulator and for tests on real networks. It runs one or two ordinary
+//! nodes under one id, rewrites their frames, and adds its own.
 //!
 //! ```text
 //!   frame ──┬──► twin 0 ──┐
@@ -7,8 +7,8 @@
 //!           └─────────────┘          and adds sections
 //! ```
 //!
-//! Its behaviour follows from the seed, the instance, the round and the receiver. So members with the same seed collude: they tell each
-//! receiver the same lies.
+//! Its behaviour follows from the seed, the instance, the round and the receiver. So members with
+//! the same seed collude: they tell each receiver the same lies.
 
 mod dice;
 mod forger;
@@ -50,7 +50,8 @@ impl fmt::Debug for FaultyMember<'_> {
 }
 
 impl<'a> FaultyMember<'a> {
-    /// The process of `config`. `start` makes an ordinary node of a configuration, and is called once for each twin.
+    /// The process of `config`. `start` makes an ordinary node of a configuration, and is called
+    /// once for each twin.
     ///
     /// # Errors
     /// Those of `start`.
@@ -63,21 +64,38 @@ impl<'a> FaultyMember<'a> {
     ) -> Result<FaultyMember<'a>, E> {
         let twin = |index: usize| -> Result<Box<dyn Twin + 'a>, E> {
             let seed = config.seed.wrapping_add(index as u64);
-            let node = start(Config { seed, record: false, tell: false, park: false, ..config.clone() })?;
-            let app = Proposals { index, parameters: parameters.clone(), inputs: inputs.clone(), finished: BTreeSet::new() };
+            let node =
+                start(Config { seed, record: false, tell: false, park: false, ..config.clone() })?;
+            let app = Proposals {
+                index,
+                parameters: parameters.clone(),
+                inputs: inputs.clone(),
+                finished: BTreeSet::new(),
+            };
             Ok(Box::new(Hosted { node, app }))
         };
-        let twins = (0..=usize::from(behaviour.lies.contains(&Lie::Twins))).map(twin).collect::<Result<_, _>>()?;
+        let twins = (0..=usize::from(behaviour.lies.contains(&Lie::Twins)))
+            .map(twin)
+            .collect::<Result<_, _>>()?;
         let mut forger = Forger::new::<P>(config.n, behaviour.seed);
         let f = if let Faults::Byzantine { at_most } = P::faults(parameters) { at_most } else { 0 };
         let statement = statement_sort::<P>().filter(|_| behaviour.lies.contains(&Lie::Forge));
         forger.signatures = statement.map(|statement| Signatures::new(config, f, statement));
-        Ok(FaultyMember { twins, liar: Liar::new(config, behaviour.clone(), forger), frame: vec![] })
+        Ok(FaultyMember {
+            twins,
+            liar: Liar::new(config, behaviour.clone(), forger),
+            frame: vec![],
+        })
     }
 
-    /// Gives it the keys that it signs forgeries with. They may include those of its accomplices. The twins get their keys from `start`.
+    /// Gives it the keys that it signs forgeries with. They may include those of its accomplices.
+    /// The twins get their keys from `start`.
     pub fn set_keys(&mut self, keys: Arc<dyn Keys>) {
-        self.liar.forger.signatures.iter_mut().for_each(|signatures| signatures.keys = Some(keys.clone()));
+        self.liar
+            .forger
+            .signatures
+            .iter_mut()
+            .for_each(|signatures| signatures.keys = Some(keys.clone()));
     }
 
     /// Starts an instance, unless the member has joined it already.
@@ -96,7 +114,10 @@ impl<'a> FaultyMember<'a> {
         for (index, twin) in self.twins.iter_mut().enumerate() {
             while twin.poll_output().is_some() {}
             while let Some(to) = twin.poll_transmit(&mut self.frame) {
-                let mut sections = wire::decode(&self.frame).expect("a node sends valid frames").sections.peekable();
+                let mut sections = wire::decode(&self.frame)
+                    .expect("a node sends valid frames")
+                    .sections
+                    .peekable();
                 if sections.peek().is_none() && index == 0 {
                     self.liar.pass_hello(to, &self.frame);
                 }
@@ -117,7 +138,9 @@ impl Engine for FaultyMember<'_> {
         self.twins.iter_mut().for_each(|twin| twin.handle_frame(now, from, bytes));
         if self.counters().frames_in > accepted {
             let sections = wire::decode(bytes).into_iter().flat_map(|frame| frame.sections);
-            sections.filter(|section| section.kind != SectionKind::Here).for_each(|section| self.liar.observe(from, &section));
+            sections
+                .filter(|section| section.kind != SectionKind::Here)
+                .for_each(|section| self.liar.observe(from, &section));
         }
     }
     fn handle_timer(&mut self, now: u64) {
@@ -174,7 +197,8 @@ impl<P: Process> App<P> for Proposals<'_, P> {
         if self.finished.contains(&instance) {
             return Join::Finished;
         }
-        (self.inputs)(instance, self.index).map_or(Join::No, |input| Join::Yes { parameters: self.parameters.clone(), input })
+        (self.inputs)(instance, self.index)
+            .map_or(Join::No, |input| Join::Yes { parameters: self.parameters.clone(), input })
     }
     fn decided(&mut self, instance: InstanceId, _: &P, _: Option<Pid>) {
         self.finished.insert(instance);

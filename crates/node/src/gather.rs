@@ -22,11 +22,20 @@ impl Gathering {
     pub(crate) fn new(me: Pid, n: usize) -> Gathering {
         let present = Pid::all(n).map(|p| p == me).collect();
         // No timer is due before `start`.
-        Gathering { present, started: Set::new(), faulty: 0, lasts: true, until: u64::MAX, hello_at: u64::MAX, hello_every: 0 }
+        Gathering {
+            present,
+            started: Set::new(),
+            faulty: 0,
+            lasts: true,
+            until: u64::MAX,
+            hello_at: u64::MAX,
+            hello_every: 0,
+        }
     }
 
     pub(crate) fn start(&mut self, now: u64, timing: &Timing) {
-        (self.until, self.hello_at, self.hello_every) = (now.saturating_add(timing.gather), now, timing.round_timeout);
+        (self.until, self.hello_at, self.hello_every) =
+            (now.saturating_add(timing.gather), now, timing.round_timeout);
     }
 
     pub(crate) fn lasts(&self) -> bool {
@@ -71,12 +80,14 @@ impl Gathering {
         due
     }
 
-    /// Whether the wait ends now. It never ends before [`start`](Gathering::start). With assumed synchrony a liar must not end it,
-    /// because a correct process that starts later would miss rounds.
+    /// Whether the wait ends now. It never ends before [`start`](Gathering::start). With assumed
+    /// synchrony a liar must not end it, because a correct process that starts later would miss
+    /// rounds.
     pub(crate) fn ends(&mut self, now: u64, alone: bool, is_synchronous: bool) -> bool {
         let over = now >= self.until && (self.heard_anybody() || alone);
         let others_have_started = self.started.len() > if is_synchronous { self.faulty } else { 0 };
-        let ends = self.lasts && self.hello_every > 0 && (self.everybody() || others_have_started || over);
+        let ends =
+            self.lasts && self.hello_every > 0 && (self.everybody() || others_have_started || over);
         self.lasts &= !ends;
         ends
     }

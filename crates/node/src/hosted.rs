@@ -1,7 +1,8 @@
-//! A node and its application behind an algorithm-independent interface, for drivers and simulators.
+//! A node and its application behind an algorithm-independent interface, for drivers and
+//! simulators.
 //!
-//! [`Node`] is compiled once per algorithm. The code for sockets, disks and virtual networks uses an [`Engine`], so it is compiled only
-//! once.
+//! [`Node`] is compiled once per algorithm. The code for sockets, disks and virtual networks uses
+//! an [`Engine`], so it is compiled only once.
 
 use crate::{App, Counters, InstanceId, Node, Output};
 use heardof_core::Pid;

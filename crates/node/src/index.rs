@@ -1,8 +1,10 @@
 //! Maps the number of an instance to its place.
 //!
-//! Live instances mostly have consecutive numbers, as in a log. So the table is direct-mapped (number modulo size), and consecutive numbers
-//! are adjacent in memory. On a collision the second number goes to an ordered map, so numbers chosen to collide cost only logarithmic
-//! time. The size of the table is a power of two, at least twice the number of instances. The map has at most one entry per instance.
+//! Live instances mostly have consecutive numbers, as in a log. So the table is direct-mapped
+//! (number modulo size), and consecutive numbers are adjacent in memory. On a collision the second
+//! number goes to an ordered map, so numbers chosen to collide cost only logarithmic time. The size
+//! of the table is a power of two, at least twice the number of instances. The map has at most one
+//! entry per instance.
 
 use crate::injected_bug::{Bug, injected};
 use std::collections::BTreeMap;
@@ -70,7 +72,10 @@ impl Index {
         let size = 2 * self.table.len();
         let old = std::mem::replace(&mut self.table, vec![(0, NONE); size]);
         let met = std::mem::take(&mut self.met);
-        old.into_iter().filter(|(_, place)| *place != NONE).chain(met).for_each(|(id, place)| self.put(id, place));
+        old.into_iter()
+            .filter(|(_, place)| *place != NONE)
+            .chain(met)
+            .for_each(|(id, place)| self.put(id, place));
     }
 
     pub(crate) fn remove(&mut self, id: u64) {

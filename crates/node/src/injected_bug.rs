@@ -1,4 +1,5 @@
-//! Plausible bugs that can be injected into the node, and that the simulation has to find (`testing/canaries`).
+//! Plausible bugs that can be injected into the node, and that the simulation has to find
+//! (`testing/canaries`).
 
 use heardof_core::{Mailbox, Pid};
 
@@ -73,7 +74,8 @@ heardof_core::bugs! {
     FlipIsTorn "flip-is-torn",
     /// With liars and assumed synchrony, a process that has heard all leaves its round early.
     RoundEndsEarly "round-ends-early",
-    /// With liars, a deadline starts without n − f processes in the round, and one late sender raises the time-out.
+    /// With liars, a deadline starts without n − f processes in the round, and one late sender
+    /// raises the time-out.
     LiarSetsPace "liar-sets-pace",
     /// A helping instance does not request missing messages.
     HelperNeverPulls "helper-never-pulls",

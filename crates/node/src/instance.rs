@@ -1,4 +1,5 @@
-//! One instance of an algorithm at one process: its data, and the events that the node passes to it.
+//! One instance of an algorithm at one process: its data, and the events that the node passes to
+//! it.
 //!
 //! | module | has |
 //! |---|---|
@@ -12,9 +13,10 @@
 //! | [`signed`] | what only an instance with signatures does |
 //! | [`paced`], [`journalled`] | what only a long-lived instance does |
 //!
-//! A node may have tens of thousands of instances. [`Instance`] has the data that most of them need; [`Extra`] is allocated on first use.
-//! A message of the current phase is decoded once, into the mailbox of its round. Mailboxes borrow their memory from the pools of the
-//! node, and return it after `update`.
+//! A node may have tens of thousands of instances. [`Instance`] has the data that most of them
+//! need; [`Extra`] is allocated on first use. A message of the current phase is decoded once, into
+//! the mailbox of its round. Mailboxes borrow their memory from the pools of the node, and return
+//! it after `update`.
 
 mod byzantine;
 pub(crate) mod calls;
@@ -62,20 +64,24 @@ pub(crate) struct Turn<'a, P: Process> {
 /// Rarely used data of an instance.
 pub(crate) struct Extra<P: Process> {
     early: Early,
-    /// For each process, one more than the highest round it was seen in; 0: not seen. Empty until this is needed.
+    /// For each process, one more than the highest round it was seen in; 0: not seen. Empty until
+    /// this is needed.
     reached: Vec<u64>,
     /// The messages sent in the most recent rounds that may block.
     pub(crate) history: VecDeque<(u64, Encoded)>,
     requests: VecDeque<P::Request>,
-    /// Output changes held back until the next round is entered, so that nothing is reported before it is durable.
+    /// Output changes held back until the next round is entered, so that nothing is reported before
+    /// it is durable.
     changed: Vec<Output>,
     /// The state of another process whose decision this instance has adopted.
     told: Option<P>,
     /// The decisions that other processes claim, if some may lie.
     claims: Vec<(Pid, Vec<(&'static str, Datum)>)>,
-    /// The processes not heard in the last round before the instance was parked, if that round ended at its deadline.
+    /// The processes not heard in the last round before the instance was parked, if that round
+    /// ended at its deadline.
     unheard: Vec<Pid>,
-    /// The processes known to have finished. Empty if there are none, or if `Config::farewell` is off.
+    /// The processes known to have finished. Empty if there are none, or if `Config::farewell` is
+    /// off.
     finished: Vec<bool>,
     remind_at: u64,
     remind_every: u64,
@@ -124,12 +130,14 @@ pub(crate) struct Instance<P: Process> {
     /// A round that at least one honest process has reached.
     lead: u64,
     state: P,
-    /// `init`, `send`, `ready` and `update` see the same context in a round: one coin and one request.
+    /// `init`, `send`, `ready` and `update` see the same context in a round: one coin and one
+    /// request.
     ctx: ContextOf<P>,
     boxes: Boxes<P>,
     clock: RoundClock,
     extra: Option<Box<Extra<P>>>,
-    /// How many processes may lie. The instance catches up only if more than this many claim to be ahead.
+    /// How many processes may lie. The instance catches up only if more than this many claim to be
+    /// ahead.
     faulty: u16,
     /// The round within its phase.
     k: u8,
@@ -155,14 +163,20 @@ fn witnesses<P: Process>(parameters: &P::Parameters, n: usize) -> u16 {
 impl<P: Process> Initial<P> {
     /// Calls the algorithm's `coordinator`, `faults` and `init`.
     #[inline]
-    pub(crate) fn of(id: InstanceId, shared: &mut Shared, parameters: P::Parameters, input: P::Input) -> Self {
+    pub(crate) fn of(
+        id: InstanceId,
+        shared: &mut Shared,
+        parameters: P::Parameters,
+        input: P::Input,
+    ) -> Self {
         let Config { me, n, .. } = shared.config;
         let (phase, coin) = (Phase::new(0), shared.coin(id, 0));
         shared.run(Doing::Init, || {
             let coordinator = P::coordinator(phase, n, &parameters);
             let faulty = witnesses::<P>(&parameters, n);
             let faults = P::faults(&parameters);
-            let mut ctx = Context::new(me, n, 0, phase, coordinator, parameters).with_faults(faults);
+            let mut ctx =
+                Context::new(me, n, 0, phase, coordinator, parameters).with_faults(faults);
             ctx.enter(0, phase, coordinator, coin);
             Initial { state: P::init(input, &ctx), ctx, faulty }
         })
@@ -171,7 +185,11 @@ impl<P: Process> Initial<P> {
 
 impl<P: Process> Instance<P> {
     /// An instance that has not entered its first round.
-    pub(crate) fn new(id: InstanceId, shared: &Shared, Initial { state, ctx, faulty }: Initial<P>) -> Self {
+    pub(crate) fn new(
+        id: InstanceId,
+        shared: &Shared,
+        Initial { state, ctx, faulty }: Initial<P>,
+    ) -> Self {
         let mut instance = Instance {
             id,
             round: 0,
@@ -193,7 +211,12 @@ impl<P: Process> Instance<P> {
 
     /// Like `new`, but reuses the memory of a finished instance.
     #[inline]
-    pub(crate) fn renew(&mut self, id: InstanceId, shared: &Shared, Initial { state, ctx, faulty }: Initial<P>) {
+    pub(crate) fn renew(
+        &mut self,
+        id: InstanceId,
+        shared: &Shared,
+        Initial { state, ctx, faulty }: Initial<P>,
+    ) {
         (self.id, self.round, self.lead) = (id, 0, 0);
         (self.state, self.ctx, self.faulty) = (state, ctx, faulty);
         self.clock = RoundClock::new(shared.pace.timeout());
@@ -219,12 +242,15 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// Whether it is helping, and no process is known to be beyond the first round of this phase. Once one is, the instance takes part
-    /// until the phase ends, because it may be the coordinator.
+    /// Whether it is helping, and no process is known to be beyond the first round of this phase.
+    /// Once one is, the instance takes part until the phase ends, because it may be the
+    /// coordinator.
     #[inline(always)]
     fn has_none_to_help(&self) -> bool {
-        let called_to = || self.extra.as_ref().filter(|_| self.has_liars()).map_or(0, |extra| extra.called_to);
-        matches!(self.life, Life::Helping(_)) && self.lead.max(called_to()) <= self.round - u64::from(self.k)
+        let called_to =
+            || self.extra.as_ref().filter(|_| self.has_liars()).map_or(0, |extra| extra.called_to);
+        matches!(self.life, Life::Helping(_))
+            && self.lead.max(called_to()) <= self.round - u64::from(self.k)
     }
 
     /// Assumes that other processes have reached `round`, so that the instance catches up.
@@ -250,7 +276,11 @@ impl<P: Process> Instance<P> {
     /// Its state. If it helps after adopting a decision, the state that has those outputs.
     pub(crate) fn state(&self) -> &P {
         let is_helping = matches!(self.life, Life::Helping(_));
-        self.extra.as_ref().filter(|_| is_helping).and_then(|extra| extra.told.as_ref()).unwrap_or(&self.state)
+        self.extra
+            .as_ref()
+            .filter(|_| is_helping)
+            .and_then(|extra| extra.told.as_ref())
+            .unwrap_or(&self.state)
     }
     pub(crate) fn timeout(&self) -> u64 {
         self.clock.timeout()
@@ -269,8 +299,12 @@ impl<P: Process> Instance<P> {
     /// Enters the first round, once the node has found its peers.
     pub(crate) fn start(&mut self, turn: &mut Turn<'_, P>) {
         let asked = match self.life.awaits() {
-            Some(Awaits::Peers) if self.has_pacemaker() && turn.shared.assumes_synchrony() => return self.await_quorum(turn),
-            Some(Awaits::Peers | Awaits::Disk) if turn.shared.pacing.is_some() => self.resume_paced(turn, false),
+            Some(Awaits::Peers) if self.has_pacemaker() && turn.shared.assumes_synchrony() => {
+                return self.await_quorum(turn);
+            }
+            Some(Awaits::Peers | Awaits::Disk) if turn.shared.pacing.is_some() => {
+                self.resume_paced(turn, false)
+            }
             Some(Awaits::Peers) => self.next(turn, false),
             // A recovered instance has read its state from the disk.
             Some(Awaits::Disk) => self.resume::<false>(turn, false),
@@ -279,7 +313,8 @@ impl<P: Process> Instance<P> {
         self.run(turn, asked);
     }
 
-    /// Enters `round`, whose state is now durable. Returns false if the instance was not waiting for that.
+    /// Enters `round`, whose state is now durable. Returns false if the instance was not waiting
+    /// for that.
     pub(crate) fn durable(&mut self, turn: &mut Turn<'_, P>, round: u64) -> bool {
         let waited = self.life.awaits() == Some(Awaits::Disk) && self.round == round;
         if waited {
@@ -297,7 +332,8 @@ impl<P: Process> Instance<P> {
     /// The common case of [`due`](Self::due): a live instance waits for messages.
     #[inline(always)]
     pub(crate) fn waits(&self, now: u64) -> Option<u64> {
-        matches!(self.life, Life::Running(Awaits::Messages) | Life::Decided(Awaits::Messages)).then(|| self.round_due(now))
+        matches!(self.life, Life::Running(Awaits::Messages) | Life::Decided(Awaits::Messages))
+            .then(|| self.round_due(now))
     }
 
     #[inline(always)]
@@ -336,7 +372,9 @@ impl<P: Process> Instance<P> {
                 }
             }
             Some(Awaits::Quorum) => self.announce(turn),
-            Some(Awaits::Disk) if injected(Bug::SyncExpires) && self.clock.expired(turn.now) => self.start(turn),
+            Some(Awaits::Disk) if injected(Bug::SyncExpires) && self.clock.expired(turn.now) => {
+                self.start(turn)
+            }
             Some(Awaits::Peers | Awaits::Disk) => {}
             Some(Awaits::Work) => self.wake(turn),
             None => self.remind(turn),
@@ -344,18 +382,25 @@ impl<P: Process> Instance<P> {
     }
 
     fn may_pull(&self) -> bool {
-        !(injected(Bug::NeverAsks) || injected(Bug::HelperNeverPulls) && matches!(self.life, Life::Helping(_)))
+        !(injected(Bug::NeverAsks)
+            || injected(Bug::HelperNeverPulls) && matches!(self.life, Life::Helping(_)))
     }
 
     /// Requests the missing messages of this round.
     fn pull(&mut self, turn: &mut Turn<'_, P>) {
-        P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, calls::Miss(turn.shared));
+        P::Rounds::visit_pooled(
+            self.k.into(),
+            &mut self.boxes,
+            turn.pools,
+            calls::Miss(turn.shared),
+        );
         for k in 0..turn.shared.unheard.len() {
             turn.shared.counters.pulls_out += 1;
             turn.shared.send(turn.shared.unheard[k], SectionKind::Pull, self.id, self.round, &[]);
         }
         if self.distrusts() {
-            // The missing processes may have finished. One process's word for the decision is not enough, so ask the others too.
+            // The missing processes may have finished. One process's word for the decision is not
+            // enough, so ask the others too.
             for q in turn.shared.others() {
                 if !turn.shared.unheard.contains(&q) {
                     turn.shared.send(q, SectionKind::Ask, self.id, self.round, &[]);
@@ -364,15 +409,22 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// Returns all mailboxes to the pools. Those of later rounds may hold messages if the instance finishes in the middle of a phase.
+    /// Returns all mailboxes to the pools. Those of later rounds may hold messages if the instance
+    /// finishes in the middle of a phase.
     #[cold]
     #[inline(never)]
     fn give_back(&mut self, pools: &mut Pools<P>) {
-        (0..P::Rounds::len()).for_each(|k| P::Rounds::visit_pooled(k, &mut self.boxes, pools, GiveBack));
+        (0..P::Rounds::len())
+            .for_each(|k| P::Rounds::visit_pooled(k, &mut self.boxes, pools, GiveBack));
     }
 
     /// A function of the algorithm panicked.
-    pub(crate) fn panicked(&mut self, turn: &mut Turn<'_, P>, function: &'static str, what: String) {
+    pub(crate) fn panicked(
+        &mut self,
+        turn: &mut Turn<'_, P>,
+        function: &'static str,
+        what: String,
+    ) {
         turn.shared.counters.panics += 1;
         self.stop(turn, Alarm::Panic { round: self.round, function, what });
     }
@@ -395,7 +447,8 @@ impl<P: Process> Instance<P> {
             extra.early.drop_all(&mut turn.shared.early);
         }
         if turn.shared.config.record {
-            turn.shared.emit(self.id, Output::Record(Record::End(End::Stopped(self.round as usize))));
+            turn.shared
+                .emit(self.id, Output::Record(Record::End(End::Stopped(self.round as usize))));
         }
     }
 }

@@ -1,7 +1,9 @@
-//! The journal of a long-lived instance: a checkpoint of its state, and what each later round heard. Rounds are pure, so recovery
-//! executes them again, and a round costs what its messages cost, whatever the size of the state.
+//! The journal of a long-lived instance: a checkpoint of its state, and what each later round
+//! heard. Rounds are pure, so recovery executes them again, and a round costs what its messages
+//! cost, whatever the size of the state.
 //!
-//! The records are entries of a [log](crate::storage), with keys in the place of instance numbers. This is `journal 1`:
+//! The records are entries of a [log](crate::storage), with keys in the place of instance numbers.
+//! This is `journal 1`:
 //!
 //! ```text
 //! key 0        magic "HOJOURN1" | generation u64 | seed u64 | coin drawn u8 | the record of an instance
@@ -11,7 +13,8 @@
 //!              2 | request                                             the round was entered, and `send` read this request
 //! ```
 //!
-//! A checkpoint begins a new generation, whose entries overwrite those of the earlier ones key by key.
+//! A checkpoint begins a new generation, whose entries overwrite those of the earlier ones key by
+//! key.
 
 use crate::InstanceId;
 use crate::limits::{JOURNAL_GROWTH, SHORTEST_JOURNAL};
@@ -82,19 +85,24 @@ impl Journal {
     }
 
     fn extend_quiet(&mut self) -> bool {
-        let Some(count) = self.quiet.and_then(|at| self.entry[at..].first_chunk_mut()) else { return false };
+        let Some(count) = self.quiet.and_then(|at| self.entry[at..].first_chunk_mut()) else {
+            return false;
+        };
         u32::from_le_bytes(*count).checked_add(1).is_some_and(|more| {
             *count = more.to_le_bytes();
             true
         })
     }
 
-    /// Whether the journal is so long that the state is worth encoding. The intervals grow with the state, so the cost per round does not.
+    /// Whether the journal is so long that the state is worth encoding. The intervals grow with the
+    /// state, so the cost per round does not.
     pub(crate) fn is_long(&self) -> bool {
-        self.generation == 0 || self.length >= SHORTEST_JOURNAL.max(self.state_size.saturating_mul(JOURNAL_GROWTH))
+        self.generation == 0
+            || self.length >= SHORTEST_JOURNAL.max(self.state_size.saturating_mul(JOURNAL_GROWTH))
     }
 
-    /// Replaces the journal by the checkpoint that `write` encodes, unless that saves little, as for a state that holds a whole log.
+    /// Replaces the journal by the checkpoint that `write` encodes, unless that saves little, as
+    /// for a state that holds a whole log.
     pub(crate) fn checkpoint(&mut self, round: u64, write: impl FnOnce(&mut Vec<u8>)) {
         let mut bytes = MAGIC.to_vec();
         (self.generation + 1).encode(&mut bytes);
@@ -103,7 +111,13 @@ impl Journal {
         if self.generation == 0 || bytes.len() <= (self.length / 2).min(i32::MAX as usize) {
             let unconfirmed = std::mem::take(&mut self.unconfirmed);
             let (generation, state_size) = (self.generation + 1, self.state_size);
-            *self = Journal { generation, state_size, unconfirmed, checkpoint: Some((round, bytes)), ..Journal::default() };
+            *self = Journal {
+                generation,
+                state_size,
+                unconfirmed,
+                checkpoint: Some((round, bytes)),
+                ..Journal::default()
+            };
         }
     }
 
@@ -125,7 +139,8 @@ impl Journal {
 
     /// Returns the length of that entry, if it was waiting.
     pub(crate) fn confirm(&mut self, key: InstanceId, round: u64) -> Option<usize> {
-        let position = self.unconfirmed.iter().position(|entry| (entry.0, entry.1) == (key, round))?;
+        let position =
+            self.unconfirmed.iter().position(|entry| (entry.0, entry.1) == (key, round))?;
         Some(self.unconfirmed.remove(position).2)
     }
 }

@@ -3,46 +3,54 @@
 /// The longest frame, in bytes: what one UDP datagram can carry, with room to spare.
 pub const MAX_FRAME: usize = 65_000;
 
-/// How many messages a frame may hold: the sum of the counts of its sections. This bounds the work that one frame can cause.
+/// How many messages a frame may hold: the sum of the counts of its sections. This bounds the work
+/// that one frame can cause.
 pub const MAX_MESSAGES_PER_FRAME: usize = 16_384;
 
-/// The longest encoded message of an algorithm, in bytes. A longer one stops the instance with an alarm: it could never be sent.
+/// The longest encoded message of an algorithm, in bytes. A longer one stops the instance with an
+/// alarm: it could never be sent.
 pub const MAX_MESSAGE: usize = 60_000;
 
-/// How many rounds a message may be ahead of its receiver. Messages further ahead are dropped and counted, so that a node does not try to
-/// catch up with a claim of round 2^60.
+/// How many rounds a message may be ahead of its receiver. Messages further ahead are dropped and
+/// counted, so that a node does not try to catch up with a claim of round 2^60.
 pub const MAX_ROUNDS_AHEAD: u64 = 1 << 16;
 
-/// How many rounds an instance executes in one event; the rest follow on the next timer, which is due at once.
+/// How many rounds an instance executes in one event; the rest follow on the next timer, which is
+/// due at once.
 pub const ROUNDS_PER_EVENT: usize = 64;
 
-/// How many rounds every instance may execute in one event: a phase of most algorithms. Further rounds come out of [`ROUNDS_TO_SHARE`], so
-/// that a frame for thousands of instances cannot make each of them catch up a long way.
+/// How many rounds every instance may execute in one event: a phase of most algorithms. Further
+/// rounds come out of [`ROUNDS_TO_SHARE`], so that a frame for thousands of instances cannot make
+/// each of them catch up a long way.
 pub const ROUNDS_OF_ITS_OWN: usize = 4;
 
 /// How many rounds instances execute in one call of the node beyond [`ROUNDS_OF_ITS_OWN`].
 pub const ROUNDS_TO_SHARE: usize = 4096;
 
-/// Recovery refuses this round and later ones: at one round per nanosecond it would take a century to get there.
+/// Recovery refuses this round and later ones: at one round per nanosecond it would take a century
+/// to get there.
 pub const MAX_ROUND: u64 = 1 << 62;
 
-/// For how many rounds that may block an instance stores its sent messages, to resend them on request. A peer further behind waits for the
-/// decision.
+/// For how many rounds that may block an instance stores its sent messages, to resend them on
+/// request. A peer further behind waits for the decision.
 pub const HISTORY_ROUNDS: usize = 64;
 
-/// How many messages of later phases an instance keeps for each sender. When there are more, that of the farthest round is dropped.
-/// Those of the same phase need no limit: there is a place for one of each sender in each round.
+/// How many messages of later phases an instance keeps for each sender. When there are more, that
+/// of the farthest round is dropped. Those of the same phase need no limit: there is a place for
+/// one of each sender in each round.
 pub const EARLY_PER_SENDER: usize = 16;
 
-/// How many bytes of messages of later phases an instance keeps for each sender. Policy as for [`EARLY_PER_SENDER`].
+/// How many bytes of messages of later phases an instance keeps for each sender. Policy as for
+/// [`EARLY_PER_SENDER`].
 pub const EARLY_BYTES_PER_SENDER: usize = 128 * 1024;
 
-/// How many bytes of messages of later phases all instances of a node keep together, in equal shares for the senders; a share is
-/// [`EARLY_BYTES_PER_SENDER`] at least. Policy as for [`EARLY_PER_SENDER`], in the instance whose message comes last.
+/// How many bytes of messages of later phases all instances of a node keep together, in equal
+/// shares for the senders; a share is [`EARLY_BYTES_PER_SENDER`] at least. Policy as for
+/// [`EARLY_PER_SENDER`], in the instance whose message comes last.
 pub const EARLY_BYTES: usize = 64 * 1024 * 1024;
 
-/// How many bytes may be queued between two polls, for each destination and for broadcasts. A message that does not fit is dropped and
-/// counted.
+/// How many bytes may be queued between two polls, for each destination and for broadcasts. A
+/// message that does not fit is dropped and counted.
 pub const MAX_LANE_BYTES: usize = 4 * 1024 * 1024;
 
 /// The capacity, in bytes, that an emptied buffer retains. The rest is freed after a burst.
@@ -54,21 +62,24 @@ pub const MAX_REQUESTS: usize = 1024;
 /// How far round time-outs may grow, in multiples of the configured one.
 pub const MAX_BACK_OFF: u64 = 32;
 
-/// The longest encoded message of a node that [allows large ones](crate::Node::allow_large_messages), in bytes. It also bounds the
-/// incomplete messages of one peer together. A longer one stops the instance with an alarm.
+/// The longest encoded message of a node that [allows large
+/// ones](crate::Node::allow_large_messages), in bytes. It also bounds the incomplete messages of
+/// one peer together. A longer one stops the instance with an alarm.
 pub const MAX_LARGE_MESSAGE: usize = 1 << 30;
 
 /// How many large messages of one peer may be incomplete at once. Further ones are dropped.
 pub const MAX_TRANSFERS_PER_PEER: usize = 256;
 
-/// How long the transfer of a large message may stall, in nanoseconds, before the message counts as lost. Each 10 MB add a
-/// second, up to six.
+/// How long the transfer of a large message may stall, in nanoseconds, before the message counts as
+/// lost. Each 10 MB add a second, up to six.
 pub const TRANSFER_STALL: u64 = 1_000_000_000;
 
-/// [`MAX_ROUNDS_AHEAD`] for a long-lived instance with benign faults, which may have been down for weeks.
+/// [`MAX_ROUNDS_AHEAD`] for a long-lived instance with benign faults, which may have been down for
+/// weeks.
 pub(crate) const MAX_ROUNDS_BEHIND: u64 = 1 << 44;
 
-/// After a request, a long-lived instance first rests for the round time-out divided by this. The pause doubles with each phase.
+/// After a request, a long-lived instance first rests for the round time-out divided by this. The
+/// pause doubles with each phase.
 pub(crate) const SHORTEST_REST_DIVISOR: u64 = 8;
 
 /// The longest pause between two phases of a long-lived instance, in round time-outs.
@@ -80,7 +91,8 @@ pub const SHORTEST_JOURNAL: usize = 4096;
 /// A journal is replaced by a checkpoint when it is this many times as long as the encoded state.
 pub const JOURNAL_GROWTH: usize = 8;
 
-/// In a recording of a long-lived instance, a state of more bytes is not digested after every round.
+/// In a recording of a long-lived instance, a state of more bytes is not digested after every
+/// round.
 pub(crate) const ALWAYS_DIGESTED: usize = 4096;
 
 /// How many bytes of such a state are digested per round, on average.

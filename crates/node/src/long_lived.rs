@@ -5,8 +5,8 @@
 use heardof_core::ir::typed::{Constructor, Effects, Typed};
 use heardof_core::ir::{Algorithm, SpecKind};
 
-/// How a node runs a long-lived algorithm: see [`Node::long_lived`](crate::Node::long_lived). No setting affects safety, because each
-/// only changes which messages are heard.
+/// How a node runs a long-lived algorithm: see [`Node::long_lived`](crate::Node::long_lived). No
+/// setting affects safety, because each only changes which messages are heard.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LongLived {
     pub(crate) shortcuts: Shortcuts,
@@ -30,7 +30,8 @@ impl LongLived {
     pub fn of(algorithm: &Algorithm) -> LongLived {
         let assumes = algorithm.specs.iter().any(|spec| spec.kind == SpecKind::Safety);
         let shortcuts = Typed::new(algorithm).map_or(Shortcuts::None, |typed| {
-            let waits = |wait| typed.rounds.iter().any(|round| typed.constructs(&round.ready, wait));
+            let waits =
+                |wait| typed.rounds.iter().any(|round| typed.constructs(&round.ready, wait));
             if assumes || waits(Constructor::Block) || waits(Constructor::Sync) {
                 Shortcuts::None
             } else if typed.visibly_has(typed.round_functions(), Effects::COORDINATOR) {
@@ -55,7 +56,8 @@ impl LongLived {
     }
 }
 
-/// Whether the algorithm has read a request before, without the effect that the application waits for.
+/// Whether the algorithm has read a request before, without the effect that the application waits
+/// for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum Attempt {

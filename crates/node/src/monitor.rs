@@ -1,14 +1,16 @@
 //! Monitors the communication predicates from the view of one process.
 //!
-//! A predicate depends on all heard-of sets, but a process knows only its own. So it evaluates the predicate twice: as if the others had
-//! heard the same processes, and as if they had heard all. The predicate counts as violated if it is false in both cases.
+//! A predicate depends on all heard-of sets, but a process knows only its own. So it evaluates the
+//! predicate twice: as if the others had heard the same processes, and as if they had heard all.
+//! The predicate counts as violated if it is false in both cases.
 //!
-//! * If an assumed **safety** predicate is violated, that is an alarm: the algorithm's guarantees no longer apply.
-//! * If a predicate of **good phases** is violated for many rounds, that explains why there is no decision: "the last 12 rounds that
-//!   `coordinator_is_heard` applies to did not satisfy it".
+//! * If an assumed **safety** predicate is violated, that is an alarm: the algorithm's guarantees
+//!   no longer apply.
+//! * If a predicate of **good phases** is violated for many rounds, that explains why there is no
+//!   decision: "the last 12 rounds that `coordinator_is_heard` applies to did not satisfy it".
 //!
-//! A missing message raises no alarm if its sender has finished, may have had nothing to send, or can be one of the f Byzantine processes.
-//! A process that is blamed once stays blamed.
+//! A missing message raises no alarm if its sender has finished, may have had nothing to send, or
+//! can be one of the f Byzantine processes. A process that is blamed once stays blamed.
 
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::{Speaks, SpecKind};
@@ -51,7 +53,8 @@ impl<P: Specified> History<P> {
     /// Whether a predicate holds in one of the cases. `None`: it does not apply to the first round.
     fn satisfies(&self, spec: &Spec<P>, now: &[HeardOf<P>; 2]) -> Option<bool> {
         let before = |k: usize| self.before.as_ref().map(|before| &before[k]);
-        let mut values = now.iter().enumerate().filter_map(|(k, now)| spec.run.of_round(None, before(k), now));
+        let mut values =
+            now.iter().enumerate().filter_map(|(k, now)| spec.run.of_round(None, before(k), now));
         Some(values.next()? || values.any(|holds| holds))
     }
 
@@ -61,13 +64,30 @@ impl<P: Specified> History<P> {
     }
 }
 
-/// For each round of a phase, whether its `send` can do anything but broadcast. Empty if the algorithm has no source.
+/// For each round of a phase, whether its `send` can do anything but broadcast. Empty if the
+/// algorithm has no source.
 fn silent_rounds<P: Specified>() -> Vec<bool> {
-    let Some(typed) = P::heardof_text().and_then(|algorithm| Typed::new(&algorithm).ok()) else { return vec![] };
-    let omits = |node: &Node| {
-        matches!(node, Node::Builtin(Builtin::Function(FunctionOp::To | FunctionOp::ToAll | FunctionOp::Each | FunctionOp::Silent), ..))
+    let Some(typed) = P::heardof_text().and_then(|algorithm| Typed::new(&algorithm).ok()) else {
+        return vec![];
     };
-    typed.rounds.iter().map(|round| typed.reachable([&round.send]).into_iter().any(|body| body.any(&|e| omits(&e.node)))).collect()
+    let omits = |node: &Node| {
+        matches!(
+            node,
+            Node::Builtin(
+                Builtin::Function(
+                    FunctionOp::To | FunctionOp::ToAll | FunctionOp::Each | FunctionOp::Silent
+                ),
+                ..
+            )
+        )
+    };
+    typed
+        .rounds
+        .iter()
+        .map(|round| {
+            typed.reachable([&round.send]).into_iter().any(|body| body.any(&|e| omits(&e.node)))
+        })
+        .collect()
 }
 
 /// Statistics of one predicate.
@@ -93,8 +113,14 @@ impl fmt::Display for Seen {
                 "`{}` held in the last round that it applies to ({} of {} did not satisfy it)",
                 self.predicate, self.broken, self.rounds
             ),
-            1 => write!(f, "the last round that `{}` applies to did not satisfy it", self.predicate),
-            lately => write!(f, "the last {lately} rounds that `{}` applies to did not satisfy it", self.predicate),
+            1 => {
+                write!(f, "the last round that `{}` applies to did not satisfy it", self.predicate)
+            }
+            lately => write!(
+                f,
+                "the last {lately} rounds that `{}` applies to did not satisfy it",
+                self.predicate
+            ),
         }
     }
 }
@@ -120,24 +146,44 @@ impl<P: Specified> Monitor<P> {
             speaks.then_some((spec, seen))
         });
         let watched: Vec<(Spec<P>, Seen)> = watched.collect();
-        let may_be_silent = if watched.iter().any(|(_, seen)| seen.is_safety) { silent_rounds::<P>() } else { vec![] };
+        let may_be_silent = if watched.iter().any(|(_, seen)| seen.is_safety) {
+            silent_rounds::<P>()
+        } else {
+            vec![]
+        };
         let (observed, explained) = (History::new(n), History::new(n));
-        Monitor { me, n, parameters, watched, may_be_silent, finished: Set::new(), blamed: Set::new(), observed, explained }
+        Monitor {
+            me,
+            n,
+            parameters,
+            watched,
+            may_be_silent,
+            finished: Set::new(),
+            blamed: Set::new(),
+            observed,
+            explained,
+        }
     }
 
-    /// Notes that a process has announced that it has finished. Its silence is no fault from now on.
+    /// Notes that a process has announced that it has finished. Its silence is no fault from now
+    /// on.
     pub fn note_finished(&mut self, process: Pid) {
         self.finished.insert(process);
     }
 
-    /// Notes a completed round and this process's heard-of set in it. Returns the violated safety predicates.
+    /// Notes a completed round and this process's heard-of set in it. Returns the violated safety
+    /// predicates.
     pub fn round(&mut self, round: usize, heard: Set<Pid>, coin: bool) -> Vec<&'static str> {
         let explained = self.explain(round, &heard, coin);
         let observed = self.cases(round, &heard, coin, &self.blamed, &self.observed);
         let (name, mut broken) = (P::Rounds::names()[round % P::Rounds::len()], vec![]);
         for (spec, seen) in &mut self.watched {
             let holds = match &spec.kind {
-                SpecKind::Liveness { rounds, .. } if !rounds.is_empty() && !rounds.iter().any(|of| *of == name) => None,
+                SpecKind::Liveness { rounds, .. }
+                    if !rounds.is_empty() && !rounds.iter().any(|of| *of == name) =>
+                {
+                    None
+                }
                 SpecKind::Liveness { .. } => self.observed.satisfies(spec, &observed),
                 _ => self.explained.satisfies(spec, &explained),
             };
@@ -152,30 +198,59 @@ impl<P: Specified> Monitor<P> {
         broken
     }
 
-    /// The heard-of sets that satisfy all safety predicates with the least blame, or else the observed ones.
+    /// The heard-of sets that satisfy all safety predicates with the least blame, or else the
+    /// observed ones.
     fn explain(&mut self, round: usize, heard: &Set<Pid>, coin: bool) -> [HeardOf<P>; 2] {
         let mut heard_sets = vec![heard.union(&self.finished), heard.clone()];
         if self.may_be_silent.get(round % P::Rounds::len()) == Some(&true) {
-            heard_sets.splice(0..0, [heard_sets[0].union(&self.explained.kernel), Pid::all(self.n).collect()]);
+            heard_sets.splice(
+                0..0,
+                [heard_sets[0].union(&self.explained.kernel), Pid::all(self.n).collect()],
+            );
         }
         heard_sets.dedup();
-        let faulty = if let Faults::Byzantine { at_most } = P::faults(&self.parameters) { at_most } else { 0 };
-        let missing: Set<Pid> = Pid::all(self.n).filter(|q| *q != self.me && !heard.contains(q) && !self.finished.contains(q)).collect();
+        let faulty = if let Faults::Byzantine { at_most } = P::faults(&self.parameters) {
+            at_most
+        } else {
+            0
+        };
+        let missing: Set<Pid> = Pid::all(self.n)
+            .filter(|q| *q != self.me && !heard.contains(q) && !self.finished.contains(q))
+            .collect();
         let singles = missing.iter().map(|q| Set::from_iter([*q]));
-        let suspects = [Set::new()].into_iter().chain(singles).chain([missing.clone()]).map(|more| self.blamed.union(&more));
+        let suspects = [Set::new()]
+            .into_iter()
+            .chain(singles)
+            .chain([missing.clone()])
+            .map(|more| self.blamed.union(&more));
         let explanation = suspects.filter(|blamed| blamed.len() <= faulty).find_map(|blamed| {
             let safety = || self.watched.iter().filter(|(_, seen)| seen.is_safety);
-            let is_safe = |now: &[HeardOf<P>; 2]| safety().all(|(spec, _)| self.explained.satisfies(spec, now) != Some(false));
-            let now = heard_sets.iter().map(|heard| self.cases(round, heard, coin, &blamed, &self.explained)).find(is_safe)?;
+            let is_safe = |now: &[HeardOf<P>; 2]| {
+                safety().all(|(spec, _)| self.explained.satisfies(spec, now) != Some(false))
+            };
+            let now = heard_sets
+                .iter()
+                .map(|heard| self.cases(round, heard, coin, &blamed, &self.explained))
+                .find(is_safe)?;
             Some((blamed, now))
         });
-        let Some((blamed, now)) = explanation else { return self.cases(round, heard, coin, &self.blamed, &self.explained) };
+        let Some((blamed, now)) = explanation else {
+            return self.cases(round, heard, coin, &self.blamed, &self.explained);
+        };
         self.blamed = blamed;
         now
     }
 
-    /// The heard-of sets if the others have heard the same processes as this one, and if they have heard all.
-    fn cases(&self, round: usize, heard: &Set<Pid>, coin: bool, blamed: &Set<Pid>, history: &History<P>) -> [HeardOf<P>; 2] {
+    /// The heard-of sets if the others have heard the same processes as this one, and if they have
+    /// heard all.
+    fn cases(
+        &self,
+        round: usize,
+        heard: &Set<Pid>,
+        coin: bool,
+        blamed: &Set<Pid>,
+        history: &History<P>,
+    ) -> [HeardOf<P>; 2] {
         let all: Set<Pid> = Pid::all(self.n).collect();
         [heard, &all].map(|others| {
             let mut sets = vec![others.clone(); self.n];
@@ -190,7 +265,8 @@ impl<P: Specified> Monitor<P> {
                 kernel_before: history.kernel.clone(),
                 parameters: self.parameters.to_datum(),
             };
-            HeardOf::<P>::from_data(data).expect("parameters written by `to_datum` are read by `from_datum`")
+            HeardOf::<P>::from_data(data)
+                .expect("parameters written by `to_datum` are read by `from_datum`")
         })
     }
 

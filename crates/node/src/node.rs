@@ -32,7 +32,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 /// A process of a cluster that runs instances of the algorithm `P`.
 ///
-/// Times are nanoseconds of a monotonic clock with any origin. See the [crate] for the order of a driver's calls.
+/// Times are nanoseconds of a monotonic clock with any origin. See the [crate] for the order of a
+/// driver's calls.
 ///
 /// ```
 /// use heardof_algorithms::OneThirdRule;
@@ -63,7 +64,8 @@ pub struct Node<P: Process> {
     pools: Pools<P>,
     wheel: Wheel,
     fired: Vec<u32>,
-    /// Finished instances that still need their places, oldest first: helping ones, stopped ones, and retired ones that send farewells.
+    /// Finished instances that still need their places, oldest first: helping ones, stopped ones,
+    /// and retired ones that send farewells.
     finished: VecDeque<u32>,
     /// The other retired instances.
     archive: Archive<P>,
@@ -100,7 +102,14 @@ const ARCHIVED: u32 = 1 << 31;
 
 impl<P: Process> std::fmt::Debug for Node<P> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Node {} of {}: {} instances, {} finished", self.header.sender, self.shared.config.n, self.live, self.remembered())
+        write!(
+            f,
+            "Node {} of {}: {} instances, {} finished",
+            self.header.sender,
+            self.shared.config.n,
+            self.live,
+            self.remembered()
+        )
     }
 }
 
@@ -108,7 +117,11 @@ impl<P: Process> Node<P> {
     /// A node without instances. Nothing happens before [`handle_start`](Node::handle_start).
     pub fn new(config: Config) -> Result<Self, StartError> {
         config.validate()?;
-        let header = Header { cluster: digest_bytes(config.cluster.as_bytes()), fingerprint: config.fingerprint, sender: config.me };
+        let header = Header {
+            cluster: digest_bytes(config.cluster.as_bytes()),
+            fingerprint: config.fingerprint,
+            sender: config.me,
+        };
         Ok(Node {
             instances: Slab::new(),
             index: Index::new(),
@@ -132,9 +145,10 @@ impl<P: Process> Node<P> {
         })
     }
 
-    /// Sends a hello to every peer. Instances enter their first round when all peers were heard, when a peer has already started, or when
-    /// [`gather`](crate::Timing::gather) has passed and at least one peer was heard. Unless `gather` is 0, a process that hears none of its
-    /// peers does not start.
+    /// Sends a hello to every peer. Instances enter their first round when all peers were heard,
+    /// when a peer has already started, or when [`gather`](crate::Timing::gather) has passed and at
+    /// least one peer was heard. Unless `gather` is 0, a process that hears none of its peers does
+    /// not start.
     pub fn handle_start(&mut self, now: u64, app: &mut dyn App<P>) {
         self.begin(now);
         self.report_recovery();
@@ -142,7 +156,8 @@ impl<P: Process> Node<P> {
         self.gather(now, None, app);
     }
 
-    /// Starts an instance for the application. Its first messages can be polled at once, unless the node is still waiting for peers.
+    /// Starts an instance for the application. Its first messages can be polled at once, unless the
+    /// node is still waiting for peers.
     pub fn handle_propose(
         &mut self,
         now: u64,
@@ -192,7 +207,8 @@ impl<P: Process> Node<P> {
         }
     }
 
-    /// Handles a frame. `from` is its sender according to the transport. No bytes cause a panic, and the work is at most that of
+    /// Handles a frame. `from` is its sender according to the transport. No bytes cause a panic,
+    /// and the work is at most that of
     /// [`MAX_MESSAGES_PER_FRAME`](crate::limits::MAX_MESSAGES_PER_FRAME) messages.
     pub fn handle_frame(&mut self, now: u64, from: Pid, bytes: &[u8], app: &mut dyn App<P>) {
         self.begin(now);
@@ -209,7 +225,8 @@ impl<P: Process> Node<P> {
         if fingerprint != self.header.fingerprint {
             return counters.wrong_fingerprint += 1;
         }
-        if sender != from || sender == self.header.sender || sender.index() >= self.shared.config.n {
+        if sender != from || sender == self.header.sender || sender.index() >= self.shared.config.n
+        {
             return counters.unknown_sender += 1;
         }
         counters.frames_in += 1;
@@ -221,7 +238,8 @@ impl<P: Process> Node<P> {
         if self.gathering.lasts() {
             self.gather(now, (!sections.is_empty()).then_some(sender), app);
         } else if sections.is_empty() {
-            // The sender is waiting for its peers. Answer, because this process may have nothing else to send.
+            // The sender is waiting for its peers. Answer, because this process may have nothing
+            // else to send.
             self.shared.send(sender, SectionKind::Here, 0, 0, &[]);
         }
         // A section for several instances, and how many of them are done.
@@ -231,7 +249,13 @@ impl<P: Process> Node<P> {
                 // Count first, so that the message is not delivered again after a panic.
                 while *done < section.count {
                     *done += 1;
-                    node.section(now, sender, section.instance + u64::from(*done - 1), section, app);
+                    node.section(
+                        now,
+                        sender,
+                        section.instance + u64::from(*done - 1),
+                        section,
+                        app,
+                    );
                 }
             }
             for section in &mut sections {
@@ -245,7 +269,8 @@ impl<P: Process> Node<P> {
         });
     }
 
-    /// Fires the due timers. Call it at the time that [`poll_timer`](Node::poll_timer) returned; an early call does no harm.
+    /// Fires the due timers. Call it at the time that [`poll_timer`](Node::poll_timer) returned; an
+    /// early call does no harm.
     pub fn handle_timer(&mut self, now: u64, app: &mut dyn App<P>) {
         self.begin(now);
         if self.shared.is_extended() {
@@ -275,16 +300,28 @@ impl<P: Process> Node<P> {
         }
     }
 
-    /// Queues a request of the application, which the algorithm sees in a later round. Returns false if the queue is full or the instance
-    /// is not live. A long-lived node takes [offers](Node::handle_offer) instead.
+    /// Queues a request of the application, which the algorithm sees in a later round. Returns
+    /// false if the queue is full or the instance is not live. A long-lived node takes
+    /// [offers](Node::handle_offer) instead.
     pub fn handle_request(&mut self, instance: InstanceId, request: P::Request) -> bool {
-        let found = self.place_of(instance).filter(|_| self.shared.pacing.is_none()).map(|place| self.instances.get_mut(place));
-        found.filter(|instance| instance.status() == Status::Running).is_some_and(|instance| instance.request(request))
+        let found = self
+            .place_of(instance)
+            .filter(|_| self.shared.pacing.is_none())
+            .map(|place| self.instances.get_mut(place));
+        found
+            .filter(|instance| instance.status() == Status::Running)
+            .is_some_and(|instance| instance.request(request))
     }
 
-    /// Confirms that the record of [`Output::Persist`] is durable, so the instance enters `round`. Returns false if it was not waiting for
-    /// that.
-    pub fn handle_durable(&mut self, now: u64, instance: InstanceId, round: u64, app: &mut dyn App<P>) -> bool {
+    /// Confirms that the record of [`Output::Persist`] is durable, so the instance enters `round`.
+    /// Returns false if it was not waiting for that.
+    pub fn handle_durable(
+        &mut self,
+        now: u64,
+        instance: InstanceId,
+        round: u64,
+        app: &mut dyn App<P>,
+    ) -> bool {
         self.begin(now);
         if self.shared.journal.is_some() {
             return self.confirm_journal(now, instance, round, app);
@@ -298,11 +335,16 @@ impl<P: Process> Node<P> {
         waited
     }
 
-    /// Stops and forgets an undecided instance whose result the application has learned elsewhere. It would otherwise occupy a place,
-    /// perhaps for ever if all other processes have forgotten the decision.
+    /// Stops and forgets an undecided instance whose result the application has learned elsewhere.
+    /// It would otherwise occupy a place, perhaps for ever if all other processes have forgotten
+    /// the decision.
     pub fn handle_abandon(&mut self, now: u64, instance: InstanceId, app: &mut dyn App<P>) {
         self.begin(now);
-        let Some(place) = self.place_of(instance).filter(|place| self.instances.get(*place).is_undecided()) else { return };
+        let Some(place) =
+            self.place_of(instance).filter(|place| self.instances.get(*place).is_undecided())
+        else {
+            return;
+        };
         self.waiting.retain(|waits| *waits != place);
         self.event(now, place, app, |instance, turn| instance.abandon(turn));
         // A stopped instance cannot answer stragglers, so it is not worth remembering.
@@ -311,7 +353,8 @@ impl<P: Process> Node<P> {
         }
     }
 
-    /// The next output and its instance. Call this until it returns `None` after every `handle_*`, or after a batch of them.
+    /// The next output and its instance. Call this until it returns `None` after every `handle_*`,
+    /// or after a batch of them.
     pub fn poll_output(&mut self) -> Option<(InstanceId, Output)> {
         self.shared.outputs.pop_front().or_else(|| self.shared.journal.as_mut()?.seal())
     }
@@ -321,7 +364,10 @@ impl<P: Process> Node<P> {
     /// # Panics
     /// If [`poll_output`](Node::poll_output) has something left: persist before send.
     pub fn poll_transmit(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
-        assert!(self.shared.outputs.is_empty(), "persist before send: drain `poll_output` before calling `poll_transmit`");
+        assert!(
+            self.shared.outputs.is_empty(),
+            "persist before send: drain `poll_output` before calling `poll_transmit`"
+        );
         if !self.is_durable() {
             return None;
         }
@@ -336,9 +382,11 @@ impl<P: Process> Node<P> {
         Some(to)
     }
 
-    /// When [`handle_timer`](Node::handle_timer) is to be called. A time that has passed means: now.
+    /// When [`handle_timer`](Node::handle_timer) is to be called. A time that has passed means:
+    /// now.
     pub fn poll_timer(&self) -> Option<u64> {
-        let at = if self.gathering.lasts() { self.gathering.next(self.now) } else { self.wheel.next() };
+        let at =
+            if self.gathering.lasts() { self.gathering.next(self.now) } else { self.wheel.next() };
         let at = at.min(self.linger_until);
         (at != u64::MAX).then_some(at)
     }
@@ -356,7 +404,8 @@ impl<P: Process> Node<P> {
         self.shared.rounds_to_share = ROUNDS_TO_SHARE;
     }
 
-    /// Sends the hellos that are due, and starts the waiting instances when the wait for peers ends. `started` is a peer that has.
+    /// Sends the hellos that are due, and starts the waiting instances when the wait for peers
+    /// ends. `started` is a peer that has.
     fn gather(&mut self, now: u64, started: Option<Pid>, app: &mut dyn App<P>) {
         if !self.is_admitted() {
             // No hellos: peers would answer them, and these answers would cause further hellos.
@@ -369,9 +418,15 @@ impl<P: Process> Node<P> {
             self.shared.others().for_each(|q| self.shared.send_queues.hello(q));
         }
         started.into_iter().for_each(|q| self.gathering.has_started(q));
-        if self.gathering.ends(now, self.shared.config.timing.gather == 0, self.shared.assumes_synchrony()) {
+        if self.gathering.ends(
+            now,
+            self.shared.config.timing.gather == 0,
+            self.shared.assumes_synchrony(),
+        ) {
             let mut waiting = std::mem::take(&mut self.waiting).into_iter();
-            self.guarded(now, app, |node, app| waiting.next().is_some_and(|place| node.start(now, place, app)));
+            self.guarded(now, app, |node, app| {
+                waiting.next().is_some_and(|place| node.start(now, place, app))
+            });
         }
     }
 
@@ -409,7 +464,14 @@ impl<P: Process> Node<P> {
 
     /// Passes a section to `instance`, which may be one of several that the section covers.
     #[inline(always)]
-    fn section(&mut self, now: u64, from: Pid, instance: InstanceId, section: &Section<'_>, app: &mut dyn App<P>) {
+    fn section(
+        &mut self,
+        now: u64,
+        from: Pid,
+        instance: InstanceId,
+        section: &Section<'_>,
+        app: &mut dyn App<P>,
+    ) {
         let place = match self.index.get(instance) {
             Some(place) if place & ARCHIVED == 0 => place,
             Some(place) => {
@@ -426,13 +488,18 @@ impl<P: Process> Node<P> {
         let instance = self.instances.get_mut(place);
         let was_live = instance.is_live();
         self.current = place;
-        let happened = instance.section(&mut Turn { now, shared: &mut self.shared, pools: &mut self.pools, app }, from, section);
+        let happened = instance.section(
+            &mut Turn { now, shared: &mut self.shared, pools: &mut self.pools, app },
+            from,
+            section,
+        );
         if happened && !set_timer(instance, now, place, &mut self.wheel) && was_live {
             self.finish(place);
         }
     }
 
-    /// Asks the application whether to join an unknown instance. Returns its place if it was started.
+    /// Asks the application whether to join an unknown instance. Returns its place if it was
+    /// started.
     fn join(&mut self, now: u64, instance: InstanceId, app: &mut dyn App<P>) -> Option<u32> {
         let (parameters, input) = match app.join(instance) {
             Join::Yes { parameters, input } => (parameters, input),
@@ -457,15 +524,22 @@ impl<P: Process> Node<P> {
             node.start(now, place, app)
         });
         if let Some(what) = self.init_panic.take() {
-            self.shared.emit(instance, Output::Alarm(Alarm::Panic { round: 0, function: "init", what }));
+            self.shared
+                .emit(instance, Output::Alarm(Alarm::Panic { round: 0, function: "init", what }));
         }
         self.place_of(instance)
     }
 
-    /// Applies an event to the instance at `place`, which may have been freed. Then sets its timer, and calls `finish` if it has just
-    /// finished.
+    /// Applies an event to the instance at `place`, which may have been freed. Then sets its timer,
+    /// and calls `finish` if it has just finished.
     #[inline(always)]
-    fn event(&mut self, now: u64, place: u32, app: &mut dyn App<P>, happens: impl FnOnce(&mut Instance<P>, &mut Turn<'_, P>)) {
+    fn event(
+        &mut self,
+        now: u64,
+        place: u32,
+        app: &mut dyn App<P>,
+        happens: impl FnOnce(&mut Instance<P>, &mut Turn<'_, P>),
+    ) {
         let instance = self.instances.get_mut(place);
         let was_live = instance.is_live();
         self.current = place;
@@ -475,7 +549,8 @@ impl<P: Process> Node<P> {
         }
     }
 
-    /// Moves an instance that has just finished to the archive or to `finished`, and forgets the oldest beyond the limit.
+    /// Moves an instance that has just finished to the archive or to `finished`, and forgets the
+    /// oldest beyond the limit.
     fn finish(&mut self, place: u32) {
         let instance = self.instances.get_mut(place);
         self.live -= 1;
@@ -507,10 +582,16 @@ impl<P: Process> Node<P> {
         self.instances.give_back(place);
     }
 
-    /// Calls `step` until it returns false. A panic of the algorithm stops only its instance, and the steps continue. Other panics
-    /// propagate.
-    fn guarded(&mut self, now: u64, app: &mut dyn App<P>, mut step: impl FnMut(&mut Self, &mut dyn App<P>) -> bool) {
-        // Unwind safety: an instance that panicked is stopped, and the shared data is consistent whenever the algorithm's code runs.
+    /// Calls `step` until it returns false. A panic of the algorithm stops only its instance, and
+    /// the steps continue. Other panics propagate.
+    fn guarded(
+        &mut self,
+        now: u64,
+        app: &mut dyn App<P>,
+        mut step: impl FnMut(&mut Self, &mut dyn App<P>) -> bool,
+    ) {
+        // Unwind safety: an instance that panicked is stopped, and the shared data is consistent
+        // whenever the algorithm's code runs.
         while let Err(panic) = catch_unwind(AssertUnwindSafe(|| while step(self, app) {})) {
             self.panicked(now, app, panic);
         }
@@ -519,7 +600,8 @@ impl<P: Process> Node<P> {
     #[cold]
     fn panicked(&mut self, now: u64, app: &mut dyn App<P>, panic: Box<dyn Any + Send>) {
         let Some(function) = self.shared.doing.function() else { resume_unwind(panic) };
-        let (what, doing) = (calls::message(&*panic), std::mem::replace(&mut self.shared.doing, Doing::Node));
+        let (what, doing) =
+            (calls::message(&*panic), std::mem::replace(&mut self.shared.doing, Doing::Node));
         if doing == Doing::Init {
             self.shared.counters.panics += 1;
             self.init_panic = Some(what);
@@ -532,7 +614,8 @@ impl<P: Process> Node<P> {
         }
         let turn = &mut Turn { now, shared: &mut self.shared, pools: &mut self.pools, app };
         self.instances.get_mut(self.current).panicked(turn, function, what);
-        // The state of the instance does not show whether it finished earlier, or in the event that the panic has interrupted.
+        // The state of the instance does not show whether it finished earlier, or in the event that
+        // the panic has interrupted.
         if !self.finished.contains(&self.current) {
             self.finish(self.current);
         }

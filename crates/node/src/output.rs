@@ -4,9 +4,10 @@ use heardof_core::trace::Record;
 use heardof_core::{Datum, Pid};
 use std::fmt;
 
-/// An event for the driver. [`Record`](Output::Record) needs [`Config::record`](crate::Config::record). [`Persist`](Output::Persist) and
-/// [`Over`](Output::Over) need [`Config::park`](crate::Config::park). [`Alarm`](Output::Alarm) is always emitted. The others need
-/// [`Config::tell`](crate::Config::tell).
+/// An event for the driver. [`Record`](Output::Record) needs
+/// [`Config::record`](crate::Config::record). [`Persist`](Output::Persist) and
+/// [`Over`](Output::Over) need [`Config::park`](crate::Config::park). [`Alarm`](Output::Alarm) is
+/// always emitted. The others need [`Config::tell`](crate::Config::tell).
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Output {
     /// A record of the heard-of trace. To be written before any frame is taken.
@@ -25,7 +26,8 @@ pub enum Output {
         /// Its new value.
         value: Datum,
     },
-    /// The instance adopted the outputs of a finished process, instead of computing them in its own rounds.
+    /// The instance adopted the outputs of a finished process, instead of computing them in its own
+    /// rounds.
     Forwarded {
         /// The round this process was in.
         round: u64,
@@ -44,17 +46,20 @@ pub enum Output {
         /// Before, or in, this round.
         round: u64,
     },
-    /// The instance waits until [`handle_durable`](crate::Node::handle_durable) confirms that this record is durable.
+    /// The instance waits until [`handle_durable`](crate::Node::handle_durable) confirms that this
+    /// record is durable.
     Persist {
         /// The round that it will enter then.
         round: u64,
-        /// Everything that [`Node::recover`](crate::Node::recover) needs: [`storage::Entry::State`](crate::storage::Entry::State).
+        /// Everything that [`Node::recover`](crate::Node::recover) needs:
+        /// [`storage::Entry::State`](crate::storage::Entry::State).
         bytes: Vec<u8>,
     },
-    /// With [`Config::park`](crate::Config::park): the instance has retired, and this record replaces its earlier ones. Nothing waits for
-    /// it to be durable.
+    /// With [`Config::park`](crate::Config::park): the instance has retired, and this record
+    /// replaces its earlier ones. Nothing waits for it to be durable.
     Over {
-        /// The data for answering stragglers: [`storage::Entry::Over`](crate::storage::Entry::Over).
+        /// The data for answering stragglers:
+        /// [`storage::Entry::Over`](crate::storage::Entry::Over).
         bytes: Vec<u8>,
     },
     /// Something went wrong that must not go unnoticed.
@@ -92,11 +97,20 @@ pub enum Alarm {
 impl fmt::Display for Alarm {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Alarm::Panic { round, function, what } => write!(f, "round {round}: `{function}` panicked, the instance stopped: {what}"),
-            Alarm::MessageTooLarge { round, bytes, limit } => {
-                write!(f, "round {round}: expected a message of at most {limit} bytes, found {bytes}; the instance stopped")
+            Alarm::Panic { round, function, what } => {
+                write!(f, "round {round}: `{function}` panicked, the instance stopped: {what}")
             }
-            Alarm::LeftBelowReady { round } => write!(f, "round {round} was left although `ready` returned `Block`: a bug in the node"),
+            Alarm::MessageTooLarge { round, bytes, limit } => {
+                write!(
+                    f,
+                    "round {round}: expected a message of at most {limit} bytes, found {bytes}; \
+                     the instance stopped"
+                )
+            }
+            Alarm::LeftBelowReady { round } => write!(
+                f,
+                "round {round} was left although `ready` returned `Block`: a bug in the node"
+            ),
         }
     }
 }

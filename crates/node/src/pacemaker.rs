@@ -1,7 +1,9 @@
-//! When the rounds of an instance end if f processes may lie. Nothing that f processes send, or withhold, moves the others apart or
-//! lengthens their time-outs. For example, of four processes p0 starts its deadline only when it knows two others in its round.
+//! When the rounds of an instance end if f processes may lie. Nothing that f processes send, or
+//! withhold, moves the others apart or lengthens their time-outs. For example, of four processes p0
+//! starts its deadline only when it knows two others in its round.
 //!
-//! **Partial synchrony**, after Dwork, Lynch and Stockmeyer (Consensus in the presence of partial synchrony, J. ACM 1988). With time-out T:
+//! **Partial synchrony**, after Dwork, Lynch and Stockmeyer (Consensus in the presence of partial
+//! synchrony, J. ACM 1988). With time-out T:
 //!
 //! | event | consequence |
 //! |---|---|
@@ -11,12 +13,14 @@
 //! | f + 1 are in the next phase | it catches up with that phase after T/4 |
 //! | f + 1 are beyond the next phase | it catches up at once |
 //!
-//! Where a deadline starts, f + 1 correct processes have reached the round. Their announcements draw all others in before it expires.
-//! The grace period grows within a phase, because a process that `ready` lets go early must not draw a coordinator past a round that
-//! the last correct process has yet to enter. Rounds that `ready` ends in time cost no announcement.
+//! Where a deadline starts, f + 1 correct processes have reached the round. Their announcements
+//! draw all others in before it expires. The grace period grows within a phase, because a process
+//! that `ready` lets go early must not draw a coordinator past a round that the last correct
+//! process has yet to enter. Rounds that `ready` ends in time cost no announcement.
 //!
-//! **Assumed synchrony.** All rounds take the configured time-out, whatever is heard. A process starts them when n − f have announced the
-//! instance, so all start within two message delays (Srikanth and Toueg, Optimal clock synchronization, J. ACM 1987).
+//! **Assumed synchrony.** All rounds take the configured time-out, whatever is heard. A process
+//! starts them when n − f have announced the instance, so all start within two message delays
+//! (Srikanth and Toueg, Optimal clock synchronization, J. ACM 1987).
 
 use crate::Timing;
 use crate::limits::MAX_BACK_OFF;
@@ -25,7 +29,8 @@ use heardof_core::{Pid, Set};
 /// The time of an event that is not scheduled.
 const NEVER: u64 = u64::MAX;
 
-/// The longest interval between the announcements of an instance that lacks its outputs, in configured time-outs.
+/// The longest interval between the announcements of an instance that lacks its outputs, in
+/// configured time-outs.
 const LONGEST_SILENCE: u64 = 2;
 
 /// What an instance knows about the rounds of all processes.
@@ -75,7 +80,16 @@ pub(crate) struct Pacemaker {
 impl Default for Pacemaker {
     fn default() -> Self {
         let (deadline, follow_at, next_phase_at, announce_at) = (NEVER, NEVER, NEVER, NEVER);
-        Pacemaker { deadline, follow_at, next_phase_at, announce_at, announcements: 0, epoch: None, expired: 0, late: Set::new() }
+        Pacemaker {
+            deadline,
+            follow_at,
+            next_phase_at,
+            announce_at,
+            announcements: 0,
+            epoch: None,
+            expired: 0,
+            late: Set::new(),
+        }
     }
 }
 
@@ -96,7 +110,8 @@ impl Pacemaker {
         let after = |duration: u64| now.saturating_add(duration);
         let phases_behind = (lead / phase_length).saturating_sub(round / phase_length);
         if phases_behind > 0 {
-            self.next_phase_at = self.next_phase_at.min(after(if phases_behind > 1 { 0 } else { timeout / 4 }));
+            self.next_phase_at =
+                self.next_phase_at.min(after(if phases_behind > 1 { 0 } else { timeout / 4 }));
         }
         if has_quorum {
             self.deadline = self.deadline.min(after(timeout));
@@ -111,12 +126,23 @@ impl Pacemaker {
     }
 
     /// The same with assumed synchrony.
-    pub(crate) fn synchronous_expiry(&mut self, now: u64, timeout: u64, Position { round, lead, .. }: Position) -> Option<Expiry> {
+    pub(crate) fn synchronous_expiry(
+        &mut self,
+        now: u64,
+        timeout: u64,
+        Position { round, lead, .. }: Position,
+    ) -> Option<Expiry> {
         let (first, began) = *self.epoch.get_or_insert((round, now));
-        self.deadline = began.saturating_add(timeout.saturating_mul((round + 1).saturating_sub(first)));
-        // The clock of a correct process has ended this round. Following it bounds the drift between clocks.
+        self.deadline =
+            began.saturating_add(timeout.saturating_mul((round + 1).saturating_sub(first)));
+        // The clock of a correct process has ended this round. Following it bounds the drift
+        // between clocks.
         if lead > round {
-            self.follow_at = self.follow_at.min(now.saturating_add(if lead > round + 1 { 0 } else { timeout / 4 }));
+            self.follow_at = self.follow_at.min(now.saturating_add(if lead > round + 1 {
+                0
+            } else {
+                timeout / 4
+            }));
         }
         let expiry = self.first_expired(now);
         if expiry == Some(Expiry::CatchUp) {
@@ -132,7 +158,8 @@ impl Pacemaker {
         (now >= self.follow_at.min(self.next_phase_at)).then_some(Expiry::CatchUp)
     }
 
-    /// Notes a message that is `behind` rounds late. Returns whether the time-out is too short: more than `faulty` senders were late.
+    /// Notes a message that is `behind` rounds late. Returns whether the time-out is too short:
+    /// more than `faulty` senders were late.
     pub(crate) fn late(&mut self, from: Pid, behind: u64, faulty: usize) -> bool {
         if behind < u64::from(u64::BITS) && self.expired >> behind & 1 == 1 {
             self.late.insert(from);
@@ -144,19 +171,29 @@ impl Pacemaker {
         is_too_short
     }
 
-    /// The announcement that is due, if any. Schedules the next one; an instance that has its outputs backs off further.
-    pub(crate) fn announcement(&mut self, timing: &Timing, now: u64, is_urgent: bool) -> Option<Announcement> {
+    /// The announcement that is due, if any. Schedules the next one; an instance that has its
+    /// outputs backs off further.
+    pub(crate) fn announcement(
+        &mut self,
+        timing: &Timing,
+        now: u64,
+        is_urgent: bool,
+    ) -> Option<Announcement> {
         if now < self.announce_at {
             return None;
         }
         self.announcements += 1;
-        let timeouts = self.announcements.min(if is_urgent { LONGEST_SILENCE } else { MAX_BACK_OFF });
+        let timeouts =
+            self.announcements.min(if is_urgent { LONGEST_SILENCE } else { MAX_BACK_OFF });
         self.announce_at = now.saturating_add(timing.round_timeout.saturating_mul(timeouts));
         Some(if self.announcements == 1 { Announcement::First } else { Announcement::Repeated })
     }
 
     /// The next time at which something may change.
     pub(crate) fn next(&self, now: u64) -> u64 {
-        [self.deadline, self.follow_at, self.next_phase_at].into_iter().filter(|at| *at > now).fold(self.announce_at, u64::min)
+        [self.deadline, self.follow_at, self.next_phase_at]
+            .into_iter()
+            .filter(|at| *at > now)
+            .fold(self.announce_at, u64::min)
     }
 }

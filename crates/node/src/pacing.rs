@@ -1,8 +1,9 @@
 //! When a long-lived instance begins a phase, which phases it skips, and whom it suspects.
 //!
-//! A skipped phase is executed at once and in silence, which the model sees as lost messages. For example, if only p0 of three Raft
-//! processes has requests, it skips the terms of p1 and p2, as a Paxos proposer picks its next ballot. A process *claims* its next phase
-//! when it has a request, and the others then do not skip that phase.
+//! A skipped phase is executed at once and in silence, which the model sees as lost messages. For
+//! example, if only p0 of three Raft processes has requests, it skips the terms of p1 and p2, as a
+//! Paxos proposer picks its next ballot. A process *claims* its next phase when it has a request,
+//! and the others then do not skip that phase.
 
 use crate::limits::{LONGEST_REST, SHORTEST_REST_DIVISOR};
 use crate::long_lived::{Attempt, LongLived, Offer, Shortcuts};
@@ -44,7 +45,8 @@ pub(crate) struct NextPhase {
     pub(crate) coordinator: Pid,
     /// A peer is in a later phase.
     pub(crate) is_over: bool,
-    /// How much longer an idle process rests, because a peer may be busy with a large request for this phase.
+    /// How much longer an idle process rests, because a peer may be busy with a large request for
+    /// this phase.
     pub(crate) allowance: u64,
 }
 
@@ -63,15 +65,16 @@ pub(crate) struct Pacing {
     idle_phases: u32,
     /// The phases that were skipped in a row by choice.
     skipped: usize,
-    /// How many further phases each coordinator gets its turn, because a round has ended at its deadline. A stale Raft candidate, for
-    /// example, catches up only in the term of another.
+    /// How many further phases each coordinator gets its turn, because a round has ended at its
+    /// deadline. A stale Raft candidate, for example, catches up only in the term of another.
     turns: usize,
     /// When the pause ends.
     wake_at: u64,
     probe_at: u64,
     pub(crate) offer: Offer,
     attempt: Attempt,
-    /// The request came right after the phase of the one before, so another one will probably follow.
+    /// The request came right after the phase of the one before, so another one will probably
+    /// follow.
     is_streak: bool,
     reads: Reads,
 }
@@ -134,26 +137,41 @@ impl Pacing {
     }
 
     fn pause(&self) -> u64 {
-        let longest = self.round_timeout.saturating_mul(if self.offer == Offer::Waiting { 1 } else { LONGEST_REST });
+        let longest = self.round_timeout.saturating_mul(if self.offer == Offer::Waiting {
+            1
+        } else {
+            LONGEST_REST
+        });
         let doublings = self.idle_phases.saturating_sub(1).min(16);
-        (self.round_timeout / SHORTEST_REST_DIVISOR).max(1).saturating_mul(1 << doublings).min(longest)
+        (self.round_timeout / SHORTEST_REST_DIVISOR)
+            .max(1)
+            .saturating_mul(1 << doublings)
+            .min(longest)
     }
 
     fn is_useless(&self, next: &NextPhase) -> bool {
-        let hurries = self.offer == Offer::Waiting && self.attempt == Attempt::First && self.reads == Reads::AsCoordinator;
+        let hurries = self.offer == Offer::Waiting
+            && self.attempt == Attempt::First
+            && self.reads == Reads::AsCoordinator;
         let is_claimed = self.claims.get(next.coordinator.index()) == Some(&Some(next.first_round));
-        let is_foreign = self.settings.shortcuts == Shortcuts::Phases && next.coordinator != self.me;
-        self.gives_up_on(next.coordinator) || (is_foreign && hurries && !is_claimed && self.turns == 0)
+        let is_foreign =
+            self.settings.shortcuts == Shortcuts::Phases && next.coordinator != self.me;
+        self.gives_up_on(next.coordinator)
+            || (is_foreign && hurries && !is_claimed && self.turns == 0)
     }
 
     /// Whether the rounds of a phase with this coordinator end at once.
     pub(crate) fn gives_up_on(&self, coordinator: Pid) -> bool {
-        self.settings.shortcuts == Shortcuts::Phases && self.has_suspects() && self.suspects(coordinator)
+        self.settings.shortcuts == Shortcuts::Phases
+            && self.has_suspects()
+            && self.suspects(coordinator)
     }
 
-    /// Whether some processes are suspected, but fewer than half. A process that suspects more is probably cut off, and would spin.
+    /// Whether some processes are suspected, but fewer than half. A process that suspects more is
+    /// probably cut off, and would spin.
     pub(crate) fn has_suspects(&self) -> bool {
-        (1..self.trust.len().div_ceil(2)).contains(&self.trust.iter().filter(|trust| **trust == Trust::Suspected).count())
+        (1..self.trust.len().div_ceil(2))
+            .contains(&self.trust.iter().filter(|trust| **trust == Trust::Suspected).count())
     }
 
     pub(crate) fn suspects(&self, q: Pid) -> bool {
@@ -191,19 +209,29 @@ impl Pacing {
 
     /// Whether this process, which is in `round`, has to claim its next phase.
     pub(crate) fn needs_claim(&self, round: u64) -> bool {
-        let may_be_skipped = self.settings.shortcuts == Shortcuts::Phases && self.reads != Reads::Anywhere;
-        may_be_skipped && self.offer == Offer::Waiting && self.claims[self.me.index()] <= Some(round)
+        let may_be_skipped =
+            self.settings.shortcuts == Shortcuts::Phases && self.reads != Reads::Anywhere;
+        may_be_skipped
+            && self.offer == Offer::Waiting
+            && self.claims[self.me.index()] <= Some(round)
     }
 
-    /// How long the coordinator's broadcast in the last round of a phase may wait for the first message of its next phase.
+    /// How long the coordinator's broadcast in the last round of a phase may wait for the first
+    /// message of its next phase.
     pub(crate) fn linger(&self, round: u64) -> u64 {
-        let leads_next = self.is_streak && self.reads == Reads::AsCoordinator && self.claims.iter().all(|claim| *claim <= Some(round));
-        let lingers = leads_next && self.settings.shortcuts == Shortcuts::Phases && matches!(self.offer, Offer::Read { .. });
+        let leads_next = self.is_streak
+            && self.reads == Reads::AsCoordinator
+            && self.claims.iter().all(|claim| *claim <= Some(round));
+        let lingers = leads_next
+            && self.settings.shortcuts == Shortcuts::Phases
+            && matches!(self.offer, Offer::Read { .. });
         if lingers { self.round_timeout / SHORTEST_REST_DIVISOR } else { 0 }
     }
 
     pub(crate) fn set_offer(&mut self, now: u64, offer: Offer, attempt: Attempt) {
-        self.is_streak = matches!(self.offer, Offer::Read { .. }) && self.idle_phases == 1 && self.pass == Pass::Rest;
+        self.is_streak = matches!(self.offer, Offer::Read { .. })
+            && self.idle_phases == 1
+            && self.pass == Pass::Rest;
         (self.offer, self.attempt) = (offer, attempt);
         if offer == Offer::Waiting {
             self.wake_at = self.wake_at.min(now.saturating_add(self.round_timeout));
@@ -215,6 +243,10 @@ impl Pacing {
 
     /// Notes that the algorithm has read a request in a phase with this coordinator.
     pub(crate) fn request_read(&mut self, coordinator: Pid) {
-        self.reads = if coordinator == self.me && self.reads != Reads::Anywhere { Reads::AsCoordinator } else { Reads::Anywhere };
+        self.reads = if coordinator == self.me && self.reads != Reads::Anywhere {
+            Reads::AsCoordinator
+        } else {
+            Reads::Anywhere
+        };
     }
 }

@@ -1,4 +1,5 @@
-//! Queues ("lanes") of outgoing messages: one for broadcasts, which are encoded once, and one for each peer.
+//! Queues ("lanes") of outgoing messages: one for broadcasts, which are encoded once, and one for
+//! each peer.
 //!
 //! ```text
 //!   broadcast ─► shared  ▓▓▓▓▓▓▓▓│▓▓▓        a frame to p: the header, then shared, then p's own, then the checksum;
@@ -6,12 +7,15 @@
 //!   to p2     ─► own[2]  ░
 //! ```
 //!
-//! There are two sets of lanes: one is filled while the other is drained, so frames may be taken one by one. Equal messages of consecutive
-//! instances share a section, so a thousand acknowledgements need only one.
+//! There are two sets of lanes: one is filled while the other is drained, so frames may be taken
+//! one by one. Equal messages of consecutive instances share a section, so a thousand
+//! acknowledgements need only one.
 
 use crate::injected_bug::{Bug, injected};
 use crate::large::{self, Outgoing, WINDOW};
-use crate::limits::{MAX_FRAME, MAX_LANE_BYTES, MAX_LARGE_MESSAGE, MAX_MESSAGE, MAX_MESSAGES_PER_FRAME, MAX_ROOM};
+use crate::limits::{
+    MAX_FRAME, MAX_LANE_BYTES, MAX_LARGE_MESSAGE, MAX_MESSAGE, MAX_MESSAGES_PER_FRAME, MAX_ROOM,
+};
 use crate::signal::Signal;
 use crate::wire::{self, CHECKSUM, HEADER, SECTION_HEADER, SectionKind};
 use heardof_core::Pid;
@@ -38,7 +42,8 @@ struct Open {
 /// Sections, cut into parts that fit into a frame.
 #[derive(Clone, Debug)]
 struct Lane {
-    /// Space for a frame header, then all sections. With the header filled in and a checksum appended, a lane of one part is a frame.
+    /// Space for a frame header, then all sections. With the header filled in and a checksum
+    /// appended, a lane of one part is a frame.
     bytes: Vec<u8>,
     /// Where the parts that are full end.
     cuts: Vec<Part>,
@@ -58,7 +63,14 @@ struct Part {
 
 impl Lane {
     fn new(prefix: &[u8]) -> Lane {
-        Lane { bytes: prefix.to_vec(), cuts: vec![], start: HEADER, messages: 0, end: HEADER, open: None }
+        Lane {
+            bytes: prefix.to_vec(),
+            cuts: vec![],
+            start: HEADER,
+            messages: 0,
+            end: HEADER,
+            open: None,
+        }
     }
 
     fn clear(&mut self) {
@@ -72,10 +84,16 @@ impl Lane {
         self.end == HEADER
     }
 
-    /// Appends a section for one instance. Returns false if the lane is full. `write` encodes the payload in place; if it panics, the next
-    /// call truncates the partial bytes.
+    /// Appends a section for one instance. Returns false if the lane is full. `write` encodes the
+    /// payload in place; if it panics, the next call truncates the partial bytes.
     #[inline]
-    fn put(&mut self, kind: SectionKind, instance: u64, round: u64, write: impl FnOnce(&mut Vec<u8>)) -> Result<bool, TooLarge> {
+    fn put(
+        &mut self,
+        kind: SectionKind,
+        instance: u64,
+        round: u64,
+        write: impl FnOnce(&mut Vec<u8>),
+    ) -> Result<bool, TooLarge> {
         let at = self.end;
         if self.bytes.len() != at {
             self.bytes.resize(at, 0);
@@ -92,7 +110,8 @@ impl Lane {
             && at - open.at == SECTION_HEADER + length
             && open.count < u16::MAX
             && self.messages < MAX_MESSAGES_PER_FRAME
-            && (injected(Bug::SectionsMerged) || self.bytes[open.at + SECTION_HEADER..at] == self.bytes[at + SECTION_HEADER..])
+            && (injected(Bug::SectionsMerged)
+                || self.bytes[open.at + SECTION_HEADER..at] == self.bytes[at + SECTION_HEADER..])
         {
             open.next = open.next.wrapping_add(1);
             open.count += 1;
@@ -121,10 +140,20 @@ impl Lane {
         true
     }
 
-    /// Appends the fragments of the window of `message` at `offset`. Returns false if the lane is full.
-    fn put_window(&mut self, kind: SectionKind, instance: u64, round: u64, message: &[u8], offset: usize) -> bool {
+    /// Appends the fragments of the window of `message` at `offset`. Returns false if the lane is
+    /// full.
+    fn put_window(
+        &mut self,
+        kind: SectionKind,
+        instance: u64,
+        round: u64,
+        message: &[u8],
+        offset: usize,
+    ) -> bool {
         let mut signals = large::window(kind, message, offset).map(Signal::Fragment);
-        signals.all(|signal| self.put(SectionKind::Here, instance, round, |out| signal.encode(out)) == Ok(true))
+        signals.all(|signal| {
+            self.put(SectionKind::Here, instance, round, |out| signal.encode(out)) == Ok(true)
+        })
     }
 
     /// The bytes of part `k` and how many instances are in it; parts beyond the last are empty.
@@ -132,8 +161,10 @@ impl Lane {
         if self.is_empty() {
             return (&[], 0);
         }
-        let start = if k == 0 { HEADER } else { self.cuts.get(k - 1).map_or(self.end, |part| part.end) };
-        let last = Part { end: self.end, messages: if k > self.cuts.len() { 0 } else { self.messages } };
+        let start =
+            if k == 0 { HEADER } else { self.cuts.get(k - 1).map_or(self.end, |part| part.end) };
+        let last =
+            Part { end: self.end, messages: if k > self.cuts.len() { 0 } else { self.messages } };
         let part = self.cuts.get(k).copied().unwrap_or(last);
         (&self.bytes[start..part.end], part.messages)
     }
@@ -151,7 +182,12 @@ struct Batch {
 
 impl Batch {
     fn new(n: usize, prefix: &[u8]) -> Batch {
-        Batch { shared: Lane::new(prefix), own: vec![Lane::new(&[]); n], direct: vec![], is_direct: vec![false; n] }
+        Batch {
+            shared: Lane::new(prefix),
+            own: vec![Lane::new(&[]); n],
+            direct: vec![],
+            is_direct: vec![false; n],
+        }
     }
 
     fn is_empty(&self) -> bool {
@@ -184,7 +220,8 @@ pub(crate) struct SendQueues {
     /// `filling` holds a message that must not linger.
     urgent: bool,
     leaving: Batch,
-    /// How far `leaving` has been handed out: a destination and the next parts of the shared lane and of its own.
+    /// How far `leaving` has been handed out: a destination and the next parts of the shared lane
+    /// and of its own.
     destination: usize,
     parts: (usize, usize),
     /// The checksum has been appended to the shared lane.
@@ -198,14 +235,27 @@ impl SendQueues {
         let (prefix, greeting) = (wire::prefix(&header), wire::said(greeting));
         let (filling, leaving) = (Batch::new(n, &prefix), Batch::new(n, &prefix));
         let (me, outgoing) = (header.sender, None);
-        SendQueues { me, n, prefix, greeting, filling, urgent: false, leaving, destination: 0, parts: (0, 0), sealed: false, outgoing }
+        SendQueues {
+            me,
+            n,
+            prefix,
+            greeting,
+            filling,
+            urgent: false,
+            leaving,
+            destination: 0,
+            parts: (0, 0),
+            sealed: false,
+            outgoing,
+        }
     }
 
     pub(crate) fn allow_large_messages(&mut self) {
         self.outgoing.get_or_insert_default();
     }
 
-    /// Drops a large message of more than `limit` bytes as if the lane were full, instead of reporting it as too large.
+    /// Drops a large message of more than `limit` bytes as if the lane were full, instead of
+    /// reporting it as too large.
     pub(crate) fn drop_above(&mut self, limit: usize) {
         self.outgoing.get_or_insert_default().drops_above = Some(limit);
     }
@@ -217,13 +267,23 @@ impl SendQueues {
 
     /// The length of the longest message.
     pub(crate) fn limit(&self) -> usize {
-        self.outgoing.as_ref().map_or(MAX_MESSAGE, |outgoing| outgoing.drops_above.unwrap_or(MAX_LARGE_MESSAGE).max(MAX_MESSAGE))
+        self.outgoing.as_ref().map_or(MAX_MESSAGE, |outgoing| {
+            outgoing.drops_above.unwrap_or(MAX_LARGE_MESSAGE).max(MAX_MESSAGE)
+        })
     }
 
-    /// Sends the payload that `put` has left at the end of a lane in fragments, to one peer or to all.
+    /// Sends the payload that `put` has left at the end of a lane in fragments, to one peer or to
+    /// all.
     #[cold]
     #[inline(never)]
-    fn fragment(&mut self, to: Option<Pid>, kind: SectionKind, instance: u64, round: u64, length: usize) -> Result<bool, TooLarge> {
+    fn fragment(
+        &mut self,
+        to: Option<Pid>,
+        kind: SectionKind,
+        instance: u64,
+        round: u64,
+        length: usize,
+    ) -> Result<bool, TooLarge> {
         let Some(outgoing) = &mut self.outgoing else { return Err(TooLarge(length)) };
         let lane = to.map_or(&mut self.filling.shared, |to| &mut self.filling.own[to.index()]);
         if length > outgoing.drops_above.unwrap_or(MAX_LARGE_MESSAGE) {
@@ -234,15 +294,25 @@ impl SendQueues {
         }
         let message = Arc::new(lane.bytes.split_off(lane.end + SECTION_HEADER));
         if length > WINDOW {
-            let receivers = Pid::all(self.n).filter(|q| *q != self.me && to.is_none_or(|to| to == *q));
+            let receivers =
+                Pid::all(self.n).filter(|q| *q != self.me && to.is_none_or(|to| to == *q));
             receivers.for_each(|q| outgoing.insert((q, instance, round), kind, &message));
         }
         Ok(lane.put_window(kind, instance, round, &message, 0))
     }
 
     /// Sends the window of a large message that `to` asks for. Returns false if the lane is full.
-    pub(crate) fn next_window(&mut self, now: u64, to: Pid, instance: u64, round: u64, offset: usize) -> bool {
-        let Some((kind, message)) = self.outgoing.as_mut().and_then(|all| all.more(now, (to, instance, round), offset)) else {
+    pub(crate) fn next_window(
+        &mut self,
+        now: u64,
+        to: Pid,
+        instance: u64,
+        round: u64,
+        offset: usize,
+    ) -> bool {
+        let Some((kind, message)) =
+            self.outgoing.as_mut().and_then(|all| all.more(now, (to, instance, round), offset))
+        else {
             return true;
         };
         self.hello(to);
@@ -267,9 +337,15 @@ impl SendQueues {
         self.sealed = false;
     }
 
-    /// Queues a message for all other processes, encoded by `write`. Returns false if the lane is full.
+    /// Queues a message for all other processes, encoded by `write`. Returns false if the lane is
+    /// full.
     #[inline]
-    pub(crate) fn broadcast(&mut self, instance: u64, round: u64, write: impl FnOnce(&mut Vec<u8>)) -> Result<bool, TooLarge> {
+    pub(crate) fn broadcast(
+        &mut self,
+        instance: u64,
+        round: u64,
+        write: impl FnOnce(&mut Vec<u8>),
+    ) -> Result<bool, TooLarge> {
         self.urgent = true;
         self.broadcast_with_the_next(instance, round, write)
     }
@@ -286,7 +362,10 @@ impl SendQueues {
             return Ok(true);
         }
         let kind = SectionKind::Message;
-        self.filling.shared.put(kind, instance, round, write).or_else(|TooLarge(length)| self.fragment(None, kind, instance, round, length))
+        self.filling
+            .shared
+            .put(kind, instance, round, write)
+            .or_else(|TooLarge(length)| self.fragment(None, kind, instance, round, length))
     }
 
     /// Whether messages are queued and all of them linger.
@@ -353,11 +432,16 @@ impl SendQueues {
         }
     }
 
-    /// The fast path: copies the shared lane if `to` gets only broadcasts and they fit into one frame. Returns false otherwise.
+    /// The fast path: copies the shared lane if `to` gets only broadcasts and they fit into one
+    /// frame. Returns false otherwise.
     #[inline]
     fn copy(&mut self, to: Pid, frame: &mut Vec<u8>) -> bool {
         let Batch { shared, is_direct, .. } = &mut self.leaving;
-        if self.parts != (0, 0) || shared.is_empty() || !shared.cuts.is_empty() || is_direct[to.index()] {
+        if self.parts != (0, 0)
+            || shared.is_empty()
+            || !shared.cuts.is_empty()
+            || is_direct[to.index()]
+        {
             return false;
         }
         if !std::mem::replace(&mut self.sealed, true) {
@@ -413,7 +497,11 @@ mod tests {
     use proptest::prelude::*;
 
     fn queues(n: usize) -> SendQueues {
-        SendQueues::new(wire::Header { cluster: 0, fingerprint: 0, sender: Pid::new(0) }, n, b"it is me")
+        SendQueues::new(
+            wire::Header { cluster: 0, fingerprint: 0, sender: Pid::new(0) },
+            n,
+            b"it is me",
+        )
     }
 
     fn send(queues: &mut SendQueues, to: usize, instance: u64, round: u64, payload: &[u8]) -> bool {
@@ -428,7 +516,8 @@ mod tests {
     /// Instance, round and payload of each message of a frame.
     fn messages(frame: &[u8]) -> Vec<(u64, u64, Vec<u8>)> {
         let sections = wire::decode(frame).expect("a frame").sections;
-        let one = |s: &Section<'_>, k: u16| (s.instance + u64::from(k), s.round, s.payload.to_vec());
+        let one =
+            |s: &Section<'_>, k: u16| (s.instance + u64::from(k), s.round, s.payload.to_vec());
         sections.flat_map(|s| (0..s.count).map(|k| one(&s, k)).collect::<Vec<_>>()).collect()
     }
 
@@ -449,15 +538,20 @@ mod tests {
         let fit = (0..1000).filter(|k| send(&mut queues, 1, 2 * k, 0, &payload)).count();
         assert_eq!(fit, MAX_LANE_BYTES / (20_000 + SECTION_HEADER));
         assert!(send(&mut queues, 2, 0, 0, &payload));
-        let long = queues.send(Pid::new(2), SectionKind::Decision, 1, 0, |out| out.extend([0; MAX_MESSAGE + 1]));
+        let long = queues
+            .send(Pid::new(2), SectionKind::Decision, 1, 0, |out| out.extend([0; MAX_MESSAGE + 1]));
         assert_eq!(long, Err(TooLarge(MAX_MESSAGE + 1)));
-        let panics = || queues.send(Pid::new(2), SectionKind::Message, 1, 0, |_| panic!("as asked"));
+        let panics =
+            || queues.send(Pid::new(2), SectionKind::Message, 1, 0, |_| panic!("as asked"));
         assert!(std::panic::catch_unwind(std::panic::AssertUnwindSafe(panics)).is_err());
         assert!(send(&mut queues, 2, 1, 0, b"whole"), "what was left half-written is gone");
         let sent = drain(&mut queues, 3);
         assert_eq!((sent[0].len(), sent[1].len(), sent[2].len()), (0, fit, 2));
         assert_eq!(queues.next_frame(&mut vec![]), None);
-        let room: usize = [&queues.filling, &queues.leaving].map(|batch| batch.own[1].bytes.capacity()).iter().sum();
+        let room: usize = [&queues.filling, &queues.leaving]
+            .map(|batch| batch.own[1].bytes.capacity())
+            .iter()
+            .sum();
         assert!(room <= 2 * MAX_ROOM, "{room} bytes are kept");
     }
 
@@ -477,16 +571,23 @@ mod tests {
         let mut queues = queues(3);
         queues.hello(Pid::new(2));
         let mut frame = vec![];
-        assert_eq!((queues.next_frame(&mut frame), queues.next_frame(&mut vec![])), (Some(Pid::new(2)), None));
+        assert_eq!(
+            (queues.next_frame(&mut frame), queues.next_frame(&mut vec![])),
+            (Some(Pid::new(2)), None)
+        );
         let hello = wire::decode(&frame).expect("a frame");
         assert!(hello.sections.is_empty() && hello.greeting == b"it is me");
         queues.hello(Pid::new(2));
         send(&mut queues, 0, 0, 0, b"x");
-        assert_eq!(drain(&mut queues, 3), [vec![], vec![(0, 0, b"x".to_vec())], vec![(0, 0, b"x".to_vec())]]);
+        assert_eq!(
+            drain(&mut queues, 3),
+            [vec![], vec![(0, 0, b"x".to_vec())], vec![(0, 0, b"x".to_vec())]]
+        );
     }
 
     proptest! {
-        /// Every message reaches all its destinations, in the order of its lane, whenever frames are taken.
+        /// Every message reaches all its destinations, in the order of its lane, whenever frames
+        /// are taken.
         #[test]
         fn run_lengths_and_parts_lose_nothing(
             steps in proptest::collection::vec((0usize..4, 0u64..3, 0u64..2, 0usize..3, 0usize..6), 0..200)

@@ -66,7 +66,8 @@ pub(crate) struct Shared {
     pub(crate) unheard: Vec<Pid>,
     /// The processes heard in the round that is being recorded, with digests of their messages.
     pub(crate) heard: Vec<(Pid, u64)>,
-    /// The messages of completed rounds, once the driver has [asked for them](crate::Node::take_received).
+    /// The messages of completed rounds, once the driver has [asked for
+    /// them](crate::Node::take_received).
     pub(crate) received: Option<Vec<Received>>,
     /// The result of [`validation::most_blobs`], once it was needed.
     most_blobs: Option<usize>,
@@ -125,10 +126,13 @@ impl Shared {
     #[inline(never)]
     pub(crate) fn is_valid<P: Process, M: Value>(&mut self, message: &M, length: usize) -> bool {
         let (n, value) = (self.config.n, message.to_datum());
-        let limit =
-            validation::blob_limit(self.send_queues.limit(), *self.most_blobs.get_or_insert_with(|| validation::most_blobs::<P>(n)));
+        let limit = validation::blob_limit(
+            self.send_queues.limit(),
+            *self.most_blobs.get_or_insert_with(|| validation::most_blobs::<P>(n)),
+        );
         // A margin, because the validation may count a few bytes more than the encoding has.
-        validation::has_only_members(&value, n) && (length <= limit / 8 || validation::fits(&value, &M::sort(), limit))
+        validation::has_only_members(&value, n)
+            && (length <= limit / 8 || validation::fits(&value, &M::sort(), limit))
     }
 
     /// Runs code of the algorithm.
@@ -152,14 +156,23 @@ impl Shared {
     }
 
     /// Queues a section for `to`.
-    pub(crate) fn send(&mut self, to: Pid, kind: SectionKind, instance: InstanceId, round: u64, payload: &[u8]) {
-        let sent = self.send_queues.send(to, kind, instance, round, |out| out.extend_from_slice(payload));
+    pub(crate) fn send(
+        &mut self,
+        to: Pid,
+        kind: SectionKind,
+        instance: InstanceId,
+        round: u64,
+        payload: &[u8],
+    ) {
+        let sent =
+            self.send_queues.send(to, kind, instance, round, |out| out.extend_from_slice(payload));
         self.counters.lane_full += u64::from(sent != Ok(true));
     }
 
     /// Queues a signal for `to`.
     pub(crate) fn signal(&mut self, to: Pid, instance: InstanceId, round: u64, signal: Signal<'_>) {
-        let sent = self.send_queues.send(to, SectionKind::Here, instance, round, |out| signal.encode(out));
+        let sent =
+            self.send_queues.send(to, SectionKind::Here, instance, round, |out| signal.encode(out));
         self.counters.lane_full += u64::from(sent != Ok(true));
     }
 

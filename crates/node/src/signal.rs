@@ -1,5 +1,6 @@
-//! Signals between nodes, outside the rounds. A signal is the payload of a [`Here`](SectionKind::Here) section, which nodes without
-//! signals ignore. For example, `[3]` in round 15 claims the phase that begins there.
+//! Signals between nodes, outside the rounds. A signal is the payload of a
+//! [`Here`](SectionKind::Here) section, which nodes without signals ignore. For example, `[3]` in
+//! round 15 claims the phase that begins there.
 //!
 //! ```text
 //! fragment  4 | kind u8 | total u32 | offset u32 | bytes
@@ -23,11 +24,13 @@ pub(crate) enum Signal<'a> {
     /// The sender has a request for the phase that begins with the section's round.
     Claim,
     Fragment(Fragment<'a>),
-    /// The sender has a large message up to `offset`, and asks for the next window. An offset beyond the end cancels the transfer.
+    /// The sender has a large message up to `offset`, and asks for the next window. An offset
+    /// beyond the end cancels the transfer.
     More {
         offset: u32,
     },
-    /// The sender has no durable state, and asks whether it has taken part before. The section's round is a nonce.
+    /// The sender has no durable state, and asks whether it has taken part before. The section's
+    /// round is a nonce.
     Introduce,
     /// The answer to `Introduce`: the sender has never heard the receiver in a round.
     NeverHeard,

@@ -1,7 +1,8 @@
 //! A slab of reusable places for instances.
 //!
-//! Blocks have a fixed length, so growing moves nothing and wastes at most one block. Free places form a list. A free place retains its old
-//! content until reuse overwrites it field by field, because an instance is too large to move cheaply.
+//! Blocks have a fixed length, so growing moves nothing and wastes at most one block. Free places
+//! form a list. A free place retains its old content until reuse overwrites it field by field,
+//! because an instance is too large to move cheaply.
 
 /// How many places a block has.
 const BLOCK: usize = 256;
@@ -14,7 +15,8 @@ pub(crate) struct Slab<T> {
     reused: usize,
 }
 
-/// Reuse an older free place only once in 128, so that memory stays warm. Once in 16 costs instances a tenth more time.
+/// Reuse an older free place only once in 128, so that memory stays warm. Once in 16 costs
+/// instances a tenth more time.
 const ANOTHER: usize = 128;
 
 impl<T> Slab<T> {
@@ -22,8 +24,8 @@ impl<T> Slab<T> {
         Slab { blocks: vec![], free: vec![], reused: 0 }
     }
 
-    /// A free place with its old content: usually the one freed last, which is still in the cache. Older ones are reused occasionally, or
-    /// they would hold on to the memory of a burst for ever.
+    /// A free place with its old content: usually the one freed last, which is still in the cache.
+    /// Older ones are reused occasionally, or they would hold on to the memory of a burst for ever.
     #[inline]
     pub(crate) fn reuse(&mut self) -> Option<(u32, &mut T)> {
         self.reused += 1;
@@ -85,7 +87,11 @@ mod tests {
     #[test]
     fn each_free_place_has_its_turn() {
         let mut slab: Slab<u32> = Slab::new();
-        (0..100).map(|_| slab.insert(0)).collect::<Vec<u32>>().into_iter().for_each(|place| slab.give_back(place));
+        (0..100)
+            .map(|_| slab.insert(0))
+            .collect::<Vec<u32>>()
+            .into_iter()
+            .for_each(|place| slab.give_back(place));
         for _ in 0..200 * ANOTHER {
             let (place, uses) = slab.reuse().expect("all are free");
             *uses += 1;

@@ -2,7 +2,8 @@
 
 use crate::injected_bug::{Bug, injected};
 
-/// Makes clock readings monotonic. After a backward jump, time continues from its last value. A forward jump counts as elapsed time.
+/// Makes clock readings monotonic. After a backward jump, time continues from its last value. A
+/// forward jump counts as elapsed time.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Steady {
     last: u64,

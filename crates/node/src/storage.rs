@@ -1,7 +1,7 @@
 //! Stable storage: the log format for state that must survive a crash.
 //!
-//! The log consists of batches, each written and synced at once. After a crash, [`recover`] returns the last durable state of each
-//! instance, or refuses the log. It never guesses.
+//! The log consists of batches, each written and synced at once. After a crash, [`recover`] returns
+//! the last durable state of each instance, or refuses the log. It never guesses.
 //!
 //! ```text
 //! log      magic "HRLG" | version u8 | cluster u64 | fingerprint u64 | process u16 | crc32 u32 | batch ..
@@ -9,13 +9,16 @@
 //! entry    kind u8 | instance u64 | round u64 | length u32 | bytes
 //! ```
 //!
-//! Integers are little-endian; `length` of a batch is that of its entries. Batches are numbered 0, 1, 2, .. What can be wrong at the end of
-//! a log, and what that means:
+//! Integers are little-endian; `length` of a batch is that of its entries. Batches are numbered 0,
+//! 1, 2, .. What can be wrong at the end of a log, and what that means:
 //!
-//! * **The last batch was not written completely.** It was never synced, so nothing that depends on it was sent: it is dropped.
-//! * **One bit of the last batch has flipped.** The batch may have been synced, so it must not be dropped. The checksum distinguishes this
-//!   from a torn write: if flipping one bit makes the batch valid, the process refuses to vote. The same applies if a torn batch follows.
-//! * **Anything else is damaged**: a whole batch follows the damage, or a number is missing. The process refuses.
+//! * **The last batch was not written completely.** It was never synced, so nothing that depends on
+//!   it was sent: it is dropped.
+//! * **One bit of the last batch has flipped.** The batch may have been synced, so it must not be
+//!   dropped. The checksum distinguishes this from a torn write: if flipping one bit makes the
+//!   batch valid, the process refuses to vote. The same applies if a torn batch follows.
+//! * **Anything else is damaged**: a whole batch follows the damage, or a number is missing. The
+//!   process refuses.
 //!
 //! A process cannot detect by itself that its disk has rolled the log back by whole batches.
 
@@ -94,7 +97,8 @@ impl Log {
         }
     }
 
-    /// Like [`put`](Log::put), with the bytes in several slices: an [`Entry::State`] if there is a `round`, otherwise an [`Entry::Over`].
+    /// Like [`put`](Log::put), with the bytes in several slices: an [`Entry::State`] if there is a
+    /// `round`, otherwise an [`Entry::Over`].
     ///
     /// # Panics
     /// If the bytes are 4 GiB or more.
@@ -108,11 +112,13 @@ impl Log {
         self.batch.push(u8::from(round.is_none()));
         self.batch.extend(instance.to_le_bytes());
         self.batch.extend(round.unwrap_or(0).to_le_bytes());
-        self.batch.extend(u32::try_from(length).expect("a state takes less than 4 GiB").to_le_bytes());
+        self.batch
+            .extend(u32::try_from(length).expect("a state takes less than 4 GiB").to_le_bytes());
         parts.iter().for_each(|part| self.batch.extend_from_slice(part));
     }
 
-    /// The batch, to be appended in one write and synced before anything is sent that depends on it. `None` if there is nothing in it.
+    /// The batch, to be appended in one write and synced before anything is sent that depends on
+    /// it. `None` if there is nothing in it.
     ///
     /// # Panics
     /// If the batch takes 4 GiB or more.
@@ -123,7 +129,8 @@ impl Log {
         // The next one will be about as long.
         let next = Vec::with_capacity(self.batch.len() + CHECKSUM);
         let mut batch = std::mem::replace(&mut self.batch, next);
-        let length = u32::try_from(batch.len() + 4 - AROUND).expect("a batch takes less than 4 GiB");
+        let length =
+            u32::try_from(batch.len() + 4 - AROUND).expect("a batch takes less than 4 GiB");
         batch[4..8].copy_from_slice(&length.to_le_bytes());
         batch.extend(crc32(&batch).to_le_bytes());
         self.next += 1;
@@ -138,8 +145,9 @@ pub struct Recovered {
     pub log: Log,
     /// The last entry of each instance.
     pub entries: BTreeMap<u64, Entry>,
-    /// The length of the valid prefix, in bytes. The rest is a batch that was never synced: truncate it before appending. 0: the header is
-    /// incomplete, and the log has to be created again.
+    /// The length of the valid prefix, in bytes. The rest is a batch that was never synced:
+    /// truncate it before appending. 0: the header is incomplete, and the log has to be created
+    /// again.
     pub whole: usize,
 }
 
@@ -197,16 +205,26 @@ pub fn recover(owner: &Owner, bytes: &[u8]) -> Result<Recovered, Refusal> {
                 found.whole += length;
                 found.log.next += 1;
             }
-            Some(_) => return Err(Refusal::Damaged { at: found.whole, why: "a batch is missing before it" }),
+            Some(_) => {
+                return Err(Refusal::Damaged {
+                    at: found.whole,
+                    why: "a batch is missing before it",
+                });
+            }
             None if !injected(Bug::DamageIsTheEnd)
-                && (1..rest.len()).any(|k| rest[k..].starts_with(&BATCH) && batch(&rest[k..]).is_some()) =>
+                && (1..rest.len())
+                    .any(|k| rest[k..].starts_with(&BATCH) && batch(&rest[k..]).is_some()) =>
             {
-                return Err(Refusal::Damaged { at: found.whole, why: "an invalid batch is followed by a valid one" });
+                return Err(Refusal::Damaged {
+                    at: found.whole,
+                    why: "an invalid batch is followed by a valid one",
+                });
             }
             None if !injected(Bug::FlipIsTorn) && is_one_flip(rest) => {
                 return Err(Refusal::Damaged {
                     at: found.whole,
-                    why: "the last batch has a flipped bit, and cannot be dropped because it may have been durable",
+                    why: "the last batch has a flipped bit, and cannot be dropped because it may \
+                          have been durable",
                 });
             }
             None if injected(Bug::TornBatchStays) => found.whole = bytes.len(),
@@ -219,7 +237,8 @@ pub fn recover(owner: &Owner, bytes: &[u8]) -> Result<Recovered, Refusal> {
 /// Checks that the header is valid and names `owner`.
 fn owned(owner: &Owner, bytes: &[u8]) -> Result<(), Refusal> {
     let (expected, _) = create(owner);
-    let header = bytes.get(..HEADER).ok_or(Refusal::Damaged { at: 0, why: "the header is invalid" })?;
+    let header =
+        bytes.get(..HEADER).ok_or(Refusal::Damaged { at: 0, why: "the header is invalid" })?;
     if header[..5] != expected[..5] {
         return Err(Refusal::NoLog);
     }
@@ -239,8 +258,11 @@ fn batch(bytes: &[u8]) -> Option<(u64, &[u8])> {
     let length = u32::from_le_bytes(bytes.get(4..8)?.try_into().ok()?) as usize;
     let whole = bytes.get(..length.checked_add(AROUND)?)?;
     let (checked, sum) = whole.split_at(whole.len() - 4);
-    let is_whole = whole.starts_with(&BATCH) && (crc32(checked).to_le_bytes() == sum || injected(Bug::BatchUnchecked));
-    is_whole.then(|| (u64::from_le_bytes(whole[8..16].try_into().expect("eight bytes")), &whole[16..16 + length]))
+    let is_whole = whole.starts_with(&BATCH)
+        && (crc32(checked).to_le_bytes() == sum || injected(Bug::BatchUnchecked));
+    is_whole.then(|| {
+        (u64::from_le_bytes(whole[8..16].try_into().expect("eight bytes")), &whole[16..16 + length])
+    })
 }
 
 fn apply(mut entries: &[u8], found: &mut BTreeMap<u64, Entry>) -> Option<()> {
@@ -259,7 +281,8 @@ fn apply(mut entries: &[u8], found: &mut BTreeMap<u64, Entry>) -> Option<()> {
 /// Takes the first entry: its instance, the round of a state, and its bytes.
 fn entry<'a>(entries: &mut &'a [u8]) -> Option<(u64, Option<u64>, &'a [u8])> {
     let head = take(entries, ENTRY).ok()?;
-    let number = |part: std::ops::Range<usize>| Some(u64::from_le_bytes(head[part].try_into().ok()?));
+    let number =
+        |part: std::ops::Range<usize>| Some(u64::from_le_bytes(head[part].try_into().ok()?));
     let (instance, round) = (number(1..9)?, number(9..17)?);
     let length = u32::from_le_bytes(head[17..21].try_into().ok()?) as usize;
     let round = match head[0] {
@@ -270,7 +293,8 @@ fn entry<'a>(entries: &mut &'a [u8]) -> Option<(u64, Option<u64>, &'a [u8])> {
     Some((instance, round, take(entries, length).ok()?))
 }
 
-/// The length of the batch that begins with `head`, or `None` if `head` begins no batch. For reading a long log one batch at a time.
+/// The length of the batch that begins with `head`, or `None` if `head` begins no batch. For
+/// reading a long log one batch at a time.
 pub fn batch_length(head: [u8; 8]) -> Option<usize> {
     let (magic, length) = head.split_at(4);
     let length = u32::from_le_bytes(length.try_into().ok()?) as usize;
@@ -280,9 +304,12 @@ pub fn batch_length(head: [u8; 8]) -> Option<usize> {
 /// A callback for each entry: its instance, its round if it is a state, and its bytes.
 pub type VisitEntry<'a> = dyn FnMut(u64, Option<u64>, &[u8]) + 'a;
 
-/// Visits the entries of a batch. Returns whether the batch is valid and has this number. Use [`recover`] to diagnose a damaged log.
+/// Visits the entries of a batch. Returns whether the batch is valid and has this number. Use
+/// [`recover`] to diagnose a damaged log.
 pub fn visit_batch(bytes: &[u8], number: u64, visit: &mut VisitEntry<'_>) -> bool {
-    let Some((_, mut entries)) = batch(bytes).filter(|(found, entries)| *found == number && entries.len() + AROUND == bytes.len()) else {
+    let Some((_, mut entries)) = batch(bytes)
+        .filter(|(found, entries)| *found == number && entries.len() + AROUND == bytes.len())
+    else {
         return false;
     };
     while !entries.is_empty() {
@@ -292,9 +319,14 @@ pub fn visit_batch(bytes: &[u8], number: u64, visit: &mut VisitEntry<'_>) -> boo
     true
 }
 
-/// Whether flipping one bit gives a valid batch at the start of `bytes`. A torn batch may follow it.
+/// Whether flipping one bit gives a valid batch at the start of `bytes`. A torn batch may follow
+/// it.
 fn is_one_flip(bytes: &[u8]) -> bool {
-    let Some(length) = bytes.get(4..8).map(|length| u32::from_le_bytes(length.try_into().expect("four bytes"))) else { return false };
+    let Some(length) =
+        bytes.get(4..8).map(|length| u32::from_le_bytes(length.try_into().expect("four bytes")))
+    else {
+        return false;
+    };
     let as_long = |length: u32| bytes.get(..(length as usize).checked_add(AROUND)?);
     // The flipped bit may be in the length field, so try all 32 candidates.
     let is_right = |length: u32| {
@@ -306,8 +338,8 @@ fn is_one_flip(bytes: &[u8]) -> bool {
     (0..32).any(|bit| is_right(length ^ 1 << bit)) || as_long(length).is_some_and(is_flipped)
 }
 
-/// Whether one bit has flipped in a batch of the right length. The checksum is linear, so the effect of a flip depends only on its distance
-/// from the end.
+/// Whether one bit has flipped in a batch of the right length. The checksum is linear, so the
+/// effect of a flip depends only on its distance from the end.
 fn is_flipped(batch: &[u8]) -> bool {
     let (checked, sum) = batch.split_at(batch.len() - 4);
     let differs = crc32(checked) ^ u32::from_le_bytes(sum.try_into().expect("four bytes"));

@@ -5,15 +5,17 @@
 //!                               └──► the node of the new version ── those that follow
 //! ```
 //!
-//! This lets a running cluster upgrade its algorithm: instances finish under the version that started them, and later ones start under the
-//! new version. All processes must agree on where to switch, so a log decides that. It also lets one algorithm follow another
-//! ([`Then`](heardof_core::Then)): the result of an instance of the first is proposed to the second.
+//! This lets a running cluster upgrade its algorithm: instances finish under the version that
+//! started them, and later ones start under the new version. All processes must agree on where to
+//! switch, so a log decides that. It also lets one algorithm follow another
+//! ([`Then`](heardof_core::Then)): the result of an instance of the first is proposed to the
+//! second.
 
 use crate::{Counters, Engine, InstanceId, Output, wire};
 use heardof_core::Pid;
 
-/// Nodes of one process in one cluster, each with a fingerprint of its own and, if they have disks, a log of its own. No two of them may
-/// have an instance of the same number.
+/// Nodes of one process in one cluster, each with a fingerprint of its own and, if they have disks,
+/// a log of its own. No two of them may have an instance of the same number.
 pub struct Together<'a> {
     nodes: Vec<(u64, &'a mut dyn Engine)>,
     counters: Counters,
@@ -28,7 +30,11 @@ impl<'a> Together<'a> {
     }
 
     fn count(&mut self) {
-        self.counters = self.nodes.iter().map(|(_, node)| *node.counters()).fold(Counters::default(), Counters::plus);
+        self.counters = self
+            .nodes
+            .iter()
+            .map(|(_, node)| *node.counters())
+            .fold(Counters::default(), Counters::plus);
     }
 
     fn each(&mut self, mut f: impl FnMut(&mut dyn Engine)) {
@@ -55,7 +61,8 @@ impl Engine for Together<'_> {
         self.each(|node| node.handle_timer(now));
     }
     fn handle_durable(&mut self, now: u64, instance: InstanceId, round: u64) -> bool {
-        let waited = self.nodes.iter_mut().any(|(_, node)| node.handle_durable(now, instance, round));
+        let waited =
+            self.nodes.iter_mut().any(|(_, node)| node.handle_durable(now, instance, round));
         self.count();
         waited
     }
@@ -69,7 +76,11 @@ impl Engine for Together<'_> {
         self.nodes.iter().filter_map(|(_, node)| node.poll_timer()).min()
     }
     fn unfinished(&self, instance: InstanceId) -> Vec<Pid> {
-        self.nodes.iter().map(|(_, node)| node.unfinished(instance)).find(|found| !found.is_empty()).unwrap_or_default()
+        self.nodes
+            .iter()
+            .map(|(_, node)| node.unfinished(instance))
+            .find(|found| !found.is_empty())
+            .unwrap_or_default()
     }
     fn counters(&self) -> &Counters {
         &self.counters

@@ -1,11 +1,14 @@
-//! What a received value must satisfy if it may be forged. For example, process id 200 in a cluster of four makes its message a lost one.
+//! What a received value must satisfy if it may be forged. For example, process id 200 in a cluster
+//! of four makes its message a lost one.
 //!
-//! Decoding already guarantees the type, the range of each number and the canonical form. The model assumes one more fact: every process
-//! id is below n. It assumes nothing about phases and numbers.
+//! Decoding already guarantees the type, the range of each number and the canonical form. The model
+//! assumes one more fact: every process id is below n. It assumes nothing about phases and numbers.
 //!
-//! The node adds a limit of size, so that a correct process can forward what it has accepted. The limit applies to each *blob* of a
-//! message: a text or a collection, with all that it contains. A map from process ids is no blob, but up to n of its values. So a blob
-//! that was accepted is also accepted inside a tuple, an option or such a map, and the message with the most blobs still fits.
+//! The node adds a limit of size, so that a correct process can forward what it has accepted. The
+//! limit applies to each *blob* of a message: a text or a collection, with all that it contains. A
+//! map from process ids is no blob, but up to n of its values. So a blob that was accepted is also
+//! accepted inside a tuple, an option or such a map, and the message with the most blobs still
+//! fits.
 
 use crate::injected_bug::{Bug, injected};
 use heardof_core::process::{Process, Rounds};
@@ -16,7 +19,9 @@ const RESERVE_DIVISOR: usize = 8;
 
 /// The most blobs in a message of `P`, or in its outputs; at least 1.
 pub(crate) fn most_blobs<P: Process>(n: usize) -> usize {
-    let outputs = Sort::Tuple(P::fields().into_iter().filter(|field| field.output).map(|field| field.sort).collect());
+    let outputs = Sort::Tuple(
+        P::fields().into_iter().filter(|field| field.output).map(|field| field.sort).collect(),
+    );
     P::Rounds::messages().iter().chain([&outputs]).map(|sort| blobs(sort, n)).fold(1, usize::max)
 }
 
@@ -29,11 +34,20 @@ pub(crate) fn blob_limit(message_limit: usize, most_blobs: usize) -> usize {
 pub(crate) fn has_only_members(value: &Datum, n: usize) -> bool {
     match value {
         Datum::Pid(p) => p.index() < n || injected(Bug::IdUnchecked),
-        Datum::Unit | Datum::Bool(_) | Datum::Nat(_) | Datum::Int(_) | Datum::Text(_) | Datum::Phase(_) => true,
+        Datum::Unit
+        | Datum::Bool(_)
+        | Datum::Nat(_)
+        | Datum::Int(_)
+        | Datum::Text(_)
+        | Datum::Phase(_) => true,
         Datum::Option(value) => value.iter().all(|value| has_only_members(value, n)),
-        Datum::Tuple(parts) | Datum::Struct(_, _, parts) | Datum::Variant(.., parts) => parts.iter().all(|part| has_only_members(part, n)),
+        Datum::Tuple(parts) | Datum::Struct(_, _, parts) | Datum::Variant(.., parts) => {
+            parts.iter().all(|part| has_only_members(part, n))
+        }
         Datum::Set(elements) => elements.iter().all(|element| has_only_members(element, n)),
-        Datum::Map(entries) => entries.iter().all(|(key, value)| has_only_members(key, n) && has_only_members(value, n)),
+        Datum::Map(entries) => entries
+            .iter()
+            .all(|(key, value)| has_only_members(key, n) && has_only_members(value, n)),
     }
 }
 
@@ -54,29 +68,57 @@ fn is_blob(sort: &Sort) -> bool {
 }
 
 fn blobs(sort: &Sort, n: usize) -> usize {
-    let in_fields = |fields: &[(&str, Sort)]| fields.iter().map(|(_, sort)| blobs(sort, n)).fold(0, usize::saturating_add);
+    let in_fields = |fields: &[(&str, Sort)]| {
+        fields.iter().map(|(_, sort)| blobs(sort, n)).fold(0, usize::saturating_add)
+    };
     match sort {
         _ if is_blob(sort) => 1,
         Sort::Map(_, value) => blobs(value, n).saturating_mul(sort.array_len().unwrap_or(n)),
         Sort::Option(value) => blobs(value, n),
-        Sort::Tuple(parts) => parts.iter().map(|part| blobs(part, n)).fold(0, usize::saturating_add),
+        Sort::Tuple(parts) => {
+            parts.iter().map(|part| blobs(part, n)).fold(0, usize::saturating_add)
+        }
         Sort::Struct(_, fields) => in_fields(fields),
-        Sort::Enum(_, variants) => variants.iter().map(|(_, fields)| in_fields(fields)).max().unwrap_or(0),
-        Sort::Unit | Sort::Bool | Sort::Nat | Sort::Word(_) | Sort::Text | Sort::Pid | Sort::Phase | Sort::Set(_) => 0,
+        Sort::Enum(_, variants) => {
+            variants.iter().map(|(_, fields)| in_fields(fields)).max().unwrap_or(0)
+        }
+        Sort::Unit
+        | Sort::Bool
+        | Sort::Nat
+        | Sort::Word(_)
+        | Sort::Text
+        | Sort::Pid
+        | Sort::Phase
+        | Sort::Set(_) => 0,
     }
 }
 
 /// The values directly inside `value`, with their sorts.
-fn parts<'a>(value: &'a Datum, sort: &'a Sort) -> Box<dyn Iterator<Item = (&'a Datum, &'a Sort)> + 'a> {
+fn parts<'a>(
+    value: &'a Datum,
+    sort: &'a Sort,
+) -> Box<dyn Iterator<Item = (&'a Datum, &'a Sort)> + 'a> {
     let sorts = |fields: &'a [(&str, Sort)]| fields.iter().map(|(_, sort)| sort);
     match (value, sort) {
-        (Datum::Option(value), Sort::Option(sort)) => Box::new(value.iter().map(move |value| (&**value, &**sort))),
+        (Datum::Option(value), Sort::Option(sort)) => {
+            Box::new(value.iter().map(move |value| (&**value, &**sort)))
+        }
         (Datum::Tuple(parts), Sort::Tuple(sorts)) => Box::new(parts.iter().zip(sorts)),
-        (Datum::Struct(_, _, parts), Sort::Struct(_, fields)) => Box::new(parts.iter().zip(sorts(fields))),
-        (Datum::Variant(k, .., parts), Sort::Enum(_, variants)) => Box::new(parts.iter().zip(sorts(&variants[*k as usize].1))),
-        (Datum::Set(elements), Sort::Set(sort)) => Box::new(elements.iter().map(move |element| (element, &**sort))),
-        (Datum::Map(entries), Sort::Map(key, value)) => Box::new(entries.iter().flat_map(move |(k, v)| [(k, &**key), (v, &**value)])),
-        (sequence, Sort::Map(_, sort)) => Box::new(sequence.as_sequence().into_iter().flatten().map(move |element| (element, &**sort))),
+        (Datum::Struct(_, _, parts), Sort::Struct(_, fields)) => {
+            Box::new(parts.iter().zip(sorts(fields)))
+        }
+        (Datum::Variant(k, .., parts), Sort::Enum(_, variants)) => {
+            Box::new(parts.iter().zip(sorts(&variants[*k as usize].1)))
+        }
+        (Datum::Set(elements), Sort::Set(sort)) => {
+            Box::new(elements.iter().map(move |element| (element, &**sort)))
+        }
+        (Datum::Map(entries), Sort::Map(key, value)) => {
+            Box::new(entries.iter().flat_map(move |(k, v)| [(k, &**key), (v, &**value)]))
+        }
+        (sequence, Sort::Map(_, sort)) => Box::new(
+            sequence.as_sequence().into_iter().flatten().map(move |element| (element, &**sort)),
+        ),
         _ => Box::new(std::iter::empty()),
     }
 }
@@ -106,7 +148,12 @@ pub(crate) fn emptied(value: &Datum, sort: &Sort) -> Datum {
         Datum::Struct(name, fields, _) => Datum::Struct(name, fields, inner().into()),
         Datum::Variant(k, name, fields, _) => Datum::Variant(*k, name, fields, inner().into()),
         Datum::Tuple(_) => Datum::tuple(inner()),
-        Datum::Unit | Datum::Bool(_) | Datum::Nat(_) | Datum::Int(_) | Datum::Pid(_) | Datum::Phase(_) => value.clone(),
+        Datum::Unit
+        | Datum::Bool(_)
+        | Datum::Nat(_)
+        | Datum::Int(_)
+        | Datum::Pid(_)
+        | Datum::Phase(_) => value.clone(),
     }
 }
 
@@ -121,8 +168,16 @@ mod tests {
     fn measure<T: Value>(value: T) -> (bool, usize, usize) {
         let (datum, sort) = (value.to_datum(), T::sort());
         assert!((0..=4).contains(&(size(&datum, &sort) - encoded(&value).len())), "{value:?}");
-        assert!(T::from_datum(&emptied(&datum, &sort)).is_some_and(|empty| encoded(&empty).len() <= encoded(&value).len()), "{value:?}");
-        (has_only_members(&datum, 4), blobs(&sort, 4), (0..).find(|limit| fits(&datum, &sort, *limit)).expect("a large limit suffices"))
+        assert!(
+            T::from_datum(&emptied(&datum, &sort))
+                .is_some_and(|empty| encoded(&empty).len() <= encoded(&value).len()),
+            "{value:?}"
+        );
+        (
+            has_only_members(&datum, 4),
+            blobs(&sort, 4),
+            (0..).find(|limit| fits(&datum, &sort, *limit)).expect("a large limit suffices"),
+        )
     }
 
     #[test]

@@ -1,8 +1,10 @@
-//! One timer for all instances of a node: a wheel with at most one entry for each place of the slab.
+//! One timer for all instances of a node: a wheel with at most one entry for each place of the
+//! slab.
 //!
-//! The wheel is lazy: an entry is never postponed. When it fires too early, the node sets it again for the instance's real deadline. So an
-//! instance that decides long before its deadline costs nothing, and a reused place finds its timer already set. Setting an earlier time
-//! moves the entry, so there are no stale entries.
+//! The wheel is lazy: an entry is never postponed. When it fires too early, the node sets it again
+//! for the instance's real deadline. So an instance that decides long before its deadline costs
+//! nothing, and a reused place finds its timer already set. Setting an earlier time moves the
+//! entry, so there are no stale entries.
 //!
 //! ```text
 //! buckets   0 ───── 1 ───── 2 ───── 3 ───── ..   each is a list of the entries of one tick, modulo the number of buckets
@@ -10,7 +12,8 @@
 //!           p7 ⇄ p2         p9 (two turns later: it stays when the wheel passes)
 //! ```
 //!
-//! [`Wheel::next`] is exact while few entries share a bucket; when many do, it is rounded up, to the end of the tick at most.
+//! [`Wheel::next`] is exact while few entries share a bucket; when many do, it is rounded up, to
+//! the end of the tick at most.
 
 use crate::injected_bug::{Bug, injected};
 
@@ -97,7 +100,8 @@ impl Wheel {
             return;
         }
         match before {
-            // `bucket` still finds the entry's bucket: the sweep passes a tick only after all its due entries have fired.
+            // `bucket` still finds the entry's bucket: the sweep passes a tick only after all its
+            // due entries have fired.
             NONE => {
                 let bucket = self.bucket(at);
                 self.first[bucket] = after;
@@ -138,7 +142,8 @@ impl Wheel {
         self.next = self.look();
     }
 
-    /// The first tick in `from..end` whose bucket is not empty. The range covers at most one revolution.
+    /// The first tick in `from..end` whose bucket is not empty. The range covers at most one
+    /// revolution.
     fn next_filled(&self, from: u64, end: u64) -> Option<u64> {
         let mut tick = from;
         while tick < end {
@@ -166,7 +171,8 @@ impl Wheel {
                 (place, looked) = (after, looked + 1);
             }
             if place != NONE {
-                // Round up to the end of the tick, unless an entry is known to be due before this tick.
+                // Round up to the end of the tick, unless an entry is known to be due before this
+                // tick.
                 return if soonest < tick.saturating_mul(self.tick) { soonest } else { end };
             }
             if soonest < end {
@@ -199,8 +205,8 @@ mod tests {
     }
 
     proptest! {
-        /// Against a map from places to times: nothing fires early or twice, and what is due fires at [`Wheel::next`], which is at most
-        /// a tick late.
+        /// Against a map from places to times: nothing fires early or twice, and what is due fires
+        /// at [`Wheel::next`], which is at most a tick late.
         #[test]
         fn it_fires_what_is_due(steps in proptest::collection::vec(step(), 0..300)) {
             let mut wheel = Wheel::new(10 * TICKS);

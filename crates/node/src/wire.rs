@@ -6,11 +6,13 @@
 //! hello    nothing, or 255 u8 | greeting
 //! ```
 //!
-//! Integers are little-endian. `cluster` is the digest of the cluster's name. A frame carries sections of many instances. A frame without
-//! sections is a hello; its optional greeting describes the sender, for the error message of a peer that refuses it. A section stands for
-//! `count` consecutive instances that send the same in the same round, which is common for acknowledgements. The checksum (CRC-32 as in
-//! Ethernet, over everything before it) detects damage, not forgery. Every length is checked before it is used, the counts of a frame have
-//! a limit, and [`decode`] never panics.
+//! Integers are little-endian. `cluster` is the digest of the cluster's name. A frame carries
+//! sections of many instances. A frame without sections is a hello; its optional greeting describes
+//! the sender, for the error message of a peer that refuses it. A section stands for `count`
+//! consecutive instances that send the same in the same round, which is common for
+//! acknowledgements. The checksum (CRC-32 as in Ethernet, over everything before it) detects
+//! damage, not forgery. Every length is checked before it is used, the counts of a frame have a
+//! limit, and [`decode`] never panics.
 
 use crate::injected_bug::{Bug, injected};
 use crate::limits::{MAX_FRAME, MAX_MESSAGES_PER_FRAME};
@@ -49,17 +51,25 @@ pub enum SectionKind {
     Message,
     /// The sender is blocked in a round and has not heard the receiver there. No payload.
     Pull,
-    /// The sender asks whether the receiver knows the decision, for example after a round that ended at its deadline. No payload.
+    /// The sender asks whether the receiver knows the decision, for example after a round that
+    /// ended at its deadline. No payload.
     Ask,
-    /// The sender is helping or retired. Payload: one byte of flags, even if it wants a reply; then an encoded state whose output fields
-    /// are the decision.
+    /// The sender is helping or retired. Payload: one byte of flags, even if it wants a reply; then
+    /// an encoded state whose output fields are the decision.
     Decision,
-    /// The answer to a hello, from a process that has already started. It belongs to no instance. No payload.
+    /// The answer to a hello, from a process that has already started. It belongs to no instance.
+    /// No payload.
     Here,
 }
 
 impl SectionKind {
-    const ALL: [SectionKind; 5] = [SectionKind::Message, SectionKind::Pull, SectionKind::Ask, SectionKind::Decision, SectionKind::Here];
+    const ALL: [SectionKind; 5] = [
+        SectionKind::Message,
+        SectionKind::Pull,
+        SectionKind::Ask,
+        SectionKind::Decision,
+        SectionKind::Here,
+    ];
 
     fn number(self) -> u8 {
         self as u8
@@ -173,16 +183,36 @@ pub enum WireError {
 impl fmt::Display for WireError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            WireError::Length { found } => write!(f, "expected a frame of {} to {MAX_FRAME} bytes, found {found}", HEADER + CHECKSUM),
-            WireError::Magic { found } => write!(f, "expected the bytes {MAGIC:?} first, found {found:?}"),
-            WireError::Version { found } => write!(f, "expected version {VERSION}, found {found}"),
-            WireError::Checksum { expected, found } => write!(f, "expected checksum {expected:08x}, found {found:08x}"),
-            WireError::Sender { found } => write!(f, "expected a sender below {MAX_PROCESSES}, found {found}"),
-            WireError::Kind { found } => write!(f, "expected a kind of section below {}, found {found}", SectionKind::ALL.len()),
-            WireError::Count { found } => {
-                write!(f, "expected at most {MAX_MESSAGES_PER_FRAME} instances in a frame and 1 or more in a section, found {found}")
+            WireError::Length { found } => write!(
+                f,
+                "expected a frame of {} to {MAX_FRAME} bytes, found {found}",
+                HEADER + CHECKSUM
+            ),
+            WireError::Magic { found } => {
+                write!(f, "expected the bytes {MAGIC:?} first, found {found:?}")
             }
-            WireError::Section { missing } => write!(f, "expected a whole section, found the end {missing} bytes early"),
+            WireError::Version { found } => write!(f, "expected version {VERSION}, found {found}"),
+            WireError::Checksum { expected, found } => {
+                write!(f, "expected checksum {expected:08x}, found {found:08x}")
+            }
+            WireError::Sender { found } => {
+                write!(f, "expected a sender below {MAX_PROCESSES}, found {found}")
+            }
+            WireError::Kind { found } => write!(
+                f,
+                "expected a kind of section below {}, found {found}",
+                SectionKind::ALL.len()
+            ),
+            WireError::Count { found } => {
+                write!(
+                    f,
+                    "expected at most {MAX_MESSAGES_PER_FRAME} instances in a frame and 1 or more \
+                     in a section, found {found}"
+                )
+            }
+            WireError::Section { missing } => {
+                write!(f, "expected a whole section, found the end {missing} bytes early")
+            }
         }
     }
 }
@@ -194,7 +224,8 @@ impl std::error::Error for WireError {}
 /// # Panics
 /// If the payload is longer than a frame.
 pub fn put_section(out: &mut Vec<u8>, section: &Section<'_>) {
-    let length = u16::try_from(section.payload.len()).expect("payloads are bounded by the length of a frame");
+    let length = u16::try_from(section.payload.len())
+        .expect("payloads are bounded by the length of a frame");
     let at = out.len();
     out.extend_from_slice(&[0; SECTION_HEADER]);
     out.extend_from_slice(section.payload);
@@ -204,7 +235,14 @@ pub fn put_section(out: &mut Vec<u8>, section: &Section<'_>) {
 
 /// Writes the header, for one instance, of the section that begins at `at`.
 #[inline]
-pub(crate) fn set_header(out: &mut [u8], at: usize, kind: SectionKind, length: u16, instance: u64, round: u64) {
+pub(crate) fn set_header(
+    out: &mut [u8],
+    at: usize,
+    kind: SectionKind,
+    length: u16,
+    instance: u64,
+    round: u64,
+) {
     let header = &mut out[at..at + SECTION_HEADER];
     header[0] = kind.number();
     header[1..3].copy_from_slice(&1u16.to_le_bytes());
@@ -254,7 +292,8 @@ pub(crate) fn said(greeting: &[u8]) -> Vec<u8> {
     if greeting.is_empty() { vec![] } else { [&[GREETING], greeting].concat() }
 }
 
-/// The version, cluster and fingerprint of a frame, without validating the rest. `None` if the bytes do not begin like a frame.
+/// The version, cluster and fingerprint of a frame, without validating the rest. `None` if the
+/// bytes do not begin like a frame.
 pub fn names(bytes: &[u8]) -> Option<(u8, u64, u64)> {
     let (magic, rest) = bytes.split_first_chunk::<4>()?;
     let (version, mut rest) = rest.split_first()?;
@@ -262,7 +301,8 @@ pub fn names(bytes: &[u8]) -> Option<(u8, u64, u64)> {
     (*magic == MAGIC).then_some(named)
 }
 
-/// The sections of a frame that is known to be valid: nothing is checked. For other bytes, yields as many sections as can be read.
+/// The sections of a frame that is known to be valid: nothing is checked. For other bytes, yields
+/// as many sections as can be read.
 pub fn sections(frame: &[u8]) -> Sections<'_> {
     Sections(frame.get(HEADER..frame.len().saturating_sub(CHECKSUM)).unwrap_or_default())
 }
@@ -273,7 +313,9 @@ pub fn decode(bytes: &[u8]) -> Result<Frame<'_>, WireError> {
     if bytes.len() > MAX_FRAME {
         return Err(length);
     }
-    let Some((mut rest, mut sum)) = bytes.len().checked_sub(CHECKSUM).and_then(|at| bytes.split_at_checked(at)) else {
+    let Some((mut rest, mut sum)) =
+        bytes.len().checked_sub(CHECKSUM).and_then(|at| bytes.split_at_checked(at))
+    else {
         return Err(length);
     };
     let checked = rest;
@@ -286,14 +328,15 @@ pub fn decode(bytes: &[u8]) -> Result<Frame<'_>, WireError> {
     if version != VERSION {
         return Err(WireError::Version { found: version });
     }
-    let (cluster, fingerprint) = (u64::decode(&mut rest).map_err(short)?, u64::decode(&mut rest).map_err(short)?);
+    let (cluster, fingerprint) =
+        (u64::decode(&mut rest).map_err(short)?, u64::decode(&mut rest).map_err(short)?);
     let sender = u16::decode(&mut rest).map_err(short)?;
     let sum = u32::decode(&mut sum).map_err(short)?;
     content(cluster, fingerprint, sender, rest, crc32(checked), sum)
 }
 
-/// The header bytes before the sender, which all frames of a cluster share, and their checksum. Comparing them saves parsing and hashing
-/// them for every frame.
+/// The header bytes before the sender, which all frames of a cluster share, and their checksum.
+/// Comparing them saves parsing and hashing them for every frame.
 #[derive(Debug)]
 pub(crate) struct Opening {
     header: Header,
@@ -303,7 +346,8 @@ pub(crate) struct Opening {
 
 impl Opening {
     pub(crate) fn new(header: Header) -> Opening {
-        let (bytes, mut sum) = (*prefix(&header).first_chunk().expect("a header is longer"), crc32fast::Hasher::new());
+        let (bytes, mut sum) =
+            (*prefix(&header).first_chunk().expect("a header is longer"), crc32fast::Hasher::new());
         sum.update(&bytes);
         Opening { header, bytes, sum }
     }
@@ -311,19 +355,38 @@ impl Opening {
     /// The same as [`decode`].
     #[inline]
     pub(crate) fn decode<'a>(&self, bytes: &'a [u8]) -> Result<Frame<'a>, WireError> {
-        let ours = bytes.split_first_chunk().filter(|(opening, _)| **opening == self.bytes && bytes.len() <= MAX_FRAME);
-        let Some((checked, found)) = ours.and_then(|(_, rest)| rest.split_last_chunk::<CHECKSUM>()) else { return decode(bytes) };
+        let ours = bytes
+            .split_first_chunk()
+            .filter(|(opening, _)| **opening == self.bytes && bytes.len() <= MAX_FRAME);
+        let Some((checked, found)) = ours.and_then(|(_, rest)| rest.split_last_chunk::<CHECKSUM>())
+        else {
+            return decode(bytes);
+        };
         let Some((sender, rest)) = checked.split_first_chunk::<2>() else { return decode(bytes) };
         let mut sum = self.sum.clone();
         sum.update(checked);
         let Header { cluster, fingerprint, .. } = self.header;
-        content(cluster, fingerprint, u16::from_le_bytes(*sender), rest, sum.finalize(), u32::from_le_bytes(*found))
+        content(
+            cluster,
+            fingerprint,
+            u16::from_le_bytes(*sender),
+            rest,
+            sum.finalize(),
+            u32::from_le_bytes(*found),
+        )
     }
 }
 
 /// Decodes the body of a frame, if the checksum is as `expected`.
 #[inline]
-fn content(cluster: u64, fingerprint: u64, sender: u16, mut rest: &[u8], expected: u32, found: u32) -> Result<Frame<'_>, WireError> {
+fn content(
+    cluster: u64,
+    fingerprint: u64,
+    sender: u16,
+    mut rest: &[u8],
+    expected: u32,
+    found: u32,
+) -> Result<Frame<'_>, WireError> {
     if expected != found && !injected(Bug::FrameUnchecked) {
         return Err(WireError::Checksum { expected, found });
     }
@@ -338,7 +401,10 @@ fn content(cluster: u64, fingerprint: u64, sender: u16, mut rest: &[u8], expecte
     while !rest.is_empty() {
         let Section { count, instance, .. } = section(&mut rest)?;
         messages += usize::from(count);
-        if count == 0 || messages > MAX_MESSAGES_PER_FRAME || instance.checked_add(u64::from(count) - 1).is_none() {
+        if count == 0
+            || messages > MAX_MESSAGES_PER_FRAME
+            || instance.checked_add(u64::from(count) - 1).is_none()
+        {
             return Err(WireError::Count { found: count });
         }
     }
@@ -383,8 +449,26 @@ mod tests {
 
     fn two_sections() -> Vec<u8> {
         let mut sections = vec![];
-        put_section(&mut sections, &Section { kind: SectionKind::Message, instance: 7, count: 1, round: 9, payload: b"hello" });
-        put_section(&mut sections, &Section { kind: SectionKind::Decision, instance: 8, count: 300, round: u64::MAX, payload: b"" });
+        put_section(
+            &mut sections,
+            &Section {
+                kind: SectionKind::Message,
+                instance: 7,
+                count: 1,
+                round: 9,
+                payload: b"hello",
+            },
+        );
+        put_section(
+            &mut sections,
+            &Section {
+                kind: SectionKind::Decision,
+                instance: 8,
+                count: 300,
+                round: u64::MAX,
+                payload: b"",
+            },
+        );
         sections
     }
 
@@ -395,20 +479,37 @@ mod tests {
         let parts = decode(&bytes).expect("a frame");
         let sections: Vec<Section<'_>> = parts.sections.collect();
         assert_eq!((parts.header, sections.len()), (me(), 2));
-        assert_eq!(sections[0], Section { kind: SectionKind::Message, instance: 7, count: 1, round: 9, payload: b"hello" });
+        assert_eq!(
+            sections[0],
+            Section {
+                kind: SectionKind::Message,
+                instance: 7,
+                count: 1,
+                round: 9,
+                payload: b"hello"
+            }
+        );
         assert_eq!((sections[1].round, sections[1].count), (u64::MAX, 300));
         assert!(decode(&frame(&me(), &[])).expect("a hello").sections.is_empty());
         assert!(super::sections(&bytes).eq(decode(&bytes).expect("a frame").sections));
-        assert!((0..HEADER + SECTION_HEADER).all(|length| super::sections(&bytes[..length]).count() == 0));
+        assert!(
+            (0..HEADER + SECTION_HEADER)
+                .all(|length| super::sections(&bytes[..length]).count() == 0)
+        );
     }
 
     #[test]
     fn a_hello_may_say_who_speaks() {
         let bytes = hello(&me(), b"p3 of demo");
         let parts = decode(&bytes).expect("a hello");
-        assert!(parts.sections.is_empty() && parts.greeting == b"p3 of demo" && parts.header == me());
+        assert!(
+            parts.sections.is_empty() && parts.greeting == b"p3 of demo" && parts.header == me()
+        );
         assert_eq!(hello(&me(), b""), frame(&me(), &[]));
-        assert_eq!((names(&bytes), names(&bytes[..HEADER - 3]), names(b"HTTP/1.1 200 OK, and so on")), (Some((VERSION, 1, 2)), None, None));
+        assert_eq!(
+            (names(&bytes), names(&bytes[..HEADER - 3]), names(b"HTTP/1.1 200 OK, and so on")),
+            (Some((VERSION, 1, 2)), None, None)
+        );
     }
 
     #[test]
@@ -432,8 +533,14 @@ mod tests {
         assert_eq!(refused(&body(&|b| b[4] = 1)), WireError::Version { found: 1 });
         assert_eq!(refused(&body(&|b| b[HEADER - 1] = 9)), WireError::Sender { found: 9 << 8 | 3 });
         assert_eq!(refused(&body(&|b| b[HEADER] = 5)), WireError::Kind { found: 5 });
-        assert_eq!(refused(&body(&|b| b[HEADER + 3] = 255)), WireError::Section { missing: 255 - 5 - SECTION_HEADER });
-        assert_eq!(refused(&body(&|b| b.push(0))), WireError::Section { missing: SECTION_HEADER - 1 });
+        assert_eq!(
+            refused(&body(&|b| b[HEADER + 3] = 255)),
+            WireError::Section { missing: 255 - 5 - SECTION_HEADER }
+        );
+        assert_eq!(
+            refused(&body(&|b| b.push(0))),
+            WireError::Section { missing: SECTION_HEADER - 1 }
+        );
     }
 
     #[test]
@@ -441,7 +548,16 @@ mod tests {
         let of = |sections: &[(u64, u16)]| {
             let mut out = vec![];
             for (instance, count) in sections {
-                put_section(&mut out, &Section { kind: SectionKind::Message, instance: *instance, count: *count, round: 0, payload: b"" });
+                put_section(
+                    &mut out,
+                    &Section {
+                        kind: SectionKind::Message,
+                        instance: *instance,
+                        count: *count,
+                        round: 0,
+                        payload: b"",
+                    },
+                );
             }
             decode(&frame(&me(), &out)).map(|f| f.sections.map(|s| s.count).collect::<Vec<_>>())
         };
@@ -460,7 +576,8 @@ mod tests {
             prop_assert!(decode(&frame(&me(), &bytes)).is_ok_and(|f| f.sections.count() <= bytes.len() / SECTION_HEADER) || decode(&frame(&me(), &bytes)).is_err());
         }
 
-        /// The fast decoder agrees with the general one on valid, damaged, truncated and foreign frames.
+        /// The fast decoder agrees with the general one on valid, damaged, truncated and foreign
+        /// frames.
         #[test]
         fn an_opening_changes_nothing(at in 0usize..74, by in 0u8.., length in 0usize..75, ours: bool, sealed: bool) {
             let mut bytes = frame(&me(), &two_sections());

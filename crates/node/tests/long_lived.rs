@@ -1,5 +1,5 @@
-//! Long-lived nodes on a lossless network in virtual time: what a request costs, and what recovery accepts. Faults are the subject of the
-//! simulator.
+//! Long-lived nodes on a lossless network in virtual time: what a request costs, and what recovery
+//! accepts. Faults are the subject of the simulator.
 
 use heardof::core::context::Coin;
 use heardof::core::describe::describe;
@@ -51,7 +51,11 @@ impl Cluster {
             node.handle_start(0, &mut NoApp);
             Some(node)
         };
-        let mut cluster = Cluster { nodes: (0..3).map(started).collect(), disks: Default::default(), cost: Cost::default() };
+        let mut cluster = Cluster {
+            nodes: (0..3).map(started).collect(),
+            disks: Default::default(),
+            cost: Cost::default(),
+        };
         while cluster.deliver() {}
         cluster
     }
@@ -68,11 +72,19 @@ impl Cluster {
                 let Output::Persist { round, bytes } = output else { panic!("{output:?}") };
                 self.cost.stored += bytes.len();
                 self.disks[p].insert(key, Entry::State { round, bytes });
-                assert!(!self.node(p).is_durable() && self.node(p).handle_durable(now, key, round, &mut NoApp));
+                assert!(
+                    !self.node(p).is_durable()
+                        && self.node(p).handle_durable(now, key, round, &mut NoApp)
+                );
             }
-            while let Some(to) = self.nodes[p].as_mut().and_then(|node| node.poll_transmit(&mut frame)) {
-                (self.cost.frames, self.cost.sent) = (self.cost.frames + 1, self.cost.sent + frame.len());
-                self.nodes[to.index()].iter_mut().for_each(|node| node.handle_frame(now, Pid::new(p), &frame, &mut NoApp));
+            while let Some(to) =
+                self.nodes[p].as_mut().and_then(|node| node.poll_transmit(&mut frame))
+            {
+                (self.cost.frames, self.cost.sent) =
+                    (self.cost.frames + 1, self.cost.sent + frame.len());
+                self.nodes[to.index()]
+                    .iter_mut()
+                    .for_each(|node| node.handle_frame(now, Pid::new(p), &frame, &mut NoApp));
             }
         }
         self.cost.frames > before
@@ -87,7 +99,14 @@ impl Cluster {
             if is_done(self) {
                 return Cost { time: self.cost.time - start, ..self.cost };
             }
-            let now = self.nodes.iter().flatten().filter_map(Node::poll_timer).min().unwrap().max(self.cost.time);
+            let now = self
+                .nodes
+                .iter()
+                .flatten()
+                .filter_map(Node::poll_timer)
+                .min()
+                .unwrap()
+                .max(self.cost.time);
             assert!(now < start + 10_000 * TIMEOUT, "the cluster makes no progress");
             self.cost.time = now;
             self.nodes.iter_mut().flatten().for_each(|node| node.handle_timer(now, &mut NoApp));
@@ -98,7 +117,9 @@ impl Cluster {
     fn request(&mut self, p: usize, command: &str) -> Cost {
         let now = self.cost.time;
         self.node(p).handle_offer(now, Some(command.into()), Attempt::First, &mut NoApp);
-        self.run(|cluster| matches!(cluster.node(p).offer(), Offer::Read { .. }) && cluster.node(p).rests())
+        self.run(|cluster| {
+            matches!(cluster.node(p).offer(), Offer::Read { .. }) && cluster.node(p).rests()
+        })
     }
 
     fn applied(&mut self, p: usize) -> usize {
@@ -116,7 +137,11 @@ impl Cluster {
 fn a_request_costs_one_term_whatever_the_length_of_the_log() {
     let mut cluster = Cluster::new();
     let costs: Vec<Cost> = (0..500).map(|_| cluster.request(0, "command")).collect();
-    assert_eq!((costs[10].frames, costs[10].time), (8, 0), "the commit travels with the next request for votes");
+    assert_eq!(
+        (costs[10].frames, costs[10].time),
+        (8, 0),
+        "the commit travels with the next request for votes"
+    );
     let last_commit = cluster.run(|cluster| (0..3).all(|p| cluster.applied(p) == 500));
     assert!(last_commit.time <= TIMEOUT / 8, "{last_commit:?}");
     assert_eq!(costs[499], costs[10]);
@@ -128,7 +153,8 @@ fn a_request_costs_one_term_whatever_the_length_of_the_log() {
 fn an_idle_cluster_runs_a_phase_for_each_longest_rest() {
     let mut cluster = Cluster::new();
     cluster.run(|cluster| cluster.cost.time > 100 * TIMEOUT);
-    let (round, until) = (cluster.node(0).round(0).unwrap(), cluster.cost.time + 300 * LONGEST_REST * TIMEOUT);
+    let (round, until) =
+        (cluster.node(0).round(0).unwrap(), cluster.cost.time + 300 * LONGEST_REST * TIMEOUT);
     cluster.run(|cluster| cluster.cost.time >= until);
     assert_eq!((cluster.node(0).round(0).unwrap() - round) / 5, 300);
     assert!(cluster.disks.iter().all(|disk| disk.len() < 200), "checkpoints bound the journal");
@@ -138,7 +164,8 @@ fn an_idle_cluster_runs_a_phase_for_each_longest_rest() {
 fn a_dead_process_costs_time_only_once_and_a_stale_one_gets_its_requests_through() {
     let mut cluster = Cluster::new();
     cluster.nodes[2] = None;
-    let times: Vec<u64> = (0..40).map(|k| cluster.request(k % 2, &"x".repeat(100_000)).time).collect();
+    let times: Vec<u64> =
+        (0..40).map(|k| cluster.request(k % 2, &"x".repeat(100_000)).time).collect();
     assert!(times[..4].iter().sum::<u64>() > 0 && times[4..] == [0; 36], "{times:?}");
     let before = cluster.applied(0);
     cluster.restart(2);
@@ -152,12 +179,18 @@ fn recovery_restores_the_state_and_refuses_a_journal_with_a_gap() {
     (0..60).for_each(|k| _ = cluster.request(k % 3, "command"));
     for p in 0..3 {
         let node = recovered(p, &cluster.disks[p]).unwrap();
-        assert_eq!((node.state(0), node.round(0)), (cluster.node(p).state(0).cloned().as_ref(), cluster.node(p).round(0)));
+        assert_eq!(
+            (node.state(0), node.round(0)),
+            (cluster.node(p).state(0).cloned().as_ref(), cluster.node(p).round(0))
+        );
     }
     for key in [0, 1] {
         let mut disk = cluster.disks[0].clone();
         disk.remove(&key);
-        assert!(matches!(recovered(0, &disk), Err(RecoverError::Malformed { .. })), "without key {key}");
+        assert!(
+            matches!(recovered(0, &disk), Err(RecoverError::Malformed { .. })),
+            "without key {key}"
+        );
     }
 }
 
@@ -172,7 +205,9 @@ fn the_record_of_a_node_without_a_journal_is_recovered() {
     peer.handle_start(0, &mut NoApp);
     peer.poll_transmit(&mut hello).unwrap();
     earlier.handle_frame(100 * TIMEOUT, Pid::new(1), &hello, &mut NoApp);
-    let Some((0, Output::Persist { round, bytes })) = earlier.poll_output() else { panic!("expected a record") };
+    let Some((0, Output::Persist { round, bytes })) = earlier.poll_output() else {
+        panic!("expected a record")
+    };
     cluster.disks[0] = Disk::from([(0, Entry::State { round, bytes })]);
     cluster.restart(0);
     (0..3).for_each(|_| _ = cluster.request(0, "command"));
@@ -183,17 +218,37 @@ fn the_record_of_a_node_without_a_journal_is_recovered() {
 #[test]
 fn arbitrary_signals_stop_no_process() {
     let mut cluster = Cluster::new();
-    let header = wire::Header { cluster: heardof::core::value::digest_bytes(b"test"), fingerprint: 0, sender: Pid::new(1) };
+    let header = wire::Header {
+        cluster: heardof::core::value::digest_bytes(b"test"),
+        fingerprint: 0,
+        sender: Pid::new(1),
+    };
     for seed in 0..3000 {
         let bits = Coin::scramble(seed);
-        let word = |shift: u32| [0, 1, 2, 1_919_680, 1 << 30, u32::MAX][(bits >> shift) as usize % 6].to_le_bytes();
-        let payload = [&[(bits % 10) as u8, (bits >> 4) as u8 % 3][..], &word(8), &word(12), &[0, 7]].concat();
-        let round = [0, 1, cluster.node(0).round(0).unwrap() + (bits >> 16) % 8, 1 << 50, u64::MAX][(bits >> 20) as usize % 5];
+        let word = |shift: u32| {
+            [0, 1, 2, 1_919_680, 1 << 30, u32::MAX][(bits >> shift) as usize % 6].to_le_bytes()
+        };
+        let payload =
+            [&[(bits % 10) as u8, (bits >> 4) as u8 % 3][..], &word(8), &word(12), &[0, 7]]
+                .concat();
+        let round = [0, 1, cluster.node(0).round(0).unwrap() + (bits >> 16) % 8, 1 << 50, u64::MAX]
+            [(bits >> 20) as usize % 5];
         let payload = &payload[..[1, 5, 10, 11, 12][(bits >> 24) as usize % 5]];
-        let section = wire::Section { kind: wire::SectionKind::Here, instance: (bits >> 28) % 2, count: 1, round, payload };
+        let section = wire::Section {
+            kind: wire::SectionKind::Here,
+            instance: (bits >> 28) % 2,
+            count: 1,
+            round,
+            payload,
+        };
         let (now, mut sections) = (cluster.cost.time, vec![]);
         wire::put_section(&mut sections, &section);
-        cluster.node(0).handle_frame(now, Pid::new(1), &wire::frame(&header, &sections), &mut NoApp);
+        cluster.node(0).handle_frame(
+            now,
+            Pid::new(1),
+            &wire::frame(&header, &sections),
+            &mut NoApp,
+        );
         while cluster.deliver() {}
     }
     assert!(cluster.node(0).counters().frames_in > 3000);
@@ -206,7 +261,10 @@ fn a_message_above_the_limit_is_lost_and_its_sender_goes_on() {
     let mut cluster = Cluster::new();
     cluster.node(0).drop_messages_above(100_000);
     cluster.request(0, &"x".repeat(100_000));
-    assert!(cluster.node(0).poll_dropped_message() > Some(100_000) && cluster.node(0).poll_dropped_message().is_none());
+    assert!(
+        cluster.node(0).poll_dropped_message() > Some(100_000)
+            && cluster.node(0).poll_dropped_message().is_none()
+    );
     assert_eq!(recovered(0, &cluster.disks[0]).unwrap().state(0), cluster.node(0).state(0));
     cluster.request(1, "command");
     cluster.run(|cluster| cluster.applied(0) > 0);

@@ -1,4 +1,5 @@
-//! Many instances of one node: what they cost, that they do not mix, and what happens to those that are over.
+//! Many instances of one node: what they cost, that they do not mix, and what happens to those that
+//! are over.
 
 use crate::interleaved::{MS, Network, Plan};
 use heardof::core::value::{digest_bytes, encoded};
@@ -7,7 +8,9 @@ use heardof_algorithms::last_voting::Leader;
 use heardof_algorithms::{BenOr, LastVoting, OneThirdRule};
 use heardof_node::limits::*;
 use heardof_node::wire::{self, Header, Section, SectionKind};
-use heardof_node::{App, Config, InstanceId, Join, NoApp, Node, Output, ProposeError, Status, Timing};
+use heardof_node::{
+    App, Config, InstanceId, Join, NoApp, Node, Output, ProposeError, Status, Timing,
+};
 use std::collections::BTreeMap;
 
 type Paxos = LastVoting<(u64, u64)>;
@@ -35,7 +38,10 @@ impl App<Paxos> for Log {
     }
     fn decided(&mut self, instance: InstanceId, outputs: &Paxos, told_by: Option<Pid>) {
         let decision = outputs.decision.expect("decided");
-        assert!(self.decided.insert(instance, (decision, told_by.is_some())).is_none(), "told once");
+        assert!(
+            self.decided.insert(instance, (decision, told_by.is_some())).is_none(),
+            "told once"
+        );
     }
 }
 
@@ -48,12 +54,18 @@ struct Trio {
 impl Trio {
     fn new(change: impl Fn(&mut Config)) -> Trio {
         let node = |k| {
-            let mut config =
-                Config { timing: Timing { round_timeout: 50 * MS, grace: 0, gather: 0 }, ..Config::new("trio", 1, Pid::new(k), 3) };
+            let mut config = Config {
+                timing: Timing { round_timeout: 50 * MS, grace: 0, gather: 0 },
+                ..Config::new("trio", 1, Pid::new(k), 3)
+            };
             change(&mut config);
             Node::new(config).expect("a node")
         };
-        let mut trio = Trio { nodes: (0..3).map(node).collect(), apps: (0..3).map(|_| Log::default()).collect(), now: 0 };
+        let mut trio = Trio {
+            nodes: (0..3).map(node).collect(),
+            apps: (0..3).map(|_| Log::default()).collect(),
+            now: 0,
+        };
         for k in 0..3 {
             trio.nodes[k].handle_start(0, &mut trio.apps[k]);
         }
@@ -62,12 +74,17 @@ impl Trio {
     }
     fn propose(&mut self, k: usize, instance: InstanceId) {
         let value = (instance, k as u64);
-        self.nodes[k].handle_propose(self.now, instance, leader(), value, &mut self.apps[k]).expect("new");
+        self.nodes[k]
+            .handle_propose(self.now, instance, leader(), value, &mut self.apps[k])
+            .expect("new");
     }
-    /// Hands frames over until there are none; those of processes that are not `up` are lost, and so is what is for them.
+    /// Hands frames over until there are none; those of processes that are not `up` are lost, and
+    /// so is what is for them.
     fn turn(&mut self, up: &[usize]) {
         let mut frame = vec![];
-        while let Some((from, to)) = (0..3).find_map(|from| Some((from, self.nodes[from].poll_transmit(&mut frame)?.index()))) {
+        while let Some((from, to)) = (0..3)
+            .find_map(|from| Some((from, self.nodes[from].poll_transmit(&mut frame)?.index())))
+        {
             if up.contains(&from) && up.contains(&to) {
                 self.nodes[to].handle_frame(self.now, Pid::new(from), &frame, &mut self.apps[to]);
             }
@@ -75,7 +92,9 @@ impl Trio {
     }
     fn pass(&mut self, time: u64, up: &[usize]) {
         let until = self.now + time;
-        while let Some(at) = up.iter().filter_map(|k| self.nodes[*k].poll_timer()).min().filter(|at| *at <= until) {
+        while let Some(at) =
+            up.iter().filter_map(|k| self.nodes[*k].poll_timer()).min().filter(|at| *at <= until)
+        {
             self.now = self.now.max(at);
             for k in up {
                 self.nodes[*k].handle_timer(self.now, &mut self.apps[*k]);
@@ -105,8 +124,17 @@ fn ten_thousand_instances_decide() {
     assert_eq!(t.nodes[0].live(), 10_000);
     t.turn(&[0, 1, 2]);
     for k in 0..3 {
-        assert_eq!((t.apps[k].decided.len(), t.nodes[k].live(), t.nodes[k].remembered()), (10_000, 0, 10_000));
-        assert!(t.apps[k].decided.iter().all(|(id, (value, told))| (*value, *told) == ((*id, 0), false)), "the leader's value, by rounds");
+        assert_eq!(
+            (t.apps[k].decided.len(), t.nodes[k].live(), t.nodes[k].remembered()),
+            (10_000, 0, 10_000)
+        );
+        assert!(
+            t.apps[k]
+                .decided
+                .iter()
+                .all(|(id, (value, told))| (*value, *told) == ((*id, 0), false)),
+            "the leader's value, by rounds"
+        );
         assert_eq!(t.nodes[k].counters().rounds, 40_000);
     }
 }
@@ -123,17 +151,33 @@ fn whoever_was_away_joins_and_is_told() {
     (0..200).for_each(|id| t.propose(2, id));
     t.pass(1000 * MS, &[0, 1, 2]);
     assert_eq!(t.apps[2].decided.len(), 50);
-    assert!(t.apps[2].decided.iter().all(|(id, (value, told))| *id >= 150 && *value == (*id, 0) && *told));
-    assert_eq!((t.nodes[0].live(), t.nodes[0].remembered(), t.nodes[0].status(0)), (0, 50, None), "nothing was started again");
-    assert!(t.nodes[0].counters().forgotten_instance > 0 && t.nodes[0].counters().decisions_out > 0);
-    assert_eq!(t.nodes[2].state(160).map(|s| s.decision), Some(Some((160, 0))), "who told it has it from its rounds");
+    assert!(
+        t.apps[2]
+            .decided
+            .iter()
+            .all(|(id, (value, told))| *id >= 150 && *value == (*id, 0) && *told)
+    );
+    assert_eq!(
+        (t.nodes[0].live(), t.nodes[0].remembered(), t.nodes[0].status(0)),
+        (0, 50, None),
+        "nothing was started again"
+    );
+    assert!(
+        t.nodes[0].counters().forgotten_instance > 0 && t.nodes[0].counters().decisions_out > 0
+    );
+    assert_eq!(
+        t.nodes[2].state(160).map(|s| s.decision),
+        Some(Some((160, 0))),
+        "who told it has it from its rounds"
+    );
 }
 
 #[test]
 fn a_straggler_asks_everybody() {
     let mut t = Trio::new(|_| ());
     (0..3).for_each(|k| t.propose(k, 1));
-    // p2 hears the proposal and nothing after it; p0, to which it speaks in this phase, is gone afterwards.
+    // p2 hears the proposal and nothing after it; p0, to which it speaks in this phase, is gone
+    // afterwards.
     t.turn(&[0, 1]);
     assert_eq!((t.apps[0].decided.len(), t.apps[1].decided.len()), (1, 1));
     t.pass(2000 * MS, &[1, 2]);
@@ -148,13 +192,21 @@ fn late_acknowledgements_start_nothing_and_are_not_answered() {
         (0..20).for_each(|id| (0..3).for_each(|k| t.propose(k, id)));
         t.turn(&[0, 1, 2]);
         assert!((0..3).all(|k| (t.apps[k].decided.len(), t.nodes[k].live()) == (20, 0)));
-        let ack = Section { kind: SectionKind::Message, instance: 0, count: 20, round: 2, payload: &[] };
+        let ack =
+            Section { kind: SectionKind::Message, instance: 0, count: 20, round: 2, payload: &[] };
         t.nodes[0].handle_frame(t.now, Pid::new(2), &frame_of(2, &[ack]), &mut t.apps[0]);
-        assert_eq!((t.nodes[0].live(), t.nodes[0].counters().started, t.nodes[0].counters().decisions_out), (0, 20, 0));
+        assert_eq!(
+            (t.nodes[0].live(), t.nodes[0].counters().started, t.nodes[0].counters().decisions_out),
+            (0, 20, 0)
+        );
         assert!(t.nodes[0].poll_transmit(&mut vec![]).is_none());
         let later = Section { round: 4, payload: &encoded(&((9u64, 9u64), None::<Phase>)), ..ack };
         t.nodes[0].handle_frame(t.now, Pid::new(2), &frame_of(2, &[later]), &mut t.apps[0]);
-        assert_eq!(t.nodes[0].counters().decisions_out, max_finished.min(20) as u64, "one of a later phase straggles");
+        assert_eq!(
+            t.nodes[0].counters().decisions_out,
+            max_finished.min(20) as u64,
+            "one of a later phase straggles"
+        );
     }
 }
 
@@ -164,20 +216,38 @@ fn the_application_says_who_joins() {
     // No: dropped and asked again.
     (0..2).for_each(|k| t.propose(k, 5));
     t.turn(&[0, 1, 2]);
-    assert_eq!((t.apps[2].asked, t.nodes[2].counters().unknown_instance, t.nodes[2].live()), (2, 2, 0), "a proposal and a decision");
+    assert_eq!(
+        (t.apps[2].asked, t.nodes[2].counters().unknown_instance, t.nodes[2].live()),
+        (2, 2, 0),
+        "a proposal and a decision"
+    );
     // Yes: it takes part, with the value of its application.
     t.apps[2].joins = true;
     (0..2).for_each(|k| t.propose(k, 6));
     t.turn(&[0, 1, 2]);
-    assert_eq!((t.apps[2].decided.get(&6), t.nodes[2].counters().started), (Some(&((6, 0), false)), 1));
+    assert_eq!(
+        (t.apps[2].decided.get(&6), t.nodes[2].counters().started),
+        (Some(&((6, 0), false)), 1)
+    );
     // So many and no more.
-    let run = Section { kind: SectionKind::Message, instance: 100, count: 10, round: 1, payload: &encoded(&(1u64, 1u64)) };
+    let run = Section {
+        kind: SectionKind::Message,
+        instance: 100,
+        count: 10,
+        round: 1,
+        payload: &encoded(&(1u64, 1u64)),
+    };
     t.nodes[2].handle_frame(t.now, Pid::new(1), &frame_of(1, &[run]), &mut t.apps[2]);
     assert_eq!((t.nodes[2].live(), t.nodes[2].counters().refused_instance), (3, 7));
-    let error = t.nodes[2].handle_propose(t.now, 500, leader(), (0, 0), &mut t.apps[2]).expect_err("too many");
+    let error = t.nodes[2]
+        .handle_propose(t.now, 500, leader(), (0, 0), &mut t.apps[2])
+        .expect_err("too many");
     assert_eq!(error, ProposeError::TooMany { limit: 3 });
     let error = t.nodes[2].handle_propose(t.now, 6, leader(), (0, 0), &mut t.apps[2]);
-    assert_eq!(error.expect_err("finished").to_string(), "expected a new instance, found 6, which is already live or finished");
+    assert_eq!(
+        error.expect_err("finished").to_string(),
+        "expected a new instance, found 6, which is already live or finished"
+    );
 }
 
 #[test]
@@ -186,29 +256,67 @@ fn floods_and_huge_claims_are_bounded() {
     t.apps[1].joins = true;
     let payload = encoded(&(1u64, 1u64));
     for k in 0..40u64 {
-        let section = |instance, count, round| Section { kind: SectionKind::Message, instance, count, round, payload: &payload };
-        let flood = [section(k << 40, 16_000, 1), section(k, 1, 1 << 60), section(k << 40 | 1, 1, u64::MAX), section(u64::MAX, 1, 1 << 16)];
+        let section = |instance, count, round| Section {
+            kind: SectionKind::Message,
+            instance,
+            count,
+            round,
+            payload: &payload,
+        };
+        let flood = [
+            section(k << 40, 16_000, 1),
+            section(k, 1, 1 << 60),
+            section(k << 40 | 1, 1, u64::MAX),
+            section(u64::MAX, 1, 1 << 16),
+        ];
         t.nodes[1].handle_frame(t.now, Pid::new(2), &frame_of(2, &flood), &mut t.apps[1]);
         assert!(t.nodes[1].live() <= 1000);
         let c = t.nodes[1].counters();
-        assert!(c.rounds <= (k + 1) * (16_003 * ROUNDS_OF_ITS_OWN + ROUNDS_TO_SHARE) as u64, "{c:?}");
+        assert!(
+            c.rounds <= (k + 1) * (16_003 * ROUNDS_OF_ITS_OWN + ROUNDS_TO_SHARE) as u64,
+            "{c:?}"
+        );
     }
     let c = *t.nodes[1].counters();
-    assert!(c.refused_instance > 500_000 && c.messages_too_far_ahead > 0 && c.started == 1000, "{c:?}");
+    assert!(
+        c.refused_instance > 500_000 && c.messages_too_far_ahead > 0 && c.started == 1000,
+        "{c:?}"
+    );
     // One section more than a frame may speak of: nothing of it counts.
-    let section = Section { kind: SectionKind::Message, instance: 0, count: 16_384, round: 0, payload: &payload };
-    t.nodes[1].handle_frame(t.now, Pid::new(2), &frame_of(2, &[section, Section { count: 1, ..section }]), &mut t.apps[1]);
-    assert_eq!((t.nodes[1].counters().frames_malformed, t.nodes[1].counters().refused_instance), (1, c.refused_instance));
+    let section = Section {
+        kind: SectionKind::Message,
+        instance: 0,
+        count: 16_384,
+        round: 0,
+        payload: &payload,
+    };
+    t.nodes[1].handle_frame(
+        t.now,
+        Pid::new(2),
+        &frame_of(2, &[section, Section { count: 1, ..section }]),
+        &mut t.apps[1],
+    );
+    assert_eq!(
+        (t.nodes[1].counters().frames_malformed, t.nodes[1].counters().refused_instance),
+        (1, c.refused_instance)
+    );
 }
 
-/// A frame can tell thousands of instances that they are far behind. Each goes on a little, and the rest is due at once.
+/// A frame can tell thousands of instances that they are far behind. Each goes on a little, and the
+/// rest is due at once.
 #[test]
 fn a_frame_makes_no_thousand_instances_run_far() {
     let mut t = Trio::new(|_| ());
     (0..2000).for_each(|id| t.propose(1, id));
     let before = t.nodes[1].counters().rounds;
     let payload = encoded(&(1u64, 1u64));
-    let far = Section { kind: SectionKind::Message, instance: 0, count: 2000, round: 400, payload: &payload };
+    let far = Section {
+        kind: SectionKind::Message,
+        instance: 0,
+        count: 2000,
+        round: 400,
+        payload: &payload,
+    };
     t.nodes[1].handle_frame(t.now, Pid::new(2), &frame_of(2, &[far]), &mut t.apps[1]);
     let spent = t.nodes[1].counters().rounds - before;
     assert!(spent <= (2000 * ROUNDS_OF_ITS_OWN + ROUNDS_TO_SHARE) as u64, "{spent}");
@@ -219,7 +327,10 @@ fn a_frame_makes_no_thousand_instances_run_far() {
         t.nodes[1].handle_timer(t.now, &mut t.apps[1]);
         calls += 1;
     }
-    assert!((0..2000).all(|id| t.nodes[1].round(id) == Some(400)) && calls > 50, "all get there, in {calls} calls");
+    assert!(
+        (0..2000).all(|id| t.nodes[1].round(id) == Some(400)) && calls > 50,
+        "all get there, in {calls} calls"
+    );
     assert_eq!(t.nodes[1].early_bytes(), 0, "the messages were for this phase");
 }
 
@@ -259,14 +370,26 @@ fn a_parked_instance_sends_nothing_until_its_state_is_durable() {
     assert_eq!(parked(&mut t), [(4, 0)]);
     assert!(t.nodes[0].poll_transmit(&mut vec![]).is_none());
     // Estimates of p1 come before it is durable: they wait.
-    let collect =
-        Section { kind: SectionKind::Message, instance: 4, count: 1, round: 0, payload: &encoded(&((7u64, 7u64), None::<Phase>)) };
+    let collect = Section {
+        kind: SectionKind::Message,
+        instance: 4,
+        count: 1,
+        round: 0,
+        payload: &encoded(&((7u64, 7u64), None::<Phase>)),
+    };
     t.nodes[0].handle_frame(t.now, Pid::new(1), &frame_of(1, &[collect]), &mut t.apps[0]);
     assert_eq!((parked(&mut t), t.nodes[0].round(4)), (vec![], Some(0)));
     assert!(!t.nodes[0].handle_durable(t.now, 4, 1, &mut t.apps[0]), "not that round");
     assert!(t.nodes[0].handle_durable(t.now, 4, 0, &mut t.apps[0]));
-    assert_eq!((parked(&mut t), t.nodes[0].round(4)), (vec![(4, 1)], Some(1)), "a majority: it left round 0, and is parked before 1");
-    assert!(t.nodes[0].poll_transmit(&mut vec![]).is_none(), "it said nothing in round 0 but to itself");
+    assert_eq!(
+        (parked(&mut t), t.nodes[0].round(4)),
+        (vec![(4, 1)], Some(1)),
+        "a majority: it left round 0, and is parked before 1"
+    );
+    assert!(
+        t.nodes[0].poll_transmit(&mut vec![]).is_none(),
+        "it said nothing in round 0 but to itself"
+    );
     assert!(t.nodes[0].handle_durable(t.now, 4, 1, &mut t.apps[0]));
     assert!(!t.nodes[0].handle_durable(t.now, 4, 1, &mut t.apps[0]), "once");
     assert_eq!(parked(&mut t), [(4, 2)], "it heard its own proposal");
@@ -287,30 +410,48 @@ fn a_parked_instance_sends_nothing_until_its_state_is_durable() {
     assert_eq!((t.apps[0].decided.len(), t.nodes[0].status(4)), (1, Some(Status::Retired)));
 }
 
-/// Peers that have gathered, and have nothing to say, are not taken for absent by whoever starts later.
+/// Peers that have gathered, and have nothing to say, are not taken for absent by whoever starts
+/// later.
 #[test]
 fn who_comes_late_is_answered() {
     let mut t = Trio::new(|_| ());
     let timing = Timing { round_timeout: 50 * MS, grace: 0, gather: 1000 * MS };
-    t.nodes[2] = Node::new(Config { timing, ..Config::new("trio", 1, Pid::new(2), 3) }).expect("a node");
+    t.nodes[2] =
+        Node::new(Config { timing, ..Config::new("trio", 1, Pid::new(2), 3) }).expect("a node");
     t.nodes[2].handle_start(t.now, &mut t.apps[2]);
     assert!(t.nodes[2].is_gathering());
     t.turn(&[0, 1, 2]);
     assert!(!t.nodes[2].is_gathering());
-    assert!(t.nodes.iter().all(|node| node.counters().frames_out < 8), "and they do not go on greeting each other");
+    assert!(
+        t.nodes.iter().all(|node| node.counters().frames_out < 8),
+        "and they do not go on greeting each other"
+    );
 }
 
 #[test]
 fn the_next_instance_in_a_place_finds_no_messages_of_the_last() {
     let estimate = encoded(&((9u64, 9u64), None::<Phase>));
-    let message = |instance, round, payload| Section { kind: SectionKind::Message, instance, count: 1, round, payload };
+    let message = |instance, round, payload| Section {
+        kind: SectionKind::Message,
+        instance,
+        count: 1,
+        round,
+        payload,
+    };
     let decided = Paxos { x: (1, 0), ts: None, vote: None, ready: false, decision: Some((1, 0)) };
     let told = [&[1], &encoded(&decided)[..]].concat();
     for (park, goes_on) in [(true, false), (false, true)] {
-        let mut t = Trio::new(|c| (c.park, c.max_finished, c.retire_when_decided) = (park, 0, !goes_on));
+        let mut t =
+            Trio::new(|c| (c.park, c.max_finished, c.retire_when_decided) = (park, 0, !goes_on));
         t.propose(0, 1);
-        let hear =
-            |t: &mut Trio, from, section| t.nodes[0].handle_frame(t.now, Pid::new(from), &frame_of(from, &[section]), &mut t.apps[0]);
+        let hear = |t: &mut Trio, from, section| {
+            t.nodes[0].handle_frame(
+                t.now,
+                Pid::new(from),
+                &frame_of(from, &[section]),
+                &mut t.apps[0],
+            )
+        };
         let durable = |t: &mut Trio, id, round| {
             while t.nodes[0].poll_output().is_some() {}
             assert_eq!(t.nodes[0].handle_durable(t.now, id, round, &mut t.apps[0]), park);
@@ -319,7 +460,8 @@ fn the_next_instance_in_a_place_finds_no_messages_of_the_last() {
         hear(&mut t, 1, message(1, 0, &estimate));
         hear(&mut t, 1, message(1, 2, &[]));
         (0..4).for_each(|round| durable(&mut t, 1, round));
-        // It is at the end of a phase, or in the next one, and messages of the next one come before it retires.
+        // It is at the end of a phase, or in the next one, and messages of the next one come before
+        // it retires.
         assert_eq!((t.nodes[0].round(1), t.nodes[0].live()), (Some(if park { 4 } else { 5 }), 1));
         hear(&mut t, 2, message(1, 4, &estimate));
         hear(&mut t, 2, message(1, 6, &[]));
@@ -331,7 +473,11 @@ fn the_next_instance_in_a_place_finds_no_messages_of_the_last() {
         assert_eq!((t.nodes[0].live(), t.nodes[0].remembered()), (0, 0));
         t.propose(0, 2);
         (0..3).for_each(|round| durable(&mut t, 2, round));
-        assert_eq!(t.nodes[0].round(2), Some(2), "it has proposed, and heard no acknowledgement besides its own");
+        assert_eq!(
+            t.nodes[0].round(2),
+            Some(2),
+            "it has proposed, and heard no acknowledgement besides its own"
+        );
         assert_eq!(t.nodes[0].counters().messages_duplicate, 0);
     }
 }
@@ -348,12 +494,22 @@ fn bytes_of_any_kind_do_nothing() {
     };
     for _ in 0..20_000 {
         // Sections that are no sections, under a good header and a good checksum.
-        let bytes: Vec<u8> = (0..random(80)).map(|_| [0, 0, 0, 1, 2, 3, random(256) as u8][random(7) as usize]).collect();
-        t.nodes[0].handle_frame(t.now, Pid::new(1), &wire::frame(&header(1), &bytes), &mut t.apps[0]);
+        let bytes: Vec<u8> = (0..random(80))
+            .map(|_| [0, 0, 0, 1, 2, 3, random(256) as u8][random(7) as usize])
+            .collect();
+        t.nodes[0].handle_frame(
+            t.now,
+            Pid::new(1),
+            &wire::frame(&header(1), &bytes),
+            &mut t.apps[0],
+        );
         t.nodes[0].handle_frame(t.now, Pid::new(1), &bytes, &mut t.apps[0]);
     }
     let c = t.nodes[0].counters();
-    assert!(c.frames_malformed > 20_000 && c.frames_in > 100 && c.panics == 0 && c.stopped == 0, "{c:?}");
+    assert!(
+        c.frames_malformed > 20_000 && c.frames_in > 100 && c.panics == 0 && c.stopped == 0,
+        "{c:?}"
+    );
     t.turn(&[0, 1, 2]);
     assert!(t.apps.iter().all(|app| app.decided.contains_key(&1)));
 }
@@ -386,15 +542,39 @@ fn a_panic_in_one_instance_leaves_the_others_of_the_frame_alone() {
             if mailbox.is_empty() { Progress::Deadline } else { Progress::GoAhead }
         }
     }
-    let mut node = Node::<Touchy>::new(Config { record: false, tell: false, ..Config::single("trio", 1, Pid::new(0), 3) }).expect("a node");
+    let mut node = Node::<Touchy>::new(Config {
+        record: false,
+        tell: false,
+        ..Config::single("trio", 1, Pid::new(0), 3)
+    })
+    .expect("a node");
     node.handle_start(0, &mut NoApp);
     (0..6).for_each(|id| node.handle_propose(0, id, (), (), &mut NoApp).expect("new"));
     let (bad, good) = (encoded(&13u64), encoded(&1u64));
-    let of = |instance, count, payload| Section { kind: SectionKind::Message, instance, count, round: 0, payload };
-    node.handle_frame(0, Pid::new(1), &frame_of(1, &[of(0, 1, &good), of(1, 2, &bad), of(3, 2, &good), of(5, 1, &bad)]), &mut NoApp);
-    let alarms: Vec<InstanceId> = std::iter::from_fn(|| node.poll_output()).map(|(id, _)| id).collect();
+    let of = |instance, count, payload| Section {
+        kind: SectionKind::Message,
+        instance,
+        count,
+        round: 0,
+        payload,
+    };
+    node.handle_frame(
+        0,
+        Pid::new(1),
+        &frame_of(1, &[of(0, 1, &good), of(1, 2, &bad), of(3, 2, &good), of(5, 1, &bad)]),
+        &mut NoApp,
+    );
+    let alarms: Vec<InstanceId> =
+        std::iter::from_fn(|| node.poll_output()).map(|(id, _)| id).collect();
     assert_eq!((alarms, node.counters().panics, node.counters().stopped), (vec![1, 2, 5], 3, 3));
-    let expected = [Status::Retired, Status::Stopped, Status::Stopped, Status::Retired, Status::Retired, Status::Stopped];
+    let expected = [
+        Status::Retired,
+        Status::Stopped,
+        Status::Stopped,
+        Status::Retired,
+        Status::Retired,
+        Status::Stopped,
+    ];
     assert!((0..6).all(|id| node.status(id) == Some(expected[id as usize])));
 }
 
@@ -406,7 +586,9 @@ fn history_is_kept_where_rounds_may_block_and_nowhere_else() {
     }
     assert!(may_block::<BenOr, ben_or::Report>() && may_block::<BenOr, ben_or::Vote>());
     assert!(!may_block::<OneThirdRule<u64>, one_third_rule::Exchange>(), "it has no `ready`");
-    assert!(!may_block::<Paxos, last_voting::Collect>() && !may_block::<Paxos, last_voting::Decide>());
+    assert!(
+        !may_block::<Paxos, last_voting::Collect>() && !may_block::<Paxos, last_voting::Decide>()
+    );
     let mut t = Trio::new(|_| ());
     (0..2).for_each(|k| t.propose(k, 1));
     t.turn(&[1]);
@@ -438,16 +620,27 @@ fn settled_is_what_the_fields_say() {
     // The twin goes through untyped values, as `State::settled` does where nothing is derived.
     fn twin<S: State>(state: &S) -> bool {
         let datum = state.to_datum();
-        let outputs: Vec<String> =
-            S::fields().iter().filter(|f| f.output).map(|f| datum.field(f.name).expect("a field").to_string()).collect();
+        let outputs: Vec<String> = S::fields()
+            .iter()
+            .filter(|f| f.output)
+            .map(|f| datum.field(f.name).expect("a field").to_string())
+            .collect();
         !outputs.is_empty() && outputs.iter().all(|value| value.starts_with("Some("))
     }
-    for (first, second) in [(None, None), (Some(1), None), (None, Some(true)), (Some(0), Some(false))] {
+    for (first, second) in
+        [(None, None), (Some(1), None), (None, Some(true)), (Some(0), Some(false))]
+    {
         let state = Two { seen: None, first, second };
-        assert_eq!((state.settled(), twin(&state)), (first.is_some() && second.is_some(), state.settled()));
+        assert_eq!(
+            (state.settled(), twin(&state)),
+            (first.is_some() && second.is_some(), state.settled())
+        );
     }
     assert!(!Silent { seen: Some(1) }.settled() && !twin(&Silent { seen: Some(1) }));
-    assert!(!Plain { count: 1 }.settled() && !twin(&Plain { count: 1 }), "an output that is no `Option` is never finished");
+    assert!(
+        !Plain { count: 1 }.settled() && !twin(&Plain { count: 1 }),
+        "an output that is no `Option` is never finished"
+    );
 }
 
 #[test]
@@ -464,14 +657,18 @@ fn what_the_application_knows_from_elsewhere_leaves_its_place() {
         t.nodes[0].handle_abandon(t.now, instance, &mut t.apps[0]);
     }
     let status = |t: &Trio, instance| t.nodes[0].status(instance);
-    assert_eq!([1, 2, 3, 9].map(|k| status(&t, k)), [Some(Status::Retired), None, Some(Status::Running), None]);
+    assert_eq!(
+        [1, 2, 3, 9].map(|k| status(&t, k)),
+        [Some(Status::Retired), None, Some(Status::Running), None]
+    );
     t.propose(0, 4);
     t.pass(1000 * MS, &[0]);
     assert_eq!((status(&t, 2), t.nodes[0].live()), (None, 2), "its timer does nothing");
 
     // One that waits for peers never begins.
     let timing = Timing { round_timeout: 50 * MS, grace: 0, gather: 1000 * MS };
-    t.nodes[0] = Node::new(Config { timing, ..Config::new("trio", 1, Pid::new(0), 3) }).expect("a node");
+    t.nodes[0] =
+        Node::new(Config { timing, ..Config::new("trio", 1, Pid::new(0), 3) }).expect("a node");
     t.nodes[0].handle_start(t.now, &mut t.apps[0]);
     t.propose(0, 5);
     t.nodes[0].handle_abandon(t.now, 5, &mut t.apps[0]);
@@ -506,8 +703,18 @@ fn a_panic_in_a_decision_for_an_archived_instance_stops_no_other() {
     }
     type Algorithm = heardof_algorithms::OneThirdRule<Touchy>;
     let decision = |value| {
-        let payload = encoded(&(true, Algorithm { x: Touchy(value), decision: Some(Touchy(value)) }));
-        frame_of(1, &[Section { kind: SectionKind::Decision, instance: 0, count: 1, round: 1, payload: &payload }])
+        let payload =
+            encoded(&(true, Algorithm { x: Touchy(value), decision: Some(Touchy(value)) }));
+        frame_of(
+            1,
+            &[Section {
+                kind: SectionKind::Decision,
+                instance: 0,
+                count: 1,
+                round: 1,
+                payload: &payload,
+            }],
+        )
     };
     let mut node = Node::<Algorithm>::new(Config::new("trio", 1, Pid::new(0), 3)).expect("a node");
     node.handle_start(0, &mut NoApp);

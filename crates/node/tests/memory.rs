@@ -1,4 +1,5 @@
-//! What an instance costs in memory, counted by the allocator: bytes while it lives, allocations from start to decision.
+//! What an instance costs in memory, counted by the allocator: bytes while it lives, allocations
+//! from start to decision.
 
 use allocation_counter::measure;
 use heardof_algorithms::LastVoting;
@@ -15,7 +16,8 @@ const LIVE: u64 = 10_000;
 
 fn nodes() -> Vec<Node<Paxos>> {
     let config = |k| Config { max_finished: 1000, ..Config::new("memory", 1, Pid::new(k), 3) };
-    let mut nodes: Vec<Node<Paxos>> = (0..3).map(|k| Node::new(config(k)).expect("a node")).collect();
+    let mut nodes: Vec<Node<Paxos>> =
+        (0..3).map(|k| Node::new(config(k)).expect("a node")).collect();
     nodes.iter_mut().for_each(|node| node.handle_start(0, &mut NoApp));
     deliver(&mut nodes, &mut vec![], &[0, 1, 2]);
     nodes
@@ -23,7 +25,9 @@ fn nodes() -> Vec<Node<Paxos>> {
 
 /// Hands frames over until there are none; only those of the processes that `speak`.
 fn deliver(nodes: &mut [Node<Paxos>], frame: &mut Vec<u8>, speak: &[usize]) {
-    while let Some((from, to)) = (0..3).find_map(|from| Some((from, nodes[from].poll_transmit(frame)?.index()))) {
+    while let Some((from, to)) =
+        (0..3).find_map(|from| Some((from, nodes[from].poll_transmit(frame)?.index())))
+    {
         if speak.contains(&from) {
             nodes[to].handle_frame(1, Pid::new(from), frame, &mut NoApp);
         }
@@ -53,7 +57,8 @@ fn a_live_instance_takes_at_most_600_bytes_besides_its_value() {
     let follower = measure(|| propose(&mut all[1], 0..LIVE));
     deliver(&mut all, &mut frame, &[]);
     of("a follower that waits for a proposal", follower.bytes_current);
-    // The coordinator, waiting for acknowledgements that do not come; lanes have been emptied but keep their memory.
+    // The coordinator, waiting for acknowledgements that do not come; lanes have been emptied but
+    // keep their memory.
     let mut all = nodes();
     let leader = measure(|| {
         propose(&mut all[0], 0..LIVE);
@@ -61,7 +66,10 @@ fn a_live_instance_takes_at_most_600_bytes_besides_its_value() {
         deliver(&mut all, &mut frame, &[1]);
     });
     assert_eq!((all[0].round(17), all[1].round(17)), (Some(2), Some(1)));
-    of("coordinator and follower with their lanes, both", (leader.bytes_current - VALUES * LIVE as i64) / 2);
+    of(
+        "coordinator and follower with their lanes, both",
+        (leader.bytes_current - VALUES * LIVE as i64) / 2,
+    );
 }
 
 #[test]
@@ -81,5 +89,9 @@ fn a_node_that_has_seen_as_many_instances_allocates_nothing_for_more() {
     let each = steady.count_total as f64 / 20_000.0;
     println!("{each:.4} allocations an instance, {} bytes more", steady.bytes_current);
     assert!(each < 0.05, "{each} allocations an instance");
-    assert!(steady.bytes_current.abs() < 100_000, "{} bytes more than before", steady.bytes_current);
+    assert!(
+        steady.bytes_current.abs() < 100_000,
+        "{} bytes more than before",
+        steady.bytes_current
+    );
 }

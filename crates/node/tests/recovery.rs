@@ -10,7 +10,9 @@ use heardof_algorithms::two_phase_commit::Manager;
 use heardof_algorithms::{BenOr, LastVoting, OneThirdRule, TwoPhaseCommit, UniformVoting};
 use heardof_node::limits::MAX_ROUND;
 use heardof_node::storage::{self, Entry, Owner};
-use heardof_node::{App, Config, InstanceId, Join, NoApp, Node, Output, RecoverError, Status, Timing};
+use heardof_node::{
+    App, Config, InstanceId, Join, NoApp, Node, Output, RecoverError, Status, Timing,
+};
 use std::collections::VecDeque;
 
 const MS: u64 = 1_000_000;
@@ -24,7 +26,13 @@ fn config(k: usize, n: usize, incarnation: u64) -> Config {
     let timing = Timing { round_timeout: 50 * MS, grace: 0, gather: 0 };
     // Another seed each time: the coin of a round that has begun must not depend on it.
     let seed = k as u64 + 100 * incarnation;
-    Config { timing, seed, record: true, park: true, ..Config::new("recovery", PRINT, Pid::new(k), n) }
+    Config {
+        timing,
+        seed,
+        record: true,
+        park: true,
+        ..Config::new("recovery", PRINT, Pid::new(k), n)
+    }
 }
 
 /// What the application is told.
@@ -68,25 +76,51 @@ impl<P: Specified> Cluster<P> {
         let n = inputs.len();
         let machine = |k: usize| {
             let (disk, log) = storage::create(&owner(k));
-            let text = Header::of::<P>(PRINT, "recovery", Pid::new(k), n, &parameters, &inputs[k]).lines();
+            let text =
+                Header::of::<P>(PRINT, "recovery", Pid::new(k), n, &parameters, &inputs[k]).lines();
             let node = Node::new(config(k, n, 0)).expect("a node");
-            Machine { node, app: Told(vec![]), log, disk, text, writes: None, waits: vec![], incarnation: 0 }
+            Machine {
+                node,
+                app: Told(vec![]),
+                log,
+                disk,
+                text,
+                writes: None,
+                waits: vec![],
+                incarnation: 0,
+            }
         };
         let machines = (0..n).map(machine).collect();
-        let mut cluster = Cluster { machines, frames: VecDeque::new(), parameters, inputs: inputs.to_vec(), now: 0, bits: seed };
+        let mut cluster = Cluster {
+            machines,
+            frames: VecDeque::new(),
+            parameters,
+            inputs: inputs.to_vec(),
+            now: 0,
+            bits: seed,
+        };
         (0..n).for_each(|k| cluster.start(k));
         cluster
     }
 
     fn random(&mut self, below: usize) -> usize {
-        self.bits = self.bits.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        self.bits = self
+            .bits
+            .wrapping_mul(6_364_136_223_846_793_005)
+            .wrapping_add(1_442_695_040_888_963_407);
         (self.bits >> 33) as usize % below
     }
 
     fn start(&mut self, k: usize) {
         let (now, m) = (self.now, &mut self.machines[k]);
         // Refused if it came back.
-        let _ = m.node.handle_propose(now, 0, self.parameters.clone(), self.inputs[k].clone(), &mut m.app);
+        let _ = m.node.handle_propose(
+            now,
+            0,
+            self.parameters.clone(),
+            self.inputs[k].clone(),
+            &mut m.app,
+        );
         m.node.handle_start(now, &mut m.app);
         self.drain(k);
     }
@@ -116,10 +150,13 @@ impl<P: Specified> Cluster<P> {
 
     /// One thing happens; false if nothing is left but to wait.
     fn step(&mut self) -> bool {
-        let writing: Vec<usize> = (0..self.machines.len()).filter(|k| self.machines[*k].writes.is_some()).collect();
+        let writing: Vec<usize> =
+            (0..self.machines.len()).filter(|k| self.machines[*k].writes.is_some()).collect();
         let choices = writing.len() + self.frames.len();
         if choices == 0 {
-            let Some(at) = self.machines.iter().filter_map(|m| m.node.poll_timer()).min() else { return false };
+            let Some(at) = self.machines.iter().filter_map(|m| m.node.poll_timer()).min() else {
+                return false;
+            };
             self.now = self.now.max(at);
             for k in 0..self.machines.len() {
                 let m = &mut self.machines[k];
@@ -138,7 +175,8 @@ impl<P: Specified> Cluster<P> {
             }
             self.drain(*k);
         } else {
-            let (from, to, frame) = self.frames.remove(choice - writing.len()).expect("it is there");
+            let (from, to, frame) =
+                self.frames.remove(choice - writing.len()).expect("it is there");
             let m = &mut self.machines[to];
             m.node.handle_frame(self.now, Pid::new(from), &frame, &mut m.app);
             self.drain(to);
@@ -157,7 +195,15 @@ impl<P: Specified> Cluster<P> {
         (m.log, m.writes, m.waits) = (found.log, None, vec![]);
         if found.entries.is_empty() {
             // It had said nothing: this is its first start.
-            m.text = Header::of::<P>(PRINT, "recovery", Pid::new(k), n, &self.parameters, &self.inputs[k]).lines();
+            m.text = Header::of::<P>(
+                PRINT,
+                "recovery",
+                Pid::new(k),
+                n,
+                &self.parameters,
+                &self.inputs[k],
+            )
+            .lines();
         }
         for (id, entry) in &found.entries {
             m.node.recover(*id, entry, &mut m.app).expect("it comes back");
@@ -170,7 +216,8 @@ impl<P: Specified> Cluster<P> {
     }
 }
 
-/// Crashes process after process at every point of a run; each run has to be an execution of the model in which all decide.
+/// Crashes process after process at every point of a run; each run has to be an execution of the
+/// model in which all decide.
 fn crashes<P: Specified>(inputs: &[P::Input], parameters: P::Parameters) {
     let (mut crashed, mut came_back) = (0, 0);
     for at in 0..60 {
@@ -186,9 +233,18 @@ fn crashes<P: Specified>(inputs: &[P::Input], parameters: P::Parameters) {
                     break;
                 }
             }
-            assert!(cluster.is_over(), "crash of p{k} at {at}: {:?}", cluster.machines.iter().map(|m| m.node.round(0)).collect::<Vec<_>>());
-            let parsed = cluster.machines.iter().enumerate().map(|(k, m)| Trace::parse(&format!("p{k}"), &m.text).expect("a trace"));
-            let replayed = replay::<P>(&parsed.collect::<Vec<_>>(), PRINT).expect("traces of one run");
+            assert!(
+                cluster.is_over(),
+                "crash of p{k} at {at}: {:?}",
+                cluster.machines.iter().map(|m| m.node.round(0)).collect::<Vec<_>>()
+            );
+            let parsed = cluster
+                .machines
+                .iter()
+                .enumerate()
+                .map(|(k, m)| Trace::parse(&format!("p{k}"), &m.text).expect("a trace"));
+            let replayed =
+                replay::<P>(&parsed.collect::<Vec<_>>(), PRINT).expect("traces of one run");
             assert_eq!(replayed.mismatches, [], "crash of p{k} at {at}");
             for m in &cluster.machines {
                 assert!(m.app.0.len() <= 1, "told once in a life");
@@ -219,7 +275,8 @@ fn algorithms_whose_rounds_block_come_back() {
     crashes::<TwoPhaseCommit>(&[true, true, true], Manager { manager: Pid::new(1) });
 }
 
-/// What a damaged log says: the state before the write or after it, or nothing, for the process refuses.
+/// What a damaged log says: the state before the write or after it, or nothing, for the process
+/// refuses.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Found {
     Before,
@@ -227,10 +284,12 @@ enum Found {
     Refused,
 }
 
-/// Damages the last write of a log, which begins at `start`, in every way that a crash or a bad disk has: how often each was found. A third
-/// state is a failure, and so is one that no node comes back with.
+/// Damages the last write of a log, which begins at `start`, in every way that a crash or a bad
+/// disk has: how often each was found. A third state is a failure, and so is one that no node comes
+/// back with.
 fn damaged<P: Specified>(k: usize, n: usize, log: &[u8], start: usize) -> [usize; 3] {
-    let [before, after] = [start, log.len()].map(|end| storage::recover(&owner(k), &log[..end]).expect("undamaged").entries);
+    let [before, after] = [start, log.len()]
+        .map(|end| storage::recover(&owner(k), &log[..end]).expect("undamaged").entries);
     let mut counts = [0; 3];
     let mut found = |bytes: &[u8]| {
         let found = match storage::recover(&owner(k), bytes) {
@@ -295,7 +354,10 @@ fn every_write<P: Specified>(inputs: &[P::Input], parameters: P::Parameters) {
         }
     }
     let [before, after, refused] = counts;
-    println!("{writes} writes: {before} times the state before, {after} times the state after, {refused} refusals, and nothing else");
+    println!(
+        "{writes} writes: {before} times the state before, {after} times the state after, \
+         {refused} refusals, and nothing else"
+    );
     assert!(writes > 4 * n && after == writes && before > 50 * writes && refused > 4 * before);
 }
 
@@ -384,7 +446,8 @@ impl Process for Parrot {
     }
 }
 
-/// A process that comes back into a round says again what the application had asked it to say there.
+/// A process that comes back into a round says again what the application had asked it to say
+/// there.
 #[test]
 fn requests_survive() {
     let mut node = Node::<Parrot>::new(config(0, 2, 0)).expect("a node");
@@ -393,7 +456,9 @@ fn requests_survive() {
     assert!(node.handle_request(0, 77));
     let record = |node: &mut Node<Parrot>| {
         let outputs = std::iter::from_fn(|| node.poll_output()).collect::<Vec<_>>();
-        outputs.into_iter().find_map(|(_, output)| if let Output::Persist { round, bytes } = output { Some((round, bytes)) } else { None })
+        outputs.into_iter().find_map(|(_, output)| {
+            if let Output::Persist { round, bytes } = output { Some((round, bytes)) } else { None }
+        })
     };
     let said = |node: &mut Node<Parrot>| {
         let mut frame = vec![];
@@ -418,7 +483,8 @@ fn requests_survive() {
     assert!(sections(&before).iter().any(|(at, payload)| *at == round && payload.contains(&77)));
 }
 
-/// A process that comes back has the coin it had, whatever its new seed, and owes those who wait what it sent in earlier rounds.
+/// A process that comes back has the coin it had, whatever its new seed, and owes those who wait
+/// what it sent in earlier rounds.
 #[test]
 fn coins_and_debts_survive() {
     crashes::<Tosses>(&[(), (), ()], ());
@@ -445,14 +511,24 @@ fn what_is_over_answers_stragglers_after_a_crash() {
 #[test]
 fn what_is_no_record_is_refused() {
     let mut node = Node::<OneThirdRule<u64>>::new(config(0, 3, 0)).expect("a node");
-    for entry in [Entry::State { round: 0, bytes: vec![7] }, Entry::Over { bytes: vec![] }, Entry::State { round: 3, bytes: vec![0; 99] }] {
+    for entry in [
+        Entry::State { round: 0, bytes: vec![7] },
+        Entry::Over { bytes: vec![] },
+        Entry::State { round: 3, bytes: vec![0; 99] },
+    ] {
         let found = node.recover(5, &entry, &mut NoApp);
         assert!(matches!(found, Err(RecoverError::Malformed { instance: 5, .. })), "{found:?}");
     }
     let far = Entry::State { round: MAX_ROUND, bytes: vec![] };
     let error = node.recover(5, &far, &mut NoApp).expect_err("nobody gets there");
-    assert_eq!(error.to_string(), format!("instance 5: expected a round below {MAX_ROUND}, found {MAX_ROUND}"));
+    assert_eq!(
+        error.to_string(),
+        format!("instance 5: expected a round below {MAX_ROUND}, found {MAX_ROUND}")
+    );
     let long = Entry::Over { bytes: vec![0; 4096] };
-    assert!(matches!(node.recover(5, &long, &mut NoApp), Err(RecoverError::Malformed { why: DecodeError::Trailing { .. }, .. })));
+    assert!(matches!(
+        node.recover(5, &long, &mut NoApp),
+        Err(RecoverError::Malformed { why: DecodeError::Trailing { .. }, .. })
+    ));
     assert_eq!((node.live(), node.remembered(), node.counters().recovered), (0, 0, 0));
 }

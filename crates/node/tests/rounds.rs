@@ -14,7 +14,8 @@ const N: usize = 4;
 /// The instance that is looked at.
 const ONE: InstanceId = 7;
 
-// An algorithm that does what its mode says. Without attributes: it is for the node only, nobody checks or proves it.
+// An algorithm that does what its mode says. Without attributes: it is for the node only, nobody
+// checks or proves it.
 #[derive(State)]
 #[parameters(usize)]
 #[requests(u64)]
@@ -113,7 +114,8 @@ impl Bench {
         bench
     }
     fn drain(&mut self) {
-        self.outputs.extend(std::iter::from_fn(|| self.node.poll_output()).map(|(_, output)| output));
+        self.outputs
+            .extend(std::iter::from_fn(|| self.node.poll_output()).map(|(_, output)| output));
         let mut bytes = vec![];
         while let Some(to) = self.node.poll_transmit(&mut bytes) {
             let frame = wire::decode(&bytes).expect("what a node sends is a frame");
@@ -126,12 +128,16 @@ impl Bench {
     }
     fn section(&mut self, from: usize, kind: SectionKind, round: u64, payload: &[u8]) {
         let mut sections = vec![];
-        wire::put_section(&mut sections, &Section { kind, instance: ONE, count: 1, round, payload });
+        wire::put_section(
+            &mut sections,
+            &Section { kind, instance: ONE, count: 1, round, payload },
+        );
         self.frame(from, &wire::frame(&header(from), &sections));
     }
     /// The message that belongs into a round.
     fn message(&mut self, from: usize, round: u64) {
-        let payload = if round.is_multiple_of(2) { encoded(&"hi".to_string()) } else { encoded(&1u64) };
+        let payload =
+            if round.is_multiple_of(2) { encoded(&"hi".to_string()) } else { encoded(&1u64) };
         self.section(from, SectionKind::Message, round, &payload);
     }
     fn at(&mut self, now: u64) {
@@ -157,7 +163,11 @@ impl Bench {
         self.outputs.iter().filter_map(heard).collect()
     }
     fn take_sent(&mut self, kind: SectionKind) -> Vec<(usize, u64)> {
-        self.sent.drain(..).filter(|s| s.1 == kind).map(|(to, _, round, _)| (to.index(), round)).collect()
+        self.sent
+            .drain(..)
+            .filter(|s| s.1 == kind)
+            .map(|(to, _, round, _)| (to.index(), round))
+            .collect()
     }
 }
 
@@ -182,7 +192,11 @@ fn a_trickle_does_not_stretch_a_round() {
     b.at(100 * MS);
     assert_eq!((b.heard(), b.round(), b.node.counters().rounds_by_deadline), (vec![3], 1, 1));
     b.message(3, 0);
-    assert_eq!((b.node.counters().messages_late, b.state().heard), (1, 3), "late for its round, dropped");
+    assert_eq!(
+        (b.node.counters().messages_late, b.state().heard),
+        (1, 3),
+        "late for its round, dropped"
+    );
     b.message(2, 1);
     b.message(2, 1);
     assert_eq!(b.node.counters().messages_duplicate, 1);
@@ -209,8 +223,16 @@ fn an_instance_may_begin_behind_others() {
     let mut b = Bench::new("", 0);
     b.node.handle_propose_behind(0, ONE + 1, 0, (5, String::new()), &mut NoApp).expect("starts");
     b.drain();
-    assert_eq!((b.node.round(ONE + 1), b.heard()), (Some(4), vec![1; 4]), "rounds that are executed, and in which nobody is waited for");
-    assert_eq!((b.round(), b.node.poll_timer()), (0, Some(10 * MS)), "then grace; another instance has nothing to do with it");
+    assert_eq!(
+        (b.node.round(ONE + 1), b.heard()),
+        (Some(4), vec![1; 4]),
+        "rounds that are executed, and in which nobody is waited for"
+    );
+    assert_eq!(
+        (b.round(), b.node.poll_timer()),
+        (0, Some(10 * MS)),
+        "then grace; another instance has nothing to do with it"
+    );
 }
 
 #[test]
@@ -252,7 +274,11 @@ fn a_blocked_round_is_left_by_neither_clock_nor_catching_up() {
     }
     assert_eq!(b.round(), 0);
     b.message(3, 0);
-    assert_eq!((b.heard()[0], b.node.counters().left_below_ready), (3, 0), "a majority: now it may go");
+    assert_eq!(
+        (b.heard()[0], b.node.counters().left_below_ready),
+        (3, 0),
+        "a majority: now it may go"
+    );
     let mut b = Bench::new("blocks always", 0);
     (1..N).for_each(|q| b.message(q, 0));
     assert_eq!(b.round(), 0, "not even when everybody was heard");
@@ -277,7 +303,9 @@ fn messages_are_sent_again_as_long_as_they_are_kept() {
         b.at(b.now);
     }
     b.sent.clear();
-    for (round, answered) in [(last, 1), (last + 1 - HISTORY_ROUNDS as u64, 1), (last - HISTORY_ROUNDS as u64, 0)] {
+    for (round, answered) in
+        [(last, 1), (last + 1 - HISTORY_ROUNDS as u64, 1), (last - HISTORY_ROUNDS as u64, 0)]
+    {
         b.section(2, SectionKind::Pull, round, &[]);
         assert_eq!(b.take_sent(SectionKind::Message).len(), answered, "round {round}");
     }
@@ -288,7 +316,11 @@ fn messages_are_sent_again_as_long_as_they_are_kept() {
 fn a_decided_process_finishes_the_phase_retires_and_answers_stragglers() {
     let mut b = Bench::new("decides", 0);
     (1..N).for_each(|q| b.message(q, 0));
-    assert_eq!((b.round(), b.status()), (1, Status::Running), "what it says in this phase is still needed");
+    assert_eq!(
+        (b.round(), b.status()),
+        (1, Status::Running),
+        "what it says in this phase is still needed"
+    );
     (1..N).for_each(|q| b.message(q, 1));
     assert_eq!(b.status(), Status::Retired);
     assert_eq!(b.outputs.last(), Some(&Output::Retired { round: 2 }));
@@ -300,12 +332,20 @@ fn a_decided_process_finishes_the_phase_retires_and_answers_stragglers() {
     b.section(3, SectionKind::Pull, 1, &[]);
     assert_eq!(b.take_sent(SectionKind::Decision), [(1, 2), (2, 2), (3, 2)]);
     b.at(200 * MS);
-    assert_eq!(b.take_sent(SectionKind::Decision), [(1, 2), (2, 2), (3, 2)], "and reminds who is not known to have finished");
+    assert_eq!(
+        b.take_sent(SectionKind::Decision),
+        [(1, 2), (2, 2), (3, 2)],
+        "and reminds who is not known to have finished"
+    );
     let state = encoded(b.state());
     let told = |knows: u8| [&[knows][..], &state].concat();
     b.section(1, SectionKind::Decision, 2, &told(1));
     b.section(2, SectionKind::Decision, 2, &told(0));
-    assert_eq!(b.take_sent(SectionKind::Decision), [(2, 2)], "who does not know yet is told at once");
+    assert_eq!(
+        b.take_sent(SectionKind::Decision),
+        [(2, 2)],
+        "who does not know yet is told at once"
+    );
     assert_eq!(b.node.unfinished(ONE), [Pid::new(3)]);
     b.section(3, SectionKind::Decision, 2, &told(1));
     assert!(b.node.all_finished(ONE));
@@ -316,7 +356,10 @@ fn a_decided_process_finishes_the_phase_retires_and_answers_stragglers() {
 /// Where f processes may lie, a decision counts that f + 1 tell.
 #[test]
 fn a_liar_decides_for_nobody() {
-    let told = |done: u64| [&[1][..], &encoded(&Probe { mode: String::new(), heard: 0, sum: 0, done: Some(done) })].concat();
+    let told = |done: u64| {
+        [&[1][..], &encoded(&Probe { mode: String::new(), heard: 0, sum: 0, done: Some(done) })]
+            .concat()
+    };
     let mut b = Bench::new("", 1);
     for (from, done) in [(1, 7), (1, 7), (2, 8), (1, 8)] {
         assert_eq!(b.status(), Status::Running, "p{from} tells {done}");
@@ -332,7 +375,11 @@ fn a_straggler_asks_and_reports_what_it_is_told_without_touching_its_state() {
     let mut b = Bench::new("silent", 0);
     b.at(100 * MS);
     b.at(200 * MS);
-    assert_eq!(b.take_sent(SectionKind::Ask), [(1, 2), (2, 2), (3, 2)], "it has nothing to send in round 2, so it asks");
+    assert_eq!(
+        b.take_sent(SectionKind::Ask),
+        [(1, 2), (2, 2), (3, 2)],
+        "it has nothing to send in round 2, so it asks"
+    );
     let decided = Probe { mode: "x".into(), heard: 3, sum: 9, done: Some(5) };
     let before = b.state().clone();
     b.section(2, SectionKind::Decision, 4, &[&[0], &encoded(&before)[..]].concat());
@@ -343,7 +390,11 @@ fn a_straggler_asks_and_reports_what_it_is_told_without_touching_its_state() {
     assert_eq!(b.node.counters().decisions_malformed, 3);
     b.section(3, SectionKind::Decision, 4, &[&[0], &encoded(&decided)[..]].concat());
     let value = Datum::some(Datum::Nat(5));
-    assert!(b.outputs.contains(&Output::Forwarded { round: 2, from: Pid::new(3), outputs: vec![("done", value)] }));
+    assert!(b.outputs.contains(&Output::Forwarded {
+        round: 2,
+        from: Pid::new(3),
+        outputs: vec![("done", value)]
+    }));
     let record = Record::Forwarded { round: 2, field: "done".into(), value: "Some(5)".into() };
     assert!(b.outputs.contains(&Output::Record(record)));
     assert_eq!((b.status(), b.state()), (Status::Retired, &before));
@@ -365,7 +416,8 @@ fn a_halted_process_retires() {
 #[test]
 fn a_panic_stops_the_instance_and_not_the_node() {
     let mut b = Bench::new("", 0);
-    let error = b.node.handle_propose(0, 8, 0, "init panics".into(), &mut NoApp).expect_err("refused");
+    let error =
+        b.node.handle_propose(0, 8, 0, "init panics".into(), &mut NoApp).expect_err("refused");
     assert_eq!((error, b.node.live()), (ProposeError::Panic { what: "as asked".into() }, 1));
     for function in ["send", "update", "ready"] {
         let mut b = Bench::new(&format!("{function} panics"), 0);
@@ -376,7 +428,11 @@ fn a_panic_stops_the_instance_and_not_the_node() {
         assert!(b.outputs.contains(&Output::Record(Record::End(End::Stopped(0)))));
         b.message(1, 0);
         b.at(1000 * MS);
-        assert_eq!((b.node.counters().frames_in, b.node.poll_timer()), (1, None), "the node goes on");
+        assert_eq!(
+            (b.node.counters().frames_in, b.node.poll_timer()),
+            (1, None),
+            "the node goes on"
+        );
     }
 }
 
@@ -384,7 +440,11 @@ fn a_panic_stops_the_instance_and_not_the_node() {
 fn a_message_too_large_is_an_alarm() {
     let b = Bench::new("large", 0);
     let bytes = MAX_MESSAGE + 5;
-    assert!(b.outputs.contains(&Output::Alarm(Alarm::MessageTooLarge { round: 0, bytes, limit: MAX_MESSAGE })));
+    assert!(b.outputs.contains(&Output::Alarm(Alarm::MessageTooLarge {
+        round: 0,
+        bytes,
+        limit: MAX_MESSAGE
+    })));
     assert_eq!((b.status(), b.sent.len()), (Status::Stopped, 0));
 }
 
@@ -400,8 +460,15 @@ fn requests_are_offered_one_a_round_and_recorded() {
         Output::Record(Record::Round(record)) => Some(record.request.clone()),
         _ => None,
     });
-    assert_eq!(requests.collect::<Vec<_>>(), [None, Some("0".into()), Some("1".into()), Some("2".into())]);
-    assert!(b.outputs.iter().any(|o| matches!(o, Output::Record(Record::Sending(s)) if s.request.is_some())));
+    assert_eq!(
+        requests.collect::<Vec<_>>(),
+        [None, Some("0".into()), Some("1".into()), Some("2".into())]
+    );
+    assert!(
+        b.outputs
+            .iter()
+            .any(|o| matches!(o, Output::Record(Record::Sending(s)) if s.request.is_some()))
+    );
     assert_eq!(b.state().sum, 1, "round 0 had none, round 2 had 1, the others do not look");
 }
 
@@ -419,11 +486,17 @@ fn foreign_frames_are_counted_by_name_and_dropped() {
     other_version[4] = wire::VERSION + 1;
     b.frame(1, &other_version);
     let mut sections = vec![];
-    wire::put_section(&mut sections, &Section { kind: SectionKind::Message, instance: 3, count: 1, round: 0, payload: &[] });
+    wire::put_section(
+        &mut sections,
+        &Section { kind: SectionKind::Message, instance: 3, count: 1, round: 0, payload: &[] },
+    );
     b.frame(1, &wire::frame(&header(1), &sections));
     b.section(1, SectionKind::Message, 0, &[1, 2, 3]);
     let c = b.node.counters();
-    assert_eq!((c.frames_malformed, c.wrong_cluster, c.wrong_fingerprint, c.wrong_version), (1, 1, 1, 1));
+    assert_eq!(
+        (c.frames_malformed, c.wrong_cluster, c.wrong_fingerprint, c.wrong_version),
+        (1, 1, 1, 1)
+    );
     assert_eq!((c.unknown_sender, c.unknown_instance, c.messages_malformed), (3, 1, 1));
     assert_eq!((c.frames_in, b.round()), (2, 0));
     assert!(c.iter().any(|(name, value)| name == "unknown_sender" && value == 3));
@@ -439,14 +512,21 @@ fn nodes_that_cannot_work_do_not_start() {
     assert_eq!(refused(&|c| c.n = 0), "expected 1 to 1024 processes, found 0");
     assert_eq!(refused(&|c| c.n = 1025), "expected 1 to 1024 processes, found 1025");
     assert_eq!(refused(&|c| c.me = Pid::new(4)), "expected a process of p0..p3, found p4");
-    assert_eq!(refused(&|c| c.timing.round_timeout = 0), "expected a round time-out above 0, found 0");
+    assert_eq!(
+        refused(&|c| c.timing.round_timeout = 0),
+        "expected a round time-out above 0, found 0"
+    );
 }
 
 #[test]
 fn early_messages_are_bounded() {
     let mut b = Bench::new("blocks always", 0);
     (1..100).for_each(|round| b.message(1, round));
-    assert_eq!(b.node.counters().early_dropped, 98 - EARLY_PER_SENDER as u64, "round 1 is of this phase: there is a place for it");
+    assert_eq!(
+        b.node.counters().early_dropped,
+        98 - EARLY_PER_SENDER as u64,
+        "round 1 is of this phase: there is a place for it"
+    );
 }
 
 #[test]
@@ -454,13 +534,17 @@ fn frames_of_any_content_leave_the_node_running() {
     for seed in 0..20u64 {
         let mut bits = seed;
         let mut random = move |below: u64| {
-            bits = bits.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+            bits = bits
+                .wrapping_mul(6_364_136_223_846_793_005)
+                .wrapping_add(1_442_695_040_888_963_407);
             (bits >> 33) % below
         };
         let mut b = Bench::new(["", "blocks", "syncs", "silent"][seed as usize % 4], 0);
         for _ in 0..2000 {
             b.now += random(3 * MS);
-            let kind = [SectionKind::Message, SectionKind::Pull, SectionKind::Ask, SectionKind::Decision][random(4) as usize];
+            let kind =
+                [SectionKind::Message, SectionKind::Pull, SectionKind::Ask, SectionKind::Decision]
+                    [random(4) as usize];
             let near = (b.round() + random(6)).saturating_sub(3);
             let round = if random(50) == 0 { random(1 << 31) << random(33) } else { near };
             let payload: Vec<u8> = (0..random(40)).map(|_| random(4) as u8).collect();
@@ -474,6 +558,9 @@ fn frames_of_any_content_leave_the_node_running() {
         let c = b.node.counters();
         assert_eq!((c.left_below_ready, c.panics), (0, 0), "seed {seed}");
         assert_ne!(b.status(), Status::Stopped, "seed {seed}");
-        assert!(c.messages_malformed > 0 && c.unknown_sender > 0 && c.decisions_malformed > 0, "seed {seed}: {c:?}");
+        assert!(
+            c.messages_malformed > 0 && c.unknown_sender > 0 && c.decisions_malformed > 0,
+            "seed {seed}: {c:?}"
+        );
     }
 }

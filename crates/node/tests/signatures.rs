@@ -7,7 +7,9 @@ use heardof::signatures::{Certificate, Signed, SigningKey};
 use heardof_algorithms::Hotstuff;
 use heardof_algorithms::hotstuff::Faulty;
 use heardof_node::storage::Entry;
-use heardof_node::{Config, Evidence, EvidenceError, Keys, LongLived, NoApp, Node, Output, Signature, Timing};
+use heardof_node::{
+    Config, Evidence, EvidenceError, Keys, LongLived, NoApp, Node, Output, Signature, Timing,
+};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
@@ -51,19 +53,30 @@ fn certificate(statement: u64) -> Certificate<u64> {
 /// The evidence that the holders of these keys make in round 5.
 fn made(config: &Config, instance: u64, holders: &[usize], value: &impl Value) -> Vec<u8> {
     let mut bytes = vec![];
-    Evidence::new(config, instance, 1, u64::sort(), Arc::new(Holds(holders.to_vec()))).forge(5, &value.to_datum(), &mut bytes);
+    Evidence::new(config, instance, 1, u64::sort(), Arc::new(Holds(holders.to_vec()))).forge(
+        5,
+        &value.to_datum(),
+        &mut bytes,
+    );
     bytes
 }
 
 fn accepted(round: u64, value: &impl Value, evidence: &[u8]) -> Result<(), EvidenceError> {
-    Evidence::new(&config(0), 0, 1, u64::sort(), Arc::new(Holds(vec![]))).accept(round, &value.to_datum(), evidence)
+    Evidence::new(&config(0), 0, 1, u64::sort(), Arc::new(Holds(vec![]))).accept(
+        round,
+        &value.to_datum(),
+        evidence,
+    )
 }
 
 #[test]
 fn a_signature_counts_only_for_what_it_was_made_for() {
     let vote = signed(Pid::new(1), 9);
     let genuine = made(&config(1), 0, &[1], &vote);
-    assert_eq!([5, 6, 4].map(|round| accepted(round, &vote, &genuine)), [Ok(()), Ok(()), Err(EvidenceError::FromTheFuture)]);
+    assert_eq!(
+        [5, 6, 4].map(|round| accepted(round, &vote, &genuine)),
+        [Ok(()), Ok(()), Err(EvidenceError::FromTheFuture)]
+    );
     let backdated = [&4_u64.to_le_bytes(), &genuine[8..]].concat();
     let foreign = [
         made(&Config { cluster: "other".into(), ..config(1) }, 0, &[1], &vote),
@@ -73,7 +86,9 @@ fn a_signature_counts_only_for_what_it_was_made_for() {
         made(&config(2), 0, &[2], &vote),
         backdated,
     ];
-    foreign.iter().for_each(|evidence| assert_eq!(accepted(5, &vote, evidence), Err(EvidenceError::Invalid)));
+    foreign
+        .iter()
+        .for_each(|evidence| assert_eq!(accepted(5, &vote, evidence), Err(EvidenceError::Invalid)));
     for malformed in [&[][..], &genuine[1..], &genuine.repeat(2)] {
         assert_eq!(accepted(5, &vote, malformed), Err(EvidenceError::Malformed));
     }
@@ -84,7 +99,10 @@ fn a_certificate_needs_a_quorum_of_distinct_signers_wherever_it_stands() {
     let message = (1_u64, vec![None, Some(certificate(9))]);
     let genuine = made(&config(1), 0, &[0, 2, 3], &message);
     assert_eq!(accepted(5, &message, &genuine), Ok(()));
-    assert_eq!(accepted(5, &message, &made(&config(1), 0, &[2, 3], &message)), Err(EvidenceError::Invalid));
+    assert_eq!(
+        accepted(5, &message, &made(&config(1), 0, &[2, 3], &message)),
+        Err(EvidenceError::Invalid)
+    );
     let one = genuine.len() / 3;
     for malformed in [genuine[..2 * one].to_vec(), genuine[..one].repeat(3)] {
         assert_eq!(accepted(5, &message, &malformed), Err(EvidenceError::Malformed));
@@ -99,7 +117,8 @@ fn a_certificate_needs_a_quorum_of_distinct_signers_wherever_it_stands() {
 type Replica = Node<Hotstuff<u64>>;
 type Disk = BTreeMap<u64, Entry>;
 
-/// Runs HotStuff until all have decided. After every `period` frames, a process restarts from its disk.
+/// Runs HotStuff until all have decided. After every `period` frames, a process restarts from its
+/// disk.
 fn decide(new: &dyn Fn(usize) -> Replica, period: usize) -> (Vec<Replica>, Vec<Disk>) {
     let (mut disks, mut frames, mut now) = (vec![Disk::new(); N], VecDeque::new(), 0);
     let start = |p: usize, disk: &Disk, now| {
@@ -156,26 +175,40 @@ fn certificates_survive_restarts_from_records_and_from_journals() {
         for period in [17, 23, 31, 47] {
             let (nodes, _) = decide(new, period);
             assert!(nodes.iter().all(|node| node.counters().messages_malformed == 0));
-            assert!(nodes.iter().all(|node| node.state(0).unwrap().decision == nodes[0].state(0).unwrap().decision));
+            assert!(
+                nodes
+                    .iter()
+                    .all(|node| node.state(0).unwrap().decision
+                        == nodes[0].state(0).unwrap().decision)
+            );
         }
     }
 }
 
-/// HotStuff's first round sends to the leader, so the others would learn of the instance only when the leader announces its round.
+/// HotStuff's first round sends to the leader, so the others would learn of the instance only when
+/// the leader announces its round.
 #[test]
 fn a_leader_that_proposes_calls_the_others_at_once() {
     let mut leader = with_keys(Node::new(Config { park: false, ..config(0) }).unwrap(), 0);
     leader.handle_start(0, &mut NoApp);
     leader.handle_propose(0, 0, Faulty { f: 1 }, 7, &mut NoApp).unwrap();
-    let called: Vec<usize> = std::iter::from_fn(|| leader.poll_transmit(&mut vec![])).map(Pid::index).collect();
+    let called: Vec<usize> =
+        std::iter::from_fn(|| leader.poll_transmit(&mut vec![])).map(Pid::index).collect();
     assert_eq!(called.len(), N - 1, "{called:?}");
 }
 
 #[test]
 fn a_record_with_the_signatures_of_another_cluster_is_refused() {
     let (_, disks) = decide(&|p| with_keys(Node::new(config(p)).unwrap(), p), usize::MAX);
-    let mut renamed = with_keys(Node::new(Config { cluster: "other".into(), ..config(0) }).unwrap(), 0);
-    assert!(renamed.recover(0, &disks[0][&0], &mut NoApp).unwrap_err().to_string().contains("signature"));
+    let mut renamed =
+        with_keys(Node::new(Config { cluster: "other".into(), ..config(0) }).unwrap(), 0);
+    assert!(
+        renamed
+            .recover(0, &disks[0][&0], &mut NoApp)
+            .unwrap_err()
+            .to_string()
+            .contains("signature")
+    );
 }
 
 #[test]

@@ -1,4 +1,5 @@
-//! A cluster moves to a new version of its algorithm while it runs, and what one algorithm comes to is the input of the next.
+//! A cluster moves to a new version of its algorithm while it runs, and what one algorithm comes to
+//! is the input of the next.
 
 use heardof::core::{Pid, Process};
 use heardof_algorithms::last_voting::Leader;
@@ -34,12 +35,19 @@ type Host<P> = Hosted<P, Log<P>>;
 
 fn host<P: Process>(me: usize, fingerprint: u64, parameters: P::Parameters) -> Host<P> {
     let timing = Timing { round_timeout: 50 * MS, grace: 0, gather: 0 };
-    let node = Node::new(Config { timing, ..Config::new("moves", fingerprint, Pid::new(me), N) }).expect("a node");
+    let node = Node::new(Config { timing, ..Config::new("moves", fingerprint, Pid::new(me), N) })
+        .expect("a node");
     Hosted { node, app: Log { parameters, input: 10 + me as u64, decided: vec![] } }
 }
 
-/// Hands frames over until there are none. Every process has both versions but those that are `old` still.
-fn turn(old: &mut [Host<OneThirdRule<u64>>], new: &mut [Host<LastVoting<u64>>], now: u64, still_old: &[usize]) {
+/// Hands frames over until there are none. Every process has both versions but those that are `old`
+/// still.
+fn turn(
+    old: &mut [Host<OneThirdRule<u64>>],
+    new: &mut [Host<LastVoting<u64>>],
+    now: u64,
+    still_old: &[usize],
+) {
     let mut frame = vec![];
     loop {
         let mut processes: Vec<Together<'_>> = old
@@ -54,7 +62,11 @@ fn turn(old: &mut [Host<OneThirdRule<u64>>], new: &mut [Host<LastVoting<u64>>], 
                 Together::new(nodes)
             })
             .collect();
-        let Some((from, to)) = (0..N).find_map(|from| Some((from, processes[from].poll_transmit(&mut frame)?.index()))) else { return };
+        let Some((from, to)) = (0..N)
+            .find_map(|from| Some((from, processes[from].poll_transmit(&mut frame)?.index())))
+        else {
+            return;
+        };
         processes[to].handle_frame(now, Pid::new(from), &frame);
     }
 }
@@ -78,7 +90,10 @@ fn instances_finish_under_the_version_that_started_them() {
     node.handle_propose(2 * MS, 8, leader(), 100 + came_to, app).expect("new");
     turn(&mut old, &mut new, 2 * MS, &[3]);
     assert!(new[..3].iter().all(|host| host.app.decided == [(8, 110)]), "{:?}", new[1].app.decided);
-    assert!(new[3].app.decided.is_empty() && old[3].counters().wrong_fingerprint > 0, "p3 refuses what it does not run");
+    assert!(
+        new[3].app.decided.is_empty() && old[3].counters().wrong_fingerprint > 0,
+        "p3 refuses what it does not run"
+    );
     // It catches up as soon as it has the new version.
     let Hosted { node, app } = &mut new[3];
     node.handle_propose(3 * MS, 8, leader(), 0, app).expect("new");

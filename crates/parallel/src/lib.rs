@@ -1,7 +1,8 @@
 //! Spreads jobs over threads.
 //!
-//! Jobs begin in their order, each on the next free thread. A thread has its own state, such as a solver process. After an error or a
-//! panic no further job begins; the caller gets it when the running jobs have ended.
+//! Jobs begin in their order, each on the next free thread. A thread has its own state, such as a
+//! solver process. After an error or a panic no further job begins; the caller gets it when the
+//! running jobs have ended.
 //!
 //! ```
 //! let numbers = heardof_parallel::map(2, ["1", "2", "3"], || Ok(()), |(), text| text.parse::<u32>());
@@ -30,7 +31,8 @@ pub fn map<J, S, R: Send, E: Send>(
     Ok(results.into_iter().flatten().collect())
 }
 
-/// As [`map`], but `receive` reads the results on the calling thread, in the order in which they become ready.
+/// As [`map`], but `receive` reads the results on the calling thread, in the order in which they
+/// become ready.
 ///
 /// # Errors
 /// One of the errors of `start` and `work`. The results then end early.
@@ -56,7 +58,8 @@ pub fn stream<J, S, R: Send, E: Send>(
     spread(threads, jobs, thread, || receive(results.into_iter())).map(drop)
 }
 
-/// One result for each thread, which `thread` makes of the jobs that it takes. Once a thread has returned, no further job begins.
+/// One result for each thread, which `thread` makes of the jobs that it takes. Once a thread has
+/// returned, no further job begins.
 ///
 /// # Errors
 /// One of the errors of `thread`.
@@ -77,9 +80,13 @@ fn spread<J, R: Send, E: Send>(
     let threads = jobs.size_hint().1.map_or(threads, |most| threads.min(most)).max(1);
     let jobs = Mutex::new(Some(jobs.fuse()));
     std::thread::scope(|scope| {
-        let running: Vec<_> = (0..threads).map(|_| scope.spawn(|| thread(&mut Queue(&jobs)))).collect();
+        let running: Vec<_> =
+            (0..threads).map(|_| scope.spawn(|| thread(&mut Queue(&jobs)))).collect();
         meanwhile();
-        running.into_iter().map(|thread| thread.join().unwrap_or_else(|panic| resume_unwind(panic))).collect()
+        running
+            .into_iter()
+            .map(|thread| thread.join().unwrap_or_else(|panic| resume_unwind(panic)))
+            .collect()
     })
 }
 
@@ -111,7 +118,11 @@ mod tests {
     #[test]
     fn results_are_in_the_order_of_the_jobs() {
         for (threads, jobs) in [(0, 5), (1, 0), (3, 1), (4, 10_000), (usize::MAX, 3)] {
-            assert_eq!(map(threads, 0..jobs, stateless, |(), k| Ok(k)), Ok((0..jobs).collect()), "{threads} threads");
+            assert_eq!(
+                map(threads, 0..jobs, stateless, |(), k| Ok(k)),
+                Ok((0..jobs).collect()),
+                "{threads} threads"
+            );
         }
     }
 
@@ -130,18 +141,39 @@ mod tests {
     fn an_error_ends_endless_jobs() {
         let work = |(): &mut (), k| if k == 7 { Err(k) } else { Ok(()) };
         assert_eq!(map(3, 0.., stateless, work), Err(7));
-        assert_eq!(stream(3, 0.., stateless, work, |results| assert!(results.count() >= 7)), Err(7));
-        assert_eq!(stream(3, 0.., || Err(1), work, |results| assert_eq!(results.count(), 0)), Err(1));
+        assert_eq!(
+            stream(3, 0.., stateless, work, |results| assert!(results.count() >= 7)),
+            Err(7)
+        );
+        assert_eq!(
+            stream(3, 0.., || Err(1), work, |results| assert_eq!(results.count(), 0)),
+            Err(1)
+        );
     }
 
     #[test]
     #[should_panic = "job 7"]
     fn a_panic_ends_endless_jobs_and_reaches_the_caller() {
-        let _ = stream(3, 0u64.., stateless, |(), k| if k == 7 { panic!("job 7") } else { Ok(()) }, |results| results.for_each(drop));
+        let _ = stream(
+            3,
+            0u64..,
+            stateless,
+            |(), k| if k == 7 { panic!("job 7") } else { Ok(()) },
+            |results| results.for_each(drop),
+        );
     }
 
     #[test]
     fn a_stream_has_results_before_its_jobs_end() {
-        assert_eq!(stream(1, 0u64.., stateless, |(), k| Ok(k), |results| assert!(results.take(3).eq(0..3))), Ok(()));
+        assert_eq!(
+            stream(
+                1,
+                0u64..,
+                stateless,
+                |(), k| Ok(k),
+                |results| assert!(results.take(3).eq(0..3))
+            ),
+            Ok(())
+        );
     }
 }

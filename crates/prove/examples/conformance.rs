@@ -14,7 +14,8 @@ fn main() -> ExitCode {
         eprintln!("usage: conformance FOLDER [cvc5]");
         return ExitCode::from(2);
     };
-    let solver = if arguments.next().as_deref() == Some("cvc5") { Choice::Cvc5 } else { Choice::Z3 };
+    let solver =
+        if arguments.next().as_deref() == Some("cvc5") { Choice::Cvc5 } else { Choice::Z3 };
     match run(&folder, &Settings { solver, ..Settings::default() }) {
         Ok(wrong) => ExitCode::from(u8::from(wrong)),
         Err(error) => {
@@ -27,8 +28,11 @@ fn main() -> ExitCode {
 /// Prints a line for each file; whether an answer is wrong.
 #[expect(clippy::disallowed_methods, reason = "the table says how long each file takes")]
 fn run(folder: &str, settings: &Settings) -> std::io::Result<bool> {
-    let files = std::fs::read_dir(folder)?.map(|entry| entry.map(|e| e.path())).collect::<std::io::Result<Vec<PathBuf>>>()?;
-    let mut files: Vec<PathBuf> = files.into_iter().filter(|f| f.extension().is_some_and(|e| e == "smt2")).collect();
+    let files = std::fs::read_dir(folder)?
+        .map(|entry| entry.map(|e| e.path()))
+        .collect::<std::io::Result<Vec<PathBuf>>>()?;
+    let mut files: Vec<PathBuf> =
+        files.into_iter().filter(|f| f.extension().is_some_and(|e| e == "smt2")).collect();
     files.sort();
     let (mut decided, mut wrong) = (0, 0);
     println!("{:40} {:18} {:40} seconds", "file", "claimed", "answer");
@@ -79,9 +83,16 @@ fn judge(solved: &Solved) -> (String, String, Judgement) {
         }
         Verdict::Unsat { hypotheses, .. } => {
             let vacuous = *hypotheses == Hypotheses::Inconsistent;
-            (solved.verdict.to_string(), script.status == Some(Status::Unsat) && vacuous == script.vacuous)
+            (
+                solved.verdict.to_string(),
+                script.status == Some(Status::Unsat) && vacuous == script.vacuous,
+            )
         }
         Verdict::Unknown(_) => return (claimed, "unknown".to_string(), Judgement::Open),
     };
-    (claimed, found, if right || script.status.is_none() { Judgement::Right } else { Judgement::Wrong })
+    (
+        claimed,
+        found,
+        if right || script.status.is_none() { Judgement::Right } else { Judgement::Wrong },
+    )
 }

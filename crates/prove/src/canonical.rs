@@ -1,6 +1,8 @@
-//! A canonical text for a condition. Equal texts mean the same condition, so a result for one holds for the other, in any problem.
+//! A canonical text for a condition. Equal texts mean the same condition, so a result for one holds
+//! for the other, in any problem.
 //!
-//! Worked example: `∀i. x(i) = v` is, a line for each subterm in the order in which they are needed,
+//! Worked example: `∀i. x(i) = v` is, a line for each subterm in the order in which they are
+//! needed,
 //!
 //! ```text
 //! var 0 Process
@@ -10,8 +12,8 @@
 //! forall 0 Process: 3
 //! ```
 //!
-//! Terms are numbered by their line, bound variables by their first occurrence. Conjuncts that were put together in another order make
-//! another text: this is sound, and only prevents reuse.
+//! Terms are numbered by their line, bound variables by their first occurrence. Conjuncts that were
+//! put together in another order make another text: this is sound, and only prevents reuse.
 
 use crate::condition::Condition;
 use crate::term::{Fun, Term, TermNode, Terms, Var};
@@ -20,7 +22,8 @@ use std::fmt::Write;
 
 /// The text of a condition.
 pub fn text(terms: &Terms, condition: &Condition) -> String {
-    let mut page = Printer { terms, lines: BTreeMap::new(), variables: BTreeMap::new(), out: String::new() };
+    let mut page =
+        Printer { terms, lines: BTreeMap::new(), variables: BTreeMap::new(), out: String::new() };
     for hypothesis in &condition.hypotheses {
         let line = page.line(hypothesis.formula);
         page.write(format_args!("assume {line}"));
@@ -127,7 +130,14 @@ mod tests {
         let goal = terms.forall(&[variable], same);
         text(
             &terms,
-            &Condition { name: "c".into(), kind: ConditionKind::Property, hypotheses: vec![], goal, steps: vec![], missing: vec![] },
+            &Condition {
+                name: "c".into(),
+                kind: ConditionKind::Property,
+                hypotheses: vec![],
+                goal,
+                steps: vec![],
+                missing: vec![],
+            },
         )
     }
 
@@ -135,7 +145,8 @@ mod tests {
     fn a_text_does_not_depend_on_its_surroundings() {
         assert_eq!(condition(0, "v"), condition(3, "v"));
         assert_ne!(condition(0, "v"), condition(0, "w"));
-        let expected = "var 0 Process\napp x:Process->Value 0\napp v:->Value\neq 1 2\nforall 0 Process: 3\nprove 4\n";
+        let expected = "var 0 Process\napp x:Process->Value 0\napp v:->Value\neq 1 2\nforall 0 \
+                        Process: 3\nprove 4\n";
         assert_eq!(condition(1, "v"), expected);
     }
 }

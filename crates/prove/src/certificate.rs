@@ -1,9 +1,10 @@
 //! Certificates: a proof as text that another program can check.
 //!
-//! A certificate has the condition itself (its assumptions, the negated goal last, with quantifiers and comprehensions) and the steps:
-//! every ground formula that the refutation used, as the reason why it follows. The checker derives the clauses from the assumptions
-//! by the procedure of [`crate::clause`] on its own terms, builds every ground formula itself, asks a solver to confirm every counting
-//! lemma and, at the end, that the ground formulas are unsatisfiable.
+//! A certificate has the condition itself (its assumptions, the negated goal last, with quantifiers
+//! and comprehensions) and the steps: every ground formula that the refutation used, as the reason
+//! why it follows. The checker derives the clauses from the assumptions by the procedure of
+//! [`crate::clause`] on its own terms, builds every ground formula itself, asks a solver to confirm
+//! every counting lemma and, at the end, that the ground formulas are unsatisfiable.
 //!
 //! ```text
 //! (certificate 1)
@@ -17,9 +18,11 @@
 //! (counting ((1 C1) (1 C2)) 1 (exact) (guards) (witness w) (context (5 (any))))
 //! ```
 //!
-//! Skolem functions, functors of comprehensions and names of clause parts are called `sk0, sk1, ..`, `C0, C1, ..`, `part0, part1, ..`
-//! in the order in which the procedure of [`crate::clause`] makes them: of the assumptions, then of the definitions. Witnesses of counting
-//! lemmas follow. A symbol whose name is a word of this format, such as a field `set`, gets a prefix.
+//! Skolem functions, functors of comprehensions and names of clause parts are called
+//! `sk0, sk1, ..`, `C0, C1, ..`, `part0, part1, ..` in the order in which the procedure of
+//! [`crate::clause`] makes them: of the assumptions, then of the definitions. Witnesses of counting
+//! lemmas follow. A symbol whose name is a word of this format, such as a field `set`, gets a
+//! prefix.
 
 use crate::clause::Clauses;
 use crate::condition::Condition;
@@ -42,12 +45,14 @@ pub struct Proof<'a> {
     pub facts: &'a [Fact],
 }
 
-/// The condition, as it is at the beginning of its certificates: used to check that a certificate belongs to it.
+/// The condition, as it is at the beginning of its certificates: used to check that a certificate
+/// belongs to it.
 pub fn condition(terms: &Terms, condition: &Condition) -> String {
     let mut terms = terms.clone();
     let refuted = terms.not(condition.goal);
     let hypotheses = condition.hypotheses.iter().map(|h| (h.label.clone(), h.formula));
-    let assumptions: Vec<(String, Term)> = hypotheses.chain([("negated goal".to_string(), refuted)]).collect();
+    let assumptions: Vec<(String, Term)> =
+        hypotheses.chain([("negated goal".to_string(), refuted)]).collect();
     Writer { terms: &terms, names: names(&terms, None) }.head(&condition.name, &assumptions)
 }
 
@@ -56,15 +61,29 @@ pub fn write(proof: &Proof<'_>) -> String {
     let writer = Writer { terms: proof.terms, names: names(proof.terms, Some(proof.clauses)) };
     let mut out = writer.head(proof.name, proof.assumptions);
     for (&fun, definition) in &proof.clauses.definitions {
-        let parameters: String = definition.parameters.iter().map(|v| format!(" v{}", v.0)).collect();
+        let parameters: String =
+            definition.parameters.iter().map(|v| format!(" v{}", v.0)).collect();
         let set = format!("{}{parameters}", writer.names[&fun]);
         let set = if parameters.is_empty() { set } else { format!("({set})") };
-        let _ = writeln!(out, "; {set} is the set of v{} with {}", definition.element.0, writer.text(definition.body));
+        let _ = writeln!(
+            out,
+            "; {set} is the set of v{} with {}",
+            definition.element.0,
+            writer.text(definition.body)
+        );
     }
     for (fun, _) in &proof.clauses.later {
         let definition = &proof.clauses.definitions[fun];
-        let (binder, parameters) = (writer.binder(definition.element), definition.parameters.iter().map(|&v| writer.binder(v)));
-        let _ = writeln!(out, "(define ({}) (set {binder} {}))", parameters.collect::<Vec<_>>().join(" "), writer.text(definition.body));
+        let (binder, parameters) = (
+            writer.binder(definition.element),
+            definition.parameters.iter().map(|&v| writer.binder(v)),
+        );
+        let _ = writeln!(
+            out,
+            "(define ({}) (set {binder} {}))",
+            parameters.collect::<Vec<_>>().join(" "),
+            writer.text(definition.body)
+        );
     }
     for fact in proof.facts {
         match &fact.why {
@@ -86,8 +105,11 @@ pub fn write(proof: &Proof<'_>) -> String {
 
 /// Symbols made on the way are called by their kind and order, those that clauses brought first.
 fn names(terms: &Terms, clauses: Option<&Clauses>) -> BTreeMap<Fun, String> {
-    let derived = |k: usize| clauses.is_none_or(|c| k < c.symbols || c.later.iter().any(|(_, made)| made.contains(&k)));
-    let (first, second): (Vec<_>, Vec<_>) = terms.symbols().enumerate().partition(|(k, _)| derived(*k));
+    let derived = |k: usize| {
+        clauses.is_none_or(|c| k < c.symbols || c.later.iter().any(|(_, made)| made.contains(&k)))
+    };
+    let (first, second): (Vec<_>, Vec<_>) =
+        terms.symbols().enumerate().partition(|(k, _)| derived(*k));
     let probe = probe(terms);
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     let mut name = |(_, (fun, symbol)): (usize, (Fun, &Symbol))| {
@@ -109,15 +131,17 @@ fn names(terms: &Terms, clauses: Option<&Clauses>) -> BTreeMap<Fun, String> {
 const ANY: &str = "any";
 /// The words of the format that are also valid names of symbols.
 const KEYWORDS: [&str; 18] = [
-    ANY, "true", "false", "not", "and", "or", "ite", "in", "card", "set", "forall", "exists", "Set", "Bool", "Process", "Int", "Value",
-    "Time",
+    ANY, "true", "false", "not", "and", "or", "ite", "in", "card", "set", "forall", "exists",
+    "Set", "Bool", "Process", "Int", "Value", "Time",
 ];
 /// The stems of the names that certificates give to variables and derived symbols.
 const NUMBERED: [&str; 4] = ["v", "sk", "C", "part"];
 
 /// The name, with a prefix if it has a meaning in the format.
 fn escaped(terms: &Terms, name: &str) -> String {
-    let is_numbered = NUMBERED.iter().any(|stem| name.strip_prefix(stem).is_some_and(|number| number.parse::<usize>().is_ok()));
+    let is_numbered = NUMBERED
+        .iter()
+        .any(|stem| name.strip_prefix(stem).is_some_and(|number| number.parse::<usize>().is_ok()));
     if !is_numbered && !KEYWORDS.contains(&name) {
         return name.to_string();
     }
@@ -138,9 +162,17 @@ impl Writer<'_> {
     fn head(&self, name: &str, assumptions: &[(String, Term)]) -> String {
         let mut out = format!("(certificate 1)\n(condition {name:?})\n");
         for (fun, symbol) in self.terms.symbols() {
-            if matches!(symbol.role, Role::State | Role::Primed | Role::Aggregate | Role::Given) && symbol.name != "n" {
+            if matches!(symbol.role, Role::State | Role::Primed | Role::Aggregate | Role::Given)
+                && symbol.name != "n"
+            {
                 let sorts: Vec<String> = symbol.arguments.iter().map(ToString::to_string).collect();
-                let _ = writeln!(out, "(declare {} ({}) {})", self.names[&fun], sorts.join(" "), symbol.result);
+                let _ = writeln!(
+                    out,
+                    "(declare {} ({}) {})",
+                    self.names[&fun],
+                    sorts.join(" "),
+                    symbol.result
+                );
             }
         }
         for (label, formula) in assumptions {
@@ -159,11 +191,20 @@ impl Writer<'_> {
     }
 
     fn counting(&self, lemma: &Lemma, out: &mut String) {
-        let sets: Vec<String> = lemma.sets.iter().map(|&(a, set)| format!("({a} {})", self.text(set))).collect();
-        let context: Vec<String> = lemma.context.iter().map(|(clause, terms)| format!(" ({clause} ({}))", self.list(terms))).collect();
+        let sets: Vec<String> =
+            lemma.sets.iter().map(|&(a, set)| format!("({a} {})", self.text(set))).collect();
+        let context: Vec<String> = lemma
+            .context
+            .iter()
+            .map(|(clause, terms)| format!(" ({clause} ({}))", self.list(terms)))
+            .collect();
         let witness = lemma.witness.map_or(String::new(), |fun| format!(" {}", self.names[&fun]));
         let part = |head: &str, terms: &[Term]| {
-            if terms.is_empty() { format!("({head})") } else { format!("({head} {})", self.list(terms)) }
+            if terms.is_empty() {
+                format!("({head})")
+            } else {
+                format!("({head} {})", self.list(terms))
+            }
         };
         let _ = writeln!(
             out,
@@ -195,11 +236,17 @@ impl Writer<'_> {
             TermNode::Member(..) => "in".into(),
             TermNode::Card(_) => "card".into(),
             TermNode::Forall(vars, _) | TermNode::Exists(vars, _) => {
-                let head = if matches!(self.terms.node(term), TermNode::Forall(..)) { "forall" } else { "exists" };
+                let head = if matches!(self.terms.node(term), TermNode::Forall(..)) {
+                    "forall"
+                } else {
+                    "exists"
+                };
                 let binders: Vec<String> = vars.iter().map(|&v| self.binder(v)).collect();
                 format!("{head} ({})", binders.join(" "))
             }
-            TermNode::Comprehension(v, _) => format!("set (v{} {})", v.0, self.terms.variable_sort(*v)),
+            TermNode::Comprehension(v, _) => {
+                format!("set (v{} {})", v.0, self.terms.variable_sort(*v))
+            }
         };
         format!("({head} {})", self.list(&self.terms.children(term)))
     }

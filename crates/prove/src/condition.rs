@@ -1,7 +1,8 @@
 //! Verification conditions: hypotheses and a goal.
 //!
-//! A condition is **valid** when `hypotheses ∧ ¬goal` has no model for any n ≥ 1. [`crate::term::Terms`] of the problem hold the formulas of all
-//! its conditions, so that conditions of one round share their transition relation.
+//! A condition is **valid** when `hypotheses ∧ ¬goal` has no model for any n ≥ 1.
+//! [`crate::term::Terms`] of the problem hold the formulas of all its conditions, so that
+//! conditions of one round share their transition relation.
 
 use crate::origin::Origin;
 use crate::term::{Term, Terms};
@@ -53,9 +54,11 @@ pub struct Condition {
     pub hypotheses: Vec<Hypothesis>,
     /// What follows.
     pub goal: Term,
-    /// For a condition over several rounds: conditions over one round each that together imply it, if they are all valid.
+    /// For a condition over several rounds: conditions over one round each that together imply it,
+    /// if they are all valid.
     pub steps: Vec<Condition>,
-    /// What the text assumes as well and has no logic. A counterexample shows nothing then: this may exclude it.
+    /// What the text assumes as well and has no logic. A counterexample shows nothing then: this
+    /// may exclude it.
     pub missing: Vec<String>,
 }
 
@@ -68,7 +71,8 @@ pub struct Problem {
     pub conditions: Vec<Condition>,
     /// Safety predicates that no `ready` enforces: they are assumed of the network.
     pub assumed: Vec<String>,
-    /// What the specification asks for and no condition covers, each with the reason: never silently left out.
+    /// What the specification asks for and no condition covers, each with the reason: never
+    /// silently left out.
     pub uncovered: Vec<String>,
     /// What has proved conditions before: it is tried first.
     pub ways: Ways,

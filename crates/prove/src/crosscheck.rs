@@ -1,8 +1,9 @@
 //! The cross-check: the formulas of a proof, compared with the algorithm itself on small systems.
 //!
-//! A proof is about formulas. If one axiom or one translation is wrong, a wrong algorithm can be proved, and a certificate does not show
-//! it. [`cross_check`] therefore executes the algorithm on systems of one to five processes, from initial and from arbitrary states, and
-//! evaluates the terms that the conditions contain in each of these executions:
+//! A proof is about formulas. If one axiom or one translation is wrong, a wrong algorithm can be
+//! proved, and a certificate does not show it. [`cross_check`] therefore executes the algorithm on
+//! systems of one to five processes, from initial and from arbitrary states, and evaluates the
+//! terms that the conditions contain in each of these executions:
 //!
 //! | formula | must |
 //! |---|---|
@@ -12,8 +13,9 @@
 //! | the validity of signatures in a state or in forged messages | have the truth value that the checker's adversary assigns |
 //! | the definedness obligations of a function | fail wherever the evaluator is stuck |
 //!
-//! It needs no solver, and its result depends only on the algorithm and the [`Options`], unless the timeout ends it early. It is a test:
-//! it cannot find a mistake that shows only in larger systems or in states that it does not draw.
+//! It needs no solver, and its result depends only on the algorithm and the [`Options`], unless the
+//! timeout ends it early. It is a test: it cannot find a mistake that shows only in larger systems
+//! or in states that it does not draw.
 //!
 //! | module | job |
 //! |---|---|
@@ -48,7 +50,8 @@ use sample::Sampler;
 use std::time::Duration;
 use window::Universe;
 
-/// The numbers of processes of successive executions. Small systems come first: they are cheap and easy to read in a report.
+/// The numbers of processes of successive executions. Small systems come first: they are cheap and
+/// easy to read in a report.
 const SIZES: [usize; 12] = [1, 2, 3, 2, 3, 4, 1, 3, 2, 3, 4, 5];
 
 /// A shorter timeout is meant for the solver.
@@ -76,7 +79,11 @@ impl Options {
     #[must_use]
     pub fn runs(self, runs: usize) -> Options {
         let default = Options::default();
-        Options { runs, work: (default.work / default.runs as u64).saturating_mul(runs as u64), ..self }
+        Options {
+            runs,
+            work: (default.work / default.runs as u64).saturating_mul(runs as u64),
+            ..self
+        }
     }
     /// Other executions.
     #[must_use]
@@ -88,19 +95,25 @@ impl Options {
     pub fn timeout(self, timeout: Duration) -> Options {
         Options { timeout: timeout.max(MIN_TIMEOUT), ..self }
     }
-    /// Also demands that the formulas of `init` and of a round reject steps that the evaluator cannot take. A proof does not depend on
-    /// that; it tests that counterexamples are real.
+    /// Also demands that the formulas of `init` and of a round reject steps that the evaluator
+    /// cannot take. A proof does not depend on that; it tests that counterexamples are real.
     #[must_use]
     pub fn exact(self) -> Options {
         Options { exact: true, ..self }
     }
 }
 
-/// Compares the formulas of `lowering` with `machine`, which must execute the algorithm that was lowered.
+/// Compares the formulas of `lowering` with `machine`, which must execute the algorithm that was
+/// lowered.
 ///
 /// # Errors
-/// The first disagreement. It is a defect of Heardof, and no verdict on these conditions can be trusted.
-pub fn cross_check(lowering: &Lowering, machine: &dyn Machine, options: &Options) -> Result<Report, Box<Disagreement>> {
+/// The first disagreement. It is a defect of Heardof, and no verdict on these conditions can be
+/// trusted.
+pub fn cross_check(
+    lowering: &Lowering,
+    machine: &dyn Machine,
+    options: &Options,
+) -> Result<Report, Box<Disagreement>> {
     let clock = Stopwatch::start();
     let plan = Plan::new(lowering, machine.algorithm());
     let mut evaluator = Evaluator::new(&plan);
@@ -109,11 +122,13 @@ pub fn cross_check(lowering: &Lowering, machine: &dyn Machine, options: &Options
         if plan.items.is_empty() || evaluator.work() >= options.work {
             break;
         }
-        let mut sampler = Sampler::new(options.seed, number as u64, n.min(plan.max_processes), &plan.literals);
+        let mut sampler =
+            Sampler::new(options.seed, number as u64, n.min(plan.max_processes), &plan.literals);
         let run = Run::draw(&plan, machine, &mut sampler);
         report.add_run(&run);
         let universe = Universe::of(&run, plan.has_collections);
-        let mut comparer = Comparer::new(&run, &universe, &mut evaluator, options.exact.then_some(&mut sampler));
+        let mut comparer =
+            Comparer::new(&run, &universe, &mut evaluator, options.exact.then_some(&mut sampler));
         for offset in 0..=run.states.len() {
             for (item, tally) in plan.items.iter().zip(&mut report.formulas) {
                 if clock.elapsed() >= options.timeout {

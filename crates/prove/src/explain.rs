@@ -2,10 +2,12 @@
 //!
 //! 1. each fact is reduced to the conjuncts that the refutation needs;
 //! 2. they are put in an order in which each states only what those before it leave open (`order`);
-//! 3. the numbered symbols of the search get names: processes p1, p2, .., values v1, .., sets A, B, ..;
+//! 3. the numbered symbols of the search get names: processes p1, p2, .., values v1, .., sets A, B,
+//!    ..;
 //! 4. counting lemmas become sentences.
 //!
-//! Worked example: `(counting ((1 C0) (1 C1)) 1 ..)` is "no process is in both A and B, so |A| + |B| ≤ n".
+//! Worked example: `(counting ((1 C0) (1 C1)) 1 ..)` is "no process is in both A and B,
+//! so |A| + |B| ≤ n".
 
 mod order;
 
@@ -42,13 +44,21 @@ pub struct Step {
     pub says: String,
 }
 
-/// The explanations of each proof by ground formulas, one or, round by round, several. It should be cut down before: see
-/// [`crate::minimal`].
+/// The explanations of each proof by ground formulas, one or, round by round, several. It should be
+/// cut down before: see [`crate::minimal`].
 ///
 /// # Errors
 /// When the solver cannot be started or dies.
-pub fn explain(proofs: &[Proof], settings: &Settings) -> Result<Vec<Vec<Explanation>>, SolverError> {
-    let options = solver::Options { seed: settings.seed, limit: BUDGET, cores: true, ..solver::Options::default() };
+pub fn explain(
+    proofs: &[Proof],
+    settings: &Settings,
+) -> Result<Vec<Vec<Explanation>>, SolverError> {
+    let options = solver::Options {
+        seed: settings.seed,
+        limit: BUDGET,
+        cores: true,
+        ..solver::Options::default()
+    };
     let mut solver = Solver::start(&settings.solver, &options)?;
     let mut one = |proof: &Proof| {
         let mut found = Vec::new();
@@ -58,22 +68,44 @@ pub fn explain(proofs: &[Proof], settings: &Settings) -> Result<Vec<Vec<Explanat
     proofs.iter().map(&mut one).collect()
 }
 
-fn enter(proof: &Proof, solver: &mut Solver, options: &solver::Options, found: &mut Vec<Explanation>) -> Result<(), SolverError> {
+fn enter(
+    proof: &Proof,
+    solver: &mut Solver,
+    options: &solver::Options,
+    found: &mut Vec<Explanation>,
+) -> Result<(), SolverError> {
     match &proof.verdict {
-        Verdict::Proved(Method::Rounds(steps)) => steps.iter().try_for_each(|step| enter(step, solver, options, found)),
+        Verdict::Proved(Method::Rounds(steps)) => {
+            steps.iter().try_for_each(|step| enter(step, solver, options, found))
+        }
         Verdict::Proved(Method::Ground { assumptions, terms, clauses, facts, .. }) => {
             solver.reset(options);
             let mut terms = (**terms).clone();
             let parts = needed_parts(solver, &mut terms, facts, BUDGET)?;
-            let parts: Vec<Part> = (0..).zip(parts).flat_map(|(k, parts)| parts.into_iter().map(move |part| (k, part))).collect();
-            let told = order::told(&mut terms, parts, &|k| matches!(facts[k].why, Why::Counting(_)));
-            let mut words = Words { terms, clauses, assumptions, shown: BTreeMap::new(), names: Vec::new(), counts: BTreeMap::new() };
+            let parts: Vec<Part> = (0..)
+                .zip(parts)
+                .flat_map(|(k, parts)| parts.into_iter().map(move |part| (k, part)))
+                .collect();
+            let told =
+                order::told(&mut terms, parts, &|k| matches!(facts[k].why, Why::Counting(_)));
+            let mut words = Words {
+                terms,
+                clauses,
+                assumptions,
+                shown: BTreeMap::new(),
+                names: Vec::new(),
+                counts: BTreeMap::new(),
+            };
             let mut steps = Vec::new();
             for together in told.chunk_by(|(a, _), (b, _)| a == b) {
                 let fact = &facts[together[0].0];
                 let says = match &fact.why {
                     Why::Counting(lemma) => words.lemma(lemma, fact.formula),
-                    _ => together.iter().map(|&(_, part)| words.formula(part)).collect::<Vec<String>>().join("; "),
+                    _ => together
+                        .iter()
+                        .map(|&(_, part)| words.formula(part))
+                        .collect::<Vec<String>>()
+                        .join("; "),
                 };
                 steps.push(Step { why: words.why(&fact.why), says });
             }
@@ -117,14 +149,20 @@ impl Words<'_> {
     /// The hypothesis that a clause comes from.
     fn source(&self, clause: usize) -> String {
         match self.clauses.list[clause].source {
-            Source::Assumption(k) => self.assumptions.get(k).map_or("hypothesis".into(), |h| h.label.clone()),
+            Source::Assumption(k) => {
+                self.assumptions.get(k).map_or("hypothesis".into(), |h| h.label.clone())
+            }
             Source::Definition(_) => "definition of a set".into(),
         }
     }
 
     /// The hypothesis that has a case.
     fn source_of_part(&self, part: Fun) -> String {
-        let clause = self.clauses.list.iter().position(|clause| self.terms.occurring(&[clause.matrix]).contains(&part));
+        let clause = self
+            .clauses
+            .list
+            .iter()
+            .position(|clause| self.terms.occurring(&[clause.matrix]).contains(&part));
         clause.map_or("a hypothesis".into(), |clause| self.source(clause))
     }
 
@@ -138,7 +176,9 @@ impl Words<'_> {
     /// A disjunction with negative parts reads as an implication.
     fn formula(&mut self, formula: Term) -> String {
         let formula = self.named(formula);
-        let TermNode::Or(parts) = self.terms.node(formula).clone() else { return self.show(formula) };
+        let TermNode::Or(parts) = self.terms.node(formula).clone() else {
+            return self.show(formula);
+        };
         let (mut premises, mut conclusions) = (Vec::new(), Vec::new());
         for part in parts {
             match *self.terms.node(part) {
@@ -159,7 +199,8 @@ impl Words<'_> {
             return shown;
         }
         let node = self.terms.node(term).clone();
-        let children: Vec<Term> = self.terms.children(term).into_iter().map(|c| self.named(c)).collect();
+        let children: Vec<Term> =
+            self.terms.children(term).into_iter().map(|c| self.named(c)).collect();
         let plain = self.terms.rebuild(&node, &children);
         let shown = match node {
             TermNode::App(fun, _) => self.introduced(fun, &children).unwrap_or(plain),
@@ -195,22 +236,28 @@ impl Words<'_> {
             (false, "case") => format!(", for {}", depends.join(", ")),
             _ => format!(", which depends on {}", depends.join(", ")),
         };
-        self.names.push(format!("{name}: {} {kind}{of}", if stem == "case" { "a" } else { "some" }));
+        self.names
+            .push(format!("{name}: {} {kind}{of}", if stem == "case" { "a" } else { "some" }));
         Some(self.terms.constant(fresh))
     }
     /// Sets are called A to Z, and then A1, B1, ..
     fn set(&mut self, fun: Fun, arguments: &[Term], sort: Sort) -> Term {
         let count = self.counts.entry("set").or_insert(0);
         let letter = char::from(b'A' + (*count % 26) as u8);
-        let name = if *count < 26 { letter.to_string() } else { format!("{letter}{}", *count / 26) };
+        let name =
+            if *count < 26 { letter.to_string() } else { format!("{letter}{}", *count / 26) };
         *count += 1;
         let fresh = self.terms.declare(&name, &[], sort, Role::Given);
         let definition = &self.clauses.definitions[&fun];
-        let map: Vec<_> = definition.parameters.iter().copied().zip(arguments.iter().copied()).collect();
+        let map: Vec<_> =
+            definition.parameters.iter().copied().zip(arguments.iter().copied()).collect();
         let body = self.terms.substitute(definition.body, &map);
-        // Called j, without the number that tells variables apart: nothing else in the set has that name.
-        let letter = if self.terms.variable_sort(definition.element) == Sort::Process { "j" } else { "v" };
-        let wording = Wording { variables: [(definition.element, letter.to_string())].into(), primes: true };
+        // Called j, without the number that tells variables apart: nothing else in the set has that
+        // name.
+        let letter =
+            if self.terms.variable_sort(definition.element) == Sort::Process { "j" } else { "v" };
+        let wording =
+            Wording { variables: [(definition.element, letter.to_string())].into(), primes: true };
         let set = self.terms.comprehension(definition.element, body);
         let set = self.named(set);
         let set = self.terms.show_with(set, &wording);
@@ -220,31 +267,49 @@ impl Words<'_> {
 
     /// The rule in words: see [`crate::ground::Lemma`].
     fn lemma(&mut self, lemma: &Lemma, formula: Term) -> String {
-        let sets: Vec<(i64, String)> = lemma.sets.iter().map(|&(a, set)| (a, self.term(set))).collect();
+        let sets: Vec<(i64, String)> =
+            lemma.sets.iter().map(|&(a, set)| (a, self.term(set))).collect();
         let (inside, outside): (Vec<_>, Vec<_>) = sets.iter().partition(|(a, _)| *a > 0);
         let inside: Vec<&str> = inside.into_iter().map(|(_, set)| set.as_str()).collect();
         let outside: Vec<&str> = outside.into_iter().map(|(_, set)| set.as_str()).collect();
-        // An element that exceeds the bound is in all sets with a positive coefficient and in no other.
-        let plain = sets.iter().all(|(a, _)| a.abs() == 1) && lemma.bound == inside.len() as i64 - 1;
+        // An element that exceeds the bound is in all sets with a positive coefficient and in no
+        // other.
+        let plain =
+            sets.iter().all(|(a, _)| a.abs() == 1) && lemma.bound == inside.len() as i64 - 1;
         let weight = sum(sets.iter().map(|(a, set)| (*a, format!("|{set}|"))));
         let linear = linear(&sets, lemma.bound);
         let linear = if lemma.exact.is_empty() { linear } else { self.formula(formula) };
         let guards: Vec<String> = lemma.guards.iter().map(|&g| self.formula(g)).collect();
-        let under = if guards.is_empty() { String::new() } else { format!("if {}: ", guards.join(" and ")) };
-        let sources: BTreeSet<String> = lemma.context.iter().map(|(clause, _)| self.source(*clause)).collect();
+        let under = if guards.is_empty() {
+            String::new()
+        } else {
+            format!("if {}: ", guards.join(" and "))
+        };
+        let sources: BTreeSet<String> =
+            lemma.context.iter().map(|(clause, _)| self.source(*clause)).collect();
         let sources: Vec<String> = sources.into_iter().collect();
-        let by = if sources.is_empty() { String::new() } else { format!(" (by {})", sources.join(", ")) };
+        let by = if sources.is_empty() {
+            String::new()
+        } else {
+            format!(" (by {})", sources.join(", "))
+        };
         if let Some(fun) = lemma.witness {
             let witness = self.terms.constant(fun);
             let witness = self.term(witness);
-            let exceeds = if plain { is_in(&inside, &outside) } else { format!("counts more than {} in {weight}", lemma.bound) };
+            let exceeds = if plain {
+                is_in(&inside, &outside)
+            } else {
+                format!("counts more than {} in {weight}", lemma.bound)
+            };
             let what = if lemma.of_values(&self.terms) { "value" } else { "process" };
             return format!("{linear}, unless some {what} {witness} {exceeds}");
         }
         let excluded = match (plain, &inside[..], &outside[..]) {
             (true, [], [one]) => format!("every process is in {one}"),
             (true, _, []) => format!("no process {}", is_in(&inside, &[])),
-            (true, _, _) => format!("every process that {} is in {}", is_in(&inside, &[]), outside.join(" or ")),
+            (true, _, _) => {
+                format!("every process that {} is in {}", is_in(&inside, &[]), outside.join(" or "))
+            }
             _ => format!("no process counts more than {} in {weight}", lemma.bound),
         };
         format!("{under}{excluded}{by}, so {linear}")
@@ -281,7 +346,8 @@ fn sum(parts: impl Iterator<Item = (i64, String)>) -> String {
 }
 /// `Σ a·|S| ≤ b·n` with positive coefficients on both sides.
 fn linear(sets: &[(i64, String)], bound: i64) -> String {
-    let sized = || sets.iter().map(|(a, set)| (*a, format!("|{set}|"))).chain([(-bound, "n".to_string())]);
+    let sized =
+        || sets.iter().map(|(a, set)| (*a, format!("|{set}|"))).chain([(-bound, "n".to_string())]);
     let left = sum(sized().filter(|(a, _)| *a > 0));
     let right = sum(sized().filter(|(a, _)| *a < 0).map(|(a, what)| (-a, what)));
     format!("{left} ≤ {right}")

@@ -1,4 +1,5 @@
-//! Bugs to inject: ways in which a prover can be wrong, which the campaign of random algorithms or the cross-check has to find (`testing/canaries`).
+//! Bugs to inject: ways in which a prover can be wrong, which the campaign of random algorithms or
+//! the cross-check has to find (`testing/canaries`).
 
 heardof_core::bugs! {
     /// An optional number is taken for a natural one, although none is written −1.
@@ -19,7 +20,8 @@ heardof_core::bugs! {
     HaltedHeard "halted-heard",
     /// The number of a phase stands in the place of a count.
     PhaseIsCount "phase-is-count",
-    /// The axiom of `ranked` also covers a negative rank, which `len() - 1` is for an empty mailbox on a path that is not taken.
+    /// The axiom of `ranked` also covers a negative rank, which `len() - 1` is for an empty mailbox
+    /// on a path that is not taken.
     RankedBelowZero "ranked-below-zero",
     /// The axiom of `min` claims a smallest message even in an empty mailbox.
     MinOfNothing "min-of-nothing",

@@ -33,5 +33,7 @@ pub mod slice;
 pub mod vacuity;
 pub mod ways;
 
-pub use heardof_logic::{clause, clock, effort, finite, ground, limit, sexp, smtlib, solve, solver, term};
+pub use heardof_logic::{
+    clause, clock, effort, finite, ground, limit, sexp, smtlib, solve, solver, term,
+};
 use heardof_logic::{eliminate, pieces};

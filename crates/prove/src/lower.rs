@@ -1,61 +1,78 @@
 //! From an algorithm to its verification conditions.
 //!
-//! [`lower`] reads the typed program of an [`Algorithm`] and writes a [`Problem`]: a condition for every claim of the specification, over
-//! symbols named after the algorithm's fields. `symbols` turns sorts into symbols. `eval` turns expressions into terms, with `patterns`,
-//! `operators`, and `builtins` for the operations of the table. `rounds` makes the relation of a round. `conditions`, `liveness`, `halted`
-//! and `duties` put hypotheses and goals together.
+//! [`lower`] reads the typed program of an [`Algorithm`] and writes a [`Problem`]: a condition for
+//! every claim of the specification, over symbols named after the algorithm's fields. `symbols`
+//! turns sorts into symbols. `eval` turns expressions into terms, with `patterns`, `operators`, and
+//! `builtins` for the operations of the table. `rounds` makes the relation of a round.
+//! `conditions`, `liveness`, `halted` and `duties` put hypotheses and goals together.
 //!
-//! Worked example: One-Third Rule's `inductive/Exchange/locked` assumes the invariants over `x`, `has_decision`, `decision`, the
-//! relation
+//! Worked example: One-Third Rule's `inductive/Exchange/locked` assumes the invariants over `x`,
+//! `has_decision`, `decision`, the relation
 //!
 //! ```text
 //! ∀i. if 2·n < 3·|HO(i)| then (if 2·n < 3·|{j | j ∈ HO(i) ∧ most_often(i) = x(j)}| then has_decision'(i) ∧ decision'(i) = most_often(i)
 //!     else ..) ∧ x'(i) = most_often(i) else x'(i) = x(i) ∧ ..
 //! ```
 //!
-//! and the axiom of `most_often`, and concludes the invariant `locked` over the primed symbols. (A prime is written `_` in names.)
+//! and the axiom of `most_often`, and concludes the invariant `locked` over the primed symbols. (A
+//! prime is written `_` in names.)
 //!
 //! # Conditions
 //!
 //! * `initial/INVARIANT`: first states satisfy the invariants due before the first round
-//! * `inductive/ROUND/INVARIANT`: a round leads from the invariants before it to those before the next, under `#[safety]`
-//! * `lemma/ROUND/LEMMA`: a round has the two-state lemma; the conditions of the two lines around this one assume those proved above them
-//! * `property/ROUND/PROPERTY`: the invariants before a round imply the properties of one state; the round has those of two
-//! * `liveness/STAGE/ROUND/PROGRESS`, `liveness/STAGE/stays/PROGRESS`, `liveness/termination/NAME`: the ladder (`liveness`)
-//! * `liveness/consecutive/NAME`: without a ladder, two consecutive good phases reach a termination (`liveness`)
-//! * `liveness/halted/ROUND/PREDICATE`: those that have halted leave enough for another good phase (`halted`)
-//! * `liveness/STAGE/ROUND/ready`: no process waits for ever in a round of a good phase (`blocking`)
-//! * `defined/FUNCTION:WHAT@LINE`: no subtraction below zero, no overflow, no `match` without an arm, no rotation
-//!   over more processes than there are
+//! * `inductive/ROUND/INVARIANT`: a round leads from the invariants before it to those before the
+//!   next, under `#[safety]`
+//! * `lemma/ROUND/LEMMA`: a round has the two-state lemma; the conditions of the two lines around
+//!   this one assume those proved above them
+//! * `property/ROUND/PROPERTY`: the invariants before a round imply the properties of one state;
+//!   the round has those of two
+//! * `liveness/STAGE/ROUND/PROGRESS`, `liveness/STAGE/stays/PROGRESS`, `liveness/termination/NAME`:
+//!   the ladder (`liveness`)
+//! * `liveness/consecutive/NAME`: without a ladder, two consecutive good phases reach a termination
+//!   (`liveness`)
+//! * `liveness/halted/ROUND/PREDICATE`: those that have halted leave enough for another good phase
+//!   (`halted`)
+//! * `liveness/STAGE/ROUND/ready`: no process waits for ever in a round of a good phase
+//!   (`blocking`)
+//! * `defined/FUNCTION:WHAT@LINE`: no subtraction below zero, no overflow, no `match` without an
+//!   arm, no rotation over more processes than there are
 //! * `enforced/SAFETY/ROUND`: if no process blocks in `ready`, the predicate holds
 //!
 //! A goal that is a conjunction becomes a condition for each conjunct, numbered from 1.
 //!
 //! # What is abstracted, and why it is sound
 //!
-//! * A coordinator that rotates is *some* function `coord` of the phase: what is proved holds for every function, so for the real one.
-//! * Values are integers; where only their order and equality is used, whatever holds of all integers holds of what the program has.
-//!   Where the algorithm calculates with them, they are in the range of their word: see `words`.
-//! * An element of a type parameter that is a join-semilattice is a value with an order of its own: see `lattice`.
-//! * Where an option is none, the symbol of its value stands for anything. So does an entry outside of a sequence or map.
-//! * A collection is a few functions with its places or keys as further arguments: see `value`. That it is finite is used only to choose
-//!   from it and to count it. A collection whose keys have no formulas has no symbols, and whatever reads it is not covered.
-//! * `exists_value` ranges over the values that occur in a state, in hypotheses and goals alike; see `system`.
-//! * Ties of `pick` and `max_by_key` are resolved by the adversary, and so is each call of `choose_from`.
-//! * Numbers of 64 bits are unbounded: that no count passes 2^64 is an assumption. It does not apply to numbers that can come from a
-//!   forged message: see `ranges`.
+//! * A coordinator that rotates is *some* function `coord` of the phase: what is proved holds for
+//!   every function, so for the real one.
+//! * Values are integers; where only their order and equality is used, whatever holds of all
+//!   integers holds of what the program has. Where the algorithm calculates with them, they are in
+//!   the range of their word: see `words`.
+//! * An element of a type parameter that is a join-semilattice is a value with an order of its own:
+//!   see `lattice`.
+//! * Where an option is none, the symbol of its value stands for anything. So does an entry outside
+//!   of a sequence or map.
+//! * A collection is a few functions with its places or keys as further arguments: see `value`.
+//!   That it is finite is used only to choose from it and to count it. A collection whose keys have
+//!   no formulas has no symbols, and whatever reads it is not covered.
+//! * `exists_value` ranges over the values that occur in a state, in hypotheses and goals alike;
+//!   see `system`.
+//! * Ties of `pick` and `max_by_key` are resolved by the adversary, and so is each call of
+//!   `choose_from`.
+//! * Numbers of 64 bits are unbounded: that no count passes 2^64 is an assumption. It does not
+//!   apply to numbers that can come from a forged message: see `ranges`.
 //!
 //! # Fail closed
 //!
-//! A construct that cannot be translated is an error with its position. An error in a goal or in a round puts the conditions that need it
-//! into [`Problem::uncovered`]. A hypothesis without formula is left out and is listed there as well: what is proved without it holds, and
-//! a counterexample shows nothing ([`Condition::missing`](crate::condition::Condition::missing)).
+//! A construct that cannot be translated is an error with its position. An error in a goal or in a
+//! round puts the conditions that need it into [`Problem::uncovered`]. A hypothesis without formula
+//! is left out and is listed there as well: what is proved without it holds, and a counterexample
+//! shows nothing ([`Condition::missing`](crate::condition::Condition::missing)).
 //!
 //! # Limits
 //!
-//! One evaluation is limited in its steps and its depth, and in the size of each value (`bounds`); exceeding these is an error like any
-//! other. The lowering as a whole runs under [`crate::limit`]. When that stops it, the conditions of the completed passes remain, and no
-//! claim is covered.
+//! One evaluation is limited in its steps and its depth, and in the size of each value (`bounds`);
+//! exceeding these is an error like any other. The lowering as a whole runs under [`crate::limit`].
+//! When that stops it, the conditions of the completed passes remain, and no claim is covered.
 
 mod bits;
 mod blocking;
@@ -114,9 +131,11 @@ use std::time::Duration;
 use world::World;
 pub(crate) use world::requests;
 
-/// The limits of one lowering. Every attempt at a proof copies the terms, so they get only a small part of the memory.
+/// The limits of one lowering. Every attempt at a proof copies the terms, so they get only a small
+/// part of the memory.
 const LIMITS: Limits = Limits::memory(64 << 20).and_steps(200_000_000);
-/// A shorter timeout is meant for the solver, and would make the set of conditions depend on the machine's load.
+/// A shorter timeout is meant for the solver, and would make the set of conditions depend on the
+/// machine's load.
 const MIN_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The verification conditions of an algorithm, and the requirements that they establish.
@@ -131,24 +150,38 @@ pub struct Lowering {
     pub(crate) record: Record,
 }
 
-/// The verification conditions of an algorithm whose sorts are inferred, as [`describe`](heardof_core::describe()) gives it.
+/// The verification conditions of an algorithm whose sorts are inferred, as
+/// [`describe`](heardof_core::describe()) gives it.
 pub fn lower(algorithm: &Algorithm) -> Problem {
     lower_within(algorithm, Duration::MAX).problem
 }
 
-/// As [`lower`], with the requirements. `timeout` is time on an idle machine, as in [`crate::effort`].
+/// As [`lower`], with the requirements. `timeout` is time on an idle machine, as in
+/// [`crate::effort`].
 pub fn lower_within(algorithm: &Algorithm, timeout: Duration) -> Lowering {
     let limits = LIMITS.and_time(timeout.max(MIN_TIMEOUT).saturating_mul(SLACK));
     let ((problem, coverage), record) = assemble(algorithm, limits).unwrap_or_else(|reason| {
         let gap = format!("everything: {reason}");
-        let problem = Problem { terms: Terms::new(), conditions: vec![], assumed: vec![], uncovered: vec![gap.clone()], ways: Ways::new() };
-        ((problem, Coverage { gaps: vec![(Subject::Algorithm, gap)], ..Coverage::default() }), Record::default())
+        let problem = Problem {
+            terms: Terms::new(),
+            conditions: vec![],
+            assumed: vec![],
+            uncovered: vec![gap.clone()],
+            ways: Ways::new(),
+        };
+        (
+            (problem, Coverage { gaps: vec![(Subject::Algorithm, gap)], ..Coverage::default() }),
+            Record::default(),
+        )
     });
     Lowering { requirements: Requirements::new(algorithm, &problem, &coverage), problem, record }
 }
 
 /// The error says why the algorithm has no symbols.
-fn assemble(algorithm: &Algorithm, limits: Limits) -> Result<((Problem, Coverage), Record), String> {
+fn assemble(
+    algorithm: &Algorithm,
+    limits: Limits,
+) -> Result<((Problem, Coverage), Record), String> {
     let typed = Typed::new(algorithm).map_err(|error| error.to_string())?;
     let assembly = with_conditions(&typed, limits)?;
     let record = assembly.world.record();
@@ -157,13 +190,16 @@ fn assemble(algorithm: &Algorithm, limits: Limits) -> Result<((Problem, Coverage
 
 /// Runs all passes.
 fn with_conditions(typed: &Typed, limits: Limits) -> Result<Assembly<'_>, String> {
-    let start = || Assembly::new(World::new(typed, lattice::lattices(&typed.source), words::matter(typed)));
+    let start =
+        || Assembly::new(World::new(typed, lattice::lattices(&typed.source), words::matter(typed)));
     let mut assembly = limit::within(limits, start).map_err(|exceeded| exceeded.to_string())?;
     let mut completed = 0;
     let finished = limit::within(limits, || {
         match faults::of(&mut assembly.world) {
             Ok(faults) => assembly.world.faults = faults,
-            Err(trouble) => return assembly.gap_at(Subject::Algorithm, "everything", "faults", &trouble),
+            Err(trouble) => {
+                return assembly.gap_at(Subject::Algorithm, "everything", "faults", &trouble);
+            }
         }
         let passes = [
             Assembly::initial,
@@ -184,9 +220,14 @@ fn with_conditions(typed: &Typed, limits: Limits) -> Result<Assembly<'_>, String
         }
     });
     if let Err(exceeded) = finished {
-        // An interrupted pass may leave auxiliary conditions behind that the specification does not demand.
+        // An interrupted pass may leave auxiliary conditions behind that the specification does not
+        // demand.
         assembly.conditions.truncate(completed);
-        assembly.gap(Subject::Algorithm, "everything else", &format!("{exceeded} while the algorithm was translated to formulas"));
+        assembly.gap(
+            Subject::Algorithm,
+            "everything else",
+            &format!("{exceeded} while the algorithm was translated to formulas"),
+        );
     }
     Ok(assembly)
 }

@@ -1,6 +1,7 @@
 //! Minimises proofs for explanations and certificates.
 //!
-//! That takes about as long as finding a proof, so it is a separate step, skipped when only the verdict is needed.
+//! That takes about as long as finding a proof, so it is a separate step, skipped when only the
+//! verdict is needed.
 
 use crate::ground;
 use crate::prove::{Method, Proof, Settings, Verdict};
@@ -17,7 +18,12 @@ const BUDGET: Duration = Duration::from_secs(5);
 pub fn minimise(proofs: &mut [Proof], settings: &Settings) -> Result<(), SolverError> {
     let mut all = Vec::new();
     proofs.iter_mut().for_each(|proof| collect(proof, &mut all));
-    let options = solver::Options { seed: settings.seed, limit: BUDGET, cores: true, ..solver::Options::default() };
+    let options = solver::Options {
+        seed: settings.seed,
+        limit: BUDGET,
+        cores: true,
+        ..solver::Options::default()
+    };
     let start = || Solver::start(&settings.solver, &options);
     let work = |solver: &mut Solver, method: &mut Method| {
         let Method::Ground { terms, clauses, facts, .. } = method else { return Ok(()) };
@@ -36,7 +42,9 @@ pub fn minimise(proofs: &mut [Proof], settings: &Settings) -> Result<(), SolverE
 /// The proofs by ground formulas, those of rounds among them.
 fn collect<'a>(proof: &'a mut Proof, found: &mut Vec<&'a mut Method>) {
     match &mut proof.verdict {
-        Verdict::Proved(Method::Rounds(steps)) => steps.iter_mut().for_each(|step| collect(step, found)),
+        Verdict::Proved(Method::Rounds(steps)) => {
+            steps.iter_mut().for_each(|step| collect(step, found))
+        }
         Verdict::Proved(method @ Method::Ground { .. }) => found.push(method),
         _ => {}
     }

@@ -1,5 +1,5 @@
-//! Where a hypothesis comes from. Its label, which certificates and explanations contain, is the written form of that: `invariant anchored`.
-//! Only this module reads labels.
+//! Where a hypothesis comes from. Its label, which certificates and explanations contain, is the
+//! written form of that: `invariant anchored`. Only this module reads labels.
 
 use std::fmt;
 
@@ -60,8 +60,14 @@ impl<'a> Origin<'a> {
             Origin::Axiom,
             Origin::Initial,
         ];
-        let whole = [Origin::InitialStates, Origin::Kernel, Origin::Faults].into_iter().find(|origin| origin.words().0 == label);
-        let named = || named.into_iter().find_map(|origin| label.strip_prefix(origin("").words().0).map(origin));
+        let whole = [Origin::InitialStates, Origin::Kernel, Origin::Faults]
+            .into_iter()
+            .find(|origin| origin.words().0 == label);
+        let named = || {
+            named
+                .into_iter()
+                .find_map(|origin| label.strip_prefix(origin("").words().0).map(origin))
+        };
         whole.or_else(named).unwrap_or(Origin::Other(label))
     }
 

@@ -12,25 +12,30 @@ pub(crate) enum Attempt {
     Quantified,
     /// A counterexample with at most so many processes.
     Finite(u32),
-    /// A counterexample with many processes, when the engine has found no contradiction: what is wrong may take two faulty processes out
-    /// of n > 5·f, but each question takes a second.
+    /// A counterexample with many processes, when the engine has found no contradiction: what is
+    /// wrong may take two faulty processes out of n > 5·f, but each question takes a second.
     Large,
-    /// A counterexample with as many processes as leave the thresholds least room, if these are more than the others look at.
+    /// A counterexample with as many processes as leave the thresholds least room, if these are
+    /// more than the others look at.
     Tight,
     /// The ground engine, perhaps with fewer hypotheses.
     Ground(Slice, Manner),
-    /// The ground engine with the pieces of hypotheses that suffice for so many processes, when there are such.
+    /// The ground engine with the pieces of hypotheses that suffice for so many processes, when
+    /// there are such.
     Core(u32, Manner),
     /// The ground engine with the conjuncts on which the goal depends.
     Conjuncts(Cone, Manner),
 }
 
-/// A choice of conjuncts; each contains the one before. All have the definitions that the goal needs, and differ in the invariants.
+/// A choice of conjuncts; each contains the one before. All have the definitions that the goal
+/// needs, and differ in the invariants.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Cone {
-    /// Of those of [`Cone::Universal`] the ones that speak of no field besides those in the goal, its invariant and these definitions.
+    /// Of those of [`Cone::Universal`] the ones that speak of no field besides those in the goal,
+    /// its invariant and these definitions.
     Narrow,
-    /// Of those of [`Cone::Wide`] the ones that do not claim that something exists, and the invariant that the goal is about.
+    /// Of those of [`Cone::Wide`] the ones that do not claim that something exists, and the
+    /// invariant that the goal is about.
     Universal,
     /// Those that are connected with the goal by common fields.
     Wide,
@@ -39,12 +44,14 @@ pub(crate) enum Cone {
 /// A choice of hypotheses; each contains the one before.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Slice {
-    /// Of those of [`Slice::Universal`] the invariants, the lemmas and what is true of sorts and parameters: what follows from lemmas
-    /// needs no look at the round.
+    /// Of those of [`Slice::Universal`] the invariants, the lemmas and what is true of sorts and
+    /// parameters: what follows from lemmas needs no look at the round.
     Lemmas,
-    /// Of those of [`Slice::Spoken`] the ones that do not claim that something exists, and the invariant that the goal is about.
+    /// Of those of [`Slice::Spoken`] the ones that do not claim that something exists, and the
+    /// invariant that the goal is about.
     Universal,
-    /// All but the invariants with a symbol that neither the goal nor anything but invariants speaks of.
+    /// All but the invariants with a symbol that neither the goal nor anything but invariants
+    /// speaks of.
     Spoken,
     /// All.
     All,
@@ -83,8 +90,9 @@ pub(crate) struct Profile {
 /// An attempt, its shares of the time, and the conditions that get it.
 pub(crate) type Entry = (Attempt, u32, fn(&Profile) -> bool);
 
-/// The first stage: most conditions take a few hundredths of a second, and most false ones have a counterexample with three processes.
-/// For the others it matters most to leave out what is not needed.
+/// The first stage: most conditions take a few hundredths of a second, and most false ones have a
+/// counterexample with three processes. For the others it matters most to leave out what is not
+/// needed.
 const GLANCE: &[Entry] = &[
     (Attempt::Rounds, 40, |p| p.has_steps),
     (Attempt::Ground(Slice::Lemmas, Manner::Plain), 4, |p| p.has_lemmas && !p.keyed),
@@ -97,8 +105,9 @@ const GLANCE: &[Entry] = &[
     (Attempt::Quantified, 1, |p| p.hasty && !p.counts),
     (Attempt::Core(3, Manner::Plain), 4, |p| !p.parametric || p.keyed),
 ];
-/// One pass of attempts, each a stage of its own. Passes follow each other, each with another seed and [`GROWTH`] times as long, until the
-/// time is up: the random factor is large, so that a restart pays.
+/// One pass of attempts, each a stage of its own. Passes follow each other, each with another seed
+/// and [`GROWTH`] times as long, until the time is up: the random factor is large, so that a
+/// restart pays.
 const PASS: &[Entry] = &[
     (Attempt::Rounds, 40, |p| p.has_steps),
     (Attempt::Conjuncts(Cone::Universal, Manner::Plain), 4, |p| p.keyed),
@@ -109,7 +118,8 @@ const PASS: &[Entry] = &[
     (Attempt::Core(3, Manner::Heavy), 16, |p| p.keyed),
     (Attempt::Conjuncts(Cone::Universal, Manner::Heavy), 20, |p| p.keyed),
     (Attempt::Ground(Slice::Universal, Manner::Plain), 20, |p| !p.keyed),
-    // Two or three processes show little where n > 4·f leaves no room for f = 1. Elsewhere four are not tried, as that takes a second.
+    // Two or three processes show little where n > 4·f leaves no room for f = 1. Elsewhere four are
+    // not tried, as that takes a second.
     (Attempt::Core(4, Manner::Heavy), 24, |p| p.parametric && !p.keyed),
     (Attempt::Large, 160, |p| p.parametric && !p.keyed),
     (Attempt::Quantified, 4, |p| p.hasty && !p.keyed && !p.counts),
@@ -130,15 +140,18 @@ const PASS: &[Entry] = &[
     (Attempt::Ground(Slice::All, Manner::Few), 8, |p| !p.keyed),
     (Attempt::Ground(Slice::Spoken, Manner::Strict), 8, |_| true),
 ];
-/// What the first pass ends with for a condition about definedness: `8 - n` is undefined only from nine processes on.
+/// What the first pass ends with for a condition about definedness: `8 - n` is undefined only from
+/// nine processes on.
 const LARGE_SYSTEMS: Entry = (Attempt::Large, 16, |p| p.defined);
-/// The most passes. In the later ones every attempt has the whole timeout, so only attempts that give up by themselves get that far.
+/// The most passes. In the later ones every attempt has the whole timeout, so only attempts that
+/// give up by themselves get that far.
 const MAX_PASSES: usize = 12;
 /// One share of the first pass.
 pub(crate) const SHARE: Duration = Duration::from_millis(125);
 pub(crate) const GROWTH: u32 = 3;
 
-/// The pass to which a stage belongs, and its attempts; none after the last stage. The stages are the same for all conditions.
+/// The pass to which a stage belongs, and its attempts; none after the last stage. The stages are
+/// the same for all conditions.
 pub(crate) fn stage(number: usize) -> Option<(u32, &'static [Entry])> {
     let Some(later) = number.checked_sub(1) else { return Some((0, GLANCE)) };
     let (pass, position) = (later / (PASS.len() + 1), later % (PASS.len() + 1));
@@ -152,7 +165,12 @@ pub(crate) fn stage(number: usize) -> Option<(u32, &'static [Entry])> {
 
 /// All attempts with their shares, and those that files of ways from earlier versions may name.
 pub(crate) fn known() -> impl Iterator<Item = (Attempt, u32)> {
-    GLANCE.iter().chain(PASS).chain([&LARGE_SYSTEMS]).map(|&(attempt, shares, _)| (attempt, shares)).chain([(Attempt::Finite(2), 4)])
+    GLANCE
+        .iter()
+        .chain(PASS)
+        .chain([&LARGE_SYSTEMS])
+        .map(|&(attempt, shares, _)| (attempt, shares))
+        .chain([(Attempt::Finite(2), 4)])
 }
 
 impl Manner {

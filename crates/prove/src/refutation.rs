@@ -1,4 +1,5 @@
-//! Explains a refuted condition: the processes before and after, what is broken, and whether the program takes the same step.
+//! Explains a refuted condition: the processes before and after, what is broken, and whether the
+//! program takes the same step.
 //!
 //! Worked example, One-Third Rule with an invariant that is too weak:
 //!
@@ -45,31 +46,48 @@ pub struct Explanation {
     pub table: Vec<Vec<String>>,
     /// The part of the goal that is false, or why it could not be found.
     pub broken: Result<Broken, String>,
-    /// Fields of the state that decide what the condition does, and that no invariant assumed in it mentions.
+    /// Fields of the state that decide what the condition does, and that no invariant assumed in it
+    /// mentions.
     pub unmentioned: Vec<String>,
-    /// Pairs of fields that decide what the condition does, one of them in its goal, and that no part of an invariant mentions together.
+    /// Pairs of fields that decide what the condition does, one of them in its goal, and that no
+    /// part of an invariant mentions together.
     pub unrelated: Vec<(String, String)>,
     /// The invariants assumed.
     pub invariants: Vec<String>,
 }
 
 /// Explains a counterexample to a condition.
-pub fn explain(problem: &Problem, algorithm: &Algorithm, condition: &Condition, model: &Model) -> Explanation {
+pub fn explain(
+    problem: &Problem,
+    algorithm: &Algorithm,
+    condition: &Condition,
+    model: &Model,
+) -> Explanation {
     explain_within(problem, algorithm, condition, model, Duration::MAX)
 }
 
-/// As [`explain`]. The search for the broken part of the goal ends after `timeout`, as time on an idle machine.
-pub fn explain_within(problem: &Problem, algorithm: &Algorithm, condition: &Condition, model: &Model, timeout: Duration) -> Explanation {
+/// As [`explain`]. The search for the broken part of the goal ends after `timeout`, as time on an
+/// idle machine.
+pub fn explain_within(
+    problem: &Problem,
+    algorithm: &Algorithm,
+    condition: &Condition,
+    model: &Model,
+    timeout: Duration,
+) -> Explanation {
     let model = &*numbered::numbered(&problem.terms, model);
     let reader = Reader { terms: &problem.terms, model };
-    let broken = match limit::within(limits(timeout, Duration::ZERO), || broken::broken(&problem.terms, model, condition.goal)) {
+    let broken = match limit::within(limits(timeout, Duration::ZERO), || {
+        broken::broken(&problem.terms, model, condition.goal)
+    }) {
         Ok(Ok(Some(broken))) => Ok(broken),
         Ok(Ok(None)) => Err("the goal holds".into()),
         Ok(Err(why)) => Err(why.to_string()),
         Err(exceeded) => Err(exceeded.to_string()),
     };
     let assumed = |h: &&crate::condition::Hypothesis| matches!(h.origin(), Origin::Invariant(_));
-    let invariants: Vec<Term> = condition.hypotheses.iter().filter(assumed).map(|h| h.formula).collect();
+    let invariants: Vec<Term> =
+        condition.hypotheses.iter().filter(assumed).map(|h| h.formula).collect();
     let uses = Uses::new(problem, algorithm, condition, &invariants);
     let mut explanation = Explanation {
         constants: constants(reader, algorithm),
@@ -77,11 +95,20 @@ pub fn explain_within(problem: &Problem, algorithm: &Algorithm, condition: &Cond
         broken,
         unmentioned: uses.unmentioned(),
         unrelated: uses.unrelated(),
-        invariants: condition.hypotheses.iter().filter_map(|h| h.origin().invariant()).map(String::from).collect(),
+        invariants: condition
+            .hypotheses
+            .iter()
+            .filter_map(|h| h.origin().invariant())
+            .map(String::from)
+            .collect(),
     };
     if let Some(scale) = Scale::of(&problem.terms, model) {
         explanation.constants.retain(|(name, _)| name != LARGE);
-        let texts = explanation.constants.iter_mut().map(|(_, value)| value).chain(explanation.table.iter_mut().flatten());
+        let texts = explanation
+            .constants
+            .iter_mut()
+            .map(|(_, value)| value)
+            .chain(explanation.table.iter_mut().flatten());
         texts.for_each(|text| *text = scale.text(text));
         explanation.broken.iter_mut().for_each(|broken| scale.translate(broken));
     }
@@ -95,7 +122,11 @@ fn is_reserved(name: &str) -> bool {
 
 /// What is no function of a process, and no part of a field.
 fn constants(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<(String, String)> {
-    let of_fields: BTreeSet<String> = algorithm.fields.iter().flat_map(|field| Reader::symbols(field.name, &field.sort)).collect();
+    let of_fields: BTreeSet<String> = algorithm
+        .fields
+        .iter()
+        .flat_map(|field| Reader::symbols(field.name, &field.sort))
+        .collect();
     let wording = Wording { primes: true, ..Wording::default() };
     let mut out = vec![("n".to_string(), reader.model.n.to_string())];
     let given = Given::all(reader, algorithm);
@@ -106,11 +137,16 @@ fn constants(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<(String, String)>
         match symbol.arguments.as_slice() {
             _ if of_given.contains(&symbol.name) => {}
             [] => {
-                let value = table.values().next().map(|value| reader.model.element(reader.terms, symbol.result, value));
+                let value = table
+                    .values()
+                    .next()
+                    .map(|value| reader.model.element(reader.terms, symbol.result, value));
                 out.extend(value.map(|value| (wording.symbol(&symbol.name), value)));
             }
             [Sort::Process] => {}
-            [Sort::Process, ..] if of_fields.contains(symbol.name.trim_end_matches('_')) && symbol.role != Role::Aggregate => {}
+            [Sort::Process, ..]
+                if of_fields.contains(symbol.name.trim_end_matches('_'))
+                    && symbol.role != Role::Aggregate => {}
             _ if is_reserved(&symbol.name) => {}
             _ => {
                 let entries = reader.model.entries(reader.terms, *fun, table);
@@ -134,9 +170,13 @@ fn table(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<Vec<String>> {
     for field in &algorithm.fields {
         let symbols = Reader::symbols(field.name, &field.sort);
         let primes: Vec<String> = (0..MOST_COPIES).map(|copy| "_".repeat(copy)).collect();
-        let said = |prime: &&String| symbols.iter().any(|name| reader.symbol(&format!("{name}{prime}")).is_some());
+        let said = |prime: &&String| {
+            symbols.iter().any(|name| reader.symbol(&format!("{name}{prime}")).is_some())
+        };
         let copies: Vec<&String> = primes.iter().filter(said).collect();
-        shown.extend(copies.iter().flat_map(|prime| symbols.iter().map(move |name| Reserved::avoided(&format!("{name}{prime}")))));
+        shown.extend(copies.iter().flat_map(|prime| {
+            symbols.iter().map(move |name| Reserved::avoided(&format!("{name}{prime}")))
+        }));
         if copies.is_empty() {
             continue;
         }
@@ -146,7 +186,14 @@ fn table(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<Vec<String>> {
         for (p, row) in rows[1..].iter_mut().enumerate() {
             let mut values: Vec<String> = copies
                 .iter()
-                .map(|prime| reader.text(field.name, prime, &field.sort, &[crate::finite::Element::Member(p as u32)]))
+                .map(|prime| {
+                    reader.text(
+                        field.name,
+                        prime,
+                        &field.sort,
+                        &[crate::finite::Element::Member(p as u32)],
+                    )
+                })
                 .collect();
             values.dedup();
             // A Byzantine process has no state.
@@ -162,7 +209,10 @@ fn table(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<Vec<String>> {
     let wording = Wording { primes: true, ..Wording::default() };
     for (fun, table) in &reader.model.tables {
         let symbol = reader.terms.symbol(*fun);
-        if symbol.arguments != [Sort::Process] || shown.contains(&symbol.name) || is_reserved(&symbol.name) {
+        if symbol.arguments != [Sort::Process]
+            || shown.contains(&symbol.name)
+            || is_reserved(&symbol.name)
+        {
             continue;
         }
         let name = wording.symbol(&symbol.name);
@@ -170,7 +220,8 @@ fn table(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<Vec<String>> {
             Some(primes) if symbol.role == Role::Given => format!("hears{primes}"),
             _ => name,
         });
-        let cells = table.values().map(|value| reader.model.element(reader.terms, symbol.result, value));
+        let cells =
+            table.values().map(|value| reader.model.element(reader.terms, symbol.result, value));
         rows[1..].iter_mut().zip(cells).for_each(|(row, cell)| row.push(cell));
     }
     rows
@@ -187,17 +238,31 @@ struct Uses {
 }
 
 impl Uses {
-    fn new(problem: &Problem, algorithm: &Algorithm, condition: &Condition, invariants: &[Term]) -> Uses {
+    fn new(
+        problem: &Problem,
+        algorithm: &Algorithm,
+        condition: &Condition,
+        invariants: &[Term],
+    ) -> Uses {
         let mut terms = problem.terms.clone();
-        let parts: Vec<Term> = invariants.iter().flat_map(|&invariant| goals(&mut terms, invariant)).collect();
+        let parts: Vec<Term> =
+            invariants.iter().flat_map(|&invariant| goals(&mut terms, invariant)).collect();
         let fields = |formulas: &[Term]| -> Vec<String> {
             let symbols = terms.occurring(formulas).into_iter().map(|fun| terms.symbol(fun));
-            let names: BTreeSet<String> = symbols.map(|symbol| symbol.name.trim_end_matches('_').to_string()).collect();
-            let found = algorithm.fields.iter().filter(|f| Reader::symbols(f.name, &f.sort).iter().any(|name| names.contains(name)));
+            let names: BTreeSet<String> =
+                symbols.map(|symbol| symbol.name.trim_end_matches('_').to_string()).collect();
+            let found = algorithm.fields.iter().filter(|f| {
+                Reader::symbols(f.name, &f.sort).iter().any(|name| names.contains(name))
+            });
             found.map(|field| field.name.to_string()).collect()
         };
-        // A goal before the round is about what the invariants say; one after it, about what the round reads.
-        let rounds = condition.hypotheses.iter().filter(|h| matches!(h.origin(), Origin::Round(_) | Origin::Kernel)).map(|h| h.formula);
+        // A goal before the round is about what the invariants say; one after it, about what the
+        // round reads.
+        let rounds = condition
+            .hypotheses
+            .iter()
+            .filter(|h| matches!(h.origin(), Origin::Round(_) | Origin::Kernel))
+            .map(|h| h.formula);
         Uses {
             used: fields(&rounds.chain([condition.goal]).collect::<Vec<_>>()),
             aimed: fields(&[condition.goal]),
@@ -205,12 +270,18 @@ impl Uses {
         }
     }
     fn unmentioned(&self) -> Vec<String> {
-        self.used.iter().filter(|field| !self.parts.iter().any(|part| part.contains(field))).cloned().collect()
+        self.used
+            .iter()
+            .filter(|field| !self.parts.iter().any(|part| part.contains(field)))
+            .cloned()
+            .collect()
     }
     fn unrelated(&self) -> Vec<(String, String)> {
         let pairs = self.aimed.iter().flat_map(|a| self.used.iter().map(move |b| (a, b)));
         let wanted = |(a, b): &(&String, &String)| {
-            (a < b || !self.aimed.contains(b)) && a != b && !self.parts.iter().any(|part| part.contains(a) && part.contains(b))
+            (a < b || !self.aimed.contains(b))
+                && a != b
+                && !self.parts.iter().any(|part| part.contains(a) && part.contains(b))
         };
         pairs.filter(wanted).map(|(a, b)| (a.clone(), b.clone())).collect()
     }

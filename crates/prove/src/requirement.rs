@@ -1,8 +1,10 @@
 //! The verdict on each marked function of a specification.
 //!
-//! The list is made from the specification, not from the conditions, so a function that no condition looks at is reported as not covered.
-//! A requirement is proved only if its own conditions are, everything that they assume is proved or an assumption, and the algorithm's
-//! operations are defined: the formulas of a round say nothing true about a subtraction that goes below zero.
+//! The list is made from the specification, not from the conditions, so a function that no
+//! condition looks at is reported as not covered. A requirement is proved only if its own
+//! conditions are, everything that they assume is proved or an assumption, and the algorithm's
+//! operations are defined: the formulas of a round say nothing true about a subtraction that goes
+//! below zero.
 
 use crate::condition::{Condition, Problem};
 use crate::origin::Origin;
@@ -59,7 +61,8 @@ pub enum Status {
     NotCovered(String),
     /// It is marked `#[sometimes]`. Only a run can show it, and no proof relies on it.
     LeftToCheck,
-    /// It is the termination of a problem, and the specification has no `#[liveness]` predicate under which it could hold.
+    /// It is the termination of a problem, and the specification has no `#[liveness]` predicate
+    /// under which it could hold.
     NotClaimed,
 }
 
@@ -80,7 +83,9 @@ impl Status {
     pub fn reason(&self) -> Option<&str> {
         match self {
             Status::Proved | Status::Assumed | Status::LeftToCheck | Status::NotClaimed => None,
-            Status::Refuted(reason) | Status::Unknown(reason) | Status::NotCovered(reason) => Some(reason),
+            Status::Refuted(reason) | Status::Unknown(reason) | Status::NotCovered(reason) => {
+                Some(reason)
+            }
         }
     }
     /// Whether other proofs may rely on it.
@@ -129,15 +134,25 @@ impl Requirement {
     }
 }
 
-/// Whether a function states something about the runs of the algorithm. The others restrict which runs there are.
+/// Whether a function states something about the runs of the algorithm. The others restrict which
+/// runs there are.
 fn is_claim(kind: &SpecKind) -> bool {
     match kind {
-        SpecKind::Property | SpecKind::Lemma { .. } | SpecKind::Invariant(_) | SpecKind::Progress { .. } | SpecKind::Termination => true,
-        SpecKind::Initial | SpecKind::Resilience | SpecKind::Safety | SpecKind::Liveness { .. } | SpecKind::Helper => false,
+        SpecKind::Property
+        | SpecKind::Lemma { .. }
+        | SpecKind::Invariant(_)
+        | SpecKind::Progress { .. }
+        | SpecKind::Termination => true,
+        SpecKind::Initial
+        | SpecKind::Resilience
+        | SpecKind::Safety
+        | SpecKind::Liveness { .. }
+        | SpecKind::Helper => false,
     }
 }
 
-/// Whether the specification claims this function. It claims the termination that a problem brings only if it says something about liveness.
+/// Whether the specification claims this function. It claims the termination that a problem brings
+/// only if it says something about liveness.
 pub(crate) fn claims(algorithm: &Algorithm, spec: &SpecText) -> bool {
     let is_inherited_termination = spec.kind == SpecKind::Termination && spec.problem.is_some();
     let is_about_liveness = |other: &SpecText| match other.kind {
@@ -145,7 +160,8 @@ pub(crate) fn claims(algorithm: &Algorithm, spec: &SpecText) -> bool {
         SpecKind::Termination => other.problem.is_none(),
         _ => false,
     };
-    is_claim(&spec.kind) && (!is_inherited_termination || algorithm.specs.iter().any(is_about_liveness))
+    is_claim(&spec.kind)
+        && (!is_inherited_termination || algorithm.specs.iter().any(is_about_liveness))
 }
 
 /// All marked functions of a specification, in its order.
@@ -157,53 +173,88 @@ pub struct Requirements {
 }
 
 impl Requirements {
-    pub(crate) fn new(algorithm: &Algorithm, problem: &Problem, coverage: &Coverage) -> Requirements {
-        let subject = |condition: &Condition| coverage.subjects.get(&condition.name).copied().unwrap_or(Subject::Algorithm);
-        let marked = algorithm.specs.iter().enumerate().filter(|(_, spec)| spec.kind != SpecKind::Helper || spec.is_sometimes());
+    pub(crate) fn new(
+        algorithm: &Algorithm,
+        problem: &Problem,
+        coverage: &Coverage,
+    ) -> Requirements {
+        let subject = |condition: &Condition| {
+            coverage.subjects.get(&condition.name).copied().unwrap_or(Subject::Algorithm)
+        };
+        let marked = algorithm
+            .specs
+            .iter()
+            .enumerate()
+            .filter(|(_, spec)| spec.kind != SpecKind::Helper || spec.is_sometimes());
         let list = marked.map(|(index, spec)| {
             let is_assumption = match spec.kind {
                 SpecKind::Safety => problem.assumed.contains(&spec.name),
                 _ => !is_claim(&spec.kind),
             };
-            let is_liveness = matches!(spec.kind, SpecKind::Progress { .. } | SpecKind::Termination);
-            let is_own = |subject: Subject| subject == Subject::Spec(index) || subject == Subject::Liveness && is_liveness;
-            let conditions: Vec<&Condition> = problem.conditions.iter().filter(|condition| is_own(subject(condition))).collect();
-            let gaps = coverage.gaps.iter().filter(|(subject, _)| is_own(*subject) || *subject == Subject::Algorithm && !is_assumption);
+            let is_liveness =
+                matches!(spec.kind, SpecKind::Progress { .. } | SpecKind::Termination);
+            let is_own = |subject: Subject| {
+                subject == Subject::Spec(index) || subject == Subject::Liveness && is_liveness
+            };
+            let conditions: Vec<&Condition> =
+                problem.conditions.iter().filter(|condition| is_own(subject(condition))).collect();
+            let gaps = coverage.gaps.iter().filter(|(subject, _)| {
+                is_own(*subject) || *subject == Subject::Algorithm && !is_assumption
+            });
             let hypotheses = conditions.iter().flat_map(|condition| &condition.hypotheses);
             Requirement {
                 name: spec.name.clone(),
                 kind: spec.kind.clone(),
                 conditions: conditions.iter().map(|condition| condition.name.clone()).collect(),
                 gaps: gaps.map(|(_, gap)| gap.clone()).collect(),
-                premises: hypotheses.filter_map(|hypothesis| function(hypothesis.origin())).map(String::from).collect(),
+                premises: hypotheses
+                    .filter_map(|hypothesis| function(hypothesis.origin()))
+                    .map(String::from)
+                    .collect(),
                 is_assumption,
                 is_claim: claims(algorithm, spec),
             }
         });
-        let definedness = problem.conditions.iter().filter(|condition| subject(condition) == Subject::Algorithm);
-        Requirements { list: list.collect(), definedness: definedness.map(|condition| condition.name.clone()).collect() }
+        let definedness =
+            problem.conditions.iter().filter(|condition| subject(condition) == Subject::Algorithm);
+        Requirements {
+            list: list.collect(),
+            definedness: definedness.map(|condition| condition.name.clone()).collect(),
+        }
     }
 
     /// The requirements.
     pub fn iter(&self) -> impl Iterator<Item = &Requirement> {
         self.list.iter()
     }
-    /// Whether the specification states anything about the algorithm's runs. If it does not, valid conditions are no proof of the algorithm.
+    /// Whether the specification states anything about the algorithm's runs. If it does not, valid
+    /// conditions are no proof of the algorithm.
     pub fn has_claim(&self) -> bool {
         self.list.iter().any(|requirement| requirement.is_claim)
     }
 
-    /// The verdict on each requirement. `outcome` gives the result of a condition by its name, or none if it was not attempted.
+    /// The verdict on each requirement. `outcome` gives the result of a condition by its name, or
+    /// none if it was not attempted.
     pub fn judge(&self, outcome: &dyn Fn(&str) -> Option<Outcome>) -> Vec<(&Requirement, Status)> {
-        let mut judged: Vec<_> = self.list.iter().map(|requirement| (requirement, self.own_status(requirement, outcome))).collect();
+        let mut judged: Vec<_> = self
+            .list
+            .iter()
+            .map(|requirement| (requirement, self.own_status(requirement, outcome)))
+            .collect();
         // Invariants assume each other, so failures are propagated until nothing changes.
-        let mut failed: Vec<&str> = judged.iter().filter(|(_, status)| !status.is_established()).map(|(r, _)| r.name.as_str()).collect();
+        let mut failed: Vec<&str> = judged
+            .iter()
+            .filter(|(_, status)| !status.is_established())
+            .map(|(r, _)| r.name.as_str())
+            .collect();
         let mut next = 0;
         while let Some(&premise) = failed.get(next) {
             next += 1;
             for (requirement, status) in &mut judged {
                 if *status == Status::Proved && requirement.premises.contains(premise) {
-                    *status = Status::Unknown(format!("its proof assumes `{premise}`, which is not proved"));
+                    *status = Status::Unknown(format!(
+                        "its proof assumes `{premise}`, which is not proved"
+                    ));
                     failed.push(&requirement.name);
                 }
             }
@@ -212,8 +263,14 @@ impl Requirements {
     }
 
     /// The verdict, apart from the premises.
-    fn own_status(&self, requirement: &Requirement, outcome: &dyn Fn(&str) -> Option<Outcome>) -> Status {
-        let first = |wanted: Option<Outcome>| requirement.conditions.iter().find(|name| outcome(name) == wanted);
+    fn own_status(
+        &self,
+        requirement: &Requirement,
+        outcome: &dyn Fn(&str) -> Option<Outcome>,
+    ) -> Status {
+        let first = |wanted: Option<Outcome>| {
+            requirement.conditions.iter().find(|name| outcome(name) == wanted)
+        };
         if requirement.kind == SpecKind::Helper {
             Status::LeftToCheck
         } else if requirement.kind == SpecKind::Termination && !requirement.is_claim {
@@ -232,7 +289,9 @@ impl Requirements {
             Status::Assumed
         } else if requirement.conditions.is_empty() {
             Status::NotCovered("it has no condition".into())
-        } else if let Some(name) = self.definedness.iter().find(|name| outcome(name) != Some(Outcome::Proved)) {
+        } else if let Some(name) =
+            self.definedness.iter().find(|name| outcome(name) != Some(Outcome::Proved))
+        {
             Status::Unknown(format!("its proof assumes {name}, which is not proved"))
         } else {
             Status::Proved

@@ -1,8 +1,10 @@
-//! Which hypotheses to use: an attempt with fewer is faster where they suffice, and sound in any case.
+//! Which hypotheses to use: an attempt with fewer is faster where they suffice, and sound in any
+//! case.
 //!
-//! Worked example: that estimates are inputs, `∀i. ∃j. x(i) = input(j)`, mentions the inputs; a goal about locked values does not, nor does
-//! the round. [`Slice::Spoken`] leaves it out. "The estimates differ, or all vote alike", `(∃i, j. x(i) ≠ x(j)) ∨ ..`, brings two processes
-//! along, with all their heard-of sets; [`Slice::Universal`] leaves it out.
+//! Worked example: that estimates are inputs, `∀i. ∃j. x(i) = input(j)`, mentions the inputs; a
+//! goal about locked values does not, nor does the round. [`Slice::Spoken`] leaves it out. "The
+//! estimates differ, or all vote alike", `(∃i, j. x(i) ≠ x(j)) ∨ ..`, brings two processes along,
+//! with all their heard-of sets; [`Slice::Universal`] leaves it out.
 
 mod cone;
 
@@ -18,17 +20,27 @@ impl Slice {
     pub fn of(self, terms: &Terms, condition: &Condition, refuted: &Hypothesis) -> Vec<Hypothesis> {
         let hypotheses = &condition.hypotheses;
         let others = hypotheses.iter().filter(|h| !is_invariant(h)).map(|h| h.formula);
-        let spoken: BTreeSet<Fun> = others.chain([refuted.formula]).flat_map(|f| given(terms, f)).collect();
+        let spoken: BTreeSet<Fun> =
+            others.chain([refuted.formula]).flat_map(|f| given(terms, f)).collect();
         let fits = |h: &&Hypothesis| {
             let own = is_own(condition, h);
             match self {
                 Slice::All => true,
                 Slice::Lemmas if !is_invariant(h) => {
-                    matches!(h.origin(), Origin::Lemma(_) | Origin::Sort(_) | Origin::Order(_) | Origin::Resilience(_))
+                    matches!(
+                        h.origin(),
+                        Origin::Lemma(_)
+                            | Origin::Sort(_)
+                            | Origin::Order(_)
+                            | Origin::Resilience(_)
+                    )
                 }
                 _ if !is_invariant(h) => true,
                 Slice::Spoken => given(terms, h.formula).is_subset(&spoken),
-                Slice::Universal | Slice::Lemmas => given(terms, h.formula).is_subset(&spoken) && (own || !claims(terms, h.formula, true)),
+                Slice::Universal | Slice::Lemmas => {
+                    given(terms, h.formula).is_subset(&spoken)
+                        && (own || !claims(terms, h.formula, true))
+                }
             }
         };
         hypotheses.iter().filter(fits).chain([refuted]).cloned().collect()
@@ -42,12 +54,17 @@ fn is_invariant(hypothesis: &Hypothesis) -> bool {
 
 /// Whether it is the invariant that the condition is about.
 fn is_own(condition: &Condition, hypothesis: &Hypothesis) -> bool {
-    hypothesis.origin().invariant().is_some_and(|name| condition.name.split(['/', '.']).any(|part| part == name))
+    hypothesis
+        .origin()
+        .invariant()
+        .is_some_and(|name| condition.name.split(['/', '.']).any(|part| part == name))
 }
 
 /// The functions that do not change from round to round: inputs, heard-of sets.
 fn given(terms: &Terms, formula: Term) -> BTreeSet<Fun> {
-    let wanted = |fun: &Fun| terms.symbol(*fun).role == Role::Given && !terms.symbol(*fun).arguments.is_empty();
+    let wanted = |fun: &Fun| {
+        terms.symbol(*fun).role == Role::Given && !terms.symbol(*fun).arguments.is_empty()
+    };
     terms.occurring(&[formula]).into_iter().filter(wanted).collect()
 }
 
@@ -57,11 +74,18 @@ fn claims(terms: &Terms, formula: Term, positive: bool) -> bool {
         TermNode::Exists(_, body) => positive || claims(terms, body, positive),
         TermNode::Forall(_, body) => !positive || claims(terms, body, positive),
         TermNode::Not(inner) => claims(terms, inner, !positive),
-        TermNode::And(ref list) | TermNode::Or(ref list) => list.iter().any(|&part| claims(terms, part, positive)),
-        TermNode::Ite(c, a, b) => {
-            claims(terms, c, true) || claims(terms, c, false) || claims(terms, a, positive) || claims(terms, b, positive)
+        TermNode::And(ref list) | TermNode::Or(ref list) => {
+            list.iter().any(|&part| claims(terms, part, positive))
         }
-        TermNode::Eq(a, b) if terms.sort(a) == Sort::Bool => [a, b].iter().any(|&s| claims(terms, s, true) || claims(terms, s, false)),
+        TermNode::Ite(c, a, b) => {
+            claims(terms, c, true)
+                || claims(terms, c, false)
+                || claims(terms, a, positive)
+                || claims(terms, b, positive)
+        }
+        TermNode::Eq(a, b) if terms.sort(a) == Sort::Bool => {
+            [a, b].iter().any(|&s| claims(terms, s, true) || claims(terms, s, false))
+        }
         _ => false,
     }
 }
@@ -74,7 +98,9 @@ mod tests {
     #[test]
     fn invariants_are_left_out_by_what_they_speak_of_and_by_what_they_claim() {
         let mut terms = Terms::new();
-        let unary = |terms: &mut Terms, name: &str, role| terms.declare(name, &[Sort::Process], Sort::Bool, role);
+        let unary = |terms: &mut Terms, name: &str, role| {
+            terms.declare(name, &[Sort::Process], Sort::Bool, role)
+        };
         let [x, voted] = ["x", "voted"].map(|name| unary(&mut terms, name, Role::State));
         let input = unary(&mut terms, "input", Role::Given);
         let v = terms.variable("i", Sort::Process);
@@ -94,9 +120,21 @@ mod tests {
         ];
         let refuted = hypothesis("negated goal", terms.not(all));
         let name = "inductive/R/all.1".into();
-        let mut condition = Condition { name, kind: ConditionKind::Inductive, hypotheses, goal: all, steps: vec![], missing: vec![] };
-        let left = |condition: &Condition, slice: Slice| slice.of(&terms, condition, &refuted).len();
-        assert_eq!([Slice::Lemmas, Slice::Universal, Slice::Spoken, Slice::All].map(|s| left(&condition, s)), [3, 4, 5, 6]);
+        let mut condition = Condition {
+            name,
+            kind: ConditionKind::Inductive,
+            hypotheses,
+            goal: all,
+            steps: vec![],
+            missing: vec![],
+        };
+        let left =
+            |condition: &Condition, slice: Slice| slice.of(&terms, condition, &refuted).len();
+        assert_eq!(
+            [Slice::Lemmas, Slice::Universal, Slice::Spoken, Slice::All]
+                .map(|s| left(&condition, s)),
+            [3, 4, 5, 6]
+        );
         // What the goal is about stays.
         condition.name = "inductive/R/some".into();
         assert_eq!(left(&condition, Slice::Universal), 5);

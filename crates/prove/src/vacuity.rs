@@ -1,10 +1,12 @@
 //! Can the hypotheses of a condition all be true? If not, its proof is vacuous.
 //!
-//! Each distinct set of hypotheses is asked for a model with few processes, the largest sets first: what satisfies a set satisfies every
-//! part of it. Where none is found the hypotheses are given to the prover with the goal `false`; if it proves that, they contradict each
-//! other for every n, and whatever was proved from them is vacuous.
+//! Each distinct set of hypotheses is asked for a model with few processes, the largest sets first:
+//! what satisfies a set satisfies every part of it. Where none is found the hypotheses are given to
+//! the prover with the goal `false`; if it proves that, they contradict each other for every n, and
+//! whatever was proved from them is vacuous.
 //!
-//! Worked example: a liveness predicate that asks for `|HO(p)| > n` has no model with n = 1, 2 or 3, and `false` follows from it.
+//! Worked example: a liveness predicate that asks for `|HO(p)| > n` has no model with n = 1, 2 or
+//! 3, and `false` follows from it.
 
 use crate::condition::{Condition, Hypothesis, Problem};
 use crate::finite::{self, Outcome, Sizes};
@@ -43,14 +45,21 @@ impl Consistency {
     }
 }
 
-/// The hypotheses of every condition, in the order of the conditions. One that goes over several rounds is as good as the worst of its
-/// steps.
+/// The hypotheses of every condition, in the order of the conditions. One that goes over several
+/// rounds is as good as the worst of its steps.
 ///
 /// # Errors
 /// When the solver cannot be started or dies.
-pub fn consistency(problem: &Problem, settings: &Settings) -> Result<Vec<Consistency>, SolverError> {
+pub fn consistency(
+    problem: &Problem,
+    settings: &Settings,
+) -> Result<Vec<Consistency>, SolverError> {
     let parts = |condition: &Condition| -> Vec<BTreeSet<Term>> {
-        let own = if condition.steps.is_empty() { std::slice::from_ref(condition) } else { condition.steps.as_slice() };
+        let own = if condition.steps.is_empty() {
+            std::slice::from_ref(condition)
+        } else {
+            condition.steps.as_slice()
+        };
         own.iter().map(|c| c.hypotheses.iter().map(|h| h.formula).collect()).collect()
     };
     let mut sets: Vec<BTreeSet<Term>> = problem.conditions.iter().flat_map(parts).collect();
@@ -59,32 +68,49 @@ pub fn consistency(problem: &Problem, settings: &Settings) -> Result<Vec<Consist
     let mut known: Vec<(BTreeSet<Term>, Consistency)> = vec![];
     let mut solver = Solver::start(&settings.solver, &options(settings))?;
     for set in sets {
-        let part_of =
-            |(larger, answer): &&(BTreeSet<Term>, Consistency)| matches!(answer, Consistency::Satisfied(_)) && set.is_subset(larger);
+        let part_of = |(larger, answer): &&(BTreeSet<Term>, Consistency)| {
+            matches!(answer, Consistency::Satisfied(_)) && set.is_subset(larger)
+        };
         let answer = match known.iter().find(part_of) {
             Some((_, answer)) => answer.clone(),
             None => ask(problem, &set, settings, &mut solver)?,
         };
         known.push((set, answer));
     }
-    let of = |set: BTreeSet<Term>| known.iter().find(|(other, _)| *other == set).map(|(_, answer)| answer.clone());
-    let worst = |condition: &Condition| parts(condition).into_iter().filter_map(of).max_by_key(Consistency::rank);
+    let of = |set: BTreeSet<Term>| {
+        known.iter().find(|(other, _)| *other == set).map(|(_, answer)| answer.clone())
+    };
+    let worst = |condition: &Condition| {
+        parts(condition).into_iter().filter_map(of).max_by_key(Consistency::rank)
+    };
     Ok(problem.conditions.iter().map(|c| worst(c).unwrap_or(Consistency::Satisfied(1))).collect())
 }
 
 fn options(settings: &Settings) -> solver::Options {
-    solver::Options { seed: settings.seed, limit: LIMIT.min(settings.timeout), ..solver::Options::default() }
+    solver::Options {
+        seed: settings.seed,
+        limit: LIMIT.min(settings.timeout),
+        ..solver::Options::default()
+    }
 }
 
-fn ask(problem: &Problem, set: &BTreeSet<Term>, settings: &Settings, solver: &mut Solver) -> Result<Consistency, SolverError> {
+fn ask(
+    problem: &Problem,
+    set: &BTreeSet<Term>,
+    settings: &Settings,
+    solver: &mut Solver,
+) -> Result<Consistency, SolverError> {
     let formulas: Vec<Term> = set.iter().copied().collect();
     solver.reset(&options(settings));
-    let search = || finite::search(solver, &problem.terms, &formulas, &Sizes { from: 1, to: MOST_PROCESSES });
-    let searched = match limit::within(prove::limits(LIMIT.min(settings.timeout), Duration::ZERO), search) {
-        Ok(Err(error)) if error.is_limit() => Err(error.to_string()),
-        Ok(outcome) => Ok(outcome?),
-        Err(exceeded) => Err(exceeded.to_string()),
+    let search = || {
+        finite::search(solver, &problem.terms, &formulas, &Sizes { from: 1, to: MOST_PROCESSES })
     };
+    let searched =
+        match limit::within(prove::limits(LIMIT.min(settings.timeout), Duration::ZERO), search) {
+            Ok(Err(error)) if error.is_limit() => Err(error.to_string()),
+            Ok(outcome) => Ok(outcome?),
+            Err(exceeded) => Err(exceeded.to_string()),
+        };
     let failures = match searched {
         Ok(Outcome::Found(model)) => return Ok(Consistency::Satisfied(model.n)),
         Ok(Outcome::NotFound(failures)) => failures,
@@ -95,16 +121,34 @@ fn ask(problem: &Problem, set: &BTreeSet<Term>, settings: &Settings, solver: &mu
     };
     let mut terms = problem.terms.clone();
     let goal = terms.bool(false);
-    let hypotheses = formulas.into_iter().map(|formula| Hypothesis { label: "hypothesis".into(), formula }).collect();
+    let hypotheses = formulas
+        .into_iter()
+        .map(|formula| Hypothesis { label: "hypothesis".into(), formula })
+        .collect();
     let kind = crate::condition::ConditionKind::Defined;
-    let condition = Condition { name: "vacuity".into(), kind, hypotheses, goal, steps: vec![], missing: vec![] };
-    let question = Problem { terms, conditions: vec![condition], assumed: vec![], uncovered: vec![], ways: Ways::new() };
+    let condition = Condition {
+        name: "vacuity".into(),
+        kind,
+        hypotheses,
+        goal,
+        steps: vec![],
+        missing: vec![],
+    };
+    let question = Problem {
+        terms,
+        conditions: vec![condition],
+        assumed: vec![],
+        uncovered: vec![],
+        ways: Ways::new(),
+    };
     let limited = Settings { timeout: LIMIT.min(settings.timeout), threads: 1, ..settings.clone() };
     let proofs = prove::prove(&question, &limited, &|_| ())?;
     Ok(match proofs.into_iter().next().map(|proof| proof.verdict) {
         Some(Verdict::Proved(_)) => Consistency::Contradictory,
         Some(Verdict::Refuted(model)) => Consistency::Satisfied(model.n),
-        Some(Verdict::Unknown(why)) => Consistency::Unknown([failures, vec![why]].concat().join("; ")),
+        Some(Verdict::Unknown(why)) => {
+            Consistency::Unknown([failures, vec![why]].concat().join("; "))
+        }
         None => Consistency::Unknown(failures.join("; ")),
     })
 }

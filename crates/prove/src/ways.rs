@@ -1,7 +1,8 @@
 //! Records the attempts that led to proofs, so that they are tried first the next time.
 //!
-//! Half of the time of a proof goes into attempts that fail. The same attempt succeeds every time while the algorithm is unchanged, and a
-//! *way* records it in one line. A way proves nothing: the attempt is made again, and if it fails, all others follow.
+//! Half of the time of a proof goes into attempts that fail. The same attempt succeeds every time
+//! while the algorithm is unchanged, and a *way* records it in one line. A way proves nothing: the
+//! attempt is made again, and if it fails, all others follow.
 
 use crate::portfolio::{Attempt, GROWTH, SHARE, known};
 use std::collections::BTreeMap;
@@ -37,10 +38,15 @@ impl fmt::Display for Way {
 impl FromStr for Way {
     type Err = String;
     fn from_str(text: &str) -> Result<Way, String> {
-        let (pass, rest) = text.split_once(' ').ok_or_else(|| format!("expected a pass, shares and an attempt, found `{text}`"))?;
-        let pass = pass.parse().map_err(|_| format!("expected the number of a pass, found `{pass}`"))?;
+        let (pass, rest) = text
+            .split_once(' ')
+            .ok_or_else(|| format!("expected a pass, shares and an attempt, found `{text}`"))?;
+        let pass =
+            pass.parse().map_err(|_| format!("expected the number of a pass, found `{pass}`"))?;
         let ways = known().map(|(attempt, shares)| Way { attempt, shares, pass });
-        ways.into_iter().find(|way| way.to_string() == text).ok_or_else(|| format!("unknown attempt: `{rest}`"))
+        ways.into_iter()
+            .find(|way| way.to_string() == text)
+            .ok_or_else(|| format!("unknown attempt: `{rest}`"))
     }
 }
 
@@ -50,7 +56,9 @@ mod tests {
 
     #[test]
     fn a_way_is_a_line() {
-        for text in ["0 24 Core(4, Heavy)", "2 8 Ground(Spoken, Strict)", "1 4 Quantified", "1 40 Rounds"] {
+        for text in
+            ["0 24 Core(4, Heavy)", "2 8 Ground(Spoken, Strict)", "1 4 Quantified", "1 40 Rounds"]
+        {
             assert_eq!(text.parse::<Way>().expect("a way").to_string(), text);
         }
         for text in ["", "0", "0 7 Quantified", "x 4 Quantified", "0 4 Guess"] {

@@ -1,4 +1,5 @@
-//! Sequences, maps and sets: each operation agrees with the evaluator, true claims are certified, and false ones are refuted and replayed.
+//! Sequences, maps and sets: each operation agrees with the evaluator, true claims are certified,
+//! and false ones are refuted and replayed.
 
 use super::translation::{read, read_source};
 use heardof_certify::{SolverProgram, check_condition};
@@ -13,7 +14,8 @@ use heardof_prove::solver::{Choice, locate};
 use heardof_test_support::not_tested;
 use std::time::Duration;
 
-/// An algorithm with the fields `a` and `b` of one type. Its round sends `b`. The claim is about the states `old` and `new` of a process.
+/// An algorithm with the fields `a` and `b` of one type. Its round sends `b`. The claim is about
+/// the states `old` and `new` of a process.
 fn algorithm(field: &str, update: &str, claim: &str) -> Algorithm {
     read_source(&format!(
         "use heardof::prelude::*;
@@ -24,19 +26,23 @@ fn algorithm(field: &str, update: &str, claim: &str) -> Algorithm {
         pub enum Op {{ Nop, Put(u64, bool) }}
         #[derive(State)]
         #[requests(usize)]
-        pub struct P {{ pub a: {field}, pub b: {field}, pub k: usize, pub v: u64, pub q: Pid, pub flag: bool }}
+        pub struct P {{ pub a: {field}, pub b: {field}, pub k: usize, pub v: u64, pub q: Pid, pub \
+         flag: bool }}
         #[process]
         impl Process for P {{
             type Input = ({field}, {field}, usize, u64, Pid);
             type Rounds = (R,);
-            fn init(x: Self::Input, _ctx: &Context<(), usize>) -> Self {{ Self {{ a: x.0, b: x.1, k: x.2, v: x.3, q: x.4, flag: false }} }}
+            fn init(x: Self::Input, _ctx: &Context<(), usize>) -> Self {{ Self {{ a: x.0, b: x.1, \
+         k: x.2, v: x.3, q: x.4, flag: false }} }}
         }}
         pub struct R;
         #[round]
         impl Round<P> for R {{
             type Message = {field};
-            fn send(p: &P, _ctx: &Context<(), usize>) -> Outbox<Self::Message> {{ broadcast(p.b.clone()) }}
-            fn update(p: &mut P, mailbox: &Mailbox<Self::Message>, ctx: &Context<(), usize>) {{ {update} }}
+            fn send(p: &P, _ctx: &Context<(), usize>) -> Outbox<Self::Message> {{ \
+         broadcast(p.b.clone()) }}
+            fn update(p: &mut P, mailbox: &Mailbox<Self::Message>, ctx: &Context<(), usize>) {{ \
+         {update} }}
         }}
         #[spec]
         impl P {{
@@ -53,22 +59,45 @@ const MAPS: &[(&str, &str)] = &[
     ("Map<usize, u64>", "p.a.insert(p.k, p.v);"),
     ("Map<usize, u64>", "if p.flag { p.a.remove(&p.k); } else { p.a = Map::new(); }"),
     ("Map<usize, u64>", "p.a = p.b.merge(&p.a); p.k = p.a.len(); p.flag = p.b.is_empty();"),
-    ("Map<usize, u64>", "p.k = p.a.max_key().map_or(0, |k| *k + 1); p.flag = p.a.values().contains(&p.v);"),
-    ("Map<usize, u64>", "p.a.insert(ctx.phase().number(), 1); p.flag = p.b.get(&ctx.phase().number()).is_some();"),
-    ("Map<usize, u64>", "if let Some(k) = ctx.request() { p.a.insert(*k + 1, p.b.get(k).map_or(0, |v| *v)); }"),
+    (
+        "Map<usize, u64>",
+        "p.k = p.a.max_key().map_or(0, |k| *k + 1); p.flag = p.a.values().contains(&p.v);",
+    ),
+    (
+        "Map<usize, u64>",
+        "p.a.insert(ctx.phase().number(), 1); p.flag = p.b.get(&ctx.phase().number()).is_some();",
+    ),
+    (
+        "Map<usize, u64>",
+        "if let Some(k) = ctx.request() { p.a.insert(*k + 1, p.b.get(k).map_or(0, |v| *v)); }",
+    ),
     ("Map<u64, bool>", "p.flag = p.a.get(&if p.flag { 0 } else { 1 }).is_some_and(|b| *b);"),
     ("Map<usize, u64>", "p.a = mailbox.merge(|m| m.clone());"),
     (
         "Map<usize, u64>",
-        "p.a = Map::on(&p.b.keys(), |k| mailbox.max_by_key(|m| m.get(k).cloned()).and_then(|m| m.get(k)).map_or(0, |v| *v));",
+        "p.a = Map::on(&p.b.keys(), |k| mailbox.max_by_key(|m| m.get(k).cloned()).and_then(|m| \
+         m.get(k)).map_or(0, |v| *v));",
     ),
-    ("Map<Pid, usize>", "if let Some(m) = mailbox.pick(|m| m.get(&p.q).is_some()) { p.a = m.clone(); }"),
+    (
+        "Map<Pid, usize>",
+        "if let Some(m) = mailbox.pick(|m| m.get(&p.q).is_some()) { p.a = m.clone(); }",
+    ),
     ("Map<Pid, usize>", "if let Some(m) = mailbox.min_by_key(|m| m.len()) { p.a = m.clone(); }"),
     ("Map<Pid, u64>", "p.v = p.a.values().first().map_or(0, |v| *v);"),
-    ("Map<Pid, usize>", "p.k = mailbox.count(|m| *m == p.a); p.q = p.a.max_key().map_or(p.q, |q| *q);"),
-    ("Map<Phase, Entry>", "p.a.insert(ctx.phase(), Entry { term: ctx.phase(), value: if p.flag { Some(p.v) } else { None } });"),
+    (
+        "Map<Pid, usize>",
+        "p.k = mailbox.count(|m| *m == p.a); p.q = p.a.max_key().map_or(p.q, |q| *q);",
+    ),
+    (
+        "Map<Phase, Entry>",
+        "p.a.insert(ctx.phase(), Entry { term: ctx.phase(), value: if p.flag { Some(p.v) } else { \
+         None } });",
+    ),
     ("Map<(Pid, bool), Set<Pid>>", "p.a.insert((p.q, p.flag), mailbox.senders());"),
-    ("Map<Pid, Map<usize, bool>>", "if let Some(m) = p.b.get(&p.q) { p.a.insert(ctx.id(), m.clone()); } p.b.remove(&p.q);"),
+    (
+        "Map<Pid, Map<usize, bool>>",
+        "if let Some(m) = p.b.get(&p.q) { p.a.insert(ctx.id(), m.clone()); } p.b.remove(&p.q);",
+    ),
     ("Option<Map<usize, u64>>", "p.a = if p.flag { None } else { p.b.clone() };"),
     ("Set<usize>", "p.a = p.a.map(|k| *k + 1).union(&p.b); p.k = p.b.first().map_or(0, |k| *k);"),
     ("Set<usize>", "if let Some(all) = mailbox.join(|m| m.clone()) { p.a = all; }"),
@@ -76,16 +105,39 @@ const MAPS: &[(&str, &str)] = &[
     ("Set<bool>", "p.a.insert(p.flag); p.k = p.a.len(); p.b = p.b.map(|b| !*b);"),
     ("Set<(Phase, u64)>", "p.a.insert((ctx.phase(), p.v)); p.b.remove(&(ctx.phase(), p.v));"),
     ("Set<(Pid, u64)>", "p.k = p.a.count(|x| x.1 == p.v); p.flag = p.a.is_subset(&p.b);"),
-    ("Set<(Pid, u64)>", "p.a = p.a.intersection(&p.b).union(&Set::of([(p.q, p.v), (ctx.id(), 0)])); p.flag = p.b.is_empty();"),
-    ("Set<(Pid, u64)>", "p.a = p.a.difference(&p.b).filter(|x| x.0 != p.q); p.flag = p.b.any(|x| x.1 < p.v) || p.b.all(|x| x.0 == p.q);"),
+    (
+        "Set<(Pid, u64)>",
+        "p.a = p.a.intersection(&p.b).union(&Set::of([(p.q, p.v), (ctx.id(), 0)])); p.flag = \
+         p.b.is_empty();",
+    ),
+    (
+        "Set<(Pid, u64)>",
+        "p.a = p.a.difference(&p.b).filter(|x| x.0 != p.q); p.flag = p.b.any(|x| x.1 < p.v) || \
+         p.b.all(|x| x.0 == p.q);",
+    ),
     ("Set<(usize, Pid)>", "if let Some(x) = p.a.first() { p.k = x.0; p.q = x.1; }"),
     ("Set<(usize, Pid)>", "if let Some(x) = ctx.choose_from(&p.a) { p.k = x.0; p.q = x.1; }"),
     ("Set<(usize, Pid)>", "if let Some(all) = mailbox.join(|m| m.clone()) { p.a = all; }"),
-    ("Set<Op>", "p.a.insert(if p.flag { Op::Nop } else { Op::Put(p.v, p.k == 0) }); p.flag = p.b.contains(&Op::Nop);"),
-    ("Set<Entry>", "p.a.insert(Entry { term: ctx.phase(), value: if p.flag { Some(p.v) } else { None } });"),
-    ("(usize, Pid)", "p.a = mailbox.max().map_or(p.a, |m| *m); p.flag = p.b < (p.k, ctx.id()); p.k = p.q.index();"),
+    (
+        "Set<Op>",
+        "p.a.insert(if p.flag { Op::Nop } else { Op::Put(p.v, p.k == 0) }); p.flag = \
+         p.b.contains(&Op::Nop);",
+    ),
+    (
+        "Set<Entry>",
+        "p.a.insert(Entry { term: ctx.phase(), value: if p.flag { Some(p.v) } else { None } });",
+    ),
+    (
+        "(usize, Pid)",
+        "p.a = mailbox.max().map_or(p.a, |m| *m); p.flag = p.b < (p.k, ctx.id()); p.k = \
+         p.q.index();",
+    ),
     ("Pid", "p.a = ctx.coordinator(); p.b = p.b.successor(ctx.n()); p.flag = p.a < p.b;"),
-    ("Set<Pid>", "p.q = p.a.first().map_or(p.q, |q| *q); p.flag = 2 * mailbox.senders().intersection(&p.a).len() > p.a.len();"),
+    (
+        "Set<Pid>",
+        "p.q = p.a.first().map_or(p.q, |q| *q); p.flag = 2 * \
+         mailbox.senders().intersection(&p.a).len() > p.a.len();",
+    ),
 ];
 
 const SEQUENCES: &[(&str, &str)] = &[
@@ -103,9 +155,16 @@ const SEQUENCES: &[(&str, &str)] = &[
     ("Vec<u64>", "p.v = p.a.remove(p.k);"),
     ("Vec<u64>", "p.v = p.a.get(ctx.phase().number()).map_or(0, |v| *v);"),
     ("Vec<u64>", "if let Some(m) = mailbox.max() { p.a = m.clone(); }"),
-    ("Vec<i32>", "let k = p.b.last().map_or(0, |k| *k); p.flag = vec![k - (k + 2), k].get(p.k).is_some();"),
+    (
+        "Vec<i32>",
+        "let k = p.b.last().map_or(0, |k| *k); p.flag = vec![k - (k + 2), k].get(p.k).is_some();",
+    ),
     ("Vec<bool>", "if let Some(m) = mailbox.most_often() { p.a = m.clone(); }"),
-    ("Vec<Entry>", "if let Some(m) = mailbox.max_by_key(|m| (m.last().map(|e| e.term), m.len())) { p.a = m.clone(); }"),
+    (
+        "Vec<Entry>",
+        "if let Some(m) = mailbox.max_by_key(|m| (m.last().map(|e| e.term), m.len())) { p.a = \
+         m.clone(); }",
+    ),
     ("Vec<Entry>", "if p.flag { p.a.push(Entry { term: ctx.phase(), value: None }); }"),
     ("Vec<Vec<usize>>", "p.a.push(vec![p.k]); if p.k < p.b.len() { p.b[p.k].push(1); }"),
     ("Vec<Set<Pid>>", "p.a.push(mailbox.senders()); p.k = p.b.last().map_or(0, |set| set.len());"),
@@ -121,10 +180,18 @@ fn agree_with_the_evaluator(rows: &[(&str, &str)]) {
     let problem = |(field, update): &(&str, &str)| {
         let algorithm = algorithm(field, update, "old.a == new.b");
         let lowering = lower_within(&algorithm, Duration::MAX);
-        let found = match cross_check(&lowering, &Interpreted::new(algorithm), &Options::default().runs(12).exact()) {
+        let found = match cross_check(
+            &lowering,
+            &Interpreted::new(algorithm),
+            &Options::default().runs(12).exact(),
+        ) {
             _ if !lowering.problem.uncovered.is_empty() => lowering.problem.uncovered.join("\n"),
             Err(disagreement) => disagreement.to_string(),
-            Ok(report) if !report.confirms_a_step() || 10 * report.skipped() > report.comparisons() => format!("{report}"),
+            Ok(report)
+                if !report.confirms_a_step() || 10 * report.skipped() > report.comparisons() =>
+            {
+                format!("{report}")
+            }
             Ok(_) => return None,
         };
         Some(format!("{field}: {update}\n{found}"))
@@ -148,44 +215,102 @@ fn collections_that_processes_are_given_agree_with_the_evaluator() {
     let algorithm = read("testdata/translation/given_collections.rs");
     let lowering = lower_within(&algorithm, Duration::MAX);
     assert_eq!(lowering.problem.uncovered, Vec::<String>::new());
-    let report = cross_check(&lowering, &Interpreted::new(algorithm), &Options::default().runs(24).exact());
+    let report =
+        cross_check(&lowering, &Interpreted::new(algorithm), &Options::default().runs(24).exact());
     assert_eq!(report.unwrap_or_else(|found| panic!("{found}")).not_compared().next(), None);
 }
 
-/// The type of the fields, the body of `update`, a claim that is true, and a similar one that is false.
+/// The type of the fields, the body of `update`, a claim that is true, and a similar one that is
+/// false.
 type Claims = [(&'static str, &'static str, &'static str, &'static str)];
 
 const OF_MAPS: &Claims = &[
-    ("Map<usize, u64>", "p.a.insert(p.k, p.v);", "new.a.get(&old.k) == Some(&old.v)", "old.a.keys().all(|k| new.a.get(k) == old.a.get(k))"),
-    ("Map<Phase, u64>", "p.a = p.b.merge(&p.a);", "old.a.keys().is_subset(&new.a.keys())", "old.a.values().is_subset(&new.a.values())"),
-    ("Map<usize, u64>", "p.k = p.a.max_key().map_or(0, |k| *k);", "old.a.keys().all(|k| *k <= new.k)", "old.a.get(&new.k).is_some()"),
+    (
+        "Map<usize, u64>",
+        "p.a.insert(p.k, p.v);",
+        "new.a.get(&old.k) == Some(&old.v)",
+        "old.a.keys().all(|k| new.a.get(k) == old.a.get(k))",
+    ),
+    (
+        "Map<Phase, u64>",
+        "p.a = p.b.merge(&p.a);",
+        "old.a.keys().is_subset(&new.a.keys())",
+        "old.a.values().is_subset(&new.a.values())",
+    ),
+    (
+        "Map<usize, u64>",
+        "p.k = p.a.max_key().map_or(0, |k| *k);",
+        "old.a.keys().all(|k| *k <= new.k)",
+        "old.a.get(&new.k).is_some()",
+    ),
     (
         "Map<Pid, usize>",
         "p.a = mailbox.merge(|m| m.clone());",
         "new.a.keys().all(|q| s.exists(|j| before[j].b.get(q) == new.a.get(q)))",
         "new.a.is_empty() || s.exists(|j| before[j].b == new.a)",
     ),
-    ("Set<(Pid, bool)>", "p.a.insert((p.q, p.flag));", "new.a.contains(&(old.q, old.flag))", "new.a.any(|x| x.1)"),
-    ("Set<Phase>", "p.a.insert(ctx.phase());", "new.a.contains(&before.phase())", "new.a.all(|t| *t <= before.phase())"),
-    ("(usize, Pid)", "p.a = p.a.max(p.b);", "old.a <= new.a && (old.a <= old.b) == (new.a == old.b)", "old.a.1 <= new.a.1"),
-    ("Set<usize>", "if let Some(k) = ctx.request() { p.a.insert(*k); }", "old.a.is_subset(&new.a)", "new.a.is_subset(&old.a)"),
-    ("Map<usize, u64>", "p.a.insert(ctx.phase().number(), p.v);", "new.a.get(&before.phase().number()).is_some()", "new.a.len() == 1"),
+    (
+        "Set<(Pid, bool)>",
+        "p.a.insert((p.q, p.flag));",
+        "new.a.contains(&(old.q, old.flag))",
+        "new.a.any(|x| x.1)",
+    ),
+    (
+        "Set<Phase>",
+        "p.a.insert(ctx.phase());",
+        "new.a.contains(&before.phase())",
+        "new.a.all(|t| *t <= before.phase())",
+    ),
+    (
+        "(usize, Pid)",
+        "p.a = p.a.max(p.b);",
+        "old.a <= new.a && (old.a <= old.b) == (new.a == old.b)",
+        "old.a.1 <= new.a.1",
+    ),
+    (
+        "Set<usize>",
+        "if let Some(k) = ctx.request() { p.a.insert(*k); }",
+        "old.a.is_subset(&new.a)",
+        "new.a.is_subset(&old.a)",
+    ),
+    (
+        "Map<usize, u64>",
+        "p.a.insert(ctx.phase().number(), p.v);",
+        "new.a.get(&before.phase().number()).is_some()",
+        "new.a.len() == 1",
+    ),
     (
         "Pid",
         "p.a = ctx.coordinator();",
         "before.phase().number() >= s.n() || new.a.index() == before.phase().number()",
         "new.a.index() == before.phase().number()",
     ),
-    ("Pid", "p.a = p.b.successor(ctx.n());", "new.a > old.b || (new.a.index() == 0 && old.b.index() + 1 == s.n())", "new.a > old.b"),
+    (
+        "Pid",
+        "p.a = p.b.successor(ctx.n());",
+        "new.a > old.b || (new.a.index() == 0 && old.b.index() + 1 == s.n())",
+        "new.a > old.b",
+    ),
 ];
 
 const OF_SEQUENCES: &Claims = &[
-    ("Vec<u64>", "p.a.push(p.v);", "new.a.starts_with(&old.a) && new.a.last() == Some(&old.v)", "new.a.first() == Some(&old.v)"),
-    ("Vec<Entry>", "p.a.truncate(p.k);", "old.a.starts_with(&new.a)", "new.a.len() == old.k"),
-    ("Vec<u64>", "if p.k < p.a.len() { p.a[p.k] = p.v; }", "new.a.get(old.k).is_none_or(|v| *v == old.v)", "new.a.last() == old.a.last()"),
     (
         "Vec<u64>",
-        "if p.k <= p.a.len() && p.k <= p.b.len() && p.a[..p.k] == p.b[..p.k] { p.a.truncate(p.k); p.a.extend_from_slice(&p.b[p.k..]); }",
+        "p.a.push(p.v);",
+        "new.a.starts_with(&old.a) && new.a.last() == Some(&old.v)",
+        "new.a.first() == Some(&old.v)",
+    ),
+    ("Vec<Entry>", "p.a.truncate(p.k);", "old.a.starts_with(&new.a)", "new.a.len() == old.k"),
+    (
+        "Vec<u64>",
+        "if p.k < p.a.len() { p.a[p.k] = p.v; }",
+        "new.a.get(old.k).is_none_or(|v| *v == old.v)",
+        "new.a.last() == old.a.last()",
+    ),
+    (
+        "Vec<u64>",
+        "if p.k <= p.a.len() && p.k <= p.b.len() && p.a[..p.k] == p.b[..p.k] { p.a.truncate(p.k); \
+         p.a.extend_from_slice(&p.b[p.k..]); }",
         "new.a == old.a || new.a == old.b",
         "new.a.starts_with(&old.a)",
     ),
@@ -196,7 +321,12 @@ const OF_SEQUENCES: &Claims = &[
         "new.a == old.a || new.a.len() >= old.b.len()",
     ),
     ("[bool; 2]", "p.a = [p.a[1], p.a[0]];", "new.a[0] == old.a[1]", "new.a == old.a"),
-    ("Vec<Vec<bool>>", "p.a.push(vec![p.flag]);", "new.a.last().is_some_and(|row| row.len() == 1)", "new.a.last() == Some(&vec![true])"),
+    (
+        "Vec<Vec<bool>>",
+        "p.a.push(vec![p.flag]);",
+        "new.a.last().is_some_and(|row| row.len() == 1)",
+        "new.a.last() == Some(&vec![true])",
+    ),
 ];
 
 fn claims_get_their_verdicts(rows: &Claims) {
@@ -205,23 +335,40 @@ fn claims_get_their_verdicts(rows: &Claims) {
         Ok(_) => SolverProgram::z3("z3", 60),
         Err(error) => return not_tested(error),
     };
-    let settings = Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(20), threads: 1 };
+    let settings =
+        Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(20), threads: 1 };
     let mut problems = vec![];
-    for (field, update, claim, is_true) in rows.iter().flat_map(|row| [(row.0, row.1, row.2, true), (row.0, row.1, row.3, false)]) {
+    for (field, update, claim, is_true) in
+        rows.iter().flat_map(|row| [(row.0, row.1, row.2, true), (row.0, row.1, row.3, false)])
+    {
         let algorithm = algorithm(field, update, claim);
         let (problem, mut is_refuted) = (lower(&algorithm), false);
         let mut found = problem.uncovered.clone();
-        for (condition, proof) in problem.conditions.iter().zip(prove(&problem, &settings, &|_| ()).expect("the solver answers")) {
+        for (condition, proof) in problem
+            .conditions
+            .iter()
+            .zip(prove(&problem, &settings, &|_| ()).expect("the solver answers"))
+        {
             match &proof.verdict {
                 Verdict::Proved(_) => {
-                    let (asked, certificates) = (certificate::condition(&problem.terms, condition), proof.certificates(condition));
-                    found.extend(certificates.is_empty().then(|| format!("{} has no certificate", proof.name)));
-                    let rejected = certificates.iter().filter_map(|(_, text)| check_condition(text, &asked, &checker).err());
+                    let (asked, certificates) = (
+                        certificate::condition(&problem.terms, condition),
+                        proof.certificates(condition),
+                    );
+                    found.extend(
+                        certificates
+                            .is_empty()
+                            .then(|| format!("{} has no certificate", proof.name)),
+                    );
+                    let rejected = certificates
+                        .iter()
+                        .filter_map(|(_, text)| check_condition(text, &asked, &checker).err());
                     found.extend(rejected.map(|rejected| format!("{}: {rejected:?}", proof.name)));
                 }
                 Verdict::Refuted(model) => {
                     is_refuted = true;
-                    let replayed = replay(&problem, &Interpreted::new(algorithm.clone()), condition, model);
+                    let replayed =
+                        replay(&problem, &Interpreted::new(algorithm.clone()), condition, model);
                     let table = explain(&problem, &algorithm, condition, model).table;
                     found.extend(
                         (replayed != Replay::Same || !table[0][1].starts_with('a'))
@@ -232,7 +379,8 @@ fn claims_get_their_verdicts(rows: &Claims) {
             }
         }
         found.extend((is_refuted == is_true).then(|| format!("refuted: {is_refuted}")));
-        problems.extend(found.into_iter().map(|found| format!("{field}: {update} {claim}\n  {found}")));
+        problems
+            .extend(found.into_iter().map(|found| format!("{field}: {update} {claim}\n  {found}")));
     }
     assert!(problems.is_empty(), "{}", problems.join("\n"));
 }
@@ -255,31 +403,54 @@ fn a_counterexample_shows_what_processes_are_given_as_values() {
     let algorithm = read("testdata/translation/given_collections.rs");
     let mut problem = lower(&algorithm);
     problem.conditions.retain(|condition| condition.name == "inductive/Exchange/extends.1");
-    let settings = Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads: 1 };
+    let settings =
+        Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads: 1 };
     let proofs = prove(&problem, &settings, &|_| ()).expect("the solver answers");
-    let (condition, Verdict::Refuted(model)) = (&problem.conditions[0], &proofs[0].verdict) else { panic!("{:?}", proofs[0].verdict) };
+    let (condition, Verdict::Refuted(model)) = (&problem.conditions[0], &proofs[0].verdict) else {
+        panic!("{:?}", proofs[0].verdict)
+    };
     let shown = explain(&problem, &algorithm, condition, model);
-    assert_eq!(shown.table[0][..7], ["process", "log", "votes", "seen", "index_of", "input", "request"]);
+    assert_eq!(
+        shown.table[0][..7],
+        ["process", "log", "votes", "seen", "index_of", "input", "request"]
+    );
     for name in ["allowed", "Exchange_forged(p"] {
-        assert!(shown.constants.iter().any(|(of, value)| of.starts_with(name) && value.contains('[')), "{:?}", shown.constants);
+        assert!(
+            shown.constants.iter().any(|(of, value)| of.starts_with(name) && value.contains('[')),
+            "{:?}",
+            shown.constants
+        );
     }
     assert_eq!(replay(&problem, &Interpreted::new(algorithm), condition, model), Replay::Same);
 }
 
 #[test]
 fn an_index_out_of_range_is_an_obligation() {
-    for (update, obligation) in [("p.v = p.a[p.k];", "index"), ("p.a[0] = 1;", "index"), ("p.a = p.b[1..].to_vec();", "slice")] {
+    for (update, obligation) in [
+        ("p.v = p.a[p.k];", "index"),
+        ("p.a[0] = 1;", "index"),
+        ("p.a = p.b[1..].to_vec();", "slice"),
+    ] {
         let problem = lower(&algorithm("Vec<u64>", update, "true"));
         let prefix = format!("defined/R/update:{obligation}@");
-        assert!(problem.conditions.iter().any(|condition| condition.name.starts_with(&prefix)), "{update}");
+        assert!(
+            problem.conditions.iter().any(|condition| condition.name.starts_with(&prefix)),
+            "{update}"
+        );
     }
 }
 
-/// The type of the fields, the body of `update`, the claim, and a part of the reason why it is not covered.
+/// The type of the fields, the body of `update`, the claim, and a part of the reason why it is not
+/// covered.
 #[test]
 fn only_what_reads_a_collection_without_formulas_is_not_covered() {
     for (field, update, claim, reason) in [
-        ("Set<Set<Pid>>", "p.a.insert(mailbox.senders()); p.b = p.a.clone();", "old.k == new.k", None),
+        (
+            "Set<Set<Pid>>",
+            "p.a.insert(mailbox.senders()); p.b = p.a.clone();",
+            "old.k == new.k",
+            None,
+        ),
         ("Set<Set<Pid>>", "p.k = 0;", "old.a == new.a", Some("use a map with such values")),
         ("Set<Option<Pid>>", "p.flag = p.a.contains(&None);", "true", Some("put the id beside it")),
         ("Set<(usize, u64)>", "p.k = p.a.len();", "true", Some("counting records")),
@@ -287,7 +458,13 @@ fn only_what_reads_a_collection_without_formulas_is_not_covered() {
     ] {
         let uncovered = lower(&algorithm(field, update, claim)).uncovered;
         assert_eq!(uncovered.is_empty(), reason.is_none(), "{update}: {uncovered:?}");
-        assert!(uncovered.iter().all(|gap| gap.contains(reason.unwrap_or_default()) && !gap.starts_with("everything")), "{uncovered:?}");
+        assert!(
+            uncovered
+                .iter()
+                .all(|gap| gap.contains(reason.unwrap_or_default())
+                    && !gap.starts_with("everything")),
+            "{uncovered:?}"
+        );
     }
 }
 
@@ -309,7 +486,8 @@ fn a_predicate_that_reads_heard_of_sets_through_an_axiom_must_survive_halting() 
         impl Round<P> for R {
             type Message = ();
             fn send(_p: &P, _ctx: &Context) -> Outbox<()> { broadcast(()) }
-            fn update(p: &mut P, mailbox: &Mailbox<()>, _ctx: &Context) { p.done = mailbox.len() > 1; }
+            fn update(p: &mut P, mailbox: &Mailbox<()>, _ctx: &Context) { p.done = mailbox.len() > \
+         1; }
         }
         #[spec]
         impl P {
@@ -319,5 +497,10 @@ fn a_predicate_that_reads_heard_of_sets_through_an_axiom_must_survive_halting() 
             fn done(s: &System<Self>) -> bool { s.forall(|i| s[i].done) }
         }",
     ));
-    assert!(problem.conditions.iter().any(|condition| condition.name.starts_with("liveness/halted/R/good")));
+    assert!(
+        problem
+            .conditions
+            .iter()
+            .any(|condition| condition.name.starts_with("liveness/halted/R/good"))
+    );
 }

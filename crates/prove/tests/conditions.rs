@@ -3,7 +3,8 @@
 //! `BLESS=1 cargo test -p heardof-prove --test conditions` writes the files anew.
 
 use heardof_algorithms::{
-    Ate, BenOr, ByzantineBenOr, FloodMin, KSetFloodMin, LastVoting, LatticeAgreement, OneThirdRule, TwoPhaseCommit, UniformVoting, Ute,
+    Ate, BenOr, ByzantineBenOr, FloodMin, KSetFloodMin, LastVoting, LatticeAgreement, OneThirdRule,
+    TwoPhaseCommit, UniformVoting, Ute,
 };
 use heardof_core::Set;
 use heardof_core::describe::describe;
@@ -14,7 +15,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::path::Path;
 
-/// A formula with its variables numbered in the order in which they occur, so that it does not depend on what was lowered before.
+/// A formula with its variables numbered in the order in which they occur, so that it does not
+/// depend on what was lowered before.
 fn shown(terms: &Terms, formula: Term) -> String {
     let (mut seen, mut labels) = (BTreeSet::new(), BTreeMap::new());
     variables(terms, formula, &mut seen, &mut labels);
@@ -22,8 +24,13 @@ fn shown(terms: &Terms, formula: Term) -> String {
     let text = terms.show(formula);
     let mut rest = text.as_str();
     while !rest.is_empty() {
-        let word = rest.find(|c: char| !(c.is_ascii_alphanumeric() || c == '_')).unwrap_or(rest.len());
-        let (token, after) = rest.split_at(if word == 0 { rest.chars().next().map_or(1, char::len_utf8) } else { word });
+        let word =
+            rest.find(|c: char| !(c.is_ascii_alphanumeric() || c == '_')).unwrap_or(rest.len());
+        let (token, after) = rest.split_at(if word == 0 {
+            rest.chars().next().map_or(1, char::len_utf8)
+        } else {
+            word
+        });
         match labels.get(token) {
             Some(name) => {
                 let next = order.len() + 1;
@@ -38,7 +45,12 @@ fn shown(terms: &Terms, formula: Term) -> String {
 }
 
 /// The labels of the bound variables of a formula, with their names.
-fn variables(terms: &Terms, t: Term, seen: &mut BTreeSet<Term>, out: &mut BTreeMap<String, String>) {
+fn variables(
+    terms: &Terms,
+    t: Term,
+    seen: &mut BTreeSet<Term>,
+    out: &mut BTreeMap<String, String>,
+) {
     if !seen.insert(t) {
         return;
     }
@@ -48,13 +60,21 @@ fn variables(terms: &Terms, t: Term, seen: &mut BTreeSet<Term>, out: &mut BTreeM
     terms.children(t).into_iter().for_each(|c| variables(terms, c, seen, out));
 }
 
-/// Symbols, then every condition: its hypotheses by label and number, its goal. A formula is written where it first occurs.
+/// Symbols, then every condition: its hypotheses by label and number, its goal. A formula is
+/// written where it first occurs.
 fn listing(algorithm: &Algorithm) -> String {
     let problem = lower(algorithm);
     let (mut out, mut formulas) = (String::new(), vec![]);
     for (_, symbol) in problem.terms.symbols() {
         let arguments: Vec<String> = symbol.arguments.iter().map(ToString::to_string).collect();
-        let _ = writeln!(out, "symbol {} : {} -> {} ({:?})", symbol.name, arguments.join(" "), symbol.result, symbol.role);
+        let _ = writeln!(
+            out,
+            "symbol {} : {} -> {} ({:?})",
+            symbol.name,
+            arguments.join(" "),
+            symbol.result,
+            symbol.role
+        );
     }
     for condition in &problem.conditions {
         let _ = writeln!(out, "\n{} ({:?})", condition.name, condition.kind);
@@ -81,17 +101,29 @@ fn listing(algorithm: &Algorithm) -> String {
 
 #[expect(clippy::panic, reason = "a test says what differs")]
 fn golden(algorithm: &Algorithm) {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("testdata/conditions/{}.txt", algorithm.name));
+    let path = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join(format!("testdata/conditions/{}.txt", algorithm.name));
     let found = listing(algorithm);
     if std::env::var_os("BLESS").is_some() {
         std::fs::write(&path, &found).expect("the file can be written");
     }
     let wanted = std::fs::read_to_string(&path).unwrap_or_default();
     for (number, (found, wanted)) in found.lines().zip(wanted.lines()).enumerate() {
-        assert_eq!(found, wanted, "{}:{}; BLESS=1 writes the file anew", path.display(), number + 1);
+        assert_eq!(
+            found,
+            wanted,
+            "{}:{}; BLESS=1 writes the file anew",
+            path.display(),
+            number + 1
+        );
     }
     if found.lines().count() != wanted.lines().count() {
-        panic!("{} has {} lines, not {}", path.display(), wanted.lines().count(), found.lines().count());
+        panic!(
+            "{} has {} lines, not {}",
+            path.display(),
+            wanted.lines().count(),
+            found.lines().count()
+        );
     }
 }
 

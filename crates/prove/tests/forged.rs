@@ -1,4 +1,5 @@
-//! Arithmetic on numbers that can come from a forged message has range conditions, and their counterexamples overflow in the program.
+//! Arithmetic on numbers that can come from a forged message has range conditions, and their
+//! counterexamples overflow in the program.
 
 use super::translation::read_source;
 use heardof_core::Interpreted;
@@ -46,25 +47,33 @@ impl Node {}
 
 const BYZANTINE: &str = "Faults::Byzantine { at_most: 1 }";
 
-/// A sign for each condition on a sum, a product or a difference: `+` is proved, `-` is refuted by numbers on which the program overflows.
+/// A sign for each condition on a sum, a product or a difference: `+` is proved, `-` is refuted by
+/// numbers on which the program overflows.
 fn verdicts(faults: &str, kept: &str, update: &str) -> String {
     let update = update.replace("RECEIVE", "if let Some(m) = mailbox.from(ctx.coordinator())");
-    let machine = Interpreted::new(read_source(&SOURCE.replace("FAULTS", faults).replace("KEPT", kept).replace("UPDATE", &update)));
+    let machine = Interpreted::new(read_source(
+        &SOURCE.replace("FAULTS", faults).replace("KEPT", kept).replace("UPDATE", &update),
+    ));
     let lowering = lower_within(heardof_core::Machine::algorithm(&machine), Duration::MAX);
     let mut problem = lowering.problem.clone();
     assert_eq!(problem.uncovered, Vec::<String>::new(), "{update}");
-    cross_check(&lowering, &machine, &Options::default().runs(6)).unwrap_or_else(|disagreement| panic!("{update}: {disagreement}"));
-    problem.conditions.retain(|condition| [":add@", ":mul@", ":sub@"].iter().any(|what| condition.name.contains(what)));
-    let settings = Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(10), threads: 1 };
-    let proofs = prove(&problem, &settings, &|_| ()).expect("the solver answers");
-    let signs = proofs.iter().zip(&problem.conditions).map(|(proof, condition)| match &proof.verdict {
-        Verdict::Proved(_) => "+".into(),
-        Verdict::Refuted(model) => match replay(&problem, &machine, condition, model) {
-            Replay::Same => "-".into(),
-            other => format!("{other:?} in {}", model.show(&problem.terms)),
-        },
-        Verdict::Unknown(why) => why.clone(),
+    cross_check(&lowering, &machine, &Options::default().runs(6))
+        .unwrap_or_else(|disagreement| panic!("{update}: {disagreement}"));
+    problem.conditions.retain(|condition| {
+        [":add@", ":mul@", ":sub@"].iter().any(|what| condition.name.contains(what))
     });
+    let settings =
+        Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(10), threads: 1 };
+    let proofs = prove(&problem, &settings, &|_| ()).expect("the solver answers");
+    let signs =
+        proofs.iter().zip(&problem.conditions).map(|(proof, condition)| match &proof.verdict {
+            Verdict::Proved(_) => "+".into(),
+            Verdict::Refuted(model) => match replay(&problem, &machine, condition, model) {
+                Replay::Same => "-".into(),
+                other => format!("{other:?} in {}", model.show(&problem.terms)),
+            },
+            Verdict::Unknown(why) => why.clone(),
+        });
     signs.collect()
 }
 

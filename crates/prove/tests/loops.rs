@@ -1,4 +1,5 @@
-//! Loops that are reductions or element-wise updates have the meaning of Rust. Other loops are not covered.
+//! Loops that are reductions or element-wise updates have the meaning of Rust. Other loops are not
+//! covered.
 
 use super::steps::{assert_claims, assert_not_covered, assert_obligations};
 

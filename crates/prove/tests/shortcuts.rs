@@ -7,8 +7,9 @@ use heardof_prove::solver::{Choice, locate};
 use heardof_test_support::not_tested;
 use std::time::Duration;
 
-const DECLARATIONS: &str = "(declare-sort Pid 0)(define-fun n () Int (set.card (as set.universe (Set Pid))))\
-                            (declare-fun x (Pid) Int)(declare-fun p () Pid)(declare-fun holds (Int) Bool)(declare-fun log (Pid Int) Int)";
+const DECLARATIONS: &str = "(declare-sort Pid 0)(define-fun n () Int (set.card (as set.universe \
+                            (Set Pid))))(declare-fun x (Pid) Int)(declare-fun p () \
+                            Pid)(declare-fun holds (Int) Bool)(declare-fun log (Pid Int) Int)";
 const EASY: [&str; 2] = ["(forall ((i Pid)) (< 0 (x i)))", "(< 0 (x p))"];
 const WRONG_FOR_TWO: [&str; 2] = ["(< 0 (x p))", "(forall ((i Pid)) (< 0 (x i)))"];
 const WRONG_FOR_FOUR: [&str; 2] = ["(< 0 (x p))", "(< n 4)"];
@@ -19,7 +20,8 @@ const RIGHT_ENTRY: [&str; 2] = ["(< 0 (log p 1))", "(<= 0 (log p 1))"];
 
 /// The verdicts on conditions, each a hypothesis and a goal.
 fn verdicts(conditions: &[[&str; 2]], shortcuts: Shortcuts, threads: usize) -> Vec<&'static str> {
-    let assertions: String = conditions.iter().flatten().map(|formula| format!("(assert {formula})")).collect();
+    let assertions: String =
+        conditions.iter().flatten().map(|formula| format!("(assert {formula})")).collect();
     let script = smtlib::read(&format!("{DECLARATIONS}{assertions}(check-sat)")).expect("a script");
     let condition = |(k, pair): (usize, &[smtlib::Assertion])| Condition {
         name: format!("c{k}"),
@@ -30,9 +32,19 @@ fn verdicts(conditions: &[[&str; 2]], shortcuts: Shortcuts, threads: usize) -> V
         missing: vec![],
     };
     let conditions = script.assertions.chunks(2).enumerate().map(condition).collect();
-    let problem = Problem { terms: script.terms, conditions, assumed: vec![], uncovered: vec![], ways: Default::default() };
-    let (settings, mut proofs) = (Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads }, vec![]);
-    prove_each_with(&[problem], &settings, shortcuts, &|_, _| (), &mut |_, found| proofs = found).expect("the solver answers");
+    let problem = Problem {
+        terms: script.terms,
+        conditions,
+        assumed: vec![],
+        uncovered: vec![],
+        ways: Default::default(),
+    };
+    let (settings, mut proofs) = (
+        Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads },
+        vec![],
+    );
+    prove_each_with(&[problem], &settings, shortcuts, &|_, _| (), &mut |_, found| proofs = found)
+        .expect("the solver answers");
     let word = |proof: Proof| match &proof.verdict {
         Verdict::Proved(Method::Quantified) => "quantifiers",
         Verdict::Proved(_) => "engine",
@@ -61,7 +73,11 @@ fn a_refutation_ends_the_search_after_its_stage() {
         let mut shortcuts = Shortcuts::default();
         (shortcuts.stop_at_refutation, shortcuts.early_quantifiers) = (stops, early);
         for threads in [1, 4] {
-            assert_eq!(verdicts(conditions, shortcuts, threads), expected, "{shortcuts:?}, {threads} threads");
+            assert_eq!(
+                verdicts(conditions, shortcuts, threads),
+                expected,
+                "{shortcuts:?}, {threads} threads"
+            );
         }
     }
 }

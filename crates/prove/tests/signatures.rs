@@ -15,10 +15,14 @@ use std::time::Duration;
 
 const BYZANTINE: &str = "Faults::Byzantine { at_most: q.f }";
 
-/// An algorithm that sends the field `held`. The claim is about the states `old` and `new` of a correct process. `{signed}` in it stands
-/// for "a correct process had signed the statement in `got` before the round".
+/// An algorithm that sends the field `held`. The claim is about the states `old` and `new` of a
+/// correct process. `{signed}` in it stands for "a correct process had signed the statement in
+/// `got` before the round".
 fn algorithm(faults: &str, statement: &str, message: &str, update: &str, claim: &str) -> Algorithm {
-    let claim = claim.replace("{signed}", "new.got.as_ref().is_none_or(|t| before.exists(|j| before[j].key.has_signed(t)))");
+    let claim = claim.replace(
+        "{signed}",
+        "new.got.as_ref().is_none_or(|t| before.exists(|j| before[j].key.has_signed(t)))",
+    );
     read_source(&format!(
         "use heardof::prelude::*;
         use heardof::signatures::{{Certificate, Signed, SigningKey}};
@@ -30,14 +34,16 @@ fn algorithm(faults: &str, statement: &str, message: &str, update: &str, claim: 
         #[derive(State)]
         #[parameters(Q)]
         pub struct P {{
-            pub x: T, pub key: SigningKey<T>, pub own: Option<Signed<T>>, pub held: Option<{message}>, pub got: Option<T>, pub signer: Pid,
+            pub x: T, pub key: SigningKey<T>, pub own: Option<Signed<T>>, pub held: \
+         Option<{message}>, pub got: Option<T>, pub signer: Pid,
         }}
         #[process]
         impl Process for P {{
             type Input = T;
             type Rounds = (R,);
             fn init(x: T, ctx: &Context<Q>) -> Self {{
-                Self {{ x, key: SigningKey::new(), own: None, held: None, got: None, signer: ctx.id() }}
+                Self {{ x, key: SigningKey::new(), own: None, held: None, got: None, signer: \
+         ctx.id() }}
             }}
             fn faults(q: &Q) -> Faults {{ {faults} }}
         }}
@@ -45,7 +51,8 @@ fn algorithm(faults: &str, statement: &str, message: &str, update: &str, claim: 
         #[round]
         impl Round<P> for R {{
             type Message = {message};
-            fn send(p: &P, _ctx: &Context<Q>) -> Outbox<Self::Message> {{ broadcast_some(&p.held) }}
+            fn send(p: &P, _ctx: &Context<Q>) -> Outbox<Self::Message> {{ broadcast_some(&p.held) \
+         }}
             fn update(p: &mut P, mailbox: &Mailbox<Self::Message>, ctx: &Context<Q>) {{
                 p.got = None;
                 if let Some(m) = mailbox.from(ctx.coordinator()) {{ {update} }}
@@ -88,22 +95,35 @@ fn the_formulas_admit_what_the_checker_admits() {
             "old.x == new.x",
         );
         let lowering = lower_within(&algorithm, Duration::MAX);
-        assert!(lowering.problem.conditions.iter().all(|condition| condition.missing.is_empty()), "{message}");
-        let report = cross_check(&lowering, &Interpreted::new(algorithm), &Options::default().runs(60));
+        assert!(
+            lowering.problem.conditions.iter().all(|condition| condition.missing.is_empty()),
+            "{message}"
+        );
+        let report =
+            cross_check(&lowering, &Interpreted::new(algorithm), &Options::default().runs(60));
         let report = report.unwrap_or_else(|found| panic!("{message}: {found}"));
         for name in ["signatures in held", "signatures in forged messages of R"] {
             let tally = report.formulas.iter().find(|tally| tally.name == name);
-            assert!(tally.is_some_and(|tally| tally.held > 0 && tally.failed > 0), "{message}, {name}: {tally:?} in {report}");
+            assert!(
+                tally.is_some_and(|tally| tally.held > 0 && tally.failed > 0),
+                "{message}, {name}: {tally:?} in {report}"
+            );
         }
     }
 }
 
 #[test]
 fn the_cross_check_notices_another_quorum() {
-    let with = |faults| algorithm(faults, "bool", "Certificate<T>", "p.held = Some(m.clone());", "old.x == new.x");
+    let with = |faults| {
+        algorithm(faults, "bool", "Certificate<T>", "p.held = Some(m.clone());", "old.x == new.x")
+    };
     let lowering = lower_within(&with("Faults::Byzantine { at_most: q.f + 1 }"), Duration::MAX);
-    let found = cross_check(&lowering, &Interpreted::new(with(BYZANTINE)), &Options::default()).expect_err("the quorums differ");
-    assert!(found.formula.starts_with("signatures in") && found.mismatch == Mismatch::Value(true), "{found}");
+    let found = cross_check(&lowering, &Interpreted::new(with(BYZANTINE)), &Options::default())
+        .expect_err("the quorums differ");
+    assert!(
+        found.formula.starts_with("signatures in") && found.mismatch == Mismatch::Value(true),
+        "{found}"
+    );
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -119,20 +139,30 @@ use Expected::{Certified, Refuted, Unknown};
 const TAKE: &str = "p.got = Some(m.value().clone());";
 const TAKE_SIGNER: &str = "p.got = Some(m.value().clone()); p.signer = m.signer();";
 
-/// The faults, the types of the statement and of the message, what a process does with the message `m`, the claim, and its verdict.
+/// The faults, the types of the statement and of the message, what a process does with the message
+/// `m`, the claim, and its verdict.
 const CLAIMS: &[(&str, &str, &str, &str, &str, Expected)] = &[
     (BYZANTINE, "u64", "Certificate<T>", TAKE, "{signed}", Certified),
     ("Faults::Benign", "u64", "Signed<T>", TAKE, "{signed}", Certified),
-    (BYZANTINE, "u64", "Signed<T>", TAKE_SIGNER, "!s.exists(|j| j == new.signer) || {signed}", Certified),
-    // A faulty process signs anything.
-    (BYZANTINE, "u64", "Signed<T>", TAKE, "{signed}", Refuted),
-    // It forwards the signature of a correct process, also one that no correct process has received.
     (
         BYZANTINE,
         "u64",
         "Signed<T>",
         TAKE_SIGNER,
-        "new.got.is_none() || s.exists(|j| before[j].held.is_some()) || s.forall(|j| j != new.signer)",
+        "!s.exists(|j| j == new.signer) || {signed}",
+        Certified,
+    ),
+    // A faulty process signs anything.
+    (BYZANTINE, "u64", "Signed<T>", TAKE, "{signed}", Refuted),
+    // It forwards the signature of a correct process, also one that no correct process has
+    // received.
+    (
+        BYZANTINE,
+        "u64",
+        "Signed<T>",
+        TAKE_SIGNER,
+        "new.got.is_none() || s.exists(|j| before[j].held.is_some()) || s.forall(|j| j != \
+         new.signer)",
         Refuted,
     ),
     // It completes a certificate with its own signature.
@@ -141,7 +171,8 @@ const CLAIMS: &[(&str, &str, &str, &str, &str, Expected)] = &[
         "u64",
         "Certificate<T>",
         TAKE,
-        "new.got.as_ref().is_none_or(|t| 2 * s.count(|j| before[j].key.has_signed(t)) > s.n() + s.parameters().f)",
+        "new.got.as_ref().is_none_or(|t| 2 * s.count(|j| before[j].key.has_signed(t)) > s.n() + \
+         s.parameters().f)",
         Refuted,
     ),
     (
@@ -149,29 +180,80 @@ const CLAIMS: &[(&str, &str, &str, &str, &str, Expected)] = &[
         "u64",
         "Certificate<T>",
         TAKE,
-        "new.got.as_ref().is_none_or(|t| 2 * s.count(|j| before[j].key.has_signed(t)) + s.parameters().f > s.n())",
+        "new.got.as_ref().is_none_or(|t| 2 * s.count(|j| before[j].key.has_signed(t)) + \
+         s.parameters().f > s.n())",
         Certified,
     ),
     // What is signed in a round cannot be forwarded in that round.
-    (BYZANTINE, "u64", "Certificate<T>", "p.got = Some(*m.value()); p.own = Some(p.key.sign(*m.value(), ctx));", "{signed}", Certified),
+    (
+        BYZANTINE,
+        "u64",
+        "Certificate<T>",
+        "p.got = Some(*m.value()); p.own = Some(p.key.sign(*m.value(), ctx));",
+        "{signed}",
+        Certified,
+    ),
     // A certificate says nothing about the value beside it.
     (BYZANTINE, "u64", "(T, Certificate<T>)", "p.got = Some(m.0);", "{signed}", Refuted),
-    (BYZANTINE, "u64", "(T, Certificate<T>)", "p.got = Some(m.0).filter(|t| t == m.1.value());", "{signed}", Certified),
+    (
+        BYZANTINE,
+        "u64",
+        "(T, Certificate<T>)",
+        "p.got = Some(m.0).filter(|t| t == m.1.value());",
+        "{signed}",
+        Certified,
+    ),
     // A faulty process can send a message without a certificate although no certificate exists.
     (
         BYZANTINE,
         "u64",
         "Option<Certificate<T>>",
         "p.got = Some(p.x);",
-        "new.got.is_none() || s.exists(|j| before[j].held.is_some() || !before[j].key.signed().is_empty())",
+        "new.got.is_none() || s.exists(|j| before[j].held.is_some() || \
+         !before[j].key.signed().is_empty())",
         Refuted,
     ),
-    (BYZANTINE, "(Phase, u64)", "Mixed", "if let Mixed::Many(_, c) = m { p.got = Some(*c.value()); }", "{signed}", Certified),
-    (BYZANTINE, "(Phase, u64)", "Mixed", "if let Mixed::Plain(t) = m { p.got = Some(*t); }", "{signed}", Refuted),
-    (BYZANTINE, "u64", "Vec<Certificate<T>>", "p.got = m.last().map(|c| *c.value());", "{signed}", Certified),
-    (BYZANTINE, "u64", "Map<Pid, Certificate<T>>", "p.got = m.get(&ctx.id()).map(|c| *c.value());", "{signed}", Certified),
+    (
+        BYZANTINE,
+        "(Phase, u64)",
+        "Mixed",
+        "if let Mixed::Many(_, c) = m { p.got = Some(*c.value()); }",
+        "{signed}",
+        Certified,
+    ),
+    (
+        BYZANTINE,
+        "(Phase, u64)",
+        "Mixed",
+        "if let Mixed::Plain(t) = m { p.got = Some(*t); }",
+        "{signed}",
+        Refuted,
+    ),
+    (
+        BYZANTINE,
+        "u64",
+        "Vec<Certificate<T>>",
+        "p.got = m.last().map(|c| *c.value());",
+        "{signed}",
+        Certified,
+    ),
+    (
+        BYZANTINE,
+        "u64",
+        "Map<Pid, Certificate<T>>",
+        "p.got = m.get(&ctx.id()).map(|c| *c.value());",
+        "{signed}",
+        Certified,
+    ),
     // Sets of options of process ids have no symbols.
-    (BYZANTINE, "u64", "(Certificate<T>, Set<Option<Signed<T>>>)", "p.got = Some(*m.0.value());", "{signed}", Unknown),
+    (
+        BYZANTINE,
+        "u64",
+        "(Certificate<T>, Set<Option<Signed<T>>>)",
+        "p.got = Some(*m.0.value());",
+        "{signed}",
+        Unknown,
+    ),
 ];
 
 #[test]
@@ -181,24 +263,39 @@ fn claims_get_their_verdicts() {
         Ok(_) => SolverProgram::z3("z3", 60),
         Err(error) => return not_tested(error),
     };
-    let settings = Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads: 1 };
+    let settings =
+        Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads: 1 };
     for &(faults, statement, message, update, claim, expected) in CLAIMS {
         let row = format!("{message}: {update} {claim}");
         let algorithm = algorithm(faults, statement, message, update, claim);
         let mut problem = lower(&algorithm);
         problem.conditions.retain(|condition| condition.name.starts_with("property/"));
-        let proofs = prove(&problem, &settings, &|_| ()).unwrap_or_else(|error| panic!("{row}: {error}"));
-        let ([condition], [proof]) = (problem.conditions.as_slice(), proofs.as_slice()) else { panic!("{row}: {:?}", problem.uncovered) };
+        let proofs =
+            prove(&problem, &settings, &|_| ()).unwrap_or_else(|error| panic!("{row}: {error}"));
+        let ([condition], [proof]) = (problem.conditions.as_slice(), proofs.as_slice()) else {
+            panic!("{row}: {:?}", problem.uncovered)
+        };
         match (&proof.verdict, expected) {
             (Verdict::Proved(_), Certified) => {
-                let (asked, certificates) = (certificate::condition(&problem.terms, condition), proof.certificates(condition));
+                let (asked, certificates) = (
+                    certificate::condition(&problem.terms, condition),
+                    proof.certificates(condition),
+                );
                 assert!(!certificates.is_empty(), "{row}");
-                certificates.iter().for_each(|(_, text)| assert!(check_condition(text, &asked, &checker).is_ok(), "{row}\n{text}"));
+                certificates.iter().for_each(|(_, text)| {
+                    assert!(check_condition(text, &asked, &checker).is_ok(), "{row}\n{text}")
+                });
             }
             (Verdict::Refuted(model), Refuted) => {
-                assert_eq!(replay(&problem, &Interpreted::new(algorithm), condition, model), Replay::Same, "{row}");
+                assert_eq!(
+                    replay(&problem, &Interpreted::new(algorithm), condition, model),
+                    Replay::Same,
+                    "{row}"
+                );
             }
-            (Verdict::Unknown(why), Unknown) => assert!(why.contains("`signatures` has no translation"), "{row}: {why}"),
+            (Verdict::Unknown(why), Unknown) => {
+                assert!(why.contains("`signatures` has no translation"), "{row}: {why}")
+            }
             (verdict, _) => panic!("{row}: {verdict:?}, expected {expected:?}"),
         }
     }

@@ -1,5 +1,5 @@
-//! Nothing false is proved, and nothing true is refuted: small texts of `testdata/soundness`, and what is
-//! right of each. They are read as files, so that one more is a line here.
+//! Nothing false is proved, and nothing true is refuted: small texts of `testdata/soundness`, and
+//! what is right of each. They are read as files, so that one more is a line here.
 
 use heardof_certify::{SolverProgram, check_condition};
 use heardof_core::ir::Algorithm;
@@ -42,21 +42,40 @@ const TEXTS: [(&str, &[(&str, Right)]); 24] = [
     ("min_len", &[("initial/never", Proved), ("inductive/Exchange/never", Refuted(2))]),
     (
         "coordinator_ring",
-        &[("property/Exchange/claim", Proved), ("defined/coordinator:ring@19.1", Proved), ("defined/coordinator:ring@19.2", Refuted(1))],
+        &[
+            ("property/Exchange/claim", Proved),
+            ("defined/coordinator:ring@19.1", Proved),
+            ("defined/coordinator:ring@19.2", Refuted(1)),
+        ],
     ),
-    ("coordinator_of_three", &[("property/Exchange/claim", Proved), ("defined/coordinator:ring@19", Proved)]),
-    ("coordinator_below_zero", &[("property/Exchange/claim", Proved), ("defined/coordinator:sub@19", Refuted(1))]),
+    (
+        "coordinator_of_three",
+        &[("property/Exchange/claim", Proved), ("defined/coordinator:ring@19", Proved)],
+    ),
+    (
+        "coordinator_below_zero",
+        &[("property/Exchange/claim", Proved), ("defined/coordinator:sub@19", Refuted(1))],
+    ),
     ("resilience", &[("property/Exchange/claim", Proved), ("defined/limits:sub@41", Refuted(1))]),
     ("requests", &[("initial/nobody_asks", Proved), ("inductive/Serve/nobody_asks", Refuted(1))]),
-    ("sends_first", &[("defined/Exchange/send:sub@26", Refuted(1)), ("defined/Exchange/update:sub@29", Proved)]),
+    (
+        "sends_first",
+        &[("defined/Exchange/send:sub@26", Refuted(1)), ("defined/Exchange/update:sub@29", Proved)],
+    ),
     ("own_first_state", &[("property/Exchange/claim", Proved)]),
     ("filter", &[("property/Exchange/chosen", Refuted(1))]),
     ("count", &[("property/Tell/not_alone", Proved)]),
-    ("outlasts", &[("property/Listen/stays.1", Refuted(1)), ("property/Listen/stays.2", Refuted(1))]),
+    (
+        "outlasts",
+        &[("property/Listen/stays.1", Refuted(1)), ("property/Listen/stays.2", Refuted(1))],
+    ),
     (
         "invariant_without_logic",
         &[
-            ("property/Exchange/claim", NotCovered("not covered: `never` has no translation to logic")),
+            (
+                "property/Exchange/claim",
+                NotCovered("not covered: `never` has no translation to logic"),
+            ),
             ("property/Exchange/somebody", Proved),
             ("initial/never", NotCovered("unsupported")),
             ("inductive/Exchange/never", NotCovered("unsupported")),
@@ -117,7 +136,14 @@ const TEXTS: [(&str, &[(&str, Right)]); 24] = [
     ),
     ("recovery", &[("property/Exchange/recoverable", Refuted(7))]),
     // Their certificates have sets of counts, and sets that no assumption speaks of.
-    ("image_of_counts", &[("initial/few", Proved), ("inductive/First/few", Proved), ("inductive/Second/few", Proved)]),
+    (
+        "image_of_counts",
+        &[
+            ("initial/few", Proved),
+            ("inductive/First/few", Proved),
+            ("inductive/Second/few", Proved),
+        ],
+    ),
     ("phase_as_count", &[("property/Exchange/claim", Proved)]),
     (
         "large_numbers",
@@ -132,7 +158,8 @@ const TEXTS: [(&str, &[(&str, Right)]); 24] = [
 ];
 
 fn read(name: &str) -> Algorithm {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../testdata/soundness/{name}.rs"));
+    let path =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../testdata/soundness/{name}.rs"));
     let reading = heardof_reader::read(&path, &|path: &Path| std::fs::read(path), PROBLEMS);
     let mut reading = reading.unwrap_or_else(|error| panic!("{name}: {error}"));
     assert!(reading.errors.is_empty(), "{name}: {:?}", reading.errors);
@@ -161,10 +188,12 @@ fn every_text_has_its_verdicts() {
         Err(error) => return not_tested(error),
     };
     let checker = SolverProgram::z3(program, 60);
-    let settings = Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads: 2 };
+    let settings =
+        Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads: 2 };
     for (name, right) in TEXTS {
         let problem = lower(&read(name));
-        let proofs = prove(&problem, &settings, &|_| ()).unwrap_or_else(|error| panic!("{name}: {error}"));
+        let proofs =
+            prove(&problem, &settings, &|_| ()).unwrap_or_else(|error| panic!("{name}: {error}"));
         let found = verdicts(&problem, &proofs);
         let fits = |(said, right): (&(String, String), &(&str, Right))| {
             let verdict = match right.1 {
@@ -173,7 +202,10 @@ fn every_text_has_its_verdicts() {
             };
             said.0 == right.0 && verdict
         };
-        assert!(found.len() == right.len() && found.iter().zip(right).all(fits), "{name}: {found:#?}, and right is {right:#?}");
+        assert!(
+            found.len() == right.len() && found.iter().zip(right).all(fits),
+            "{name}: {found:#?}, and right is {right:#?}"
+        );
         for (condition, proof) in problem.conditions.iter().zip(&proofs) {
             let asked = certificate::condition(&problem.terms, condition);
             for (of, text) in proof.certificates(condition) {

@@ -1,4 +1,5 @@
-//! What the tests of chains and loops share: a round with a given `update`, compared with the evaluator and with claims about it.
+//! What the tests of chains and loops share: a round with a given `update`, compared with the
+//! evaluator and with claims about it.
 
 use super::translation::read_source;
 use heardof_core::Interpreted;
@@ -10,7 +11,8 @@ use heardof_prove::solver::{Choice, locate};
 use heardof_test_support::not_tested;
 use std::time::Duration;
 
-/// A claim speaks of the process `i`, its states `o` before and `p` after the round, and the system `old`.
+/// A claim speaks of the process `i`, its states `o` before and `p` after the round, and the system
+/// `old`.
 const SOURCE: &str = "
 use heardof::prelude::*;
 use std::collections::BTreeMap;
@@ -37,9 +39,11 @@ impl Round<Node> for Step {
 #[spec]
 impl Node {
     #[property]
-    pub fn right(old: &System<Self>, new: &System<Self>) -> bool { new.forall(|i| { let (o, p) = (&old[i], &new[i]); RIGHT }) }
+    pub fn right(old: &System<Self>, new: &System<Self>) -> bool { new.forall(|i| { let (o, p) = \
+                      (&old[i], &new[i]); RIGHT }) }
     #[property]
-    pub fn wrong(old: &System<Self>, new: &System<Self>) -> bool { new.forall(|i| { let (o, p) = (&old[i], &new[i]); WRONG }) }
+    pub fn wrong(old: &System<Self>, new: &System<Self>) -> bool { new.forall(|i| { let (o, p) = \
+                      (&old[i], &new[i]); WRONG }) }
 }
 ";
 
@@ -66,29 +70,57 @@ const FIELDS: [(&str, &str); 17] = [
 
 fn algorithm(update: &str, right: &str, wrong: &str) -> Algorithm {
     let text = format!("{update} {right} {wrong} ");
-    let is_mentioned =
-        |name: &str| text.split('.').any(|rest| rest.strip_prefix(name).is_some_and(|rest| !rest.starts_with(char::is_alphanumeric)));
-    let fields: Vec<String> = FIELDS.iter().filter(|(name, _)| is_mentioned(name)).map(|(name, ty)| format!("pub {name}: {ty}")).collect();
-    read_source(&SOURCE.replace("FIELDS", &fields.join(", ")).replace("UPDATE", update).replace("RIGHT", right).replace("WRONG", wrong))
+    let is_mentioned = |name: &str| {
+        text.split('.').any(|rest| {
+            rest.strip_prefix(name).is_some_and(|rest| !rest.starts_with(char::is_alphanumeric))
+        })
+    };
+    let fields: Vec<String> = FIELDS
+        .iter()
+        .filter(|(name, _)| is_mentioned(name))
+        .map(|(name, ty)| format!("pub {name}: {ty}"))
+        .collect();
+    read_source(
+        &SOURCE
+            .replace("FIELDS", &fields.join(", "))
+            .replace("UPDATE", update)
+            .replace("RIGHT", right)
+            .replace("WRONG", wrong),
+    )
 }
 
-/// The names of the conditions that are not proved, without their places, each with whether it is refuted. The formulas must cover the
-/// algorithm, allow the evaluator's steps, and allow no others.
+/// The names of the conditions that are not proved, without their places, each with whether it is
+/// refuted. The formulas must cover the algorithm, allow the evaluator's steps, and allow no
+/// others.
 fn unproved(algorithm: &Algorithm) -> Result<Vec<(String, bool)>, String> {
     let lowering = lower_within(algorithm, Duration::MAX);
     if let Some(gap) = lowering.problem.uncovered.first() {
         return Err(format!("not covered: {gap}"));
     }
-    let report = cross_check(&lowering, &Interpreted::new(algorithm.clone()), &Options::default().runs(12).exact());
+    let report = cross_check(
+        &lowering,
+        &Interpreted::new(algorithm.clone()),
+        &Options::default().runs(12).exact(),
+    );
     let report = report.map_err(|disagreement| disagreement.to_string())?;
     if report.formulas.iter().all(|tally| tally.name != "round Step" || tally.held == 0) {
         return Err(format!("the round was not compared: {report:?}"));
     }
-    let settings = Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(20), threads: 1 };
+    let settings =
+        Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(20), threads: 1 };
     let proofs = prove(&lowering.problem, &settings, &|_| ()).map_err(|error| error.to_string())?;
     let open = proofs.iter().filter(|proof| !matches!(proof.verdict, Verdict::Proved(_)));
-    let stem = |name: &str| name.split(['@', '.']).next().and_then(|name| name.rsplit(['/', ':']).next()).map(String::from);
-    let mut open: Vec<_> = open.filter_map(|proof| Some((stem(&proof.name)?, matches!(proof.verdict, Verdict::Refuted(_))))).collect();
+    let stem = |name: &str| {
+        name.split(['@', '.'])
+            .next()
+            .and_then(|name| name.rsplit(['/', ':']).next())
+            .map(String::from)
+    };
+    let mut open: Vec<_> = open
+        .filter_map(|proof| {
+            Some((stem(&proof.name)?, matches!(proof.verdict, Verdict::Refuted(_))))
+        })
+        .collect();
     open.dedup();
     Ok(open)
 }
@@ -106,24 +138,34 @@ fn assert_all<'c>(cases: impl Iterator<Item = ([&'c str; 3], Vec<(String, bool)>
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
-/// Each case is the body of `update`, which cannot panic, a claim that is proved, and a claim that is refuted.
+/// Each case is the body of `update`, which cannot panic, a claim that is proved, and a claim that
+/// is refuted.
 pub fn assert_claims(cases: &[[&str; 3]]) {
     assert_all(cases.iter().map(|case| (*case, vec![("wrong".into(), true)])));
 }
 
-/// Each case is the body of `update`, and the kinds of its obligations that are not proved, each with whether it is refuted.
+/// Each case is the body of `update`, and the kinds of its obligations that are not proved, each
+/// with whether it is refuted.
 pub fn assert_obligations(cases: &[(&str, &[(&str, bool)])]) {
-    let expected = |open: &[(&str, bool)]| open.iter().map(|(kind, is_refuted)| (kind.to_string(), *is_refuted)).collect();
+    let expected = |open: &[(&str, bool)]| {
+        open.iter().map(|(kind, is_refuted)| (kind.to_string(), *is_refuted)).collect()
+    };
     assert_all(cases.iter().map(|(update, open)| ([*update, "true", "true"], expected(open))));
 }
 
 /// Each case is the body of `update`, and a part of the reason why it is not covered at its line.
 pub fn assert_not_covered(cases: &[(&str, &str)]) {
-    let line = 1 + SOURCE.lines().position(|line| line.contains("UPDATE")).expect("the source has a place for it");
+    let line = 1 + SOURCE
+        .lines()
+        .position(|line| line.contains("UPDATE"))
+        .expect("the source has a place for it");
     for (update, reason) in cases {
         let problem = lower_within(&algorithm(update, "true", "true"), Duration::MAX).problem;
         let is_it = |gap: &String| gap.contains(reason) && gap.contains(&format!("line {line},"));
         assert!(problem.uncovered.iter().any(is_it), "{update}: {:?}", problem.uncovered);
-        assert!(!problem.conditions.iter().any(|condition| condition.name.starts_with("property/")), "{update}");
+        assert!(
+            !problem.conditions.iter().any(|condition| condition.name.starts_with("property/")),
+            "{update}"
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! Other texts than the six: the published wrong variants and all mutants have conditions too, and what has none is named.
+//! Other texts than the six: the published wrong variants and all mutants have conditions too, and
+//! what has none is named.
 
 use heardof_check::mutants::generate;
 use heardof_core::ir::{Algorithm, Boundary, SpecKind};
@@ -9,7 +10,12 @@ use std::collections::BTreeSet;
 #[test]
 fn published_variants_are_covered() {
     let registry = heardof_catalogue::registry();
-    let wrong: Vec<&Algorithm> = registry.entries().iter().filter(|e| e.wrong.is_some()).map(|e| e.machine.algorithm()).collect();
+    let wrong: Vec<&Algorithm> = registry
+        .entries()
+        .iter()
+        .filter(|e| e.wrong.is_some())
+        .map(|e| e.machine.algorithm())
+        .collect();
     assert_eq!(wrong.len(), 35);
     for algorithm in wrong {
         let problem = lower(algorithm);
@@ -26,10 +32,21 @@ fn mutants_are_covered() {
     for entry in registry.right().filter(|entry| registry.gap(&entry.name).is_none()) {
         // An algorithm with collections has hundreds of mutants, each with hundreds of conditions.
         let state = &entry.machine.algorithm().state;
-        let stride = if state.has_signatures() || state.any(&|sort| matches!(sort, heardof_core::Sort::Map(..))) { 25 } else { 1 };
+        let stride = if state.has_signatures()
+            || state.any(&|sort| matches!(sort, heardof_core::Sort::Map(..)))
+        {
+            25
+        } else {
+            1
+        };
         for mutant in generate(entry.machine.algorithm()).into_iter().step_by(stride) {
             count += 1;
-            gaps.extend(lower(&mutant.algorithm).uncovered.into_iter().map(|gap| format!("{}: {gap}", mutant.id)));
+            gaps.extend(
+                lower(&mutant.algorithm)
+                    .uncovered
+                    .into_iter()
+                    .map(|gap| format!("{}: {gap}", mutant.id)),
+            );
         }
     }
     assert_eq!(gaps, BTreeSet::new());
@@ -38,8 +55,11 @@ fn mutants_are_covered() {
 
 #[test]
 fn each_occurrence_of_a_round_has_its_own_conditions() {
-    let mut algorithm = heardof_core::describe::<heardof_algorithms::OneThirdRule<u64>>().expect("it is valid");
-    let inductive = |problem: &Problem| problem.conditions.iter().filter(|c| c.name.starts_with("inductive/")).count();
+    let mut algorithm =
+        heardof_core::describe::<heardof_algorithms::OneThirdRule<u64>>().expect("it is valid");
+    let inductive = |problem: &Problem| {
+        problem.conditions.iter().filter(|c| c.name.starts_with("inductive/")).count()
+    };
     algorithm.specs.iter_mut().for_each(|spec| {
         if let SpecKind::Invariant(boundary) = &mut spec.kind {
             *boundary = Boundary::Always;

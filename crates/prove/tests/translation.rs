@@ -1,4 +1,5 @@
-//! False claims that a wrong translation of an operation would prove: the algorithms of `testdata/translation`.
+//! False claims that a wrong translation of an operation would prove: the algorithms of
+//! `testdata/translation`.
 
 use heardof_core::ir::Algorithm;
 use heardof_prove::lower::lower;
@@ -17,7 +18,11 @@ pub fn read(file: &str) -> Algorithm {
 /// Reads the first algorithm of a source.
 pub fn read_source(source: &str) -> Algorithm {
     let load = |_: &Path| Ok(source.as_bytes().to_vec());
-    let reading = heardof_reader::read(Path::new("test.rs"), &load, include_str!("../../heardof/src/problems.rs"));
+    let reading = heardof_reader::read(
+        Path::new("test.rs"),
+        &load,
+        include_str!("../../heardof/src/problems.rs"),
+    );
     let mut reading = reading.unwrap_or_else(|error| panic!("{error}\n{source}"));
     assert!(reading.errors.is_empty(), "{:?}", reading.errors);
     reading.algorithms.remove(0).algorithm
@@ -28,7 +33,8 @@ fn false_claims_are_refuted() {
     if let Err(error) = locate(&Choice::Z3) {
         return not_tested(error);
     }
-    let settings = Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads: 1 };
+    let settings =
+        Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads: 1 };
     for (name, claim) in [
         ("negative_rank", "inductive/Exchange/largest.3"),
         ("variant_never_sent", "inductive/Exchange/never"),
@@ -37,7 +43,11 @@ fn false_claims_are_refuted() {
     ] {
         let mut problem = lower(&read(&format!("testdata/translation/{name}.rs")));
         problem.conditions.retain(|condition| condition.name == claim);
-        let proofs = prove(&problem, &settings, &|_| ()).unwrap_or_else(|error| panic!("{name}: {error}"));
-        assert!(matches!(proofs.as_slice(), [proof] if matches!(proof.verdict, Verdict::Refuted(_))), "{name}: {claim}");
+        let proofs =
+            prove(&problem, &settings, &|_| ()).unwrap_or_else(|error| panic!("{name}: {error}"));
+        assert!(
+            matches!(proofs.as_slice(), [proof] if matches!(proof.verdict, Verdict::Refuted(_))),
+            "{name}: {claim}"
+        );
     }
 }

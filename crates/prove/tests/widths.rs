@@ -1,5 +1,6 @@
-//! Numbers of a machine word are in its range, and what may leave it is to be shown not to: what only holds without overflow is not
-//! proved, and no counterexample has numbers that the program has not.
+//! Numbers of a machine word are in its range, and what may leave it is to be shown not to: what
+//! only holds without overflow is not proved, and no counterexample has numbers that the program
+//! has not.
 
 use heardof_algorithms::OneThirdRule;
 use heardof_core::describe::describe;
@@ -15,7 +16,8 @@ use heardof_test_support::not_tested;
 use std::cell::Cell;
 use std::time::Duration;
 
-/// A process whose number changes in every round, whatever it hears, and that is said never to become another.
+/// A process whose number changes in every round, whatever it hears, and that is said never to
+/// become another.
 macro_rules! changing {
     ($name:ident, $word:ident, |$x:ident| $change:expr, $never:expr) => {
         mod $name {
@@ -95,28 +97,47 @@ changing!(
 fn is_stuck(algorithm: &Algorithm, x: &str) -> bool {
     // The text, for it is stuck without a panic.
     let machine = Interpreted::new(algorithm.clone());
-    let x = Datum::parse(x, &algorithm.input).unwrap_or_else(|error| panic!("the program has no such number: {error}"));
+    let x = Datum::parse(x, &algorithm.input)
+        .unwrap_or_else(|error| panic!("the program has no such number: {error}"));
     let (id, phase, parameters) = (Pid::new(0), Phase::new(0), &Datum::Unit);
-    let at = Moment { id, n: 1, round: 0, phase, coordinator: id, parameters, coin: false, request: None, drew: Cell::new(false) };
+    let at = Moment {
+        id,
+        n: 1,
+        round: 0,
+        phase,
+        coordinator: id,
+        parameters,
+        coin: false,
+        request: None,
+        drew: Cell::new(false),
+    };
     let state = machine.init(&x, &at).expect("`init` has a result");
     machine.update(0, &state, &Mailbox::default(), &at).is_err()
 }
 
-/// What became of the conditions that the round never makes the number, and that its operations are defined: `+` is proved, `-` has a
-/// counterexample, which the program confirms.
+/// What became of the conditions that the round never makes the number, and that its operations are
+/// defined: `+` is proved, `-` has a counterexample, which the program confirms.
 fn outcomes<P: Described>() -> String {
     let machine = Native::<P>::new().expect("a description");
     let mut problem = lower(machine.algorithm());
     assert_eq!(problem.uncovered, Vec::<String>::new());
-    problem.conditions.retain(|c| c.name.starts_with("defined/Change/") || c.name.starts_with("inductive/"));
-    let settings = Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads: 1 };
+    problem
+        .conditions
+        .retain(|c| c.name.starts_with("defined/Change/") || c.name.starts_with("inductive/"));
+    let settings =
+        Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads: 1 };
     let proofs = prove(&problem, &settings, &|_| ()).expect("the solver answers");
     let told = proofs.iter().zip(&problem.conditions).map(|(proof, condition)| {
         let what = condition.name.split(['/', ':', '@']).nth(3).unwrap_or("never");
         match &proof.verdict {
             Verdict::Proved(_) => format!("{what} +"),
             Verdict::Refuted(model) if what == "never" => {
-                assert_eq!(replay(&problem, &machine, condition, model), Replay::Same, "{}", model.show(&problem.terms));
+                assert_eq!(
+                    replay(&problem, &machine, condition, model),
+                    Replay::Same,
+                    "{}",
+                    model.show(&problem.terms)
+                );
                 format!("{what} -")
             }
             Verdict::Refuted(model) => {
@@ -163,24 +184,43 @@ fn what_leaves_its_word_is_found_and_nothing_else() {
     }
 }
 
-/// One-Third Rule with one more property, of numbers as a file may have them that no compiler has seen.
+/// One-Third Rule with one more property, of numbers as a file may have them that no compiler has
+/// seen.
 #[test]
 fn numbers_that_are_too_large_have_no_formula() {
     for (text, expected) in [
         ("(op > (op + (method n s) 1000000000000) 0)", None),
-        ("(op > (method n s) 9223372036854775807)", Some("9223372036854775807 is too large a number")),
+        (
+            "(op > (method n s) 9223372036854775807)",
+            Some("9223372036854775807 is too large a number"),
+        ),
         ("(op > (op * 1000000000 1000000000) (method n s))", Some("`*` makes too large a number")),
-        ("(op > (op * 1000000000 (op * (method n s) 1000000000)) 1)", Some("`*` makes too large a number")),
-        ("(block (let a (op * 1000000000 1000000)) (op > (op + (op + a a) (method n s)) 1))", Some("`+` makes too large a number")),
+        (
+            "(op > (op * 1000000000 (op * (method n s) 1000000000)) 1)",
+            Some("`*` makes too large a number"),
+        ),
+        (
+            "(block (let a (op * 1000000000 1000000)) (op > (op + (op + a a) (method n s)) 1))",
+            Some("`+` makes too large a number"),
+        ),
     ] {
         let mut algorithm = describe::<OneThirdRule<u64>>().expect("a description");
         let function = parse_functions(&format!("(fn large (s) {text})")).expect(text).remove(0);
         let (kind, speaks, doc) = (SpecKind::Property, Speaks::State, String::new());
-        algorithm.specs.push(SpecText { name: "large".into(), kind, speaks, problem: None, doc, function });
+        algorithm.specs.push(SpecText {
+            name: "large".into(),
+            kind,
+            speaks,
+            problem: None,
+            doc,
+            function,
+        });
         let uncovered = lower(&algorithm).uncovered;
         match expected {
             None => assert_eq!(uncovered, Vec::<String>::new(), "{text}"),
-            Some(why) => assert!(uncovered.iter().any(|gap| gap.contains(why)), "{text}: {uncovered:?}"),
+            Some(why) => {
+                assert!(uncovered.iter().any(|gap| gap.contains(why)), "{text}: {uncovered:?}")
+            }
         }
     }
 }

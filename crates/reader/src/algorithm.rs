@@ -1,4 +1,5 @@
-//! The items that make an algorithm: its state, its process, its rounds, its specification, and what these call.
+//! The items that make an algorithm: its state, its process, its rounds, its specification, and
+//! what these call.
 
 use crate::items::Content;
 use crate::names::{everything, item_of, last, name_of, path_of};
@@ -23,25 +24,42 @@ pub fn all(world: &World<'_>, root: usize) -> Vec<Read> {
     let named: Vec<(Id, Vec<Sort>)> = modules.iter().flat_map(|m| programs(world, *m)).collect();
     let processes = |module: usize| {
         let entries = &world.module(module).items.entries;
-        (0..entries.len()).filter(|k| matches!(entries[*k].content, Content::Process(_))).map(|k| (module, k)).collect::<Vec<_>>()
+        (0..entries.len())
+            .filter(|k| matches!(entries[*k].content, Content::Process(_)))
+            .map(|k| (module, k))
+            .collect::<Vec<_>>()
     };
     let mut found: Vec<Id> = modules.iter().flat_map(|m| processes(*m)).collect();
     let states: Vec<Option<Id>> = found.iter().map(|process| state_of(world, *process)).collect();
     // What `cli!` names may be in other files.
     for (state, _) in named.iter().filter(|(state, _)| !states.contains(&Some(*state))) {
         let before = found.len();
-        found.extend((0..world.len()).flat_map(processes).filter(|process| state_of(world, *process) == Some(*state)));
+        found.extend(
+            (0..world.len())
+                .flat_map(processes)
+                .filter(|process| state_of(world, *process) == Some(*state)),
+        );
         if found.len() == before {
-            let message = format!("`{}` has no `#[process]` that the tools can read", name_of(world, *state));
-            world.report(state.0, &world.entry(*state).name, message, "write `#[process] impl Process for` it, or remove it from `cli!`");
+            let message =
+                format!("`{}` has no `#[process]` that the tools can read", name_of(world, *state));
+            world.report(
+                state.0,
+                &world.entry(*state).name,
+                message,
+                "write `#[process] impl Process for` it, or remove it from `cli!`",
+            );
         }
     }
     modules.iter().for_each(|m| members::check(world, *m));
-    let definitions: Vec<Definition<'_, '_>> = found.iter().filter_map(|process| Definition::new(world, *process, &named)).collect();
+    let definitions: Vec<Definition<'_, '_>> =
+        found.iter().filter_map(|process| Definition::new(world, *process, &named)).collect();
     definitions.iter().for_each(typing::check);
     modules.iter().for_each(|m| typing::of_helpers(world, *m));
     // Checking a module can cause further files to be read.
-    for module in (0..).take_while(|m| *m < world.len()).filter(|m| world.is_users(*m) && !modules.contains(m)) {
+    for module in (0..)
+        .take_while(|m| *m < world.len())
+        .filter(|m| world.is_users(*m) && !modules.contains(m))
+    {
         if world.module(module).items.has_language() {
             world.check_imports(module);
             members::macros(world, module);
@@ -51,14 +69,27 @@ pub fn all(world: &World<'_>, root: usize) -> Vec<Read> {
     }
     impls::check(world);
     if found.is_empty() && world.errors() == 0 {
-        let help = "an algorithm is a struct with `#[derive(State)]`, `#[process] impl Process for` it, its rounds, and a `#[spec]`";
-        world.report_at(crate::Diagnostic { file: 0, ..crate::file::at(1, 1, "there is no algorithm in this file", help) });
+        let help = "an algorithm is a struct with `#[derive(State)]`, `#[process] impl Process \
+                    for` it, its rounds, and a `#[spec]`";
+        world.report_at(crate::Diagnostic {
+            file: 0,
+            ..crate::file::at(1, 1, "there is no algorithm in this file", help)
+        });
     }
     twice(world, &found);
-    let read: Vec<Read> = if world.errors() > 0 { vec![] } else { definitions.iter().filter_map(Definition::read).collect() };
+    let read: Vec<Read> = if world.errors() > 0 {
+        vec![]
+    } else {
+        definitions.iter().filter_map(Definition::read).collect()
+    };
     // No algorithm is left out without a word.
     if read.len() < found.len() && world.errors() == 0 {
-        world.report_at(crate::file::at(1, 1, "an algorithm of this file cannot be read", "compile the file as a crate to see why"));
+        world.report_at(crate::file::at(
+            1,
+            1,
+            "an algorithm of this file cannot be read",
+            "compile the file as a crate to see why",
+        ));
     }
     read
 }
@@ -69,9 +100,15 @@ fn twice(world: &World<'_>, processes: &[Id]) {
     for process in processes {
         let entry = world.entry(*process);
         let Content::Process(item) = &entry.content else { continue };
-        let name = state_of(world, *process).map_or_else(|| last(&item.item.self_ty), |state| name_of(world, state));
+        let name = state_of(world, *process)
+            .map_or_else(|| last(&item.item.self_ty), |state| name_of(world, state));
         if !names.insert(name.clone()) {
-            world.report(process.0, &item.item.self_ty, format!("two algorithms are called `{name}`"), "give one of them another name");
+            world.report(
+                process.0,
+                &item.item.self_ty,
+                format!("two algorithms are called `{name}`"),
+                "give one of them another name",
+            );
         }
     }
 }
@@ -96,10 +133,17 @@ impl<'w, 'l> Definition<'w, 'l> {
         let Content::Process(item) = &entry.content else { return None };
         let ty = &item.item.self_ty;
         let state = item_of(world, process.0, ty);
-        let Some(state) = state.filter(|id| matches!(&world.entry(*id).content, Content::Type(t) if t.state().is_some())) else {
+        let Some(state) = state.filter(
+            |id| matches!(&world.entry(*id).content, Content::Type(t) if t.state().is_some()),
+        ) else {
             let name = last(ty);
             match state {
-                Some(_) => world.report(process.0, ty, format!("`{name}` is not the state of a process"), "write `#[derive(State)]` on it"),
+                Some(_) => world.report(
+                    process.0,
+                    ty,
+                    format!("`{name}` is not the state of a process"),
+                    "write `#[derive(State)]` on it",
+                ),
                 None => not_found(world, process.0, ty),
             }
             return None;
@@ -107,7 +151,12 @@ impl<'w, 'l> Definition<'w, 'l> {
         let mut instances = named.iter().filter(|(id, _)| *id == state);
         let args = match instances.next() {
             Some((_, args)) if instances.any(|(_, other)| other != args) => {
-                world.report(process.0, ty, format!("`cli!` names `{}` with different type arguments", last(ty)), "keep one of them");
+                world.report(
+                    process.0,
+                    ty,
+                    format!("`cli!` names `{}` with different type arguments", last(ty)),
+                    "keep one of them",
+                );
                 return None;
             }
             Some((_, args)) => args.clone(),
@@ -125,7 +174,12 @@ impl<'w, 'l> Definition<'w, 'l> {
 fn not_found(world: &World<'_>, module: usize, ty: &Type) {
     match path_of(ty) {
         Some(path) => world.missing(module, path, &last(ty), &[]),
-        None => world.report(module, ty, "the tools cannot tell which type this is", "write the name of the struct"),
+        None => world.report(
+            module,
+            ty,
+            "the tools cannot tell which type this is",
+            "write the name of the struct",
+        ),
     }
 }
 
@@ -157,14 +211,18 @@ fn round(world: &World<'_>, module: usize, ty: &Type, state: Id) -> Option<Id> {
         return None;
     };
     let is_it = |m: usize, item: &ItemImpl, path: &Path| {
-        item_of(world, m, &item.self_ty) == Some(round) && arguments(path).first().and_then(|p| item_of(world, m, p)) == Some(state)
+        item_of(world, m, &item.self_ty) == Some(round)
+            && arguments(path).first().and_then(|p| item_of(world, m, p)) == Some(state)
     };
     let found: Vec<Id> = everything(world)
         .filter(|(m, k)| matches!(&world.entry((*m, *k)).content, Content::Round(r) if is_it(*m, &r.item, &r.path)))
         .collect();
     let (name, of) = (last(ty), name_of(world, state));
     let unread = everything(world).any(|(m, k)| match &world.entry((m, k)).content {
-        Content::Impl(item) => item.trait_.as_ref().is_some_and(|(path, _)| last_name(path) == "Round" && is_it(m, item, path)),
+        Content::Impl(item) => item
+            .trait_
+            .as_ref()
+            .is_some_and(|(path, _)| last_name(path) == "Round" && is_it(m, item, path)),
         _ => false,
     });
     if found.len() == 1 && !unread {
@@ -173,10 +231,21 @@ fn round(world: &World<'_>, module: usize, ty: &Type, state: Id) -> Option<Id> {
         let help = "keep one `impl`; give each round a type of its own";
         world.report(module, ty, format!("`Round<{of}>` is implemented twice for `{name}`"), help);
     } else if unread {
-        let help = "write `#[round]` above it, and `#[native(\"why\")]` as well if it is outside the subset";
-        world.report(module, ty, format!("the tools cannot read `impl Round<{of}> for {name}`"), help);
+        let help = "write `#[round]` above it, and `#[native(\"why\")]` as well if it is outside \
+                    the subset";
+        world.report(
+            module,
+            ty,
+            format!("the tools cannot read `impl Round<{of}> for {name}`"),
+            help,
+        );
     } else {
-        world.report(module, ty, format!("`{name}` is not a round of `{of}`"), format!("write `#[round] impl Round<{of}> for {name}`"));
+        world.report(
+            module,
+            ty,
+            format!("`{name}` is not a round of `{of}`"),
+            format!("write `#[round] impl Round<{of}> for {name}`"),
+        );
     }
     None
 }
@@ -191,14 +260,22 @@ fn specification(world: &World<'_>, state: Id, ty: &Type, module: usize) -> Opti
         && let Content::Spec(spec) = &world.entry(*second).content
     {
         let help = "put everything into one `#[spec]` block";
-        world.report(second.0, &spec.item.self_ty, format!("`{name}` has two specifications"), help);
+        world.report(
+            second.0,
+            &spec.item.self_ty,
+            format!("`{name}` has two specifications"),
+            help,
+        );
     }
     if blocks.is_empty() {
         world.report(
             module,
             ty,
             format!("`{name}` has no specification"),
-            format!("write `#[spec] impl {name} {{ .. }}`, with the problems solved: `#[spec(Consensus)]`"),
+            format!(
+                "write `#[spec] impl {name} {{ .. }}`, with the problems solved: \
+                 `#[spec(Consensus)]`"
+            ),
         );
     }
     blocks.first().copied()

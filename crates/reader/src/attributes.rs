@@ -13,8 +13,16 @@ const READERS: [&str; 5] = ["process", "round", "spec", "problem", "pure"];
 /// Those of rustc that may stand on an item, besides the inert ones.
 const RUSTC: [&str; 6] = ["derive", "non_exhaustive", "repr", "path", "macro_use", "macro_export"];
 /// Those of rustc that may stand at the top of a file, besides the inert ones.
-const OF_FILES: [&str; 8] =
-    ["crate_name", "crate_type", "macro_use", "no_main", "no_std", "recursion_limit", "type_length_limit", "windows_subsystem"];
+const OF_FILES: [&str; 8] = [
+    "crate_name",
+    "crate_type",
+    "macro_use",
+    "no_main",
+    "no_std",
+    "recursion_limit",
+    "type_length_limit",
+    "windows_subsystem",
+];
 /// The derives of rustc, and whether `Data` writes the same.
 const DERIVES: [(&str, bool); 9] = [
     ("Clone", true),
@@ -78,11 +86,20 @@ pub fn take(attrs: &mut Vec<Attribute>) -> Option<(Path, TokenStream)> {
 /// Whether an algorithm means the same with and without this attribute.
 pub fn is_harmless(attr: &Attribute) -> bool {
     if attr.path().is_ident("derive") {
-        let is_ours =
-            |path: &Path| path.segments.last().is_some_and(|last| ["Data", "State", "Deref"].iter().any(|name| last.ident == name));
-        return attr.parse_args_with(Punctuated::<Path, Token![,]>::parse_terminated).is_ok_and(|paths| !paths.iter().any(is_ours));
+        let is_ours = |path: &Path| {
+            path.segments.last().is_some_and(|last| {
+                ["Data", "State", "Deref"].iter().any(|name| last.ident == name)
+            })
+        };
+        return attr
+            .parse_args_with(Punctuated::<Path, Token![,]>::parse_terminated)
+            .is_ok_and(|paths| !paths.iter().any(is_ours));
     }
-    is_inert(attr) || ["non_exhaustive", "repr", "serde"].iter().chain(&OF_FILES).any(|name| attr.path().is_ident(name))
+    is_inert(attr)
+        || ["non_exhaustive", "repr", "serde"]
+            .iter()
+            .chain(&OF_FILES)
+            .any(|name| attr.path().is_ident(name))
 }
 
 /// Whether this is an attribute of another crate, which may be a macro.
@@ -92,52 +109,87 @@ fn is_foreign(attr: &Attribute) -> bool {
 }
 
 fn rewrites(attr: &Attribute, errors: &mut Errors) {
-    errors.add(attr.path(), "the tools cannot tell how this attribute changes the item", "delete it, or compile the file as a crate");
+    errors.add(
+        attr.path(),
+        "the tools cannot tell how this attribute changes the item",
+        "delete it, or compile the file as a crate",
+    );
 }
 
-/// Reports the attributes that are neither among `ours` nor rustc's. Marks are reported with the rest of the ordinary code.
+/// Reports the attributes that are neither among `ours` nor rustc's. Marks are reported with the
+/// rest of the ordinary code.
 fn known(attrs: &[Attribute], ours: &[&str], otherwise: &str, errors: &mut Errors) {
-    for attr in attrs.iter().filter(|attr| !is_inert(attr) && !is_conditional(attr) && !is_foreign(attr) && !is_mark(attr)) {
+    for attr in attrs.iter().filter(|attr| {
+        !is_inert(attr) && !is_conditional(attr) && !is_foreign(attr) && !is_mark(attr)
+    }) {
         let name = attr.path().segments.last().map(|s| s.ident.to_string()).unwrap_or_default();
         // Only macros have paths.
         let is_named = attr.path().get_ident().is_some() || name == "native";
         if !is_named || !ours.contains(&name.as_str()) && !RUSTC.contains(&name.as_str()) {
-            errors.add(attr.path(), format!("there is no attribute `{name}` here"), meant(&name, ours, otherwise));
+            errors.add(
+                attr.path(),
+                format!("there is no attribute `{name}` here"),
+                meant(&name, ours, otherwise),
+            );
         }
     }
 }
 
 /// Reports unknown attributes at the top of a file.
 pub fn of_file(attrs: &[Attribute], errors: &mut Errors) {
-    for attr in attrs.iter().filter(|attr| !is_inert(attr) && !OF_FILES.iter().any(|name| attr.path().is_ident(name))) {
+    for attr in attrs
+        .iter()
+        .filter(|attr| !is_inert(attr) && !OF_FILES.iter().any(|name| attr.path().is_ident(name)))
+    {
         rewrites(attr, errors);
     }
 }
 
-/// Reports unknown attributes on an item that no attribute of the language reads, and on its functions.
+/// Reports unknown attributes on an item that no attribute of the language reads, and on its
+/// functions.
 pub fn check(item: &Item, errors: &mut Errors) {
-    let on_items = "the attributes are `#[process]`, `#[round]`, `#[spec]`, `#[problem]`, `#[pure]` and `#[native(\"why\")]`";
+    let on_items = "the attributes are `#[process]`, `#[round]`, `#[spec]`, `#[problem]`, \
+                    `#[pure]` and `#[native(\"why\")]`";
     let items = [&READERS[..], &["native"]].concat();
     match item {
         Item::Struct(item) => {
             let on_state = "a state may have `#[parameters(Q)]` and `#[requests(C)]`";
-            known(&item.attrs, &[&items[..], &["parameters", "requests"]].concat(), on_state, errors);
+            known(
+                &item.attrs,
+                &[&items[..], &["parameters", "requests"]].concat(),
+                on_state,
+                errors,
+            );
         }
         Item::Impl(item) => {
             known(&item.attrs, &items, on_items, errors);
-            let functions = item.items.iter().filter_map(|part| if let ImplItem::Fn(f) = part { Some(&f.attrs) } else { None });
-            functions.for_each(|attrs| known(attrs, &["native"], "marks belong in the `#[spec]` block", errors));
+            let functions = item
+                .items
+                .iter()
+                .filter_map(|part| if let ImplItem::Fn(f) = part { Some(&f.attrs) } else { None });
+            functions.for_each(|attrs| {
+                known(attrs, &["native"], "marks belong in the `#[spec]` block", errors)
+            });
         }
         Item::Trait(item) => {
             known(&item.attrs, &items, on_items, errors);
-            let types = item.items.iter().filter_map(|part| if let TraitItem::Type(t) = part { Some(&t.attrs) } else { None });
+            let types = item.items.iter().filter_map(|part| {
+                if let TraitItem::Type(t) = part { Some(&t.attrs) } else { None }
+            });
             types.for_each(|attrs| known(attrs, &[], "delete it", errors));
         }
-        Item::Enum(syn::ItemEnum { attrs, .. }) | Item::Fn(syn::ItemFn { attrs, .. }) => known(attrs, &items, on_items, errors),
+        Item::Enum(syn::ItemEnum { attrs, .. }) | Item::Fn(syn::ItemFn { attrs, .. }) => {
+            known(attrs, &items, on_items, errors)
+        }
         // These decide what the names in an algorithm mean.
-        Item::Mod(syn::ItemMod { attrs, .. }) | Item::Use(syn::ItemUse { attrs, .. }) | Item::Type(syn::ItemType { attrs, .. }) => {
+        Item::Mod(syn::ItemMod { attrs, .. })
+        | Item::Use(syn::ItemUse { attrs, .. })
+        | Item::Type(syn::ItemType { attrs, .. }) => {
             known(attrs, &[], "delete it", errors);
-            attrs.iter().filter(|attr| is_foreign(attr) || is_mark(attr)).for_each(|attr| rewrites(attr, errors));
+            attrs
+                .iter()
+                .filter(|attr| is_foreign(attr) || is_mark(attr))
+                .for_each(|attr| rewrites(attr, errors));
         }
         _ => {}
     }
@@ -148,8 +200,17 @@ pub fn of_members(input: &DeriveInput, ours: Option<Ours>, errors: &mut Errors) 
     let of_state: &[&str] = if ours == Some(Ours::Data) { &[] } else { &["output", "ghost"] };
     let mut fields = |fields: &syn::Fields, ours: &[&str]| {
         for field in fields {
-            known(&field.attrs, ours, "a field of the state may have `#[output]` or `#[ghost]`", errors);
-            field.attrs.iter().filter(|attr| is_foreign(attr)).for_each(|attr| rewrites(attr, errors));
+            known(
+                &field.attrs,
+                ours,
+                "a field of the state may have `#[output]` or `#[ghost]`",
+                errors,
+            );
+            field
+                .attrs
+                .iter()
+                .filter(|attr| is_foreign(attr))
+                .for_each(|attr| rewrites(attr, errors));
         }
     };
     match &input.data {
@@ -179,11 +240,16 @@ pub fn is_derived(name: &str) -> bool {
 /// Whether a type derives the `Default` of the standard library.
 pub fn derives_default(input: &DeriveInput) -> bool {
     let derives = input.attrs.iter().filter(|attr| attr.path().is_ident("derive"));
-    let mut paths = derives.filter_map(|attr| attr.parse_args_with(Punctuated::<Path, Token![,]>::parse_terminated).ok()).flatten();
+    let mut paths = derives
+        .filter_map(|attr| {
+            attr.parse_args_with(Punctuated::<Path, Token![,]>::parse_terminated).ok()
+        })
+        .flatten();
     paths.any(|path| path.is_ident("Default"))
 }
 
-/// Which of ours a type derives, and by which path. Unknown derives, and those that `Data` writes too, are errors.
+/// Which of ours a type derives, and by which path. Unknown derives, and those that `Data` writes
+/// too, are errors.
 pub fn derived(input: &DeriveInput, errors: &mut Errors) -> Option<(Ours, Path)> {
     let mut paths: Vec<Path> = vec![];
     for attr in input.attrs.iter().filter(|attr| attr.path().is_ident("derive")) {
@@ -194,15 +260,21 @@ pub fn derived(input: &DeriveInput, errors: &mut Errors) -> Option<(Ours, Path)>
     }
     let last = |path: &Path| path.segments.last().map(|s| s.ident.to_string()).unwrap_or_default();
     let has = |name: &str| paths.iter().any(|p| last(p) == name);
-    let derived = [("State", Ours::State), ("Data", Ours::Data)].into_iter().find(|(name, _)| has(name));
-    let known: Vec<&str> = ["Data", "State"].into_iter().chain(DERIVES.iter().map(|(name, _)| *name)).collect();
+    let derived =
+        [("State", Ours::State), ("Data", Ours::Data)].into_iter().find(|(name, _)| has(name));
+    let known: Vec<&str> =
+        ["Data", "State"].into_iter().chain(DERIVES.iter().map(|(name, _)| *name)).collect();
     for path in &paths {
         let name = last(path);
         match (DERIVES.iter().find(|(n, _)| *n == name), derived) {
-            (Some((_, true)), Some((ours, _))) => errors.add(path, format!("`{name}` is derived twice: `{ours}` has it"), "delete it"),
-            (None, Some(_)) if name == "Deref" => {
-                errors.add(path, "`Deref` for a value is outside the subset", "delete it, and name the field")
+            (Some((_, true)), Some((ours, _))) => {
+                errors.add(path, format!("`{name}` is derived twice: `{ours}` has it"), "delete it")
             }
+            (None, Some(_)) if name == "Deref" => errors.add(
+                path,
+                "`Deref` for a value is outside the subset",
+                "delete it, and name the field",
+            ),
             (None, _) if path.segments.len() == 1 && !known.contains(&name.as_str()) => {
                 errors.add(
                     path,
@@ -214,17 +286,31 @@ pub fn derived(input: &DeriveInput, errors: &mut Errors) -> Option<(Ours, Path)>
         }
     }
     if has("State") && has("Data") {
-        errors.add(&input.ident, "`Data` and `State` on one type", "delete `Data`: `State` includes it");
+        errors.add(
+            &input.ident,
+            "`Data` and `State` on one type",
+            "delete `Data`: `State` includes it",
+        );
     }
     if !has("State") {
-        for attr in input.attrs.iter().filter(|attr| attr.path().is_ident("parameters") || attr.path().is_ident("requests")) {
-            errors.add(attr, "this belongs on the state of a process", "write `#[derive(State)]` above it");
+        for attr in input
+            .attrs
+            .iter()
+            .filter(|attr| attr.path().is_ident("parameters") || attr.path().is_ident("requests"))
+        {
+            errors.add(
+                attr,
+                "this belongs on the state of a process",
+                "write `#[derive(State)]` above it",
+            );
         }
     }
     if derived.is_some() {
         input.attrs.iter().filter(|attr| is_foreign(attr)).for_each(|attr| rewrites(attr, errors));
     }
-    derived.and_then(|(name, ours)| Some((ours, paths.iter().find(|path| last(path) == name)?.clone())))
+    derived.and_then(|(name, ours)| {
+        Some((ours, paths.iter().find(|path| last(path) == name)?.clone()))
+    })
 }
 
 /// The types in `heardof::cli!(A<u64>, B);`.

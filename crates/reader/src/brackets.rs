@@ -1,14 +1,16 @@
-//! Brackets that do not match, and nesting that would exhaust a stack: found before the parser, which can say neither well.
+//! Brackets that do not match, and nesting that would exhaust a stack: found before the parser,
+//! which can say neither well.
 //!
-//! Worked example: in `fn f() { (1 + 2 }` the `(` is never closed. The parser reports the end of the file; here the error is at the `(`.
+//! Worked example: in `fn f() { (1 + 2 }` the `(` is never closed. The parser reports the end of
+//! the file; here the error is at the `(`.
 
 use crate::Diagnostic;
 use crate::file::at;
 
 /// How deep brackets may nest.
 const MAX_DEPTH: usize = 128;
-/// How many tokens may stand between an outermost item and an innermost expression without `;`, `,` or a closed block between them. No
-/// recursion over the syntax tree is deeper.
+/// How many tokens may stand between an outermost item and an innermost expression without `;`, `,`
+/// or a closed block between them. No recursion over the syntax tree is deeper.
 const MAX_CHAIN: usize = 8192;
 
 struct Open {
@@ -26,11 +28,14 @@ pub fn check(text: &str) -> Result<(), Diagnostic> {
     let mut scanner = Scanner { rest: text, line: 1, column: 1 };
     // `chain` counts the tokens of all open brackets, `tokens` those behind the last one.
     let (mut open, mut chain, mut tokens): (Vec<Open>, usize, usize) = (vec![], 0, 0);
-    // `<` and `|` since the last end of a statement. A comma does not end what they open: `A<B, A<B, ..`, `|a, b| |a, b| ..`.
+    // `<` and `|` since the last end of a statement. A comma does not end what they open:
+    // `A<B, A<B, ..`, `|a, b| |a, b| ..`.
     let (mut held, mut is_after_block) = (0, false);
     while let Some((c, word)) = scanner.token() {
         // A block ends a statement, unless an operator, `else` or `as` continues it.
-        if std::mem::take(&mut is_after_block) && (matches!(c, '{' | '#') || !matches!(word, "" | "else" | "as")) {
+        if std::mem::take(&mut is_after_block)
+            && (matches!(c, '{' | '#') || !matches!(word, "" | "else" | "as"))
+        {
             (tokens, held) = (0, 0);
         }
         let (line, column) = (scanner.line, scanner.column);
@@ -39,8 +44,14 @@ pub fn check(text: &str) -> Result<(), Diagnostic> {
                 open.push(Open { bracket: c, line, column, tokens, held });
                 (chain, tokens, held) = (chain + tokens, 0, 0);
                 if open.len() > MAX_DEPTH {
-                    let help = "give an inner part a name with `let`, or put it into a `#[pure] fn`";
-                    return Err(at(line, column, format!("brackets are nested more than {MAX_DEPTH} deep"), help));
+                    let help =
+                        "give an inner part a name with `let`, or put it into a `#[pure] fn`";
+                    return Err(at(
+                        line,
+                        column,
+                        format!("brackets are nested more than {MAX_DEPTH} deep"),
+                        help,
+                    ));
                 }
             }
             ')' | ']' | '}' => match open.pop() {
@@ -49,17 +60,27 @@ pub fn check(text: &str) -> Result<(), Diagnostic> {
                     (tokens, held, is_after_block) = (before.tokens + 1, before.held, c == '}');
                 }
                 Some(before) => {
-                    let message =
-                        format!("this `{c}` does not close the `{}` of line {}, column {}", before.bracket, before.line, before.column);
+                    let message = format!(
+                        "this `{c}` does not close the `{}` of line {}, column {}",
+                        before.bracket, before.line, before.column
+                    );
                     return Err(at(
                         line,
                         column,
                         message,
-                        format!("write `{}` before it, or delete one of the two", closes(before.bracket)),
+                        format!(
+                            "write `{}` before it, or delete one of the two",
+                            closes(before.bracket)
+                        ),
                     ));
                 }
                 None => {
-                    return Err(at(line, column, format!("this `{c}` closes nothing"), "delete it, or add the opening bracket"));
+                    return Err(at(
+                        line,
+                        column,
+                        format!("this `{c}` closes nothing"),
+                        "delete it, or add the opening bracket",
+                    ));
                 }
             },
             ';' => (tokens, held) = (0, 0),
@@ -69,7 +90,12 @@ pub fn check(text: &str) -> Result<(), Diagnostic> {
         }
         if chain + tokens > MAX_CHAIN {
             let help = "give parts of it names with `let`, or put them into `#[pure]` functions";
-            return Err(at(line, column, format!("an expression has more than {MAX_CHAIN} parts"), help));
+            return Err(at(
+                line,
+                column,
+                format!("an expression has more than {MAX_CHAIN} parts"),
+                help,
+            ));
         }
         scanner.step(c.len_utf8());
     }
@@ -101,16 +127,20 @@ impl<'a> Scanner<'a> {
     fn step(&mut self, bytes: usize) {
         let (passed, rest) = self.rest.split_at(bytes.min(self.rest.len()));
         for c in passed.chars() {
-            (self.line, self.column) = if c == '\n' { (self.line + 1, 1) } else { (self.line, self.column + 1) };
+            (self.line, self.column) =
+                if c == '\n' { (self.line + 1, 1) } else { (self.line, self.column + 1) };
         }
         self.rest = rest;
     }
 
-    /// The first character of the next token, which is not passed yet; words count as one token. Also the word, if it is one.
+    /// The first character of the next token, which is not passed yet; words count as one token.
+    /// Also the word, if it is one.
     fn token(&mut self) -> Option<(char, &'a str)> {
         loop {
             let c = self.rest.chars().next()?;
-            let word = |text: &str| text.find(|c: char| !c.is_alphanumeric() && c != '_').unwrap_or(text.len());
+            let word = |text: &str| {
+                text.find(|c: char| !c.is_alphanumeric() && c != '_').unwrap_or(text.len())
+            };
             let literal = self.literal();
             if literal > 0 {
                 self.step(literal);
@@ -118,7 +148,8 @@ impl<'a> Scanner<'a> {
                 self.step(c.len_utf8());
             } else if c.is_alphanumeric() || c == '_' {
                 // All but its last character, which is passed with the token.
-                let last = self.rest[..word(self.rest)].chars().next_back().map_or(0, char::len_utf8);
+                let last =
+                    self.rest[..word(self.rest)].chars().next_back().map_or(0, char::len_utf8);
                 let whole = &self.rest[..word(self.rest)];
                 self.step(whole.len() - last);
                 return Some((self.rest.chars().next()?, whole));
@@ -137,7 +168,8 @@ impl<'a> Scanner<'a> {
         if text.starts_with("/*") {
             return comment(text);
         }
-        let prefix = ["br", "cr", "r", "b", "c"].into_iter().find(|p| text.starts_with(p)).unwrap_or("");
+        let prefix =
+            ["br", "cr", "r", "b", "c"].into_iter().find(|p| text.starts_with(p)).unwrap_or("");
         let behind = &text[prefix.len()..];
         if prefix.ends_with('r') {
             let hashes = behind.len() - behind.trim_start_matches('#').len();
@@ -204,9 +236,15 @@ mod tests {
         type Error<'a> = (u32, u32, &'a str);
         let table: [(&str, Option<Error<'_>>); 14] = [
             ("fn f() { (1 + [2]) }", None),
-            ("// ((\n/* ( /* { */ ( */ \"( \\\" {\" r#\"(\" {\"# '(' '\\'' b'{' br\"(\" 'a ()", None),
+            (
+                "// ((\n/* ( /* { */ ( */ \"( \\\" {\" r#\"(\" {\"# '(' '\\'' b'{' br\"(\" 'a ()",
+                None,
+            ),
             ("fn r() { bar(b) } // r", None),
-            ("fn f() { (1 + 2 }", Some((1, 17, "this `}` does not close the `(` of line 1, column 10"))),
+            (
+                "fn f() { (1 + 2 }",
+                Some((1, 17, "this `}` does not close the `(` of line 1, column 10")),
+            ),
             ("fn f() {\n  (1)\n", Some((1, 8, "this `{` is never closed"))),
             ("é ) x", Some((1, 3, "this `)` closes nothing"))),
             ("\"(", None),

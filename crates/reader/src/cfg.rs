@@ -1,4 +1,5 @@
-//! Conditional compilation, as in an ordinary build: `test` and `doc` are off. Other conditions depend on the build, and are errors.
+//! Conditional compilation, as in an ordinary build: `test` and `doc` are off. Other conditions
+//! depend on the build, and are errors.
 
 use crate::attributes::is_harmless;
 use heardof_syntax::Errors;
@@ -8,12 +9,14 @@ use syn::parse::Parser;
 use syn::punctuated::Punctuated;
 use syn::{Attribute, Data, DeriveInput, Fields, Meta, Token};
 
-/// Expands `cfg_attr` and takes `cfg` off. Returns whether the code below these attributes is compiled.
+/// Expands `cfg_attr` and takes `cfg` off. Returns whether the code below these attributes is
+/// compiled.
 pub fn configure(attrs: &mut Vec<Attribute>, errors: &mut Errors) -> bool {
     let mut pending: Vec<Attribute> = attrs.drain(..).rev().collect();
     let mut undecided = vec![];
     while let Some(attr) = pending.pop() {
-        let arguments = attr.meta.require_list().map(|list| list.tokens.clone()).unwrap_or_default();
+        let arguments =
+            attr.meta.require_list().map(|list| list.tokens.clone()).unwrap_or_default();
         match attr.path().get_ident().map(|name| name.unraw().to_string()).as_deref() {
             Some("test") => return false,
             Some("cfg") => match only(arguments) {
@@ -23,9 +26,16 @@ pub fn configure(attrs: &mut Vec<Attribute>, errors: &mut Errors) -> bool {
             },
             Some("cfg_attr") => {
                 let mut tokens = arguments.into_iter();
-                let condition = evaluate(&tokens.by_ref().take_while(|token| !is_comma(token)).collect::<Vec<_>>());
-                let inner = Punctuated::<Meta, Token![,]>::parse_terminated.parse2(tokens.collect());
-                let inner = inner.map(|list| list.into_iter().map(|meta| Attribute { meta, ..attr.clone() }).collect::<Vec<_>>());
+                let condition = evaluate(
+                    &tokens.by_ref().take_while(|token| !is_comma(token)).collect::<Vec<_>>(),
+                );
+                let inner =
+                    Punctuated::<Meta, Token![,]>::parse_terminated.parse2(tokens.collect());
+                let inner = inner.map(|list| {
+                    list.into_iter()
+                        .map(|meta| Attribute { meta, ..attr.clone() })
+                        .collect::<Vec<_>>()
+                });
                 match (condition, inner) {
                     (_, Err(error)) => errors.push(error),
                     (Some(true), Ok(inner)) => pending.extend(inner.into_iter().rev()),
@@ -38,7 +48,11 @@ pub fn configure(attrs: &mut Vec<Attribute>, errors: &mut Errors) -> bool {
     }
     for attr in undecided {
         let help = "delete it, or move the code that depends on it to a file that is compiled";
-        errors.add(attr, "only a build can evaluate this condition, and this file is read without a build", help);
+        errors.add(
+            attr,
+            "only a build can evaluate this condition, and this file is read without a build",
+            help,
+        );
     }
     true
 }
@@ -49,8 +63,12 @@ pub fn configure_members(input: &mut DeriveInput, errors: &mut Errors) {
         Data::Struct(data) => configure_fields(&mut data.fields, errors),
         Data::Enum(data) => {
             let variants = std::mem::take(&mut data.variants).into_iter();
-            data.variants = variants.filter_map(|mut variant| configure(&mut variant.attrs, errors).then_some(variant)).collect();
-            data.variants.iter_mut().for_each(|variant| configure_fields(&mut variant.fields, errors));
+            data.variants = variants
+                .filter_map(|mut variant| configure(&mut variant.attrs, errors).then_some(variant))
+                .collect();
+            data.variants
+                .iter_mut()
+                .for_each(|variant| configure_fields(&mut variant.fields, errors));
         }
         Data::Union(_) => {}
     }
@@ -62,7 +80,10 @@ fn configure_fields(fields: &mut Fields, errors: &mut Errors) {
         Fields::Unnamed(fields) => &mut fields.unnamed,
         Fields::Unit => return,
     };
-    *list = std::mem::take(list).into_iter().filter_map(|mut field| configure(&mut field.attrs, errors).then_some(field)).collect();
+    *list = std::mem::take(list)
+        .into_iter()
+        .filter_map(|mut field| configure(&mut field.attrs, errors).then_some(field))
+        .collect();
 }
 
 /// The value of a condition; `None` if it depends on the build or is malformed.
@@ -82,7 +103,11 @@ fn evaluate(condition: &[TokenTree]) -> Option<bool> {
                 _ => return None,
             };
             let values = operands(group.stream());
-            if values.contains(&Some(decisive)) { Some(decisive) } else { (!values.contains(&None)).then_some(!decisive) }
+            if values.contains(&Some(decisive)) {
+                Some(decisive)
+            } else {
+                (!values.contains(&None)).then_some(!decisive)
+            }
         }
         _ => None,
     }

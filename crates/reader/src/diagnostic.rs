@@ -20,7 +20,10 @@ pub struct Diagnostic {
 
 /// What `syn` counts from column 0.
 pub fn position(at: LineColumn) -> Pos {
-    Pos { line: u32::try_from(at.line).unwrap_or(u32::MAX), column: u32::try_from(at.column + 1).unwrap_or(u32::MAX) }
+    Pos {
+        line: u32::try_from(at.line).unwrap_or(u32::MAX),
+        column: u32::try_from(at.column + 1).unwrap_or(u32::MAX),
+    }
 }
 
 impl Diagnostic {
@@ -30,7 +33,13 @@ impl Diagnostic {
             let (text, span) = (error.to_string(), error.span());
             let (message, help) = text.split_once("\nhelp: ").unwrap_or((&text, ""));
             let help = if help.is_empty() { way_out(message) } else { help.to_string() };
-            Diagnostic { file, from: position(span.start()), to: position(span.end()), message: message.to_string(), help }
+            Diagnostic {
+                file,
+                from: position(span.start()),
+                to: position(span.end()),
+                message: message.to_string(),
+                help,
+            }
         })
     }
 }
@@ -38,9 +47,15 @@ impl Diagnostic {
 /// A way out of an error of the parser, which has none itself.
 fn way_out(message: &str) -> String {
     match message.strip_prefix("expected ") {
-        Some(what) if !what.contains("one of") => format!("write {what} here, or look for what is missing before this place"),
+        Some(what) if !what.contains("one of") => {
+            format!("write {what} here, or look for what is missing before this place")
+        }
         Some(_) => "write one of these, or look for what is missing before this place".to_string(),
-        None if message.starts_with("unexpected end") => "write what is missing before the closing bracket".to_string(),
-        None => "this is not Rust: look for a missing or superfluous character at or before this place".to_string(),
+        None if message.starts_with("unexpected end") => {
+            "write what is missing before the closing bracket".to_string()
+        }
+        None => "this is not Rust: look for a missing or superfluous character at or before this \
+                 place"
+            .to_string(),
     }
 }

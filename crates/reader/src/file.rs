@@ -17,20 +17,44 @@ pub struct File {
 }
 
 /// A diagnostic of a place in file number 0; the caller knows better.
-pub fn at(line: usize, column: usize, message: impl Into<String>, help: impl Into<String>) -> Diagnostic {
-    let pos = |column: usize| Pos { line: u32::try_from(line).unwrap_or(u32::MAX), column: u32::try_from(column).unwrap_or(u32::MAX) };
-    Diagnostic { file: 0, from: pos(column), to: pos(column + 1), message: message.into(), help: help.into() }
+pub fn at(
+    line: usize,
+    column: usize,
+    message: impl Into<String>,
+    help: impl Into<String>,
+) -> Diagnostic {
+    let pos = |column: usize| Pos {
+        line: u32::try_from(line).unwrap_or(u32::MAX),
+        column: u32::try_from(column).unwrap_or(u32::MAX),
+    };
+    Diagnostic {
+        file: 0,
+        from: pos(column),
+        to: pos(column + 1),
+        message: message.into(),
+        help: help.into(),
+    }
 }
 
 /// The text of a file, or why it has none.
 pub fn decode(bytes: Vec<u8>) -> Result<String, Diagnostic> {
     if bytes.len() > MAX_BYTES {
         let message = format!("the file has too many bytes: at most {MAX_BYTES} are read");
-        return Err(at(1, 1, message, "give the file of an algorithm; data and generated code belong elsewhere"));
+        return Err(at(
+            1,
+            1,
+            message,
+            "give the file of an algorithm; data and generated code belong elsewhere",
+        ));
     }
     const UTF8: &str = "save it as UTF-8, which is what rustc reads";
-    let zeros = |odd: usize| bytes.iter().skip(odd).step_by(2).take(64).filter(|b| **b == 0).count();
-    if bytes.starts_with(&[0xff, 0xfe]) || bytes.starts_with(&[0xfe, 0xff]) || zeros(0) > 8 || zeros(1) > 8 {
+    let zeros =
+        |odd: usize| bytes.iter().skip(odd).step_by(2).take(64).filter(|b| **b == 0).count();
+    if bytes.starts_with(&[0xff, 0xfe])
+        || bytes.starts_with(&[0xfe, 0xff])
+        || zeros(0) > 8
+        || zeros(1) > 8
+    {
         return Err(at(1, 1, "the file is in UTF-16", UTF8));
     }
     let text = match String::from_utf8(bytes) {
@@ -38,15 +62,26 @@ pub fn decode(bytes: Vec<u8>) -> Result<String, Diagnostic> {
         Err(error) => {
             let (valid, rest) = error.as_bytes().split_at(error.utf8_error().valid_up_to());
             let before = String::from_utf8_lossy(valid);
-            let (line, column) = (before.matches('\n').count() + 1, before.chars().rev().take_while(|c| *c != '\n').count() + 1);
+            let (line, column) = (
+                before.matches('\n').count() + 1,
+                before.chars().rev().take_while(|c| *c != '\n').count() + 1,
+            );
             let byte = rest.first().copied().unwrap_or_default();
-            let message = format!("byte 0x{byte:02x} is not UTF-8: the file seems to be in an older encoding, such as Windows-1252");
+            let message = format!(
+                "byte 0x{byte:02x} is not UTF-8: the file seems to be in an older encoding, such \
+                 as Windows-1252"
+            );
             return Err(at(line, column, message, UTF8));
         }
     };
     let text = text.strip_prefix('\u{feff}').map(str::to_string).unwrap_or(text);
     if text.contains('\r') && !text.contains('\n') {
-        return Err(at(1, 1, "the lines end with a carriage return alone", "save it with the line ends of Unix or Windows"));
+        return Err(at(
+            1,
+            1,
+            "the lines end with a carriage return alone",
+            "save it with the line ends of Unix or Windows",
+        ));
     }
     Ok(text)
 }
@@ -57,8 +92,9 @@ mod tests {
 
     #[test]
     fn text_as_people_save_it_is_read_or_named() {
-        let utf16 =
-            |bytes: fn(u16) -> [u8; 2], mark: &[u8]| [mark, &"pub struct X;".encode_utf16().flat_map(bytes).collect::<Vec<u8>>()].concat();
+        let utf16 = |bytes: fn(u16) -> [u8; 2], mark: &[u8]| {
+            [mark, &"pub struct X;".encode_utf16().flat_map(bytes).collect::<Vec<u8>>()].concat()
+        };
         type Error<'a> = (&'a str, u32, u32);
         let table: [(Vec<u8>, Result<&str, Error<'_>>); 8] = [
             (b"struct X;\n".to_vec(), Ok("struct X;\n")),

@@ -34,7 +34,8 @@ pub struct Head {
 impl Head {
     /// What a signature says. All of it is looked at, so that all of its errors are reported.
     pub fn of(world: &World<'_>, sig: &Signature, scope: &Scope) -> Option<Head> {
-        let params: Vec<Option<(Passing, Ty)>> = sig.inputs.iter().map(|input| parameter(world, input, scope)).collect();
+        let params: Vec<Option<(Passing, Ty)>> =
+            sig.inputs.iter().map(|input| parameter(world, input, scope)).collect();
         let result = match &sig.output {
             ReturnType::Default => Some(Ty::Unit),
             ReturnType::Type(_, ty) => world.ty(ty, scope),
@@ -52,16 +53,32 @@ impl Head {
         let name = sig.ident.unraw().to_string();
         let help = || {
             let list = wanted.params.iter().map(show).collect::<Vec<_>>().join(", ");
-            let result = if wanted.result == Ty::Unit { String::new() } else { format!(" -> {}", wanted.result) };
+            let result = if wanted.result == Ty::Unit {
+                String::new()
+            } else {
+                format!(" -> {}", wanted.result)
+            };
             format!("write `fn {name}({list}){result}`")
         };
         if self.params.len() != wanted.params.len() {
-            let message = format!("`{name}` takes {} parameters here, not {}", wanted.params.len(), self.params.len());
+            let message = format!(
+                "`{name}` takes {} parameters here, not {}",
+                wanted.params.len(),
+                self.params.len()
+            );
             world.report(module, &sig.ident, message, help());
-        } else if let Some(((input, found), wanted)) = sig.inputs.iter().zip(&self.params).zip(&wanted.params).find(|((_, f), w)| f != w) {
-            world.report(module, input, format!("`{name}` takes `{}` here, not `{}`", show(wanted), show(found)), help());
+        } else if let Some(((input, found), wanted)) =
+            sig.inputs.iter().zip(&self.params).zip(&wanted.params).find(|((_, f), w)| f != w)
+        {
+            world.report(
+                module,
+                input,
+                format!("`{name}` takes `{}` here, not `{}`", show(wanted), show(found)),
+                help(),
+            );
         } else if self.result != wanted.result {
-            let message = format!("the result of `{name}` is `{}`, not `{}`", wanted.result, self.result);
+            let message =
+                format!("the result of `{name}` is `{}`, not `{}`", wanted.result, self.result);
             match &sig.output {
                 ReturnType::Type(_, ty) => world.report(module, ty, message, help()),
                 ReturnType::Default => world.report(module, &sig.ident, message, help()),
@@ -82,7 +99,11 @@ fn show((passing, ty): &(Passing, Ty)) -> String {
 fn parameter(world: &World<'_>, input: &FnArg, scope: &Scope) -> Option<(Passing, Ty)> {
     match input {
         FnArg::Receiver(receiver) => {
-            let passing = if matches!(receiver.kind, ReceiverKind::Reference(..)) { Passing::Shared } else { Passing::Value };
+            let passing = if matches!(receiver.kind, ReceiverKind::Reference(..)) {
+                Passing::Shared
+            } else {
+                Passing::Value
+            };
             Some((passing, Ty::of(scope.this.as_ref()?)))
         }
         FnArg::Typed(typed) => {
@@ -103,7 +124,11 @@ pub fn named(world: &World<'_>, sig: &Signature, scope: &Scope) -> Vec<Sort> {
             Type::Path(path) if matches!(last(ty).as_str(), "Mailbox" | "Outbox") => {
                 arguments(&path.path).into_iter().for_each(|ty| inside(ty, out));
             }
-            Type::Path(_) if matches!(last(ty).as_str(), "Context" | "System" | "HeardOf" | "Progress" | "Faults") => {}
+            Type::Path(_)
+                if matches!(
+                    last(ty).as_str(),
+                    "Context" | "System" | "HeardOf" | "Progress" | "Faults"
+                ) => {}
             other => out.push(other),
         }
     }
@@ -116,13 +141,25 @@ pub fn named(world: &World<'_>, sig: &Signature, scope: &Scope) -> Vec<Sort> {
     if let ReturnType::Type(_, ty) = &sig.output {
         inside(ty, &mut types);
     }
-    let is_data =
-        |ty: &&&Type| !matches!(item_of(world, scope.module, ty), Some(id) if matches!(world.entry(id).content, Content::Alias(_)));
-    types.iter().filter(is_data).filter_map(|ty| world.ty(ty, scope).filter(is_value).and_then(|_| world.sort(ty, scope))).collect()
+    let is_data = |ty: &&&Type| !matches!(item_of(world, scope.module, ty), Some(id) if matches!(world.entry(id).content, Content::Alias(_)));
+    types
+        .iter()
+        .filter(is_data)
+        .filter_map(|ty| world.ty(ty, scope).filter(is_value).and_then(|_| world.sort(ty, scope)))
+        .collect()
 }
 
 fn is_value(ty: &Ty) -> bool {
-    !matches!(ty, Ty::Context | Ty::System | Ty::HeardOf | Ty::Progress | Ty::Faults | Ty::Mailbox(_) | Ty::Outbox(_))
+    !matches!(
+        ty,
+        Ty::Context
+            | Ty::System
+            | Ty::HeardOf
+            | Ty::Progress
+            | Ty::Faults
+            | Ty::Mailbox(_)
+            | Ty::Outbox(_)
+    )
 }
 
 /// What a specification function speaks of.

@@ -1,6 +1,7 @@
 //! The `#[pure]` functions, constants and members that a text calls.
 //!
-//! Worked example: `Entry::new(t)` is found by its path. `e.is_newer(f)` may be the method `is_newer` of any type: inference selects.
+//! Worked example: `Entry::new(t)` is found by its path. `e.is_newer(f)` may be the method
+//! `is_newer` of any type: inference selects.
 
 use crate::attributes::meant;
 use crate::items::{Content, Entry};
@@ -36,27 +37,40 @@ pub fn helper(world: &World<'_>, module: usize, hidden: &Path) -> (Path, Option<
     let found = match type_before(&path) {
         Some(ty) => {
             let (ty, name) = (item_at(world, module, &ty), last_name(&path));
-            members(world).into_iter().find(|(_, of, member)| Some(*of) == ty && *member == name).map(|(id, ..)| Found::Item(id))
+            members(world)
+                .into_iter()
+                .find(|(_, of, member)| Some(*of) == ty && *member == name)
+                .map(|(id, ..)| Found::Item(id))
         }
         None => world.resolve(module, &path, Space::Value),
     };
     (path, found)
 }
 
-/// The helpers that the functions of an item call by a path, and the methods and defaults that they may call.
+/// The helpers that the functions of an item call by a path, and the methods and defaults that they
+/// may call.
 pub fn callees(world: &World<'_>, id: Id) -> Vec<Id> {
     let entry = world.entry(id);
     let functions = entry.content.functions();
-    let by_path = functions.iter().flat_map(|f| &f.helpers).filter_map(|path| match helper(world, id.0, path) {
-        (_, Some(Found::Item(callee))) => Some(callee),
-        _ => None,
+    let by_path = functions.iter().flat_map(|f| &f.helpers).filter_map(|path| {
+        match helper(world, id.0, path) {
+            (_, Some(Found::Item(callee))) => Some(callee),
+            _ => None,
+        }
     });
-    let methods: BTreeSet<String> = entry.mentions.methods.iter().map(|(name, _)| name.unraw().to_string()).collect();
-    let by_name = members(world).into_iter().filter(|(.., name)| methods.contains(name) || name == "default");
-    by_path.chain(by_name.map(|(member, ..)| member).filter(|member| is_offered(&world.entry(*member)))).collect()
+    let methods: BTreeSet<String> =
+        entry.mentions.methods.iter().map(|(name, _)| name.unraw().to_string()).collect();
+    let by_name =
+        members(world).into_iter().filter(|(.., name)| methods.contains(name) || name == "default");
+    by_path
+        .chain(
+            by_name.map(|(member, ..)| member).filter(|member| is_offered(&world.entry(*member))),
+        )
+        .collect()
 }
 
-/// The inherent `impl` blocks without an attribute that have a function or a constant of this name, each with its type.
+/// The inherent `impl` blocks without an attribute that have a function or a constant of this name,
+/// each with its type.
 pub fn unmarked(world: &World<'_>, name: &str) -> Vec<Id> {
     let has_it = |item: &ItemImpl| {
         item.items.iter().any(|member| match member {
@@ -66,7 +80,9 @@ pub fn unmarked(world: &World<'_>, name: &str) -> Vec<Id> {
         })
     };
     let of = |id: Id| match &world.entry(id).content {
-        Content::Impl(item) if item.trait_.is_none() && has_it(item) => item_of(world, id.0, &item.self_ty),
+        Content::Impl(item) if item.trait_.is_none() && has_it(item) => {
+            item_of(world, id.0, &item.self_ty)
+        }
         _ => None,
     };
     everything(world).filter_map(of).collect()
@@ -79,20 +95,29 @@ pub fn check_call(world: &World<'_>, module: usize, hidden: &Path) {
     let fault = match (type_before(&path), found) {
         (Some(ty), _) => of_member(world, module, &ty, &name, found),
         (None, Some(Found::Item(id))) => of_item(world, id, &name),
-        (None, Some(Found::Standard(found))) if found.strip_prefix("cmp::") == Some(&name) && matches!(name.as_str(), "min" | "max") => {
+        (None, Some(Found::Standard(found)))
+            if found.strip_prefix("cmp::") == Some(&name)
+                && matches!(name.as_str(), "min" | "max") =>
+        {
             let imports = |id: Id| matches!(&world.entry(id).content, Content::Comparisons(names) if names.iter().any(|own| *own == name));
-            let help = format!("write `#[pure]` above `use std::cmp::{name}`, or write `a.{name}(b)`");
-            (!everything(world).any(imports)).then(|| (format!("the tools cannot read `{name}`"), help))
+            let help =
+                format!("write `#[pure]` above `use std::cmp::{name}`, or write `a.{name}(b)`");
+            (!everything(world).any(imports))
+                .then(|| (format!("the tools cannot read `{name}`"), help))
         }
-        (None, Some(Found::Variant(of, _))) => {
-            Some((format!("`{name}` is written like a constant"), format!("write `{}::{name}`", name_of(world, of))))
-        }
+        (None, Some(Found::Variant(of, _))) => Some((
+            format!("`{name}` is written like a constant"),
+            format!("write `{}::{name}`", name_of(world, of)),
+        )),
         (None, _) => Some(missing(world, &name)),
     };
     if let Some((message, help)) = fault {
         world.report(
             module,
-            path.segments.last().filter(|_| type_before(&path).is_some()).map_or(path.clone(), |last| last.clone().into()),
+            path.segments
+                .last()
+                .filter(|_| type_before(&path).is_some())
+                .map_or(path.clone(), |last| last.clone().into()),
             message,
             help,
         );
@@ -103,22 +128,34 @@ fn of_item(world: &World<'_>, id: Id, name: &str) -> Option<(String, String)> {
     let declared = name_of(world, id);
     if declared != name {
         let help = format!("import it without `as`, or write the path to `{declared}`");
-        return Some((format!("`{name}` is another name for `{declared}`, which the tools cannot follow"), help));
+        return Some((
+            format!("`{name}` is another name for `{declared}`, which the tools cannot follow"),
+            help,
+        ));
     }
     let help = match world.entry(id).content {
         Content::Helper(_) | Content::Other => return None,
         Content::Constant(Some(_)) => format!("write `#[pure]` above `const {name}`"),
-        Content::Constant(None) => format!("write `#[pure] const {name}`, or make it a field of the parameters"),
+        Content::Constant(None) => {
+            format!("write `#[pure] const {name}`, or make it a field of the parameters")
+        }
         Content::Type(_) => "write the name of a struct in camel case".to_string(),
         _ => format!("write `#[pure]` above `fn {name}`"),
     };
     Some((format!("the tools cannot read `{name}`"), help))
 }
 
-fn of_member(world: &World<'_>, module: usize, path: &Path, name: &str, found: Option<Found>) -> Option<(String, String)> {
+fn of_member(
+    world: &World<'_>,
+    module: usize,
+    path: &Path,
+    name: &str,
+    found: Option<Found>,
+) -> Option<(String, String)> {
     let (ty, written) = (item_at(world, module, path), last_name(path));
     let Some(ty) = ty.filter(|ty| matches!(world.entry(*ty).content, Content::Type(_))) else {
-        let help = match world.quietly(|| world.named(path, &Scope { module, ..Scope::default() })) {
+        let help = match world.quietly(|| world.named(path, &Scope { module, ..Scope::default() }))
+        {
             Some(sort @ (Sort::Nat | Sort::Word(_))) => format!("write `{sort}::{name}`"),
             _ => "write the name of the type itself, or a `#[pure] fn`".to_string(),
         };
@@ -127,28 +164,55 @@ fn of_member(world: &World<'_>, module: usize, path: &Path, name: &str, found: O
     let declared = name_of(world, ty);
     let is_variant = matches!(&world.entry(ty).content, Content::Type(item) if item.variants.iter().any(|variant| variant == name));
     Some(match found {
-        _ if declared != written => (format!("`{written}` is another name for `{declared}`"), format!("write `{declared}::{name}`")),
-        _ if is_variant => (format!("the variant `{name}` is not written like one"), "give it a name in camel case".to_string()),
-        Some(Found::Item(id)) if world.is_visible(&world.entry(id).visibility, id.0, module) => return None,
-        Some(_) => (format!("`{name}` is private here"), "write `pub` on it".to_string()),
-        None if unmarked(world, name).contains(&ty) => {
-            (format!("the tools cannot read `{written}::{name}`"), format!("write `#[pure]` above `impl {written}`"))
+        _ if declared != written => (
+            format!("`{written}` is another name for `{declared}`"),
+            format!("write `{declared}::{name}`"),
+        ),
+        _ if is_variant => (
+            format!("the variant `{name}` is not written like one"),
+            "give it a name in camel case".to_string(),
+        ),
+        Some(Found::Item(id)) if world.is_visible(&world.entry(id).visibility, id.0, module) => {
+            return None;
         }
+        Some(_) => (format!("`{name}` is private here"), "write `pub` on it".to_string()),
+        None if unmarked(world, name).contains(&ty) => (
+            format!("the tools cannot read `{written}::{name}`"),
+            format!("write `#[pure]` above `impl {written}`"),
+        ),
         None => {
-            let known: Vec<String> = members(world).into_iter().filter(|(_, of, _)| *of == ty).map(|(.., name)| name).collect();
+            let known: Vec<String> = members(world)
+                .into_iter()
+                .filter(|(_, of, _)| *of == ty)
+                .map(|(.., name)| name)
+                .collect();
             let known: Vec<&str> = known.iter().map(String::as_str).collect();
-            (format!("`{written}` has no `{name}`"), meant(name, &known, &format!("write it into a `#[pure] impl {written}`")))
+            (
+                format!("`{written}` has no `{name}`"),
+                meant(name, &known, &format!("write it into a `#[pure] impl {written}`")),
+            )
         }
     })
 }
 
 fn missing(world: &World<'_>, name: &str) -> (String, String) {
-    let helpers = everything(world).filter(|id| matches!(world.entry(*id).content, Content::Helper(_)));
+    let helpers =
+        everything(world).filter(|id| matches!(world.entry(*id).content, Content::Helper(_)));
     let helpers: Vec<String> = helpers.map(|id| name_of(world, id)).collect();
-    let known: Vec<&str> = helpers.iter().map(String::as_str).chain(builtins::FUNCTIONS.iter().map(|(name, _)| *name)).collect();
-    let (kind, item) =
-        if name.contains(char::is_lowercase) { ("function", format!("fn {name}(..)")) } else { ("constant", format!("const {name}")) };
-    (format!("there is no {kind} `{name}` here"), meant(name, &known, &format!("write a `#[pure] {item}`, or import it")))
+    let known: Vec<&str> = helpers
+        .iter()
+        .map(String::as_str)
+        .chain(builtins::FUNCTIONS.iter().map(|(name, _)| *name))
+        .collect();
+    let (kind, item) = if name.contains(char::is_lowercase) {
+        ("function", format!("fn {name}(..)"))
+    } else {
+        ("constant", format!("const {name}"))
+    };
+    (
+        format!("there is no {kind} `{name}` here"),
+        meant(name, &known, &format!("write a `#[pure] {item}`, or import it")),
+    )
 }
 
 /// Checks the block `id`, which is a `#[pure] impl` of a type or of `Default`.
@@ -156,30 +220,58 @@ pub fn check_block(world: &World<'_>, id: Id, item: &ItemImpl) {
     let (module, written) = (id.0, last(&item.self_ty));
     let report = |message: String, help: &str| world.report(module, &item.self_ty, message, help);
     let Some(ty) = item_of(world, module, &item.self_ty) else {
-        return report(format!("`{written}` is not a struct or an enum of yours"), "write a `#[pure] fn`");
+        return report(
+            format!("`{written}` is not a struct or an enum of yours"),
+            "write a `#[pure] fn`",
+        );
     };
     let entry = world.entry(ty);
     let Content::Type(declared) = &entry.content else { return };
-    let has_methods = |item: &ItemImpl| item.items.iter().any(|member| matches!(member, ImplItem::Fn(f) if f.sig.receiver().is_some()));
+    let has_methods = |item: &ItemImpl| {
+        item.items
+            .iter()
+            .any(|member| matches!(member, ImplItem::Fn(f) if f.sig.receiver().is_some()))
+    };
     let is_earlier = |other: Id| match &world.entry(other).content {
-        Content::Members(block) => other < id && has_methods(block) && item_of(world, other.0, &block.self_ty) == Some(ty),
+        Content::Members(block) => {
+            other < id && has_methods(block) && item_of(world, other.0, &block.self_ty) == Some(ty)
+        }
         _ => false,
     };
     if name_of(world, ty) != written {
-        report(format!("`{written}` is another name for `{}`", name_of(world, ty)), "write the name that it is declared with");
+        report(
+            format!("`{written}` is another name for `{}`", name_of(world, ty)),
+            "write the name that it is declared with",
+        );
     } else if (has_methods(item) || item.trait_.is_some()) && declared.shape().is_none() {
-        report(format!("`{written}` is not a value of the language"), "write `#[derive(Data)]` on it");
+        report(
+            format!("`{written}` is not a value of the language"),
+            "write `#[derive(Data)]` on it",
+        );
     } else if has_methods(item) && everything(world).any(is_earlier) {
-        report(format!("`{written}` has two `#[pure] impl` blocks with methods"), "move the methods into one of them");
+        report(
+            format!("`{written}` has two `#[pure] impl` blocks with methods"),
+            "move the methods into one of them",
+        );
     } else if item.trait_.is_some() && declared.default.is_some() {
-        report(format!("`Default` is implemented twice for `{written}`"), "delete the derive, or this `impl`");
+        report(
+            format!("`Default` is implemented twice for `{written}`"),
+            "delete the derive, or this `impl`",
+        );
     }
     if let Some((path, _)) = &item.trait_ {
         crate::imported::is_standard(world, module, path, "default::Default", Space::Type);
     }
     let mut seen = BTreeSet::new();
-    for (member, _, name) in members(world).into_iter().filter(|(_, of, name)| *of == ty && !seen.insert(name.clone())) {
+    for (member, _, name) in
+        members(world).into_iter().filter(|(_, of, name)| *of == ty && !seen.insert(name.clone()))
+    {
         let place = signature(&world.entry(member)).map(|sig| sig.ident.clone());
-        world.report(member.0, place, format!("`{name}` appears twice"), "delete one of the two, or give it another name");
+        world.report(
+            member.0,
+            place,
+            format!("`{name}` appears twice"),
+            "delete one of the two, or give it another name",
+        );
     }
 }

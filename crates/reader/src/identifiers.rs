@@ -1,12 +1,13 @@
-//! rustc compares identifiers in Unicode normal form C, and the reader compares them as written. The two agree on letters that
-//! normalisation never changes, so only those are accepted.
+//! rustc compares identifiers in Unicode normal form C, and the reader compares them as written.
+//! The two agree on letters that normalisation never changes, so only those are accepted.
 
 use heardof_syntax::Errors;
 use proc_macro2::Ident;
 use std::ops::RangeInclusive;
 use syn::visit::Visit;
 
-/// Latin, Greek, Cyrillic, Hebrew, Arabic, subscripts, kana, Han and Hangul, without combining marks and compatibility forms.
+/// Latin, Greek, Cyrillic, Hebrew, Arabic, subscripts, kana, Han and Hangul, without combining
+/// marks and compatibility forms.
 const STABLE: [RangeInclusive<char>; 12] = [
     '\0'..='\u{24f}',
     '\u{388}'..='\u{3ff}',
@@ -27,9 +28,20 @@ pub fn check(file: &syn::File, errors: &mut Errors) {
     struct Checker<'a>(&'a mut Errors);
     impl<'ast> Visit<'ast> for Checker<'_> {
         fn visit_ident(&mut self, ident: &'ast Ident) {
-            if let Some(letter) = ident.to_string().chars().find(|letter| !STABLE.iter().any(|range| range.contains(letter))) {
-                let message = format!("the reader does not normalise the character U+{:04X} in a name", u32::from(letter));
-                self.0.add(ident, message, "write the precomposed letter or an ASCII name, or compile the file as a crate");
+            if let Some(letter) = ident
+                .to_string()
+                .chars()
+                .find(|letter| !STABLE.iter().any(|range| range.contains(letter)))
+            {
+                let message = format!(
+                    "the reader does not normalise the character U+{:04X} in a name",
+                    u32::from(letter)
+                );
+                self.0.add(
+                    ident,
+                    message,
+                    "write the precomposed letter or an ASCII name, or compile the file as a crate",
+                );
             }
         }
     }

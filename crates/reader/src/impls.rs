@@ -1,7 +1,8 @@
 //! Hand-written `impl`s, traits and macros that would change what the text of an algorithm means.
 //!
-//! Worked example: the text erases `w.clone()`. With `impl W { fn clone(&self) -> W { .. } }` rustc calls that method instead, so
-//! [`declarations`] records it, and inference refuses `clone` on a `W`.
+//! Worked example: the text erases `w.clone()`. With `impl W { fn clone(&self) -> W { .. } }` rustc
+//! calls that method instead, so [`declarations`] records it, and inference refuses `clone` on a
+//! `W`.
 
 use crate::attributes::is_derived;
 use crate::items::Content;
@@ -20,7 +21,8 @@ use syn::{ImplItem, ItemImpl, Path, Signature, TraitItem, Type};
 #[derive(Default)]
 struct Called {
     methods: BTreeSet<(String, usize)>,
-    /// Without those that only problems call: there `Self` is generic, so no inherent method applies.
+    /// Without those that only problems call: there `Self` is generic, so no inherent method
+    /// applies.
     on_concrete_types: BTreeSet<(String, usize)>,
     /// `Self::name(..)` in the methods of a problem.
     associated: BTreeSet<String>,
@@ -28,7 +30,8 @@ struct Called {
     defaulted: BTreeSet<Id>,
     /// The names of the members of `#[pure] impl` blocks.
     members: BTreeSet<String>,
-    /// The names of the functions of problems and specifications, which the text knows without their type.
+    /// The names of the functions of problems and specifications, which the text knows without
+    /// their type.
     of_states: BTreeSet<String>,
 }
 
@@ -42,52 +45,90 @@ enum Receiver {
 }
 
 impl Receiver {
-    /// Whether the tools could take a call of this method for another one. Most built-in methods do not apply to the user's types, so
-    /// a call of one on such a type is a type error.
+    /// Whether the tools could take a call of this method for another one. Most built-in methods do
+    /// not apply to the user's types, so a call of one on such a type is a type error.
     fn is_confusable(self, sig: &Signature, called: &Called) -> bool {
         let name = sig.ident.unraw().to_string();
         let is_users = called.members.contains(&name) || called.of_states.contains(&name);
-        self == Receiver::Any || is_users || builtins::method(&name).is_none() || is_method_of_ord(sig)
+        self == Receiver::Any
+            || is_users
+            || builtins::method(&name).is_none()
+            || is_method_of_ord(sig)
     }
 }
 
 /// Checks the ordinary Rust of all modules that were read.
 pub fn check(world: &World<'_>) {
-    let mut called = Called { members: names::members(world).into_iter().map(|(.., name)| name).collect(), ..Called::default() };
-    for (module, entry) in everything(world).filter(|id| world.is_users(id.0)).map(|id| (id.0, world.entry(id))) {
-        called.defaulted.extend(entry.mentions.defaulted.iter().filter_map(|path| item_at(world, module, path)));
-        let methods = entry.mentions.methods.iter().map(|(name, arguments)| (name.unraw().to_string(), *arguments));
+    let mut called = Called {
+        members: names::members(world).into_iter().map(|(.., name)| name).collect(),
+        ..Called::default()
+    };
+    for (module, entry) in
+        everything(world).filter(|id| world.is_users(id.0)).map(|id| (id.0, world.entry(id)))
+    {
+        called.defaulted.extend(
+            entry.mentions.defaulted.iter().filter_map(|path| item_at(world, module, path)),
+        );
+        let methods = entry
+            .mentions
+            .methods
+            .iter()
+            .map(|(name, arguments)| (name.unraw().to_string(), *arguments));
         called.methods.extend(methods.clone());
         if !matches!(entry.content, Content::Problem(_)) {
             called.on_concrete_types.extend(methods);
         }
-        if let Content::Methods(Methods { item, .. }) | Content::Spec(Spec { item, .. }) = &entry.content {
-            let name = |member: &ImplItem| if let ImplItem::Fn(f) = member { Some(f.sig.ident.unraw().to_string()) } else { None };
+        if let Content::Methods(Methods { item, .. }) | Content::Spec(Spec { item, .. }) =
+            &entry.content
+        {
+            let name = |member: &ImplItem| {
+                if let ImplItem::Fn(f) = member {
+                    Some(f.sig.ident.unraw().to_string())
+                } else {
+                    None
+                }
+            };
             called.of_states.extend(item.items.iter().filter_map(name));
         }
         if matches!(entry.content, Content::Methods(_)) {
-            called.associated.extend(entry.mentions.associated.iter().map(|name| name.unraw().to_string()));
+            called
+                .associated
+                .extend(entry.mentions.associated.iter().map(|name| name.unraw().to_string()));
         }
     }
     everything(world).filter(|id| world.is_users(id.0)).for_each(|id| macro_members(world, id));
-    let modules: Vec<_> = (0..world.len()).filter(|m| world.is_users(*m)).map(|m| (m, world.module(m))).collect();
+    let modules: Vec<_> =
+        (0..world.len()).filter(|m| world.is_users(*m)).map(|m| (m, world.module(m))).collect();
     let mut implemented: BTreeMap<String, Receiver> = BTreeMap::new();
-    for (module, item) in modules.iter().flat_map(|(k, m)| m.items.plain.impls.iter().map(move |item| (*k, item))) {
-        let is_blanket = item.generics.type_params().any(|parameter| parameter.ident.unraw() == last(&item.self_ty));
+    for (module, item) in
+        modules.iter().flat_map(|(k, m)| m.items.plain.impls.iter().map(move |item| (*k, item)))
+    {
+        let is_blanket = item
+            .generics
+            .type_params()
+            .any(|parameter| parameter.ident.unraw() == last(&item.self_ty));
         if is_blanket || may_be_value(world, module, &item.self_ty) {
             if let Some((path, _)) = &item.trait_ {
                 let is_own_value = !is_blanket && item_of(world, module, &item.self_ty).is_some();
                 let receiver = if is_own_value { Receiver::OwnValue } else { Receiver::Any };
-                implemented.entry(trait_name(world, module, path).0).and_modify(|known| *known = receiver.max(*known)).or_insert(receiver);
+                implemented
+                    .entry(trait_name(world, module, path).0)
+                    .and_modify(|known| *known = receiver.max(*known))
+                    .or_insert(receiver);
             }
             of_impl(world, module, item, &called);
         }
     }
-    for (module, item) in modules.iter().flat_map(|(k, m)| m.items.plain.traits.iter().map(move |item| (*k, item))) {
+    for (module, item) in
+        modules.iter().flat_map(|(k, m)| m.items.plain.traits.iter().map(move |item| (*k, item)))
+    {
         let Some(receiver) = implemented.get(&item.ident.unraw().to_string()) else { continue };
         for member in &item.items {
             match member {
-                TraitItem::Fn(f) if receiver.is_confusable(&f.sig, &called) && is_among(&f.sig, &called.methods) => {
+                TraitItem::Fn(f)
+                    if receiver.is_confusable(&f.sig, &called)
+                        && is_among(&f.sig, &called.methods) =>
+                {
                     hides(world, module, &f.sig)
                 }
                 TraitItem::Macro(call) => world.unexpanded(module, &call.mac.path),
@@ -98,11 +139,13 @@ pub fn check(world: &World<'_>) {
     // One of the user's macros can call another, so a call of any is suspect if any has an `impl`.
     let macros = || modules.iter().flat_map(|(_, m)| &m.items.plain.macros);
     let any_has_impl = macros().any(|(_, has_impl)| *has_impl);
-    for (module, here) in
-        modules.iter().filter(|(k, m)| m.items.has_language() || world.ancestors(*k).iter().any(|a| world.module(*a).file == 0))
-    {
+    for (module, here) in modules.iter().filter(|(k, m)| {
+        m.items.has_language() || world.ancestors(*k).iter().any(|a| world.module(*a).file == 0)
+    }) {
         for (call, has_impl) in &here.items.plain.calls {
-            if *has_impl || any_has_impl && macros().any(|(name, _)| name.unraw() == last_name(call)) {
+            if *has_impl
+                || any_has_impl && macros().any(|(name, _)| name.unraw() == last_name(call))
+            {
                 world.unexpanded(*module, call);
             }
         }
@@ -121,9 +164,14 @@ pub fn declarations(world: &World<'_>) -> Declarations {
     }
     for module in (0..world.len()).filter(|m| world.is_users(*m)) {
         for item in &world.module(module).items.plain.impls {
-            let Some(id) = item_of(world, module, &item.self_ty).filter(|id| is_value(world, *id)) else { continue };
+            let Some(id) = item_of(world, module, &item.self_ty).filter(|id| is_value(world, *id))
+            else {
+                continue;
+            };
             let name = name_of(world, id);
-            if item.trait_.as_ref().is_some_and(|(path, _)| trait_name(world, module, path) == ("Deref".to_string(), false)) {
+            if item.trait_.as_ref().is_some_and(|(path, _)| {
+                trait_name(world, module, path) == ("Deref".to_string(), false)
+            }) {
                 declarations.own_operation(&name, "*");
             }
             for member in &item.items {
@@ -140,11 +188,13 @@ pub fn declarations(world: &World<'_>) -> Declarations {
 
 /// Whether inference knows the type of the receiver wherever a text calls a method like this one.
 fn is_checked_by_type(sig: &Signature) -> bool {
-    let is_erased = builtins::ERASED.iter().any(|name| sig.ident.unraw() == name) && sig.inputs.len() == 1;
+    let is_erased =
+        builtins::ERASED.iter().any(|name| sig.ident.unraw() == name) && sig.inputs.len() == 1;
     sig.receiver().is_some() && (is_erased || is_method_of_ord(sig))
 }
 
-/// Reports the macro calls among the members of an item with an attribute. In a compiled crate rustc checks what they write.
+/// Reports the macro calls among the members of an item with an attribute. In a compiled crate
+/// rustc checks what they write.
 fn macro_members(world: &World<'_>, id: Id) {
     let entry = world.entry(id);
     let members = match &entry.content {
@@ -152,12 +202,16 @@ fn macro_members(world: &World<'_>, id: Id) {
         Content::Round(round) => &round.item.items,
         Content::Spec(spec) => &spec.item.items,
         Content::Problem(problem) => {
-            let calls = problem.item.items.iter().filter_map(|member| if let TraitItem::Macro(call) = member { Some(call) } else { None });
+            let calls = problem.item.items.iter().filter_map(|member| {
+                if let TraitItem::Macro(call) = member { Some(call) } else { None }
+            });
             return calls.for_each(|call| world.unexpanded(id.0, &call.mac.path));
         }
         _ => return,
     };
-    let calls = members.iter().filter_map(|member| if let ImplItem::Macro(call) = member { Some(&call.mac.path) } else { None });
+    let calls = members.iter().filter_map(|member| {
+        if let ImplItem::Macro(call) = member { Some(&call.mac.path) } else { None }
+    });
     // `standard!` has its own message.
     calls.filter(|path| !path.is_ident("standard")).for_each(|path| world.unexpanded(id.0, path));
 }
@@ -166,12 +220,16 @@ fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, called: &Called) {
     let value = item_of(world, module, &item.self_ty).filter(|id| is_value(world, *id));
     if let Some((path, _)) = &item.trait_ {
         let (name, is_own) = trait_name(world, module, path);
-        // The members of an own trait are checked where it declares them. Processes and rounds without attribute are reported where needed.
+        // The members of an own trait are checked where it declares them. Processes and rounds
+        // without attribute are reported where needed.
         if is_own || name == "Process" || name == "Round" {
             return;
         }
-        // A type parameter, a projection or a generic alias may be the type itself, or a reference to it.
-        let is_parameter = |ty: &Type| item.generics.type_params().any(|parameter| parameter.ident.unraw() == last(ty));
+        // A type parameter, a projection or a generic alias may be the type itself, or a reference
+        // to it.
+        let is_parameter = |ty: &Type| {
+            item.generics.type_params().any(|parameter| parameter.ident.unraw() == last(ty))
+        };
         let is_other_type = |ty: &Type| match (item_of(world, module, ty), path_of(ty)) {
             _ if is_parameter(ty) => false,
             (Some(id), _) => Some(id) != value,
@@ -179,9 +237,20 @@ fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, called: &Called) {
             (None, None) => !matches!(bare(ty), Type::Path(_) | Type::Macro(_)),
         };
         let is_with_itself = arguments(path).first().is_none_or(|other| !is_other_type(other));
-        if value.is_some() && is_with_itself && (is_derived(&name) || name == "Value" || name == "State") {
-            let message = format!("`{name}` is implemented twice for `{}`: its derive has it", last(&item.self_ty));
-            return world.report(module, path, message, "delete this `impl`, and write a `#[pure] fn` for what it does");
+        if value.is_some()
+            && is_with_itself
+            && (is_derived(&name) || name == "Value" || name == "State")
+        {
+            let message = format!(
+                "`{name}` is implemented twice for `{}`: its derive has it",
+                last(&item.self_ty)
+            );
+            return world.report(
+                module,
+                path,
+                message,
+                "delete this `impl`, and write a `#[pure] fn` for what it does",
+            );
         }
         if value.is_some() && name == "Drop" {
             let help = "delete this `impl`: the tools run no code when a value is dropped";
@@ -192,19 +261,29 @@ fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, called: &Called) {
             return world.report(module, path, "`Deref` for a value is outside the subset", help);
         }
     }
-    let is_blanket = item.generics.type_params().any(|parameter| parameter.ident.unraw() == last(&item.self_ty));
+    let is_blanket =
+        item.generics.type_params().any(|parameter| parameter.ident.unraw() == last(&item.self_ty));
     let receiver = if value.is_some() && !is_blanket { Receiver::OwnValue } else { Receiver::Any };
     for member in &item.items {
         match member {
             ImplItem::Fn(f) if value.is_some() && is_checked_by_type(&f.sig) => {}
-            ImplItem::Fn(f) if item.trait_.is_some() && !receiver.is_confusable(&f.sig, called) => {}
-            ImplItem::Fn(f) if item.trait_.is_some() && is_among(&f.sig, &called.methods) => hides(world, module, &f.sig),
+            ImplItem::Fn(f) if item.trait_.is_some() && !receiver.is_confusable(&f.sig, called) => {
+            }
+            ImplItem::Fn(f) if item.trait_.is_some() && is_among(&f.sig, &called.methods) => {
+                hides(world, module, &f.sig)
+            }
             ImplItem::Fn(f)
-                if item.trait_.is_none() && f.sig.ident == "default" && value.is_some_and(|id| called.defaulted.contains(&id)) =>
+                if item.trait_.is_none()
+                    && f.sig.ident == "default"
+                    && value.is_some_and(|id| called.defaulted.contains(&id)) =>
             {
                 hides(world, module, &f.sig);
             }
-            ImplItem::Fn(f) if item.trait_.is_none() && inherent_method_is_called(&f.sig, called) => hides(world, module, &f.sig),
+            ImplItem::Fn(f)
+                if item.trait_.is_none() && inherent_method_is_called(&f.sig, called) =>
+            {
+                hides(world, module, &f.sig)
+            }
             ImplItem::Macro(call) => world.unexpanded(module, &call.mac.path),
             _ => {}
         }
@@ -215,21 +294,34 @@ fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, called: &Called) {
 fn inherent_method_is_called(sig: &Signature, called: &Called) -> bool {
     let name = sig.ident.unraw().to_string();
     called.associated.contains(&name)
-        || (called.of_states.contains(&name) || is_method_of_ord(sig)) && is_among(sig, &called.on_concrete_types)
+        || (called.of_states.contains(&name) || is_method_of_ord(sig))
+            && is_among(sig, &called.on_concrete_types)
 }
 
 /// Whether the function is named like a method that Rust's `Ord` gives to every ordered type.
 fn is_method_of_ord(sig: &Signature) -> bool {
-    [("min", 2), ("max", 2), ("clamp", 3)].iter().any(|(name, arity)| sig.ident.unraw() == name && sig.inputs.len() == *arity)
+    [("min", 2), ("max", 2), ("clamp", 3)]
+        .iter()
+        .any(|(name, arity)| sig.ident.unraw() == name && sig.inputs.len() == *arity)
 }
 
 fn is_among(sig: &Signature, methods: &BTreeSet<(String, usize)>) -> bool {
-    sig.receiver().is_some() && methods.contains(&(sig.ident.unraw().to_string(), sig.inputs.len() - 1))
+    sig.receiver().is_some()
+        && methods.contains(&(sig.ident.unraw().to_string(), sig.inputs.len() - 1))
 }
 
 fn hides(world: &World<'_>, module: usize, sig: &Signature) {
-    let message = format!("the algorithm calls a method `{}`, and rustc may take it for this one, which the tools cannot read", sig.ident);
-    world.report(module, &sig.ident, message, "give this one another name; if the algorithm needs it, make it a `#[pure] fn`");
+    let message = format!(
+        "the algorithm calls a method `{}`, and rustc may take it for this one, which the tools \
+         cannot read",
+        sig.ident
+    );
+    world.report(
+        module,
+        &sig.ident,
+        message,
+        "give this one another name; if the algorithm needs it, make it a `#[pure] fn`",
+    );
 }
 
 /// The name that a trait is declared with, and whether the user declares it.
@@ -237,7 +329,9 @@ fn trait_name(world: &World<'_>, module: usize, path: &Path) -> (String, bool) {
     match world.resolve(module, path, Space::Type) {
         Some(Found::Item(id)) => (name_of(world, id), true),
         Some(Found::Word(name)) => (name.to_string(), false),
-        Some(Found::Standard(path)) => (path.rsplit("::").next().unwrap_or(path).to_string(), false),
+        Some(Found::Standard(path)) => {
+            (path.rsplit("::").next().unwrap_or(path).to_string(), false)
+        }
         _ => (last_name(path), false),
     }
 }

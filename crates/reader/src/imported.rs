@@ -1,7 +1,9 @@
-//! Names that a text takes from the standard library, and those that a `use` has brought into scope.
+//! Names that a text takes from the standard library, and those that a `use` has brought into
+//! scope.
 //!
-//! Worked example: after `use Role::*;` the text `(struct Leader ())` becomes `(variant Role::Leader ())`, and after `use std::cmp::min;`
-//! the text `(call min a b)` becomes `(method min a b)`.
+//! Worked example: after `use Role::*;` the text `(struct Leader ())` becomes
+//! `(variant Role::Leader ())`, and after `use std::cmp::min;` the text `(call min a b)` becomes
+//! `(method min a b)`.
 
 use crate::items::Content;
 use crate::names::name_of;
@@ -15,9 +17,12 @@ const OWN: &str = "give yours another name: the tools cannot distinguish them";
 
 /// The enum of the variant that `name` alone means, if it is declared with that name.
 pub fn enum_of(world: &World<'_>, module: usize, name: &str) -> Option<Id> {
-    let found = world.find(module, name, Space::Value).filter(|found| world.find(module, name, Space::Type) == Some(*found));
+    let found = world
+        .find(module, name, Space::Value)
+        .filter(|found| world.find(module, name, Space::Type) == Some(*found));
     let Some(Found::Variant(id, k)) = found else { return None };
-    matches!(&world.entry(id).content, Content::Type(item) if item.variants[k] == name).then_some(id)
+    matches!(&world.entry(id).content, Content::Type(item) if item.variants[k] == name)
+        .then_some(id)
 }
 
 /// The text with the meaning of each imported name.
@@ -29,28 +34,51 @@ pub fn qualified(world: &World<'_>, module: usize, text: &str) -> String {
         match kind {
             "struct" | "ps" | "pv" if !name.contains("::") => {
                 let kind = if kind == "struct" { "variant" } else { "pv" };
-                Some(format!("{kind}{place} {}::{rest}", name_of(world, enum_of(world, module, name)?)))
+                Some(format!(
+                    "{kind}{place} {}::{rest}",
+                    name_of(world, enum_of(world, module, name)?)
+                ))
             }
-            "call" if matches!(name, "min" | "max") && matches!(world.find(module, name, Space::Value), Some(Found::Standard(_))) => {
+            "call"
+                if matches!(name, "min" | "max")
+                    && matches!(
+                        world.find(module, name, Space::Value),
+                        Some(Found::Standard(_))
+                    ) =>
+            {
                 Some(format!("method{place} {rest}"))
             }
             _ => None,
         }
     };
-    text.split('(').map(|part| list(part).unwrap_or_else(|| part.to_string())).collect::<Vec<_>>().join("(")
+    text.split('(')
+        .map(|part| list(part).unwrap_or_else(|| part.to_string()))
+        .collect::<Vec<_>>()
+        .join("(")
 }
 
 /// Reports a path that is not the item `wanted` of the standard library.
 pub fn is_standard(world: &World<'_>, module: usize, path: &Path, wanted: &str, space: Space) {
-    let first = path.segments.first().map(|first| first.ident.unraw().to_string()).unwrap_or_default();
+    let first =
+        path.segments.first().map(|first| first.ident.unraw().to_string()).unwrap_or_default();
     match world.resolve(module, path, space) {
         Some(Found::Standard(found)) if found == wanted => {}
         // The prelude has `Default`.
         _ if first == "Default" && world.find(module, &first, Space::Type).is_none() => {}
         _ if world.find(module, &first, Space::Type).is_none() => {
-            world.report(module, path, format!("`{first}` is not in scope"), format!("write `std::{wanted}`"));
+            world.report(
+                module,
+                path,
+                format!("`{first}` is not in scope"),
+                format!("write `std::{wanted}`"),
+            );
         }
-        _ => world.report(module, path, format!("`{}` is not that of the standard library here", last_name(path)), OWN),
+        _ => world.report(
+            module,
+            path,
+            format!("`{}` is not that of the standard library here", last_name(path)),
+            OWN,
+        ),
     }
 }
 
@@ -59,18 +87,32 @@ pub fn is_built_in(world: &World<'_>, module: usize, path: &Path, name: &str) {
     match world.resolve(module, path, Space::Type) {
         _ if world.built_in_name(module, path).is_some_and(|found| found == name) => {}
         None => world.missing(module, path, name, &[]),
-        Some(_) => world.report(module, path, format!("`{name}` is not the built-in type here"), OWN),
+        Some(_) => {
+            world.report(module, path, format!("`{name}` is not the built-in type here"), OWN)
+        }
     }
 }
 
 /// Checks the functions and macros that an item takes for those of the standard library.
 pub fn check(world: &World<'_>, module: usize, mentions: &Mentions) {
-    mentions.standard.iter().for_each(|(path, wanted)| is_standard(world, module, path, wanted, Space::Value));
+    mentions
+        .standard
+        .iter()
+        .for_each(|(path, wanted)| is_standard(world, module, path, wanted, Space::Value));
     for path in &mentions.macros {
         let name = last_name(path);
-        let is_defined = |m: usize| world.module(m).items.plain.macros.iter().any(|(own, _)| own.unraw() == name);
-        if world.resolve(module, path, Space::Attribute).is_some() || path.segments.len() == 1 && (0..world.len()).any(is_defined) {
-            world.report(module, path, format!("`{name}!` may not be the macro of the standard library here"), OWN);
+        let is_defined = |m: usize| {
+            world.module(m).items.plain.macros.iter().any(|(own, _)| own.unraw() == name)
+        };
+        if world.resolve(module, path, Space::Attribute).is_some()
+            || path.segments.len() == 1 && (0..world.len()).any(is_defined)
+        {
+            world.report(
+                module,
+                path,
+                format!("`{name}!` may not be the macro of the standard library here"),
+                OWN,
+            );
         }
     }
 }

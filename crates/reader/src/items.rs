@@ -3,7 +3,9 @@
 use crate::plain::Plain;
 use crate::{attributes, cfg};
 use heardof_syntax::Errors;
-use heardof_syntax::items::{self, Helper, Marked, Members, Methods, Problem, Process, Pure, Round, Shape, Spec, State};
+use heardof_syntax::items::{
+    self, Helper, Marked, Members, Methods, Problem, Process, Pure, Round, Shape, Spec, State,
+};
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::mentions::{Mentions, Owner};
 use heardof_syntax::parse::attrs::NoCfg;
@@ -15,7 +17,8 @@ use std::rc::Rc;
 use syn::ext::IdentExt;
 use syn::visit::Visit;
 use syn::{
-    Attribute, DeriveInput, Expr, Fields, ForeignItem, Generics, Item, ItemImpl, ItemMacro, ItemType, Lit, Meta, Path, UseTree, Visibility,
+    Attribute, DeriveInput, Expr, Fields, ForeignItem, Generics, Item, ItemImpl, ItemMacro,
+    ItemType, Lit, Meta, Path, UseTree, Visibility,
 };
 
 /// An item with a name, or an `impl`.
@@ -183,10 +186,21 @@ impl Items {
 
     /// The same with `names` and `globs`.
     pub fn indexed(mut self) -> Items {
-        let entries = self.entries.iter().enumerate().filter_map(|(k, entry)| Some((entry.name.as_ref()?, Declared::Entry(k))));
-        let children = self.children.iter().enumerate().map(|(k, child)| (&child.name, Declared::Child(k)));
-        let imports = self.imports.iter().enumerate().filter_map(|(k, import)| Some((import.name.as_ref()?, Declared::Import(k))));
-        for (name, declared) in entries.chain(children).chain(imports).filter(|(name, _)| *name != "_") {
+        let entries = self
+            .entries
+            .iter()
+            .enumerate()
+            .filter_map(|(k, entry)| Some((entry.name.as_ref()?, Declared::Entry(k))));
+        let children =
+            self.children.iter().enumerate().map(|(k, child)| (&child.name, Declared::Child(k)));
+        let imports = self
+            .imports
+            .iter()
+            .enumerate()
+            .filter_map(|(k, import)| Some((import.name.as_ref()?, Declared::Import(k))));
+        for (name, declared) in
+            entries.chain(children).chain(imports).filter(|(name, _)| *name != "_")
+        {
             self.names.entry(name.unraw().to_string()).or_default().push(declared);
         }
         self.globs = (0..self.imports.len()).filter(|k| self.imports[*k].name.is_none()).collect();
@@ -219,7 +233,9 @@ impl Items {
     /// Whether these items are a program, or declare the `name` that follows `crate::`.
     pub fn may_be_root(&self, name: Option<&str>) -> bool {
         let is_own = |declared: &Declared| !matches!(declared, Declared::Import(_));
-        let declares = |name: &str| self.names.get(name).is_some_and(|declarations| declarations.iter().any(is_own));
+        let declares = |name: &str| {
+            self.names.get(name).is_some_and(|declarations| declarations.iter().any(is_own))
+        };
         !self.programs.is_empty() || declares("main") || name.is_none_or(declares)
     }
 
@@ -233,23 +249,45 @@ impl Items {
         }
         let (name, visibility, content) = match item {
             Item::Use(item) => {
-                let start = Import { path: vec![], is_absolute: item.leading_colon.is_some(), name: None, visibility: item.vis };
+                let start = Import {
+                    path: vec![],
+                    is_absolute: item.leading_colon.is_some(),
+                    name: None,
+                    visibility: item.vis,
+                };
                 return imports(&item.tree, &start, &mut self.imports);
             }
             Item::ExternCrate(item) => {
                 let name = Some(item.rename.map_or_else(|| item.ident.clone(), |(_, name)| name));
-                let path = vec![if item.ident == "self" { Ident::new("crate", item.ident.span()) } else { item.ident }];
-                return self.imports.push(Import { path, is_absolute: true, name, visibility: item.vis });
+                let path = vec![if item.ident == "self" {
+                    Ident::new("crate", item.ident.span())
+                } else {
+                    item.ident
+                }];
+                return self.imports.push(Import {
+                    path,
+                    is_absolute: true,
+                    name,
+                    visibility: item.vis,
+                });
             }
             Item::Mod(item) => {
-                let (path, items) = (item.attrs.iter().find_map(path_of), item.content.map(|(_, items)| items));
-                return self.children.push(Child { name: item.ident, visibility: item.vis, items, path });
+                let (path, items) =
+                    (item.attrs.iter().find_map(path_of), item.content.map(|(_, items)| items));
+                return self.children.push(Child {
+                    name: item.ident,
+                    visibility: item.vis,
+                    items,
+                    path,
+                });
             }
             Item::Macro(item) => return self.macro_item(item, errors),
             Item::Struct(item) => return self.of_type(item.into(), errors),
             Item::Enum(item) => return self.of_type(item.into(), errors),
             Item::Union(item) => return self.of_type(item.into(), errors),
-            Item::ForeignMod(block) => return block.items.into_iter().for_each(|item| self.foreign_item(item, errors)),
+            Item::ForeignMod(block) => {
+                return block.items.into_iter().for_each(|item| self.foreign_item(item, errors));
+            }
             Item::Type(item) => {
                 NoCfg(errors).visit_generics(&item.generics);
                 (Some(item.ident.clone()), item.vis.clone(), Content::Alias(item))
@@ -259,7 +297,13 @@ impl Items {
             Item::Const(item) => (Some(item.ident), item.vis, Content::Constant(Some(*item.expr))),
             Item::Static(item) => (Some(item.ident), item.vis, Content::Constant(None)),
             Item::Impl(item) => (None, Visibility::Inherited, Content::Impl(item)),
-            other => return errors.add(other, UNKNOWN_ITEM, "delete it, or compile the file as a crate"),
+            other => {
+                return errors.add(
+                    other,
+                    UNKNOWN_ITEM,
+                    "delete it, or compile the file as a crate",
+                );
+            }
         };
         self.entries.push(Rc::new(Entry::new(name, visibility, content)));
     }
@@ -267,8 +311,16 @@ impl Items {
     fn foreign_item(&mut self, item: ForeignItem, errors: &mut Errors) {
         let entry = match item {
             ForeignItem::Fn(item) => Entry::new(Some(item.sig.ident), item.vis, Content::Function),
-            ForeignItem::Static(item) => Entry::new(Some(item.ident), item.vis, Content::Constant(None)),
-            other => return errors.add(other, UNKNOWN_ITEM, "delete it, or compile the file as a crate"),
+            ForeignItem::Static(item) => {
+                Entry::new(Some(item.ident), item.vis, Content::Constant(None))
+            }
+            other => {
+                return errors.add(
+                    other,
+                    UNKNOWN_ITEM,
+                    "delete it, or compile the file as a crate",
+                );
+            }
         };
         self.entries.push(Rc::new(entry));
     }
@@ -321,9 +373,14 @@ impl Items {
             Item::Impl(item) if Members::are(&item) => {
                 let Members { item, helpers, .. } = Members::read(item, errors)?;
                 for helper in helpers {
-                    let visibility = if item.trait_.is_some() { syn::parse_quote!(pub) } else { helper.item.vis.clone() };
+                    let visibility = if item.trait_.is_some() {
+                        syn::parse_quote!(pub)
+                    } else {
+                        helper.item.vis.clone()
+                    };
                     let entry = Entry::new(None, visibility, Content::Helper(helper));
-                    self.entries.push(Rc::new(Entry { owner: Some((*item.self_ty).clone()), ..entry }));
+                    self.entries
+                        .push(Rc::new(Entry { owner: Some((*item.self_ty).clone()), ..entry }));
                 }
                 Content::Members(item)
             }
@@ -347,34 +404,51 @@ impl Items {
         NoCfg(of_members).visit_generics(&input.generics);
         attributes::of_members(&input, ours.as_ref().map(|(ours, _)| *ours), errors);
         let derived = match ours {
-            Some((attributes::Ours::State, _)) => items::state(&input, errors).map(|state| Derived::State(Box::new(state))),
+            Some((attributes::Ours::State, _)) => {
+                items::state(&input, errors).map(|state| Derived::State(Box::new(state)))
+            }
             Some((attributes::Ours::Data, _)) => Shape::new(&input, errors).map(Derived::Data),
             None => None,
         };
         match &input.data {
             _ if ours.is_none() => {}
-            syn::Data::Struct(data) => unique(data.fields.iter().filter_map(|field| field.ident.as_ref()), errors),
+            syn::Data::Struct(data) => {
+                unique(data.fields.iter().filter_map(|field| field.ident.as_ref()), errors)
+            }
             syn::Data::Enum(data) => {
                 unique(data.variants.iter().map(|variant| &variant.ident), errors);
-                data.variants.iter().for_each(|variant| unique(variant.fields.iter().filter_map(|field| field.ident.as_ref()), errors));
+                data.variants.iter().for_each(|variant| {
+                    unique(variant.fields.iter().filter_map(|field| field.ident.as_ref()), errors)
+                });
             }
             syn::Data::Union(_) => {}
         }
-        let name = |k: usize, field: &syn::Field| field.ident.as_ref().map_or_else(|| k.to_string(), |name| name.unraw().to_string());
+        let name = |k: usize, field: &syn::Field| {
+            field.ident.as_ref().map_or_else(|| k.to_string(), |name| name.unraw().to_string())
+        };
         let fields = match &input.data {
-            syn::Data::Struct(data) => data.fields.iter().enumerate().map(|(k, field)| (name(k, field), field.vis.clone())).collect(),
+            syn::Data::Struct(data) => data
+                .fields
+                .iter()
+                .enumerate()
+                .map(|(k, field)| (name(k, field), field.vis.clone()))
+                .collect(),
             syn::Data::Enum(data) => {
-                let fields = data.variants.iter().flat_map(|variant| variant.fields.iter().enumerate());
+                let fields =
+                    data.variants.iter().flat_map(|variant| variant.fields.iter().enumerate());
                 fields.map(|(k, field)| (name(k, field), syn::parse_quote!(pub))).collect()
             }
             syn::Data::Union(_) => vec![],
         };
         let (variants, is_constructor) = match &input.data {
-            syn::Data::Enum(data) => (data.variants.iter().map(|v| v.ident.unraw().to_string()).collect(), false),
+            syn::Data::Enum(data) => {
+                (data.variants.iter().map(|v| v.ident.unraw().to_string()).collect(), false)
+            }
             syn::Data::Struct(data) => (vec![], !matches!(data.fields, Fields::Named(_))),
             syn::Data::Union(_) => (vec![], false),
         };
-        let default = attributes::derives_default(&input).then(|| items::derived_default(&input)).flatten();
+        let default =
+            attributes::derives_default(&input).then(|| items::derived_default(&input)).flatten();
         let content = Content::Type(Type {
             default,
             generics: input.generics,
@@ -384,7 +458,10 @@ impl Items {
             is_constructor,
         });
         let attributes = ours.into_iter().map(|(_, path)| path).collect();
-        self.entries.push(Rc::new(Entry { attributes, ..Entry::new(Some(input.ident), input.vis, content) }));
+        self.entries.push(Rc::new(Entry {
+            attributes,
+            ..Entry::new(Some(input.ident), input.vis, content)
+        }));
     }
 }
 
@@ -401,7 +478,9 @@ fn unique<'a>(names: impl Iterator<Item = &'a Ident>, errors: &mut Errors) {
 fn path_of(attr: &Attribute) -> Option<PathBuf> {
     match &attr.meta {
         Meta::NameValue(meta) if meta.path.is_ident("path") => match &meta.value {
-            Expr::Lit(syn::ExprLit { lit: Lit::Str(path), .. }) => Some(PathBuf::from(path.value())),
+            Expr::Lit(syn::ExprLit { lit: Lit::Str(path), .. }) => {
+                Some(PathBuf::from(path.value()))
+            }
             _ => None,
         },
         _ => None,
@@ -412,7 +491,12 @@ fn path_of(attr: &Attribute) -> Option<PathBuf> {
 fn imports(tree: &UseTree, outer: &Import, out: &mut Vec<Import>) {
     // `use a::{self, b};` imports `a`.
     let with = |last: Option<&Ident>, name: Option<&Ident>| Import {
-        path: outer.path.iter().chain(last.filter(|last| *last != "self" || outer.path.is_empty())).cloned().collect(),
+        path: outer
+            .path
+            .iter()
+            .chain(last.filter(|last| *last != "self" || outer.path.is_empty()))
+            .cloned()
+            .collect(),
         is_absolute: outer.is_absolute,
         name: name.cloned(),
         visibility: outer.visibility.clone(),
@@ -457,7 +541,8 @@ impl Entry {
             | Content::Spec(Spec { item, .. }) => Some(Owner::Impl(item)),
             _ => None,
         };
-        let mentions = owner.map(|owner| Mentions::of(owner, content.functions())).unwrap_or_default();
+        let mentions =
+            owner.map(|owner| Mentions::of(owner, content.functions())).unwrap_or_default();
         Entry { name, visibility, content, attributes: vec![], mentions, owner: None }
     }
 

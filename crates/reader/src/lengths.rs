@@ -13,9 +13,12 @@ const MAX_STEPS: usize = 100;
 
 /// The value of a length. `None` if the reader cannot compute it, which is reported.
 pub fn of(world: &World<'_>, module: usize, length: &Expr) -> Option<usize> {
-    let value = value(world, module, length, &mut { MAX_STEPS }).filter(|value| *value <= MAX_PARTS);
+    let value =
+        value(world, module, length, &mut { MAX_STEPS }).filter(|value| *value <= MAX_PARTS);
     if value.is_none() {
-        let help = format!("write a number up to {MAX_PARTS}, a constant, or arithmetic on these; or use a `Vec`");
+        let help = format!(
+            "write a number up to {MAX_PARTS}, a constant, or arithmetic on these; or use a `Vec`"
+        );
         world.report(module, length, "the tools cannot compute this length", help);
     }
     value
@@ -27,7 +30,8 @@ fn value(world: &World<'_>, module: usize, e: &Expr, steps: &mut usize) -> Optio
         Expr::Lit(syn::ExprLit { lit: Lit::Int(number), .. }) => number.base10_parse().ok(),
         Expr::Paren(inner) => value(world, module, &inner.expr, steps),
         Expr::Binary(e) => {
-            let (a, b) = (value(world, module, &e.left, steps)?, value(world, module, &e.right, steps)?);
+            let (a, b) =
+                (value(world, module, &e.left, steps)?, value(world, module, &e.right, steps)?);
             match e.op {
                 BinOp::Add(_) => a.checked_add(b),
                 BinOp::Sub(_) => a.checked_sub(b),
@@ -41,7 +45,10 @@ fn value(world: &World<'_>, module: usize, e: &Expr, steps: &mut usize) -> Optio
                 Found::Item(id) => id,
                 _ => {
                     let (ty, name) = (item_at(world, module, &owner(path)?)?, last_name(path));
-                    names::members(world).into_iter().find(|(_, of, member)| *of == ty && *member == name)?.0
+                    names::members(world)
+                        .into_iter()
+                        .find(|(_, of, member)| *of == ty && *member == name)?
+                        .0
                 }
             };
             match &world.entry(id).content {

@@ -1,17 +1,22 @@
-//! Reads the file of an algorithm without a compiler: `paxos.rs` becomes the [`Algorithm`] that `describe` gives for the compiled text.
+//! Reads the file of an algorithm without a compiler: `paxos.rs` becomes the [`Algorithm`] that
+//! `describe` gives for the compiled text.
 //!
-//! `heardof-syntax` reads the items, as the macros do; this crate adds what rustc contributes there: which code is compiled (`cfg`),
-//! which files are modules and which item a name means (`world`),
-//! which sort a type is (`types`, `view`), which items make an algorithm (`algorithm`, `texts`), and what is wrong with names, members,
-//! attributes, derives (`members`) and types (`heads`, `typing`). All errors of a file are reported at once, each with its place and a way out. Ownership is
-//! left to rustc: a file that is read may still be refused there.
+//! `heardof-syntax` reads the items, as the macros do; this crate adds what rustc contributes
+//! there: which code is compiled (`cfg`), which files are modules and which item a name means
+//! (`world`), which sort a type is (`types`, `view`), which items make an algorithm (`algorithm`,
+//! `texts`), and what is wrong with names, members, attributes, derives (`members`) and types
+//! (`heads`, `typing`). All errors of a file are reported at once, each with its place and a way
+//! out. Ownership is left to rustc: a file that is read may still be refused there.
 //!
-//! Code that could change the meaning of an algorithm, and that is not understood, is an error: a name that does not mean what its spelling
-//! says (`spelling`), and hand-written `impl`s, traits and macros (`plain`, `impls`).
+//! Code that could change the meaning of an algorithm, and that is not understood, is an error: a
+//! name that does not mean what its spelling says (`spelling`), and hand-written `impl`s, traits
+//! and macros (`plain`, `impls`).
 //!
-//! Worked example. Of a file with `use heardof::prelude::*;`, a `#[derive(State)] pub struct Flood<V>`, its `#[process]`, a `#[round]` and a
-//! `#[spec]`, [`read`] returns one algorithm called `flood`, with `V` as `u64`, or as the type in `heardof::cli!(Flood<bool>);`. What the file
-//! takes from others (`use super::quorum::*;`, `mod quorum;`) is read from the files beside it.
+//! Worked example. Of a file with `use heardof::prelude::*;`, a
+//! `#[derive(State)] pub struct Flood<V>`, its `#[process]`, a `#[round]` and a `#[spec]`, [`read`]
+//! returns one algorithm called `flood`, with `V` as `u64`, or as the type in
+//! `heardof::cli!(Flood<bool>);`. What the file takes from others (`use super::quorum::*;`,
+//! `mod quorum;`) is read from the files beside it.
 
 #![forbid(unsafe_code)]
 
@@ -72,10 +77,12 @@ pub struct Reading {
 /// Gives the bytes of a file.
 pub type Load<'a> = &'a (dyn Fn(&Path) -> io::Result<Vec<u8>> + Sync);
 
-/// The stack of the thread that reads. Nothing below [`MAX_BYTES`] and within the limits on nesting needs more.
+/// The stack of the thread that reads. Nothing below [`MAX_BYTES`] and within the limits on nesting
+/// needs more.
 const STACK: usize = 256 << 20;
 
-/// Reads the algorithms of the file at `path`. `problems` is the text of the problems that come with the language (`heardof::problems`).
+/// Reads the algorithms of the file at `path`. `problems` is the text of the problems that come
+/// with the language (`heardof::problems`).
 ///
 /// # Errors
 /// If `load` cannot read the file itself. Everything else is among [`Reading::errors`].

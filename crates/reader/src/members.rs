@@ -1,4 +1,5 @@
-//! What rustc would say of names and members: traits without one of their functions, functions that no trait has, calls of what is not there.
+//! What rustc would say of names and members: traits without one of their functions, functions that
+//! no trait has, calls of what is not there.
 
 use crate::attributes::meant;
 use crate::items::{Content, Entry};
@@ -40,20 +41,33 @@ impl Members {
     }
 }
 
-/// Whether the names of the language are in scope where they are used; otherwise that is all that is said of the module.
+/// Whether the names of the language are in scope where they are used; otherwise that is all that
+/// is said of the module.
 pub fn has_language(world: &World<'_>, module: usize) -> bool {
     let here = world.module(module);
     // An attribute with a path needs no import.
-    let is_ours = |entry: &&Rc<Entry>| entry.attributes.iter().any(|path| path.get_ident().is_some());
+    let is_ours =
+        |entry: &&Rc<Entry>| entry.attributes.iter().any(|path| path.get_ident().is_some());
     let Some(first) = here.items.entries.iter().find(is_ours) else { return true };
-    let is_there = |name: &str| [Space::Type, Space::Attribute].iter().any(|space| world.find(module, name, *space).is_some());
+    let is_there = |name: &str| {
+        [Space::Type, Space::Attribute]
+            .iter()
+            .any(|space| world.find(module, name, *space).is_some())
+    };
     if WORDS.iter().any(|name| is_there(name)) {
         return true;
     }
     let help = "write `use heardof::prelude::*;` at the top of the module";
     match (&first.name, &first.content) {
-        (Some(name), _) => world.report(module, name, "the names of the language are not in scope", help),
-        (None, Content::Process(Process { item, .. }) | Content::Round(Round { item, .. }) | Content::Spec(Spec { item, .. })) => {
+        (Some(name), _) => {
+            world.report(module, name, "the names of the language are not in scope", help)
+        }
+        (
+            None,
+            Content::Process(Process { item, .. })
+            | Content::Round(Round { item, .. })
+            | Content::Spec(Spec { item, .. }),
+        ) => {
             world.report(module, &item.self_ty, "the names of the language are not in scope", help);
         }
         _ => {}
@@ -71,17 +85,27 @@ pub fn check(world: &World<'_>, module: usize) {
                 let mut scope = itself(world, module, &item.generics, false);
                 // `Data` asks for an order only where a value is used; `State` asks at once.
                 scope.bounds.values_mut().for_each(|b| b.ordered |= item.state().is_none());
-                for field in item.shape().into_iter().flat_map(|s| &s.variants).flat_map(|v| &v.fields) {
+                for field in
+                    item.shape().into_iter().flat_map(|s| &s.variants).flat_map(|v| &v.fields)
+                {
                     world.sort(&field.ty, &scope);
                 }
             }
             Content::Process(p) => {
-                let members = Members::of(&["Input", "Rounds", "init"], &["halted", "coordinator", "faults", "TRANSFERABLE"]);
+                let members = Members::of(
+                    &["Input", "Rounds", "init"],
+                    &["halted", "coordinator", "faults", "TRANSFERABLE"],
+                );
                 of_impl(world, module, &p.item, &members);
                 calls(world, module, &p.functions);
             }
             Content::Round(r) => {
-                of_impl(world, module, &r.item, &Members::of(&["Message", "send", "update"], &["ready", "MAY_BLOCK"]));
+                of_impl(
+                    world,
+                    module,
+                    &r.item,
+                    &Members::of(&["Message", "send", "update"], &["ready", "MAY_BLOCK"]),
+                );
                 calls(world, module, &r.functions);
             }
             Content::Methods(m) => {
@@ -99,7 +123,9 @@ pub fn check(world: &World<'_>, module: usize) {
                 repeated(
                     world,
                     module,
-                    s.item.items.iter().filter_map(|part| if let ImplItem::Fn(f) = part { Some(&f.sig.ident) } else { None }),
+                    s.item.items.iter().filter_map(|part| {
+                        if let ImplItem::Fn(f) = part { Some(&f.sig.ident) } else { None }
+                    }),
                 );
             }
             Content::Helper(h) => {
@@ -132,9 +158,14 @@ fn has_process(world: &World<'_>, module: usize, ty: &syn::Type) {
 /// Reports the macros in item position, unless they are those that the reader knows.
 pub fn macros(world: &World<'_>, module: usize) {
     let here = world.module(module);
-    let is_redefined = |name: &str| (0..world.len()).any(|m| world.module(m).items.plain.macros.iter().any(|(own, _)| own.unraw() == name));
+    let is_redefined = |name: &str| {
+        (0..world.len())
+            .any(|m| world.module(m).items.plain.macros.iter().any(|(own, _)| own.unraw() == name))
+    };
     let is_known = |call: &&Path| match world.resolve(module, call, Space::Attribute) {
-        Some(Found::Word(name)) => name == last_name(call) && (call.segments.len() > 1 || !is_redefined(name)),
+        Some(Found::Word(name)) => {
+            name == last_name(call) && (call.segments.len() > 1 || !is_redefined(name))
+        }
         Some(_) => false,
         None => !is_redefined(&last_name(call)),
     };
@@ -142,23 +173,44 @@ pub fn macros(world: &World<'_>, module: usize) {
     here.items.macros.iter().chain(unknown).for_each(|call| world.unexpanded(module, call));
 }
 
-/// A scope in which type parameters stand for themselves. Unknown bounds are reported; with `values` also parameters that are no values.
+/// A scope in which type parameters stand for themselves. Unknown bounds are reported; with
+/// `values` also parameters that are no values.
 pub fn itself(world: &World<'_>, module: usize, generics: &Generics, values: bool) -> Scope {
     let mut scope = Scope { module, ..Scope::default() };
     for param in generics.type_params() {
         let (name, written) = (param.ident.unraw().to_string(), bounds(generics, param));
-        let traits: Vec<&Path> =
-            written.iter().filter_map(|b| if let TypeParamBound::Trait(t) = b { Some(&t.path) } else { None }).collect();
-        const STANDARD: [&str; 12] =
-            ["Clone", "Copy", "Debug", "Default", "Eq", "Hash", "Ord", "PartialEq", "PartialOrd", "Send", "Sized", "Sync"];
-        let last = |path: &Path| path.segments.last().map(|s| s.ident.to_string()).unwrap_or_default();
+        let traits: Vec<&Path> = written
+            .iter()
+            .filter_map(|b| if let TypeParamBound::Trait(t) = b { Some(&t.path) } else { None })
+            .collect();
+        const STANDARD: [&str; 12] = [
+            "Clone",
+            "Copy",
+            "Debug",
+            "Default",
+            "Eq",
+            "Hash",
+            "Ord",
+            "PartialEq",
+            "PartialOrd",
+            "Send",
+            "Sized",
+            "Sync",
+        ];
+        let last =
+            |path: &Path| path.segments.last().map(|s| s.ident.to_string()).unwrap_or_default();
         for path in &traits {
             if !STANDARD.contains(&last(path).as_str()) {
                 of_trait(world, module, path);
             }
         }
         if values && traits.iter().all(|path| STANDARD.contains(&last(path).as_str())) {
-            world.report(module, param, format!("`{name}` is not a value of the language"), format!("write `{name}: Value`"));
+            world.report(
+                module,
+                param,
+                format!("`{name}` is not a value of the language"),
+                format!("write `{name}: Value`"),
+            );
         }
         scope.bounds.insert(name.clone(), promised(&written));
         scope.generics.insert(name.clone(), Sort::Struct(interned(&name), vec![]));
@@ -168,10 +220,14 @@ pub fn itself(world: &World<'_>, module: usize, generics: &Generics, values: boo
 
 /// Reports a bound that is no trait.
 fn of_trait(world: &World<'_>, module: usize, path: &Path) {
-    const TRAITS: [&str; 7] = ["JoinSemilattice", "OptionExt", "Process", "Round", "State", "Then", "Value"];
+    const TRAITS: [&str; 7] =
+        ["JoinSemilattice", "OptionExt", "Process", "Round", "State", "Then", "Value"];
     let name = path.segments.last().map(|s| s.ident.to_string()).unwrap_or_default();
     let is_trait = match world.resolve(module, path, Space::Type) {
-        Some(Found::Item((m, k))) => matches!(world.entry((m, k)).content, Content::Problem(_) | Content::Trait | Content::Other),
+        Some(Found::Item((m, k))) => matches!(
+            world.entry((m, k)).content,
+            Content::Problem(_) | Content::Trait | Content::Other
+        ),
         Some(Found::Word(word)) => TRAITS.contains(&word),
         Some(Found::Foreign | Found::Standard(_)) => true,
         Some(Found::Module(_) | Found::Variant(..) | Found::Associated) => false,
@@ -199,16 +255,22 @@ fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, members: &Members)
         _ => None,
     };
     let names: Vec<Ident> = item.items.iter().filter_map(name).collect();
-    let known: Vec<&str> = members.needed.iter().chain(&members.optional).map(String::as_str).collect();
+    let known: Vec<&str> =
+        members.needed.iter().chain(&members.optional).map(String::as_str).collect();
     let written = |needed: &&String| names.iter().any(|n| n.unraw() == needed.as_str());
-    let mut missing: Vec<&String> = members.needed.iter().filter(|needed| !written(needed)).collect();
+    let mut missing: Vec<&String> =
+        members.needed.iter().filter(|needed| !written(needed)).collect();
     for ident in &names {
         // The reader finds the members of the language's traits by their plain names.
-        let name = if members.optional.is_empty() { ident.unraw().to_string() } else { ident.to_string() };
+        let name =
+            if members.optional.is_empty() { ident.unraw().to_string() } else { ident.to_string() };
         if !known.contains(&name.as_str()) {
             let absent: Vec<&str> = missing.iter().map(|m| m.as_str()).collect();
-            let help =
-                meant(&name, if absent.is_empty() { &known } else { &absent }, "move it into the `#[spec]` block, or write a `#[pure] fn`");
+            let help = meant(
+                &name,
+                if absent.is_empty() { &known } else { &absent },
+                "move it into the `#[spec]` block, or write a `#[pure] fn`",
+            );
             world.report(module, ident, format!("`{of}` has no `{name}`"), help);
             // It is there under this name.
             let near = nearest(&name, absent).map(str::to_string);
@@ -221,12 +283,22 @@ fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, members: &Members)
             && known.contains(&c.ident.to_string().as_str())
             && last(&c.ty) != "bool"
         {
-            world.report(module, &c.ty, format!("`{}` must be a `bool`", c.ident), format!("write `const {}: bool`", c.ident));
+            world.report(
+                module,
+                &c.ty,
+                format!("`{}` must be a `bool`", c.ident),
+                format!("write `const {}: bool`", c.ident),
+            );
         }
     }
     if !missing.is_empty() {
         let names = missing.iter().map(|m| format!("`{m}`")).collect::<Vec<_>>().join(", ");
-        world.report(module, path, format!("this `{of}` lacks {names}"), format!("write {names} into the block"));
+        world.report(
+            module,
+            path,
+            format!("this `{of}` lacks {names}"),
+            format!("write {names} into the block"),
+        );
     }
 }
 
@@ -234,7 +306,12 @@ fn repeated<'a>(world: &World<'_>, module: usize, names: impl IntoIterator<Item 
     let mut seen = BTreeSet::new();
     for ident in names {
         if !seen.insert(ident.unraw().to_string()) {
-            world.report(module, ident, format!("`{ident}` appears twice"), "delete one of the two, or give it another name");
+            world.report(
+                module,
+                ident,
+                format!("`{ident}` appears twice"),
+                "delete one of the two, or give it another name",
+            );
         }
     }
 }
@@ -260,12 +337,19 @@ fn calls<'a>(world: &World<'_>, module: usize, functions: impl IntoIterator<Item
 pub fn round_of(definition: &Definition<'_, '_>, path: &Path) {
     let (world, module) = (definition.world, definition.spec.0);
     let types = definition.rounds.iter().filter_map(|id| match &world.entry(*id).content {
-        Content::Round(round) => Some((item_of(world, id.0, &round.item.self_ty), last(&round.item.self_ty))),
+        Content::Round(round) => {
+            Some((item_of(world, id.0, &round.item.self_ty), last(&round.item.self_ty)))
+        }
         _ => None,
     });
     let (items, names): (Vec<Option<Id>>, Vec<String>) = types.unzip();
     let named = item_at(world, module, path);
-    if named.is_some_and(|round| items.iter().flatten().any(|other| *other != round && name_of(world, *other) == name_of(world, round))) {
+    if named.is_some_and(|round| {
+        items
+            .iter()
+            .flatten()
+            .any(|other| *other != round && name_of(world, *other) == name_of(world, round))
+    }) {
         let message = format!("two different rounds are called `{}`", last_name(path));
         world.report(module, path, message, "give one of them another name");
     } else if !items.contains(&named) {
@@ -281,7 +365,8 @@ fn problem(world: &World<'_>, module: usize, path: &Path) -> Option<Id> {
     match world.resolve(module, path, Space::Type) {
         Some(Found::Item(id)) if matches!(world.entry(id).content, Content::Problem(_)) => Some(id),
         found => {
-            let name = path.segments.last().map(|s| s.ident.unraw().to_string()).unwrap_or_default();
+            let name =
+                path.segments.last().map(|s| s.ident.unraw().to_string()).unwrap_or_default();
             match found {
                 Some(_) => world.report(
                     module,
@@ -297,7 +382,10 @@ fn problem(world: &World<'_>, module: usize, path: &Path) -> Option<Id> {
 }
 
 fn problems_of_the_language(world: &World<'_>) -> Vec<String> {
-    everything(world).filter(|(m, k)| matches!(world.entry((*m, *k)).content, Content::Problem(_))).map(|id| name_of(world, id)).collect()
+    everything(world)
+        .filter(|(m, k)| matches!(world.entry((*m, *k)).content, Content::Problem(_)))
+        .map(|id| name_of(world, id))
+        .collect()
 }
 
 /// The problems that a specification takes over, each with the item that gives its methods.
@@ -307,18 +395,29 @@ pub fn problems(world: &World<'_>, spec: Id, state: Id) -> Option<Vec<(Id, Id)>>
     let one = |path: &Path| {
         let problem = problem(world, spec.0, path)?;
         let is_it = |m: usize, item: &ItemImpl, of: &Path| {
-            world.resolve(m, of, Space::Type) == Some(Found::Item(problem)) && item_of(world, m, &item.self_ty) == Some(state)
+            world.resolve(m, of, Space::Type) == Some(Found::Item(problem))
+                && item_of(world, m, &item.self_ty) == Some(state)
         };
         let mut all = everything(world)
             .filter(|(m, k)| matches!(&world.entry((*m, *k)).content, Content::Methods(item) if is_it(*m, &item.item, &item.problem)));
         let methods = all.next();
         if all.next().is_some() {
-            world.report(spec.0, path, format!("`{}` is implemented twice for this state", last_name(path)), "keep one `impl`");
+            world.report(
+                spec.0,
+                path,
+                format!("`{}` is implemented twice for this state", last_name(path)),
+                "keep one `impl`",
+            );
         }
         if methods.is_none() {
             let (name, of) = (name_of(world, problem), name_of(world, state));
             let help = format!("write `#[pure] impl {name} for {of} {{ .. }}`");
-            world.report(spec.0, path, format!("the tools cannot read the methods of `{name}`"), help);
+            world.report(
+                spec.0,
+                path,
+                format!("the tools cannot read the methods of `{name}`"),
+                help,
+            );
         }
         Some((problem, methods?))
     };
@@ -326,9 +425,13 @@ pub fn problems(world: &World<'_>, spec: Id, state: Id) -> Option<Vec<(Id, Id)>>
     let found: Vec<Option<(Id, Id)>> = block.problems.iter().map(one).collect();
     let found: Vec<(Id, Id)> = found.into_iter().collect::<Option<_>>()?;
     for (path, (problem, _)) in block.problems.iter().zip(&found) {
-        for missing in inherited(world, *problem).into_iter().filter(|id| found.iter().all(|(listed, _)| listed != id)) {
+        for missing in inherited(world, *problem)
+            .into_iter()
+            .filter(|id| found.iter().all(|(listed, _)| listed != id))
+        {
             let (name, missing) = (last_name(path), name_of(world, missing));
-            let message = format!("the problem `{missing}` is a supertrait of `{name}`, and is not listed");
+            let message =
+                format!("the problem `{missing}` is a supertrait of `{name}`, and is not listed");
             world.report(spec.0, path, message, format!("write `#[spec({missing}, {name})]`"));
         }
     }
@@ -342,14 +445,31 @@ fn inherited(world: &World<'_>, problem: Id) -> Vec<Id> {
         let (entry, here) = (world.entry(id), world.module(id.0));
         let declared = match &entry.content {
             Content::Problem(problem) => vec![&problem.item],
-            _ => here.items.plain.traits.iter().filter(|item| Some(&item.ident) == entry.name.as_ref()).collect(),
+            _ => here
+                .items
+                .plain
+                .traits
+                .iter()
+                .filter(|item| Some(&item.ident) == entry.name.as_ref())
+                .collect(),
         };
         for path in declared.into_iter().flat_map(supertraits) {
             match world.resolve(id.0, path, Space::Type) {
-                Some(Found::Item(supertrait)) => pending.extend(seen.insert(supertrait).then_some(supertrait)),
+                Some(Found::Item(supertrait)) => {
+                    pending.extend(seen.insert(supertrait).then_some(supertrait))
+                }
                 Some(Found::Foreign) => {
-                    let message = format!("the tools cannot tell whether `{}` is a problem with properties of its own", last_name(path));
-                    world.report(id.0, path, message, "delete the supertrait, or compile the file as a crate");
+                    let message = format!(
+                        "the tools cannot tell whether `{}` is a problem with properties of its \
+                         own",
+                        last_name(path)
+                    );
+                    world.report(
+                        id.0,
+                        path,
+                        message,
+                        "delete the supertrait, or compile the file as a crate",
+                    );
                 }
                 _ => {}
             }

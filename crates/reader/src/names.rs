@@ -61,7 +61,11 @@ pub fn signature(entry: &Entry) -> Option<&Signature> {
 pub fn members(world: &World<'_>) -> Vec<(Id, Id, String)> {
     let member = |id: Id| {
         let entry = world.entry(id);
-        Some((id, item_of(world, id.0, entry.owner.as_ref()?)?, signature(&entry)?.ident.unraw().to_string()))
+        Some((
+            id,
+            item_of(world, id.0, entry.owner.as_ref()?)?,
+            signature(&entry)?.ident.unraw().to_string(),
+        ))
     };
     everything(world).filter_map(member).collect()
 }

@@ -11,5 +11,8 @@ pub fn last_name(path: &Path) -> String {
 /// The path without its last segment, if it has several.
 pub fn owner(path: &Path) -> Option<Path> {
     let count = path.segments.len().checked_sub(1).filter(|count| *count > 0)?;
-    Some(Path { leading_colon: path.leading_colon, segments: path.segments.iter().take(count).cloned().collect() })
+    Some(Path {
+        leading_colon: path.leading_colon,
+        segments: path.segments.iter().take(count).cloned().collect(),
+    })
 }

@@ -1,5 +1,5 @@
-//! Ordinary Rust beside an algorithm: what in it could reach into the algorithm. An `impl` applies to the whole crate, even from inside a
-//! function, so the bodies are searched as well.
+//! Ordinary Rust beside an algorithm: what in it could reach into the algorithm. An `impl` applies
+//! to the whole crate, even from inside a function, so the bodies are searched as well.
 
 use crate::attributes::is_reader;
 use crate::paths::last_name;
@@ -8,8 +8,8 @@ use heardof_syntax::parse::attrs::{is_mark, misplaced_mark};
 use proc_macro2::{Ident, TokenStream, TokenTree};
 use syn::visit::{self, Visit};
 use syn::{
-    Attribute, Block, Item, ItemEnum, ItemImpl, ItemMacro, ItemMod, ItemStruct, ItemTrait, ItemType, Macro, Path, Stmt, Type, TypeParen,
-    TypeReference, UseTree,
+    Attribute, Block, Item, ItemEnum, ItemImpl, ItemMacro, ItemMod, ItemStruct, ItemTrait,
+    ItemType, Macro, Path, Stmt, Type, TypeParen, TypeReference, UseTree,
 };
 
 /// What the items without an attribute of the language contain, at any depth.
@@ -26,7 +26,8 @@ pub struct Plain {
 }
 
 impl Plain {
-    /// Adds what an item contains. Marks and attributes of the language in it are errors: no tool would see them.
+    /// Adds what an item contains. Marks and attributes of the language in it are errors: no tool
+    /// would see them.
     pub fn add(&mut self, item: &Item, errors: &mut Errors) {
         Collector { plain: self, errors }.visit_item(item);
     }
@@ -45,16 +46,25 @@ enum LocalScope {
 }
 
 impl Collector<'_> {
-    /// The type and the trait of an `impl` are later resolved in the enclosing module. Reports those of the blocks from `first` on that one
-    /// of these local items may give another meaning.
+    /// The type and the trait of an `impl` are later resolved in the enclosing module. Reports
+    /// those of the blocks from `first` on that one of these local items may give another meaning.
     fn refuse_local_names(&mut self, first: usize, scope: LocalScope, items: &[&Item]) {
         for item in &self.plain.impls[first..] {
-            let paths = path_in(&item.self_ty).into_iter().chain(item.trait_.as_ref().map(|(path, _)| path));
-            for name in paths.filter(|path| path.leading_colon.is_none()).filter_map(|path| Some(&path.segments.first()?.ident)) {
-                let is_relative = scope == LocalScope::Module && (name == "self" || name == "super");
-                if is_relative || items.iter().any(|item| may_rebind(item, name)) && !items.iter().any(|item| declares_new_type(item, name))
+            let paths = path_in(&item.self_ty)
+                .into_iter()
+                .chain(item.trait_.as_ref().map(|(path, _)| path));
+            for name in paths
+                .filter(|path| path.leading_colon.is_none())
+                .filter_map(|path| Some(&path.segments.first()?.ident))
+            {
+                let is_relative =
+                    scope == LocalScope::Module && (name == "self" || name == "super");
+                if is_relative
+                    || items.iter().any(|item| may_rebind(item, name))
+                        && !items.iter().any(|item| declares_new_type(item, name))
                 {
-                    let message = format!("the tools cannot tell what the local name `{name}` stands for");
+                    let message =
+                        format!("the tools cannot tell what the local name `{name}` stands for");
                     self.errors.add(name, message, "move the `impl` out of the function");
                 }
             }
@@ -80,7 +90,11 @@ impl<'ast> Visit<'ast> for Collector<'_> {
                 return self.plain.macros.push((name.clone(), has_impl(mac.tokens.clone())));
             }
             Item::Mod(module) if module.content.is_none() => {
-                self.errors.add(&module.ident, "the tools do not read the file of a module inside a function", "move the `mod` item out");
+                self.errors.add(
+                    &module.ident,
+                    "the tools do not read the file of a module inside a function",
+                    "move the `mod` item out",
+                );
             }
             _ => {}
         }
@@ -90,30 +104,46 @@ impl<'ast> Visit<'ast> for Collector<'_> {
     fn visit_block(&mut self, block: &'ast Block) {
         let first = self.plain.impls.len();
         visit::visit_block(self, block);
-        let items = block.stmts.iter().filter_map(|statement| if let Stmt::Item(item) = statement { Some(item) } else { None });
+        let items = block.stmts.iter().filter_map(|statement| {
+            if let Stmt::Item(item) = statement { Some(item) } else { None }
+        });
         self.refuse_local_names(first, LocalScope::Block, &items.collect::<Vec<_>>());
     }
 
     fn visit_item_mod(&mut self, module: &'ast ItemMod) {
         let first = self.plain.impls.len();
         visit::visit_item_mod(self, module);
-        self.refuse_local_names(first, LocalScope::Module, &module.content.iter().flat_map(|(_, items)| items).collect::<Vec<_>>());
+        self.refuse_local_names(
+            first,
+            LocalScope::Module,
+            &module.content.iter().flat_map(|(_, items)| items).collect::<Vec<_>>(),
+        );
     }
 
     fn visit_macro(&mut self, call: &'ast Macro) {
-        self.plain.calls.push((call.path.clone(), last_name(&call.path) == "include" || has_impl(call.tokens.clone())));
+        self.plain.calls.push((
+            call.path.clone(),
+            last_name(&call.path) == "include" || has_impl(call.tokens.clone()),
+        ));
     }
 
     fn visit_attribute(&mut self, attr: &'ast Attribute) {
         if is_mark(attr) {
             misplaced_mark(attr, self.errors);
         } else if is_reader(attr) {
-            self.errors.add(attr, "the tools read this attribute only on an item of a module", "move the item out of the enclosing one");
+            self.errors.add(
+                attr,
+                "the tools read this attribute only on an item of a module",
+                "move the item out of the enclosing one",
+            );
         } else if heardof_syntax::parse::attrs::is_conditional(attr) {
             let mut inner = vec![attr.clone()];
             let mut undecided = Errors::default();
             crate::cfg::configure(&mut inner, &mut undecided);
-            inner.iter().filter(|attr| is_mark(attr)).for_each(|attr| misplaced_mark(attr, self.errors));
+            inner
+                .iter()
+                .filter(|attr| is_mark(attr))
+                .for_each(|attr| misplaced_mark(attr, self.errors));
             // An undecided `cfg_attr` might hide a mark.
             if !attr.path().is_ident("cfg") {
                 undecided.into_iter().for_each(|error| self.errors.push(error));
@@ -126,7 +156,9 @@ impl<'ast> Visit<'ast> for Collector<'_> {
 fn path_in(ty: &Type) -> Option<&Path> {
     match ty {
         Type::Path(ty) => Some(&ty.path),
-        Type::Reference(TypeReference { elem, .. }) | Type::Paren(TypeParen { elem, .. }) => path_in(elem),
+        Type::Reference(TypeReference { elem, .. }) | Type::Paren(TypeParen { elem, .. }) => {
+            path_in(elem)
+        }
         _ => None,
     }
 }

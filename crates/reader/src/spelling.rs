@@ -1,7 +1,8 @@
-//! The text of a function interprets names by their spelling. These checks resolve each name, and report it where the two differ.
+//! The text of a function interprets names by their spelling. These checks resolve each name, and
+//! report it where the two differ.
 //!
-//! Worked example: after `use Level::High as Some;` the pattern `Some(x)` is not that of `Option`, and after `const limit: u8 = 3;` the
-//! pattern `limit` binds nothing.
+//! Worked example: after `use Level::High as Some;` the pattern `Some(x)` is not that of `Option`,
+//! and after `const limit: u8 = 3;` the pattern `limit` binds nothing.
 
 use crate::attributes::meant;
 use crate::items::{Content, Entry};
@@ -25,7 +26,11 @@ const RENAMED: &str = "write the name that it is declared with: the tools know i
 pub fn check(world: &World<'_>, module: usize, entry: &Entry) {
     entry.attributes.iter().for_each(|path| of_language(world, module, path, Space::Attribute));
     match &entry.content {
-        Content::Process(process) => process.item.trait_.iter().for_each(|(path, _)| of_language(world, module, path, Space::Type)),
+        Content::Process(process) => process
+            .item
+            .trait_
+            .iter()
+            .for_each(|(path, _)| of_language(world, module, path, Space::Type)),
         Content::Round(round) => of_language(world, module, &round.path, Space::Type),
         _ => {}
     }
@@ -44,36 +49,72 @@ pub fn check(world: &World<'_>, module: usize, entry: &Entry) {
             );
         }
     }
-    for (name, is_refutable) in
-        mentions.refutable_bindings.iter().map(|b| (b, true)).chain(mentions.other_bindings.iter().map(|b| (b, false)))
+    for (name, is_refutable) in mentions
+        .refutable_bindings
+        .iter()
+        .map(|b| (b, true))
+        .chain(mentions.other_bindings.iter().map(|b| (b, false)))
     {
         let is_constant = match world.find(module, &name.unraw().to_string(), Space::Value) {
-            Some(Found::Item(id)) => !matches!(world.entry(id).content, Content::Helper(_) | Content::Function | Content::Other),
-            Some(Found::Standard(path)) => path.rsplit("::").next().is_some_and(|last| last.starts_with(char::is_uppercase)),
-            // It may be a function. If it is a constant, rustc accepts the pattern only where it may fail.
+            Some(Found::Item(id)) => !matches!(
+                world.entry(id).content,
+                Content::Helper(_) | Content::Function | Content::Other
+            ),
+            Some(Found::Standard(path)) => {
+                path.rsplit("::").next().is_some_and(|last| last.starts_with(char::is_uppercase))
+            }
+            // It may be a function. If it is a constant, rustc accepts the pattern only where it
+            // may fail.
             Some(Found::Foreign) => is_refutable,
             found => matches!(found, Some(Found::Variant(..) | Found::Associated)),
         };
         if is_constant {
-            let message = format!("`{name}` is also an item in scope, so this pattern may compare instead of binding");
+            let message = format!(
+                "`{name}` is also an item in scope, so this pattern may compare instead of binding"
+            );
             world.report(module, name, message, "give the variable another name");
         }
     }
-    mentions.constructors.iter().for_each(|(path, meaning)| constructor(world, module, mentions, path, meaning));
-    mentions.complete_patterns.iter().for_each(|(path, count)| has_all_fields(world, module, path, *count));
-    for path in mentions.types.iter().chain(&mentions.defaulted).filter(|path| !is_parameter(mentions, path)) {
+    mentions
+        .constructors
+        .iter()
+        .for_each(|(path, meaning)| constructor(world, module, mentions, path, meaning));
+    mentions
+        .complete_patterns
+        .iter()
+        .for_each(|(path, count)| has_all_fields(world, module, path, *count));
+    for path in mentions
+        .types
+        .iter()
+        .chain(&mentions.defaulted)
+        .filter(|path| !is_parameter(mentions, path))
+    {
         ascriptions::check(world, module, path);
     }
     for path in mentions.closure_types.iter().filter(|path| !is_parameter(mentions, path)) {
         let name = last_name(path);
-        let is_built_in = INTEGERS.iter().chain(&CONTAINERS).chain(&["bool", "String", "Pid", "Phase"]).any(|known| *known == name);
+        let is_built_in = INTEGERS
+            .iter()
+            .chain(&CONTAINERS)
+            .chain(&["bool", "String", "Pid", "Phase"])
+            .any(|known| *known == name);
         if is_built_in && world.built_in_name(module, path).as_ref() != Some(&name) {
-            world.report(module, path, format!("`{name}` is not the built-in type here"), "give yours another name, or delete this type");
+            world.report(
+                module,
+                path,
+                format!("`{name}` is not the built-in type here"),
+                "give yours another name, or delete this type",
+            );
         }
     }
     for suffix in &mentions.suffixes {
         if world.built_in_name(module, &suffix.clone().into()).is_none_or(|name| *suffix != name) {
-            world.report(module, suffix, format!("`{suffix}` is not the built-in type here"), "give yours another name");
+            world.report(
+                module,
+                suffix,
+                format!("`{suffix}` is not the built-in type here"),
+                "give yours another name",
+            );
         }
     }
 }
@@ -86,34 +127,58 @@ fn has_all_fields(world: &World<'_>, module: usize, path: &Path, count: usize) {
         _ => return,
     };
     if let Content::Type(item) = &world.entry(id).content
-        && item.shape().and_then(|shape| shape.variants.get(variant)).is_some_and(|variant| count < variant.fields.len())
+        && item
+            .shape()
+            .and_then(|shape| shape.variants.get(variant))
+            .is_some_and(|variant| count < variant.fields.len())
     {
-        world.report(module, path, format!("this pattern leaves out fields of `{}`", last_name(path)), "write them, or `..` for the rest");
+        world.report(
+            module,
+            path,
+            format!("this pattern leaves out fields of `{}`", last_name(path)),
+            "write them, or `..` for the rest",
+        );
     }
 }
 
-/// Reports the fields that are private in every value type that has them, and tuple structs with a private field.
+/// Reports the fields that are private in every value type that has them, and tuple structs with a
+/// private field.
 fn private_fields(world: &World<'_>, module: usize, mentions: &Mentions) {
     const HELP: &str = "write `pub` on the field";
     let fields_of = |id: Id| match &world.entry(id).content {
-        Content::Type(item) if item.shape().is_some() => {
-            item.fields.iter().map(|(name, visibility)| (name.clone(), world.is_visible(visibility, id.0, module))).collect()
-        }
+        Content::Type(item) if item.shape().is_some() => item
+            .fields
+            .iter()
+            .map(|(name, visibility)| (name.clone(), world.is_visible(visibility, id.0, module)))
+            .collect(),
         _ => vec![],
     };
     let mut is_visible: BTreeMap<String, bool> = BTreeMap::new();
     if !mentions.fields.is_empty() {
-        everything(world).flat_map(fields_of).for_each(|(name, visible)| *is_visible.entry(name).or_default() |= visible);
+        everything(world)
+            .flat_map(fields_of)
+            .for_each(|(name, visible)| *is_visible.entry(name).or_default() |= visible);
     }
     // `Faults` has a field as well.
-    for field in mentions.fields.iter().filter(|field| is_visible.get(&field.unraw().to_string()) == Some(&false) && *field != "at_most") {
+    for field in mentions.fields.iter().filter(|field| {
+        is_visible.get(&field.unraw().to_string()) == Some(&false) && *field != "at_most"
+    }) {
         world.report(module, field, format!("the field `{field}` is private here"), HELP);
     }
-    for (path, _) in mentions.constructors.iter().filter(|(_, meaning)| matches!(meaning, Constructor::Struct(_))) {
+    for (path, _) in mentions
+        .constructors
+        .iter()
+        .filter(|(_, meaning)| matches!(meaning, Constructor::Struct(_)))
+    {
         if let Some(Found::Item(id)) = world.resolve(module, path, Space::Value)
             && fields_of(id).iter().any(|(_, is_visible)| !is_visible)
         {
-            world.report(module, path, format!("a field of `{}` is private here", last_name(path)), HELP);
+            world.report(
+                module,
+                path,
+                format!("a field of `{}` is private here", last_name(path)),
+                HELP,
+            );
         }
     }
 }
@@ -123,32 +188,60 @@ pub fn of_language(world: &World<'_>, module: usize, path: &Path, space: Space) 
     let name = last_name(path);
     match world.resolve(module, path, space) {
         Some(Found::Word(word)) if word == name => {}
-        None => {
-            world.report(module, path, format!("`{name}` is not in scope"), "write `use heardof::prelude::*;` at the top of the module")
-        }
+        None => world.report(
+            module,
+            path,
+            format!("`{name}` is not in scope"),
+            "write `use heardof::prelude::*;` at the top of the module",
+        ),
         Some(_) => {
-            let message = format!("`{name}` is a name of the language, and means something else here");
-            world.report(module, path, message, "give yours another name: the tools cannot distinguish them");
+            let message =
+                format!("`{name}` is a name of the language, and means something else here");
+            world.report(
+                module,
+                path,
+                message,
+                "give yours another name: the tools cannot distinguish them",
+            );
         }
     }
 }
 
 /// Whether the path begins with `Self` or a type parameter.
 fn is_parameter(mentions: &Mentions, path: &Path) -> bool {
-    let first = path.segments.first().filter(|_| path.leading_colon.is_none()).map(|s| s.ident.unraw().to_string()).unwrap_or_default();
+    let first = path
+        .segments
+        .first()
+        .filter(|_| path.leading_colon.is_none())
+        .map(|s| s.ident.unraw().to_string())
+        .unwrap_or_default();
     first == "Self" || mentions.type_parameters.contains(&first)
 }
 
-fn constructor(world: &World<'_>, module: usize, mentions: &Mentions, path: &Path, meaning: &Constructor) {
+fn constructor(
+    world: &World<'_>,
+    module: usize,
+    mentions: &Mentions,
+    path: &Path,
+    meaning: &Constructor,
+) {
     let name = last_name(path);
     let is_right = match meaning {
         Constructor::Struct(name) if name == "Self" => true,
         _ if is_parameter(mentions, path) => false,
-        Constructor::Some | Constructor::None => match (world.resolve(module, path, Space::Value), owner(path)) {
-            (Some(Found::Standard(found)), _) => found.strip_prefix("option::Option::") == Some(&name),
-            (_, Some(owner)) => world.built_in_name(module, &owner).is_some_and(|owner| owner == "Option"),
-            (found, None) => found.is_none() && world.resolve(module, path, Space::Type).is_none(),
-        },
+        Constructor::Some | Constructor::None => {
+            match (world.resolve(module, path, Space::Value), owner(path)) {
+                (Some(Found::Standard(found)), _) => {
+                    found.strip_prefix("option::Option::") == Some(&name)
+                }
+                (_, Some(owner)) => {
+                    world.built_in_name(module, &owner).is_some_and(|owner| owner == "Option")
+                }
+                (found, None) => {
+                    found.is_none() && world.resolve(module, path, Space::Type).is_none()
+                }
+            }
+        }
         Constructor::Variant(of, _) if of == "Progress" || of == "Faults" => {
             let variants = heardof_syntax::lower::builtins::variants(of);
             if !variants.contains(&name.as_str()) {
@@ -159,22 +252,41 @@ fn constructor(world: &World<'_>, module: usize, mentions: &Mentions, path: &Pat
                     meant(&name, variants, "write one of the language's"),
                 );
             }
-            return owner(path).iter().for_each(|owner| of_language(world, module, owner, Space::Type));
+            return owner(path)
+                .iter()
+                .for_each(|owner| of_language(world, module, owner, Space::Type));
         }
-        Constructor::Variant(of, _) | Constructor::Struct(of) => match declaration(world, module, path, meaning) {
-            Some(Found::Item(id)) if matches!(world.entry(id).content, Content::Type(_)) && name_of(world, id) == *of => true,
-            Some(Found::Variant(id, _)) if matches!(meaning, Constructor::Struct(_)) => return imported_variant(world, module, path, id),
-            None => return missing(world, module, path, of),
-            Some(Found::Standard(_) | Found::Foreign) => {
-                let help = match of.as_str() {
-                    "Ordering" => "compare with `<` and `==`",
-                    "Reverse" => "exchange `max_by_key` and `min_by_key`, call `reverse()` after sorting, or subtract the key from a bound",
-                    _ => "declare a type of your own with `#[derive(Data)]`",
-                };
-                return world.report(module, path, format!("`{of}` of another crate is outside the subset"), help);
+        Constructor::Variant(of, _) | Constructor::Struct(of) => {
+            match declaration(world, module, path, meaning) {
+                Some(Found::Item(id))
+                    if matches!(world.entry(id).content, Content::Type(_))
+                        && name_of(world, id) == *of =>
+                {
+                    true
+                }
+                Some(Found::Variant(id, _)) if matches!(meaning, Constructor::Struct(_)) => {
+                    return imported_variant(world, module, path, id);
+                }
+                None => return missing(world, module, path, of),
+                Some(Found::Standard(_) | Found::Foreign) => {
+                    let help = match of.as_str() {
+                        "Ordering" => "compare with `<` and `==`",
+                        "Reverse" => {
+                            "exchange `max_by_key` and `min_by_key`, call `reverse()` after \
+                             sorting, or subtract the key from a bound"
+                        }
+                        _ => "declare a type of your own with `#[derive(Data)]`",
+                    };
+                    return world.report(
+                        module,
+                        path,
+                        format!("`{of}` of another crate is outside the subset"),
+                        help,
+                    );
+                }
+                Some(_) => false,
             }
-            Some(_) => false,
-        },
+        }
         _ => false,
     };
     if !is_right {
@@ -185,26 +297,49 @@ fn constructor(world: &World<'_>, module: usize, mentions: &Mentions, path: &Pat
 /// Reports a variant that is imported under another name, or through a module.
 fn imported_variant(world: &World<'_>, module: usize, path: &Path, of: Id) {
     if path.segments.len() > 1 || imported::enum_of(world, module, &last_name(path)).is_none() {
-        let help = format!("write the name of the enum before the declared name of the variant: `{}::..`", name_of(world, of));
-        world.report(module, path, format!("`{}` is not what its spelling says here", last_name(path)), help);
+        let help = format!(
+            "write the name of the enum before the declared name of the variant: `{}::..`",
+            name_of(world, of)
+        );
+        world.report(
+            module,
+            path,
+            format!("`{}` is not what its spelling says here", last_name(path)),
+            help,
+        );
     }
 }
 
 /// Reports a struct or an enum that is not there.
 fn missing(world: &World<'_>, module: usize, path: &Path, name: &str) {
     let has_it = |id: &Id| matches!(&world.entry(*id).content, Content::Type(item) if item.variants.iter().any(|variant| variant == name));
-    match everything(world).find(has_it).filter(|_| path.segments.len() == 1).map(|id| name_of(world, id)) {
-        Some(of) => world.report(module, path, format!("`{name}` is not in scope"), format!("write `{of}::{name}`, or `use {of}::*;`")),
+    match everything(world)
+        .find(has_it)
+        .filter(|_| path.segments.len() == 1)
+        .map(|id| name_of(world, id))
+    {
+        Some(of) => world.report(
+            module,
+            path,
+            format!("`{name}` is not in scope"),
+            format!("write `{of}::{name}`, or `use {of}::*;`"),
+        ),
         None => world.missing(module, path, name, &[]),
     }
 }
 
 /// The struct or the enum of a constructor.
-fn declaration(world: &World<'_>, module: usize, path: &Path, meaning: &Constructor) -> Option<Found> {
+fn declaration(
+    world: &World<'_>,
+    module: usize,
+    path: &Path,
+    meaning: &Constructor,
+) -> Option<Found> {
     if matches!(meaning, Constructor::Variant(..)) {
         return world.resolve(module, &owner(path)?, Space::Type);
     }
-    let (as_type, as_value) = (world.resolve(module, path, Space::Type), world.resolve(module, path, Space::Value));
+    let (as_type, as_value) =
+        (world.resolve(module, path, Space::Type), world.resolve(module, path, Space::Value));
     // A function or a constant can have the name of a struct.
     if as_value.is_some() && as_value != as_type { Some(Found::Associated) } else { as_type }
 }
@@ -217,34 +352,57 @@ fn constructed_types(mentions: &Mentions) -> impl Iterator<Item = Path> {
     })
 }
 
-/// The user's structs and enums that the functions of an item build or match, unless their type arguments are left to inference.
+/// The user's structs and enums that the functions of an item build or match, unless their type
+/// arguments are left to inference.
 pub fn constructed(world: &World<'_>, id: Id) -> BTreeSet<Sort> {
     let (entry, scope) = (world.entry(id), Scope { module: id.0, ..Scope::default() });
     let paths = constructed_types(&entry.mentions).chain(entry.mentions.defaulted.iter().cloned());
     let paths = paths.filter(|path| !is_parameter(&entry.mentions, path));
-    let variants =
-        entry.mentions.constructors.iter().filter_map(|(path, _)| imported::enum_of(world, id.0, &path.get_ident()?.unraw().to_string()));
+    let variants = entry.mentions.constructors.iter().filter_map(|(path, _)| {
+        imported::enum_of(world, id.0, &path.get_ident()?.unraw().to_string())
+    });
     let enums: Vec<Sort> = variants.filter_map(|of| world.plain_sort(of)).collect();
-    let is_users = |path: &Path| matches!(world.resolve(id.0, path, Space::Type), Some(Found::Item(_)));
-    paths.filter(is_users).filter_map(|path| world.quietly(|| world.named(&path, &scope))).chain(enums).collect()
+    let is_users =
+        |path: &Path| matches!(world.resolve(id.0, path, Space::Type), Some(Found::Item(_)));
+    paths
+        .filter(is_users)
+        .filter_map(|path| world.quietly(|| world.named(&path, &scope)))
+        .chain(enums)
+        .collect()
 }
 
-/// Checks that the structs and enums which the functions name are those that the algorithm knows by these names.
+/// Checks that the structs and enums which the functions name are those that the algorithm knows by
+/// these names.
 pub fn check_types(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
     let world = definition.world;
     let mut known = BTreeMap::new();
     let sorts = [&algorithm.state, &algorithm.parameters, &algorithm.input, &algorithm.request];
-    sorts.into_iter().chain(algorithm.rounds.iter().map(|round| &round.message)).for_each(|sort| named(sort, &mut known));
-    let is_other = |name: &str, id: Id| known.get(name).is_some_and(|sort| world.arguments_of(id, sort).is_none());
+    sorts
+        .into_iter()
+        .chain(algorithm.rounds.iter().map(|round| &round.message))
+        .for_each(|sort| named(sort, &mut known));
+    let is_other = |name: &str, id: Id| {
+        known.get(name).is_some_and(|sort| world.arguments_of(id, sort).is_none())
+    };
     let report = |module: usize, path: &Path, name: &str| {
-        let message = format!("this is not the `{name}` of the algorithm's state, messages, input or parameters");
-        world.report(module, path, message, "give each type its own name, and use a generic type with one list of arguments only");
+        let message = format!(
+            "this is not the `{name}` of the algorithm's state, messages, input or parameters"
+        );
+        world.report(
+            module,
+            path,
+            message,
+            "give each type its own name, and use a generic type with one list of arguments only",
+        );
     };
     let parts = definition.parts_of(algorithm);
-    for (module, entry) in parts.iter().copied().filter(|id| world.is_users(id.0)).map(|id| (id.0, world.entry(id))) {
+    for (module, entry) in
+        parts.iter().copied().filter(|id| world.is_users(id.0)).map(|id| (id.0, world.entry(id)))
+    {
         let mentions = &entry.mentions;
         for (path, meaning) in &mentions.constructors {
-            if let Some(Found::Item(id) | Found::Variant(id, _)) = declaration(world, module, path, meaning)
+            if let Some(Found::Item(id) | Found::Variant(id, _)) =
+                declaration(world, module, path, meaning)
                 && is_other(&name_of(world, id), id)
             {
                 report(module, path, &name_of(world, id));
@@ -260,13 +418,15 @@ pub fn check_types(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
         {
             let scope = Scope { module, ..Scope::default() };
             let Some(sort) = world.quietly(|| world.named(&path, &scope)) else {
-                // A type with `_` or a type parameter has no sort here. Its other arguments must be those that the algorithm has.
+                // A type with `_` or a type parameter has no sort here. Its other arguments must be
+                // those that the algorithm has.
                 if let Some(Found::Item(id)) = world.resolve(module, &path, Space::Type)
-                    && let Some(given) = known.get(name_of(world, id).as_str()).and_then(|sort| world.arguments_of(id, sort))
-                    && arguments(&path)
-                        .into_iter()
-                        .zip(given)
-                        .any(|(ty, given)| world.quietly(|| world.sort(ty, &scope)).is_some_and(|s| s != given))
+                    && let Some(given) = known
+                        .get(name_of(world, id).as_str())
+                        .and_then(|sort| world.arguments_of(id, sort))
+                    && arguments(&path).into_iter().zip(given).any(|(ty, given)| {
+                        world.quietly(|| world.sort(ty, &scope)).is_some_and(|s| s != given)
+                    })
                 {
                     report(module, &path, &name_of(world, id));
                 }
@@ -275,9 +435,14 @@ pub fn check_types(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
             let mut written = BTreeMap::new();
             named(&sort, &mut written);
             let spelled = last_name(&path);
-            if mentions.closure_types.contains(&path) && known.get(spelled.as_str()).is_some_and(|other| **other != sort) {
+            if mentions.closure_types.contains(&path)
+                && known.get(spelled.as_str()).is_some_and(|other| **other != sort)
+            {
                 report(module, &path, &spelled);
-            } else if let Some((name, _)) = written.iter().find(|(name, sort)| known.get(*name).is_some_and(|other| other != *sort)) {
+            } else if let Some((name, _)) = written
+                .iter()
+                .find(|(name, sort)| known.get(*name).is_some_and(|other| other != *sort))
+            {
                 report(module, &path, name);
             }
         }
@@ -300,32 +465,76 @@ fn type_parameters(definition: &Definition<'_, '_>, algorithm: &Algorithm, parts
             }
             _ => continue,
         };
-        let Some(view) = state.and_then(|state| definition.view(id.0, &item.generics, state, true)) else { continue };
+        let Some(view) = state.and_then(|state| definition.view(id.0, &item.generics, state, true))
+        else {
+            continue;
+        };
         for path in &entry.mentions.closure_types {
-            let Some((name, _, sort)) = algorithm.generics.iter().find(|(name, ..)| path.is_ident(name)) else { continue };
-            if view.scope.generics.get(name).cloned().or_else(|| world.quietly(|| world.named(path, &view.scope))).as_ref() != Some(sort) {
+            let Some((name, _, sort)) =
+                algorithm.generics.iter().find(|(name, ..)| path.is_ident(name))
+            else {
+                continue;
+            };
+            if view
+                .scope
+                .generics
+                .get(name)
+                .cloned()
+                .or_else(|| world.quietly(|| world.named(path, &view.scope)))
+                .as_ref()
+                != Some(sort)
+            {
                 let help = "give the type parameters the names that they have in `impl Process`";
-                world.report(id.0, path, format!("`{name}` is another type in `impl Process`"), help);
+                world.report(
+                    id.0,
+                    path,
+                    format!("`{name}` is another type in `impl Process`"),
+                    help,
+                );
             }
         }
     }
 }
 
-/// The same for a helper that takes a system, whose state shows what the helper's type parameters are.
-fn type_parameters_of_helper(definition: &Definition<'_, '_>, algorithm: &Algorithm, id: Id, sig: &Signature) {
+/// The same for a helper that takes a system, whose state shows what the helper's type parameters
+/// are.
+fn type_parameters_of_helper(
+    definition: &Definition<'_, '_>,
+    algorithm: &Algorithm,
+    id: Id,
+    sig: &Signature,
+) {
     let system = sig.inputs.iter().find_map(|input| match input {
         FnArg::Typed(typed) => path_of(&typed.ty).filter(|path| last_name(path) == "System"),
         FnArg::Receiver(_) => None,
     });
-    let Some(state) = system.and_then(|system| path_of(arguments(system).first().copied()?)) else { return };
+    let Some(state) = system.and_then(|system| path_of(arguments(system).first().copied()?)) else {
+        return;
+    };
     let written: Vec<String> = arguments(state).into_iter().map(last).collect();
     let entry = definition.world.entry(id);
-    for path in entry.mentions.closure_types.iter().filter(|path| is_parameter(&entry.mentions, path)) {
-        let Some((name, _, sort)) = algorithm.generics.iter().find(|(name, ..)| path.is_ident(name)) else { continue };
+    for path in
+        entry.mentions.closure_types.iter().filter(|path| is_parameter(&entry.mentions, path))
+    {
+        let Some((name, _, sort)) =
+            algorithm.generics.iter().find(|(name, ..)| path.is_ident(name))
+        else {
+            continue;
+        };
         // A helper that is generic in the whole state has no arguments to compare.
-        if !written.is_empty() && !written.iter().zip(&definition.args).any(|(argument, given)| argument == name && given == sort) {
+        if !written.is_empty()
+            && !written
+                .iter()
+                .zip(&definition.args)
+                .any(|(argument, given)| argument == name && given == sort)
+        {
             let help = "give the type parameters the names that they have in `impl Process`";
-            definition.world.report(id.0, path, format!("`{name}` is another type in `impl Process`"), help);
+            definition.world.report(
+                id.0,
+                path,
+                format!("`{name}` is another type in `impl Process`"),
+                help,
+            );
         }
     }
 }

@@ -13,7 +13,9 @@ use crate::{Read, ascriptions, impls, spelling};
 use heardof_core::Sort;
 use heardof_core::datum::interned;
 use heardof_core::declarations::Declarations;
-use heardof_core::describe::{DescribeError, Passage, RoundSource, SpecSource, Texts, assemble_declared};
+use heardof_core::describe::{
+    DescribeError, Passage, RoundSource, SpecSource, Texts, assemble_declared,
+};
 use heardof_core::ir::sorts::SortError;
 use heardof_core::ir::{self, Algorithm, Boundary, Pos};
 use heardof_syntax::items::{Marked, Spec, StateField, TypeParameter};
@@ -50,7 +52,9 @@ impl Definition<'_, '_> {
             output: f.output,
             ghost: f.ghost,
         };
-        let generic = |p: &TypeParameter| Some((p.name.clone(), p.bounds.clone(), view.scope.generics.get(&p.name)?.clone()));
+        let generic = |p: &TypeParameter| {
+            Some((p.name.clone(), p.bounds.clone(), view.scope.generics.get(&p.name)?.clone()))
+        };
         let written = state.state()?;
         let (sources, specs, problems) = self.specification()?;
         let texts = Texts {
@@ -89,7 +93,11 @@ impl Definition<'_, '_> {
         let (mut sources, mut specs, mut names) = (vec![], vec![], vec![]);
         for (problem, methods) in &self.problems {
             let (of_problem, of_methods) = (self.world.entry(*problem), self.world.entry(*methods));
-            let (Content::Problem(item), Content::Methods(given)) = (&of_problem.content, &of_methods.content) else { return None };
+            let (Content::Problem(item), Content::Methods(given)) =
+                (&of_problem.content, &of_methods.content)
+            else {
+                return None;
+            };
             let name = item.item.ident.unraw().to_string();
             specs.extend(item.marked.iter().map(|m| marked(self.world, problem.0, m, Some(&name))));
             sources.push(passage(self.world, methods.0, &given.functions));
@@ -115,26 +123,45 @@ fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm>
         Err(error) => error,
     };
     let (name, at) = match &error {
-        DescribeError::Sort(error) => (ir::sometimes::written_name(&error.function).to_string(), error.at),
+        DescribeError::Sort(error) => {
+            (ir::sometimes::written_name(&error.function).to_string(), error.at)
+        }
         DescribeError::Ambiguous { function, second, .. } => (function.clone(), *second),
-        DescribeError::Cycle { functions, at } => (functions.first().cloned().unwrap_or_default(), *at),
-        DescribeError::Missing { .. } | DescribeError::Text { .. } => (String::new(), Pos::default()),
+        DescribeError::Cycle { functions, at } => {
+            (functions.first().cloned().unwrap_or_default(), *at)
+        }
+        DescribeError::Missing { .. } | DescribeError::Text { .. } => {
+            (String::new(), Pos::default())
+        }
     };
     let message = match &error {
         DescribeError::Sort(error) => error.message.clone(),
-        DescribeError::Ambiguous { function, .. } => format!("two functions are called `{function}`; give one of them another name"),
+        DescribeError::Ambiguous { function, .. } => {
+            format!("two functions are called `{function}`; give one of them another name")
+        }
         other => other.to_string(),
     };
-    let is_here = |text: &str| text.starts_with(&format!("(fn {name} ")) && text.contains(&format!("@{}:{} ", at.line, at.column));
+    let is_here = |text: &str| {
+        text.starts_with(&format!("(fn {name} "))
+            && text.contains(&format!("@{}:{} ", at.line, at.column))
+    };
     let has_place = |f: &&Lowered| is_here(&f.text);
-    let owner =
-        definition.parts().into_iter().find(|id| world.is_users(id.0) && world.entry(*id).content.functions().iter().any(has_place));
+    let owner = definition.parts().into_iter().find(|id| {
+        world.is_users(id.0) && world.entry(*id).content.functions().iter().any(has_place)
+    });
     let derives_it = |id: &Id| matches!(&world.entry(*id).content, Content::Type(item) if item.default.as_deref().is_some_and(is_here));
     if let Some((module, _)) = owner.or_else(|| everything(world).find(derives_it)) {
-        world.report_at(placed(world, world.module(module).file, &SortError { function: name, at, message }));
+        world.report_at(placed(
+            world,
+            world.module(module).file,
+            &SortError { function: name, at, message },
+        ));
     } else if let Content::Spec(spec) = &world.entry(definition.spec).content {
-        // The function has no place of its own, or it is a problem's: then what does not fit is how the algorithm takes it over.
-        let (message, help) = message.split_once("; ").unwrap_or((&message, "check the methods that the problem requires"));
+        // The function has no place of its own, or it is a problem's: then what does not fit is how
+        // the algorithm takes it over.
+        let (message, help) = message
+            .split_once("; ")
+            .unwrap_or((&message, "check the methods that the problem requires"));
         match spec.marked.iter().find(|m| m.sig.ident.unraw() == name) {
             Some(marked) => world.report(definition.spec.0, &marked.sig.ident, message, help),
             None => world.report(definition.spec.0, &spec.item.self_ty, message, help),
@@ -147,15 +174,27 @@ fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm>
 fn offer_members(world: &World<'_>, texts: &Texts, declarations: &mut Declarations) {
     let mut known = BTreeMap::new();
     let sorts = [&texts.state, &texts.parameters, &texts.input, &texts.request];
-    sorts.into_iter().chain(texts.rounds.iter().map(|round| &round.message)).for_each(|sort| named(sort, &mut known));
+    sorts
+        .into_iter()
+        .chain(texts.rounds.iter().map(|round| &round.message))
+        .for_each(|sort| named(sort, &mut known));
     let members = names::members(world);
     for ty in everything(world).filter(|id| world.is_among(*id, &known)) {
         let (entry, of) = (world.entry(ty), name_of(world, ty));
-        let own = || members.iter().filter(|(member, owner, _)| *owner == ty && helpers::is_offered(&world.entry(*member)));
+        let own = || {
+            members.iter().filter(|(member, owner, _)| {
+                *owner == ty && helpers::is_offered(&world.entry(*member))
+            })
+        };
         for (member, _, name) in own() {
             let Content::Helper(item) = &world.entry(*member).content else { continue };
-            let Passage { text, helpers } = passage(world, member.0, std::slice::from_ref(&item.function));
-            declarations.read_member(&of, name, helpers.into_iter().chain([text]).map(Cow::into_owned).collect());
+            let Passage { text, helpers } =
+                passage(world, member.0, std::slice::from_ref(&item.function));
+            declarations.read_member(
+                &of,
+                name,
+                helpers.into_iter().chain([text]).map(Cow::into_owned).collect(),
+            );
         }
         if let Content::Type(item) = &entry.content
             && own().all(|(.., name)| name != "default")
@@ -167,7 +206,13 @@ fn offer_members(world: &World<'_>, texts: &Texts, declarations: &mut Declaratio
 
 /// Functions of a module, with the texts of all helpers that they need.
 fn passage(world: &World<'_>, module: usize, functions: &[Lowered]) -> Passage {
-    fn follow(world: &World<'_>, module: usize, functions: &[Lowered], seen: &mut BTreeSet<Id>, helpers: &mut Vec<Cow<'static, str>>) {
+    fn follow(
+        world: &World<'_>,
+        module: usize,
+        functions: &[Lowered],
+        seen: &mut BTreeSet<Id>,
+        helpers: &mut Vec<Cow<'static, str>>,
+    ) {
         for path in functions.iter().flat_map(|f| &f.helpers) {
             let (_, Some(Found::Item((m, k)))) = helper(world, module, path) else { continue };
             if let Content::Helper(item) = &world.entry((m, k)).content
@@ -180,7 +225,15 @@ fn passage(world: &World<'_>, module: usize, functions: &[Lowered]) -> Passage {
     }
     let mut helpers = vec![];
     follow(world, module, functions, &mut BTreeSet::new(), &mut helpers);
-    Passage { text: functions.iter().map(|f| ascriptions::resolved(world, module, f)).collect::<Vec<_>>().join("\n").into(), helpers }
+    Passage {
+        text: functions
+            .iter()
+            .map(|f| ascriptions::resolved(world, module, f))
+            .collect::<Vec<_>>()
+            .join("\n")
+            .into(),
+        helpers,
+    }
 }
 
 fn marked(world: &World<'_>, module: usize, m: &Marked, problem: Option<&str>) -> SpecSource {
@@ -197,14 +250,21 @@ fn marked(world: &World<'_>, module: usize, m: &Marked, problem: Option<&str>) -
 /// The value of `const TRANSFERABLE`, which is true unless it says otherwise.
 fn transferable(world: &World<'_>, module: usize, process: &ItemImpl) -> Option<bool> {
     let constant = |part: &ImplItem| match part {
-        ImplItem::Const(constant) if constant.ident == "TRANSFERABLE" => Some(constant.expr.clone()),
+        ImplItem::Const(constant) if constant.ident == "TRANSFERABLE" => {
+            Some(constant.expr.clone())
+        }
         _ => None,
     };
     match process.items.iter().find_map(constant) {
         None => Some(true),
         Some(Expr::Lit(ExprLit { lit: Lit::Bool(value), .. })) => Some(value.value),
         Some(other) => {
-            world.report(module, &other, "`TRANSFERABLE` must be a literal", "write `true` or `false`");
+            world.report(
+                module,
+                &other,
+                "`TRANSFERABLE` must be a literal",
+                "write `true` or `false`",
+            );
             None
         }
     }
@@ -213,7 +273,10 @@ fn transferable(world: &World<'_>, module: usize, process: &ItemImpl) -> Option<
 /// The mark as the core's kind.
 fn kind(world: &World<'_>, module: usize, mark: &Mark) -> ir::SpecKind {
     let names = |paths: &[Path]| {
-        let name = |path| item_at(world, module, path).map_or_else(|| crate::paths::last_name(path), |round| name_of(world, round));
+        let name = |path| {
+            item_at(world, module, path)
+                .map_or_else(|| crate::paths::last_name(path), |round| name_of(world, round))
+        };
         paths.iter().map(name).collect::<Vec<_>>()
     };
     match &mark.kind {
@@ -227,7 +290,11 @@ fn kind(world: &World<'_>, module: usize, mark: &Mark) -> ir::SpecKind {
         MarkKind::Invariant => ir::SpecKind::Invariant(Boundary::Phase),
         MarkKind::Always => ir::SpecKind::Invariant(Boundary::Always),
         MarkKind::Before(rounds) => ir::SpecKind::Invariant(Boundary::Before(names(rounds))),
-        MarkKind::Liveness(rounds, stage) => ir::SpecKind::Liveness { rounds: names(rounds), stage: *stage },
-        MarkKind::Progress(stage, before) => ir::SpecKind::Progress { stage: *stage, before: names(before) },
+        MarkKind::Liveness(rounds, stage) => {
+            ir::SpecKind::Liveness { rounds: names(rounds), stage: *stage }
+        }
+        MarkKind::Progress(stage, before) => {
+            ir::SpecKind::Progress { stage: *stage, before: names(before) }
+        }
     }
 }

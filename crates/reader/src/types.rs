@@ -1,7 +1,8 @@
 //! Which sort a type is.
 //!
-//! Worked example: in a round of `X<u64>`, written `impl<V: Value> Round<X<V>> for R`, the type `Option<(V, Phase)>` is the sort
-//! `Option((Word("u64"), Phase))`. References are erased, as they are in the text.
+//! Worked example: in a round of `X<u64>`, written `impl<V: Value> Round<X<V>> for R`, the type
+//! `Option<(V, Phase)>` is the sort `Option((Word("u64"), Phase))`. References are erased, as they
+//! are in the text.
 
 use crate::attributes::meant;
 use crate::items::Content;
@@ -20,13 +21,18 @@ use syn::ext::IdentExt;
 use syn::{GenericArgument, Generics, Path, PathArguments, Type};
 
 /// The built-in values, as rustc names them where a type is none.
-const VALUES: &str = "write `#[derive(Data)]` on it; the built-in values are bool, integers, String, Pid, Phase, (), tuples, Option, Vec, arrays, Set, Map, BTreeSet and BTreeMap";
+const VALUES: &str = "write `#[derive(Data)]` on it; the built-in values are bool, integers, \
+                      String, Pid, Phase, (), tuples, Option, Vec, arrays, Set, Map, BTreeSet and \
+                      BTreeMap";
 /// Types of the standard library, and what takes their place.
 const INSTEAD: [(&str, &str); 15] = [
     ("VecDeque", "write `Vec<T>`, with `push(x)` and `remove(0)`"),
     ("LinkedList", "write `Vec<T>`"),
     ("BinaryHeap", "write `BTreeSet<T>`, or a sorted `Vec<T>`"),
-    ("HashMap", "write `BTreeMap<K, V>` or `Map<K, V>`: the order of a hash table differs between runs"),
+    (
+        "HashMap",
+        "write `BTreeMap<K, V>` or `Map<K, V>`: the order of a hash table differs between runs",
+    ),
     ("HashSet", "write `BTreeSet<T>` or `Set<T>`: the order of a hash table differs between runs"),
     ("Box", "write the type itself: the language has no pointers"),
     ("Rc", "write the type itself: the language has no pointers"),
@@ -45,7 +51,9 @@ const WORDS: [&str; 6] = ["u8", "u16", "u32", "u64", "i32", "i64"];
 pub fn parts(sort: &Sort) -> Vec<&Sort> {
     match sort {
         Sort::Struct(_, fields) => fields.iter().map(|(_, sort)| sort).collect(),
-        Sort::Enum(_, variants) => variants.iter().flat_map(|(_, fields)| fields).map(|(_, sort)| sort).collect(),
+        Sort::Enum(_, variants) => {
+            variants.iter().flat_map(|(_, fields)| fields).map(|(_, sort)| sort).collect()
+        }
         Sort::Tuple(items) => items.iter().collect(),
         Sort::Option(item) | Sort::Set(item) => vec![item],
         Sort::Map(key, value) => vec![key, value],
@@ -65,7 +73,10 @@ pub fn named<'a>(sort: &'a Sort, found: &mut BTreeMap<&'a str, &'a Sort>) {
 
 /// The depth of a sort, and the number of its parts.
 fn measure(sort: &Sort) -> (usize, usize) {
-    parts(sort).into_iter().map(measure).fold((1, 1), |(depth, size), part| (depth.max(part.0 + 1), size + part.1))
+    parts(sort)
+        .into_iter()
+        .map(measure)
+        .fold((1, 1), |(depth, size), part| (depth.max(part.0 + 1), size + part.1))
 }
 
 /// What names of types mean in an item.
@@ -90,9 +101,11 @@ pub struct Scope {
 /// The type arguments of the last segment.
 pub fn arguments(path: &Path) -> Vec<&Type> {
     match path.segments.last().map(|s| &s.arguments) {
-        Some(PathArguments::AngleBracketed(args)) => {
-            args.args.iter().filter_map(|arg| if let GenericArgument::Type(ty) = arg { Some(ty) } else { None }).collect()
-        }
+        Some(PathArguments::AngleBracketed(args)) => args
+            .args
+            .iter()
+            .filter_map(|arg| if let GenericArgument::Type(ty) = arg { Some(ty) } else { None })
+            .collect(),
         _ => vec![],
     }
 }
@@ -111,7 +124,9 @@ impl World<'_> {
 
     fn too_large(&self, module: usize, ty: impl quote::ToTokens) {
         self.is_too_large.set(true);
-        let message = format!("this type is nested more than {MAX_NESTING} deep, or has more than {MAX_PARTS} parts");
+        let message = format!(
+            "this type is nested more than {MAX_NESTING} deep, or has more than {MAX_PARTS} parts"
+        );
         self.report(module, ty, message, "store repeated parts in a `Map` or a `Set`");
     }
 
@@ -119,12 +134,25 @@ impl World<'_> {
         match bare(ty) {
             Type::Tuple(tuple) if tuple.elems.is_empty() => Some(Sort::Unit),
             Type::Tuple(tuple) if tuple.elems.len() > 5 || tuple.elems.len() == 1 => {
-                self.report(scope.module, tuple, "a tuple of values has two to five parts", "write a struct with `#[derive(Data)]`");
+                self.report(
+                    scope.module,
+                    tuple,
+                    "a tuple of values has two to five parts",
+                    "write a struct with `#[derive(Data)]`",
+                );
                 None
             }
-            Type::Tuple(tuple) => tuple.elems.iter().map(|t| self.sort(t, scope)).collect::<Option<_>>().map(Sort::Tuple),
+            Type::Tuple(tuple) => tuple
+                .elems
+                .iter()
+                .map(|t| self.sort(t, scope))
+                .collect::<Option<_>>()
+                .map(Sort::Tuple),
             Type::Slice(slice) => self.sort(&slice.elem, scope).map(Sort::sequence),
-            Type::Array(array) => Some(Sort::array(self.sort(&array.elem, scope)?, lengths::of(self, scope.module, &array.len)?)),
+            Type::Array(array) => Some(Sort::array(
+                self.sort(&array.elem, scope)?,
+                lengths::of(self, scope.module, &array.len)?,
+            )),
             Type::Path(path) if path.qself.is_none() => self.named(&path.path, scope),
             other => {
                 self.report(scope.module, other, "this is not a value of the language", VALUES);
@@ -150,7 +178,12 @@ impl World<'_> {
             let known = scope.own.get(&last).cloned();
             if known.is_none() {
                 let names: Vec<&str> = scope.own.keys().map(String::as_str).collect();
-                self.report(scope.module, path, format!("`Self::{last}` is not known here"), meant(&last, &names, "write the type itself"));
+                self.report(
+                    scope.module,
+                    path,
+                    format!("`Self::{last}` is not known here"),
+                    meant(&last, &names, "write the type itself"),
+                );
             }
             return known;
         }
@@ -167,29 +200,50 @@ impl World<'_> {
     }
 
     /// `Option<T>`, `Pid`, ..: what is known without a file.
-    fn built_in(&self, name: &str, path: &Path, scope: &Scope, found: Option<Found>) -> Option<Sort> {
+    fn built_in(
+        &self,
+        name: &str,
+        path: &Path,
+        scope: &Scope,
+        found: Option<Found>,
+    ) -> Option<Sort> {
         let given = |count: usize| {
             let args = arguments(path);
             if args.len() != count {
                 let plural = if count == 1 { "" } else { "s" };
                 let example = ["", "<T>", "<K, V>"].get(count).copied().unwrap_or_default();
-                self.report(scope.module, path, format!("`{name}` takes {count} type{plural}"), format!("write `{name}{example}`"));
+                self.report(
+                    scope.module,
+                    path,
+                    format!("`{name}` takes {count} type{plural}"),
+                    format!("write `{name}{example}`"),
+                );
                 return None;
             }
-            args.into_iter().map(|ty| self.sort(ty, scope).map(Box::new)).collect::<Option<Vec<_>>>()
+            args.into_iter()
+                .map(|ty| self.sort(ty, scope).map(Box::new))
+                .collect::<Option<Vec<_>>>()
         };
         let key = |sort: Box<Sort>| match unordered(&sort, &scope.bounds) {
             Some(parameter) => {
                 // Inside a struct, the code that uses the struct has to provide the `Ord` bound.
-                let asked = self.asked.borrow().clone().filter(|_| !self.inside.borrow().is_empty());
+                let asked =
+                    self.asked.borrow().clone().filter(|_| !self.inside.borrow().is_empty());
                 let (module, path) = asked.unwrap_or_else(|| (scope.module, path.clone()));
                 let help = format!("write `{parameter}: Value + Ord`");
-                self.report(module, path, format!("`{name}` needs an order, and `{parameter}` has none"), help);
+                self.report(
+                    module,
+                    path,
+                    format!("`{name}` needs an order, and `{parameter}` has none"),
+                    help,
+                );
                 None
             }
             None => Some(sort),
         };
-        let wrapped = |contents: Sort| if name.starts_with("BTree") { Sort::btree(contents) } else { contents };
+        let wrapped = |contents: Sort| {
+            if name.starts_with("BTree") { Sort::btree(contents) } else { contents }
+        };
         match name {
             "bool" => given(0).map(|_| Sort::Bool),
             "usize" => given(0).map(|_| Sort::Nat),
@@ -220,7 +274,12 @@ impl World<'_> {
                 return;
             }
             let help = instead.unwrap_or_else(|| VALUES.to_string());
-            return self.report(scope.module, path, format!("`{name}` is not a value of the language"), help);
+            return self.report(
+                scope.module,
+                path,
+                format!("`{name}` is not a value of the language"),
+                help,
+            );
         }
         self.missing(scope.module, path, name, &scope.generics.keys().cloned().collect::<Vec<_>>());
     }
@@ -228,9 +287,16 @@ impl World<'_> {
     /// Reports a name of a type or trait that is not there.
     pub fn missing(&self, module: usize, path: &Path, name: &str, more: &[String]) {
         if matches!(name, "BTreeSet" | "BTreeMap") {
-            return self.report(module, path, format!("`{name}` is not in scope"), format!("write `use std::collections::{name};`"));
+            return self.report(
+                module,
+                path,
+                format!("`{name}` is not in scope"),
+                format!("write `use std::collections::{name};`"),
+            );
         }
-        if self.find(module, "Process", Space::Type).is_none() && crate::world::WORDS.contains(&name) {
+        if self.find(module, "Process", Space::Type).is_none()
+            && crate::world::WORDS.contains(&name)
+        {
             return self.report(
                 module,
                 path,
@@ -239,8 +305,11 @@ impl World<'_> {
             );
         }
         let here = self.module(module);
-        let own = here.items.entries.iter().filter(|e| matches!(e.content, Content::Type(_) | Content::Alias(_) | Content::Problem(_)));
-        let own: Vec<String> = own.filter_map(|e| e.name.as_ref()).map(|n| n.unraw().to_string()).collect();
+        let own = here.items.entries.iter().filter(|e| {
+            matches!(e.content, Content::Type(_) | Content::Alias(_) | Content::Problem(_))
+        });
+        let own: Vec<String> =
+            own.filter_map(|e| e.name.as_ref()).map(|n| n.unraw().to_string()).collect();
         let known = own
             .iter()
             .chain(more)
@@ -257,7 +326,9 @@ impl World<'_> {
 
     /// Whether a struct or an enum has one of these sorts.
     pub fn is_among(&self, id: Id, sorts: &BTreeMap<&str, &Sort>) -> bool {
-        sorts.get(name_of(self, id).as_str()).is_some_and(|sort| self.arguments_of(id, sort).is_some())
+        sorts
+            .get(name_of(self, id).as_str())
+            .is_some_and(|sort| self.arguments_of(id, sort).is_some())
     }
 
     /// The sort of a struct or an enum without type parameters.
@@ -271,18 +342,26 @@ impl World<'_> {
         let given = self.given(id, path, scope)?;
         let entry = self.entry(id);
         let inner = inner(id.0, generics(&entry.content)?, given.clone(), &scope.bounds);
-        let sort = self.within(id, path, scope, || self.of_item(id, &name_of(self, id), inner, path, scope))?;
+        let sort = self
+            .within(id, path, scope, || self.of_item(id, &name_of(self, id), inner, path, scope))?;
         self.instances.borrow_mut().entry(id).or_default().insert(sort.clone(), given);
         Some(sort)
     }
 
     /// Runs `f` inside an item. A type that contains itself is reported instead.
-    fn within<T>(&self, id: Id, path: &Path, scope: &Scope, f: impl FnOnce() -> Option<T>) -> Option<T> {
+    fn within<T>(
+        &self,
+        id: Id,
+        path: &Path,
+        scope: &Scope,
+        f: impl FnOnce() -> Option<T>,
+    ) -> Option<T> {
         if self.is_too_large.get() {
             return None;
         }
         if self.inside.borrow().contains(&id) {
-            let help = "types cannot be recursive: refer to other values by a number or a `Pid`, and store them in a `Map`";
+            let help = "types cannot be recursive: refer to other values by a number or a `Pid`, \
+                        and store them in a `Map`";
             self.report(scope.module, path, format!("`{}` contains itself", last_name(path)), help);
             return None;
         }
@@ -302,17 +381,28 @@ impl World<'_> {
         result
     }
 
-    /// The struct or enum that a type is, behind all aliases, with its type arguments. `None` if it is none, which is reported.
+    /// The struct or enum that a type is, behind all aliases, with its type arguments. `None` if it
+    /// is none, which is reported.
     pub fn applied(&self, ty: &Type, scope: &Scope) -> Option<(Id, Vec<Sort>)> {
-        let path = path_of(ty).filter(|path| !scope.generics.keys().any(|name| path.is_ident(name)));
+        let path =
+            path_of(ty).filter(|path| !scope.generics.keys().any(|name| path.is_ident(name)));
         match path.map(|path| (path, self.resolve(scope.module, path, Space::Type))) {
             Some((path, Some(Found::Item(id)))) => {
                 let given = self.given(id, path, scope)?;
-                let Content::Alias(alias) = &self.entry(id).content else { return Some((id, given)) };
-                return self.within(id, path, scope, || self.applied(&alias.ty, &inner(id.0, &alias.generics, given, &scope.bounds)));
+                let Content::Alias(alias) = &self.entry(id).content else {
+                    return Some((id, given));
+                };
+                return self.within(id, path, scope, || {
+                    self.applied(&alias.ty, &inner(id.0, &alias.generics, given, &scope.bounds))
+                });
             }
             Some((_, None)) => self.missing(scope.module, path?, &last(ty), &[]),
-            _ => self.report(scope.module, ty, "this is not the state of a process", "write the name of a struct with `#[derive(State)]`"),
+            _ => self.report(
+                scope.module,
+                ty,
+                "this is not the state of a process",
+                "write the name of a struct with `#[derive(State)]`",
+            ),
         }
         None
     }
@@ -328,17 +418,36 @@ impl World<'_> {
             }
             return None;
         };
-        let (args, params) = (arguments(path), generics.type_params().map(|p| p.ident.to_string()).collect::<Vec<_>>());
+        let (args, params) = (
+            arguments(path),
+            generics.type_params().map(|p| p.ident.to_string()).collect::<Vec<_>>(),
+        );
         if args.len() != params.len() {
-            let help = if params.is_empty() { format!("write `{name}`") } else { format!("write `{name}<{}>`", params.join(", ")) };
+            let help = if params.is_empty() {
+                format!("write `{name}`")
+            } else {
+                format!("write `{name}<{}>`", params.join(", "))
+            };
             let plural = if params.len() == 1 { "" } else { "s" };
-            self.report(scope.module, path, format!("`{name}` takes {} type{plural}, not {}", params.len(), args.len()), help);
+            self.report(
+                scope.module,
+                path,
+                format!("`{name}` takes {} type{plural}, not {}", params.len(), args.len()),
+                help,
+            );
             return None;
         }
         args.into_iter().map(|ty| self.sort(ty, scope)).collect()
     }
 
-    fn of_item(&self, id: Id, name: &str, inner: Scope, path: &Path, scope: &Scope) -> Option<Sort> {
+    fn of_item(
+        &self,
+        id: Id,
+        name: &str,
+        inner: Scope,
+        path: &Path,
+        scope: &Scope,
+    ) -> Option<Sort> {
         let entry = self.entry(id);
         let item = match &entry.content {
             Content::Alias(item) => return self.sort(&item.ty, &inner),
@@ -346,7 +455,12 @@ impl World<'_> {
             _ => return None,
         };
         let Some(shape) = item.shape() else {
-            self.report(scope.module, path, format!("`{name}` is not a value of the language"), VALUES);
+            self.report(
+                scope.module,
+                path,
+                format!("`{name}` is not a value of the language"),
+                VALUES,
+            );
             return None;
         };
         let fields = |v: &Variant| {
@@ -366,20 +480,27 @@ impl World<'_> {
         let Type::Path(written) = bare(ty) else { return self.sort(ty, scope).map(|s| Ty::of(&s)) };
         let path = &written.path;
         let args = arguments(path);
-        let is_resolvable = written.qself.is_none() && !scope.generics.keys().any(|name| path.is_ident(name));
+        let is_resolvable =
+            written.qself.is_none() && !scope.generics.keys().any(|name| path.is_ident(name));
         match is_resolvable.then(|| self.resolve(scope.module, path, Space::Type)).flatten() {
             Some(Found::Item(id)) => {
                 if let Content::Alias(item) = &self.entry(id).content {
-                    let given = args.iter().map(|ty| self.sort(ty, scope)).collect::<Option<Vec<_>>>()?;
+                    let given =
+                        args.iter().map(|ty| self.sort(ty, scope)).collect::<Option<Vec<_>>>()?;
                     let context = scope.context.clone();
-                    let inner = Scope { context, ..inner(id.0, &item.generics, given, &scope.bounds) };
+                    let inner =
+                        Scope { context, ..inner(id.0, &item.generics, given, &scope.bounds) };
                     return self.within(id, path, scope, || self.ty(&item.ty, &inner));
                 }
             }
             Some(Found::Word(name)) => match (name, args.as_slice()) {
                 ("Context", args) => return self.context(path, args, scope),
-                ("Mailbox", [message]) => return Some(Ty::Mailbox(Box::new(Ty::of(&self.sort(message, scope)?)))),
-                ("Outbox", [message]) => return Some(Ty::Outbox(Box::new(Ty::of(&self.sort(message, scope)?)))),
+                ("Mailbox", [message]) => {
+                    return Some(Ty::Mailbox(Box::new(Ty::of(&self.sort(message, scope)?))));
+                }
+                ("Outbox", [message]) => {
+                    return Some(Ty::Outbox(Box::new(Ty::of(&self.sort(message, scope)?))));
+                }
                 ("System" | "HeardOf", [of]) => {
                     self.process(of, scope)?;
                     return Some(if name == "System" { Ty::System } else { Ty::HeardOf });
@@ -387,7 +508,12 @@ impl World<'_> {
                 ("Progress", []) => return Some(Ty::Progress),
                 ("Faults", []) => return Some(Ty::Faults),
                 ("Mailbox" | "Outbox" | "System" | "HeardOf", _) => {
-                    self.report(scope.module, path, format!("`{name}` takes 1 type"), format!("write `{name}<..>` with one type"));
+                    self.report(
+                        scope.module,
+                        path,
+                        format!("`{name}` takes 1 type"),
+                        format!("write `{name}<..>` with one type"),
+                    );
                     return None;
                 }
                 _ => {}
@@ -397,15 +523,22 @@ impl World<'_> {
         self.sort(ty, scope).map(|s| Ty::of(&s))
     }
 
-    /// What a system consists of: a state, or a type parameter that stands for one. Anything else is reported.
+    /// What a system consists of: a state, or a type parameter that stands for one. Anything else
+    /// is reported.
     fn process(&self, ty: &Type, scope: &Scope) -> Option<()> {
         let name = last(ty);
-        let is_state = |id| matches!(&self.entry(id).content, Content::Type(item) if item.state().is_some());
+        let is_state =
+            |id| matches!(&self.entry(id).content, Content::Type(item) if item.state().is_some());
         match item_of(self, scope.module, ty) {
             _ if name == "Self" || scope.generics.contains_key(&name) => Some(()),
             Some(id) if is_state(id) => Some(()),
             _ => {
-                self.report(scope.module, ty, format!("`{name}` is not the state of a process"), "write `Self` in a `#[spec]` block");
+                self.report(
+                    scope.module,
+                    ty,
+                    format!("`{name}` is not the state of a process"),
+                    "write `Self` in a `#[spec]` block",
+                );
                 None
             }
         }
@@ -423,8 +556,14 @@ impl World<'_> {
                 (_, Sort::Unit) => format!("Context<{parameters}>"),
                 _ => format!("Context<{parameters}, {request}>"),
             };
-            let message = "this is not the context of the algorithm: the state declares the types of parameters and requests";
-            self.report(scope.module, path, message, format!("write `{wanted}`, or change `#[parameters(..)]` and `#[requests(..)]`"));
+            let message = "this is not the context of the algorithm: the state declares the types \
+                           of parameters and requests";
+            self.report(
+                scope.module,
+                path,
+                message,
+                format!("write `{wanted}`, or change `#[parameters(..)]` and `#[requests(..)]`"),
+            );
             return None;
         }
         Some(Ty::Context)
@@ -441,7 +580,17 @@ fn generics(content: &Content) -> Option<&Generics> {
 }
 
 /// The scope inside an item with these type arguments.
-fn inner(module: usize, generics: &Generics, given: Vec<Sort>, bounds: &BTreeMap<String, Bounds>) -> Scope {
+fn inner(
+    module: usize,
+    generics: &Generics,
+    given: Vec<Sort>,
+    bounds: &BTreeMap<String, Bounds>,
+) -> Scope {
     let names = generics.type_params().map(|p| p.ident.unraw().to_string());
-    Scope { module, generics: names.zip(given).collect(), bounds: bounds.clone(), ..Scope::default() }
+    Scope {
+        module,
+        generics: names.zip(given).collect(),
+        bounds: bounds.clone(),
+        ..Scope::default()
+    }
 }

@@ -1,4 +1,5 @@
-//! What rustc would say of types: heads that do not fit their trait, and bodies that do not fit their heads.
+//! What rustc would say of types: heads that do not fit their trait, and bodies that do not fit
+//! their heads.
 
 use crate::attributes::meant;
 use crate::diagnostic::Diagnostic;
@@ -38,7 +39,10 @@ pub fn check(definition: &Definition<'_, '_>) {
 fn of_specification(definition: &Definition<'_, '_>) {
     let entry = definition.world.entry(definition.spec);
     let Content::Spec(spec) = &entry.content else { return };
-    let Some(view) = definition.inside(definition.spec.0, &spec.item, &spec.item.self_ty, false) else { return };
+    let Some(view) = definition.inside(definition.spec.0, &spec.item, &spec.item.self_ty, false)
+    else {
+        return;
+    };
     for marked in &spec.marked {
         marked.mark.kind.rounds().iter().for_each(|round| members::round_of(definition, round));
         let params = match speaks(&marked.sig) {
@@ -53,7 +57,11 @@ fn of_specification(definition: &Definition<'_, '_>) {
         let wanted = Head { params: params.into_iter().map(passing).collect(), result: Ty::Bool };
         function(definition, definition.spec, &view, &marked.sig, Some(wanted), &marked.text);
     }
-    let functions = spec.item.items.iter().filter_map(|part| if let ImplItem::Fn(f) = part { Some(&f.sig) } else { None });
+    let functions = spec
+        .item
+        .items
+        .iter()
+        .filter_map(|part| if let ImplItem::Fn(f) = part { Some(&f.sig) } else { None });
     for text in &spec.helpers {
         if let Some(sig) = functions.clone().find(|sig| is_of(text, sig)) {
             function(definition, definition.spec, &view, sig, None, text);
@@ -64,7 +72,8 @@ fn of_specification(definition: &Definition<'_, '_>) {
 /// Whether a text is that of the function with this head.
 fn is_of(text: &Lowered, sig: &Signature) -> bool {
     let name = sig.ident.unraw().to_string();
-    text.text.starts_with(&format!("(fn {name} ")) || text.text.starts_with(&format!("(native {name} "))
+    text.text.starts_with(&format!("(fn {name} "))
+        || text.text.starts_with(&format!("(native {name} "))
 }
 
 /// Checks the functions of an `impl` against what its trait asks for.
@@ -93,9 +102,19 @@ fn of_process(definition: &Definition<'_, '_>) {
     let input = view.scope.own.get("Input").map_or(Ty::Unit, Ty::of);
     of_trait(definition, definition.process, &view, &p.item, &p.functions, &|name| {
         let (params, result) = match name {
-            "init" => (vec![(Passing::Value, input.clone()), (Passing::Shared, Ty::Context)], state.clone()),
+            "init" => (
+                vec![(Passing::Value, input.clone()), (Passing::Shared, Ty::Context)],
+                state.clone(),
+            ),
             "halted" => (vec![(Passing::Shared, state.clone())], Ty::Bool),
-            "coordinator" => (vec![(Passing::Value, Ty::Phase), (Passing::Value, Ty::Nat), (Passing::Shared, parameters.clone())], Ty::Pid),
+            "coordinator" => (
+                vec![
+                    (Passing::Value, Ty::Phase),
+                    (Passing::Value, Ty::Nat),
+                    (Passing::Shared, parameters.clone()),
+                ],
+                Ty::Pid,
+            ),
             "faults" => (vec![(Passing::Shared, parameters.clone())], Ty::Faults),
             _ => return None,
         };
@@ -106,26 +125,43 @@ fn of_process(definition: &Definition<'_, '_>) {
 fn of_round(definition: &Definition<'_, '_>, id: Id) {
     let entry = definition.world.entry(id);
     let Content::Round(r) = &entry.content else { return };
-    let Some(view) = arguments(&r.path).first().and_then(|state| definition.inside(id.0, &r.item, state, false)) else { return };
-    let (state, message) = (Ty::of(&view.state), view.scope.own.get("Message").map_or(Ty::Unit, Ty::of));
+    let Some(view) =
+        arguments(&r.path).first().and_then(|state| definition.inside(id.0, &r.item, state, false))
+    else {
+        return;
+    };
+    let (state, message) =
+        (Ty::of(&view.state), view.scope.own.get("Message").map_or(Ty::Unit, Ty::of));
     let mailbox = (Passing::Shared, Ty::Mailbox(Box::new(message.clone())));
     let context = (Passing::Shared, Ty::Context);
     of_trait(definition, id, &view, &r.item, &r.functions, &|name| {
         let (params, result) = match name {
-            "send" => (vec![(Passing::Shared, state.clone()), context.clone()], Ty::Outbox(Box::new(message.clone()))),
-            "update" => (vec![(Passing::Changing, state.clone()), mailbox.clone(), context.clone()], Ty::Unit),
-            "ready" => (vec![(Passing::Shared, state.clone()), mailbox.clone(), context.clone()], Ty::Progress),
+            "send" => (
+                vec![(Passing::Shared, state.clone()), context.clone()],
+                Ty::Outbox(Box::new(message.clone())),
+            ),
+            "update" => (
+                vec![(Passing::Changing, state.clone()), mailbox.clone(), context.clone()],
+                Ty::Unit,
+            ),
+            "ready" => (
+                vec![(Passing::Shared, state.clone()), mailbox.clone(), context.clone()],
+                Ty::Progress,
+            ),
             _ => return None,
         };
         Some(Head { params, result })
     });
 }
 
-/// The methods of a problem: their heads are those of the trait, with the types that the `impl` names.
+/// The methods of a problem: their heads are those of the trait, with the types that the `impl`
+/// names.
 fn of_methods(definition: &Definition<'_, '_>, problem: Id, methods: Id) {
     let world = definition.world;
     let (problem_entry, methods_entry) = (world.entry(problem), world.entry(methods));
-    let (Content::Problem(p), Content::Methods(m)) = (&problem_entry.content, &methods_entry.content) else {
+    let (Content::Problem(p), Content::Methods(m)) =
+        (&problem_entry.content, &methods_entry.content)
+    else {
         return;
     };
     let Some(view) = definition.inside(methods.0, &m.item, &m.item.self_ty, false) else { return };
@@ -140,14 +176,28 @@ fn of_methods(definition: &Definition<'_, '_>, problem: Id, methods: Id) {
 }
 
 /// Checks the head of a function, and its body against the head.
-fn function(definition: &Definition<'_, '_>, id: Id, view: &View, sig: &Signature, wanted: Option<Head>, text: &Lowered) {
+fn function(
+    definition: &Definition<'_, '_>,
+    id: Id,
+    view: &View,
+    sig: &Signature,
+    wanted: Option<Head>,
+    text: &Lowered,
+) {
     let (world, module) = (definition.world, id.0);
     let Some(head) = Head::of(world, sig, &view.scope) else { return };
     if wanted.is_some_and(|wanted| !head.is(&wanted, world, module, sig)) {
         return;
     }
     let mut written = Written {
-        types: view.scope.own.values().chain(view.scope.generics.values()).cloned().chain(named(world, sig, &view.scope)).collect(),
+        types: view
+            .scope
+            .own
+            .values()
+            .chain(view.scope.generics.values())
+            .cloned()
+            .chain(named(world, sig, &view.scope))
+            .collect(),
         state: view.state.clone(),
         parameters: view.parameters.clone(),
         request: view.request.clone(),
@@ -157,22 +207,25 @@ fn function(definition: &Definition<'_, '_>, id: Id, view: &View, sig: &Signatur
     body(world, id, &head, text, &mut written);
 }
 
-/// Checks a body against its head. Where the function calls what is not there, or has an error already, nothing more is said of it.
+/// Checks a body against its head. Where the function calls what is not there, or has an error
+/// already, nothing more is said of it.
 fn body(world: &World<'_>, id: Id, head: &Head, text: &Lowered, written: &mut Written) {
     let module = id.0;
     let Some(helpers) = helpers(world, id, text).filter(|_| text.errors == 0) else { return };
     written.functions.extend(helpers);
     // Of two types with one name the later one counts, which is that of the head.
     written.types.splice(0..0, spelling::constructed(world, id));
-    for function in parse_functions(&crate::ascriptions::resolved(world, module, text)).unwrap_or_default() {
+    for function in
+        parse_functions(&crate::ascriptions::resolved(world, module, text)).unwrap_or_default()
+    {
         for error in check_types(&function, head.types(), head.result.clone(), written) {
             world.report_at(placed(world, world.module(module).file, &error));
         }
     }
 }
 
-/// The methods of the algorithm's problems and the unmarked functions of its specification. Type parameters of an `impl` are open: a call sees
-/// them under the names of its own.
+/// The methods of the algorithm's problems and the unmarked functions of its specification. Type
+/// parameters of an `impl` are open: a call sees them under the names of its own.
 fn methods(definition: &Definition<'_, '_>) -> BTreeMap<String, Scheme> {
     let world = definition.world;
     let mut out = BTreeMap::new();
@@ -182,7 +235,11 @@ fn methods(definition: &Definition<'_, '_>) -> BTreeMap<String, Scheme> {
         for part in &item.items {
             let ImplItem::Fn(f) = part else { continue };
             if let Some(head) = Head::of(world, &f.sig, &view.scope).filter(|_| wanted(&f.sig)) {
-                let signature = Scheme { generics: generics.clone(), params: head.types(), result: head.result };
+                let signature = Scheme {
+                    generics: generics.clone(),
+                    params: head.types(),
+                    result: head.result,
+                };
                 out.insert(f.sig.ident.unraw().to_string(), signature);
             }
         }
@@ -201,11 +258,18 @@ fn methods(definition: &Definition<'_, '_>) -> BTreeMap<String, Scheme> {
 /// The names of types inside a helper, which for a member include `Self`.
 fn scope_of(world: &World<'_>, id: Id, sig: &Signature) -> Scope {
     let scope = Scope { is_of_helper: true, ..itself(world, id.0, &sig.generics, false) };
-    Scope { this: world.entry(id).owner.as_ref().and_then(|ty| world.quietly(|| world.sort(ty, &scope))), ..scope }
+    Scope {
+        this: world
+            .entry(id)
+            .owner
+            .as_ref()
+            .and_then(|ty| world.quietly(|| world.sort(ty, &scope))),
+        ..scope
+    }
 }
 
-/// The heads of the helpers that a function of the item `id` calls, and of the methods that it may call. `None` if one is not there,
-/// which is reported elsewhere.
+/// The heads of the helpers that a function of the item `id` calls, and of the methods that it may
+/// call. `None` if one is not there, which is reported elsewhere.
 fn helpers(world: &World<'_>, id: Id, text: &Lowered) -> Option<BTreeMap<String, Scheme>> {
     let one = |callee: Id| {
         let entry = world.entry(callee);
@@ -213,7 +277,10 @@ fn helpers(world: &World<'_>, id: Id, text: &Lowered) -> Option<BTreeMap<String,
         let scope = scope_of(world, callee, sig);
         let head = Head::of(world, sig, &scope)?;
         let generics = scope.generics.keys().cloned().collect();
-        Some((helpers::text_name(&entry), Scheme { generics, params: head.types(), result: head.result }))
+        Some((
+            helpers::text_name(&entry),
+            Scheme { generics, params: head.types(), result: head.result },
+        ))
     };
     let mut callees = helpers::callees(world, id);
     callees.retain(|callee| helpers::is_offered(&world.entry(*callee)));
@@ -236,9 +303,12 @@ pub fn of_helpers(world: &World<'_>, module: usize) {
         let Content::Helper(Helper { item, function }) = &entry.content else { continue };
         let scope = scope_of(world, id, &item.sig);
         let Some(head) = Head::of(world, &item.sig, &scope) else { continue };
-        // What systems consist of, and what a process promises, is known where the helper is called.
+        // What systems consist of, and what a process promises, is known where the helper is
+        // called.
         let is_of_values = |b: &&TypeParamBound| match b {
-            TypeParamBound::Trait(t) => t.path.segments.last().is_some_and(|s| VALUES.iter().any(|name| s.ident == name)),
+            TypeParamBound::Trait(t) => {
+                t.path.segments.last().is_some_and(|s| VALUES.iter().any(|name| s.ident == name))
+            }
             _ => true,
         };
         let generics = &item.sig.generics;
@@ -248,7 +318,13 @@ pub fn of_helpers(world: &World<'_>, module: usize) {
             continue;
         }
         let mut written = Written {
-            types: scope.generics.values().chain(&scope.this).cloned().chain(named(world, &item.sig, &scope)).collect(),
+            types: scope
+                .generics
+                .values()
+                .chain(&scope.this)
+                .cloned()
+                .chain(named(world, &item.sig, &scope))
+                .collect(),
             state: Sort::Unit,
             parameters: Sort::Unit,
             request: Sort::Unit,
@@ -268,10 +344,13 @@ pub fn placed(world: &World<'_>, file: usize, error: &SortError) -> Diagnostic {
     let line = text.lines().nth(error.at.line.saturating_sub(1) as usize).unwrap_or_default();
     let token: String = line.chars().skip(error.at.column.saturating_sub(1) as usize).collect();
     let is_word = |c: char| c.is_alphanumeric() || c == '_';
-    let same = |c: &char| if token.starts_with(is_word) { is_word(*c) } else { "<>=!&|+-*/%.".contains(*c) };
+    let same = |c: &char| {
+        if token.starts_with(is_word) { is_word(*c) } else { "<>=!&|+-*/%.".contains(*c) }
+    };
     let len = token.chars().take_while(same).count().max(1);
     let (message, help) = error.message.split_once("; ").unwrap_or((&error.message, ""));
-    let help = unmarked(world, message).unwrap_or_else(|| if help.is_empty() { way_out(message) } else { help.to_string() });
+    let help = unmarked(world, message)
+        .unwrap_or_else(|| if help.is_empty() { way_out(message) } else { help.to_string() });
     let to = Pos { line: error.at.line, column: error.at.column + u32::try_from(len).unwrap_or(1) };
     Diagnostic { file, from: error.at, to, message: message.to_string(), help }
 }
@@ -280,7 +359,10 @@ pub fn placed(world: &World<'_>, file: usize, error: &SortError) -> Diagnostic {
 fn unmarked(world: &World<'_>, message: &str) -> Option<String> {
     let (of, rest) = message.split_once(" has no ")?;
     let (of, method) = (of.trim_matches('`'), rest.split('`').nth(1)?);
-    helpers::unmarked(world, method).into_iter().any(|ty| name_of(world, ty) == of).then(|| format!("write `#[pure]` above `impl {of}`"))
+    helpers::unmarked(world, method)
+        .into_iter()
+        .any(|ty| name_of(world, ty) == of)
+        .then(|| format!("write `#[pure]` above `impl {of}`"))
 }
 
 const OTHER_MEMBER: &str = "use a field or method that the type has, or declare another type";
@@ -290,12 +372,20 @@ fn way_out(message: &str) -> String {
     let types: Vec<&str> = message.split('`').skip(1).step_by(2).collect();
     let is_number = |ty: &str| ty == "usize" || ty.len() <= 3 && ty.starts_with(['u', 'i']);
     match types.as_slice() {
-        [a, b] if message.ends_with("different types") => match (a.starts_with("Option<"), b.starts_with("Option<")) {
-            (true, false) | (false, true) => "write `Some(..)` around the value, `.is(..)` to compare, or `if let Some(x) = ..`".into(),
-            _ if is_number(a) && is_number(b) => "declare both as one type: counts, rounds and indices are `usize`".into(),
-            _ if *b == "()" || *a == "()" => "write the value as the last expression, without `;`, in every branch".into(),
-            _ => format!("make both sides `{a}`, or both `{b}`"),
-        },
+        [a, b] if message.ends_with("different types") => {
+            match (a.starts_with("Option<"), b.starts_with("Option<")) {
+                (true, false) | (false, true) => "write `Some(..)` around the value, `.is(..)` to \
+                                                  compare, or `if let Some(x) = ..`"
+                    .into(),
+                _ if is_number(a) && is_number(b) => {
+                    "declare both as one type: counts, rounds and indices are `usize`".into()
+                }
+                _ if *b == "()" || *a == "()" => {
+                    "write the value as the last expression, without `;`, in every branch".into()
+                }
+                _ => format!("make both sides `{a}`, or both `{b}`"),
+            }
+        }
         [.., name] if message.contains(" no `") && method(name).is_none() => {
             meant(name, &METHODS.iter().map(|(known, _)| *known).collect::<Vec<_>>(), OTHER_MEMBER)
         }

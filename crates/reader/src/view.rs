@@ -1,7 +1,8 @@
 //! An `impl` of an algorithm seen from inside: what the names of types mean there.
 //!
-//! Worked example: inside `impl<W: Value> Round<X<W>> for R` the state `X<W>` has a field of sort `W`; when the algorithm is made of the
-//! texts, `W` is the first type argument of the algorithm, such as `u64`.
+//! Worked example: inside `impl<W: Value> Round<X<W>> for R` the state `X<W>` has a field of sort
+//! `W`; when the algorithm is made of the texts, `W` is the first type argument of the algorithm,
+//! such as `u64`.
 
 use crate::helpers;
 use crate::items::Content;
@@ -17,7 +18,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use syn::ext::IdentExt;
 use syn::{Generics, ImplItem, ItemImpl, Type, TypeParamBound};
 
-/// An `impl` seen from inside: what its names mean, and what the algorithm consists of in its terms.
+/// An `impl` seen from inside: what its names mean, and what the algorithm consists of in its
+/// terms.
 pub struct View {
     /// The names of types.
     pub scope: Scope,
@@ -48,14 +50,21 @@ pub struct Definition<'w, 'l> {
 }
 
 impl Definition<'_, '_> {
-    /// The items with functions that the algorithm consists of, including the helpers that they call and the members that they may call.
+    /// The items with functions that the algorithm consists of, including the helpers that they
+    /// call and the members that they may call.
     pub fn parts(&self) -> Vec<Id> {
         let of_problems = self.problems.iter().flat_map(|(problem, methods)| [*problem, *methods]);
-        let mut parts: Vec<Id> = [self.process, self.spec].into_iter().chain(self.rounds.iter().copied()).chain(of_problems).collect();
+        let mut parts: Vec<Id> = [self.process, self.spec]
+            .into_iter()
+            .chain(self.rounds.iter().copied())
+            .chain(of_problems)
+            .collect();
         let mut seen = BTreeSet::new();
         let mut next = 0;
         while let Some(&id) = parts.get(next) {
-            parts.extend(helpers::callees(self.world, id).into_iter().filter(|callee| seen.insert(*callee)));
+            parts.extend(
+                helpers::callees(self.world, id).into_iter().filter(|callee| seen.insert(*callee)),
+            );
             next += 1;
         }
         parts
@@ -65,26 +74,51 @@ impl Definition<'_, '_> {
     pub fn parts_of(&self, algorithm: &Algorithm) -> Vec<Id> {
         let mut known = BTreeMap::new();
         let sorts = [&algorithm.state, &algorithm.parameters, &algorithm.input, &algorithm.request];
-        sorts.into_iter().chain(algorithm.rounds.iter().map(|round| &round.message)).for_each(|sort| named(sort, &mut known));
+        sorts
+            .into_iter()
+            .chain(algorithm.rounds.iter().map(|round| &round.message))
+            .for_each(|sort| named(sort, &mut known));
         let is_used = |id: &Id| {
             let entry = self.world.entry(*id);
-            let of = entry.owner.as_ref().filter(|_| helpers::is_offered(&entry)).and_then(|ty| item_of(self.world, id.0, ty));
-            let is_listed = || algorithm.functions.iter().any(|function| function.name == helpers::text_name(&entry));
-            names::signature(&entry).is_none() || is_listed() && of.is_none_or(|of| self.world.is_among(of, &known))
+            let of = entry
+                .owner
+                .as_ref()
+                .filter(|_| helpers::is_offered(&entry))
+                .and_then(|ty| item_of(self.world, id.0, ty));
+            let is_listed = || {
+                algorithm
+                    .functions
+                    .iter()
+                    .any(|function| function.name == helpers::text_name(&entry))
+            };
+            names::signature(&entry).is_none()
+                || is_listed() && of.is_none_or(|of| self.world.is_among(of, &known))
         };
         self.parts().into_iter().filter(is_used).collect()
     }
 
-    /// An `impl` of this algorithm: its type parameters stand for themselves, or with `concrete` for their values.
-    pub fn view(&self, module: usize, generics: &Generics, state: &Type, concrete: bool) -> Option<View> {
+    /// An `impl` of this algorithm: its type parameters stand for themselves, or with `concrete`
+    /// for their values.
+    pub fn view(
+        &self,
+        module: usize,
+        generics: &Generics,
+        state: &Type,
+        concrete: bool,
+    ) -> Option<View> {
         let mut scope = Scope { module, ..Scope::default() };
-        let written: Vec<String> = path_of(state).map(|p| arguments(p).into_iter().map(last).collect()).unwrap_or_default();
+        let written: Vec<String> = path_of(state)
+            .map(|p| arguments(p).into_iter().map(last).collect())
+            .unwrap_or_default();
         for param in generics.type_params() {
             let name = param.ident.unraw().to_string();
             if concrete {
                 let value = written.iter().position(|w| *w == name).and_then(|k| self.args.get(k));
                 if value.is_none() && self.world.find(module, &name, Space::Type).is_some() {
-                    let message = format!("the type parameter `{name}` is no argument of the state, and hides another `{name}`");
+                    let message = format!(
+                        "the type parameter `{name}` is no argument of the state, and hides \
+                         another `{name}`"
+                    );
                     self.world.report(module, param, message, "give it another name");
                     return None;
                 }
@@ -99,24 +133,40 @@ impl Definition<'_, '_> {
         let (_, given) = world.applied(state, &scope)?;
         if concrete && given != self.args {
             let wanted = self.args.iter().map(Sort::to_string).collect::<Vec<_>>().join(", ");
-            let message = format!("this `impl` does not apply to the algorithm, whose type arguments are `{wanted}`");
+            let message = format!(
+                "this `impl` does not apply to the algorithm, whose type arguments are `{wanted}`"
+            );
             world.report(module, state, message, "write the state as `impl Process` does");
             return None;
         }
         let entry = world.entry(self.state);
         let Content::Type(item) = &entry.content else { return None };
         let names = item.generics.type_params().map(|p| p.ident.unraw().to_string());
-        let inner = Scope { module: self.state.0, generics: names.zip(given).collect(), bounds: scope.bounds.clone(), ..Scope::default() };
+        let inner = Scope {
+            module: self.state.0,
+            generics: names.zip(given).collect(),
+            bounds: scope.bounds.clone(),
+            ..Scope::default()
+        };
         let written = item.state()?;
-        let (parameters, request) = (world.sort(&written.parameters, &inner)?, world.sort(&written.request, &inner)?);
+        let (parameters, request) =
+            (world.sort(&written.parameters, &inner)?, world.sort(&written.request, &inner)?);
         scope.this = Some(this.clone());
         scope.context = Some((parameters.clone(), request.clone()));
-        scope.own = [("Parameters", &parameters), ("Request", &request)].map(|(name, sort)| (name.to_string(), sort.clone())).into();
+        scope.own = [("Parameters", &parameters), ("Request", &request)]
+            .map(|(name, sort)| (name.to_string(), sort.clone()))
+            .into();
         Some(View { scope, state: this, parameters, request })
     }
 
     /// The same with the types that the `impl` itself names.
-    pub fn inside(&self, module: usize, item: &ItemImpl, state: &Type, concrete: bool) -> Option<View> {
+    pub fn inside(
+        &self,
+        module: usize,
+        item: &ItemImpl,
+        state: &Type,
+        concrete: bool,
+    ) -> Option<View> {
         let mut view = self.view(module, &item.generics, state, concrete)?;
         for part in &item.items {
             if let ImplItem::Type(ty) = part
@@ -138,7 +188,8 @@ pub fn promised(bounds: &[&TypeParamBound]) -> Bounds {
     Bounds { ordered: has("Ord"), joined: has("JoinSemilattice") }
 }
 
-/// The type arguments of an algorithm that no `cli!` names: sets of numbers for semilattices, numbers for everything else.
+/// The type arguments of an algorithm that no `cli!` names: sets of numbers for semilattices,
+/// numbers for everything else.
 pub fn usual(world: &World<'_>, module: usize, process: &Process) -> Option<Vec<Sort>> {
     let word = Sort::Word("u64");
     let generics = &process.item.generics;
@@ -146,7 +197,8 @@ pub fn usual(world: &World<'_>, module: usize, process: &Process) -> Option<Vec<
         true => Sort::Set(Box::new(word.clone())),
         false => word.clone(),
     };
-    let generics = generics.type_params().map(|p| (p.ident.unraw().to_string(), value(p))).collect();
+    let generics =
+        generics.type_params().map(|p| (p.ident.unraw().to_string(), value(p))).collect();
     let scope = Scope { module, generics, ..Scope::default() };
     world.applied(&process.item.self_ty, &scope).map(|(_, given)| given)
 }

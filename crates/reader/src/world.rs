@@ -25,7 +25,8 @@ pub const MAX_NESTING: usize = 64;
 /// How many parts a type may have when all of its fields are written out.
 pub const MAX_PARTS: usize = 10_000;
 
-/// The modules `heardof`, `heardof::prelude`, `heardof::problems`, `heardof::language` and `heardof::signatures`.
+/// The modules `heardof`, `heardof::prelude`, `heardof::problems`, `heardof::language` and
+/// `heardof::signatures`.
 pub const HEARDOF: usize = 0;
 const PRELUDE: usize = 1;
 const PROBLEMS: usize = 2;
@@ -80,7 +81,8 @@ pub struct Module {
     pub folders: Vec<PathBuf>,
     /// The directories that a `#[path]` in it may be relative to.
     pub bases: Vec<PathBuf>,
-    /// Whether it stands for a folder without a file of its own. Then every file in the folder is a module of it.
+    /// Whether it stands for a folder without a file of its own. Then every file in the folder is a
+    /// module of it.
     pub is_folder: bool,
     /// Its modules, as far as they are read; `None` is one that cannot be.
     pub children: RefCell<BTreeMap<String, Option<usize>>>,
@@ -89,7 +91,15 @@ pub struct Module {
 impl Module {
     /// A module that has no files below it.
     pub fn new(file: usize, items: Items, home: Home) -> Module {
-        Module { file, items, home, folders: vec![], bases: vec![], is_folder: false, children: RefCell::default() }
+        Module {
+            file,
+            items,
+            home,
+            folders: vec![],
+            bases: vec![],
+            is_folder: false,
+            children: RefCell::default(),
+        }
     }
 }
 
@@ -164,7 +174,12 @@ pub struct World<'l> {
 
 impl<'l> World<'l> {
     /// Reads a file, and passes its root module to `algorithms`.
-    pub fn read(path: &Path, load: Load<'l>, problems: &str, algorithms: fn(&World<'_>, usize) -> Vec<Read>) -> io::Result<Reading> {
+    pub fn read(
+        path: &Path,
+        load: Load<'l>,
+        problems: &str,
+        algorithms: fn(&World<'_>, usize) -> Vec<Read>,
+    ) -> io::Result<Reading> {
         let world = World {
             load,
             files: RefCell::default(),
@@ -183,7 +198,9 @@ impl<'l> World<'l> {
         let root = world.file(path, bytes, Origin::Undeclared);
         world.descendants(root);
         // Errors inside of functions leave everything else as it is; others would only be repeated.
-        let inside: usize = (0..world.len()).map(|m| world.module(m).items.entries.iter().map(|e| e.errors()).sum::<usize>()).sum();
+        let inside: usize = (0..world.len())
+            .map(|m| world.module(m).items.entries.iter().map(|e| e.errors()).sum::<usize>())
+            .sum();
         let algorithms = if world.errors() == inside { algorithms(&world, root) } else { vec![] };
         let mut errors = world.errors.into_inner();
         errors.sort();
@@ -195,19 +212,37 @@ impl<'l> World<'l> {
     /// Makes the modules of the language.
     fn language(&self, problems: &str) {
         let ident = |name: &str| Ident::new(name, Span::call_site());
-        let word = |name: &&str| Rc::new(Entry::new(Some(ident(name)), syn::parse_quote!(pub), Content::Word));
-        let words = |names: &[&str]| Items { entries: names.iter().map(word).collect(), ..Items::default() }.indexed();
-        let glob =
-            |name| Import { path: vec![ident("crate"), ident(name)], is_absolute: false, name: None, visibility: syn::parse_quote!(pub) };
-        let prelude = Items { imports: ["language", "problems"].map(glob).into(), ..Items::default() }.indexed();
+        let word = |name: &&str| {
+            Rc::new(Entry::new(Some(ident(name)), syn::parse_quote!(pub), Content::Word))
+        };
+        let words = |names: &[&str]| {
+            Items { entries: names.iter().map(word).collect(), ..Items::default() }.indexed()
+        };
+        let glob = |name| Import {
+            path: vec![ident("crate"), ident(name)],
+            is_absolute: false,
+            name: None,
+            visibility: syn::parse_quote!(pub),
+        };
+        let prelude =
+            Items { imports: ["language", "problems"].map(glob).into(), ..Items::default() }
+                .indexed();
         let mut errors = Errors::default();
-        let problems = syn::parse_file(problems).map(|file| Items::read(file.items, &mut errors)).unwrap_or_default();
+        let problems = syn::parse_file(problems)
+            .map(|file| Items::read(file.items, &mut errors))
+            .unwrap_or_default();
         let signatures = Items::read(signatures(), &mut errors);
-        let inside = [prelude, problems, words(&WORDS), signatures].map(|items| (items, Home::Inside(HEARDOF)));
+        let inside = [prelude, problems, words(&WORDS), signatures]
+            .map(|items| (items, Home::Inside(HEARDOF)));
         for (items, home) in [(words(&["cli"]), Home::Root)].into_iter().chain(inside) {
             self.add(Module::new(LANGUAGE, items, home));
         }
-        let children = [("prelude", PRELUDE), ("problems", PROBLEMS), ("language", OF_WORDS), ("signatures", SIGNATURES)];
+        let children = [
+            ("prelude", PRELUDE),
+            ("problems", PROBLEMS),
+            ("language", OF_WORDS),
+            ("signatures", SIGNATURES),
+        ];
         let children = children.map(|(name, k)| (name.to_string(), Some(k)));
         self.module(HEARDOF).children.borrow_mut().extend(children);
     }
@@ -228,7 +263,13 @@ impl<'l> World<'l> {
     }
 
     /// Reports an error at tokens of a module.
-    pub fn report(&self, module: usize, tokens: impl ToTokens, message: impl AsRef<str>, help: impl AsRef<str>) {
+    pub fn report(
+        &self,
+        module: usize,
+        tokens: impl ToTokens,
+        message: impl AsRef<str>,
+        help: impl AsRef<str>,
+    ) {
         let mut errors = Errors::default();
         errors.add(tokens, message, help);
         self.report_all(self.module(module).file, errors);
@@ -236,7 +277,9 @@ impl<'l> World<'l> {
 
     /// Reports errors of a file.
     pub fn report_all(&self, file: usize, errors: Errors) {
-        self.errors.borrow_mut().extend(errors.into_iter().flat_map(|error| Diagnostic::of(file, error)));
+        self.errors
+            .borrow_mut()
+            .extend(errors.into_iter().flat_map(|error| Diagnostic::of(file, error)));
     }
 
     /// Reports an error.
@@ -246,8 +289,16 @@ impl<'l> World<'l> {
 
     /// Reports the call of a macro that could declare items.
     pub fn unexpanded(&self, module: usize, call: &syn::Path) {
-        let message = format!("the tools cannot read the items that `{}!` writes", crate::paths::last_name(call));
-        self.report(module, call, message, "write the code that it expands to, or compile the file as a crate");
+        let message = format!(
+            "the tools cannot read the items that `{}!` writes",
+            crate::paths::last_name(call)
+        );
+        self.report(
+            module,
+            call,
+            message,
+            "write the code that it expands to, or compile the file as a crate",
+        );
     }
 
     /// Runs `f` and forgets the errors that it reports.
@@ -289,10 +340,15 @@ impl<'l> World<'l> {
 
 /// The items of `heardof::signatures`: the body of the only macro in their file.
 fn signatures() -> Vec<syn::Item> {
-    let file = syn::parse_file(heardof_core::signatures::LIBRARY).expect("rustc has parsed the library");
-    let [syn::Item::Macro(item)] = file.items.as_slice() else { unreachable!("the library is one macro") };
+    let file =
+        syn::parse_file(heardof_core::signatures::LIBRARY).expect("rustc has parsed the library");
+    let [syn::Item::Macro(item)] = file.items.as_slice() else {
+        unreachable!("the library is one macro")
+    };
     let groups =
-        item.mac.tokens.clone().into_iter().filter_map(|token| if let TokenTree::Group(group) = token { Some(group) } else { None });
+        item.mac.tokens.clone().into_iter().filter_map(|token| {
+            if let TokenTree::Group(group) = token { Some(group) } else { None }
+        });
     let body = groups.last().expect("the macro has a body").stream();
     syn::parse2::<syn::File>(body).expect("rustc has parsed the library").items
 }

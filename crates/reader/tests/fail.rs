@@ -1,4 +1,5 @@
-//! The mistakes that the macros explain: each file of `heardof/tests/fail` has the same errors at the same places when it is read.
+//! The mistakes that the macros explain: each file of `heardof/tests/fail` has the same errors at
+//! the same places when it is read.
 
 use heardof_reader::read;
 use std::fs;
@@ -13,7 +14,11 @@ fn folder() -> PathBuf {
 /// `12:5 message help`, in the order of the places.
 fn read_errors(path: &Path) -> Vec<String> {
     let reading = read(path, &|path: &Path| fs::read(path), PROBLEMS).expect("the file is there");
-    reading.errors.iter().map(|e| format!("{}:{} {} {}", e.from.line, e.from.column, e.message, e.help)).collect()
+    reading
+        .errors
+        .iter()
+        .map(|e| format!("{}:{} {} {}", e.from.line, e.from.column, e.message, e.help))
+        .collect()
 }
 
 /// The same from what rustc printed.
@@ -21,9 +26,15 @@ fn compiled_errors(stderr: &str) -> Vec<String> {
     let mut errors: Vec<(u32, u32, String)> = vec![];
     for block in stderr.split("error: ").skip(1) {
         let (text, rest) = block.split_once("-->").expect("every error has a place");
-        let mut place = rest.lines().next().unwrap_or_default().rsplit(':').map(|k| k.trim().parse::<u32>().expect("a number"));
+        let mut place = rest
+            .lines()
+            .next()
+            .unwrap_or_default()
+            .rsplit(':')
+            .map(|k| k.trim().parse::<u32>().expect("a number"));
         let (column, line) = (place.next().unwrap_or_default(), place.next().unwrap_or_default());
-        let text = text.split_whitespace().collect::<Vec<_>>().join(" ").replacen(" help: ", " ", 1);
+        let text =
+            text.split_whitespace().collect::<Vec<_>>().join(" ").replacen(" help: ", " ", 1);
         errors.push((line, column, text));
     }
     errors.sort();
@@ -48,10 +59,17 @@ fn mistakes_are_explained_as_by_the_macros() {
             }
             continue;
         }
-        let wanted = compiled_errors(&fs::read_to_string(path.with_extension("stderr")).expect("what rustc prints"));
+        let wanted = compiled_errors(
+            &fs::read_to_string(path.with_extension("stderr")).expect("what rustc prints"),
+        );
         if !wanted.iter().all(|error| found.contains(error)) || found.len() != wanted.len() {
             failures.push(format!("{name}\n  wanted {wanted:#?}\n  found {found:#?}"));
         }
     }
-    assert!(failures.is_empty() && count > 70, "{} of {count}:\n{}", failures.len(), failures.join("\n"));
+    assert!(
+        failures.is_empty() && count > 70,
+        "{} of {count}:\n{}",
+        failures.len(),
+        failures.join("\n")
+    );
 }

@@ -1,4 +1,5 @@
-//! What a file says has rustc's meaning, or is an error at its place. Each case is a small algorithm with some items beside it.
+//! What a file says has rustc's meaning, or is an error at its place. Each case is a small
+//! algorithm with some items beside it.
 
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::text::print_function;
@@ -26,7 +27,8 @@ pub struct A;
 }
 pub struct B;
 #[round] impl Round<P> for B {
-    type Message = (); fn send(_: &P, _: &Context) -> Outbox<()> { silent() } fn update(_: &mut P, _: &Mailbox<()>, _: &Context) {}
+    type Message = (); fn send(_: &P, _: &Context) -> Outbox<()> { silent() } fn update(_: &mut P, \
+                        _: &Mailbox<()>, _: &Context) {}
 }
 #[spec] impl P {
     #[property] pub fn claim(s: &System<Self>) -> bool { s.forall(|i| !s[i].bad) }
@@ -40,7 +42,9 @@ const YES: &str = "use heardof::prelude::*; #[pure] pub fn f() -> bool { true }"
 const NO: &str = "use heardof::prelude::*; #[pure] pub fn f() -> bool { false }";
 
 fn text(items: &str, body: &str) -> String {
-    TEMPLATE.replace("ITEMS", &items.replace("YES_NO", YES_NO).replace("YES", YES).replace("NO", NO)).replace("BODY", body)
+    TEMPLATE
+        .replace("ITEMS", &items.replace("YES_NO", YES_NO).replace("YES", YES).replace("NO", NO))
+        .replace("BODY", body)
 }
 
 /// Reads the first of these files.
@@ -62,13 +66,20 @@ fn algorithm(files: &[(&str, &str)]) -> Algorithm {
 fn not_refused(files: &[(&str, &str)], place: &str, message: &str) -> Option<String> {
     let reading = reading(files);
     let errors = reading.errors.iter().map(|error| {
-        let line = reading.files[error.file].text.lines().nth(error.from.line as usize - 1).unwrap_or_default();
+        let line = reading.files[error.file]
+            .text
+            .lines()
+            .nth(error.from.line as usize - 1)
+            .unwrap_or_default();
         (line.chars().skip(error.from.column as usize - 1).take(40).collect::<String>(), error)
     });
     let errors: Vec<_> = errors.collect();
-    let is_right = errors.iter().any(|(at, error)| at.starts_with(place) && error.message.contains(message) && !error.help.is_empty());
+    let is_right = errors.iter().any(|(at, error)| {
+        at.starts_with(place) && error.message.contains(message) && !error.help.is_empty()
+    });
     let found: Vec<_> = errors.iter().take(3).map(|(at, error)| (at, &error.message)).collect();
-    (!is_right || !reading.algorithms.is_empty()).then(|| format!("wanted {message:?} at {place:?}, found {found:?}"))
+    (!is_right || !reading.algorithms.is_empty())
+        .then(|| format!("wanted {message:?} at {place:?}, found {found:?}"))
 }
 
 fn assert_none(failures: impl IntoIterator<Item = Option<String>>) {
@@ -181,7 +192,9 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
 
 #[test]
 fn what_could_change_the_meaning_is_refused() {
-    assert_none(REFUSED.iter().map(|(items, body, place, message)| not_refused(&[("a.rs", &text(items, body))], place, message)));
+    assert_none(REFUSED.iter().map(|(items, body, place, message)| {
+        not_refused(&[("a.rs", &text(items, body))], place, message)
+    }));
 }
 
 /// A part of the template, what replaces it, the place of the error, and a part of its message.
@@ -210,14 +223,31 @@ const EDITS: &[(&str, &str, &str, &str)] = &[
 
 #[test]
 fn nothing_is_dropped() {
-    let base = text("type Cycle = Cycle; mod m { use heardof::prelude::*; #[derive(Data)] pub enum K { High, Low } pub struct A; }", "");
+    let base = text(
+        "type Cycle = Cycle; mod m { use heardof::prelude::*; #[derive(Data)] pub enum K { High, \
+         Low } pub struct A; }",
+        "",
+    );
     algorithm(&[("a.rs", &base)]);
-    assert_none(EDITS.iter().map(|(from, to, place, message)| not_refused(&[("a.rs", &base.replacen(from, to, 1))], place, message)));
-    let generic = text("#[derive(Data)] pub struct Two<S, T>(S, T);", "BODY").replace("o: Option<bool>", "o: Option<Two<u64, bool>>");
-    let others = ["let k: Two<u8, bool> = Two(1, true);", "let k: Two<u8, _> = Two(1, true);", "let k = Two::<u8, _>(1, true);"];
-    assert_none(others.map(|body| not_refused(&[("a.rs", &generic.replace("BODY", body))], "Two", "this is not the `Two`")));
+    assert_none(EDITS.iter().map(|(from, to, place, message)| {
+        not_refused(&[("a.rs", &base.replacen(from, to, 1))], place, message)
+    }));
+    let generic = text("#[derive(Data)] pub struct Two<S, T>(S, T);", "BODY")
+        .replace("o: Option<bool>", "o: Option<Two<u64, bool>>");
+    let others = [
+        "let k: Two<u8, bool> = Two(1, true);",
+        "let k: Two<u8, _> = Two(1, true);",
+        "let k = Two::<u8, _>(1, true);",
+    ];
+    assert_none(others.map(|body| {
+        not_refused(&[("a.rs", &generic.replace("BODY", body))], "Two", "this is not the `Two`")
+    }));
     let two_rounds = base.replace("(A, B)", "(A, m::A)").replace("for B", "for m::A");
-    assert_none([not_refused(&[("a.rs", &two_rounds)], "silent", "two different rounds are called `A`")]);
+    assert_none([not_refused(
+        &[("a.rs", &two_rounds)],
+        "silent",
+        "two different rounds are called `A`",
+    )]);
 }
 
 /// The body of the helper `f` that an algorithm calls.
@@ -231,48 +261,96 @@ fn names_resolve_as_in_rustc() {
         ("YES_NO use no::*; use yes::f;", "f()"),
         ("YES_NO use no as yes2; use yes as no2;", "no2::f()"),
         ("YES_NO use yes::{self as m};", "m::f()"),
-        ("mod m { use heardof::prelude::*; #[pure] fn f() -> bool { false } } use m::*; mod n { YES } use n::*;", "f()"),
-        ("YES_NO mod m { use super::no::*; } use m::*; use yes::*;", "f()"),
-        ("YES_NO mod a { pub use super::b::*; } mod b { pub use super::a::*; pub use super::yes::*; } use a::*;", "f()"),
         (
-            "mod m { pub mod n { use heardof::prelude::*; #[pure] pub(super) fn f() -> bool { false } } pub use n::*; } use m::*; mod y { YES } use y::*;",
+            "mod m { use heardof::prelude::*; #[pure] fn f() -> bool { false } } use m::*; mod n \
+             { YES } use n::*;",
             "f()",
         ),
-        ("#[cfg(any(test, false))] mod m { NO } #[cfg(all(not(test), true))] mod m { YES }", "m::f()"),
-        ("#[cfg_attr(not(test), cfg(test))] mod m { NO } #[cfg(not(all(test, unix)))] mod m { YES }", "m::f()"),
+        ("YES_NO mod m { use super::no::*; } use m::*; use yes::*;", "f()"),
+        (
+            "YES_NO mod a { pub use super::b::*; } mod b { pub use super::a::*; pub use \
+             super::yes::*; } use a::*;",
+            "f()",
+        ),
+        (
+            "mod m { pub mod n { use heardof::prelude::*; #[pure] pub(super) fn f() -> bool { \
+             false } } pub use n::*; } use m::*; mod y { YES } use y::*;",
+            "f()",
+        ),
+        (
+            "#[cfg(any(test, false))] mod m { NO } #[cfg(all(not(test), true))] mod m { YES }",
+            "m::f()",
+        ),
+        (
+            "#[cfg_attr(not(test), cfg(test))] mod m { NO } #[cfg(not(all(test, unix)))] mod m { \
+             YES }",
+            "m::f()",
+        ),
         ("mod m { #![cfg(test)] NO } mod m { YES }", "m::f()"),
         ("#[cfg_attr(not(test), pure)] fn f() -> bool { true }", "f()"),
         ("mod m { YES } fn main() {}", "crate::m::f()"),
-        ("use std::{fmt, process}; use std::collections::*; use other::Thing; mod m { YES }", "m::f()"),
+        (
+            "use std::{fmt, process}; use std::collections::*; use other::Thing; mod m { YES }",
+            "m::f()",
+        ),
     ];
     for (items, call) in table {
-        assert_eq!(called(&[("a.rs", &text(items, &format!("p.bad = {call};"))), ("m.rs", NO)]), "(fn f () true)", "{items}");
+        assert_eq!(
+            called(&[("a.rs", &text(items, &format!("p.bad = {call};"))), ("m.rs", NO)]),
+            "(fn f () true)",
+            "{items}"
+        );
     }
 }
 
 #[test]
 fn module_files_are_those_of_rustc() {
     let with = |items: &str| text(items, "p.bad = m::f();");
-    let (plain, nested, by_path) = (with("mod m;"), with("mod o { pub mod m; } use o::m;"), with("#[path = \"x/y.rs\"] mod o; use o::m;"));
+    let (plain, nested, by_path) = (
+        with("mod m;"),
+        with("mod o { pub mod m; } use o::m;"),
+        with("#[path = \"x/y.rs\"] mod o; use o::m;"),
+    );
     let table: [&[(&str, &str)]; 7] = [
         &[("a.rs", &plain), ("m.rs", YES)],
         &[("a.rs", &plain), ("a/m.rs", YES)],
-        &[("main.rs", "mod a; heardof::cli!(a::P);"), ("a.rs", &plain), ("a/m.rs", YES), ("m.rs", NO)],
+        &[
+            ("main.rs", "mod a; heardof::cli!(a::P);"),
+            ("a.rs", &plain),
+            ("a/m.rs", YES),
+            ("m.rs", NO),
+        ],
         &[("mod.rs", &with("use super::m;")), ("../m.rs", YES), ("m.rs", NO)],
         &[("main.rs", &nested), ("o/m.rs", YES), ("m.rs", NO)],
         &[("main.rs", &by_path), ("x/y.rs", "pub mod m;"), ("x/m.rs", YES), ("x/y/m.rs", NO)],
-        &[("main.rs", &with("#[cfg_attr(not(test), path = \"y.rs\")] mod m;")), ("y.rs", YES), ("m.rs", NO)],
+        &[
+            ("main.rs", &with("#[cfg_attr(not(test), path = \"y.rs\")] mod m;")),
+            ("y.rs", YES),
+            ("m.rs", NO),
+        ],
     ];
     for files in table {
         assert_eq!(called(files), "(fn f () true)", "{files:?}");
     }
     let own_clone = "impl super::W { pub fn clone(&self) -> Self { Self { a: false } } }";
     assert_none([
-        not_refused(&[("a.rs", &plain), ("m.rs", YES), ("a/m.rs", NO)], "m;", "could be `m.rs` or `a/m.rs`"),
+        not_refused(
+            &[("a.rs", &plain), ("m.rs", YES), ("a/m.rs", NO)],
+            "m;",
+            "could be `m.rs` or `a/m.rs`",
+        ),
         not_refused(&[("main.rs", &plain), ("m.rs", YES), ("m/mod.rs", NO)], "m;", "could be"),
         not_refused(&[("a.rs", &with("#[path = \"a.rs\"] mod m;"))], "m;", "cannot be read"),
-        not_refused(&[("a.rs", &text("mod m;", "p.w = p.w.clone();")), ("m.rs", own_clone)], "clone()", "has its own `clone`"),
-        not_refused(&[("main.rs", "mod a; heardof::cli!(a::P);"), ("a.rs", &text("fn silent() {}", ""))], "silent() }", "something else"),
+        not_refused(
+            &[("a.rs", &text("mod m;", "p.w = p.w.clone();")), ("m.rs", own_clone)],
+            "clone()",
+            "has its own `clone`",
+        ),
+        not_refused(
+            &[("main.rs", "mod a; heardof::cli!(a::P);"), ("a.rs", &text("fn silent() {}", ""))],
+            "silent() }",
+            "something else",
+        ),
     ]);
 }
 
@@ -282,22 +360,27 @@ fn what_has_no_effect_is_accepted() {
     let plain = algorithm(&[("a.rs", &text("", body))]).bare();
     for items in [
         "impl W { pub fn len(&self) -> usize { 1 } pub fn max(&self) -> bool { self.a } }",
-        "impl K { fn clone(&self) -> K { K::Low } fn max(self, _: K) -> K { self } fn borrow(&self) -> &K { self } }",
+        "impl K { fn clone(&self) -> K { K::Low } fn max(self, _: K) -> K { self } fn \
+         borrow(&self) -> &K { self } }",
         "impl W { fn cloned(&self) -> bool { self.a } fn max(self, _: W) -> W { self } }",
         "impl std::ops::Deref for W { type Target = bool; fn deref(&self) -> &bool { &self.a } }",
         "impl Iterator for W { type Item = (); fn next(&mut self) -> Option<()> { None } }",
-        "impl std::fmt::Display for W { fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result { write!(f, \"w\") } }",
-        "struct Disk; trait Size { fn len(&self) -> usize; } impl Size for Disk { fn len(&self) -> usize { 0 } }",
+        "impl std::fmt::Display for W { fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> \
+         std::fmt::Result { write!(f, \"w\") } }",
+        "struct Disk; trait Size { fn len(&self) -> usize; } impl Size for Disk { fn len(&self) \
+         -> usize { 0 } }",
         "trait Size { fn len(&self) -> usize; } impl Size for P { fn len(&self) -> usize { 0 } }",
         "impl PartialEq<bool> for W { fn eq(&self, other: &bool) -> bool { self.a == *other } }",
-        "#[cfg_attr(feature = \"serde\", derive(serde::Serialize))] struct X { #[cfg(unix)] a: u8 }",
+        "#[cfg_attr(feature = \"serde\", derive(serde::Serialize))] struct X { #[cfg(unix)] a: u8 \
+         }",
         "thread_local!(static X: u8 = 0); #[tokio::main] async fn main() { println!(); }",
         "#[cfg(test)] mod tests { more!(); } #[test] fn broadcast() {}",
     ] {
         assert_eq!(algorithm(&[("a.rs", &text(items, body))]).bare(), plain, "{items}");
     }
-    let configured =
-        text("", body).replace("Low, High", "Low, #[cfg(test)] Middle, High = 7").replace("pub k:", "#[cfg(doc)] pub j: K, pub k:");
+    let configured = text("", body)
+        .replace("Low, High", "Low, #[cfg(test)] Middle, High = 7")
+        .replace("pub k:", "#[cfg(doc)] pub j: K, pub k:");
     assert_eq!(algorithm(&[("a.rs", &configured)]).bare(), plain);
     for body in [
         "p.bad = match (p.o, p.o) { (Some(v), None) | (None, Some(v)) if v => true, _ => false };",
@@ -316,14 +399,24 @@ fn a_body_may_name_types_that_its_signature_lacks() {
 #[test]
 fn a_part_of_the_state_may_be_lent_to_a_helper() {
     let helper = "#[pure] fn copy<T: Value>(x: &T) -> T { x.clone() }";
-    algorithm(&[("a.rs", &text(helper, "let P { w, .. } = p; let mut own = copy(w); own.a = true; let k = copy(w); p.w = k;"))]);
+    algorithm(&[(
+        "a.rs",
+        &text(
+            helper,
+            "let P { w, .. } = p; let mut own = copy(w); own.a = true; let k = copy(w); p.w = k;",
+        ),
+    )]);
 }
 
 #[test]
 fn types_and_rounds_keep_the_names_of_their_declarations() {
-    let marked = text("type Later = B; use self::K as Level;", "").replace("#[property]", "#[progress(stage = 12, before(Later))]");
+    let marked = text("type Later = B; use self::K as Level;", "")
+        .replace("#[property]", "#[progress(stage = 12, before(Later))]");
     let renamed = marked.replace("pub k: K", "pub k: Level").replace("for B", "for Later");
-    assert_eq!(algorithm(&[("a.rs", &renamed)]).bare(), algorithm(&[("a.rs", &marked.replace("(Later)", "(B)"))]).bare());
+    assert_eq!(
+        algorithm(&[("a.rs", &renamed)]).bare(),
+        algorithm(&[("a.rs", &marked.replace("(Later)", "(B)"))]).bare()
+    );
 }
 
 #[test]
@@ -340,7 +433,10 @@ fn written_types_decide_integers() {
         ("", "let k = p.o.map_or(1, |_| -> u8 { 1 });"),
         ("type Small = u8;", "let k: Small = 1;"),
         ("type Small = u8;", "let k = 1; let _ = Some(k).is_some_and(|j: Small| true);"),
-        ("type Two<T> = (T, T); use std::primitive::u8 as byte;", "let (k, _): Two<byte> = (1, 1);"),
+        (
+            "type Two<T> = (T, T); use std::primitive::u8 as byte;",
+            "let (k, _): Two<byte> = (1, 1);",
+        ),
         ("type u64 = u8;", "let k: u64 = 1;"),
         ("mod m { pub type Phase = u8; }", "let k: m::Phase = 1;"),
         ("#[pure] fn f() -> u8 { 1 }", "let k = f();"),
@@ -348,21 +444,33 @@ fn written_types_decide_integers() {
         ("#[pure] fn f(_: u8) {}", "let k = 1; f(k);"),
         ("#[pure] fn f(_: u8, _: u64) {}", "let k = 1; f(k, 0);"),
     ];
-    assert_none(
-        table.map(|(items, start)| not_refused(&[("a.rs", &text(items, &format!("{start} p.bad = k > 256;")))], "", "range of u8")),
-    );
+    assert_none(table.map(|(items, start)| {
+        not_refused(
+            &[("a.rs", &text(items, &format!("{start} p.bad = k > 256;")))],
+            "",
+            "range of u8",
+        )
+    }));
     let hidden = ["let k = same::<u8>(1);"];
-    let with = |start| text("#[pure] fn same<T>(x: T) -> T { x }", &format!("{start} p.bad = k + 255 > 0;"));
-    assert_none(hidden.map(|start| not_refused(&[("a.rs", &with(start))], "+", "is not visible here")));
+    let with = |start| {
+        text("#[pure] fn same<T>(x: T) -> T { x }", &format!("{start} p.bad = k + 255 > 0;"))
+    };
+    assert_none(
+        hidden.map(|start| not_refused(&[("a.rs", &with(start))], "+", "is not visible here")),
+    );
 }
 
 /// An algorithm that uses generic helpers and types with `u64`, and then has these statements.
 fn with_generics(items: &str, body: &str) -> String {
     let generic = "#[pure] fn same<T>(x: T) -> T { x } #[pure] fn again<T>(x: T) -> T { same(x) }
         #[pure] fn first<T: Value>(z: &Pair<T>) -> T { z.0.clone() }
-        #[derive(Data)] pub struct Pair<T>(pub T, pub T, pub u8); #[derive(Data)] pub enum Vote<T> { No, Yes(T) }";
+        #[derive(Data)] pub struct Pair<T>(pub T, pub T, pub u8); #[derive(Data)] pub enum Vote<T> \
+                   { No, Yes(T) }";
     text(&format!("{generic} {items}"), &format!("p.q = again(first(&p.pair)); {body}"))
-        .replace("pub bad: bool,", "pub bad: bool, pub q: u64, pub pair: Pair<u64>, pub vote: Vote<u64>,")
+        .replace(
+            "pub bad: bool,",
+            "pub bad: bool, pub q: u64, pub pair: Pair<u64>, pub vote: Vote<u64>,",
+        )
         .replace("bad: false,", "bad: false, q: 0, pair: Pair(0, 0, 0), vote: Vote::No,")
 }
 
@@ -396,8 +504,12 @@ fn each_use_of_a_generic_item_has_its_own_integer_type() {
 #[test]
 fn only_generic_helpers_count_towards_the_limit_of_instances() {
     let chain = |head: &str| {
-        let helpers = (0..16).map(|k| format!("#[pure] fn f{k}{head} {{ f{0}(f{0}(x)) }}\n", k + 1));
-        with_generics(&format!("{} #[pure] fn f16{head} {{ x }}", helpers.collect::<String>()), "p.q = f0(p.q);")
+        let helpers =
+            (0..16).map(|k| format!("#[pure] fn f{k}{head} {{ f{0}(f{0}(x)) }}\n", k + 1));
+        with_generics(
+            &format!("{} #[pure] fn f16{head} {{ x }}", helpers.collect::<String>()),
+            "p.q = f0(p.q);",
+        )
     };
     algorithm(&[("a.rs", &chain("(x: u64) -> u64"))]);
     assert_none([not_refused(&[("a.rs", &chain("<T>(x: T) -> T"))], "", "instances")]);
@@ -407,24 +519,42 @@ fn only_generic_helpers_count_towards_the_limit_of_instances() {
 fn macro_calls_among_members_need_a_compiler() {
     let starts = ["impl Process for P {", "impl Round<P> for A {", "#[spec] impl P {"];
     let texts = starts.map(|start| text("", "").replace(start, &format!("{start} more!();")));
-    assert_none(texts.map(|text| not_refused(&[("a.rs", &text)], "more!", "the items that `more!` writes")));
+    assert_none(
+        texts.map(|text| not_refused(&[("a.rs", &text)], "more!", "the items that `more!` writes")),
+    );
 }
 
 #[test]
 fn huge_input_is_refused() {
-    let chain = |count: usize, link: &dyn Fn(usize) -> String| (0..count).map(link).collect::<String>();
-    let doubling = chain(40, &|k| format!("#[derive(Data)] struct T{k}(T{0}, T{0});", k + 1)) + "type T40 = bool;";
+    let chain =
+        |count: usize, link: &dyn Fn(usize) -> String| (0..count).map(link).collect::<String>();
+    let doubling = chain(40, &|k| format!("#[derive(Data)] struct T{k}(T{0}, T{0});", k + 1))
+        + "type T40 = bool;";
     let aliases = chain(14, &|k| format!("type T{k} = (T{0}, T{0});", k + 1)) + "type T14 = u8;";
-    let helpers = chain(70, &|k| format!("#[pure] fn f{k}() -> bool {{ f{}() }}", k + 1)) + "#[pure] fn f70() -> bool { true }";
+    let helpers = chain(70, &|k| format!("#[pure] fn f{k}() -> bool {{ f{}() }}", k + 1))
+        + "#[pure] fn f70() -> bool { true }";
     let imports = chain(300, &|k| format!("use self::T{} as T{k};", k + 1)) + "struct T300;";
     let table = [
         (text(&doubling, ""), "more than 10000 parts"),
         (text(&aliases, "let k: Option<T0> = None;"), "too large"),
-        (text(&format!("#[derive(Data)] struct T({}bool{});", "Option<".repeat(70), ">".repeat(70)), ""), "nested more than 64 deep"),
+        (
+            text(
+                &format!(
+                    "#[derive(Data)] struct T({}bool{});",
+                    "Option<".repeat(70),
+                    ">".repeat(70)
+                ),
+                "",
+            ),
+            "nested more than 64 deep",
+        ),
         (text(&format!("type T = {}u8;", "Map<u8, ".repeat(10_000)), ""), "more than 8192 parts"),
         (text(&helpers, "p.bad = f0();"), "nested more than 64 deep"),
         (text(&imports, ""), "imports depend on each other"),
-        (text("", &format!("p.bad = {}true;", "{ true } && ".repeat(10_000))), "more than 8192 parts"),
+        (
+            text("", &format!("p.bad = {}true;", "{ true } && ".repeat(10_000))),
+            "more than 8192 parts",
+        ),
         (text("", &format!("let f = {}true;", "|a, b| ".repeat(10_000))), "more than 8192 parts"),
         (text("", &format!("p.bad = {}true;", "*&".repeat(1_000))), "nested more than 200 deep"),
     ];

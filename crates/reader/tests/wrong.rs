@@ -1,4 +1,5 @@
-//! Wrong files: each is `data/quorum.rs` with one edit. The error is at the place, and says a way out.
+//! Wrong files: each is `data/quorum.rs` with one edit. The error is at the place, and says a way
+//! out.
 
 use heardof_reader::{Diagnostic, Reading, read};
 use std::io;
@@ -18,11 +19,17 @@ fn reading(text: &str) -> Reading {
 /// The text that an error is about.
 fn marked<'a>(text: &'a str, error: &Diagnostic) -> &'a str {
     let line = text.lines().nth(error.from.line as usize - 1).unwrap_or_default();
-    let byte = |column: u32| line.char_indices().nth(column as usize - 1).map_or(line.len(), |(k, _)| k);
-    &line[byte(error.from.column)..if error.to.line == error.from.line { byte(error.to.column) } else { line.len() }]
+    let byte =
+        |column: u32| line.char_indices().nth(column as usize - 1).map_or(line.len(), |(k, _)| k);
+    &line[byte(error.from.column)..if error.to.line == error.from.line {
+        byte(error.to.column)
+    } else {
+        line.len()
+    }]
 }
 
-/// What is written, what is written instead, the marked text of the first error, and a part of its message.
+/// What is written, what is written instead, the marked text of the first error, and a part of its
+/// message.
 #[rustfmt::skip]
 const EDITS: &[(&str, &str, &str, &str)] = &[
     // Syntax.
@@ -120,7 +127,10 @@ const EDITS: &[(&str, &str, &str, &str)] = &[
 fn the_file_itself_is_right() {
     let reading = reading(QUORUM);
     assert_eq!(reading.errors, []);
-    assert_eq!(reading.algorithms.iter().map(|r| r.algorithm.name.as_str()).collect::<Vec<_>>(), ["quorum"]);
+    assert_eq!(
+        reading.algorithms.iter().map(|r| r.algorithm.name.as_str()).collect::<Vec<_>>(),
+        ["quorum"]
+    );
 }
 
 #[test]
@@ -132,9 +142,13 @@ fn every_mistake_has_a_place_and_a_way_out() {
         let reading = reading(&text);
         let error = reading.errors.first();
         let found = error.map(|e| (marked(&text, e), e.message.as_str(), e.help.as_str()));
-        let right = found.is_some_and(|(p, m, help)| (place.is_empty() || p == *place) && m.contains(message) && !help.is_empty());
+        let right = found.is_some_and(|(p, m, help)| {
+            (place.is_empty() || p == *place) && m.contains(message) && !help.is_empty()
+        });
         if !right || !reading.algorithms.is_empty() {
-            failures.push(format!("{from:?} as {to:?}\n  wanted {place:?}, {message:?}\n  found  {found:?}"));
+            failures.push(format!(
+                "{from:?} as {to:?}\n  wanted {place:?}, {message:?}\n  found  {found:?}"
+            ));
         }
     }
     assert!(failures.is_empty(), "{} of {}:\n{}", failures.len(), EDITS.len(), failures.join("\n"));
@@ -142,7 +156,9 @@ fn every_mistake_has_a_place_and_a_way_out() {
 
 #[test]
 fn a_file_may_be_anything() {
-    let nested = |open: &str, close: &str, k: usize| format!("fn f() {{ {}x{} }}", open.repeat(k), close.repeat(k));
+    let nested = |open: &str, close: &str, k: usize| {
+        format!("fn f() {{ {}x{} }}", open.repeat(k), close.repeat(k))
+    };
     let table = [
         (String::new(), "there is no algorithm in this file"),
         ("fn main() {}".to_string(), "there is no algorithm in this file"),
@@ -150,7 +166,10 @@ fn a_file_may_be_anything() {
         (nested("!", "", 10_000), "more than 8192 parts"),
         (format!("fn f() {{ {} {{}} }}", "if a {} else ".repeat(10_000)), "more than 8192 parts"),
         (nested("Some(", ")", 127), "there is no algorithm in this file"),
-        (QUORUM.replace("p.since = *since;", &format!("p.small = {}1;", "1 + ".repeat(1_000))), "nested more than"),
+        (
+            QUORUM.replace("p.since = *since;", &format!("p.small = {}1;", "1 + ".repeat(1_000))),
+            "nested more than",
+        ),
         ("\0\0\0".to_string(), "cannot parse"),
     ];
     for (text, message) in table {

@@ -1,5 +1,6 @@
-//! The catalogue's Raft in the [side-by-side benchmark](harness): a thread for each client submits typed commands and waits for their
-//! answers. Every process applies the committed commands on its own thread.
+//! The catalogue's Raft in the [side-by-side benchmark](harness): a thread for each client submits
+//! typed commands and waits for their answers. Every process applies the committed commands on its
+//! own thread.
 
 #[path = "../../log/examples/harness/mod.rs"]
 mod harness;
@@ -63,16 +64,28 @@ fn serve(log: &Log, machine: &Machine, leads: bool, mut client: TcpStream) -> Op
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let config = harness::config()?;
     let listener = TcpListener::bind(config.client_addresses[config.me].to_string())?;
-    let addresses = config.peer_addresses.iter().map(|address| address.to_string().parse()).collect::<Result<_, _>>()?;
+    let addresses = config
+        .peer_addresses
+        .iter()
+        .map(|address| address.to_string().parse())
+        .collect::<Result<_, _>>()?;
     let builder = Log::builder(Cluster::local("peers", TransportKind::Tcp, addresses), config.me);
-    let log = &config.storage.into_iter().fold(builder, |builder, directory| builder.storage(directory)).start(()).wait()?;
+    let log = &config
+        .storage
+        .into_iter()
+        .fold(builder, |builder, directory| builder.storage(directory))
+        .start(())
+        .wait()?;
     let machine = &Arc::new(Machine(Mutex::new((Fold::default(), log.commands()))));
     let applier = machine.clone();
-    let _applying = log.with_timeout(Duration::MAX).wait_for(move |_| applier.apply().is_none().then_some(()));
+    let _applying =
+        log.with_timeout(Duration::MAX).wait_for(move |_| applier.apply().is_none().then_some(()));
     // Any process takes commands. The benchmark wants one that leads.
     let leads = config.me == 0;
     std::thread::scope(|scope| {
-        listener.incoming().try_for_each(|client| client.map(|client| _ = scope.spawn(move || serve(log, machine, leads, client))))
+        listener.incoming().try_for_each(|client| {
+            client.map(|client| _ = scope.spawn(move || serve(log, machine, leads, client)))
+        })
     })?;
     Ok(())
 }

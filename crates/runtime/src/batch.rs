@@ -1,12 +1,14 @@
-//! Commands that an algorithm orders as one request. For example, `Raft<Batch<Command>>` appends a batch in each term. This is `batch 1`:
+//! Commands that an algorithm orders as one request. For example, `Raft<Batch<Command>>` appends a
+//! batch in each term. This is `batch 1`:
 //!
 //! ```text
 //! batch    1 | origin u64 | first u64 | command ..
 //! command  length u32 | the command, encoded as for a log
 //! ```
 //!
-//! `origin` is a random number of the running process, which numbers its commands from 0. A batch begins at the first command that its
-//! origin has not seen in the stream. So a stream may repeat commands, but has no gaps.
+//! `origin` is a random number of the running process, which numbers its commands from 0. A batch
+//! begins at the first command that its origin has not seen in the stream. So a stream may repeat
+//! commands, but has no gaps.
 
 use crate::payload::{Content, opaque};
 use heardof_core::value::{DecodeError, Value, take};
@@ -18,7 +20,8 @@ const FORMAT: u8 = 1;
 /// The position of the first command.
 pub(crate) const HEADER: usize = 1 + 8 + 8;
 
-/// Commands of type `T`, as the request of a replicated log: see [`Runtime::submit`](crate::Runtime::submit). A clone copies no commands.
+/// Commands of type `T`, as the request of a replicated log: see
+/// [`Runtime::submit`](crate::Runtime::submit). A clone copies no commands.
 pub struct Batch<T>(pub(crate) RawBatch, PhantomData<fn() -> T>);
 
 opaque!(Batch);
@@ -47,12 +50,21 @@ pub(crate) struct RawBatch {
 }
 
 impl RawBatch {
-    pub(crate) fn new<'a>(origin: u64, first: u64, commands: impl Iterator<Item = &'a [u8]> + Clone) -> RawBatch {
-        let mut bytes = Vec::with_capacity(HEADER + commands.clone().map(|command| size_of::<u32>() + command.len()).sum::<usize>());
+    pub(crate) fn new<'a>(
+        origin: u64,
+        first: u64,
+        commands: impl Iterator<Item = &'a [u8]> + Clone,
+    ) -> RawBatch {
+        let mut bytes = Vec::with_capacity(
+            HEADER
+                + commands.clone().map(|command| size_of::<u32>() + command.len()).sum::<usize>(),
+        );
         (FORMAT, origin, first).encode(&mut bytes);
         let mut end = first;
         for command in commands {
-            u32::try_from(command.len()).expect("a command is limited far below 4 GiB").encode(&mut bytes);
+            u32::try_from(command.len())
+                .expect("a command is limited far below 4 GiB")
+                .encode(&mut bytes);
             bytes.extend_from_slice(command);
             end += 1;
         }

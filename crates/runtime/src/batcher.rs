@@ -1,5 +1,5 @@
-//! The commands of this process, from `submit` until they are in the stream. For example, if a batch with the commands 0..2 is lost, the
-//! next one has 0..5.
+//! The commands of this process, from `submit` until they are in the stream. For example, if a
+//! batch with the commands 0..2 is lost, the next one has 0..5.
 
 use crate::batch::RawBatch;
 use crate::commands::{Feed, Run};
@@ -13,8 +13,9 @@ use std::sync::Arc;
 /// A batch is closed when it has this many bytes.
 pub const MAX_BATCH: usize = 1 << 20;
 
-/// A batch of more bytes is not repeated blindly. It may be in a log already and only lack a commit, and copies would slow down the
-/// cluster further. Empty batches are offered instead, until one is in the stream.
+/// A batch of more bytes is not repeated blindly. It may be in a log already and only lack a
+/// commit, and copies would slow down the cluster further. Empty batches are offered instead, until
+/// one is in the stream.
 const REPEATED_AT_ONCE: usize = 64 << 10;
 
 pub(crate) struct Batcher {
@@ -22,7 +23,8 @@ pub(crate) struct Batcher {
     /// The commands that are not in the stream yet, and the number of the first.
     queue: VecDeque<(Vec<u8>, Ticket<u64>)>,
     first: u64,
-    /// The commands below this number were in a batch, so they may be executed. Later ones have no fixed number yet.
+    /// The commands below this number were in a batch, so they may be executed. Later ones have no
+    /// fixed number yet.
     offered: u64,
     /// The commands below this number were in a batch that the algorithm has read.
     read: u64,
@@ -38,7 +40,17 @@ pub(crate) struct Batcher {
 impl Batcher {
     pub(crate) fn new(origin: u64) -> Batcher {
         let (queue, next, feed) = (VecDeque::new(), BTreeMap::new(), Arc::default());
-        Batcher { origin, queue, first: 0, offered: 0, read: 0, is_in_doubt: false, next, count: 0, feed }
+        Batcher {
+            origin,
+            queue,
+            first: 0,
+            offered: 0,
+            read: 0,
+            is_in_doubt: false,
+            next,
+            count: 0,
+            feed,
+        }
     }
 
     pub(crate) fn push(&mut self, command: Vec<u8>, ticket: Ticket<u64>) {
@@ -52,7 +64,10 @@ impl Batcher {
     /// The oldest commands as a batch.
     pub(crate) fn batch(&mut self) -> Option<(RawBatch, Attempt)> {
         if self.is_in_doubt && self.first < self.read {
-            return Some((RawBatch::new(self.origin, self.first, std::iter::empty()), Attempt::Retry));
+            return Some((
+                RawBatch::new(self.origin, self.first, std::iter::empty()),
+                Attempt::Retry,
+            ));
         }
         let mut bytes = 0;
         let has_room = |(command, _): &&(Vec<u8>, _)| {
@@ -64,16 +79,22 @@ impl Batcher {
         if count == 0 {
             return None;
         }
-        let batch = RawBatch::new(self.origin, self.first, self.queue.range(..count).map(|(command, _)| &command[..]));
+        let batch = RawBatch::new(
+            self.origin,
+            self.first,
+            self.queue.range(..count).map(|(command, _)| &command[..]),
+        );
         self.offered = self.offered.max(batch.end);
         Some((batch, if self.first < self.read { Attempt::Retry } else { Attempt::First }))
     }
 
-    /// Whether a batch that waits to be read should be replaced. It grows by a quarter at least, so that copying stays linear.
+    /// Whether a batch that waits to be read should be replaced. It grows by a quarter at least, so
+    /// that copying stays linear.
     pub(crate) fn outdates(&self, batch: &RawBatch) -> bool {
         let count = (batch.end - batch.first) as usize;
         let is_full = batch.bytes().len() >= MAX_BATCH;
-        batch.first < self.first || (!self.is_in_doubt && !is_full && self.queue.len() > count + count / 4)
+        batch.first < self.first
+            || (!self.is_in_doubt && !is_full && self.queue.len() > count + count / 4)
     }
 
     pub(crate) fn was_read(&mut self, batch: &RawBatch) {
@@ -81,18 +102,24 @@ impl Batcher {
         self.is_in_doubt |= self.first < batch.end && batch.bytes().len() > REPEATED_AT_ONCE;
     }
 
-    /// Takes the next batches of the stream, publishes their new commands, and then answers those of this process.
+    /// Takes the next batches of the stream, publishes their new commands, and then answers those
+    /// of this process.
     pub(crate) fn commit(&mut self, batches: Vec<RawBatch>) -> Result<(), Error> {
         let mut runs = vec![];
         for batch in batches {
             self.is_in_doubt &= batch.origin != self.origin;
             let next = self.next.entry(batch.origin).or_default();
             if batch.first > *next {
-                let why = "the stream lacks commands that another process has seen in it: the algorithm is no replicated log";
+                let why = "the stream lacks commands that another process has seen in it: the \
+                           algorithm is no replicated log";
                 return Err(Error::Failed(why.into()));
             }
             if batch.end > *next {
-                let run = Run { repeated: std::mem::replace(next, batch.end) - batch.first, index: self.count, batch };
+                let run = Run {
+                    repeated: std::mem::replace(next, batch.end) - batch.first,
+                    index: self.count,
+                    batch,
+                };
                 self.count = run.end();
                 runs.push(run);
             }
@@ -103,7 +130,9 @@ impl Batcher {
         let readers = self.feed.extend(&runs);
         let mut answers = vec![];
         for run in runs.iter().filter(|run| run.batch.origin == self.origin) {
-            answers.extend((run.index..run.end()).zip(self.queue.drain(..(run.end() - run.index) as usize)));
+            answers.extend(
+                (run.index..run.end()).zip(self.queue.drain(..(run.end() - run.index) as usize)),
+            );
             self.first = run.batch.end;
         }
         // The last one first: a caller that waits for its commands in order then wakes once.
@@ -112,7 +141,8 @@ impl Batcher {
         Ok(())
     }
 
-    /// Answers the overdue commands. One that was in a batch stays queued, because the later ones must not leave a gap.
+    /// Answers the overdue commands. One that was in a batch stays queued, because the later ones
+    /// must not leave a gap.
     pub(crate) fn expire(&mut self, now: u64) {
         let mut kept = self.offered - self.first;
         self.queue.retain_mut(|(_, ticket)| {
@@ -169,6 +199,10 @@ mod tests {
 
     #[test]
     fn a_gap_in_the_stream_is_an_error() {
-        assert!(Batcher::new(7).commit(vec![RawBatch::new(8, 1, [&b"second"[..]].into_iter())]).is_err());
+        assert!(
+            Batcher::new(7)
+                .commit(vec![RawBatch::new(8, 1, [&b"second"[..]].into_iter())])
+                .is_err()
+        );
     }
 }

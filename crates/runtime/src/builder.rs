@@ -1,4 +1,5 @@
-//! Sets up a process and starts its thread, for example `Runtime::builder(cluster, 0).storage("data").start(())`.
+//! Sets up a process and starts its thread, for example
+//! `Runtime::builder(cluster, 0).storage("data").start(())`.
 
 use crate::commands::Feed;
 use crate::event::Event;
@@ -45,10 +46,19 @@ impl<P> std::fmt::Debug for Builder<P> {
 }
 
 impl<P: Described> Runtime<P> {
-    /// Process `id` of the cluster. The cluster has the addresses, the transport (TCP or TLS), the round time-out and the parameters.
+    /// Process `id` of the cluster. The cluster has the addresses, the transport (TCP or TLS), the
+    /// round time-out and the parameters.
     pub fn builder(cluster: Cluster, id: usize) -> Builder<P> {
         let on_event = Box::new(move |event: &Event| eprintln!("p{id}: {event}"));
-        Builder { cluster, id, storage: None, recording: None, queue_limit: MAX_QUEUED, on_event, algorithm: PhantomData }
+        Builder {
+            cluster,
+            id,
+            storage: None,
+            recording: None,
+            queue_limit: MAX_QUEUED,
+            on_event,
+            algorithm: PhantomData,
+        }
     }
 }
 
@@ -65,39 +75,52 @@ fn failed(why: impl Display) -> Error {
 }
 
 impl<P: Described> Builder<P> {
-    /// Keeps the durable state in this directory, so that the process can restart. Without one, its peers refuse it after a restart.
+    /// Keeps the durable state in this directory, so that the process can restart. Without one, its
+    /// peers refuse it after a restart.
     pub fn storage(self, directory: impl Into<PathBuf>) -> Self {
         Builder { storage: Some(directory.into()), ..self }
     }
 
-    /// Records the rounds of a long-lived algorithm in this file, for `replay`. It must be set from the first start on.
+    /// Records the rounds of a long-lived algorithm in this file, for `replay`. It must be set from
+    /// the first start on.
     pub fn record(self, file: impl Into<PathBuf>) -> Self {
         Builder { recording: Some(file.into()), ..self }
     }
 
-    /// Refuses requests while this many bytes of them have no answer. The default is [`MAX_QUEUED`].
+    /// Refuses requests while this many bytes of them have no answer. The default is
+    /// [`MAX_QUEUED`].
     pub fn queue_limit(self, bytes: usize) -> Self {
         Builder { queue_limit: bytes.max(1), ..self }
     }
 
-    /// Reports events to this function, on the thread of the process. The default prints them to standard error.
+    /// Reports events to this function, on the thread of the process. The default prints them to
+    /// standard error.
     pub fn on_event(self, on_event: impl FnMut(&Event) + Send + 'static) -> Self {
         Builder { on_event: Box::new(on_event), ..self }
     }
 
-    /// Starts an algorithm that runs for ever. `input` is that of `init`, and is ignored after a restart.
+    /// Starts an algorithm that runs for ever. `input` is that of `init`, and is ignored after a
+    /// restart.
     ///
-    /// Completes when the process has recovered its state. The first start completes only when all processes are up, because each has to
-    /// confirm that this one has not lost an earlier state.
+    /// Completes when the process has recovered its state. The first start completes only when all
+    /// processes are up, because each has to confirm that this one has not lost an earlier state.
     ///
     /// # Errors
-    /// [`Error::Failed`] with the cause, such as an address in use, the directory of another process, or a lost state.
+    /// [`Error::Failed`] with the cause, such as an address in use, the directory of another
+    /// process, or a lost state.
     pub fn start(self, input: P::Input) -> Pending<Runtime<P>> {
         let Checked { algorithm, me, parameters, options } = match self.check("long-lived") {
             Ok(checked) => checked,
             Err(error) => return known(Err(error)),
         };
-        let header = Header::of::<P>(algorithm.fingerprint(), &self.cluster.name, me, self.cluster.n(), &parameters, &input);
+        let header = Header::of::<P>(
+            algorithm.fingerprint(),
+            &self.cluster.name,
+            me,
+            self.cluster.n(),
+            &parameters,
+            &input,
+        );
         let mut extensions = Extensions::default();
         extensions.long_lived = Some(LongLived::of(&algorithm));
         extensions.recording = self.recording.clone().map(|file| (file, header));
@@ -106,41 +129,71 @@ impl<P: Described> Builder<P> {
         self.spawn(me, options, extensions, driver, feed)
     }
 
-    /// Starts an algorithm that decides once, for any number of instances. Completes like [`start`](Builder::start).
+    /// Starts an algorithm that decides once, for any number of instances. Completes like
+    /// [`start`](Builder::start).
     ///
-    /// When a peer has started an instance, `join` gives the input of this process. With `None` it stays out until its own
-    /// [`propose`](Runtime::propose).
+    /// When a peer has started an instance, `join` gives the input of this process. With `None` it
+    /// stays out until its own [`propose`](Runtime::propose).
     ///
     /// # Errors
     /// As for [`start`](Builder::start).
-    pub fn start_instances(self, join: impl FnMut(u64) -> Option<P::Input> + Send + 'static) -> Pending<Runtime<P, Instances>> {
+    pub fn start_instances(
+        self,
+        join: impl FnMut(u64) -> Option<P::Input> + Send + 'static,
+    ) -> Pending<Runtime<P, Instances>> {
         let Checked { algorithm, me, parameters, options } = match self.check("instances") {
-            Ok(_) if self.recording.is_some() => return known(Err(failed("`record` needs a long-lived algorithm: call `start`"))),
+            Ok(_) if self.recording.is_some() => {
+                return known(Err(failed("`record` needs a long-lived algorithm: call `start`")));
+            }
             Ok(checked) => checked,
             Err(error) => return known(Err(error)),
         };
         let mut extensions = Extensions::default();
         extensions.withholds_outputs = !passes_on(&algorithm);
-        self.spawn(me, options, extensions, instances::Driver::new(parameters, Box::new(join)), Arc::default())
+        self.spawn(
+            me,
+            options,
+            extensions,
+            instances::Driver::new(parameters, Box::new(join)),
+            Arc::default(),
+        )
     }
 
     fn check(&self, mode: &str) -> Result<Checked<P>, Error> {
         let (cluster, algorithm) = (&self.cluster, describe::<P>().map_err(failed)?);
         if cluster.transport == TransportKind::Udp {
             return Err(failed(
-                cluster.problem("expected transport = \"tcp\" or \"tls\", found \"udp\", which loses large messages".into()),
+                cluster.problem(
+                    "expected transport = \"tcp\" or \"tls\", found \"udp\", which loses large \
+                     messages"
+                        .into(),
+                ),
             ));
         }
         let assumed = cluster.accepts(&algorithm, self.storage.is_some()).map_err(failed)?;
         // Processes and directories of the two modes refuse each other.
-        let mut options = ServeOptions::new(digest_bytes(format!("{:016x} runtime 1 {mode}", algorithm.fingerprint()).as_bytes()));
+        let mut options = ServeOptions::new(digest_bytes(
+            format!("{:016x} runtime 1 {mode}", algorithm.fingerprint()).as_bytes(),
+        ));
         (options.storage, options.seed) = (self.storage.clone(), random_number());
         // If synchrony is assumed, no process runs ahead of the clock.
         options.grace = (!assumed.is_empty()).then_some(cluster.round_timeout);
-        Ok(Checked { me: cluster.process(self.id).map_err(failed)?, parameters: cluster.parameters().map_err(failed)?, algorithm, options })
+        Ok(Checked {
+            me: cluster.process(self.id).map_err(failed)?,
+            parameters: cluster.parameters().map_err(failed)?,
+            algorithm,
+            options,
+        })
     }
 
-    fn spawn<M, W>(self, me: Pid, options: ServeOptions, mut extensions: Extensions, work: W, feed: Arc<Feed>) -> Pending<Runtime<P, M>>
+    fn spawn<M, W>(
+        self,
+        me: Pid,
+        options: ServeOptions,
+        mut extensions: Extensions,
+        work: W,
+        feed: Arc<Feed>,
+    ) -> Pending<Runtime<P, M>>
     where
         M: Mode + 'static,
         W: Work<P, Job = M::Job<P>> + Send + 'static,
@@ -153,7 +206,8 @@ impl<P: Described> Builder<P> {
         let mut worker = Worker::new(work, inbox, extensions, on_event);
         worker.starter = Some(Box::new((sender, runtime)));
         let process = move || {
-            let served = catch_unwind(AssertUnwindSafe(|| serve(&cluster, me, &options, &mut worker)));
+            let served =
+                catch_unwind(AssertUnwindSafe(|| serve(&cluster, me, &options, &mut worker)));
             let error = match served {
                 Ok(Ok(_)) => worker.failure.take().unwrap_or(Error::Closed),
                 Ok(Err(error)) => failed(error),

@@ -1,4 +1,5 @@
-//! The commands in a stream of batches, each once. For example, the batches 0..2 and 0..3 of one origin give three commands.
+//! The commands in a stream of batches, each once. For example, the batches 0..2 and 0..3 of one
+//! origin give three commands.
 
 use crate::batch::{HEADER, RawBatch};
 use crate::inbox::wait_in;
@@ -59,8 +60,9 @@ impl Drop for Wakeup {
     }
 }
 
-/// A reader of the committed commands, in the order that all processes agree on: see [`Runtime::commands`](crate::Runtime::commands). It
-/// buffers nothing, so it may be arbitrarily slow.
+/// A reader of the committed commands, in the order that all processes agree on: see
+/// [`Runtime::commands`](crate::Runtime::commands). It buffers nothing, so it may be arbitrarily
+/// slow.
 pub struct Commands<T> {
     feed: Arc<Feed>,
     /// The index of the next command.
@@ -113,30 +115,38 @@ impl<T: Serialize + DeserializeOwned> Commands<T> {
         }
     }
 
-    /// The next command, if this process has it. It has every command whose `submit` has completed here.
+    /// The next command, if this process has it. It has every command whose `submit` has completed
+    /// here.
     ///
     /// # Errors
-    /// After the last command of a process that has ended. Also if the command cannot be decoded as `T`: it is never skipped.
+    /// After the last command of a process that has ended. Also if the command cannot be decoded as
+    /// `T`: it is never skipped.
     pub fn try_next(&mut self) -> Result<Option<(u64, T)>, Error> {
         if self.current.as_ref().is_none_or(|(run, _)| run.end() <= self.index) {
             self.current = self.find()?;
         }
         let Some((run, position)) = &mut self.current else { return Ok(None) };
         let (index, mut after) = (self.index, *position);
-        let bytes = run.batch.command(&mut after).expect("a run has a command for each of its indices");
-        let command = shared::decode(bytes).map_err(|error| Error::Failed(format!("command {index} cannot be decoded: {error}")))?;
+        let bytes =
+            run.batch.command(&mut after).expect("a run has a command for each of its indices");
+        let command = shared::decode(bytes).map_err(|error| {
+            Error::Failed(format!("command {index} cannot be decoded: {error}"))
+        })?;
         (*position, self.index) = (after, index + 1);
         Ok(Some((index, command)))
     }
 
     fn find(&self) -> Result<Option<(Run, usize)>, Error> {
         let state = lock(&self.feed.0);
-        let Some(run) = state.runs.get(state.runs.partition_point(|run| run.end() <= self.index)).cloned() else {
+        let Some(run) =
+            state.runs.get(state.runs.partition_point(|run| run.end() <= self.index)).cloned()
+        else {
             return state.end.clone().map_or(Ok(None), Err);
         };
         drop(state);
         let mut position = HEADER;
-        (0..run.repeated + (self.index - run.index)).for_each(|_| _ = run.batch.command(&mut position));
+        (0..run.repeated + (self.index - run.index))
+            .for_each(|_| _ = run.batch.command(&mut position));
         Ok(Some((run, position)))
     }
 

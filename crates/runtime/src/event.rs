@@ -14,9 +14,11 @@ pub enum Event {
     WaitingFor(Vec<Pid>),
     /// It refuses a peer. Reported once for each peer and reason.
     Refused(Refused),
-    /// The algorithm has sent a message of this many bytes, which is above the limit. It counts as lost.
+    /// The algorithm has sent a message of this many bytes, which is above the limit. It counts as
+    /// lost.
     MessageDropped(usize),
-    /// The process has been in this round for seconds, far behind a peer. If `ready` blocks there, it may never continue.
+    /// The process has been in this round for seconds, far behind a peer. If `ready` blocks there,
+    /// it may never continue.
     Stranded(u64),
     /// An instance has stopped at this process.
     Alarm {
@@ -32,15 +34,24 @@ impl fmt::Display for Event {
         match self {
             Event::WaitingFor(peers) => {
                 let peers: Vec<String> = peers.iter().map(Pid::to_string).collect();
-                write!(f, "starting: waiting for {}; the first start needs all processes", peers.join(", "))
+                write!(
+                    f,
+                    "starting: waiting for {}; the first start needs all processes",
+                    peers.join(", ")
+                )
             }
             Event::Refused(refused) => write!(f, "{refused}"),
             Event::MessageDropped(bytes) => {
-                write!(f, "dropped a message of {bytes} bytes, because the limit is {MAX_LARGE_MESSAGE}; is a peer too far behind?")
+                write!(
+                    f,
+                    "dropped a message of {bytes} bytes, because the limit is \
+                     {MAX_LARGE_MESSAGE}; is a peer too far behind?"
+                )
             }
             Event::Stranded(round) => write!(
                 f,
-                "stuck in round {round}, far behind its peers: `ready` blocks, and they keep the messages of only {HISTORY_ROUNDS} such rounds"
+                "stuck in round {round}, far behind its peers: `ready` blocks, and they keep the \
+                 messages of only {HISTORY_ROUNDS} such rounds"
             ),
             Event::Alarm { instance, alarm } => write!(f, "instance {instance}: {alarm}"),
         }

@@ -15,10 +15,12 @@ use serde::{Serialize, de::DeserializeOwned};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// One process of a cluster that runs the algorithm `P`. Clones are handles of the same process, which ends when the last one is dropped.
+/// One process of a cluster that runs the algorithm `P`. Clones are handles of the same process,
+/// which ends when the last one is dropped.
 ///
-/// [`Error::is_not_executed`](crate::Error::is_not_executed) tells whether a failed request may have had an effect. A request fails at once if the
-/// [queue is full](Runtime::ready), and when its [time-out](Runtime::with_timeout) passes.
+/// [`Error::is_not_executed`](crate::Error::is_not_executed) tells whether a failed request may
+/// have had an effect. A request fails at once if the [queue is full](Runtime::ready), and when its
+/// [time-out](Runtime::with_timeout) passes.
 pub struct Runtime<P: Process, M: Mode = LongLived> {
     owner: Arc<Owner<M::Job<P>>>,
     timeout: Duration,
@@ -89,13 +91,14 @@ impl<P: Process, M: Mode> Runtime<P, M> {
         Runtime { owner: self.owner.clone(), timeout }
     }
 
-    /// Completes when the [queue](crate::Builder::queue_limit) has room. A producer that may outrun the cluster awaits this before each
-    /// request.
+    /// Completes when the [queue](crate::Builder::queue_limit) has room. A producer that may outrun
+    /// the cluster awaits this before each request.
     pub fn ready(&self) -> Pending<()> {
         self.owner.inbox.ready()
     }
 
-    /// Ends the process, for all handles. Open requests get two seconds to complete. Completes when the address and the storage are free.
+    /// Ends the process, for all handles. Open requests get two seconds to complete. Completes when
+    /// the address and the storage are free.
     pub fn close(&self) -> Pending<()> {
         self.owner.inbox.close();
         self.ended()
@@ -107,7 +110,11 @@ impl<P: Process, M: Mode> Runtime<P, M> {
     }
 
     /// Queues a job whose content is `value`.
-    fn send<V: Value, T>(&self, value: V, job: impl FnOnce(V, Ticket<T>) -> M::Job<P>) -> Pending<T> {
+    fn send<V: Value, T>(
+        &self,
+        value: V,
+        job: impl FnOnce(V, Ticket<T>) -> M::Job<P>,
+    ) -> Pending<T> {
         let bytes = encoded(&value).len().max(1);
         if let Err(error) = payload::within_limit(bytes) {
             return known(Err(error));
@@ -119,25 +126,34 @@ impl<P: Process, M: Mode> Runtime<P, M> {
 }
 
 impl<P: Process> Runtime<P, LongLived> {
-    /// Offers a request to the algorithm in every round until it calls `ctx.request()`, and completes after that round. Requests take
-    /// turns in the order of the calls. What becomes of one is up to the algorithm: Raft drops it if the election fails.
+    /// Offers a request to the algorithm in every round until it calls `ctx.request()`, and
+    /// completes after that round. Requests take turns in the order of the calls. What becomes of
+    /// one is up to the algorithm: Raft drops it if the election fails.
     pub fn request(&self, request: P::Request) -> Pending<()> {
         self.send(request, Job::Request)
     }
 
-    /// Reads the state of this process, which may lag behind that of others. `read` runs on the thread of the process, so it should copy
-    /// what it needs and return.
-    pub fn read<T: Send + 'static>(&self, read: impl FnOnce(&P) -> T + Send + 'static) -> Pending<T> {
+    /// Reads the state of this process, which may lag behind that of others. `read` runs on the
+    /// thread of the process, so it should copy what it needs and return.
+    pub fn read<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&P) -> T + Send + 'static,
+    ) -> Pending<T> {
         let mut read = Some(read);
         self.wait_for(move |state| read.take().map(|read| read(state)))
     }
 
-    /// Completes when `find` returns a value. It sees the current state and later ones, but not the state after every round.
-    pub fn wait_for<T: Send + 'static>(&self, find: impl FnMut(&P) -> Option<T> + Send + 'static) -> Pending<T> {
+    /// Completes when `find` returns a value. It sees the current state and later ones, but not the
+    /// state after every round.
+    pub fn wait_for<T: Send + 'static>(
+        &self,
+        find: impl FnMut(&P) -> Option<T> + Send + 'static,
+    ) -> Pending<T> {
         watch(&self.owner.inbox, Some(self.timeout), find)
     }
 
-    /// Reads an output that only grows, from its first element on. After a restart it has the same elements again.
+    /// Reads an output that only grows, from its first element on. After a restart it has the same
+    /// elements again.
     pub fn outputs<T: Clone + Send + 'static>(&self, stream: fn(&P) -> &Vec<T>) -> Outputs<T> {
         let inbox = self.owner.inbox.clone();
         Outputs::new(Box::new(move |index| {
@@ -159,18 +175,23 @@ fn watch<P: Process, T: Send + 'static>(
     pending
 }
 
-/// A replicated log: an algorithm whose requests are batches, and whose first `#[output]` of type `Vec` receives them, in elements of any
-/// type. That output must only grow, and of any two processes one must have a prefix of the other's. Prove both.
-impl<T: Serialize + DeserializeOwned + 'static, P: Process<Request = Batch<T>>> Runtime<P, LongLived> {
-    /// Commits a command exactly once, and completes with its index among the [`commands`](Runtime::commands). The commands of one process
-    /// keep their order. Those that wait share a batch, which is offered again until it is in the output.
+/// A replicated log: an algorithm whose requests are batches, and whose first `#[output]` of type
+/// `Vec` receives them, in elements of any type. That output must only grow, and of any two
+/// processes one must have a prefix of the other's. Prove both.
+impl<T: Serialize + DeserializeOwned + 'static, P: Process<Request = Batch<T>>>
+    Runtime<P, LongLived>
+{
+    /// Commits a command exactly once, and completes with its index among the
+    /// [`commands`](Runtime::commands). The commands of one process keep their order. Those that
+    /// wait share a batch, which is offered again until it is in the output.
     pub fn submit(&self, command: T) -> Pending<u64> {
         let pending = self.enqueue(&command);
         self.owner.inbox.wake();
         pending
     }
 
-    /// Submits commands in this order, but not as a transaction. The process is woken after the last one, so they take fewer batches.
+    /// Submits commands in this order, but not as a transaction. The process is woken after the
+    /// last one, so they take fewer batches.
     pub fn submit_all(&self, commands: impl IntoIterator<Item = T>) -> Vec<Pending<u64>> {
         let pending = commands.into_iter().map(|command| self.enqueue(&command)).collect();
         self.owner.inbox.wake();
@@ -179,20 +200,24 @@ impl<T: Serialize + DeserializeOwned + 'static, P: Process<Request = Batch<T>>> 
 
     fn enqueue(&self, command: &T) -> Pending<u64> {
         match payload::encode(command) {
-            Ok(bytes) => self.owner.inbox.push(bytes.len(), Some(self.timeout), |ticket| Job::Command(bytes, ticket, Wrap(Batch::of))),
+            Ok(bytes) => self.owner.inbox.push(bytes.len(), Some(self.timeout), |ticket| {
+                Job::Command(bytes, ticket, Wrap(Batch::of))
+            }),
             Err(error) => known(Err(error)),
         }
     }
 
-    /// Reads the committed commands of all processes, from the first one on. After a restart it has the same commands again.
+    /// Reads the committed commands of all processes, from the first one on. After a restart it has
+    /// the same commands again.
     pub fn commands(&self) -> Commands<T> {
         Commands::new(self.owner.feed.clone())
     }
 }
 
 impl<P: Process> Runtime<P, Instances> {
-    /// Takes part in an instance with this input, unless this process does so already. Completes with a state that has the outputs of the
-    /// instance, or with its last state if it halts. Only the `#[output]` fields count, because the state may be that of a peer.
+    /// Takes part in an instance with this input, unless this process does so already. Completes
+    /// with a state that has the outputs of the instance, or with its last state if it halts. Only
+    /// the `#[output]` fields count, because the state may be that of a peer.
     ///
     /// The results of the last 65 536 instances are kept. A proposal for an earlier one is refused.
     pub fn propose(&self, instance: u64, input: P::Input) -> Pending<P> {

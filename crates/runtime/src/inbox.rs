@@ -1,5 +1,5 @@
-//! The queue from handles in any thread to the thread of the process. For example, `propose` pushes a job with a [`Ticket`], and the next
-//! turn of the process takes it.
+//! The queue from handles in any thread to the thread of the process. For example, `propose` pushes
+//! a job with a [`Ticket`], and the next turn of the process takes it.
 
 use heardof_log::shared::{Sender, channel, known, lock};
 use heardof_log::{Error, Pending};
@@ -59,7 +59,8 @@ impl<T> Ticket<T> {
     /// Whether the deadline has passed. The first call starts the clock.
     pub(crate) fn is_overdue(&mut self, now: u64) -> bool {
         if let Deadline::After(timeout) = self.deadline {
-            self.deadline = Deadline::At(now.saturating_add(timeout.as_nanos().try_into().unwrap_or(u64::MAX)));
+            self.deadline =
+                Deadline::At(now.saturating_add(timeout.as_nanos().try_into().unwrap_or(u64::MAX)));
         }
         matches!(self.deadline, Deadline::At(at) if now >= at)
     }
@@ -83,25 +84,40 @@ pub(crate) fn timed_out() -> Error {
 
 impl<J> Inbox<J> {
     pub(crate) fn new(limit: usize) -> Inbox<J> {
-        let state = State { jobs: vec![], waker: None, life: Life::Open, hungry: vec![], mourners: vec![] };
+        let state =
+            State { jobs: vec![], waker: None, life: Life::Open, hungry: vec![], mourners: vec![] };
         Inbox { state: Mutex::new(state), queued: Arc::default(), limit }
     }
 
     /// Queues a job of `bytes`. The process learns of it at the next [`wake`](Inbox::wake).
-    pub(crate) fn push<T>(&self, bytes: usize, timeout: Option<Duration>, job: impl FnOnce(Ticket<T>) -> J) -> Pending<T> {
+    pub(crate) fn push<T>(
+        &self,
+        bytes: usize,
+        timeout: Option<Duration>,
+        job: impl FnOnce(Ticket<T>) -> J,
+    ) -> Pending<T> {
         let mut state = lock(&self.state);
         if let Some(error) = state.life.refusal() {
             return known(Err(error));
         }
-        // A job without content only reads. It is never refused, because reading outputs must not depend on the load.
+        // A job without content only reads. It is never refused, because reading outputs must not
+        // depend on the load.
         if bytes > 0 && self.queued.load(Ordering::Relaxed) >= self.limit {
-            return known(Err(Error::Refused(format!("the queue of {} bytes is full: await `ready` before the next request", self.limit))));
+            return known(Err(Error::Refused(format!(
+                "the queue of {} bytes is full: await `ready` before the next request",
+                self.limit
+            ))));
         }
         let bytes = if bytes > 0 { bytes + OVERHEAD } else { 0 };
         self.queued.fetch_add(bytes, Ordering::Relaxed);
         let (sender, pending) = channel();
         let deadline = timeout.map_or(Deadline::Never, Deadline::After);
-        state.jobs.push(job(Ticket { sender: Some(sender), deadline, queued: self.queued.clone(), bytes }));
+        state.jobs.push(job(Ticket {
+            sender: Some(sender),
+            deadline,
+            queued: self.queued.clone(),
+            bytes,
+        }));
         pending
     }
 
@@ -160,8 +176,15 @@ impl<J> Inbox<J> {
 
     /// The process has ended. `refuse` gets the jobs that it never took.
     pub(crate) fn end(&self, error: &Error, refuse: impl FnOnce(Vec<J>)) {
-        let ended = State { jobs: vec![], waker: None, life: Life::Ended(error.clone()), hungry: vec![], mourners: vec![] };
-        let State { jobs, hungry, mourners, .. } = std::mem::replace(&mut *lock(&self.state), ended);
+        let ended = State {
+            jobs: vec![],
+            waker: None,
+            life: Life::Ended(error.clone()),
+            hungry: vec![],
+            mourners: vec![],
+        };
+        let State { jobs, hungry, mourners, .. } =
+            std::mem::replace(&mut *lock(&self.state), ended);
         refuse(jobs);
         hungry.into_iter().for_each(|sender| _ = sender.send(Err(error.clone())));
         mourners.into_iter().for_each(|sender| _ = sender.send(outcome(error)));

@@ -1,5 +1,5 @@
-//! Drives many instances of an algorithm that decides once. For example, `propose(7, input)` starts instance 7, or waits for it if a peer
-//! has started it.
+//! Drives many instances of an algorithm that decides once. For example, `propose(7, input)` starts
+//! instance 7, or waits for it if a peer has started it.
 
 use crate::inbox::Ticket;
 use crate::service::Work;
@@ -29,7 +29,13 @@ pub(crate) struct Driver<P: Process> {
 
 impl<P: Process> Driver<P> {
     pub(crate) fn new(parameters: P::Parameters, join_with: JoinWith<P>) -> Driver<P> {
-        Driver { parameters, join_with, waiting: BTreeMap::new(), finished: BTreeMap::new(), halted: vec![] }
+        Driver {
+            parameters,
+            join_with,
+            waiting: BTreeMap::new(),
+            finished: BTreeMap::new(),
+            halted: vec![],
+        }
     }
 
     fn has_finished(&self, instance: InstanceId) -> bool {
@@ -40,7 +46,10 @@ impl<P: Process> Driver<P> {
         if self.has_finished(instance) {
             return;
         }
-        let last = instance.checked_add(1).and_then(|next| self.finished.remove(&next)).unwrap_or(instance);
+        let last = instance
+            .checked_add(1)
+            .and_then(|next| self.finished.remove(&next))
+            .unwrap_or(instance);
         match self.finished.range_mut(..instance).next_back() {
             Some((_, before)) if *before + 1 == instance => *before = last,
             _ => _ = self.finished.insert(instance, last),
@@ -48,14 +57,22 @@ impl<P: Process> Driver<P> {
     }
 
     fn answer(&mut self, instance: InstanceId, answer: impl Fn() -> Result<P, Error>) {
-        self.waiting.remove(&instance).into_iter().flatten().for_each(|mut ticket| ticket.answer(answer()));
+        self.waiting
+            .remove(&instance)
+            .into_iter()
+            .flatten()
+            .for_each(|mut ticket| ticket.answer(answer()));
     }
 }
 
 /// The last state of a finished instance.
 fn outcome<P: Process>(node: &Node<P>, instance: InstanceId) -> Result<P, Error> {
     let state = node.state(instance).filter(|state| state.settled() || state.halted());
-    state.cloned().ok_or_else(|| Error::Refused(format!("instance {instance} has ended, and this process no longer has its result")))
+    state.cloned().ok_or_else(|| {
+        Error::Refused(format!(
+            "instance {instance} has ended, and this process no longer has its result"
+        ))
+    })
 }
 
 impl<P: Process> App<P> for Driver<P> {
@@ -63,7 +80,8 @@ impl<P: Process> App<P> for Driver<P> {
         if self.has_finished(instance) {
             return Join::Finished;
         }
-        (self.join_with)(instance).map_or(Join::No, |input| Join::Yes { parameters: self.parameters.clone(), input })
+        (self.join_with)(instance)
+            .map_or(Join::No, |input| Join::Yes { parameters: self.parameters.clone(), input })
     }
     fn decided(&mut self, instance: InstanceId, outputs: &P, _: Option<Pid>) {
         self.finish(instance);
@@ -82,7 +100,12 @@ impl<P: Process> Work<P> for Driver<P> {
         Ok(())
     }
 
-    fn accept(&mut self, Proposal { instance, input, mut ticket }: Proposal<P>, node: &mut Node<P>, now: u64) {
+    fn accept(
+        &mut self,
+        Proposal { instance, input, mut ticket }: Proposal<P>,
+        node: &mut Node<P>,
+        now: u64,
+    ) {
         if instance == InstanceId::MAX {
             return ticket.answer(Err(Error::Refused(format!("instance {instance} is reserved"))));
         }
@@ -129,7 +152,10 @@ impl<P: Process> Work<P> for Driver<P> {
     }
 
     fn end(&mut self, error: &Error, unaccepted: Vec<Proposal<P>>) {
-        std::mem::take(&mut self.waiting).into_values().flatten().for_each(|mut ticket| ticket.answer(Err(Error::Unknown)));
+        std::mem::take(&mut self.waiting)
+            .into_values()
+            .flatten()
+            .for_each(|mut ticket| ticket.answer(Err(Error::Unknown)));
         unaccepted.into_iter().for_each(|mut proposal| proposal.ticket.answer(Err(error.clone())));
     }
 }

@@ -1,5 +1,6 @@
-//! Runs any algorithm as a service in your program. A [`Runtime`] is the handle of one process of a cluster. Its methods return a
-//! [`Pending`] answer: `.await` it in async code, or [`wait`](Pending::wait) for it in a thread.
+//! Runs any algorithm as a service in your program. A [`Runtime`] is the handle of one process of a
+//! cluster. Its methods return a [`Pending`] answer: `.await` it in async code, or
+//! [`wait`](Pending::wait) for it in a thread.
 //!
 //! ```
 //! use heardof_algorithms::Raft;
@@ -20,7 +21,8 @@
 //! | is a log of [`Batch`]es | [`Builder::start`] | also [`submit`](Runtime::submit), [`commands`](Runtime::commands) |
 //! | decides once | [`Builder::start_instances`] | [`propose`](Runtime::propose) |
 //!
-//! The process runs in a thread of its own. It reports only what is durable, if it has [storage](Builder::storage).
+//! The process runs in a thread of its own. It reports only what is durable, if it has
+//! [storage](Builder::storage).
 
 mod batch;
 mod batcher;

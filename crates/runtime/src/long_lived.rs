@@ -1,5 +1,6 @@
-//! Drives the one instance of a long-lived algorithm: offers it requests, one at a time, and reports its durable states. For example,
-//! `submit` becomes a batch in the node's slot, and is answered when the stream has that batch.
+//! Drives the one instance of a long-lived algorithm: offers it requests, one at a time, and
+//! reports its durable states. For example, `submit` becomes a batch in the node's slot, and is
+//! answered when the stream has that batch.
 
 use crate::batch::RawBatch;
 use crate::batcher::Batcher;
@@ -41,7 +42,8 @@ pub(crate) struct Watcher<F, T>(pub(crate) F, pub(crate) Ticket<T>);
 impl<P, T: Send, F: FnMut(&P) -> Option<T> + Send> Watch<P> for Watcher<F, T> {
     fn look(&mut self, state: &P) -> bool {
         // The function only reads the state, so a panic leaves it whole.
-        let seen = catch_unwind(AssertUnwindSafe(|| self.0(state))).map_err(|panic| Error::Panicked(panic_message(&*panic)));
+        let seen = catch_unwind(AssertUnwindSafe(|| self.0(state)))
+            .map_err(|panic| Error::Panicked(panic_message(&*panic)));
         seen.transpose().map(|answer| self.1.answer(answer)).is_none()
     }
     fn tick(&mut self, now: u64) -> bool {
@@ -80,8 +82,18 @@ pub(crate) struct Driver<P: Process> {
 
 impl<P: Process> Driver<P> {
     pub(crate) fn new(parameters: P::Parameters, input: P::Input, origin: u64) -> Driver<P> {
-        let (initial, batcher, slot) = (Some((parameters, input)), Batcher::new(origin), Slot::Free);
-        Driver { initial, requests: VecDeque::new(), batcher, wrap: None, slot, watches: vec![], watched: None, reported: 0 }
+        let (initial, batcher, slot) =
+            (Some((parameters, input)), Batcher::new(origin), Slot::Free);
+        Driver {
+            initial,
+            requests: VecDeque::new(),
+            batcher,
+            wrap: None,
+            slot,
+            watches: vec![],
+            watched: None,
+            reported: 0,
+        }
     }
 
     /// Reports a durable state.
@@ -89,11 +101,16 @@ impl<P: Process> Driver<P> {
         if let Some(stream) = state.heardof_stream() {
             if stream.length() < self.reported {
                 let (now, before) = (stream.length(), self.reported);
-                return Err(Error::Failed(format!("the output has shrunk from {before} to {now} elements, but a stream may only grow")));
+                return Err(Error::Failed(format!(
+                    "the output has shrunk from {before} to {now} elements, but a stream may only \
+                     grow"
+                )));
             }
             let mut batches = vec![];
             for index in std::mem::replace(&mut self.reported, stream.length())..stream.length() {
-                stream.visit_element(index, &mut |part| batches.extend(part.downcast_ref::<RawBatch>().cloned()));
+                stream.visit_element(index, &mut |part| {
+                    batches.extend(part.downcast_ref::<RawBatch>().cloned())
+                });
             }
             self.batcher.commit(batches)?;
         }
@@ -104,11 +121,15 @@ impl<P: Process> Driver<P> {
     /// Frees the slot if its request has had its chance.
     fn settle_slot(&mut self, node: &Node<P>) {
         let phase = |round: u64| round / P::Rounds::len() as u64;
-        let has_ended = |read| node.round(INSTANCE).is_some_and(|current| phase(current) > phase(read));
+        let has_ended =
+            |read| node.round(INSTANCE).is_some_and(|current| phase(current) > phase(read));
         match (&mut self.slot, node.offer()) {
             (Slot::Request(ticket), Offer::Read { .. }) => ticket.answer(Ok(())),
-            // A batch may reach the stream until the end of its phase. Only then is it offered again.
-            (Slot::Batch(batch), Offer::Read { round }) if has_ended(round) => self.batcher.was_read(batch),
+            // A batch may reach the stream until the end of its phase. Only then is it offered
+            // again.
+            (Slot::Batch(batch), Offer::Read { round }) if has_ended(round) => {
+                self.batcher.was_read(batch)
+            }
             (Slot::Batch(batch), Offer::Waiting) if self.batcher.outdates(batch) => {}
             _ => return,
         }
@@ -161,8 +182,13 @@ impl<P: Process> Work<P> for Driver<P> {
     type Job = Job<P>;
 
     fn begin(&mut self, node: &mut Node<P>) -> Result<(), Error> {
-        let Some((parameters, input)) = self.initial.take().filter(|_| node.status(INSTANCE).is_none()) else { return Ok(()) };
-        node.handle_propose(0, INSTANCE, parameters, input, &mut NoApp).map_err(|error| Error::Failed(error.to_string()))
+        let Some((parameters, input)) =
+            self.initial.take().filter(|_| node.status(INSTANCE).is_none())
+        else {
+            return Ok(());
+        };
+        node.handle_propose(0, INSTANCE, parameters, input, &mut NoApp)
+            .map_err(|error| Error::Failed(error.to_string()))
     }
 
     fn accept(&mut self, job: Job<P>, node: &mut Node<P>, now: u64) {
@@ -171,8 +197,12 @@ impl<P: Process> Work<P> for Driver<P> {
                 ticket.is_overdue(now);
                 self.requests.push_back((request, ticket));
             }
-            Job::Command(_, mut ticket, _) if node.state(INSTANCE).is_some_and(|state| state.heardof_stream().is_none()) => {
-                ticket.answer(Err(Error::Refused("`submit` needs an `#[output]` field that is a `Vec` with the batches".into())));
+            Job::Command(_, mut ticket, _)
+                if node.state(INSTANCE).is_some_and(|state| state.heardof_stream().is_none()) =>
+            {
+                ticket.answer(Err(Error::Refused(
+                    "`submit` needs an `#[output]` field that is a `Vec` with the batches".into(),
+                )));
             }
             Job::Command(command, mut ticket, wrap) => {
                 ticket.is_overdue(now);
@@ -201,7 +231,9 @@ impl<P: Process> Work<P> for Driver<P> {
     }
 
     fn sent(&mut self, node: &mut Node<P>, now: u64) -> bool {
-        let (Slot::Announced(batch, attempt), Some(Wrap(wrap))) = (&self.slot, &self.wrap) else { return false };
+        let (Slot::Announced(batch, attempt), Some(Wrap(wrap))) = (&self.slot, &self.wrap) else {
+            return false;
+        };
         node.handle_offer(now, Some(wrap(batch.clone())), *attempt, &mut NoApp);
         self.slot = Slot::Batch(batch.clone());
         true

@@ -9,8 +9,8 @@ pub(crate) const ELEMENTS_PER_FETCH: usize = 256;
 /// Asks the process for the next elements from an index on. Completes when there is one.
 type Fetch<T> = Box<dyn Fn(usize) -> Pending<Vec<T>> + Send + Sync>;
 
-/// A reader of a stream: see [`Runtime::outputs`](crate::Runtime::outputs). The algorithm retains the stream, so a reader may be
-/// arbitrarily slow.
+/// A reader of a stream: see [`Runtime::outputs`](crate::Runtime::outputs). The algorithm retains
+/// the stream, so a reader may be arbitrarily slow.
 pub struct Outputs<T> {
     fetch: Fetch<T>,
     /// The index of the next element, and the elements from there on that were copied.
@@ -59,6 +59,9 @@ impl<T> Outputs<T> {
 
     fn pop(&mut self) -> (usize, T) {
         self.index += 1;
-        (self.index - 1, self.fetched.pop_front().expect("a fetch completes with at least one element"))
+        (
+            self.index - 1,
+            self.fetched.pop_front().expect("a fetch completes with at least one element"),
+        )
     }
 }

@@ -1,5 +1,5 @@
-//! Serde values as values of the language. An algorithm can compare and copy them, but not look inside. For example,
-//! `LastVoting<Payload<Plan>>` agrees on a `Plan`.
+//! Serde values as values of the language. An algorithm can compare and copy them, but not look
+//! inside. For example, `LastVoting<Payload<Plan>>` agrees on a `Plan`.
 
 use heardof_core::value::{DecodeError, Value, take};
 use heardof_core::{Datum, Sort};
@@ -8,14 +8,16 @@ use serde::{Serialize, de::DeserializeOwned};
 use std::marker::PhantomData;
 use std::sync::Arc;
 
-/// A serde value in its encoded form. Payloads are equal and ordered as their bytes are, and a clone copies no bytes.
+/// A serde value in its encoded form. Payloads are equal and ordered as their bytes are, and a
+/// clone copies no bytes.
 pub struct Payload<T>(Bytes, PhantomData<fn() -> T>);
 
 impl<T: Serialize + DeserializeOwned> Payload<T> {
     /// Encodes a value.
     ///
     /// # Errors
-    /// [`Error::Refused`] if it would not be read back unchanged, or is longer than [`MAX_PROPOSAL`].
+    /// [`Error::Refused`] if it would not be read back unchanged, or is longer than
+    /// [`MAX_PROPOSAL`].
     pub fn new(value: &T) -> Result<Payload<T>, Error> {
         Ok(Payload(Bytes(Arc::new(encode(value)?)), PhantomData))
     }
@@ -25,7 +27,8 @@ impl<T: Serialize + DeserializeOwned> Payload<T> {
     /// # Errors
     /// [`Error::Failed`] if it was encoded from a type that `T` cannot read.
     pub fn get(&self) -> Result<T, Error> {
-        shared::decode(&self.0.0).map_err(|error| Error::Failed(format!("a payload cannot be decoded: {error}")))
+        shared::decode(&self.0.0)
+            .map_err(|error| Error::Failed(format!("a payload cannot be decoded: {error}")))
     }
 }
 
@@ -36,7 +39,11 @@ pub(crate) fn encode<T: Serialize + DeserializeOwned>(value: &T) -> Result<Vec<u
 }
 
 pub(crate) fn within_limit(bytes: usize) -> Result<(), Error> {
-    if bytes > MAX_PROPOSAL { Err(Error::Refused(format!("the value has {bytes} bytes, but the limit is {MAX_PROPOSAL}"))) } else { Ok(()) }
+    if bytes > MAX_PROPOSAL {
+        Err(Error::Refused(format!("the value has {bytes} bytes, but the limit is {MAX_PROPOSAL}")))
+    } else {
+        Ok(())
+    }
 }
 
 /// Shared bytes. Tools see them as a text of hexadecimal digits.
@@ -51,18 +58,31 @@ pub(crate) trait Content: Sized {
 
     fn to_datum(&self) -> Datum {
         let digit = |nibble: u8| char::from(b"0123456789abcdef"[usize::from(nibble)]);
-        Datum::Text(self.bytes().iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]).collect::<String>().into())
+        Datum::Text(
+            self.bytes()
+                .iter()
+                .flat_map(|byte| [digit(byte >> 4), digit(byte & 15)])
+                .collect::<String>()
+                .into(),
+        )
     }
 
     fn from_datum(datum: &Datum) -> Option<Self> {
         let Datum::Text(text) = datum else { return None };
         let (pairs, []) = text.as_bytes().as_chunks::<2>() else { return None };
         let nibble = |digit: u8| char::from(digit).to_digit(16).map(|nibble| nibble as u8);
-        Self::parse(pairs.iter().map(|[high, low]| Some(nibble(*high)? << 4 | nibble(*low)?)).collect::<Option<_>>()?)
+        Self::parse(
+            pairs
+                .iter()
+                .map(|[high, low]| Some(nibble(*high)? << 4 | nibble(*low)?))
+                .collect::<Option<_>>()?,
+        )
     }
 
     fn encode(&self, out: &mut Vec<u8>) {
-        u32::try_from(self.bytes().len()).expect("payloads and batches are limited far below 4 GiB").encode(out);
+        u32::try_from(self.bytes().len())
+            .expect("payloads and batches are limited far below 4 GiB")
+            .encode(out);
         out.extend_from_slice(self.bytes());
     }
 
@@ -81,7 +101,8 @@ impl Content for Bytes {
     }
 }
 
-/// Implements [`Value`] and the standard traits for `$name<T>($content, PhantomData)`, without bounds on `T`.
+/// Implements [`Value`] and the standard traits for `$name<T>($content, PhantomData)`, without
+/// bounds on `T`.
 macro_rules! opaque {
     ($name:ident) => {
         impl<T> Clone for $name<T> {

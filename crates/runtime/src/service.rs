@@ -1,5 +1,6 @@
-//! The thread of a process: what is the same for long-lived algorithms and for instances. For example, it completes `start` when the node
-//! is admitted, and gives open requests time to finish after `close`.
+//! The thread of a process: what is the same for long-lived algorithms and for instances. For
+//! example, it completes `start` when the node is admitted, and gives open requests time to finish
+//! after `close`.
 
 use crate::event::Event;
 use crate::inbox::Inbox;
@@ -16,7 +17,8 @@ use std::time::Duration;
 const DEADLINE_TICK: Duration = Duration::from_millis(10);
 /// How long open requests may take after `close`, in nanoseconds.
 const CLOSING_TIME: u64 = 2_000_000_000;
-/// When a process first reports that it waits for peers, and at which intervals it repeats that, in nanoseconds.
+/// When a process first reports that it waits for peers, and at which intervals it repeats that, in
+/// nanoseconds.
 const WAITING_REPORTS: (u64, u64) = (1_000_000_000, 10_000_000_000);
 
 /// A process that is far behind is reported when it has not advanced for this long, in nanoseconds.
@@ -28,7 +30,8 @@ pub(crate) trait Work<P: Process>: App<P> {
     /// Called once, after recovery.
     fn begin(&mut self, node: &mut Node<P>) -> Result<(), Error>;
     fn accept(&mut self, job: Self::Job, node: &mut Node<P>, now: u64);
-    /// Answers what is durable, and passes on what waits. Returns whether the node has got new work.
+    /// Answers what is durable, and passes on what waits. Returns whether the node has got new
+    /// work.
     fn advance(&mut self, node: &mut Node<P>, now: u64) -> Result<bool, Error>;
     /// Called when the queued frames have left. Returns whether the node has got new work.
     fn sent(&mut self, _node: &mut Node<P>, _now: u64) -> bool {
@@ -72,12 +75,18 @@ pub(crate) struct Worker<W, J> {
     closes_at: Option<u64>,
     expires_at: u64,
     reports_at: u64,
-    /// The round in which the process was far behind at the last look, and the time of the next look.
+    /// The round in which the process was far behind at the last look, and the time of the next
+    /// look.
     lag: (Option<u64>, u64),
 }
 
 impl<W, J> Worker<W, J> {
-    pub(crate) fn new(work: W, inbox: Arc<Inbox<J>>, extensions: Extensions, on_event: Box<dyn FnMut(&Event) + Send>) -> Self {
+    pub(crate) fn new(
+        work: W,
+        inbox: Arc<Inbox<J>>,
+        extensions: Extensions,
+        on_event: Box<dyn FnMut(&Event) + Send>,
+    ) -> Self {
         let (starter, failure, waker, closes_at) = (None, None, None, None);
         let reports_at = WAITING_REPORTS.0;
         Worker {
@@ -112,7 +121,10 @@ impl<W, J> Worker<W, J> {
         if now >= self.lag.1 {
             let round = node.round(0).filter(|_| node.rounds_behind() > HISTORY_ROUNDS as u64);
             let (before, _) = std::mem::replace(&mut self.lag, (round, now + STRANDED));
-            round.filter(|_| round == before).into_iter().for_each(|round| (self.on_event)(&Event::Stranded(round)));
+            round
+                .filter(|_| round == before)
+                .into_iter()
+                .for_each(|round| (self.on_event)(&Event::Stranded(round)));
         }
     }
 
@@ -120,8 +132,9 @@ impl<W, J> Worker<W, J> {
     fn admit<P: Process>(&mut self, node: &Node<P>, now: u64) -> Result<(), Error> {
         if let Some(witness) = node.amnesia_witness() {
             return Err(Error::Failed(format!(
-                "this process has lost its state: {witness} has heard it before, so it could contradict its earlier votes. Start it with \
-                 its storage directory; without that, it must stay down"
+                "this process has lost its state: {witness} has heard it before, so it could \
+                 contradict its earlier votes. Start it with its storage directory; without that, \
+                 it must stay down"
             )));
         }
         if node.unconfirmed_peers().is_empty() {

@@ -30,25 +30,44 @@ fn site(name: &str) -> Site {
 }
 
 /// The faulty member is p0, the first coordinator.
-fn agree_beside_a_faulty_member<P: Described<Input = u64>>(name: &str, decision: fn(&P) -> Option<u64>) {
+fn agree_beside_a_faulty_member<P: Described<Input = u64>>(
+    name: &str,
+    decision: fn(&P) -> Option<u64>,
+) {
     let site = site(name);
-    let fingerprint = digest_bytes(format!("{:016x} runtime 1 instances", describe::<P>().unwrap().fingerprint()).as_bytes());
-    let mut options = FaultyOptions::new(Options::new(fingerprint), Behaviour::new(&[Lie::Twins, Lie::Forge], 1));
+    let fingerprint = digest_bytes(
+        format!("{:016x} runtime 1 instances", describe::<P>().unwrap().fingerprint()).as_bytes(),
+    );
+    let mut options =
+        FaultyOptions::new(Options::new(fingerprint), Behaviour::new(&[Lie::Twins, Lie::Forge], 1));
     options.checks_amnesia = true;
     let (stopped, cluster) = (AtomicBool::new(false), &site.cluster);
-    let lies = std::thread::scope(|scope| {
-        let stop = Stop(&stopped);
-        let inputs = |_, twin: usize| Some(100 + twin as u64);
-        let (options, stopped) = (&options, &stopped);
-        let faulty = scope.spawn(move || run_faulty::<P>(cluster, Pid::new(0), options, &inputs, &|| stopped.load(Relaxed)));
-        let correct = all((1..4).map(|id| site.in_memory::<P>(id).start_instances(move |_| Some(id as u64))).collect());
-        for instance in 0..INSTANCES {
-            let states = all(correct.iter().zip(1..).map(|(process, input)| process.propose(instance, input)).collect());
-            assert!(states.iter().all(|state| decision(state).is_some() && decision(state) == decision(&states[0])), "{states:?}");
-        }
-        drop(stop);
-        faulty.join().unwrap().unwrap()
-    });
+    let lies =
+        std::thread::scope(|scope| {
+            let stop = Stop(&stopped);
+            let inputs = |_, twin: usize| Some(100 + twin as u64);
+            let (options, stopped) = (&options, &stopped);
+            let faulty = scope.spawn(move || {
+                run_faulty::<P>(cluster, Pid::new(0), options, &inputs, &|| stopped.load(Relaxed))
+            });
+            let correct = all((1..4)
+                .map(|id| site.in_memory::<P>(id).start_instances(move |_| Some(id as u64)))
+                .collect());
+            for instance in 0..INSTANCES {
+                let states = all(correct
+                    .iter()
+                    .zip(1..)
+                    .map(|(process, input)| process.propose(instance, input))
+                    .collect());
+                assert!(
+                    states.iter().all(|state| decision(state).is_some()
+                        && decision(state) == decision(&states[0])),
+                    "{states:?}"
+                );
+            }
+            drop(stop);
+            faulty.join().unwrap().unwrap()
+        });
     assert!(lies[&Lie::Twins] > 0, "{lies:?}");
 }
 
@@ -67,7 +86,9 @@ fn processes_with_different_public_keys_refuse_each_other() {
     let [own, other] = ["own-keys", "other-keys"].map(site);
     let mut foreign = own.cluster.clone();
     foreign.certificates.clone_from(&other.cluster.certificates);
-    let fingerprint = |cluster| heardof_net::frame_header::<Hotstuff<u64>>(cluster, Pid::new(0), 1).unwrap().fingerprint;
+    let fingerprint = |cluster| {
+        heardof_net::frame_header::<Hotstuff<u64>>(cluster, Pid::new(0), 1).unwrap().fingerprint
+    };
     assert_ne!(fingerprint(&own.cluster), fingerprint(&foreign));
 }
 

@@ -20,13 +20,24 @@ fn commands_of_all_processes_are_committed_once_and_in_order_despite_loss() {
     let mut site = Site::new("order", 3);
     site.cluster.loss = 0.1;
     let logs: Vec<Log> = site.all(|id| site.in_memory(id).start(()));
-    let client =
-        |id: usize| (0..10).flat_map(|k| all(logs[id].submit_all((0..3).map(|j| format!("{id} {}", 3 * k + j))))).collect::<Vec<_>>();
-    let indices = std::thread::scope(|scope| [0, 1, 2].map(|id| scope.spawn(move || client(id))).map(|thread| thread.join().unwrap()));
+    let client = |id: usize| {
+        (0..10)
+            .flat_map(|k| all(logs[id].submit_all((0..3).map(|j| format!("{id} {}", 3 * k + j)))))
+            .collect::<Vec<_>>()
+    };
+    let indices = std::thread::scope(|scope| {
+        [0, 1, 2].map(|id| scope.spawn(move || client(id))).map(|thread| thread.join().unwrap())
+    });
     let commands = first(&logs[0], 90);
     for (id, indices) in indices.iter().enumerate() {
         assert_eq!(first(&logs[id], 90), commands);
-        assert!(indices.is_sorted() && indices.iter().enumerate().all(|(k, index)| commands[*index as usize] == format!("{id} {k}")));
+        assert!(
+            indices.is_sorted()
+                && indices
+                    .iter()
+                    .enumerate()
+                    .all(|(k, index)| commands[*index as usize] == format!("{id} {k}"))
+        );
     }
     assert_eq!(logs[1].submit("last".into()).wait(), Ok(90));
     assert_eq!(logs[2].commands().from(89).wait(), Ok((89, commands[89].clone())));
@@ -56,9 +67,18 @@ fn a_process_that_was_down_catches_up_over_tls_and_the_recordings_replay() {
     assert_eq!(logs[0].submit("again".into()).wait(), Ok(27));
     all(logs.iter().map(Log::close).collect());
 
-    let traces = [0, 1, 2].map(|id| Trace::parse("recording", &std::fs::read_to_string(recording(id)).unwrap()).unwrap());
-    let replayed = replay::<Raft<Batch<String>>>(&traces, describe::<Raft<Batch<String>>>().unwrap().fingerprint()).unwrap();
-    assert_eq!((replayed.mismatches, traces.map(|trace| trace.recovered.len())), (vec![], [0, 1, 2]));
+    let traces = [0, 1, 2].map(|id| {
+        Trace::parse("recording", &std::fs::read_to_string(recording(id)).unwrap()).unwrap()
+    });
+    let replayed = replay::<Raft<Batch<String>>>(
+        &traces,
+        describe::<Raft<Batch<String>>>().unwrap().fingerprint(),
+    )
+    .unwrap();
+    assert_eq!(
+        (replayed.mismatches, traces.map(|trace| trace.recovered.len())),
+        (vec![], [0, 1, 2])
+    );
 }
 
 #[test]
@@ -115,12 +135,19 @@ fn without_a_majority_requests_time_out_and_the_queue_fills() {
     all(vec![logs[1].close(), logs[2].close()]);
     assert_eq!(logs[1].submit("closed".into()).wait(), Err(Error::Closed));
     assert_eq!(logs[1].commands().wait(), Err(Error::Closed));
-    assert_eq!(logs[0].with_timeout(Duration::from_millis(200)).submit("x".repeat(1000)).wait(), Err(Error::Unknown));
+    assert_eq!(
+        logs[0].with_timeout(Duration::from_millis(200)).submit("x".repeat(1000)).wait(),
+        Err(Error::Unknown)
+    );
     assert!(assert_says(logs[0].submit("refused".into()), "is full").is_not_executed());
     let ready = logs[0].ready();
     logs[1] = start(1).wait().unwrap();
     ready.wait().unwrap();
-    assert_eq!(logs[0].submit("accepted".into()).wait(), Ok(1), "the command with the unknown outcome was committed");
+    assert_eq!(
+        logs[0].submit("accepted".into()).wait(),
+        Ok(1),
+        "the command with the unknown outcome was committed"
+    );
 }
 
 #[test]
@@ -130,7 +157,11 @@ fn a_command_that_cannot_be_decoded_is_not_skipped() {
     log.submit("text".into()).wait().unwrap();
     log.close().wait().unwrap();
     let mut numbers = site.on_disk::<Raft<Batch<u64>>>(0).start(()).wait().unwrap().commands();
-    assert!((0..2).all(|_| numbers.try_next().is_err_and(|error| error.to_string().contains("command 0 cannot be decoded"))));
+    assert!((0..2).all(|_| {
+        numbers
+            .try_next()
+            .is_err_and(|error| error.to_string().contains("command 0 cannot be decoded"))
+    }));
 }
 
 #[tokio::test]
@@ -138,7 +169,9 @@ async fn async_code_awaits_the_same_answers() {
     let site = Site::new("async", 1);
     let log: Log = site.in_memory(0).start(()).await.unwrap();
     let (mut commands, mut entries) = (log.commands(), log.outputs(|raft| &raft.applied));
-    let reader = tokio::spawn(async move { (commands.next().await, entries.next().await.map(|(index, _)| index)) });
+    let reader = tokio::spawn(async move {
+        (commands.next().await, entries.next().await.map(|(index, _)| index))
+    });
     assert_eq!(log.submit("hello".into()).await, Ok(0));
     assert_eq!(reader.await.unwrap(), (Ok((0, "hello".into())), Ok(0)));
     log.close().await.unwrap();

@@ -5,7 +5,8 @@ use heardof::prelude::*;
 use heardof_runtime::{Error, Runtime, TransportKind};
 use std::time::Duration;
 
-/// Collects its own requests, which it reads only in every third round. 0 makes it panic, 1 forget, and 2 halt.
+/// Collects its own requests, which it reads only in every third round. 0 makes it panic, 1 forget,
+/// and 2 halt.
 #[derive(State)]
 #[requests(u64)]
 pub struct Collector {
@@ -82,14 +83,20 @@ fn a_halted_algorithm_can_be_read_and_refuses_requests() {
     assert!(assert_says(process.request(5), "has halted").is_not_executed());
     assert_eq!(process.read(|collector| collector.seen.clone()).wait(), Ok(vec![2]));
     assert_says(process.read(|collector| collector.seen[1]), "out of bounds");
-    assert_says(process.with_timeout(Duration::from_millis(20)).wait_for(|_| None::<()>), "time-out");
+    assert_says(
+        process.with_timeout(Duration::from_millis(20)).wait_for(|_| None::<()>),
+        "time-out",
+    );
 }
 
 #[test]
 fn a_wrong_configuration_is_named() {
     let mut site = Site::new("wrong", 1);
     assert_says(site.in_memory::<Collector>(1).start(()), "found 1");
-    assert_says(site.in_memory::<Collector>(0).record("unused").start_instances(|_| None), "long-lived");
+    assert_says(
+        site.in_memory::<Collector>(0).record("unused").start_instances(|_| None),
+        "long-lived",
+    );
     site.cluster.algorithm = Some("raft".into());
     assert_says(site.in_memory::<Collector>(0).start(()), "runs raft, not collector");
     site.cluster.transport = TransportKind::Udp;

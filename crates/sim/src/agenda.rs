@@ -1,7 +1,8 @@
 //! The queue of future events, by time and process.
 //!
-//! A process takes turns, as a driver does: it handles all events since its last turn, and only then writes and sends. The plan sets the
-//! length of a turn. With a very short turn, each event is handled separately.
+//! A process takes turns, as a driver does: it handles all events since its last turn, and only
+//! then writes and sends. The plan sets the length of a turn. With a very short turn, each event is
+//! handled separately.
 //!
 //! ```text
 //!   time ──►  │ p0: frame, frame, timer │ p2: written │ p1: frame │ ..
@@ -27,7 +28,8 @@ impl<E> Agenda<E> {
         Agenda { turns: VecDeque::new(), gathers: gathers.max(1), n, spare: vec![] }
     }
 
-    /// Schedules an event for a process, and returns the time of the turn that will handle it. The turns of the processes are staggered.
+    /// Schedules an event for a process, and returns the time of the turn that will handle it. The
+    /// turns of the processes are staggered.
     pub fn put(&mut self, at: u64, to: usize, event: E) -> u64 {
         let ahead = to as u64 * self.gathers / self.n as u64;
         let turn = (at + ahead).div_ceil(self.gathers) * self.gathers - ahead;
@@ -72,7 +74,13 @@ mod tests {
     #[test]
     fn what_comes_in_during_a_turn_is_handled_in_the_next() {
         let events = [(7, 0), (3, 0), (11, 0), (5, 1), (6, 1), (2000, 1)];
-        assert_eq!(all(10, &events), [(5, 1, vec![3]), (10, 0, vec![0, 1]), (15, 1, vec![4]), (20, 0, vec![2])]);
-        assert_eq!(all(1, &events), [(3, 0, vec![1]), (5, 1, vec![3]), (6, 1, vec![4]), (7, 0, vec![0]), (11, 0, vec![2])]);
+        assert_eq!(
+            all(10, &events),
+            [(5, 1, vec![3]), (10, 0, vec![0, 1]), (15, 1, vec![4]), (20, 0, vec![2])]
+        );
+        assert_eq!(
+            all(1, &events),
+            [(3, 0, vec![1]), (5, 1, vec![3]), (6, 1, vec![4]), (7, 0, vec![0]), (11, 0, vec![2])]
+        );
     }
 }

@@ -1,6 +1,8 @@
 //! Runs and judges many seeds, and shrinks a failing run.
 
-pub use crate::choices::{Choices, DEFAULT_ROUNDS, MAX_CHOICES, Possible, byzantine, open_parameters, tolerated};
+pub use crate::choices::{
+    Choices, DEFAULT_ROUNDS, MAX_CHOICES, Possible, byzantine, open_parameters, tolerated,
+};
 
 use crate::coverage::Coverage;
 use crate::faults::{FaultKind, Fired};
@@ -31,15 +33,18 @@ pub enum What {
     Property,
     /// A node has raised an alarm.
     Alarm,
-    /// A survivor that has to decide has not, a termination property is missed, or the rounds of a long-lived algorithm stop.
+    /// A survivor that has to decide has not, a termination property is missed, or the rounds of a
+    /// long-lived algorithm stop.
     Undecided,
-    /// A process recovered data that it never wrote, refused an undamaged log, or lost a state that it had reported.
+    /// A process recovered data that it never wrote, refused an undamaged log, or lost a state that
+    /// it had reported.
     Recovery,
 }
 
 impl What {
     /// All of them.
-    pub const ALL: [What; 5] = [What::Replay, What::Property, What::Alarm, What::Undecided, What::Recovery];
+    pub const ALL: [What; 5] =
+        [What::Replay, What::Property, What::Alarm, What::Undecided, What::Recovery];
     /// In a word.
     pub fn name(self) -> &'static str {
         match self {
@@ -61,8 +66,9 @@ pub struct Judged {
     pub outcome: Outcome,
     /// What is wrong.
     pub failures: Vec<Failure>,
-    /// The assumptions that the run violated. Properties are not required of an instance that violates an assumed predicate;
-    /// of a long-lived one, and with faults that are not benign, they are required until then.
+    /// The assumptions that the run violated. Properties are not required of an instance that
+    /// violates an assumed predicate; of a long-lived one, and with faults that are not benign,
+    /// they are required until then.
     pub outside: Vec<&'static str>,
     /// Why survivors need not decide, when they have not.
     pub excused: Option<String>,
@@ -73,7 +79,11 @@ pub fn judged<P: Specified>(plan: Plan, choices: &Choices<P>, oracle: &Oracle<P>
     judged_with_coverage(plan, choices, oracle).0
 }
 
-fn judged_with_coverage<P: Specified>(plan: Plan, choices: &Choices<P>, oracle: &Oracle<P>) -> (Judged, Coverage) {
+fn judged_with_coverage<P: Specified>(
+    plan: Plan,
+    choices: &Choices<P>,
+    oracle: &Oracle<P>,
+) -> (Judged, Coverage) {
     let task = choices.task(&plan);
     let (outcome, coverage) = run_with(&plan, &task, &choices.setup(&plan), oracle);
     let goal = match (&choices.long_lived, choices.promises_outputs) {
@@ -98,33 +108,55 @@ enum Goal {
 }
 
 fn judge(plan: Plan, outcome: Outcome, goal: Goal, faults: Faults) -> Judged {
-    let mut outside: Vec<&'static str> = outcome.findings.iter().flat_map(|f| f.outside.iter().map(|(name, _)| *name)).collect();
+    let mut outside: Vec<&'static str> =
+        outcome.findings.iter().flat_map(|f| f.outside.iter().map(|(name, _)| *name)).collect();
     outside.extend(outcome.forgot.map(|_| "stable storage"));
     outside.sort_unstable();
     outside.dedup();
     let mut failures = vec![];
-    for (instance, Findings { mismatch, broken, outside, bound, .. }) in outcome.findings.iter().enumerate() {
+    for (instance, Findings { mismatch, broken, outside, bound, .. }) in
+        outcome.findings.iter().enumerate()
+    {
         if let Some(mismatch) = mismatch {
-            failures.push(Failure { what: What::Replay, says: format!("instance {instance}: {mismatch}") });
+            failures.push(Failure {
+                what: What::Replay,
+                says: format!("instance {instance}: {mismatch}"),
+            });
         }
         if let Some(Bound::Missed(p)) = bound {
-            let missed = if goal == Goal::Decide { format!("{p} has not decided") } else { "`#[termination]` does not hold".into() };
-            let says = format!("instance {instance}: {missed} after as many good phases as the proof requires");
+            let missed = if goal == Goal::Decide {
+                format!("{p} has not decided")
+            } else {
+                "`#[termination]` does not hold".into()
+            };
+            let says = format!(
+                "instance {instance}: {missed} after as many good phases as the proof requires"
+            );
             failures.push(Failure { what: What::Undecided, says });
         }
         let has_prefix = goal == Goal::Serve || faults != Faults::Benign;
-        let is_required = |after: usize| outside.iter().all(|(_, violated)| has_prefix && after <= *violated);
+        let is_required =
+            |after: usize| outside.iter().all(|(_, violated)| has_prefix && after <= *violated);
         for (name, round) in broken.iter().filter(|(_, after)| is_required(*after)) {
             let says = format!("instance {instance}: `{name}` does not hold after {round} rounds");
             failures.push(Failure { what: What::Property, says });
         }
     }
-    for (instance, name) in outcome.told.iter().filter(|(instance, _)| outcome.findings[*instance as usize].outside.is_empty()) {
-        let says = format!("instance {instance}: `{name}` does not hold for the outputs reported to applications");
+    for (instance, name) in outcome
+        .told
+        .iter()
+        .filter(|(instance, _)| outcome.findings[*instance as usize].outside.is_empty())
+    {
+        let says = format!(
+            "instance {instance}: `{name}` does not hold for the outputs reported to applications"
+        );
         failures.push(Failure { what: What::Property, says });
     }
     for (p, instance, alarm) in &outcome.alarms {
-        failures.push(Failure { what: What::Alarm, says: format!("instance {instance}, {p}: {alarm}") });
+        failures.push(Failure {
+            what: What::Alarm,
+            says: format!("instance {instance}, {p}: {alarm}"),
+        });
     }
     for (p, what) in &outcome.recoveries {
         failures.push(Failure { what: What::Recovery, says: format!("{p}: {what}") });
@@ -133,17 +165,26 @@ fn judge(plan: Plan, outcome: Outcome, goal: Goal, faults: Faults) -> Judged {
     if let Some((p, instance)) = outcome.undecided.first().filter(|_| goal == Goal::Serve) {
         failures.push(Failure {
             what: What::Undecided,
-            says: format!("instance {instance}: {p} executes no more rounds after all faults ended"),
+            says: format!(
+                "instance {instance}: {p} executes no more rounds after all faults ended"
+            ),
         });
     } else if !outcome.undecided.is_empty() {
         let blocked = |instance: u64| outcome.findings[instance as usize].blocked;
-        let open: Vec<_> = outcome.undecided.iter().filter(|(_, instance)| !blocked(*instance)).collect();
+        let open: Vec<_> =
+            outcome.undecided.iter().filter(|(_, instance)| !blocked(*instance)).collect();
         excused = match (&outcome.excuse, open.first()) {
             (Some(why), _) => Some(why.clone()),
             (None, None) => Some("a round waits for more processes than survive".into()),
-            (None, Some(_)) if !outside.is_empty() => Some(format!("the run violates assumptions: {}", outside.join(", "))),
+            (None, Some(_)) if !outside.is_empty() => {
+                Some(format!("the run violates assumptions: {}", outside.join(", ")))
+            }
             (None, Some((p, instance))) => {
-                let says = format!("instance {instance}: {p} has not decided after all faults ended (missing decisions: {})", open.len());
+                let says = format!(
+                    "instance {instance}: {p} has not decided after all faults ended (missing \
+                     decisions: {})",
+                    open.len()
+                );
                 failures.push(Failure { what: What::Undecided, says });
                 None
             }
@@ -165,8 +206,9 @@ pub struct Tally {
     pub excused: u64,
     /// Runs outside the assumed predicates.
     pub outside: u64,
-    /// Runs whose first instance had as many good phases as the proof requires. All processes had decided by then, or the run fails.
-    /// For a termination property that requires no outputs and has no bound: the runs in whose first instance it held.
+    /// Runs whose first instance had as many good phases as the proof requires. All processes had
+    /// decided by then, or the run fails. For a termination property that requires no outputs and
+    /// has no bound: the runs in whose first instance it held.
     pub bounded: u64,
     /// Runs in which all processes proposed and the loss rate was at least 20%.
     pub hostile: u64,
@@ -194,13 +236,20 @@ impl Tally {
         let Judged { plan, outcome, failures, outside, excused } = judged;
         self.runs += 1;
         self.process_rounds += outcome.findings.iter().map(|f| f.process_rounds).sum::<u64>();
-        self.pairs += if decides { plan.slots * outcome.alive.iter().filter(|alive| **alive).count() as u64 } else { 0 };
+        self.pairs += if decides {
+            plan.slots * outcome.alive.iter().filter(|alive| **alive).count() as u64
+        } else {
+            0
+        };
         self.excused += if excused.is_some() { outcome.undecided.len() as u64 } else { 0 };
         self.outside += u64::from(!outside.is_empty());
-        self.bounded += u64::from(outcome.findings.first().is_some_and(|first| first.bound == Some(Bound::Kept)));
+        self.bounded += u64::from(
+            outcome.findings.first().is_some_and(|first| first.bound == Some(Bound::Kept)),
+        );
         self.hostile += u64::from(plan.hostile && plan.weather.share(FaultKind::Loss) >= 200);
         self.fired.add(&outcome.fired);
-        let fired: Vec<FaultKind> = FaultKind::ALL.into_iter().filter(|kind| outcome.fired.times(*kind) > 0).collect();
+        let fired: Vec<FaultKind> =
+            FaultKind::ALL.into_iter().filter(|kind| outcome.fired.times(*kind) > 0).collect();
         for (k, a) in fired.iter().enumerate() {
             *self.with.entry(*a).or_default() += 1;
             fired[k + 1..].iter().for_each(|b| *self.together.entry((*a, *b)).or_default() += 1);
@@ -230,9 +279,18 @@ impl Tally {
         self.failed_runs += other.failed_runs;
         self.fired.add(&other.fired);
         self.log = self.log.wrapping_add(other.log);
-        other.failed.into_iter().for_each(|(what, count)| *self.failed.entry(what).or_default() += count);
-        other.with.into_iter().for_each(|(kind, count)| *self.with.entry(kind).or_default() += count);
-        other.together.into_iter().for_each(|(pair, count)| *self.together.entry(pair).or_default() += count);
+        other
+            .failed
+            .into_iter()
+            .for_each(|(what, count)| *self.failed.entry(what).or_default() += count);
+        other
+            .with
+            .into_iter()
+            .for_each(|(kind, count)| *self.with.entry(kind).or_default() += count);
+        other
+            .together
+            .into_iter()
+            .for_each(|(pair, count)| *self.together.entry(pair).or_default() += count);
         self.first.extend(other.first);
         while self.first.len() > KEPT {
             self.first.pop_last();
@@ -253,8 +311,8 @@ fn judging<P: Specified>(choices: &Choices<P>) -> Judging<'_> {
     Box::new(move |plan| judged_with_coverage(plan, choices, &oracle))
 }
 
-/// Runs seeds on several threads; the result does not depend on their number. Before each run, `going` gets the number of runs so far and
-/// returns whether to continue.
+/// Runs seeds on several threads; the result does not depend on their number. Before each run,
+/// `going` gets the number of runs so far and returns whether to continue.
 pub fn campaign<P: Specified>(
     swarm: &Swarm,
     choices: &Choices<P>,
@@ -273,7 +331,14 @@ pub fn campaign_with_coverage<P: Specified>(
     threads: usize,
     going: &(dyn Fn(u64) -> bool + Sync),
 ) -> (Tally, Coverage) {
-    campaign_of(&|seed| choices.plan(swarm, seed), &|| judging(choices), choices.long_lived.is_none(), seeds, threads, going)
+    campaign_of(
+        &|seed| choices.plan(swarm, seed),
+        &|| judging(choices),
+        choices.long_lived.is_none(),
+        seeds,
+        threads,
+        going,
+    )
 }
 
 fn campaign_of<'a>(
@@ -284,18 +349,24 @@ fn campaign_of<'a>(
     threads: usize,
     going: &(dyn Fn(u64) -> bool + Sync),
 ) -> (Tally, Coverage) {
-    // If the algorithm is interpreted, the worker threads run the one that is in force on this thread.
+    // If the algorithm is interpreted, the worker threads run the one that is in force on this
+    // thread.
     let in_force = InForce::here();
-    let Ok(tallies) = heardof_parallel::fold(threads, seeds.clone().take_while(|seed| going(seed - seeds.start)), |seeds| {
-        in_force.during(|| {
-            let (judged, mut tally, mut coverage) = (judging(), Tally::default(), Coverage::default());
-            for (run, covered) in seeds.map(|seed| judged(plan(seed))) {
-                tally.enter(run, decides);
-                coverage.add(&covered);
-            }
-            Ok::<_, Infallible>((tally, coverage))
-        })
-    });
+    let Ok(tallies) = heardof_parallel::fold(
+        threads,
+        seeds.clone().take_while(|seed| going(seed - seeds.start)),
+        |seeds| {
+            in_force.during(|| {
+                let (judged, mut tally, mut coverage) =
+                    (judging(), Tally::default(), Coverage::default());
+                for (run, covered) in seeds.map(|seed| judged(plan(seed))) {
+                    tally.enter(run, decides);
+                    coverage.add(&covered);
+                }
+                Ok::<_, Infallible>((tally, coverage))
+            })
+        },
+    );
     let (mut total, mut coverage) = (Tally::default(), Coverage::default());
     for (tally, covered) in tallies {
         total.add(tally);
@@ -304,13 +375,21 @@ fn campaign_of<'a>(
     (total, coverage)
 }
 
-/// The smallest plan found that still fails in the same way: fewer faults, instances, requests, processes.
+/// The smallest plan found that still fails in the same way: fewer faults, instances, requests,
+/// processes.
 pub fn shrink<P: Specified>(plan: &Plan, what: What, choices: &Choices<P>) -> Judged {
-    let (sizes, judged) = (choices.of_size.keys().iter().copied().collect::<Vec<_>>(), judging(choices));
+    let (sizes, judged) =
+        (choices.of_size.keys().iter().copied().collect::<Vec<_>>(), judging(choices));
     shrink_of(plan, what, &sizes, !choices.requests.is_empty(), &|plan| judged(plan).0)
 }
 
-fn shrink_of(plan: &Plan, what: What, sizes: &[usize], has_requests: bool, judged: &dyn Fn(Plan) -> Judged) -> Judged {
+fn shrink_of(
+    plan: &Plan,
+    what: What,
+    sizes: &[usize],
+    has_requests: bool,
+    judged: &dyn Fn(Plan) -> Judged,
+) -> Judged {
     let fails = |plan: &Plan| {
         let judged = judged(plan.clone());
         judged.failures.iter().any(|f| f.what == what).then_some(judged)
@@ -323,20 +402,29 @@ fn shrink_of(plan: &Plan, what: What, sizes: &[usize], has_requests: bool, judge
             smaller.extend((slots > 0 && slots < now.slots).then(|| Plan { slots, ..now.clone() }));
         }
         for burst in [1, now.burst / 2, now.burst.saturating_sub(1)] {
-            smaller.extend((has_requests && burst > 0 && burst < now.burst).then(|| Plan { burst, ..now.clone() }));
+            smaller.extend(
+                (has_requests && burst > 0 && burst < now.burst)
+                    .then(|| Plan { burst, ..now.clone() }),
+            );
         }
         smaller.extend(sizes.iter().filter(|n| **n < now.n).map(|n| Plan { n: *n, ..now.clone() }));
-        smaller.extend(now.weather.kinds().map(|kind| Plan { weather: now.weather.clone().with(kind, 0), ..now.clone() }));
+        smaller.extend(
+            now.weather
+                .kinds()
+                .map(|kind| Plan { weather: now.weather.clone().with(kind, 0), ..now.clone() }),
+        );
         smaller.extend(
             [2, 4]
                 .map(|part| Plan { stormy: now.stormy - now.stormy / part, ..now.clone() })
                 .into_iter()
                 .filter(|p| p.stormy >= 10 * p.timeout),
         );
-        smaller.extend(now.weather.kinds().filter(|kind| now.weather.share(*kind) > 1).map(|kind| {
-            let share = now.weather.share(kind) / 2;
-            Plan { weather: now.weather.clone().with(kind, share), ..now.clone() }
-        }));
+        smaller.extend(now.weather.kinds().filter(|kind| now.weather.share(*kind) > 1).map(
+            |kind| {
+                let share = now.weather.share(kind) / 2;
+                Plan { weather: now.weather.clone().with(kind, share), ..now.clone() }
+            },
+        ));
         match smaller.iter().find_map(fails) {
             Some(judged) => best = judged,
             None => return best,

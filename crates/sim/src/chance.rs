@@ -1,6 +1,7 @@
 //! Any number of independent pseudo-random sequences from one seed.
 
-/// A pseudo-random sequence (SplitMix64). It depends only on its seed and name, so switching one fault off changes no other.
+/// A pseudo-random sequence (SplitMix64). It depends only on its seed and name, so switching one
+/// fault off changes no other.
 #[derive(Clone, Debug)]
 pub struct Chance(u64);
 
@@ -24,7 +25,8 @@ impl Chance {
     }
     /// One of `0..bound`; 0 if there is none.
     pub fn below(&mut self, bound: u64) -> u64 {
-        // The high half of the product: what is lost in evenness is far below what a simulation could notice.
+        // The high half of the product: what is lost in evenness is far below what a simulation
+        // could notice.
         ((u128::from(self.bits()) * u128::from(bound)) >> 64) as u64
     }
     /// One of `low..high`.

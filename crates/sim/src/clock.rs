@@ -5,7 +5,8 @@ use crate::faults::{FaultKind, FaultPlan, Fired, MS};
 
 const HOUR: u64 = 3_600_000 * MS;
 
-/// Maps virtual time to what a process reads, and back. Never below zero: at virtual time 0 a clock shows at least two hours.
+/// Maps virtual time to what a process reads, and back. Never below zero: at virtual time 0 a clock
+/// shows at least two hours.
 #[derive(Clone, Debug)]
 pub struct Clock {
     /// How many thousandths of a second it counts in a second.
@@ -21,7 +22,13 @@ impl Clock {
     /// The clock of process `p`; whatever happens to it happens before `end`.
     pub fn of(seed: u64, p: usize, weather: &FaultPlan, end: u64, fired: &mut Fired) -> Clock {
         let mut clock = Clock { rate: 1000, base: 2 * HOUR, jumps: vec![], grain: 1 };
-        for kind in [FaultKind::Skew, FaultKind::Drift, FaultKind::JumpForward, FaultKind::JumpBack, FaultKind::Coalesce] {
+        for kind in [
+            FaultKind::Skew,
+            FaultKind::Drift,
+            FaultKind::JumpForward,
+            FaultKind::JumpBack,
+            FaultKind::Coalesce,
+        ] {
             let mut chance = Chance::of(seed, 2000 + 32 * p as u64 + kind as u64);
             if weather.share(kind) == 0 || !chance.permille(weather.share(kind)) {
                 continue;
@@ -52,8 +59,9 @@ impl Clock {
         self.base + now / 1000 * self.rate + now % 1000 * self.rate / 1000
     }
 
-    /// The virtual time at which a timer fires that is set now for when the clock shows `wanted`, if it does not jump before. Timers do not
-    /// drift with the clock: where it does, they come early or late.
+    /// The virtual time at which a timer fires that is set now for when the clock shows `wanted`,
+    /// if it does not jump before. Timers do not drift with the clock: where it does, they come
+    /// early or late.
     pub fn reaches(&self, now: u64, wanted: u64) -> u64 {
         let missing = wanted.saturating_sub(self.shows(now));
         now.saturating_add(missing).div_ceil(self.grain) * self.grain
@@ -86,9 +94,17 @@ mod tests {
         assert_eq!(calm.reaches(3, calm.shows(77)), 77);
         let ahead = |clock: &Clock, now: u64| clock.shows(now) as i64 - calm.shows(now) as i64;
         let (skew, fired) = with(FaultKind::Skew);
-        assert!(ahead(&skew, 0) > 0 && ahead(&skew, 0) == ahead(&skew, 500 * MS) && fired.times(FaultKind::Skew) == 1);
+        assert!(
+            ahead(&skew, 0) > 0
+                && ahead(&skew, 0) == ahead(&skew, 500 * MS)
+                && fired.times(FaultKind::Skew) == 1
+        );
         let (drift, _) = with(FaultKind::Drift);
-        assert!(ahead(&drift, 0) == 0 && ahead(&drift, 1000 * MS) == 2 * ahead(&drift, 500 * MS) && ahead(&drift, 1000 * MS) != 0);
+        assert!(
+            ahead(&drift, 0) == 0
+                && ahead(&drift, 1000 * MS) == 2 * ahead(&drift, 500 * MS)
+                && ahead(&drift, 1000 * MS) != 0
+        );
         let (forward, _) = with(FaultKind::JumpForward);
         let mut healed = forward.clone();
         healed.heal(0);
@@ -107,7 +123,11 @@ mod tests {
             for (now, after) in [(0, MS), (777_000, 50 * MS)] {
                 let wanted = clock.shows(now) + after;
                 let at = clock.reaches(now, wanted);
-                assert_eq!((at, clock.shows(at).cmp(&wanted)), (now + after, rate.cmp(&1000)), "{rate} {now} {after}");
+                assert_eq!(
+                    (at, clock.shows(at).cmp(&wanted)),
+                    (now + after, rate.cmp(&1000)),
+                    "{rate} {now} {after}"
+                );
             }
             assert_eq!(clock.reaches(777, 3), 777, "what is past is now");
         }

@@ -1,6 +1,8 @@
-//! How much of an algorithm a run has tested. A run without failures is evidence only as far as its properties were required.
+//! How much of an algorithm a run has tested. A run without failures is evidence only as far as its
+//! properties were required.
 //!
-//! Example: a long-lived run of three processes that violates `#[safety] fn uniform` in round 4 covers twelve process-rounds.
+//! Example: a long-lived run of three processes that violates `#[safety] fn uniform` in round 4
+//! covers twelve process-rounds.
 
 use heardof_node::faulty::Lie;
 use std::collections::BTreeMap;
@@ -9,7 +11,8 @@ use std::collections::BTreeMap;
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
 pub struct Coverage {
-    /// The replayed process-rounds after which the properties were required, because the assumed predicates held.
+    /// The replayed process-rounds after which the properties were required, because the assumed
+    /// predicates held.
     pub judged_rounds: u64,
     /// In how many of these rounds the algorithm read a request.
     pub requests_read: u64,
@@ -30,8 +33,14 @@ impl Coverage {
     pub fn add(&mut self, other: &Coverage) {
         self.judged_rounds += other.judged_rounds;
         self.requests_read += other.requests_read;
-        other.violated.iter().for_each(|(name, runs)| *self.violated.entry(name).or_default() += runs);
-        other.runs_with_lie.iter().for_each(|(lie, runs)| *self.runs_with_lie.entry(*lie).or_default() += runs);
+        other
+            .violated
+            .iter()
+            .for_each(|(name, runs)| *self.violated.entry(name).or_default() += runs);
+        other
+            .runs_with_lie
+            .iter()
+            .for_each(|(lie, runs)| *self.runs_with_lie.entry(*lie).or_default() += runs);
         other.lies.iter().for_each(|(lie, times)| *self.lies.entry(*lie).or_default() += times);
         self.faulty_runs += other.faulty_runs;
         self.forged_delivered += other.forged_delivered;

@@ -7,8 +7,8 @@
 //!   writing                   ░░░       the batch under way
 //! ```
 //!
-//! Recovery must find the promised bytes, with or without the batch that was being written. It may find less only if the disk has lost data
-//! that it reported as durable. Any other result is a bug.
+//! Recovery must find the promised bytes, with or without the batch that was being written. It may
+//! find less only if the disk has lost data that it reported as durable. Any other result is a bug.
 
 use crate::faults::{FaultKind, FaultPlan, Fired, RandomFaults};
 use heardof_core::Pid;
@@ -155,19 +155,23 @@ impl Disk {
             // Recovery has to be clever at the end: half of the bits are of the last batch.
             let last = self.ends.iter().rev().find(|end| **end < length).copied().unwrap_or(0);
             let from = if self.random.chance(FaultKind::BitRot).permille(500) { last } else { 0 };
-            let bit = self.random.chance(FaultKind::BitRot).between(8 * from as u64, 8 * length as u64) as usize;
+            let bit =
+                self.random.chance(FaultKind::BitRot).between(8 * from as u64, 8 * length as u64)
+                    as usize;
             self.bytes[bit / 8] ^= 1 << (bit % 8);
             self.damaged = true;
         }
         if length > 2 * SECTOR && self.random.fires(FaultKind::Misdirected, fired) {
             let sectors = (length / SECTOR) as u64;
-            let mut one = || self.random.chance(FaultKind::Misdirected).below(sectors) as usize * SECTOR;
+            let mut one =
+                || self.random.chance(FaultKind::Misdirected).below(sectors) as usize * SECTOR;
             let (from, to) = (one(), one());
             self.bytes.copy_within(from..from + SECTOR, to);
             self.damaged |= from != to;
         }
         if self.ends.len() > 1 && self.random.fires(FaultKind::Rollback, fired) {
-            let older = self.random.chance(FaultKind::Rollback).below(self.ends.len() as u64) as usize;
+            let older =
+                self.random.chance(FaultKind::Rollback).below(self.ends.len() as u64) as usize;
             self.bytes.truncate(self.ends[older]);
         }
         if self.random.fires(FaultKind::TotalLoss, fired) {
@@ -175,12 +179,23 @@ impl Disk {
         }
     }
 
-    /// Whether the file shows that there was more than was read: a batch behind that is as it was written, or one changed bit is all that
-    /// is wrong. Then it was not the disk that forgot.
+    /// Whether the file shows that there was more than was read: a batch behind that is as it was
+    /// written, or one changed bit is all that is wrong. Then it was not the disk that forgot.
     fn could_tell(&self, read: usize) -> bool {
-        let is_whole = |part: &[usize]| self.bytes.get(part[0]..part[1]).is_some_and(|found| found == &self.truth[part[0]..part[1]]);
-        let flipped = || self.bytes.iter().zip(&self.truth).map(|(found, truth)| (found ^ truth).count_ones()).sum::<u32>();
-        self.ends.windows(2).any(|part| part[0] >= read && is_whole(part)) || self.bytes.len() >= self.promised && flipped() == 1
+        let is_whole = |part: &[usize]| {
+            self.bytes
+                .get(part[0]..part[1])
+                .is_some_and(|found| found == &self.truth[part[0]..part[1]])
+        };
+        let flipped = || {
+            self.bytes
+                .iter()
+                .zip(&self.truth)
+                .map(|(found, truth)| (found ^ truth).count_ones())
+                .sum::<u32>()
+        };
+        self.ends.windows(2).any(|part| part[0] >= read && is_whole(part))
+            || self.bytes.len() >= self.promised && flipped() == 1
     }
 
     /// The process comes back and reads its log.
@@ -234,7 +249,9 @@ mod tests {
         disk.crash(fired);
         match disk.restart(fired) {
             Found::Entries { entries, forgot } => {
-                let round = |entry: &Entry| if let Entry::State { round, .. } = entry { *round } else { u64::MAX };
+                let round = |entry: &Entry| {
+                    if let Entry::State { round, .. } = entry { *round } else { u64::MAX }
+                };
                 Some((entries.values().map(round).collect(), forgot))
             }
             Found::Refused { rightly, .. } => {
@@ -250,10 +267,22 @@ mod tests {
 
     #[test]
     fn an_honest_disk_gives_the_state_before_or_after() {
-        for weather in [FaultPlan::default(), FaultPlan::default().with(FaultKind::TornWrite, 1000)] {
-            let all: Vec<_> = (0..200).map(|seed| found(&weather, seed, &mut Fired::default()).expect("nothing is damaged")).collect();
-            assert!(all.iter().all(|(rounds, forgot)| !forgot && (rounds == &BEFORE || rounds == &AFTER)), "{all:?}");
-            assert!(all.iter().any(|(rounds, _)| rounds == &BEFORE) && all.iter().any(|(rounds, _)| rounds == &AFTER));
+        for weather in [FaultPlan::default(), FaultPlan::default().with(FaultKind::TornWrite, 1000)]
+        {
+            let all: Vec<_> = (0..200)
+                .map(|seed| {
+                    found(&weather, seed, &mut Fired::default()).expect("nothing is damaged")
+                })
+                .collect();
+            assert!(
+                all.iter()
+                    .all(|(rounds, forgot)| !forgot && (rounds == &BEFORE || rounds == &AFTER)),
+                "{all:?}"
+            );
+            assert!(
+                all.iter().any(|(rounds, _)| rounds == &BEFORE)
+                    && all.iter().any(|(rounds, _)| rounds == &AFTER)
+            );
         }
     }
 
@@ -264,7 +293,10 @@ mod tests {
             for seed in 0..300 {
                 match found(&FaultPlan::default().with(kind, 1000), seed, &mut fired) {
                     None => refused += 1,
-                    Some((rounds, forgot)) => assert!(!forgot && (rounds == BEFORE || rounds == AFTER), "{kind} {seed}: {rounds:?}"),
+                    Some((rounds, forgot)) => assert!(
+                        !forgot && (rounds == BEFORE || rounds == AFTER),
+                        "{kind} {seed}: {rounds:?}"
+                    ),
                 }
             }
             assert!(refused > 100 && fired.times(kind) == 300, "{kind}: {refused}");
@@ -277,8 +309,14 @@ mod tests {
             let (mut forgetful, mut fired) = (0, Fired::default());
             for seed in 0..300 {
                 let share = if kind == FaultKind::LostSync { 500 } else { 1000 };
-                let (rounds, forgot) = found(&FaultPlan::default().with(kind, share), seed, &mut fired).expect("nothing is damaged");
-                assert_eq!(forgot, rounds != BEFORE && rounds != AFTER, "{kind} {seed}: {rounds:?}");
+                let (rounds, forgot) =
+                    found(&FaultPlan::default().with(kind, share), seed, &mut fired)
+                        .expect("nothing is damaged");
+                assert_eq!(
+                    forgot,
+                    rounds != BEFORE && rounds != AFTER,
+                    "{kind} {seed}: {rounds:?}"
+                );
                 forgetful += usize::from(forgot);
             }
             assert!(forgetful > 50 && fired.times(kind) > 100, "{kind}: {forgetful}");
@@ -302,7 +340,8 @@ mod tests {
 
     #[test]
     fn a_failed_sync_leaves_the_batch_under_way() {
-        let (mut fired, weather) = (Fired::default(), FaultPlan::default().with(FaultKind::SyncError, 1000));
+        let (mut fired, weather) =
+            (Fired::default(), FaultPlan::default().with(FaultKind::SyncError, 1000));
         let mut disk = disk(1, &weather, 0, &mut fired);
         assert_eq!((disk.end(&mut fired), fired.times(FaultKind::SyncError)), (Written::Failed, 1));
         disk.heal();

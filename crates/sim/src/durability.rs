@@ -1,9 +1,12 @@
-//! Checks that a long-lived process keeps what it has reported, and that it recovers a state of the model.
+//! Checks that a long-lived process keeps what it has reported, and that it recovers a state of the
+//! model.
 //!
-//! A service reports outputs only while its node calls the state durable. So after a restart the process must resume in that state or a
-//! later one. Every state that is observed here is compared with the recording, which the oracle compares with the model.
+//! A service reports outputs only while its node calls the state durable. So after a restart the
+//! process must resume in that state or a later one. Every state that is observed here is compared
+//! with the recording, which the oracle compares with the model.
 //!
-//! Example: the state after 12 rounds was durable, and recovery resumes after 10 rounds with another state. That is a lost write.
+//! Example: the state after 12 rounds was durable, and recovery resumes after 10 rounds with
+//! another state. That is a lost write.
 
 use crate::oracle::Recording;
 use heardof_core::trace::NO_DIGEST;
@@ -30,9 +33,15 @@ impl fmt::Display for Violation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Violation::Lost { reported, recovered } => {
-                write!(f, "the state after {reported} rounds was reported as durable, but only {recovered} rounds were recovered")
+                write!(
+                    f,
+                    "the state after {reported} rounds was reported as durable, but only \
+                     {recovered} rounds were recovered"
+                )
             }
-            Violation::Differs { rounds } => write!(f, "the state after {rounds} rounds differs from the recorded one"),
+            Violation::Differs { rounds } => {
+                write!(f, "the state after {rounds} rounds differs from the recorded one")
+            }
         }
     }
 }
@@ -47,7 +56,8 @@ pub struct Durability {
 }
 
 impl Durability {
-    /// Observes the durable state after all recorded rounds, if there is one. `digest` is called only if these rounds are new.
+    /// Observes the durable state after all recorded rounds, if there is one. `digest` is called
+    /// only if these rounds are new.
     pub fn report(&mut self, recording: &mut Recording, digest: impl FnOnce() -> Option<u64>) {
         let rounds = recording.rounds.len();
         if self.reported.is_none_or(|(known, _)| known < rounds)
@@ -58,10 +68,12 @@ impl Durability {
         }
     }
 
-    /// Observes a restart. `recording` ends where the process resumes, and `digest` is that of the recovered state, if there is one.
+    /// Observes a restart. `recording` ends where the process resumes, and `digest` is that of the
+    /// recovered state, if there is one.
     pub fn recover(&mut self, recording: &mut Recording, digest: Option<u64>) {
         let recovered = recording.rounds.len();
-        if let Some((reported, before)) = self.reported.take_if(|(reported, _)| *reported > recovered)
+        if let Some((reported, before)) =
+            self.reported.take_if(|(reported, _)| *reported > recovered)
             && digest != Some(before)
         {
             self.violation.get_or_insert(Violation::Lost { reported, recovered });
@@ -74,9 +86,12 @@ impl Durability {
     fn compare(&mut self, recording: &mut Recording, digest: u64) {
         let rounds = recording.rounds.len();
         match recording.rounds.last_mut() {
-            // The node does not digest a large state in every round. With the observed digest, the oracle checks this one too.
+            // The node does not digest a large state in every round. With the observed digest, the
+            // oracle checks this one too.
             Some(last) if last.state == NO_DIGEST => last.state = digest,
-            Some(last) if last.state != digest => _ = self.violation.get_or_insert(Violation::Differs { rounds }),
+            Some(last) if last.state != digest => {
+                _ = self.violation.get_or_insert(Violation::Differs { rounds })
+            }
             _ => {}
         }
     }
@@ -87,11 +102,30 @@ mod tests {
     use super::*;
     use heardof_core::trace::RoundRecord;
 
-    /// Four rounds with the digests 1, 2, 2 and none. The first `reported` were durable, and the first `recovered` led to `digest`.
-    fn restart(reported: usize, recovered: usize, digest: Option<u64>) -> (Option<Violation>, Option<u64>) {
+    /// Four rounds with the digests 1, 2, 2 and none. The first `reported` were durable, and the
+    /// first `recovered` led to `digest`.
+    fn restart(
+        reported: usize,
+        recovered: usize,
+        digest: Option<u64>,
+    ) -> (Option<Violation>, Option<u64>) {
         let recording = |rounds: usize| {
-            let record = |(round, state)| RoundRecord { round, state, coin: None, heard: vec![], request: None };
-            Recording { rounds: [1, 2, 2, NO_DIGEST].into_iter().enumerate().take(rounds).map(record).collect(), ..Recording::default() }
+            let record = |(round, state)| RoundRecord {
+                round,
+                state,
+                coin: None,
+                heard: vec![],
+                request: None,
+            };
+            Recording {
+                rounds: [1, 2, 2, NO_DIGEST]
+                    .into_iter()
+                    .enumerate()
+                    .take(rounds)
+                    .map(record)
+                    .collect(),
+                ..Recording::default()
+            }
         };
         let (mut durability, mut after) = (Durability::default(), recording(recovered));
         durability.report(&mut recording(reported), || Some([0, 1, 2, 2][reported]));
@@ -107,6 +141,10 @@ mod tests {
         assert_eq!(restart(2, 1, Some(1)).0, Some(Violation::Lost { reported: 2, recovered: 1 }));
         assert_eq!(restart(1, 0, None).0, Some(Violation::Lost { reported: 1, recovered: 0 }));
         assert_eq!(restart(1, 2, Some(9)).0, Some(Violation::Differs { rounds: 2 }));
-        assert_eq!(restart(1, 4, Some(9)), (None, Some(9)), "the oracle compares it with the model");
+        assert_eq!(
+            restart(1, 4, Some(9)),
+            (None, Some(9)),
+            "the oracle compares it with the model"
+        );
     }
 }

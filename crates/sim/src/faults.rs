@@ -124,7 +124,15 @@ impl fmt::Display for FaultKind {
 impl FaultKind {
     /// Whether it is something of links that lasts.
     pub(crate) fn is_of_links(self) -> bool {
-        matches!(self, FaultKind::Clog | FaultKind::Split | FaultKind::Isolate | FaultKind::Bridge | FaultKind::OneWay | FaultKind::Flap)
+        matches!(
+            self,
+            FaultKind::Clog
+                | FaultKind::Split
+                | FaultKind::Isolate
+                | FaultKind::Bridge
+                | FaultKind::OneWay
+                | FaultKind::Flap
+        )
     }
     /// The kind with this name.
     pub fn named(name: &str) -> Option<FaultKind> {
@@ -132,7 +140,8 @@ impl FaultKind {
     }
 }
 
-/// Which faults there are in a run, and how many: for each kind a share in thousandths, 0 where there are none.
+/// Which faults there are in a run, and how many: for each kind a share in thousandths, 0 where
+/// there are none.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct FaultPlan([u32; FaultKind::ALL.len()]);
 
@@ -150,7 +159,8 @@ impl FaultPlan {
         // Some runs have few faults, some nearly all of them.
         let density = 100 + chance.below(600) as u32;
         for kind in FaultKind::ALL {
-            let (is_on, share) = (chance.permille(density), 1 + chance.below(u64::from(kind.most())) as u32);
+            let (is_on, share) =
+                (chance.permille(density), 1 + chance.below(u64::from(kind.most())) as u32);
             if is_on && allowed.contains(&kind) {
                 weather.0[kind as usize] = share;
             }
@@ -175,12 +185,14 @@ impl FaultPlan {
 
 impl fmt::Display for FaultPlan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let parts: Vec<String> = self.kinds().map(|kind| format!("{kind} {}‰", self.share(kind))).collect();
+        let parts: Vec<String> =
+            self.kinds().map(|kind| format!("{kind} {}‰", self.share(kind))).collect();
         f.write_str(if parts.is_empty() { "none".into() } else { parts.join(", ") }.as_str())
     }
 }
 
-/// The random faults of one network or disk. Each kind has its own random sequence, so removing one kind leaves the others unchanged.
+/// The random faults of one network or disk. Each kind has its own random sequence, so removing one
+/// kind leaves the others unchanged.
 #[derive(Debug)]
 pub(crate) struct RandomFaults {
     weather: FaultPlan,
@@ -190,7 +202,8 @@ pub(crate) struct RandomFaults {
 impl RandomFaults {
     /// `name` and the numbers after it, one for each kind, name the sequences.
     pub(crate) fn of(seed: u64, name: u64, weather: &FaultPlan) -> RandomFaults {
-        let chances = FaultKind::ALL.iter().map(|kind| Chance::of(seed, name + *kind as u64)).collect();
+        let chances =
+            FaultKind::ALL.iter().map(|kind| Chance::of(seed, name + *kind as u64)).collect();
         RandomFaults { weather: weather.clone(), chances }
     }
     /// From now on nothing fires.
@@ -298,7 +311,8 @@ const LASTING: [FaultKind; 11] = [
     FaultKind::DiskFull,
 ];
 
-/// The intervals of lasting faults in a run of n processes, up to the time `end`. A larger share covers more of the time.
+/// The intervals of lasting faults in a run of n processes, up to the time `end`. A larger share
+/// covers more of the time.
 pub fn windows(weather: &FaultPlan, seed: u64, n: usize, end: u64) -> Vec<Window> {
     let mut windows = vec![];
     for kind in LASTING.into_iter().filter(|kind| weather.share(*kind) > 0) {
@@ -314,7 +328,13 @@ pub fn windows(weather: &FaultPlan, seed: u64, n: usize, end: u64) -> Vec<Window
             let a = chance.below(n as u64) as usize;
             let b = (a + 1 + chance.below(n.saturating_sub(1).max(1) as u64) as usize) % n;
             let part = (0..n).map(|_| chance.permille(500)).collect();
-            windows.push(Window { kind, from: now, until: (now + lasts).min(end), pair: [a, b], part });
+            windows.push(Window {
+                kind,
+                from: now,
+                until: (now + lasts).min(end),
+                pair: [a, b],
+                part,
+            });
             now += lasts;
         }
     }
@@ -344,11 +364,16 @@ mod tests {
 
     #[test]
     fn the_swarm_draws_every_kind_alone_and_together() {
-        let weathers: Vec<FaultPlan> = (0..2000).map(|seed| FaultPlan::swarm(&mut Chance::of(seed, 0), &FaultKind::ALL)).collect();
+        let weathers: Vec<FaultPlan> = (0..2000)
+            .map(|seed| FaultPlan::swarm(&mut Chance::of(seed, 0), &FaultKind::ALL))
+            .collect();
         for a in FaultKind::ALL {
             for b in FaultKind::ALL {
                 assert!(weathers.iter().any(|w| w.share(a) > 0 && w.share(b) > 0), "{a} and {b}");
-                assert!(a == b || weathers.iter().any(|w| w.share(a) > 0 && w.share(b) == 0), "{a} without {b}");
+                assert!(
+                    a == b || weathers.iter().any(|w| w.share(a) > 0 && w.share(b) == 0),
+                    "{a} without {b}"
+                );
             }
         }
         let few = FaultPlan::swarm(&mut Chance::of(3, 0), &[FaultKind::Loss]);
@@ -357,7 +382,13 @@ mod tests {
 
     #[test]
     fn windows_cut_what_they_say() {
-        let window = |kind| Window { kind, from: 10, until: 20, pair: [0, 2], part: vec![true, false, true] };
+        let window = |kind| Window {
+            kind,
+            from: 10,
+            until: 20,
+            pair: [0, 2],
+            part: vec![true, false, true],
+        };
         let cut = |kind, now| -> Vec<(usize, usize)> {
             let pairs = (0..3).flat_map(|a| (0..3).map(move |b| (a, b))).filter(|(a, b)| a != b);
             pairs.filter(|(a, b)| window(kind).cuts(now, *a, *b)).collect()
@@ -376,7 +407,10 @@ mod tests {
             let found = windows(&FaultPlan::default().with(FaultKind::Split, share), 5, 3, end);
             let lasts: u64 = found.iter().map(|w| w.until - w.from).sum();
             let found = lasts * 1000 / end;
-            assert!((u64::from(share) * 8 / 10..u64::from(share) * 12 / 10).contains(&found), "{share}: {found}");
+            assert!(
+                (u64::from(share) * 8 / 10..u64::from(share) * 12 / 10).contains(&found),
+                "{share}: {found}"
+            );
         }
         assert_eq!(windows(&FaultPlan::default(), 5, 3, end), []);
     }

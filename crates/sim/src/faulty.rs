@@ -1,6 +1,7 @@
 //! A faulty member as a process of a run. It never crashes, and has nothing to decide.
 //!
-//! Example: its first twin has the member's own input, and the second one the first input of another process that differs.
+//! Example: its first twin has the member's own input, and the second one the first input of
+//! another process that differs.
 
 use crate::keys;
 use crate::machine::{Member, node};
@@ -26,8 +27,9 @@ pub fn member<'a, P: Process>(
         Some(all.iter().find(|input| twin > 0 && **input != all[me]).unwrap_or(&all[me]).clone())
     });
     let config = Config { max_finished: 1 << 20, ..config.clone() };
-    let Ok(mut member) =
-        FaultyMember::new(&config, behaviour, parameters, inputs, &|config| Ok::<_, Infallible>(node::<P>(config, long_lived)));
+    let Ok(mut member) = FaultyMember::new(&config, behaviour, parameters, inputs, &|config| {
+        Ok::<_, Infallible>(node::<P>(config, long_lived))
+    });
     member.set_keys(keys::of(behaviour.accomplices.clone()));
     member
 }

@@ -1,4 +1,5 @@
-//! Injectable bugs in how a run is related to the model. The campaign of random algorithms has to find them (`testing/canaries`).
+//! Injectable bugs in how a run is related to the model. The campaign of random algorithms has to
+//! find them (`testing/canaries`).
 
 heardof_core::bugs! {
     /// Outputs are passed on although a claim depends on whose they are.

@@ -1,4 +1,5 @@
-//! The signatures of a run: a hash of signer and text. A simulated process cannot forge one, because it signs only through its keys.
+//! The signatures of a run: a hash of signer and text. A simulated process cannot forge one,
+//! because it signs only through its keys.
 //!
 //! Example: the keys of the faulty p1 and p2 sign for both of them, and return nothing for p0.
 

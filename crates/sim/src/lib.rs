@@ -4,17 +4,21 @@
 //!     seed ──► Plan ──► World: nodes, network, clocks, processes, each with its faults ──► recordings ──► Oracle ──► verdict
 //! ```
 //!
-//! * `plan`: how large the cluster is, what goes wrong and how long, drawn by a swarm: each seed has some kinds of faults and not others;
+//! * `plan`: how large the cluster is, what goes wrong and how long, drawn by a swarm: each seed
+//!   has some kinds of faults and not others;
 //! * `faults`, `network`, `clock`, `disk`: every kind of fault, with a knob and a unit test;
 //! * `machine`: one process: node, application, clock and disk, from its start through crashes;
 //! * `adversary`, `faulty`: faulty members and altered messages;
 //! * `keys`: signatures;
 //! * `choices`: the inputs, parameters and faulty members that a run is drawn with;
-//! * `service`, `durability`: the same for a long-lived algorithm, and the check that a restart keeps what was reported;
+//! * `service`, `durability`: the same for a long-lived algorithm, and the check that a restart
+//!   keeps what was reported;
 //! * `requests`: what applications ask of the algorithm;
 //! * `agenda`: the queue of future events;
-//! * `run`: a period with faults, then a fault-free one in which the survivors have to decide if they can;
-//! * `oracle`: every run is executed again in lock-step, and has to be an execution of the model whose properties hold;
+//! * `run`: a period with faults, then a fault-free one in which the survivors have to decide if
+//!   they can;
+//! * `oracle`: every run is executed again in lock-step, and has to be an execution of the model
+//!   whose properties hold;
 //! * `liveness`: whether the survivors have to decide;
 //! * `campaign`: many seeds, and the smallest run that fails;
 //! * `coverage`: how much the runs have tested;
@@ -51,7 +55,9 @@ mod told;
 mod traces;
 
 pub use adversary::Liars;
-pub use campaign::{Choices, Failure, Judged, Tally, What, campaign, campaign_with_coverage, judged, shrink};
+pub use campaign::{
+    Choices, Failure, Judged, Tally, What, campaign, campaign_with_coverage, judged, shrink,
+};
 pub use chance::Chance;
 pub use coverage::Coverage;
 pub use faults::{FaultKind, FaultPlan};

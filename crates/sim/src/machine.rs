@@ -14,7 +14,10 @@ use heardof_core::trace::Record;
 use heardof_core::{Pid, Set};
 use heardof_node::faulty::Lie;
 use heardof_node::storage::Entry;
-use heardof_node::{Alarm, App, Config, Engine, Hosted, InstanceId, Join, LongLived, Node, Output, RecoverError, Status, Steady, Timing};
+use heardof_node::{
+    Alarm, App, Config, Engine, Hosted, InstanceId, Join, LongLived, Node, Output, RecoverError,
+    Status, Steady, Timing,
+};
 use std::ops::Range;
 
 /// The fingerprint that all nodes of a run have.
@@ -30,7 +33,8 @@ pub trait Member: Engine {
     fn request(&mut self, now: u64);
     /// Proposes those of these instances that are not decided here.
     fn propose(&mut self, now: u64, instances: Range<InstanceId>);
-    /// For each instance whether it is decided here. A crash forgets it: what is durable is told again.
+    /// For each instance whether it is decided here. A crash forgets it: what is durable is told
+    /// again.
     fn decided(&self) -> &[bool];
     /// How many instances are still to run.
     fn open(&self) -> usize;
@@ -52,7 +56,8 @@ pub trait Member: Engine {
     }
 }
 
-/// The application of one process: it joins what others have started, and knows what has been decided.
+/// The application of one process: it joins what others have started, and knows what has been
+/// decided.
 #[derive(Debug)]
 pub struct Inputs<'a, P: Process> {
     me: usize,
@@ -67,10 +72,28 @@ pub struct Inputs<'a, P: Process> {
 }
 
 /// Process `k` of a run, which draws its requests from `pool`.
-pub fn member<'a, P: Process>(plan: &Plan, task: &'a Task<P>, passes_on: bool, pool: &'a [P::Request], k: usize) -> Box<dyn Member + 'a> {
+pub fn member<'a, P: Process>(
+    plan: &Plan,
+    task: &'a Task<P>,
+    passes_on: bool,
+    pool: &'a [P::Request],
+    k: usize,
+) -> Box<dyn Member + 'a> {
     let node = node(Config { passes_on, ..config(plan, k, 0) }, None);
-    let (open, requests) = (plan.slots as usize, Requests::new(plan, k, pool, plan.burst * plan.slots));
-    Box::new(Hosted { node, app: Inputs { me: k, task, passes_on, decided: vec![false; open], open, halted: Set::new(), requests } })
+    let (open, requests) =
+        (plan.slots as usize, Requests::new(plan, k, pool, plan.burst * plan.slots));
+    Box::new(Hosted {
+        node,
+        app: Inputs {
+            me: k,
+            task,
+            passes_on,
+            decided: vec![false; open],
+            open,
+            halted: Set::new(),
+            requests,
+        },
+    })
 }
 
 impl<P: Process> Member for Hosted<P, Inputs<'_, P>> {
@@ -92,7 +115,10 @@ impl<P: Process> Member for Hosted<P, Inputs<'_, P>> {
         let Hosted { node, app } = self;
         for instance in instances {
             if !app.decided[instance as usize] && !app.halted.contains(&instance) {
-                let (input, parameters) = (app.task.inputs[instance as usize][app.me].clone(), app.task.parameters.clone());
+                let (input, parameters) = (
+                    app.task.inputs[instance as usize][app.me].clone(),
+                    app.task.parameters.clone(),
+                );
                 // That it runs already is what one expects of an instance that was joined.
                 let _ = node.handle_propose(now, instance, parameters, input, app);
             }
@@ -124,9 +150,10 @@ impl<P: Process> App<P> for Inputs<'_, P> {
             None => Join::No,
             Some(true) => Join::Finished,
             Some(false) if self.halted.contains(&instance) => Join::Finished,
-            Some(false) => {
-                Join::Yes { parameters: self.task.parameters.clone(), input: self.task.inputs[instance as usize][self.me].clone() }
-            }
+            Some(false) => Join::Yes {
+                parameters: self.task.parameters.clone(),
+                input: self.task.inputs[instance as usize][self.me].clone(),
+            },
         }
     }
     fn halted(&mut self, instance: InstanceId) {
@@ -202,12 +229,19 @@ pub enum Back {
 
 impl<'a> Machine<'a> {
     /// Process `k` of a run.
-    pub fn new(plan: &Plan, member: Box<dyn Member + 'a>, k: usize, fired: &mut Fired) -> Machine<'a> {
+    pub fn new(
+        plan: &Plan,
+        member: Box<dyn Member + 'a>,
+        k: usize,
+        fired: &mut Fired,
+    ) -> Machine<'a> {
         Machine {
             member,
             clock: Clock::of(plan.seed, k, &plan.weather, plan.stormy, fired),
             steady: Steady::default(),
-            disk: plan.durable.then(|| Disk::new(plan.seed, Pid::new(k), FINGERPRINT, &plan.weather)),
+            disk: plan
+                .durable
+                .then(|| Disk::new(plan.seed, Pid::new(k), FINGERPRINT, &plan.weather)),
             life: Life::Up,
             crashes: 0,
             crash: None,
@@ -245,16 +279,21 @@ impl<'a> Machine<'a> {
         self.steady.time(self.clock.shows(now))
     }
 
-    /// When the node is to be woken, if it wants to be: at least a microsecond from now, for what is due now has been done, up to a bound
-    /// for each event.
+    /// When the node is to be woken, if it wants to be: at least a microsecond from now, for what
+    /// is due now has been done, up to a bound for each event.
     pub fn wakes(&self, now: u64) -> Option<u64> {
         let wanted = self.member.poll_timer()?;
         Some(self.clock.reaches(now, self.steady.reading(wanted)).max(now + 1000))
     }
 
-    /// Takes what the node has to tell: records are kept while `keeps`, what is to be durable goes to the disk, alarms come back. Whether
-    /// there was anything.
-    pub fn outputs(&mut self, keeps: bool, log: &mut impl FnMut(u64), mut alarm: impl FnMut(InstanceId, Alarm)) -> bool {
+    /// Takes what the node has to tell: records are kept while `keeps`, what is to be durable goes
+    /// to the disk, alarms come back. Whether there was anything.
+    pub fn outputs(
+        &mut self,
+        keeps: bool,
+        log: &mut impl FnMut(u64),
+        mut alarm: impl FnMut(InstanceId, Alarm),
+    ) -> bool {
         let mut told = false;
         while let Some((instance, output)) = self.member.poll_output() {
             told = true;
@@ -286,7 +325,8 @@ impl<'a> Machine<'a> {
     }
 
     fn record(&mut self, instance: InstanceId, record: Record) {
-        let (recording, resumes) = (&mut self.recordings[instance as usize], matches!(record, Record::Recovered(_)));
+        let (recording, resumes) =
+            (&mut self.recordings[instance as usize], matches!(record, Record::Recovered(_)));
         recording.push(record);
         if let Some(durability) = self.durability.as_mut().filter(|_| resumes) {
             durability.recover(recording, self.recovered.take());
@@ -326,17 +366,25 @@ impl<'a> Machine<'a> {
                 self.life = Life::Gone;
                 return Back::Refuses;
             }
-            Found::Refused { why, rightly: false } => return Back::Wrong(format!("recovery refused an undamaged log: {why}")),
-            Found::Wrong => return Back::Wrong("the recovered log differs from what was written".into()),
+            Found::Refused { why, rightly: false } => {
+                return Back::Wrong(format!("recovery refused an undamaged log: {why}"));
+            }
+            Found::Wrong => {
+                return Back::Wrong("the recovered log differs from what was written".into());
+            }
         };
         self.life = Life::Up;
         self.member.forget(config(plan, k, self.crashes));
         self.steady = Steady::default();
         // What it recorded before it ever was durable is void.
-        for (instance, recording) in self.recordings.iter_mut().enumerate().filter(|_| keeps && !forgot) {
+        for (instance, recording) in
+            self.recordings.iter_mut().enumerate().filter(|_| keeps && !forgot)
+        {
             if !entries.contains_key(&(instance as u64)) {
                 *recording = Recording::default();
-                self.durability.iter_mut().for_each(|durability| durability.recover(recording, None));
+                self.durability
+                    .iter_mut()
+                    .for_each(|durability| durability.recover(recording, None));
             }
         }
         for (instance, entry) in &entries {

@@ -1,7 +1,8 @@
 //! The network of a run: what becomes of a frame.
 //!
-//! A frame carries messages of many instances. Delay, duplication, corruption and partitions affect whole frames, but each message is lost
-//! independently. Otherwise all instances would have the same heard-of sets, and many instances would find no more bugs than a few.
+//! A frame carries messages of many instances. Delay, duplication, corruption and partitions affect
+//! whole frames, but each message is lost independently. Otherwise all instances would have the
+//! same heard-of sets, and many instances would find no more bugs than a few.
 
 use crate::chance::Chance;
 use crate::faults::{FaultKind, FaultPlan, Fired, MS, RandomFaults, Window};
@@ -46,7 +47,13 @@ pub struct Network {
 
 impl Network {
     /// The network of a run. `timeout` is how long a round waits.
-    pub fn new(seed: u64, n: usize, weather: &FaultPlan, windows: &[Window], timeout: u64) -> Network {
+    pub fn new(
+        seed: u64,
+        n: usize,
+        weather: &FaultPlan,
+        windows: &[Window],
+        timeout: u64,
+    ) -> Network {
         Network {
             n,
             random: RandomFaults::of(seed, 0, weather),
@@ -92,7 +99,8 @@ impl Network {
         if self.random.fires(FaultKind::Delay, fired) {
             at += self.random.chance(FaultKind::Delay).below(4 * self.timeout);
         }
-        let clogs = |w: &&Window| w.kind == FaultKind::Clog && w.covers(now) && w.pair == [from, to];
+        let clogs =
+            |w: &&Window| w.kind == FaultKind::Clog && w.covers(now) && w.pair == [from, to];
         if let Some(window) = self.windows.iter().find(clogs) {
             fired.count(FaultKind::Clog);
             at = at.max(window.until);
@@ -101,7 +109,8 @@ impl Network {
             let link = &mut self.under_way[from * self.n + to];
             link.retain(|at| *at > now);
             // A share of the links is narrow.
-            let narrow = (from * 7 + to * 13) % 10 < 1 + self.random.share(FaultKind::Overflow) as usize / 50;
+            let narrow = (from * 7 + to * 13) % 10
+                < 1 + self.random.share(FaultKind::Overflow) as usize / 50;
             if narrow && link.len() >= LINK_HOLDS {
                 return fired.count(FaultKind::Overflow);
             }
@@ -118,7 +127,8 @@ impl Network {
             arrives(Arrival { at: again, flips: None }, frame);
         }
         let corrupt = self.random.fires(FaultKind::Corrupt, fired);
-        let flips = corrupt.then(|| self.random.chance(FaultKind::Corrupt).below(8 * frame.len() as u64) as usize);
+        let flips = corrupt
+            .then(|| self.random.chance(FaultKind::Corrupt).below(8 * frame.len() as u64) as usize);
         arrives(Arrival { at, flips }, frame);
     }
 
@@ -160,7 +170,10 @@ impl Network {
                 arrived += 1;
             } else if arrived > 0 {
                 let instance = section.instance + u64::from(k - arrived);
-                wire::put_section(&mut self.rest, &Section { instance, count: arrived, ..*section });
+                wire::put_section(
+                    &mut self.rest,
+                    &Section { instance, count: arrived, ..*section },
+                );
                 arrived = 0;
             }
         }
@@ -178,12 +191,20 @@ mod tests {
 
     /// What arrives of a thousand frames from p0 to p1, one each millisecond, and when.
     fn thousand(weather: FaultPlan, windows: &[Window]) -> (Vec<(u64, Vec<u8>)>, Fired) {
-        let (mut network, mut fired, mut found) = (Network::new(1, 2, &weather, windows, 50 * MS), Fired::default(), vec![]);
+        let (mut network, mut fired, mut found) =
+            (Network::new(1, 2, &weather, windows, 50 * MS), Fired::default(), vec![]);
         for k in 0..1000_u64 {
-            network.send(k * MS, 0, 1, &mut k.to_le_bytes().to_vec(), &mut fired, |arrival, frame| {
-                found.push((arrival.at, vec![]));
-                arrival.copy(frame, &mut found.last_mut().expect("just pushed").1);
-            });
+            network.send(
+                k * MS,
+                0,
+                1,
+                &mut k.to_le_bytes().to_vec(),
+                &mut fired,
+                |arrival, frame| {
+                    found.push((arrival.at, vec![]));
+                    arrival.copy(frame, &mut found.last_mut().expect("just pushed").1);
+                },
+            );
         }
         (found, fired)
     }
@@ -198,7 +219,9 @@ mod tests {
     /// Each kind does what it says, and is counted as often as it did.
     #[test]
     fn each_kind_of_fault_does_what_it_says() {
-        let late = |found: &[(u64, Vec<u8>)], by: u64| found.iter().filter(|(at, frame)| *at > number(frame) * MS + by).count();
+        let late = |found: &[(u64, Vec<u8>)], by: u64| {
+            found.iter().filter(|(at, frame)| *at > number(frame) * MS + by).count()
+        };
         for kind in [
             FaultKind::Loss,
             FaultKind::Delay,
@@ -210,20 +233,39 @@ mod tests {
         ] {
             let (found, fired) = thousand(FaultPlan::default().with(kind, 400), &[]);
             let times = fired.times(kind) as usize;
-            let times_of_others: u64 = FaultKind::ALL.iter().filter(|other| **other != kind).map(|other| fired.times(*other)).sum();
+            let times_of_others: u64 = FaultKind::ALL
+                .iter()
+                .filter(|other| **other != kind)
+                .map(|other| fired.times(*other))
+                .sum();
             assert_eq!(times_of_others, 0, "{kind}");
             match kind {
-                FaultKind::Overflow => assert_eq!((found.len(), times), (1000, 0), "one frame at a time overflows nothing"),
+                FaultKind::Overflow => assert_eq!(
+                    (found.len(), times),
+                    (1000, 0),
+                    "one frame at a time overflows nothing"
+                ),
                 _ => assert!((350..450).contains(&times), "{kind} {times}"),
             }
             match kind {
                 FaultKind::Loss => assert_eq!(found.len(), 1000 - times),
                 FaultKind::Duplicate => assert_eq!(found.len(), 1000 + times),
-                FaultKind::Stale => assert!(found.len() == 1000 + times && (times / 4..times / 2).contains(&late(&found, 100 * MS))),
-                FaultKind::Delay => assert!((times - 20..=times).contains(&late(&found, MS)), "few are delayed by next to nothing"),
-                FaultKind::Reorder => assert!(late(&found, 51 * MS) == 0 && (times / 2..=times).contains(&late(&found, MS))),
+                FaultKind::Stale => assert!(
+                    found.len() == 1000 + times
+                        && (times / 4..times / 2).contains(&late(&found, 100 * MS))
+                ),
+                FaultKind::Delay => assert!(
+                    (times - 20..=times).contains(&late(&found, MS)),
+                    "few are delayed by next to nothing"
+                ),
+                FaultKind::Reorder => assert!(
+                    late(&found, 51 * MS) == 0 && (times / 2..=times).contains(&late(&found, MS))
+                ),
                 FaultKind::Corrupt => {
-                    let flipped = found.iter().zip(0_u64..).filter(|((_, frame), k)| (number(frame) ^ k).count_ones() == 1);
+                    let flipped = found
+                        .iter()
+                        .zip(0_u64..)
+                        .filter(|((_, frame), k)| (number(frame) ^ k).count_ones() == 1);
                     assert_eq!(flipped.count(), times);
                 }
                 _ => {}
@@ -241,12 +283,20 @@ mod tests {
         let header = wire::Header { cluster: 1, fingerprint: 2, sender: Pid::new(0) };
         let mut sections = vec![];
         for (instance, count) in [(0, 1), (7, 1), (10, 90)] {
-            let section = Section { kind: wire::SectionKind::Message, instance, count, round: 3, payload: b"said" };
+            let section = Section {
+                kind: wire::SectionKind::Message,
+                instance,
+                count,
+                round: 3,
+                payload: b"said",
+            };
             wire::put_section(&mut sections, &section);
         }
         let frame = wire::frame(&header, &sections);
-        let (mut network, mut fired) =
-            (Network::new(1, 2, &FaultPlan::default().with(FaultKind::Loss, 400), &[], 50 * MS), Fired::default());
+        let (mut network, mut fired) = (
+            Network::new(1, 2, &FaultPlan::default().with(FaultKind::Loss, 400), &[], 50 * MS),
+            Fired::default(),
+        );
         let mut arrived = vec![0_u64; 100];
         for _ in 0..1000 {
             network.send(0, 0, 1, &mut frame.clone(), &mut fired, |_, frame| {
@@ -254,32 +304,61 @@ mod tests {
                 assert_eq!(found.header, header);
                 for section in found.sections {
                     assert_eq!((section.round, section.payload), (3, &b"said"[..]));
-                    (0..u64::from(section.count)).for_each(|k| arrived[(section.instance + k) as usize] += 1);
+                    (0..u64::from(section.count))
+                        .for_each(|k| arrived[(section.instance + k) as usize] += 1);
                 }
             });
         }
-        let (said, unsaid): (Vec<_>, Vec<_>) = (0..100).partition(|k| [0, 7].contains(k) || *k >= 10);
-        assert!(said.iter().all(|k| (500..700).contains(&arrived[*k])) && unsaid.iter().all(|k| arrived[*k] == 0), "{arrived:?}");
+        let (said, unsaid): (Vec<_>, Vec<_>) =
+            (0..100).partition(|k| [0, 7].contains(k) || *k >= 10);
+        assert!(
+            said.iter().all(|k| (500..700).contains(&arrived[*k]))
+                && unsaid.iter().all(|k| arrived[*k] == 0),
+            "{arrived:?}"
+        );
         assert_eq!(arrived.iter().sum::<u64>() + fired.times(FaultKind::Loss), 92 * 1000);
     }
 
     #[test]
     fn a_clogged_link_floods_and_a_narrow_one_overflows() {
-        let window = Window { kind: FaultKind::Clog, from: 100 * MS, until: 200 * MS, pair: [0, 1], part: vec![false; 2] };
+        let window = Window {
+            kind: FaultKind::Clog,
+            from: 100 * MS,
+            until: 200 * MS,
+            pair: [0, 1],
+            part: vec![false; 2],
+        };
         let (found, fired) = thousand(FaultPlan::default(), std::slice::from_ref(&window));
         assert_eq!(fired.times(FaultKind::Clog), 100);
         let before = |t: u64| found.iter().filter(|(at, _)| *at < t).count();
         assert_eq!((found.len(), before(200 * MS) - before(101 * MS)), (1000, 0));
-        let (found, fired) = thousand(FaultPlan::default().with(FaultKind::Overflow, 500), &[window]);
-        assert_eq!((found.len(), fired.times(FaultKind::Overflow)), (1000 - 98, 98), "of a hundred that wait two fit");
+        let (found, fired) =
+            thousand(FaultPlan::default().with(FaultKind::Overflow, 500), &[window]);
+        assert_eq!(
+            (found.len(), fired.times(FaultKind::Overflow)),
+            (1000 - 98, 98),
+            "of a hundred that wait two fit"
+        );
     }
 
     #[test]
     fn what_is_cut_is_counted_and_a_healed_network_is_calm() {
-        let window = Window { kind: FaultKind::Isolate, from: 0, until: u64::MAX, pair: [1, 0], part: vec![false; 2] };
+        let window = Window {
+            kind: FaultKind::Isolate,
+            from: 0,
+            until: u64::MAX,
+            pair: [1, 0],
+            part: vec![false; 2],
+        };
         let (found, fired) = thousand(FaultPlan::default(), std::slice::from_ref(&window));
         assert_eq!((found.len(), fired.times(FaultKind::Isolate)), (0, 1000));
-        let mut network = Network::new(1, 2, &FaultPlan::default().with(FaultKind::Loss, 1000), &[window], 50 * MS);
+        let mut network = Network::new(
+            1,
+            2,
+            &FaultPlan::default().with(FaultKind::Loss, 1000),
+            &[window],
+            50 * MS,
+        );
         network.heal();
         let mut arrived = 0;
         network.send(0, 0, 1, &mut vec![1], &mut Fired::default(), |_, _| arrived += 1);

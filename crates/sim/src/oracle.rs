@@ -1,10 +1,11 @@
 //! The oracle of every run: the lock-step model on what each process recorded.
 //!
-//! An asynchronous run with faults has to be an execution of the model: in each round a process received the messages that the model sends,
-//! and reached the model's state. The properties have to hold for that execution.
+//! An asynchronous run with faults has to be an execution of the model: in each round a process
+//! received the messages that the model sends, and reached the model's state. The properties have
+//! to hold for that execution.
 //!
-//! This is a faster version of [`heardof_core::trace::replay`], for millions of rounds. It uses typed states instead of strings, updates
-//! them in place, and digests a broadcast only once.
+//! This is a faster version of [`heardof_core::trace::replay`], for millions of rounds. It uses
+//! typed states instead of strings, updates them in place, and digests a broadcast only once.
 
 mod bound;
 mod choices;
@@ -42,7 +43,8 @@ pub struct Recording {
     pub forwarded: Vec<(String, String)>,
     /// The rounds in which it resumed after a crash.
     pub recovered: Vec<usize>,
-    /// How many of the forwarded outputs arrived before its last restart, and were lost in the crash.
+    /// How many of the forwarded outputs arrived before its last restart, and were lost in the
+    /// crash.
     pub lost: usize,
 }
 
@@ -64,13 +66,24 @@ impl Recording {
     }
     /// The coin that it was given in a round.
     fn coin(&self, round: usize) -> bool {
-        let unfinished = || self.sending.as_ref().filter(|sending| sending.round == round).and_then(|sending| sending.coin);
+        let unfinished = || {
+            self.sending
+                .as_ref()
+                .filter(|sending| sending.round == round)
+                .and_then(|sending| sending.coin)
+        };
         self.rounds.get(round).map_or_else(unfinished, |record| record.coin).unwrap_or(false)
     }
     /// The request that it was given in a round.
     fn request<R: Value>(&self, round: usize) -> Option<R> {
-        let unfinished = || self.sending.as_ref().filter(|sending| sending.round == round).and_then(|sending| sending.request.as_ref());
-        let text = self.rounds.get(round).map_or_else(unfinished, |record| record.request.as_ref())?;
+        let unfinished = || {
+            self.sending
+                .as_ref()
+                .filter(|sending| sending.round == round)
+                .and_then(|sending| sending.request.as_ref())
+        };
+        let text =
+            self.rounds.get(round).map_or_else(unfinished, |record| record.request.as_ref())?;
         R::from_datum(&Datum::parse(text, &R::sort()).ok()?)
     }
 }
@@ -84,8 +97,9 @@ pub struct Findings {
     pub mismatch: Option<Mismatch>,
     /// The violated properties, each with the number of rounds before its first violation.
     pub broken: Vec<(&'static str, usize)>,
-    /// In the earliest round in which a survivor waits, `ready` needs a message of a process that has crashed, or that is more than
-    /// [`HISTORY_ROUNDS`] ahead and no longer has its messages of that round.
+    /// In the earliest round in which a survivor waits, `ready` needs a message of a process that
+    /// has crashed, or that is more than [`HISTORY_ROUNDS`] ahead and no longer has its messages of
+    /// that round.
     pub blocked: bool,
     /// The assumed safety predicates that the run violates, each with the first such round.
     pub outside: Vec<(&'static str, usize)>,
@@ -143,58 +157,101 @@ impl<P: Process> std::fmt::Debug for Oracle<P> {
 impl<P: Specified> Default for Oracle<P> {
     fn default() -> Oracle<P> {
         let of = |wanted: SpecKind| Spec::<P>::of(&|kind| *kind == wanted);
-        let (properties, safety, enforces) = (of(SpecKind::Property), of(SpecKind::Safety), (0..P::Rounds::len()).all(may_block::<P>));
-        let properties = if properties.is_empty() { Spec::of(&|kind| matches!(kind, SpecKind::Invariant(_))) } else { properties };
+        let (properties, safety, enforces) = (
+            of(SpecKind::Property),
+            of(SpecKind::Safety),
+            (0..P::Rounds::len()).all(may_block::<P>),
+        );
+        let properties = if properties.is_empty() {
+            Spec::of(&|kind| matches!(kind, SpecKind::Invariant(_)))
+        } else {
+            properties
+        };
         let liveness = Spec::of(&|kind| matches!(kind, SpecKind::Liveness { .. }));
         let stages = Spec::<P>::of(&|kind| matches!(kind, SpecKind::Progress { .. }));
-        let stage = |most: usize, spec: &Spec<P>| if let SpecKind::Progress { stage, .. } = spec.kind { most.max(stage) } else { most };
+        let stage = |most: usize, spec: &Spec<P>| {
+            if let SpecKind::Progress { stage, .. } = spec.kind { most.max(stage) } else { most }
+        };
         let stages = if terminates::<P>() { stages.iter().fold(0, stage) } else { 0 };
         let mut told = of(SpecKind::Property);
         // An algorithm whose IR cannot be read is refused when it is registered.
         let text = P::heardof_text();
         let of_outputs = text.as_ref().map_or_else(Vec::new, of_outputs);
         told.retain(|property| of_outputs.iter().any(|name| name == property.name));
-        let (termination, promises_outputs) = (of(SpecKind::Termination), promises_outputs::<P>(text.as_ref()));
+        let (termination, promises_outputs) =
+            (of(SpecKind::Termination), promises_outputs::<P>(text.as_ref()));
         let (chooses, has_initial) = (may_choose(text.as_ref()), !of(SpecKind::Initial).is_empty());
-        Oracle { properties, told, safety, liveness, termination, promises_outputs, stages, enforces, chooses, has_initial }
+        Oracle {
+            properties,
+            told,
+            safety,
+            liveness,
+            termination,
+            promises_outputs,
+            stages,
+            enforces,
+            chooses,
+            has_initial,
+        }
     }
 }
 
 impl<P: Specified> Oracle<P> {
-    /// Judges the recordings of all processes. `inputs` covers every process, even one that never proposed. `alive` marks the survivors.
-    pub fn judge(&self, inputs: &[P::Input], parameters: &P::Parameters, recordings: &[Recording], alive: &[bool]) -> Findings {
-        let forged = &Forged { byzantine: self.byzantine(parameters, &Set::new(), alive), ..Forged::default() };
+    /// Judges the recordings of all processes. `inputs` covers every process, even one that never
+    /// proposed. `alive` marks the survivors.
+    pub fn judge(
+        &self,
+        inputs: &[P::Input],
+        parameters: &P::Parameters,
+        recordings: &[Recording],
+        alive: &[bool],
+    ) -> Findings {
+        let forged = &Forged {
+            byzantine: self.byzantine(parameters, &Set::new(), alive),
+            ..Forged::default()
+        };
         self.examine(&Case { inputs, parameters, recordings, forged }, alive).0
     }
 
     /// As [`Oracle::judge`], with the coverage of the rounds before the first violated predicate.
     pub(crate) fn examine(&self, case: &Case<'_, P>, alive: &[bool]) -> Examined {
-        let (mut found, mut coverage) = self.replay(case, alive, if self.enforces { Pass::Plain } else { Pass::WithPredicates });
+        let (mut found, mut coverage) = self.replay(
+            case,
+            alive,
+            if self.enforces { Pass::Plain } else { Pass::WithPredicates },
+        );
         if found.broken.is_empty() || injected(Bug::CrashedCompared) {
             return (found, coverage);
         }
-        // What is enforced holds, and need not be looked at in millions of rounds; unless something is wrong, and there may be an excuse.
+        // What is enforced holds, and need not be looked at in millions of rounds; unless something
+        // is wrong, and there may be an excuse.
         if self.enforces {
             (found, coverage) = self.replay(case, alive, Pass::WithPredicates);
         }
         if P::faults(case.parameters) != Faults::Benign {
             let completed = self.replay(case, alive, Pass::Completed).0;
-            let is_required = |after: usize| completed.outside.iter().all(|(_, violated)| after <= *violated);
-            found.broken = completed.broken.iter().copied().filter(|(_, after)| is_required(*after)).collect();
+            let is_required =
+                |after: usize| completed.outside.iter().all(|(_, violated)| after <= *violated);
+            found.broken =
+                completed.broken.iter().copied().filter(|(_, after)| is_required(*after)).collect();
             return (found, coverage);
         }
         let rounds = match &found.mismatch {
-            Some(Mismatch { round, what: What::Message(_) | What::State | What::Coin, .. }) => *round,
+            Some(Mismatch { round, what: What::Message(_) | What::State | What::Coin, .. }) => {
+                *round
+            }
             _ => case.recordings.iter().map(|recording| recording.rounds.len()).max().unwrap_or(0),
         };
-        found.broken = self.broken_in_model(self.start(case, Pass::Plain).system, case.recordings, rounds);
+        found.broken =
+            self.broken_in_model(self.start(case, Pass::Plain).system, case.recordings, rounds);
         (found, coverage)
     }
 
     fn replay(&self, case: &Case<'_, P>, alive: &[bool], pass: Pass) -> Examined {
         let mut run = self.start(case, pass);
         run.properties();
-        let rounds = case.recordings.iter().map(|recording| recording.rounds.len()).max().unwrap_or(0);
+        let rounds =
+            case.recordings.iter().map(|recording| recording.rounds.len()).max().unwrap_or(0);
         let mut boxes = Default::default();
         for _ in 0..rounds {
             if let Err(mismatch) = run.round(&mut boxes) {
@@ -216,13 +273,19 @@ impl<P: Specified> Oracle<P> {
         let mut tossed = vec![];
         let first = |(p, input): (Pid, &P::Input)| {
             let ctx = Context::new(p, n, 0, Phase::new(0), coordinator, parameters.clone());
-            let ctx = ctx.with_faults(P::faults(parameters)).with_coin(recordings[p.index()].coin(0));
+            let ctx =
+                ctx.with_faults(P::faults(parameters)).with_coin(recordings[p.index()].coin(0));
             let state = P::init(input.clone(), &ctx);
             tossed.extend(ctx.drew_coin().then_some(p));
             state
         };
-        let system = System::start(Pid::all(n).zip(inputs).map(first).collect(), parameters.clone());
-        let system = if forged.byzantine.is_empty() { system } else { system.without(forged.byzantine.clone()) };
+        let system =
+            System::start(Pid::all(n).zip(inputs).map(first).collect(), parameters.clone());
+        let system = if forged.byzantine.is_empty() {
+            system
+        } else {
+            system.without(forged.byzantine.clone())
+        };
         let relates = self.properties.iter().any(|property| property.run.speaks() == Speaks::Step);
         Run {
             oracle: self,
@@ -266,8 +329,12 @@ struct Run<'a, P: Process> {
 }
 
 impl<P: Specified> Run<'_, P> {
-    /// Executes the next round. It fails with a mismatch, or without one if an absent process has no next state.
-    fn round(&mut self, boxes: &mut <P::Rounds as Rounds<P>>::Boxes) -> Result<(), Option<Mismatch>> {
+    /// Executes the next round. It fails with a mismatch, or without one if an absent process has
+    /// no next state.
+    fn round(
+        &mut self,
+        boxes: &mut <P::Rounds as Rounds<P>>::Boxes,
+    ) -> Result<(), Option<Mismatch>> {
         let round = self.system.round();
         if !self.safety.is_empty() || self.pass == Pass::Completed {
             if self.is_benign {
@@ -277,7 +344,8 @@ impl<P: Specified> Run<'_, P> {
             }
             self.predicates(round);
         }
-        let continued = if self.pass == Pass::Completed { self.continued().ok_or(None)? } else { vec![] };
+        let continued =
+            if self.pass == Pass::Completed { self.continued().ok_or(None)? } else { vec![] };
         if let Some(old) = &mut self.old {
             let (states, number, kernel) = old.parts_mut();
             states.clone_from_slice(self.system.states());
@@ -286,7 +354,16 @@ impl<P: Specified> Run<'_, P> {
         }
         let Run { oracle, system, recordings, parameters, tossed, bytes, forged, .. } = self;
         let tossed = if round == 0 { tossed } else { &[][..] };
-        let step = Step { system, recordings, parameters, tossed, bytes, round, chooses: oracle.chooses, forged };
+        let step = Step {
+            system,
+            recordings,
+            parameters,
+            tossed,
+            bytes,
+            round,
+            chooses: oracle.chooses,
+            forged,
+        };
         let covered = P::Rounds::visit(round % P::Rounds::len(), boxes, step)?;
         self.findings.process_rounds += covered.judged_rounds;
         if self.findings.outside.is_empty() {
@@ -298,29 +375,37 @@ impl<P: Specified> Run<'_, P> {
         if let [Some(heard), _] = &mut self.heard {
             let heard = &*heard.data_mut();
             let speaks = |q: &Pid| heard.active.contains(q) || heard.byzantine.contains(q);
-            kernel.retain(|q| speaks(q) && heard.active.all(|p| heard.heard[p.index()].contains(q)));
+            kernel
+                .retain(|q| speaks(q) && heard.active.all(|p| heard.heard[p.index()].contains(q)));
         } else {
-            let records = || self.recordings.iter().filter_map(|recording| recording.rounds.get(round));
-            kernel.retain(|q| records().all(|record| record.heard.binary_search_by_key(q, |(q, _)| *q).is_ok()));
+            let records =
+                || self.recordings.iter().filter_map(|recording| recording.rounds.get(round));
+            kernel.retain(|q| {
+                records().all(|record| record.heard.binary_search_by_key(q, |(q, _)| *q).is_ok())
+            });
         }
         self.properties();
         Ok(())
     }
 
-    /// The properties of the state, and of the step that led to it. Those that are gone have the state in which they went: see `model`.
+    /// The properties of the state, and of the step that led to it. Those that are gone have the
+    /// state in which they went: see `model`.
     fn properties(&mut self) {
         let old = self.old.as_ref().filter(|_| self.system.round() > 0);
         self.oracle.properties_of(old, &self.system, &mut self.findings.broken);
     }
 
-    /// Sets the heard-of sets of the processes that executed a round; the others may be assumed to satisfy the predicates. `silent` lists,
-    /// for each process, the processes that sent it nothing but count as heard.
+    /// Sets the heard-of sets of the processes that executed a round; the others may be assumed to
+    /// satisfy the predicates. `silent` lists, for each process, the processes that sent it nothing
+    /// but count as heard.
     fn hear(&mut self, round: usize, silent: &[Vec<Pid>]) {
         let n = self.recordings.len();
         self.heard.swap(0, 1);
         let now = self.heard[0].get_or_insert_with(|| {
-            let data = HeardOfData::benign(vec![Default::default(); n], 0, self.parameters.to_datum());
-            HeardOf::<P>::from_data(data).expect("parameters written by `to_datum` are read by `from_datum`")
+            let data =
+                HeardOfData::benign(vec![Default::default(); n], 0, self.parameters.to_datum());
+            HeardOf::<P>::from_data(data)
+                .expect("parameters written by `to_datum` are read by `from_datum`")
         });
         let data = now.data_mut();
         data.round = round;
@@ -328,8 +413,14 @@ impl<P: Specified> Run<'_, P> {
         data.active.refill(Pid::all(n).filter(|p| self.recordings[p.index()].rounds.len() > round));
         for (k, recording) in self.recordings.iter().enumerate() {
             let silent = silent.get(k).into_iter().flatten().copied();
-            let heard =
-                || recording.rounds.get(round).into_iter().flat_map(|record| record.heard.iter().map(|(q, _)| *q)).chain(silent.clone());
+            let heard = || {
+                recording
+                    .rounds
+                    .get(round)
+                    .into_iter()
+                    .flat_map(|record| record.heard.iter().map(|(q, _)| *q))
+                    .chain(silent.clone())
+            };
             data.heard[k].refill(heard());
             data.safe[k].refill(heard());
             data.coins[k] = recording.coin(round);
@@ -346,7 +437,8 @@ impl<P: Specified> Run<'_, P> {
         for predicate in self.safety {
             if !self.holds(predicate) {
                 self.outside(predicate.name, round);
-                self.findings.mismatch = self.findings.mismatch.take().or_else(|| self.untimely(predicate, round));
+                self.findings.mismatch =
+                    self.findings.mismatch.take().or_else(|| self.untimely(predicate, round));
             }
         }
     }
@@ -362,14 +454,18 @@ impl<P: Specified> Run<'_, P> {
         let rounds = |p: &Pid| self.recordings[p.index()].rounds.len();
         let Some(round) = survivors.iter().map(rounds).min() else { return false };
         let knows = |recording: &Recording| recording.forwarded.len() > recording.lost;
-        let has_outputs = |p: &Pid| self.system.states()[p.index()].settled() || knows(&self.recordings[p.index()]);
+        let has_outputs = |p: &Pid| {
+            self.system.states()[p.index()].settled() || knows(&self.recordings[p.index()])
+        };
         if survivors.iter().any(|p| self.system[*p].halted()) || survivors.iter().all(has_outputs) {
             return false;
         }
-        // For a process that is ahead, use the message that it would send now: `ready` mostly counts messages and rarely reads them.
+        // For a process that is ahead, use the message that it would send now: `ready` mostly
+        // counts messages and rarely reads them.
         let last: Vec<Pid> = survivors.iter().copied().filter(|p| rounds(p) == round).collect();
         // A process that is far ahead no longer has its messages of this round.
-        let speakers: Vec<Pid> = survivors.iter().copied().filter(|p| rounds(p) <= round + HISTORY_ROUNDS).collect();
+        let speakers: Vec<Pid> =
+            survivors.iter().copied().filter(|p| rounds(p) <= round + HISTORY_ROUNDS).collect();
         // If every process can still be heard, no fault is to blame for the wait.
         if speakers.len() == alive.len() {
             return false;
@@ -388,12 +484,21 @@ impl<P: Specified> Run<'_, P> {
                     continue;
                 }
                 let (field, found) = told;
-                let own = |state: &P| state.to_datum().field(field).is_some_and(|value| value.to_string() == *found);
-                let mut correct = Pid::all(self.recordings.len()).filter(|q| !self.forged.faulty.contains(q));
+                let own = |state: &P| {
+                    state.to_datum().field(field).is_some_and(|value| value.to_string() == *found)
+                };
+                let mut correct =
+                    Pid::all(self.recordings.len()).filter(|q| !self.forged.faulty.contains(q));
                 if !correct.any(|q| own(&self.system.states()[q.index()])) {
                     let expected = "an output that some process computed in its own rounds".into();
                     let (round, found) = (recording.rounds.len(), found.clone());
-                    self.findings.mismatch = Some(Mismatch { process: p, round, what: What::Forwarded(field.clone()), expected, found });
+                    self.findings.mismatch = Some(Mismatch {
+                        process: p,
+                        round,
+                        what: What::Forwarded(field.clone()),
+                        expected,
+                        found,
+                    });
                     return;
                 }
                 last = Some(told);
@@ -434,7 +539,9 @@ impl<P: Process> RoundVisitor<P> for Waits<'_, '_, P> {
         self.last.iter().any(|p| {
             mailbox.clear();
             for q in self.speakers {
-                R::send(&system[*q], &context(*q)).message_to(*p).map(|message| mailbox.deliver(*q, message.clone()));
+                R::send(&system[*q], &context(*q))
+                    .message_to(*p)
+                    .map(|message| mailbox.deliver(*q, message.clone()));
             }
             R::ready(&system[*p], mailbox, &context(*p)) == Progress::Block
         })

@@ -1,7 +1,7 @@
 //! The requests that the application of one process makes in a run.
 //!
-//! Example: in a plan with `hostile` and `burst: 5`, every process of a long-lived algorithm gets five requests at random events, and
-//! five more after a pause.
+//! Example: in a plan with `hostile` and `burst: 5`, every process of a long-lived algorithm gets
+//! five requests at random events, and five more after a pause.
 
 use crate::chance::Chance;
 use crate::plan::Plan;
@@ -16,7 +16,9 @@ const PAUSE: u64 = 200;
 /// Random requests for a system of `n` processes.
 pub fn pool<R: Value>(n: usize) -> Vec<R> {
     let (sort, mut chance) = (R::sort(), Chance::of(0, 9100));
-    (0..POOL).filter_map(|_| R::from_datum(&sort.draw(n, &mut |bound| chance.below(bound))?)).collect()
+    (0..POOL)
+        .filter_map(|_| R::from_datum(&sort.draw(n, &mut |bound| chance.below(bound))?))
+        .collect()
 }
 
 /// The source of one process's requests.
@@ -24,7 +26,8 @@ pub fn pool<R: Value>(n: usize) -> Vec<R> {
 pub struct Requests<'a, R> {
     pool: &'a [R],
     chance: Chance,
-    /// The probability of a request at each opportunity, in thousandths. All processes of a run have the same.
+    /// The probability of a request at each opportunity, in thousandths. All processes of a run
+    /// have the same.
     share: u32,
     /// The requests of a burst; 0 if this process gets none.
     burst: u64,
@@ -36,9 +39,16 @@ impl<'a, R: Clone> Requests<'a, R> {
     /// Bursts of `burst` requests from `pool` for process `k`.
     pub fn new(plan: &Plan, k: usize, pool: &'a [R], burst: u64) -> Self {
         let mut common = Chance::of(plan.seed, 9101);
-        let (share, only) = (*common.of_these(&[100, 400, 1000, 1000]), common.below(plan.n as u64) as usize);
+        let (share, only) =
+            (*common.of_these(&[100, 400, 1000, 1000]), common.below(plan.n as u64) as usize);
         let gets_some = !pool.is_empty() && (plan.hostile || k == only);
-        Requests { pool, chance: Chance::of(plan.seed, 10_000 + k as u64), share, burst: if gets_some { burst } else { 0 }, position: 0 }
+        Requests {
+            pool,
+            chance: Chance::of(plan.seed, 10_000 + k as u64),
+            share,
+            burst: if gets_some { burst } else { 0 },
+            position: 0,
+        }
     }
 
     /// Whether this process gets no requests.

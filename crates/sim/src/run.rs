@@ -1,7 +1,8 @@
 //! One run: real nodes, virtual time, one seed.
 //!
-//! First the plan's faults are injected. Then all faults end, except permanent crashes, and each survivor proposes the instances that it
-//! has not heard of. The survivors then have to decide if they can. A long-lived algorithm takes the course in `long_lived`.
+//! First the plan's faults are injected. Then all faults end, except permanent crashes, and each
+//! survivor proposes the instances that it has not heard of. The survivors then have to decide if
+//! they can. A long-lived algorithm takes the course in `long_lived`.
 
 mod long_lived;
 mod schedule;
@@ -28,19 +29,19 @@ use heardof_node::faulty::Lie;
 use heardof_node::{Alarm, Config, InstanceId, LongLived};
 use schedule::starts;
 
-/// How long the survivors have to decide once everything is healed: so many round time-outs. A time-out that has grown takes long to go
-/// back, and a coordinator that has crashed takes a phase.
+/// How long the survivors have to decide once everything is healed: so many round time-outs. A
+/// time-out that has grown takes long to go back, and a coordinator that has crashed takes a phase.
 const PATIENCE: u64 = 10_000;
 
 /// How long they have when they need not.
 const SHORT: u64 = 20;
 
-/// A run ends after this many round time-outs without output from any node. A blocked process repeats its request after at most 32
-/// time-outs, or 40 with a slow clock.
+/// A run ends after this many round time-outs without output from any node. A blocked process
+/// repeats its request after at most 32 time-outs, or 40 with a slow clock.
 const QUIET: u64 = 200;
 
-/// The period with faults ends early after this many node events. A few long runs would otherwise take a quarter of the total time, and
-/// find no bugs that others miss.
+/// The period with faults ends early after this many node events. A few long runs would otherwise
+/// take a quarter of the total time, and find no bugs that others miss.
 const LONG: u64 = 1000;
 /// The same for each process, where there are many.
 const LONG_FOR_EACH: u64 = 100;
@@ -48,8 +49,8 @@ const LONG_FOR_EACH: u64 = 100;
 /// A run of an algorithm without outputs to decide ends after this many node events.
 const ENOUGH: u64 = 100;
 
-/// The limit of node events after the faults end, if no process has to decide. Undecided processes run rounds as fast as they hear each
-/// other.
+/// The limit of node events after the faults end, if no process has to decide. Undecided processes
+/// run rounds as fast as they hear each other.
 const IDLE: u64 = 300;
 
 /// How long a full disk is left alone before the next try, in nanoseconds.
@@ -66,13 +67,16 @@ pub struct Outcome {
     pub alarms: Vec<(Pid, InstanceId, Alarm)>,
     /// Incorrect recoveries: the process and a description.
     pub recoveries: Vec<(Pid, String)>,
-    /// The first process that restarted without data that its disk had reported as durable. Recording stopped then.
+    /// The first process that restarted without data that its disk had reported as durable.
+    /// Recording stopped then.
     pub forgot: Option<Pid>,
-    /// For each process, whether it survived; in the first instance, if the algorithm is long-lived.
+    /// For each process, whether it survived; in the first instance, if the algorithm is
+    /// long-lived.
     pub alive: Vec<bool>,
     /// Why the survivors need not decide, if so.
     pub excuse: Option<String>,
-    /// What survivors have not decided. For a long-lived algorithm: the survivors whose rounds stopped although they cannot block.
+    /// What survivors have not decided. For a long-lived algorithm: the survivors whose rounds
+    /// stopped although they cannot block.
     pub undecided: Vec<(Pid, InstanceId)>,
     /// How often each fault fired.
     pub fired: Fired,
@@ -115,41 +119,68 @@ pub(crate) struct Setup<'a, P: Process> {
 
 impl<P: Process> Setup<'_, P> {
     fn without_requests(promises_outputs: bool) -> Self {
-        Setup { passes_on: true, promises_outputs, long_lived: None, rounds: 0, requests: &[], liars: Liars::default() }
+        Setup {
+            passes_on: true,
+            promises_outputs,
+            long_lived: None,
+            rounds: 0,
+            requests: &[],
+            liars: Liars::default(),
+        }
     }
 }
 
-/// Runs a plan with instances that decide once, without requests and without lies. [`judged`](crate::judged) runs any algorithm.
+/// Runs a plan with instances that decide once, without requests and without lies.
+/// [`judged`](crate::judged) runs any algorithm.
 pub fn run<P: Specified>(plan: &Plan, task: &Task<P>, oracle: &Oracle<P>) -> Outcome {
     run_with(plan, task, &Setup::without_requests(oracle.promises_outputs), oracle).0
 }
 
-pub(crate) fn run_with<P: Specified>(plan: &Plan, task: &Task<P>, setup: &Setup<'_, P>, oracle: &Oracle<P>) -> (Outcome, Coverage) {
-    let (mut coverage, parameters, faults) = (Coverage::default(), &task.parameters, P::faults(&task.parameters));
-    let is_synchronous = matches!(faults, Faults::Byzantine { at_most: 1.. }) && plan.grace == plan.timeout;
+pub(crate) fn run_with<P: Specified>(
+    plan: &Plan,
+    task: &Task<P>,
+    setup: &Setup<'_, P>,
+    oracle: &Oracle<P>,
+) -> (Outcome, Coverage) {
+    let (mut coverage, parameters, faults) =
+        (Coverage::default(), &task.parameters, P::faults(&task.parameters));
+    let is_synchronous =
+        matches!(faults, Faults::Byzantine { at_most: 1.. }) && plan.grace == plan.timeout;
     let is_timely = is_synchronous && plan.weather.kinds().next().is_none();
-    let (outcome, lies) = run_members(plan, task, setup, &mut |instance, recordings, alive, forged| {
-        let forged = &Forged { byzantine: oracle.byzantine(parameters, &forged.faulty, alive), is_timely, ..forged };
-        let case = Case { inputs: &task.inputs[instance], parameters, recordings, forged };
-        let (mut findings, covered) = oracle.examine(&case, alive);
-        if findings.outside.is_empty() || setup.long_lived.is_some() || faults != Faults::Benign {
-            coverage.add(&covered);
-        }
-        coverage.forged_delivered += forged.messages.len() as u64;
-        // One instance of each run: it is executed once more.
-        let whole = instance == 0 && findings.mismatch.is_none() && findings.outside.is_empty();
-        findings.bound = whole.then(|| oracle.bound_of(&case));
-        findings
-    });
+    let (outcome, lies) =
+        run_members(plan, task, setup, &mut |instance, recordings, alive, forged| {
+            let forged = &Forged {
+                byzantine: oracle.byzantine(parameters, &forged.faulty, alive),
+                is_timely,
+                ..forged
+            };
+            let case = Case { inputs: &task.inputs[instance], parameters, recordings, forged };
+            let (mut findings, covered) = oracle.examine(&case, alive);
+            if findings.outside.is_empty() || setup.long_lived.is_some() || faults != Faults::Benign
+            {
+                coverage.add(&covered);
+            }
+            coverage.forged_delivered += forged.messages.len() as u64;
+            // One instance of each run: it is executed once more.
+            let whole = instance == 0 && findings.mismatch.is_none() && findings.outside.is_empty();
+            findings.bound = whole.then(|| oracle.bound_of(&case));
+            findings
+        });
     coverage.add(&lies);
     coverage.faulty_runs = u64::from(!setup.liars.members.is_empty());
     let byzantine = oracle.byzantine(parameters, &setup.liars.members, &outcome.alive);
-    let told = if outcome.forgot.is_none() { told::broken(task, oracle, &byzantine) } else { vec![] };
+    let told =
+        if outcome.forgot.is_none() { told::broken(task, oracle, &byzantine) } else { vec![] };
     (Outcome { told, ..outcome }, coverage)
 }
 
-/// Runs a plan as [`run`] does. Returns each process's recording of one instance, and whether it survived.
-pub fn recordings<P: Specified>(plan: &Plan, task: &Task<P>, instance: usize) -> (Vec<Recording>, Vec<bool>) {
+/// Runs a plan as [`run`] does. Returns each process's recording of one instance, and whether it
+/// survived.
+pub fn recordings<P: Specified>(
+    plan: &Plan,
+    task: &Task<P>,
+    instance: usize,
+) -> (Vec<Recording>, Vec<bool>) {
     let setup = Setup::without_requests(promises_outputs::<P>(P::heardof_text().as_ref()));
     let (recordings, alive, _) = recordings_with(plan, task, &setup, instance);
     (recordings, alive)
@@ -175,7 +206,12 @@ pub(crate) fn recordings_with<P: Specified>(
 type Judge<'a> = &'a mut dyn FnMut(usize, &[Recording], &[bool], Forged) -> Findings;
 
 /// Returns the outcome, and how often each lie was told.
-fn run_members<P: Specified>(plan: &Plan, task: &Task<P>, setup: &Setup<'_, P>, judge: Judge<'_>) -> (Outcome, Coverage) {
+fn run_members<P: Specified>(
+    plan: &Plan,
+    task: &Task<P>,
+    setup: &Setup<'_, P>,
+    judge: Judge<'_>,
+) -> (Outcome, Coverage) {
     if let Some(settings) = setup.long_lived {
         return long_lived::run(plan, task, setup, settings, judge);
     }
@@ -184,13 +220,25 @@ fn run_members<P: Specified>(plan: &Plan, task: &Task<P>, setup: &Setup<'_, P>, 
         false => member(plan, task, setup.passes_on, setup.requests, k),
         true => {
             let config = Config { passes_on: setup.passes_on, ..config(plan, k, 0) };
-            Box::new(faulty::member::<P>(&config, &liars.behaviour(plan.seed), &task.parameters, &task.inputs, None))
+            Box::new(faulty::member::<P>(
+                &config,
+                &liars.behaviour(plan.seed),
+                &task.parameters,
+                &task.inputs,
+                None,
+            ))
         }
     };
-    let world = World::new(plan, (0..plan.n).map(member).collect(), Adversary::new::<P>(liars, plan.n, plan.seed));
+    let world = World::new(
+        plan,
+        (0..plan.n).map(member).collect(),
+        Adversary::new::<P>(liars, plan.n, plan.seed),
+    );
     let mut world = World { most_events: if endless::<P>() { ENOUGH } else { u64::MAX }, ..world };
     world.storm();
-    world.calm(&|alive| obliged::<P>(alive, &liars.members, &task.parameters, setup.promises_outputs));
+    world.calm(&|alive| {
+        obliged::<P>(alive, &liars.members, &task.parameters, setup.promises_outputs)
+    });
     if setup.promises_outputs && !liars.members.is_empty() {
         world.look_for_stalls(P::Rounds::len());
     }
@@ -225,7 +273,11 @@ struct World<'a> {
 }
 
 impl<'a> World<'a> {
-    fn new(plan: &'a Plan, members: Vec<Box<dyn Member + 'a>>, adversary: Option<Adversary<'a>>) -> World<'a> {
+    fn new(
+        plan: &'a Plan,
+        members: Vec<Box<dyn Member + 'a>>,
+        adversary: Option<Adversary<'a>>,
+    ) -> World<'a> {
         let mut outcome = Outcome::default();
         let machine = |(k, member)| Machine::new(plan, member, k, &mut outcome.fired);
         let machines = members.into_iter().enumerate().map(machine).collect();
@@ -258,9 +310,11 @@ impl<'a> World<'a> {
         self.until(self.plan.stormy, &|world| world.outcome.events > most);
     }
 
-    /// Ends all faults. Each process proposes the instances that it has not heard of, as a log that waits for them would.
+    /// Ends all faults. Each process proposes the instances that it has not heard of, as a log that
+    /// waits for them would.
     fn heal(&mut self) {
-        // A paused process resumes only at the planned end of its pause, so silence before then does not count.
+        // A paused process resumes only at the planned end of its pause, so silence before then
+        // does not count.
         self.news = self.windows.drain(..).map(|window| window.until).fold(self.now, u64::max);
         self.network.heal();
         self.adversary.iter_mut().for_each(Adversary::heal);
@@ -277,7 +331,8 @@ impl<'a> World<'a> {
     /// Runs without faults until the survivors have decided. `obliged` says why they need not.
     fn calm(&mut self, obliged: &dyn Fn(&[bool]) -> Result<(), String>) {
         self.heal();
-        let forgotten = (self.plan.remembers < self.plan.slots).then(|| "the processes forget finished instances in this run".into());
+        let forgotten = (self.plan.remembers < self.plan.slots)
+            .then(|| "the processes forget finished instances in this run".into());
         self.outcome.excuse = obliged(&self.alive()).err().or(forgotten);
         let patience = if self.outcome.excuse.is_none() { PATIENCE } else { SHORT };
         if self.outcome.excuse.is_some() {
@@ -286,7 +341,8 @@ impl<'a> World<'a> {
         let end = self.now + patience * self.plan.timeout;
         let quiet = QUIET * self.plan.timeout;
         self.until(end, &|world| {
-            world.now > world.news + quiet || world.machines.iter().all(|m| m.life == Life::Gone || m.member.open() == 0)
+            world.now > world.news + quiet
+                || world.machines.iter().all(|m| m.life == Life::Gone || m.member.open() == 0)
         });
         // A process that was to restart may have found its disk damaged.
         self.outcome.excuse = self.outcome.excuse.take().or_else(|| obliged(&self.alive()).err());
@@ -294,18 +350,27 @@ impl<'a> World<'a> {
 
     /// For each process, whether it is correct, and is up or will restart.
     fn alive(&self) -> Vec<bool> {
-        self.machines.iter().enumerate().map(|(p, m)| m.life != Life::Gone && !self.is_faulty(p)).collect()
+        self.machines
+            .iter()
+            .enumerate()
+            .map(|(p, m)| m.life != Life::Gone && !self.is_faulty(p))
+            .collect()
     }
 
     fn is_faulty(&self, p: usize) -> bool {
-        self.adversary.as_ref().is_some_and(|adversary| adversary.liars.members.contains(&Pid::new(p)))
+        self.adversary
+            .as_ref()
+            .is_some_and(|adversary| adversary.liars.members.contains(&Pid::new(p)))
     }
 
     fn count_lies(&self, coverage: &mut Coverage) {
         let Some(adversary) = &self.adversary else { return };
         adversary.count(coverage);
         for lie in Lie::OF_MEMBERS {
-            coverage.count_lie(*lie, self.machines.iter().map(|machine| machine.member.times(*lie)).sum());
+            coverage.count_lie(
+                *lie,
+                self.machines.iter().map(|machine| machine.member.times(*lie)).sum(),
+            );
         }
     }
 
@@ -313,7 +378,9 @@ impl<'a> World<'a> {
     fn until(&mut self, end: u64, over: &dyn Fn(&Self) -> bool) {
         for turns in 0_usize.. {
             // Asked once for all processes, for it looks at all of them.
-            if turns.is_multiple_of(self.plan.n) && (over(self) || self.outcome.events > self.most_events) {
+            if turns.is_multiple_of(self.plan.n)
+                && (over(self) || self.outcome.events > self.most_events)
+            {
                 return;
             }
             let Some((at, p, mut events)) = self.agenda.take(end) else { break };
@@ -344,7 +411,9 @@ impl<'a> World<'a> {
                 },
                 (Life::Down, Event::Back) => self.come_back(p),
                 // Retry the proposal until the process has restarted.
-                (Life::Down, event @ Event::Propose(..)) => self.postpone(self.now + self.plan.timeout, p, event),
+                (Life::Down, event @ Event::Propose(..)) => {
+                    self.postpone(self.now + self.plan.timeout, p, event)
+                }
                 _ => {}
             }
         }
@@ -392,7 +461,8 @@ impl<'a> World<'a> {
             }
             Event::Written(_) => {
                 if !self.machines[p].written(self.now, &mut self.outcome.fired) {
-                    // Nothing can be said of this file any more: the process stops itself, and is started again.
+                    // Nothing can be said of this file any more: the process stops itself, and is
+                    // started again.
                     self.crash(p, Some(self.plan.timeout));
                 }
                 5
@@ -471,7 +541,8 @@ impl<'a> World<'a> {
             self.news = self.news.max(self.now);
         }
         self.outcome.log = digest;
-        // A process that never restarts is judged by its full recording: its application may have received a decision in this event.
+        // A process that never restarts is judged by its full recording: its application may have
+        // received a decision in this event.
         if let Some(Crash { frames: None, back }) = crash {
             return self.crash(p, back);
         }
@@ -522,20 +593,42 @@ impl<'a> World<'a> {
 
     fn judge(mut self, judge: Judge<'_>) -> Outcome {
         if let Some(p) = self.outcome.forgot {
-            self.outcome.excuse = Some(format!("the disk of {p} lost data that it had reported as durable"));
+            self.outcome.excuse =
+                Some(format!("the disk of {p} lost data that it had reported as durable"));
         }
         self.outcome.alive = self.alive();
         for instance in 0..self.plan.slots as usize {
-            let recordings: Vec<Recording> = self.machines.iter_mut().map(|m| std::mem::take(&mut m.recordings[instance])).collect();
-            let forged = self.adversary.as_ref().map(|adversary| adversary.forged(instance as u64, &recordings));
-            self.outcome.findings.push(judge(instance, &recordings, &self.outcome.alive, forged.unwrap_or_default()));
+            let recordings: Vec<Recording> = self
+                .machines
+                .iter_mut()
+                .map(|m| std::mem::take(&mut m.recordings[instance]))
+                .collect();
+            let forged = self
+                .adversary
+                .as_ref()
+                .map(|adversary| adversary.forged(instance as u64, &recordings));
+            self.outcome.findings.push(judge(
+                instance,
+                &recordings,
+                &self.outcome.alive,
+                forged.unwrap_or_default(),
+            ));
         }
         for (p, machine) in self.machines.iter().enumerate() {
-            let open = machine.member.decided().iter().enumerate().filter(|(_, decided)| machine.life != Life::Gone && !**decided);
-            let open = open.filter(|(instance, _)| self.stalled.is_empty() || self.stalled.contains(&(p, *instance)));
+            let open = machine
+                .member
+                .decided()
+                .iter()
+                .enumerate()
+                .filter(|(_, decided)| machine.life != Life::Gone && !**decided);
+            let open = open.filter(|(instance, _)| {
+                self.stalled.is_empty() || self.stalled.contains(&(p, *instance))
+            });
             self.outcome.undecided.extend(open.map(|(instance, _)| (Pid::new(p), instance as u64)));
             let violation = machine.durability.as_ref().and_then(|durability| durability.violation);
-            self.outcome.recoveries.extend(violation.map(|violation| (Pid::new(p), violation.to_string())));
+            self.outcome
+                .recoveries
+                .extend(violation.map(|violation| (Pid::new(p), violation.to_string())));
         }
         self.outcome
     }

@@ -1,6 +1,8 @@
-//! One process of a long-lived algorithm: the node that services run, and an application that offers it requests.
+//! One process of a long-lived algorithm: the node that services run, and an application that
+//! offers it requests.
 //!
-//! Example: the application offers `Add`, waits until the algorithm has read it, and later offers `Remove`.
+//! Example: the application offers `Add`, waits until the algorithm has read it, and later offers
+//! `Remove`.
 
 use crate::adversary::Liars;
 use crate::chance::Chance;
@@ -11,7 +13,9 @@ use crate::requests::Requests;
 use heardof_core::value::digest;
 use heardof_core::{Pid, Process};
 use heardof_node::storage::Entry;
-use heardof_node::{App, Attempt, Config, Hosted, InstanceId, Join, LongLived, Offer, RecoverError, Status};
+use heardof_node::{
+    App, Attempt, Config, Hosted, InstanceId, Join, LongLived, Offer, RecoverError, Status,
+};
 use std::ops::Range;
 
 /// The only instance of a long-lived algorithm.
@@ -26,7 +30,8 @@ struct Service<'a, P: Process> {
     requests: Requests<'a, P::Request>,
 }
 
-/// The processes of one instance, with these inputs. In one instance of three the nodes do not rest between phases.
+/// The processes of one instance, with these inputs. In one instance of three the nodes do not rest
+/// between phases.
 pub fn members<'a, P: Process>(
     plan: &Plan,
     inputs: &'a Vec<P::Input>,
@@ -42,12 +47,27 @@ pub fn members<'a, P: Process>(
     let member = |(k, input)| -> Box<dyn Member + 'a> {
         if liars.members.contains(&Pid::new(k)) {
             let inputs = std::slice::from_ref(inputs);
-            let mut member = faulty::member::<P>(&config(plan, k, 0), &liars.behaviour(plan.seed), parameters, inputs, Some(settings));
+            let mut member = faulty::member::<P>(
+                &config(plan, k, 0),
+                &liars.behaviour(plan.seed),
+                parameters,
+                inputs,
+                Some(settings),
+            );
             member.propose(0, INSTANCE);
             return Box::new(member);
         }
         let node = node::<P>(config(plan, k, 0), Some(settings));
-        Box::new(Hosted { node, app: Service { input, parameters, settings, attempt, requests: Requests::new(plan, k, pool, plan.burst) } })
+        Box::new(Hosted {
+            node,
+            app: Service {
+                input,
+                parameters,
+                settings,
+                attempt,
+                requests: Requests::new(plan, k, pool, plan.burst),
+            },
+        })
     };
     inputs.iter().enumerate().map(member).collect()
 }
@@ -57,14 +77,16 @@ impl<P: Process> Member for Hosted<P, Service<'_, P>> {
         let Hosted { node, app } = self;
         if node.status(INSTANCE).is_none() {
             let (input, parameters) = (app.input.clone(), app.parameters.clone());
-            node.handle_propose(now, INSTANCE, parameters, input, app).expect("the node has no instance yet");
+            node.handle_propose(now, INSTANCE, parameters, input, app)
+                .expect("the node has no instance yet");
         }
         self.request(now);
         self.node.handle_start(now, &mut self.app);
     }
     fn request(&mut self, now: u64) {
         let Hosted { node, app } = self;
-        // An offer that waits is mostly left alone, and sometimes replaced or withdrawn, as after a deadline.
+        // An offer that waits is mostly left alone, and sometimes replaced or withdrawn, as after a
+        // deadline.
         let waits = node.offer() == Offer::Waiting;
         if waits && !app.requests.rarely() {
             return;

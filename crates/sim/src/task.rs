@@ -16,7 +16,8 @@ pub struct Task<P: Process> {
     pub told: RefCell<Vec<(InstanceId, Pid, P)>>,
 }
 
-/// A claim without a result does not hold. Outside of the safety predicates that can happen to one that is proved to be defined.
+/// A claim without a result does not hold. Outside of the safety predicates that can happen to one
+/// that is proved to be defined.
 pub(crate) fn is_true(claim: impl FnOnce() -> bool) -> bool {
     std::panic::catch_unwind(std::panic::AssertUnwindSafe(claim)).unwrap_or(false)
 }

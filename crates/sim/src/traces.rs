@@ -10,22 +10,36 @@ use heardof_core::spec::Specified;
 use heardof_core::trace::{Forgeries, Header, Received, Trace};
 use heardof_node::faulty::Forger;
 
-/// Runs a plan again. Returns each process's trace, and whether it survived. How a trace ends is not recorded.
-pub fn traces<P: Specified>(plan: &Plan, choices: &Choices<P>, instance: usize) -> (Vec<Trace>, Vec<bool>) {
+/// Runs a plan again. Returns each process's trace, and whether it survived. How a trace ends is
+/// not recorded.
+pub fn traces<P: Specified>(
+    plan: &Plan,
+    choices: &Choices<P>,
+    instance: usize,
+) -> (Vec<Trace>, Vec<bool>) {
     let (traces, alive, _) = traces_with_forgeries(plan, choices, instance);
     (traces, alive)
 }
 
-/// As [`traces`], with the forged and altered messages that a replay needs. Faulty members have no trace.
-pub fn traces_with_forgeries<P: Specified>(plan: &Plan, choices: &Choices<P>, instance: usize) -> (Vec<Trace>, Vec<bool>, Forgeries) {
+/// As [`traces`], with the forged and altered messages that a replay needs. Faulty members have no
+/// trace.
+pub fn traces_with_forgeries<P: Specified>(
+    plan: &Plan,
+    choices: &Choices<P>,
+    instance: usize,
+) -> (Vec<Trace>, Vec<bool>, Forgeries) {
     let (task, setup) = (choices.task(plan), choices.setup(plan));
     let (recorded, alive, forged) = recordings_with(plan, &task, &setup, instance);
     let inputs = &task.inputs[instance];
-    let headers = Pid::all(plan.n).map(|p| Header::of::<P>(FINGERPRINT, "simulated", p, plan.n, &task.parameters, &inputs[p.index()]));
+    let headers = Pid::all(plan.n).map(|p| {
+        Header::of::<P>(FINGERPRINT, "simulated", p, plan.n, &task.parameters, &inputs[p.index()])
+    });
     let correct = headers.zip(recorded).filter(|(header, _)| !forged.faulty.contains(&header.id));
-    let (mut forgeries, forger) = (Forgeries::of(forged.faulty.clone()), Forger::new::<P>(plan.n, plan.seed));
+    let (mut forgeries, forger) =
+        (Forgeries::of(forged.faulty.clone()), Forger::new::<P>(plan.n, plan.seed));
     for ((round, to, from), bytes) in &forged.messages {
-        let (message, _) = forger.decode(*round as u64, bytes).expect("only decoded messages are kept");
+        let (message, _) =
+            forger.decode(*round as u64, bytes).expect("only decoded messages are kept");
         forgeries.insert(*to, Received::new(*round, *from, message.to_string()));
     }
     (correct.map(|(header, recording)| trace(header, recording)).collect(), alive, forgeries)
@@ -33,7 +47,16 @@ pub fn traces_with_forgeries<P: Specified>(plan: &Plan, choices: &Choices<P>, in
 
 fn trace(header: Header, recording: Recording) -> Trace {
     let Recording { rounds, sending, forwarded, recovered, .. } = recording;
-    Trace { source: format!("{}, simulated", header.id), header, rounds, sending, forwarded, recovered, end: None, torn: false }
+    Trace {
+        source: format!("{}, simulated", header.id),
+        header,
+        rounds,
+        sending,
+        forwarded,
+        recovered,
+        end: None,
+        torn: false,
+    }
 }
 
 #[cfg(test)]
@@ -54,11 +77,18 @@ mod tests {
             let judged = run(&plan, &choices.task(&plan), &Oracle::default());
             let (traces, alive) = traces(&plan, &choices, 7);
             let replay = replay::<BenOr>(&traces, FINGERPRINT).expect("traces of one run");
-            assert_eq!((replay.mismatches, replay.process_rounds as u64), (vec![], judged.findings[7].process_rounds), "seed {seed}");
+            assert_eq!(
+                (replay.mismatches, replay.process_rounds as u64),
+                (vec![], judged.findings[7].process_rounds),
+                "seed {seed}"
+            );
             assert_eq!(alive, judged.alive);
             rounds += replay.rounds;
             recovered += traces.iter().map(|trace| trace.recovered.len()).sum::<usize>();
         }
-        assert!(rounds > 40 && recovered > 0, "{rounds} rounds, {recovered} recoveries: nothing is tested");
+        assert!(
+            rounds > 40 && recovered > 0,
+            "{rounds} rounds, {recovered} recoveries: nothing is tested"
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! A long-lived algorithm whose state and messages exceed a frame: fragments, checkpoints, and rounds without a digest.
+//! A long-lived algorithm whose state and messages exceed a frame: fragments, checkpoints, and
+//! rounds without a digest.
 
 use crate::programs::program;
 use heardof::prelude::*;
@@ -51,10 +52,22 @@ impl Relay {
 #[test]
 fn large_messages_arrive_and_checkpoints_are_recovered() {
     program::<Relay>().in_force(|| {
-        let input = |letter: &str| TextInput::from_datum(&Datum::Text(letter.repeat(MAX_MESSAGE + 1000).into())).expect("a string");
+        let input = |letter: &str| {
+            TextInput::from_datum(&Datum::Text(letter.repeat(MAX_MESSAGE + 1000).into()))
+                .expect("a string")
+        };
         let mut choices = Choices::<TextProcess>::all(&[3], 2).with_rounds(40);
-        choices.of_size.insert(3, (vec![input("a"), input("b")], vec![TextParameters::from_datum(&Datum::Unit).expect("no parameters")]));
-        let weather = FaultPlan::default().with(FaultKind::Restart, 400).with(FaultKind::TornWrite, 500).with(FaultKind::Duplicate, 100);
+        choices.of_size.insert(
+            3,
+            (
+                vec![input("a"), input("b")],
+                vec![TextParameters::from_datum(&Datum::Unit).expect("no parameters")],
+            ),
+        );
+        let weather = FaultPlan::default()
+            .with(FaultKind::Restart, 400)
+            .with(FaultKind::TornWrite, 500)
+            .with(FaultKind::Duplicate, 100);
         let (swarm, timeout) = (Swarm { sizes: vec![3], slots: 1, ..Swarm::default() }, 3 * MS);
         let plan = |seed| Plan {
             weather: weather.clone(),
@@ -69,12 +82,26 @@ fn large_messages_arrive_and_checkpoints_are_recovered() {
         for plan in (0..3).map(plan) {
             for trace in traces(&plan, &choices, 0).0 {
                 // Each message of a peer is as large as the state, so this many fill a journal.
-                let of_peers =
-                    |round: usize| trace.rounds[..round].iter().map(|record| record.heard.len().saturating_sub(1)).sum::<usize>();
-                after_checkpoint += trace.recovered.iter().filter(|round| of_peers(**round) > 2 * JOURNAL_GROWTH).count();
-                undigested += trace.rounds.iter().filter(|record| record.state == NO_DIGEST).count();
+                let of_peers = |round: usize| {
+                    trace.rounds[..round]
+                        .iter()
+                        .map(|record| record.heard.len().saturating_sub(1))
+                        .sum::<usize>()
+                };
+                after_checkpoint += trace
+                    .recovered
+                    .iter()
+                    .filter(|round| of_peers(**round) > 2 * JOURNAL_GROWTH)
+                    .count();
+                undigested +=
+                    trace.rounds.iter().filter(|record| record.state == NO_DIGEST).count();
             }
-            assert_eq!(judged(plan.clone(), &choices, &Default::default()).failures, [], "seed {}", plan.seed);
+            assert_eq!(
+                judged(plan.clone(), &choices, &Default::default()).failures,
+                [],
+                "seed {}",
+                plan.seed
+            );
         }
         assert!(
             after_checkpoint > 0 && undigested > 0,

@@ -7,7 +7,8 @@ use heardof_core::describe::Described;
 use heardof_core::program::TextProcess;
 use heardof_sim::{Choices, Swarm, judged};
 
-/// A process that crashed for good had just told its application a decision, and that round was not recorded.
+/// A process that crashed for good had just told its application a decision, and that round was not
+/// recorded.
 fn is_outside<P: Described>(seed: u64) {
     program::<P>().in_force(|| {
         let mut swarm = Swarm { synchronous: true, ..Swarm::default() };

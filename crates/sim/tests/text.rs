@@ -1,8 +1,11 @@
-//! A text that was never compiled runs as the compiled algorithm does: the same seeds give the same runs, and find the same.
+//! A text that was never compiled runs as the compiled algorithm does: the same seeds give the same
+//! runs, and find the same.
 
 use crate::programs::program;
 use heardof_algorithms::newcomer::OtrHalf;
-use heardof_algorithms::{BenOr, LastVoting, LatticeAgreement, OneThirdRule, TwoPhaseCommit, UniformVoting};
+use heardof_algorithms::{
+    BenOr, LastVoting, LatticeAgreement, OneThirdRule, TwoPhaseCommit, UniformVoting,
+};
 use heardof_core::program::TextProcess;
 use heardof_core::{Described, Set};
 use heardof_sim::{Choices, Swarm, Tally, campaign};
@@ -19,8 +22,18 @@ fn simulated<P: Described>(threads: usize) -> Tally {
 /// Everything that a campaign tells, the logs of its runs above all.
 fn assert_same(name: &str, text: &Tally, compiled: &Tally) {
     assert_eq!(text.log, compiled.log, "{name}: the logs");
-    assert_eq!((text.runs, text.process_rounds, text.failed_runs), (SEEDS, compiled.process_rounds, compiled.failed_runs), "{name}");
-    let found = |tally: &Tally| tally.first.values().map(|(plan, failures)| (plan.seed, failures.clone())).collect::<Vec<_>>();
+    assert_eq!(
+        (text.runs, text.process_rounds, text.failed_runs),
+        (SEEDS, compiled.process_rounds, compiled.failed_runs),
+        "{name}"
+    );
+    let found = |tally: &Tally| {
+        tally
+            .first
+            .values()
+            .map(|(plan, failures)| (plan.seed, failures.clone()))
+            .collect::<Vec<_>>()
+    };
     assert_eq!(found(text), found(compiled), "{name}: what was found");
     let counts = |t: &Tally| (t.pairs, t.excused, t.outside, t.bounded, t.fired.clone());
     assert_eq!(counts(text), counts(compiled), "{name}");
@@ -54,7 +67,13 @@ fn texts_run_side_by_side_and_inside_of_each_other() {
     let alone = [one, other].map(|program| program.in_force(|| simulated::<TextProcess>(1)));
     std::thread::scope(|scope| {
         for (program, alone) in [one, other].into_iter().zip(&alone) {
-            scope.spawn(move || assert_same("side by side", &program.in_force(|| simulated::<TextProcess>(2)), alone));
+            scope.spawn(move || {
+                assert_same(
+                    "side by side",
+                    &program.in_force(|| simulated::<TextProcess>(2)),
+                    alone,
+                )
+            });
         }
     });
     one.in_force(|| {

@@ -1,5 +1,6 @@
-//! The oracle has a slow twin, `heardof_core::trace::replay`, that anybody can run on the traces of real processes. Both have to say the same of
-//! every recording: of simulated runs as they are, and of recordings in which something was changed.
+//! The oracle has a slow twin, `heardof_core::trace::replay`, that anybody can run on the traces of
+//! real processes. Both have to say the same of every recording: of simulated runs as they are, and
+//! of recordings in which something was changed.
 
 use crate::programs::program;
 use heardof_algorithms::{BenOr, FloodMin, LastVoting, OneThirdRule};
@@ -13,7 +14,8 @@ use proptest::prelude::*;
 
 const INSTANCES: u64 = 6;
 
-/// What is changed in a recording: something of this kind, at this process, round and message, as far as there are so many.
+/// What is changed in a recording: something of this kind, at this process, round and message, as
+/// far as there are so many.
 type Change = (u8, usize, usize, usize);
 
 fn change(traces: &mut [Trace], told: &str, (kind, p, round, place): Change) {
@@ -43,7 +45,8 @@ fn change(traces: &mut [Trace], told: &str, (kind, p, round, place): Change) {
         7 => {
             // Another process went through this.
             let other = traces[place % n].rounds.get(round % last).cloned();
-            traces[p % n].rounds[round % last] = other.unwrap_or_else(|| traces[p % n].rounds[0].clone());
+            traces[p % n].rounds[round % last] =
+                other.unwrap_or_else(|| traces[p % n].rounds[0].clone());
         }
         _ => {}
     }
@@ -53,31 +56,52 @@ fn recording(Trace { rounds, sending, forwarded, recovered, .. }: Trace) -> Reco
     Recording { rounds, sending, forwarded, recovered, lost: 0 }
 }
 
-/// Judges an instance of a run by both; what they say, if it is the same. `told` is a decision, as text.
-fn both<P: Described>(seed: u64, instance: usize, told: &str, changes: &[Change]) -> Result<Findings, TestCaseError> {
+/// Judges an instance of a run by both; what they say, if it is the same. `told` is a decision, as
+/// text.
+fn both<P: Described>(
+    seed: u64,
+    instance: usize,
+    told: &str,
+    changes: &[Change],
+) -> Result<Findings, TestCaseError> {
     program::<P>().in_force(|| both_of_the_text(seed, instance, told, changes))
 }
 
-fn both_of_the_text(seed: u64, instance: usize, told: &str, changes: &[Change]) -> Result<Findings, TestCaseError> {
+fn both_of_the_text(
+    seed: u64,
+    instance: usize,
+    told: &str,
+    changes: &[Change],
+) -> Result<Findings, TestCaseError> {
     type P = TextProcess;
     let swarm = Swarm { slots: INSTANCES, sizes: vec![3, 4, 5], ..Swarm::default() };
     let (plan, choices) = (swarm.plan(seed), Choices::<P>::all(&swarm.sizes, 2));
     let (mut traces, alive) = traces(&plan, &choices, instance);
     changes.iter().for_each(|one| change(&mut traces, told, *one));
-    let slow = replay::<P>(&traces, traces[0].header.fingerprint).map_err(|why| TestCaseError::fail(why.to_string()))?;
+    let slow = replay::<P>(&traces, traces[0].header.fingerprint)
+        .map_err(|why| TestCaseError::fail(why.to_string()))?;
     let task = choices.task(&plan);
     let recordings: Vec<Recording> = traces.into_iter().map(recording).collect();
-    let quick = Oracle::<P>::default().judge(&task.inputs[instance], &task.parameters, &recordings, &alive);
+    let quick =
+        Oracle::<P>::default().judge(&task.inputs[instance], &task.parameters, &recordings, &alive);
     match &quick.mismatch {
         // The slow one does not ask whether a round could be left.
         Some(mismatch) if mismatch.expected.ends_with("because `ready` returns `Block`") => {}
         Some(mismatch) => {
-            let found = slow.mismatches.iter().any(|m| (m.process, m.round, &m.what) == (mismatch.process, mismatch.round, &mismatch.what));
+            let found = slow.mismatches.iter().any(|m| {
+                (m.process, m.round, &m.what) == (mismatch.process, mismatch.round, &mismatch.what)
+            });
             prop_assert!(found, "only one says {}; the other {:?}", mismatch, slow.mismatches);
         }
         None => {
-            prop_assert_eq!((slow.mismatches, slow.process_rounds as u64), (vec![], quick.process_rounds));
-            let violated = slow.predicates.iter().filter_map(|p| Some((p.name.as_str(), *p.violated.first()?)));
+            prop_assert_eq!(
+                (slow.mismatches, slow.process_rounds as u64),
+                (vec![], quick.process_rounds)
+            );
+            let violated = slow
+                .predicates
+                .iter()
+                .filter_map(|p| Some((p.name.as_str(), *p.violated.first()?)));
             prop_assert_eq!(violated.collect::<Vec<_>>(), quick.outside.clone());
         }
     }
@@ -102,11 +126,17 @@ proptest! {
 /// The property above says something: both verdicts are common.
 #[test]
 fn damage_shows_and_what_is_whole_is_accepted() {
-    let judged = |seed, changes: &[Change]| both::<BenOr>(seed, 3, "Some(true)", changes).expect("they agree");
+    let judged = |seed, changes: &[Change]| {
+        both::<BenOr>(seed, 3, "Some(true)", changes).expect("they agree")
+    };
     let whole = (0..50).map(|seed| judged(seed, &[]));
-    assert!(whole.clone().all(|found| found.mismatch.is_none()) && whole.map(|found| found.process_rounds).sum::<u64>() > 100);
+    assert!(
+        whole.clone().all(|found| found.mismatch.is_none())
+            && whole.map(|found| found.process_rounds).sum::<u64>() > 100
+    );
     for kind in 0..8 {
-        let damaged = (0..200).filter(|seed| judged(*seed, &[(kind, 1, 1, 2)]).mismatch.is_some()).count();
+        let damaged =
+            (0..200).filter(|seed| judged(*seed, &[(kind, 1, 1, 2)]).mismatch.is_some()).count();
         assert!(damaged > 5, "change {kind} shows in {damaged} of 200 runs");
     }
 }

@@ -1,30 +1,37 @@
-//! Requests as bytes, and the marks that stand before them in the log: what the protocol writes and the state reads.
+//! Requests as bytes, and the marks that stand before them in the log: what the protocol writes and
+//! the state reads.
 
 /// A command of the log that is several requests.
 pub const TOGETHER: u8 = b'T';
 
-/// A command of the log that is nothing but its answer: errors have their place in the order of answers, too.
+/// A command of the log that is nothing but its answer: errors have their place in the order of
+/// answers, too.
 pub const SAYS: u8 = b'!';
 
 /// Before a command whose client speaks version 3.
 pub const THREE: u8 = b'3';
 
-/// A command of the log that asks what keys hold, in short; so does its answer begin, with eight bytes behind. Logs of commit 4b19c3d have it.
+/// A command of the log that asks what keys hold, in short; so does its answer begin, with eight
+/// bytes behind. Logs of commit 4b19c3d have it.
 pub const WATCH: u8 = b'W';
 
-/// In a command that is several requests, before them: `digest 8 │ request`. They happen only if the keys still hold what they did. Logs of commit 4b19c3d have it.
+/// In a command that is several requests, before them: `digest 8 │ request`. They happen only if
+/// the keys still hold what they did. Logs of commit 4b19c3d have it.
 pub const UNCHANGED: u8 = b'U';
 
-/// A command of the log that watches keys from now on; so does its answer begin, with eight bytes behind.
+/// A command of the log that watches keys from now on; so does its answer begin, with eight bytes
+/// behind.
 pub(crate) const WATCH_KEYS: u8 = b'w';
 
-/// In a command that is several requests, before them: `digest 8 │ request`. They happen only if nothing has happened to the keys since they are watched.
+/// In a command that is several requests, before them: `digest 8 │ request`. They happen only if
+/// nothing has happened to the keys since they are watched.
 pub(crate) const UNTOUCHED: u8 = b'u';
 
 /// Before a command that depends on random numbers: `seed 8`.
 pub(crate) const SEED: u8 = b'R';
 
-/// Before a command that means something else in logs of commit 4b19c3d, or nothing, and before all transactions since.
+/// Before a command that means something else in logs of commit 4b19c3d, or nothing, and before all
+/// transactions since.
 pub(crate) const NEW: u8 = b'N';
 
 /// Before a command whose client has waited for something to take.
@@ -68,7 +75,10 @@ pub(crate) fn number(digits: &[u8]) -> Option<usize> {
 
 /// How long the text is that follows this line.
 pub(crate) fn size(head: &[u8]) -> Result<usize, &'static str> {
-    head.strip_prefix(b"$").and_then(number).filter(|size| *size <= 512 << 20).ok_or("expected '$' and a length")
+    head.strip_prefix(b"$")
+        .and_then(number)
+        .filter(|size| *size <= 512 << 20)
+        .ok_or("expected '$' and a length")
 }
 
 /// How many words follow this line; `None`: they are in it.
@@ -79,11 +89,22 @@ pub(crate) fn words(head: &[u8]) -> Result<Option<usize>, &'static str> {
 
 /// Reads a request.
 pub fn parse(bytes: &[u8]) -> Parsed<'_> {
-    let part = |at: usize| if bytes.len() - at > MAX_LINE { Parsed::Wrong("too big inline request") } else { Parsed::Part };
+    let part = |at: usize| {
+        if bytes.len() - at > MAX_LINE {
+            Parsed::Wrong("too big inline request")
+        } else {
+            Parsed::Part
+        }
+    };
     let Some((head, mut at)) = line(bytes) else { return part(0) };
     let count = match words(head) {
         Ok(Some(count)) => count,
-        Ok(None) => return Parsed::Request(head.split(u8::is_ascii_whitespace).filter(|word| !word.is_empty()).collect(), at),
+        Ok(None) => {
+            return Parsed::Request(
+                head.split(u8::is_ascii_whitespace).filter(|word| !word.is_empty()).collect(),
+                at,
+            );
+        }
         Err(why) => return Parsed::Wrong(why),
     };
     let mut words = Vec::with_capacity(count.min(16));

@@ -1,4 +1,5 @@
-//! A replicated key-value store for Redis clients: a state machine ([`Store`]) and a protocol ([`Resp`]) on [`heardof_log`].
+//! A replicated key-value store for Redis clients: a state machine ([`Store`]) and a protocol
+//! ([`Resp`]) on [`heardof_log`].
 
 mod encoding;
 mod program;

@@ -47,7 +47,8 @@ fn run(task: Task) -> Result<(), Error> {
     match task {
         Task::Serve { config, start, listen } => serve::serve(config, start, listen),
         Task::Request { address, access, request } => {
-            requests::send(&Admin::new(&access, address.clone()), &request).map_err(|source| Error::Request { address, source })
+            requests::send(&Admin::new(&access, address.clone()), &request)
+                .map_err(|source| Error::Request { address, source })
         }
         Task::Restore { file, config } => backup::restore(&file, config),
         Task::VerifyBackup { file } => backup::verify(&file),
@@ -58,13 +59,24 @@ fn run(task: Task) -> Result<(), Error> {
 
 fn recover(folder: &str, config: &Config) -> Result<(), Error> {
     let slots = heardof_log::recover(config, Store::default())?;
-    println!("{folder}: recovered up to slot {slots}. This replica is the only member now: start it, then add others with --join");
+    println!(
+        "{folder}: recovered up to slot {slots}. This replica is the only member now: start it, \
+         then add others with --join"
+    );
     Ok(())
 }
 
 fn certify(folder: &str, replicas: &Config) -> Result<(), Error> {
-    let names: Vec<_> = replicas.locations().map_err(Error::Replicas)?.iter().map(Location::certificate_names).collect();
+    let names: Vec<_> = replicas
+        .locations()
+        .map_err(Error::Replicas)?
+        .iter()
+        .map(Location::certificate_names)
+        .collect();
     heardof_net::issue_certificates(Path::new(folder), &names)?;
-    names.iter().flat_map(|names| names.first()?.split('.').next()).for_each(|name| println!("{folder}/{name}.pem"));
+    names
+        .iter()
+        .flat_map(|names| names.first()?.split('.').next())
+        .for_each(|name| println!("{folder}/{name}.pem"));
     Ok(())
 }

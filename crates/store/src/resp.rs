@@ -1,11 +1,14 @@
 //! The Redis protocol, versions 2 and 3: what clients say and are told.
 //!
-//! `*2 $3 GET $1 k`, each part on a line of its own, is a request; `GET k` on one line is the same by hand. A command of the log is a request as it
-//! came, so that nothing is written twice. Answers are in the order of requests: each goes through the log, whatever it asks for.
+//! `*2 $3 GET $1 k`, each part on a line of its own, is a request; `GET k` on one line is the same
+//! by hand. A command of the log is a request as it came, so that nothing is written twice. Answers
+//! are in the order of requests: each goes through the log, whatever it asks for.
 //!
-//! `MULTI`, commands, `EXEC` are one command of the log: nothing happens between its parts. After `WATCH` it does nothing if something has happened to the keys.
+//! `MULTI`, commands, `EXEC` are one command of the log: nothing happens between its parts. After
+//! `WATCH` it does nothing if something has happened to the keys.
 //!
-//! What is longer than the log takes at once goes there in parts, once all of it has come: a client that dies before leaves nothing.
+//! What is longer than the log takes at once goes there in parts, once all of it has come: a client
+//! that dies before leaves nothing.
 //!
 //! Source: Redis serialization protocol specification, redis.io/docs/reference/protocol-spec.
 
@@ -34,20 +37,28 @@ impl std::fmt::Debug for Resp {
     }
 }
 
-/// The most of a request that has not come completely that is left where it is: more is gathered by the connection.
+/// The most of a request that has not come completely that is left where it is: more is gathered by
+/// the connection.
 const LONGEST: usize = 2 * MAX_COMMAND;
 
 impl Protocol for Resp {
     type Connection = Speaker;
 
-    fn hear(&mut self, speaker: &mut Speaker, bytes: &[u8], replica: &mut dyn ReplicaHandle) -> Option<usize> {
+    fn hear(
+        &mut self,
+        speaker: &mut Speaker,
+        bytes: &[u8],
+        replica: &mut dyn ReplicaHandle,
+    ) -> Option<usize> {
         let mut at = 0;
         if let Some(gathered) = &mut speaker.gathered {
             match gathered.add(bytes) {
                 Ok((used, false)) => return Some(used),
                 Ok((used, true)) => {
                     let whole = speaker.gathered.take().map(Gathered::bytes).unwrap_or_default();
-                    let Parsed::Request(words, _) = parse(&whole) else { return refuse(replica, "expected a request") };
+                    let Parsed::Request(words, _) = parse(&whole) else {
+                        return refuse(replica, "expected a request");
+                    };
                     self.request(speaker, &words, &whole, replica)?;
                     at = used;
                 }
@@ -77,7 +88,8 @@ impl Protocol for Resp {
             at += length;
             self.request(speaker, &words, request, replica)?;
         }
-        // Something has to be left of what is not done with, to be looked at again: an empty line says nothing.
+        // Something has to be left of what is not done with, to be looked at again: an empty line
+        // says nothing.
         Some(if speaker.has_parts() { at.saturating_sub(1) } else { at })
     }
 
@@ -102,33 +114,56 @@ impl Protocol for Resp {
 }
 
 const WRONG_PASSWORD: &str = "-WRONGPASS invalid username-password pair or user is disabled.";
-const NO_PASSWORD: &str =
-    "-ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?";
+const NO_PASSWORD: &str = "-ERR AUTH <password> called without any password configured for the \
+                           default user. Are you sure your configuration is correct?";
 
 impl Resp {
-    /// Whether a password is correct. If none is set, any password is accepted together with the default user's name.
+    /// Whether a password is correct. If none is set, any password is accepted together with the
+    /// default user's name.
     fn is_right(&self, user: Option<&[u8]>, said: &[u8]) -> bool {
         if self.0.is_empty() { user == Some(b"default") } else { is_equal(said, self.0.as_bytes()) }
     }
 
     /// Does what a request says; `None`: the connection ends.
-    fn request(&self, speaker: &mut Speaker, words: &[&[u8]], request: &[u8], replica: &mut dyn ReplicaHandle) -> Option<()> {
+    fn request(
+        &self,
+        speaker: &mut Speaker,
+        words: &[&[u8]],
+        request: &[u8],
+        replica: &mut dyn ReplicaHandle,
+    ) -> Option<()> {
         match words {
             [] => {}
             // An HTTP request from a browser or a monitoring system, not a Redis request.
-            [_, path, version] if version.starts_with(b"HTTP/") && request.first() != Some(&b'*') => {
-                replica.say(figures::page(path, &replica.figures(), &replica.health().cloned().unwrap_or_default()).as_bytes());
+            [_, path, version]
+                if version.starts_with(b"HTTP/") && request.first() != Some(&b'*') =>
+            {
+                replica.say(
+                    figures::page(
+                        path,
+                        &replica.figures(),
+                        &replica.health().cloned().unwrap_or_default(),
+                    )
+                    .as_bytes(),
+                );
                 return None;
             }
-            [word, said @ ..] if word.eq_ignore_ascii_case(b"AUTH") && matches!(said.len(), 1 | 2) => {
+            [word, said @ ..]
+                if word.eq_ignore_ascii_case(b"AUTH") && matches!(said.len(), 1 | 2) =>
+            {
                 let user = if let [user, _] = said { Some(*user) } else { None };
                 let is_right = said.last().is_some_and(|said| self.is_right(user, said));
                 speaker.known = is_right;
-                let refusal = if self.0.is_empty() && user.is_none() { NO_PASSWORD } else { WRONG_PASSWORD };
+                let refusal =
+                    if self.0.is_empty() && user.is_none() { NO_PASSWORD } else { WRONG_PASSWORD };
                 speaker.says(replica, if is_right { "+OK" } else { refusal });
             }
-            [word, options @ ..] if word.eq_ignore_ascii_case(b"HELLO") => speaker.hello(options, self, replica),
-            _ if !self.0.is_empty() && !speaker.known => speaker.says(replica, "-NOAUTH Authentication required."),
+            [word, options @ ..] if word.eq_ignore_ascii_case(b"HELLO") => {
+                speaker.hello(options, self, replica)
+            }
+            _ if !self.0.is_empty() && !speaker.known => {
+                speaker.says(replica, "-NOAUTH Authentication required.")
+            }
             [word, ..] => speaker.request(word, words, request, replica),
         }
         Some(())

@@ -1,6 +1,8 @@
-//! A key-value store that speaks as Redis does: strings, counters, bits, hashes, lists, sets, sorted sets, and locks.
+//! A key-value store that speaks as Redis does: strings, counters, bits, hashes, lists, sets,
+//! sorted sets, and locks.
 //!
-//! Its state depends on its commands alone, and on the clock of the log, by which keys expire. Random numbers come with the command that needs them.
+//! Its state depends on its commands alone, and on the clock of the log, by which keys expire.
+//! Random numbers come with the command that needs them.
 
 mod bits;
 mod combine;
@@ -27,7 +29,10 @@ mod strings;
 mod table;
 mod watched;
 
-use crate::encoding::{AGAIN, NEW, PART, Parsed, SAYS, SEED, THREE, TOGETHER, UNCHANGED, UNTOUCHED, WAIT, WATCH, WATCH_KEYS, parse};
+use crate::encoding::{
+    AGAIN, NEW, PART, Parsed, SAYS, SEED, THREE, TOGETHER, UNCHANGED, UNTOUCHED, WAIT, WATCH,
+    WATCH_KEYS, parse,
+};
 use commands::{CommandKind, Group, find, refusal};
 use heardof_log::{Frozen, FrozenDigest, SnapshotReader, SnapshotWriter, StateMachine};
 use locks::Locks;
@@ -66,14 +71,16 @@ pub struct Store {
     version: Version,
     /// What the clock of the log shows.
     now: u64,
-    /// Keys that got a list or a sorted set since the last check for blocked clients, if any are blocked. Not part of the replicated state.
+    /// Keys that got a list or a sorted set since the last check for blocked clients, if any are
+    /// blocked. Not part of the replicated state.
     appeared: Appeared,
 }
 
 // No score of a sorted set is NaN.
 impl Eq for Store {}
 
-/// By which commands the log goes: 0 if there were none, 1 if it has only those of commit 4b19c3d. Nothing in a snapshot tells these two from each other.
+/// By which commands the log goes: 0 if there were none, 1 if it has only those of commit 4b19c3d.
+/// Nothing in a snapshot tells these two from each other.
 #[derive(Clone, Copy, Debug, Default)]
 struct Version(u32);
 
@@ -110,7 +117,8 @@ const TOO_LONG: &str = "-ERR string exceeds maximum allowed size (proto-max-bulk
 /// How long a text may become: a snapshot with a longer one could not be read.
 const LONGEST: usize = 512 << 20;
 
-/// The collection of a key, new if there is none; an error if it holds another type. Call [`changed`](Store::changed) after changing it.
+/// The collection of a key, new if there is none; an error if it holds another type. Call
+/// [`changed`](Store::changed) after changing it.
 macro_rules! held {
     ($store:expr, $key:expr, $kind:ident) => {{
         if !$store.keys.contains($key) {
@@ -234,8 +242,14 @@ impl Store {
         }
     }
 
-    /// The first of these keys that holds the right type. A retry after blocking skips keys of other types instead of failing.
-    fn first_with<'a>(&self, keys: &[&'a [u8]], fits: fn(&Held) -> bool, again: bool) -> Result<Option<&'a [u8]>, &'static str> {
+    /// The first of these keys that holds the right type. A retry after blocking skips keys of
+    /// other types instead of failing.
+    fn first_with<'a>(
+        &self,
+        keys: &[&'a [u8]],
+        fits: fn(&Held) -> bool,
+        again: bool,
+    ) -> Result<Option<&'a [u8]>, &'static str> {
         for key in keys {
             match self.keys.get(key) {
                 Some(held) if fits(held) => return Ok(Some(key)),
@@ -265,12 +279,21 @@ impl Store {
         length
     }
 
-    /// Requests that are one command: nothing happens between them, or they do not happen, because what they depend on has changed.
+    /// Requests that are one command: nothing happens between them, or they do not happen, because
+    /// what they depend on has changed.
     fn together(&mut self, mut requests: &[u8], out: &mut Reply<'_>) {
         while let Some((mark @ (&UNCHANGED | &UNTOUCHED), rest)) = requests.split_first() {
-            let Some((digest, keys)) = rest.split_first_chunk::<8>() else { return out.line("-ERR syntax error") };
-            let Parsed::Request(words, length) = parse(keys) else { return out.line("-ERR syntax error") };
-            let now = if *mark == UNCHANGED { Some(self.digest_keys(&words)) } else { self.watched.digest(&words) };
+            let Some((digest, keys)) = rest.split_first_chunk::<8>() else {
+                return out.line("-ERR syntax error");
+            };
+            let Parsed::Request(words, length) = parse(keys) else {
+                return out.line("-ERR syntax error");
+            };
+            let now = if *mark == UNCHANGED {
+                Some(self.digest_keys(&words))
+            } else {
+                self.watched.digest(&words)
+            };
             if now != Some(u64::from_le_bytes(*digest)) {
                 return out.no_list();
             }
@@ -285,7 +308,8 @@ impl Store {
         out.wrap_in_list(count);
     }
 
-    /// Executes a whole command. A reply of more than `limit` bytes is replaced by an error; the effect on the state is the same.
+    /// Executes a whole command. A reply of more than `limit` bytes is replaced by an error; the
+    /// effect on the state is the same.
     fn execute(&mut self, command: &[u8], answer: &mut Vec<u8>, limit: usize) {
         let mut out = Reply::with_limit(answer, limit);
         out.new = false;
@@ -306,13 +330,20 @@ impl Store {
                 Some((&THREE, rest)) => (out.three, command) = (true, rest),
                 Some((&AGAIN, rest)) => (out.again, command) = (true, rest),
                 Some((&SEED, rest)) => {
-                    let Some((seed, rest)) = rest.split_first_chunk() else { return out.line("-ERR syntax error") };
+                    let Some((seed, rest)) = rest.split_first_chunk() else {
+                        return out.line("-ERR syntax error");
+                    };
                     (out.seed, command) = (u64::from_le_bytes(*seed), rest);
                 }
                 Some((&SAYS, says)) => return out.raw(says),
                 Some((mark @ (&WATCH | &WATCH_KEYS), keys)) => {
-                    let words = if let Parsed::Request(words, _) = parse(keys) { words } else { vec![] };
-                    let digest = if *mark == WATCH { self.digest_keys(&words) } else { self.watched.watch(self.now, &words) };
+                    let words =
+                        if let Parsed::Request(words, _) = parse(keys) { words } else { vec![] };
+                    let digest = if *mark == WATCH {
+                        self.digest_keys(&words)
+                    } else {
+                        self.watched.watch(self.now, &words)
+                    };
                     out.raw(&[*mark]);
                     return out.raw(&digest.to_le_bytes());
                 }
@@ -344,19 +375,27 @@ impl StateMachine for Store {
             return command.first() == Some(&SAYS);
         }
         // `*2\r\n$3\r\nGET\r\n..`
-        let name = command.split(|byte| *byte == b'\n').nth(2).and_then(|line| line.strip_suffix(b"\r"));
+        let name =
+            command.split(|byte| *byte == b'\n').nth(2).and_then(|line| line.strip_suffix(b"\r"));
         name.is_some_and(|name| {
             !is(name, "SET")
                 && !is(name, "INCR")
-                && find(name).is_some_and(|command| command.kind == CommandKind::Reads || READS.contains(&command.name))
+                && find(name).is_some_and(|command| {
+                    command.kind == CommandKind::Reads || READS.contains(&command.name)
+                })
         })
     }
 
     fn apply(&mut self, command: &[u8], answer: &mut Vec<u8>) {
-        if self.version.0 == 0 && matches!(command.first(), Some(&(b'*' | TOGETHER | THREE))) && !self.is_read(command) {
+        if self.version.0 == 0
+            && matches!(command.first(), Some(&(b'*' | TOGETHER | THREE)))
+            && !self.is_read(command)
+        {
             self.version = Version(1);
         }
-        let Some((&PART, part)) = command.split_first() else { return self.execute(command, answer, MAX_REPLY_BYTES) };
+        let Some((&PART, part)) = command.split_first() else {
+            return self.execute(command, answer, MAX_REPLY_BYTES);
+        };
         match self.parts.put(self.now, part) {
             Ok(None) => answer.push(PART),
             Ok(Some(whole)) => self.execute(&whole, answer, MAX_REPLY_BYTES),

@@ -1,7 +1,8 @@
 //! All errors of an item at once.
 //!
-//! Every pass goes on after an error and writes down what it found; [`Errors::into_tokens`] turns the list into one `compile_error!`
-//! for each, at the offending tokens. A message says what is wrong; the line behind it, `help: ..`, says what to write instead.
+//! Every pass goes on after an error and writes down what it found; [`Errors::into_tokens`] turns
+//! the list into one `compile_error!` for each, at the offending tokens. A message says what is
+//! wrong; the line behind it, `help: ..`, says what to write instead.
 
 use proc_macro2::TokenStream;
 use quote::ToTokens;
@@ -24,7 +25,10 @@ impl IntoIterator for Errors {
 impl Errors {
     /// Adds an error that covers `tokens`.
     pub fn add(&mut self, tokens: impl ToTokens, message: impl AsRef<str>, help: impl AsRef<str>) {
-        self.0.push(syn::Error::new_spanned(tokens, format!("{}\nhelp: {}", message.as_ref(), help.as_ref())));
+        self.0.push(syn::Error::new_spanned(
+            tokens,
+            format!("{}\nhelp: {}", message.as_ref(), help.as_ref()),
+        ));
     }
     /// Adds an error of `syn`.
     pub fn push(&mut self, error: syn::Error) {

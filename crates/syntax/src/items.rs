@@ -1,5 +1,5 @@
-//! One function for each attribute: from the item below it to a plain struct. `Err` is the item as it was, and what is wrong with it is
-//! among the errors.
+//! One function for each attribute: from the item below it to a plain struct. `Err` is the item as
+//! it was, and what is wrong with it is among the errors.
 
 mod members;
 mod process;
@@ -42,8 +42,15 @@ fn wrong_item(name: &str, item: &Item, help: &str, errors: &mut Errors) {
     errors.add(place, format!("`#[{name}]` does not belong here"), help);
 }
 
-/// Lowers the functions of an `impl` that `wanted` names, all of them if it is empty, and takes `#[native]` off them.
-fn lower_impl(item: &mut ItemImpl, wanted: &[&str], native: Option<&str>, rules: &Rules, errors: &mut Errors) -> Vec<Lowered> {
+/// Lowers the functions of an `impl` that `wanted` names, all of them if it is empty, and takes
+/// `#[native]` off them.
+fn lower_impl(
+    item: &mut ItemImpl,
+    wanted: &[&str],
+    native: Option<&str>,
+    rules: &Rules,
+    errors: &mut Errors,
+) -> Vec<Lowered> {
     let (mut lowered, mut with_text) = (vec![], vec![]);
     for part in &mut item.items {
         let ImplItem::Fn(f) = part else { continue };
@@ -51,7 +58,14 @@ fn lower_impl(item: &mut ItemImpl, wanted: &[&str], native: Option<&str>, rules:
         if wanted.is_empty() || wanted.iter().any(|w| f.sig.ident.unraw() == w) {
             with_text.extend((own.is_none() && native.is_none()).then(|| f.sig.ident.clone()));
             let outer = Outer { generics: &item.generics, ty: Some(&item.self_ty) };
-            lowered.push(lower::member(outer, &f.sig, &f.block, own.as_deref().or(native), rules, errors));
+            lowered.push(lower::member(
+                outer,
+                &f.sig,
+                &f.block,
+                own.as_deref().or(native),
+                rules,
+                errors,
+            ));
         }
     }
     valid::members(item, rules.item, with_text, errors);

@@ -1,11 +1,14 @@
-//! The items of an algorithm as plain structs: what `#[process]`, `#[round]`, `#[spec]`, `#[problem]`, `#[pure]` and the derives read.
+//! The items of an algorithm as plain structs: what `#[process]`, `#[round]`, `#[spec]`,
+//! `#[problem]`, `#[pure]` and the derives read.
 //!
-//! There is one reader of the Rust subset. The macros quote these structs beside the item; `heardof-reader` makes an algorithm of them
-//! without a compiler. Both report the same errors at the same places.
+//! There is one reader of the Rust subset. The macros quote these structs beside the item;
+//! `heardof-reader` makes an algorithm of them without a compiler. Both report the same errors at
+//! the same places.
 //!
-//! The passes, each in a module of its own: [`parse`] (attributes and marks), [`valid`] (the shape of an item), [`lower`] (from Rust to the
-//! text of the IR, fail closed), and [`items`], which runs them for each attribute. [`mentions`] lists the names whose meaning
-//! the text assumes. Errors are collected in all passes ([`errors`]).
+//! The passes, each in a module of its own: [`parse`] (attributes and marks), [`valid`] (the shape
+//! of an item), [`lower`] (from Rust to the text of the IR, fail closed), and [`items`], which runs
+//! them for each attribute. [`mentions`] lists the names whose meaning the text assumes. Errors are
+//! collected in all passes ([`errors`]).
 //!
 //! Worked example. Of
 //!
@@ -18,7 +21,8 @@
 //! }
 //! ```
 //!
-//! [`items::Round`] has the item itself and the functions (without the positions that every list carries)
+//! [`items::Round`] has the item itself and the functions (without the positions that every list
+//! carries)
 //!
 //! ```text
 //! (fn send (p _ctx) (call broadcast (field p x)))

@@ -1,4 +1,5 @@
-//! From a function of the Rust subset to its text. Fail closed: what is not known to mean the same in logic is an error.
+//! From a function of the Rust subset to its text. Fail closed: what is not known to mean the same
+//! in logic is an error.
 //!
 //! Worked example. The body of
 //!
@@ -15,13 +16,16 @@
 //!   (if (letc (pv Some ((0 v))) (method from mailbox (method coordinator ctx))) (set (field p x) (ascribe ".clone" v)) (unit)))
 //! ```
 //!
-//! References, dereferences, `clone`, `as_ref`, `cloned`, `copied`, `borrow` and parentheses are erased: values are values. That is
-//! sound only if nothing changes behind a reference, so no value contains a mutable one. A mutable reference stands for its place, whose
-//! root is a `&mut` parameter or a `let mut`. A closure cannot change the variables around it.
+//! References, dereferences, `clone`, `as_ref`, `cloned`, `copied`, `borrow` and parentheses are
+//! erased: values are values. That is sound only if nothing changes behind a reference, so no value
+//! contains a mutable one. A mutable reference stands for its place, whose root is a `&mut`
+//! parameter or a `let mut`. A closure cannot change the variables around it.
 //!
-//! The erased methods and `*` leave a mark on their receiver, which `describe` checks and removes. So does a place that a call may change.
+//! The erased methods and `*` leave a mark on their receiver, which `describe` checks and removes.
+//! So does a place that a call may change.
 //!
-//! The place of a node is its operator or its method name, so that the nodes of `a && b && c` have different places.
+//! The place of a node is its operator or its method name, so that the nodes of `a && b && c` have
+//! different places.
 //!
 //! | files | job |
 //! |---|---|
@@ -130,7 +134,8 @@ pub struct Lowered {
     pub text: String,
     /// Paths of the hidden functions that know the texts of the `#[pure]` helpers it calls.
     pub helpers: Vec<Path>,
-    /// The functions of the language that it calls: the path as written, without arguments, and the name.
+    /// The functions of the language that it calls: the path as written, without arguments, and the
+    /// name.
     pub builtins: Vec<(Path, String)>,
     /// The functions and methods of its own block that it calls.
     pub calls: Vec<String>,
@@ -139,7 +144,13 @@ pub struct Lowered {
 }
 
 /// Lowers one function. Errors go to `errors`.
-pub fn function(sig: &Signature, body: &Block, native: Option<&str>, rules: &Rules, errors: &mut Errors) -> Lowered {
+pub fn function(
+    sig: &Signature,
+    body: &Block,
+    native: Option<&str>,
+    rules: &Rules,
+    errors: &mut Errors,
+) -> Lowered {
     member(Outer { generics: &Generics::default(), ty: None }, sig, body, native, rules, errors)
 }
 
@@ -152,24 +163,53 @@ pub(crate) struct Outer<'a> {
 }
 
 /// Lowers a function of a block. A helper that belongs to a type is called `Type::name`.
-pub(crate) fn member(outer: Outer<'_>, sig: &Signature, body: &Block, native: Option<&str>, rules: &Rules, errors: &mut Errors) -> Lowered {
+pub(crate) fn member(
+    outer: Outer<'_>,
+    sig: &Signature,
+    body: &Block,
+    native: Option<&str>,
+    rules: &Rules,
+    errors: &mut Errors,
+) -> Lowered {
     let (owner, before) = (outer.ty.and_then(names::path_of), errors.len());
-    let prefix = owner.as_ref().filter(|_| rules.item == Item::Helper).and_then(|owner| names::segments(owner).pop());
-    let name = prefix.iter().map(|owner| format!("{owner}::")).collect::<String>() + &sig.ident.unraw().to_string();
+    let prefix = owner
+        .as_ref()
+        .filter(|_| rules.item == Item::Helper)
+        .and_then(|owner| names::segments(owner).pop());
+    let name = prefix.iter().map(|owner| format!("{owner}::")).collect::<String>()
+        + &sig.ident.unraw().to_string();
     let mut lower = Lower::new(rules, name.clone(), errors);
     lower.owner = owner;
-    lower.spells_containers = prefix.is_some() || types::has_name(body.to_token_stream(), &types::DECIDED_BY_RESULT);
-    lower.type_parameters = outer.generics.type_params().chain(sig.generics.type_params()).map(|p| p.ident.unraw().to_string()).collect();
+    lower.spells_containers =
+        prefix.is_some() || types::has_name(body.to_token_stream(), &types::DECIDED_BY_RESULT);
+    lower.type_parameters = outer
+        .generics
+        .type_params()
+        .chain(sig.generics.type_params())
+        .map(|p| p.ident.unraw().to_string())
+        .collect();
     let params = lower.parameters(sig);
     let text = match native {
-        Some(reason) => format!("(native {name} {} {})", sexp::names(&params), sexp::quoted(reason)),
+        Some(reason) => {
+            format!("(native {name} {} {})", sexp::names(&params), sexp::quoted(reason))
+        }
         None => format!("(fn {name} {} {})", sexp::names(&params), lower.body(sig, &params, body)),
     };
     let is_too_deep = lower.is_too_deep;
-    let mut lowered = Lowered { text, helpers: lower.helpers, builtins: lower.builtins, calls: lower.calls, errors: 0 };
+    let mut lowered = Lowered {
+        text,
+        helpers: lower.helpers,
+        builtins: lower.builtins,
+        calls: lower.calls,
+        errors: 0,
+    };
     if is_too_deep || sexp::depth(&lowered.text) > MAX_DEPTH {
         let help = "give inner parts names with `let`, or put them into `#[pure]` functions";
-        errors.add(&sig.ident, format!("`{name}` has expressions that are nested more than {MAX_DEPTH} deep"), help);
+        errors.add(
+            &sig.ident,
+            format!("`{name}` has expressions that are nested more than {MAX_DEPTH} deep"),
+            help,
+        );
     }
     lowered.errors = errors.len() - before;
     lowered
@@ -177,7 +217,8 @@ pub(crate) fn member(outer: Outer<'_>, sig: &Signature, body: &Block, native: Op
 
 /// How deep the lists of a text may nest: as deep as its parsers allow.
 const MAX_DEPTH: usize = 200;
-/// How deep this pass recurses. Parentheses and references count here, but leave no list in the text.
+/// How deep this pass recurses. Parentheses and references count here, but leave no list in the
+/// text.
 const MAX_RECURSION: usize = 2 * MAX_DEPTH;
 
 /// The state of the pass over one function.
@@ -238,7 +279,11 @@ impl<'a> Lower<'a> {
     fn variable_name(&mut self, ident: &Ident) -> String {
         let name = self.name(ident);
         if matches!(name.as_str(), "true" | "false") {
-            self.errors.add(ident, format!("a variable called `{name}` is outside the subset"), "choose another name");
+            self.errors.add(
+                ident,
+                format!("a variable called `{name}` is outside the subset"),
+                "choose another name",
+            );
         }
         name
     }

@@ -1,8 +1,9 @@
 //! The names that the functions of an item use.
 //!
-//! [`lower`](crate::lower) interprets a name by its spelling: `Some` is the variant of `Option`, `limit` in a pattern is a new variable.
-//! The surrounding module can give these names another meaning. The reader resolves each mention and compares; the macros generate code
-//! that makes rustc compare.
+//! [`lower`](crate::lower) interprets a name by its spelling: `Some` is the variant of `Option`,
+//! `limit` in a pattern is a new variable. The surrounding module can give these names another
+//! meaning. The reader resolves each mention and compares; the macros generate code that makes
+//! rustc compare.
 
 use crate::lower::Lowered;
 use crate::lower::names::{self, Name, Standard, classify, constructor};
@@ -15,11 +16,13 @@ use syn::{Block, Expr, FnArg, Ident, Pat, Path, Signature, Token};
 
 pub use crate::lower::names::Constructor;
 
-/// The mentions in the functions that have a text. Native functions are ordinary Rust, and are left out.
+/// The mentions in the functions that have a text. Native functions are ordinary Rust, and are left
+/// out.
 #[derive(Default)]
 #[non_exhaustive]
 pub struct Mentions {
-    /// The variables that `match` arms and `if let` bind. A constant of that name would turn the binding into a comparison.
+    /// The variables that `match` arms and `if let` bind. A constant of that name would turn the
+    /// binding into a comparison.
     pub refutable_bindings: Vec<Ident>,
     /// The other variables: parameters, and those of `let` and closures.
     pub other_bindings: Vec<Ident>,
@@ -41,7 +44,8 @@ pub struct Mentions {
     pub methods: Vec<(Ident, usize)>,
     /// The functions that are called as `Self::name(..)`.
     pub associated: Vec<Ident>,
-    /// The names in camel case that are a whole pattern. Without a variant of that name in scope, each would be a variable.
+    /// The names in camel case that are a whole pattern. Without a variant of that name in scope,
+    /// each would be a variable.
     pub bare_patterns: Vec<Ident>,
     /// The types in `T::default()`.
     pub defaulted: Vec<Path>,
@@ -56,9 +60,16 @@ pub struct Mentions {
 impl Mentions {
     /// The mentions in the functions of `item` whose lowered forms are among `texts`.
     pub fn of<'a>(item: Owner<'_>, texts: impl IntoIterator<Item = &'a Lowered>) -> Mentions {
-        let lowered =
-            texts.into_iter().filter(|f| f.errors == 0).filter_map(|f| f.text.strip_prefix("(fn ")?.split(' ').next()?.rsplit(':').next());
-        let mut collector = Collector { lowered: lowered.collect(), parameters: vec![], is_refutable: false, found: Mentions::default() };
+        let lowered = texts
+            .into_iter()
+            .filter(|f| f.errors == 0)
+            .filter_map(|f| f.text.strip_prefix("(fn ")?.split(' ').next()?.rsplit(':').next());
+        let mut collector = Collector {
+            lowered: lowered.collect(),
+            parameters: vec![],
+            is_refutable: false,
+            found: Mentions::default(),
+        };
         match item {
             Owner::Impl(item) => {
                 collector.type_parameters(&item.generics);
@@ -69,7 +80,9 @@ impl Mentions {
                 });
             }
             Owner::Trait(item) => item.items.iter().for_each(|member| {
-                if let syn::TraitItem::Fn(syn::TraitItemFn { sig, default: Some(body), .. }) = member {
+                if let syn::TraitItem::Fn(syn::TraitItemFn { sig, default: Some(body), .. }) =
+                    member
+                {
                     collector.function(sig, body);
                 }
             }),
@@ -82,14 +95,17 @@ impl Mentions {
     pub fn built_in_types(&self) -> impl Iterator<Item = &Ident> {
         let is_relied_on = |path: &&Path| match single(path).as_deref() {
             Some(name) if self.type_parameters.iter().any(|p| p == name) => false,
-            Some(name) if CONTAINERS.contains(&name) => self.has_typed_operation || has_name(path.to_token_stream(), &INTEGERS),
+            Some(name) if CONTAINERS.contains(&name) => {
+                self.has_typed_operation || has_name(path.to_token_stream(), &INTEGERS)
+            }
             Some(name) => name == "bool" || INTEGERS.contains(&name),
             None => false,
         };
         self.types.iter().filter(is_relied_on).map(|path| &path.segments[0].ident)
     }
 
-    /// The types that are spelled like `Vec<T>`, `BTreeSet<T>` or `BTreeMap<K, V>`, each with that name.
+    /// The types that are spelled like `Vec<T>`, `BTreeSet<T>` or `BTreeMap<K, V>`, each with that
+    /// name.
     pub fn collections(&self) -> impl Iterator<Item = (&Path, &'static str)> {
         self.types.iter().filter_map(|path| Some((path, collection(path)?)))
     }
@@ -118,7 +134,9 @@ struct Collector<'a> {
 
 impl Collector<'_> {
     fn type_parameters(&mut self, generics: &syn::Generics) {
-        self.found.type_parameters.extend(generics.type_params().map(|p| p.ident.unraw().to_string()));
+        self.found
+            .type_parameters
+            .extend(generics.type_params().map(|p| p.ident.unraw().to_string()));
     }
 
     fn function(&mut self, sig: &Signature, body: &Block) {
@@ -164,23 +182,39 @@ impl Collector<'_> {
     /// A path that is a value or a function.
     fn path(&mut self, e: &syn::ExprPath) {
         match (names::standard(e), classify(e)) {
-            (Some(Standard::Function(name)), _) => self.found.standard.push((names::without_arguments(&e.path), name)),
+            (Some(Standard::Function(name)), _) => {
+                self.found.standard.push((names::without_arguments(&e.path), name))
+            }
             (Some(Standard::OfInteger(..)), _) => self.integer(&e.path),
             (Some(Standard::Default), Name::Associated(owner, _)) if owner != "Default" => {
                 self.found.defaulted.push(names::parent(&e.path))
             }
-            (Some(Standard::Default), Name::Associated(..)) => self.found.standard.push((e.path.clone(), "default::Default::default")),
-            (_, Name::Constant(_)) if e.path.segments.len() == 2 && INTEGERS.iter().any(|name| e.path.segments[0].ident == name) => {
+            (Some(Standard::Default), Name::Associated(..)) => {
+                self.found.standard.push((e.path.clone(), "default::Default::default"))
+            }
+            (_, Name::Constant(_))
+                if e.path.segments.len() == 2
+                    && INTEGERS.iter().any(|name| e.path.segments[0].ident == name) =>
+            {
                 self.integer(&e.path);
             }
-            (_, Name::Some | Name::None | Name::Variant(_) | Name::Struct(_)) => self.constructor(&e.path),
-            (_, Name::Own(_)) => self.found.associated.extend(e.path.segments.last().map(|s| s.ident.clone())),
+            (_, Name::Some | Name::None | Name::Variant(_) | Name::Struct(_)) => {
+                self.constructor(&e.path)
+            }
+            (_, Name::Own(_)) => {
+                self.found.associated.extend(e.path.segments.last().map(|s| s.ident.clone()))
+            }
             _ => {}
         }
     }
 
     /// The arguments of `matches!`, or the first `count` of another macro, which are expressions.
-    fn arguments(&mut self, input: ParseStream<'_>, count: usize, has_pattern: bool) -> syn::Result<()> {
+    fn arguments(
+        &mut self,
+        input: ParseStream<'_>,
+        count: usize,
+        has_pattern: bool,
+    ) -> syn::Result<()> {
         for _ in (0..count).take_while(|_| !input.is_empty()) {
             self.visit_expr(&input.parse()?);
             input.parse::<Option<Token![,]>>()?;
@@ -244,11 +278,16 @@ impl<'ast> Visit<'ast> for Collector<'_> {
             _ => usize::MAX,
         };
         // What does not parse is part of a message, or an error of lowering.
-        call.parse_body_with(|input: ParseStream<'_>| self.arguments(input, count, name == "matches")).ok();
+        call.parse_body_with(|input: ParseStream<'_>| {
+            self.arguments(input, count, name == "matches")
+        })
+        .ok();
     }
 
     fn visit_local(&mut self, local: &'ast syn::Local) {
-        let Some(syn::LocalInit { expr, diverge: Some((_, otherwise)), .. }) = &local.init else { return visit::visit_local(self, local) };
+        let Some(syn::LocalInit { expr, diverge: Some((_, otherwise)), .. }) = &local.init else {
+            return visit::visit_local(self, local);
+        };
         self.refutable(&local.pat);
         self.visit_expr(expr);
         self.visit_expr(otherwise);
@@ -267,21 +306,27 @@ impl<'ast> Visit<'ast> for Collector<'_> {
 
     fn visit_pat(&mut self, pattern: &'ast Pat) {
         match pattern {
-            Pat::Ident(name) if name.ident.unraw() == "None" => self.constructor(&name.ident.clone().into()),
+            Pat::Ident(name) if name.ident.unraw() == "None" => {
+                self.constructor(&name.ident.clone().into())
+            }
             Pat::Ident(name) if names::constant(&name.ident.unraw().to_string()) => {}
             Pat::Path(e) if matches!(classify(e), Name::Constant(_) | Name::Own(_)) => self.path(e),
             Pat::Ident(name) if name.ident.unraw().to_string().starts_with(char::is_uppercase) => {
                 self.found.bare_patterns.push(name.ident.clone());
                 self.pattern(&name.ident.clone().into(), Some(0));
             }
-            Pat::Ident(name) if self.is_refutable => self.found.refutable_bindings.push(name.ident.clone()),
+            Pat::Ident(name) if self.is_refutable => {
+                self.found.refutable_bindings.push(name.ident.clone())
+            }
             Pat::Ident(name) => self.found.other_bindings.push(name.ident.clone()),
             Pat::Path(pattern) => self.pattern(&pattern.path, Some(0)),
             Pat::TupleStruct(pattern) => {
                 let has_rest = pattern.elems.iter().any(|field| matches!(field, Pat::Rest(_)));
                 self.pattern(&pattern.path, (!has_rest).then_some(pattern.elems.len()));
             }
-            Pat::Struct(pattern) => self.pattern(&pattern.path, pattern.rest.is_none().then_some(pattern.fields.len())),
+            Pat::Struct(pattern) => {
+                self.pattern(&pattern.path, pattern.rest.is_none().then_some(pattern.fields.len()))
+            }
             _ => {}
         }
         visit::visit_pat(self, pattern);

@@ -1,4 +1,5 @@
-//! Reading attributes: [`attrs`] documentation, `#[native]` and conditional compilation; [`marks`] the marks of `#[spec]` and `#[problem]`.
+//! Reading attributes: [`attrs`] documentation, `#[native]` and conditional compilation; [`marks`]
+//! the marks of `#[spec]` and `#[problem]`.
 
 pub mod attrs;
 pub mod marks;

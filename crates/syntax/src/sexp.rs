@@ -1,6 +1,8 @@
-//! Writing the text form of the IR, whose grammar is in the documentation of `heardof_core::ir::text`.
+//! Writing the text form of the IR, whose grammar is in the documentation of
+//! `heardof_core::ir::text`.
 //!
-//! Worked example: `list("op", at, [">", "a", "b"])` with `at` in line 12, column 5 is `(op@12:5 > a b)`.
+//! Worked example: `list("op", at, [">", "a", "b"])` with `at` in line 12, column 5 is
+//! `(op@12:5 > a b)`.
 
 use proc_macro2::{Delimiter, Spacing, Span, TokenStream, TokenTree};
 
@@ -23,7 +25,8 @@ pub fn plain<S: AsRef<str>>(head: &str, parts: impl IntoIterator<Item = S>) -> S
 
 /// `((x a) (y b))`
 pub fn named(fields: impl IntoIterator<Item = (String, String)>) -> String {
-    let fields: Vec<String> = fields.into_iter().map(|(name, value)| format!("({name} {value})")).collect();
+    let fields: Vec<String> =
+        fields.into_iter().map(|(name, value)| format!("({name} {value})")).collect();
     format!("({})", fields.join(" "))
 }
 
@@ -57,7 +60,8 @@ pub fn depth(text: &str) -> usize {
     deepest
 }
 
-/// Tokens as a person would write them on one line: `&V`, `Value + Ord`, `Option<(V, Phase)>`. Types and bounds only.
+/// Tokens as a person would write them on one line: `&V`, `Value + Ord`, `Option<(V, Phase)>`.
+/// Types and bounds only.
 pub fn tidy(tokens: TokenStream) -> String {
     let mut out = String::new();
     write_tidy(tokens, &mut out);
@@ -108,8 +112,21 @@ mod tests {
 
     #[test]
     fn types_are_printed_as_written() {
-        for text in ["&V", "Value + Ord", "Option<(V, Option<Phase>)>", "a::b::Set<Pid>", "Process<Rounds = (R,)>", "&dyn Fn", "[u8; 4]"] {
-            assert_eq!(tidy(text.parse().expect("valid tokens")).replace(", )", ",)").replace("[u8;4]", "[u8; 4]"), text);
+        for text in [
+            "&V",
+            "Value + Ord",
+            "Option<(V, Option<Phase>)>",
+            "a::b::Set<Pid>",
+            "Process<Rounds = (R,)>",
+            "&dyn Fn",
+            "[u8; 4]",
+        ] {
+            assert_eq!(
+                tidy(text.parse().expect("valid tokens"))
+                    .replace(", )", ",)")
+                    .replace("[u8;4]", "[u8; 4]"),
+                text
+            );
         }
     }
 

@@ -1,4 +1,5 @@
-//! An inventory over HTTP that survives the loss of a server. Start three of them, each in a terminal of its own:
+//! An inventory over HTTP that survives the loss of a server. Start three of them, each in a
+//! terminal of its own:
 //!
 //! ```text
 //! cargo run --release -- 127.0.0.1:8000 0 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 127.0.0.1:7200,127.0.0.1:7201,127.0.0.1:7202
@@ -19,7 +20,9 @@ type Answer = Result<String, (StatusCode, String)>;
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let words: Vec<String> = std::env::args().skip(1).collect();
-    let [http, me, peers, clients] = &words[..] else { return Err("expected HTTP-ADDRESS ID PEERS CLIENTS".into()) };
+    let [http, me, peers, clients] = &words[..] else {
+        return Err("expected HTTP-ADDRESS ID PEERS CLIENTS".into());
+    };
     let log = Log::open(Config::parse(me.parse()?, peers, clients)?).await?;
     let routes = axum::Router::new()
         .route("/{item}", get(count))
@@ -32,14 +35,23 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
 }
 
 async fn count(State(log): State<Log<Inventory>>, Path(item): Path<String>) -> Answer {
-    log.read(move |inventory| inventory.stock.get(&item).copied().unwrap_or(0)).await.map(|count| count.to_string()).map_err(unavailable)
+    log.read(move |inventory| inventory.stock.get(&item).copied().unwrap_or(0))
+        .await
+        .map(|count| count.to_string())
+        .map_err(unavailable)
 }
 
-async fn add(State(log): State<Log<Inventory>>, Path((item, count)): Path<(String, u32)>) -> Answer {
+async fn add(
+    State(log): State<Log<Inventory>>,
+    Path((item, count)): Path<(String, u32)>,
+) -> Answer {
     answer(log.propose(Command::Add { item, count }).await)
 }
 
-async fn reserve(State(log): State<Log<Inventory>>, Path((item, count)): Path<(String, u32)>) -> Answer {
+async fn reserve(
+    State(log): State<Log<Inventory>>,
+    Path((item, count)): Path<(String, u32)>,
+) -> Answer {
     answer(log.propose(Command::Reserve { item, count }).await)
 }
 

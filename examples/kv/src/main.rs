@@ -1,4 +1,5 @@
-//! A key-value service over HTTP on the catalogue's Raft. Start three of them, with the ids 0, 1 and 2:
+//! A key-value service over HTTP on the catalogue's Raft. Start three of them, with the ids 0, 1
+//! and 2:
 //!
 //! ```text
 //! cargo run --release -- cluster.toml 0 data 127.0.0.1:8000
@@ -18,7 +19,8 @@ use std::sync::{Arc, Mutex};
 enum Command {
     Put { key: String, value: String },
     Delete { key: String },
-    // Changes nothing. Once it is committed, this process has every write that was acknowledged before.
+    // Changes nothing. Once it is committed, this process has every write that was acknowledged
+    // before.
     Read,
 }
 
@@ -46,7 +48,11 @@ impl Store {
 type Answer = Result<String, (StatusCode, String)>;
 
 async fn get(State(store): State<Arc<Store>>, Path(key): Path<String>) -> Answer {
-    store.execute(Command::Read, &key).await.map_err(unavailable)?.ok_or((StatusCode::NOT_FOUND, String::new()))
+    store
+        .execute(Command::Read, &key)
+        .await
+        .map_err(unavailable)?
+        .ok_or((StatusCode::NOT_FOUND, String::new()))
 }
 
 async fn put(State(store): State<Arc<Store>>, Path(key): Path<String>, value: String) -> Answer {
@@ -63,11 +69,16 @@ fn unavailable(error: Error) -> (StatusCode, String) {
 
 async fn serve() -> Result<(), Box<dyn std::error::Error>> {
     let words: Vec<String> = std::env::args().skip(1).collect();
-    let [cluster, id, data, http] = &words[..] else { return Err("expected CLUSTER-FILE ID DATA-DIRECTORY HTTP-ADDRESS".into()) };
-    let builder = Runtime::builder(Cluster::read(cluster.as_ref())?, id.parse()?).storage(data).record(format!("{data}/p{id}.trace"));
+    let [cluster, id, data, http] = &words[..] else {
+        return Err("expected CLUSTER-FILE ID DATA-DIRECTORY HTTP-ADDRESS".into());
+    };
+    let builder = Runtime::builder(Cluster::read(cluster.as_ref())?, id.parse()?)
+        .storage(data)
+        .record(format!("{data}/p{id}.trace"));
     let raft = builder.start(()).await?;
     let (ended, applied) = (raft.ended(), Mutex::new((raft.commands(), BTreeMap::new())));
-    let routes = axum::Router::new().route("/{key}", axum::routing::get(get).put(put).delete(delete));
+    let routes =
+        axum::Router::new().route("/{key}", axum::routing::get(get).put(put).delete(delete));
     let listener = tokio::net::TcpListener::bind(http).await?;
     println!("http://{http}");
     tokio::select! {

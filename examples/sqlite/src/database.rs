@@ -1,7 +1,7 @@
 //! SQLite as the state of a log. Nothing here depends on the tables of the application.
 //!
-//! The database is `state.N` in its directory. A snapshot of another replica is installed as `state.N+1`: under the same name it could meet
-//! the write-ahead log of the old database.
+//! The database is `state.N` in its directory. A snapshot of another replica is installed as
+//! `state.N+1`: under the same name it could meet the write-ahead log of the old database.
 
 use crate::tables::{self, Answer, Command};
 use heardof_log::{Answers, Commit, DiskSnapshot, DiskState, Entry, StorageError};
@@ -11,7 +11,8 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use tempfile::NamedTempFile;
 
-/// `FULL` makes each commit durable. The log commits about ten times a second, so that costs little.
+/// `FULL` makes each commit durable. The log commits about ten times a second, so that costs
+/// little.
 const SETUP: &str = "
     PRAGMA journal_mode = WAL;
     PRAGMA synchronous = FULL;
@@ -38,7 +39,9 @@ fn connect(path: &Path) -> rusqlite::Result<Connection> {
 }
 
 fn names(directory: &Path) -> std::io::Result<Vec<String>> {
-    fs::read_dir(directory)?.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect()
+    fs::read_dir(directory)?
+        .map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned()))
+        .collect()
 }
 
 impl Database {
@@ -48,17 +51,32 @@ impl Database {
         lock.try_lock().map_err(|_| format!("another process uses {}", directory.display()))?;
         let names = names(directory)?;
         // A crash has left these snapshots.
-        names.iter().filter(|name| name.starts_with(".tmp")).try_for_each(|name| fs::remove_file(directory.join(name)))?;
-        let generation = names.iter().filter_map(|name| name.strip_prefix("state.")?.parse().ok()).max().unwrap_or(0);
-        let database =
-            Database { connection: connect(&path(directory, generation))?, directory: directory.into(), generation, _lock: lock };
+        names
+            .iter()
+            .filter(|name| name.starts_with(".tmp"))
+            .try_for_each(|name| fs::remove_file(directory.join(name)))?;
+        let generation = names
+            .iter()
+            .filter_map(|name| name.strip_prefix("state.")?.parse().ok())
+            .max()
+            .unwrap_or(0);
+        let database = Database {
+            connection: connect(&path(directory, generation))?,
+            directory: directory.into(),
+            generation,
+            _lock: lock,
+        };
         database.remove_old_generations()?;
         Ok(database)
     }
 
     fn remove_old_generations(&self) -> std::io::Result<()> {
-        let generation = |name: &str| name.strip_prefix("state.")?.split('-').next()?.parse::<u64>().ok();
-        for name in names(&self.directory)?.iter().filter(|name| generation(name).is_some_and(|found| found < self.generation)) {
+        let generation =
+            |name: &str| name.strip_prefix("state.")?.split('-').next()?.parse::<u64>().ok();
+        for name in names(&self.directory)?
+            .iter()
+            .filter(|name| generation(name).is_some_and(|found| found < self.generation))
+        {
             // A snapshot that closes its connection may have removed it.
             let _ = fs::remove_file(self.directory.join(name));
         }
@@ -66,7 +84,11 @@ impl Database {
     }
 
     fn begin(&self) -> rusqlite::Result<()> {
-        if self.connection.is_autocommit() { self.connection.execute_batch("BEGIN IMMEDIATE") } else { Ok(()) }
+        if self.connection.is_autocommit() {
+            self.connection.execute_batch("BEGIN IMMEDIATE")
+        } else {
+            Ok(())
+        }
     }
 }
 
@@ -96,16 +118,25 @@ impl DiskState for Database {
         self.begin()?;
         for (key, value) in &commit.records {
             match value {
-                Some(value) => self.connection.prepare_cached("REPLACE INTO log_records VALUES (?1, ?2)")?.execute((key, value))?,
-                None => self.connection.prepare_cached("DELETE FROM log_records WHERE key = ?1")?.execute([key])?,
+                Some(value) => self
+                    .connection
+                    .prepare_cached("REPLACE INTO log_records VALUES (?1, ?2)")?
+                    .execute((key, value))?,
+                None => self
+                    .connection
+                    .prepare_cached("DELETE FROM log_records WHERE key = ?1")?
+                    .execute([key])?,
             };
         }
-        self.connection.execute("REPLACE INTO log_index VALUES (0, ?1)", [commit.index.cast_signed()])?;
+        self.connection
+            .execute("REPLACE INTO log_index VALUES (0, ?1)", [commit.index.cast_signed()])?;
         Ok(self.connection.execute_batch("COMMIT")?)
     }
 
     fn sync(&mut self) -> Result<u64, StorageError> {
-        Ok(self.connection.query_row("SELECT value FROM log_index", [], |row| row.get(0).map(i64::cast_unsigned))?)
+        Ok(self.connection.query_row("SELECT value FROM log_index", [], |row| {
+            row.get(0).map(i64::cast_unsigned)
+        })?)
     }
 
     fn records(&self) -> Result<Vec<(String, Vec<u8>)>, StorageError> {
@@ -115,7 +146,10 @@ impl DiskState for Database {
 
     fn snapshot(&self) -> Result<DiskSnapshot, StorageError> {
         // A read transaction keeps seeing the last commit. It begins with its first read.
-        let reader = Connection::open_with_flags(path(&self.directory, self.generation), OpenFlags::SQLITE_OPEN_READ_ONLY)?;
+        let reader = Connection::open_with_flags(
+            path(&self.directory, self.generation),
+            OpenFlags::SQLITE_OPEN_READ_ONLY,
+        )?;
         reader.execute_batch("BEGIN")?;
         reader.query_row("SELECT count(*) FROM log_index", [], |_| Ok(()))?;
         let (directory, mut frozen) = (self.directory.clone(), Frozen::Reader(reader));
@@ -125,7 +159,10 @@ impl DiskState for Database {
                 frozen = Frozen::Copy(copy(reader, &directory)?);
             }
             if let Frozen::Copy(file) = &frozen {
-                std::io::copy(&mut std::io::BufReader::with_capacity(1 << 20, file.reopen()?), out)?;
+                std::io::copy(
+                    &mut std::io::BufReader::with_capacity(1 << 20, file.reopen()?),
+                    out,
+                )?;
             }
             Ok(())
         }))

@@ -1,4 +1,5 @@
-//! A SQLite database over HTTP that survives the loss of a server. Start three of them, each in a terminal of its own:
+//! A SQLite database over HTTP that survives the loss of a server. Start three of them, each in a
+//! terminal of its own:
 //!
 //! ```text
 //! cargo run --release -- 127.0.0.1:8000 data0 0 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 127.0.0.1:7200,127.0.0.1:7201,127.0.0.1:7202
@@ -8,7 +9,8 @@
 //! curl 127.0.0.1:8002/changes/0
 //! ```
 //!
-//! A further server joins with its own addresses alone, and the client address of a member as the last argument.
+//! A further server joins with its own addresses alone, and the client address of a member as the
+//! last argument.
 
 mod database;
 mod tables;
@@ -17,7 +19,9 @@ use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::routing::{get, post};
 use database::Database;
-use heardof_log::{Builder, Config, OnDisk, RequestError, RequestId, Start, StorageError, SubscriptionError};
+use heardof_log::{
+    Builder, Config, OnDisk, RequestError, RequestId, Start, StorageError, SubscriptionError,
+};
 use std::time::Duration;
 use tables::{Answer, Command};
 
@@ -29,7 +33,8 @@ const DEADLINE: Duration = Duration::from_secs(10);
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), StorageError> {
     let words: Vec<String> = std::env::args().skip(1).collect();
-    let (Some([http, directory, me, peers, clients]), 5..=6) = (words.first_chunk(), words.len()) else {
+    let (Some([http, directory, me, peers, clients]), 5..=6) = (words.first_chunk(), words.len())
+    else {
         return Err("expected HTTP-ADDRESS DIRECTORY ID PEERS CLIENTS [MEMBER]".into());
     };
     let directory = std::path::Path::new(directory);
@@ -37,7 +42,10 @@ async fn main() -> Result<(), StorageError> {
     // The leader is silent while it commits.
     (config.storage, config.timeout) = (Some(directory.join("log")), Duration::from_millis(250));
     let start = words.get(5).map_or(Ok(Start::Member), |member| member.parse().map(Start::Join))?;
-    let builder = Builder::new(config).start(start).keep_entries(16 << 20).on_event(|event| eprintln!("{event}"));
+    let builder = Builder::new(config)
+        .start(start)
+        .keep_entries(16 << 20)
+        .on_event(|event| eprintln!("{event}"));
     let log = builder.open(OnDisk::new(Database::open(&directory.join("sqlite"))?)).await?;
     let routes = axum::Router::new()
         .route("/documents/{name}", get(document).put(put))
@@ -52,18 +60,29 @@ async fn main() -> Result<(), StorageError> {
 }
 
 async fn document(State(log): State<Log>, Path(name): Path<String>) -> Response {
-    read(&log, move |db| tables::document(db, &name)).await?.ok_or((StatusCode::NOT_FOUND, "no such document".into()))
+    read(&log, move |db| tables::document(db, &name))
+        .await?
+        .ok_or((StatusCode::NOT_FOUND, "no such document".into()))
 }
 
 async fn counter(State(log): State<Log>, Path(name): Path<String>) -> Response {
     Ok(read(&log, move |db| tables::counter(db, &name)).await?.to_string())
 }
 
-async fn put(State(log): State<Log>, Path(name): Path<String>, headers: HeaderMap, text: String) -> Response {
+async fn put(
+    State(log): State<Log>,
+    Path(name): Path<String>,
+    headers: HeaderMap,
+    text: String,
+) -> Response {
     write(&log, &headers, Command::Put { name, text }).await
 }
 
-async fn add(State(log): State<Log>, Path((name, amount)): Path<(String, i64)>, headers: HeaderMap) -> Response {
+async fn add(
+    State(log): State<Log>,
+    Path((name, amount)): Path<(String, i64)>,
+    headers: HeaderMap,
+) -> Response {
     write(&log, &headers, Command::Add { name, amount }).await
 }
 
@@ -74,10 +93,14 @@ async fn changes(State(log): State<Log>, Path(after): Path<u64>) -> Response {
         match subscription.try_next() {
             Ok(Some(applied)) => match applied.command {
                 Command::Put { name, .. } => lines += &format!("{} put {name:?}\n", applied.index),
-                Command::Add { name, amount } => lines += &format!("{} add {name:?} {amount}\n", applied.index),
+                Command::Add { name, amount } => {
+                    lines += &format!("{} add {name:?} {amount}\n", applied.index)
+                }
             },
             Ok(None) => break,
-            Err(error @ SubscriptionError::Lagged { .. }) => return Err((StatusCode::GONE, error.to_string())),
+            Err(error @ SubscriptionError::Lagged { .. }) => {
+                return Err((StatusCode::GONE, error.to_string()));
+            }
             Err(error) => return Err((StatusCode::SERVICE_UNAVAILABLE, error.to_string())),
         }
     }
@@ -88,7 +111,11 @@ async fn read<T: Send + 'static>(
     log: &Log,
     query: impl FnOnce(&rusqlite::Connection) -> rusqlite::Result<T> + Send + 'static,
 ) -> Response<T> {
-    let result = log.read(|database| query(&database.connection)).timeout(DEADLINE).await.map_err(failure)?;
+    let result = log
+        .read(|database| query(&database.connection))
+        .timeout(DEADLINE)
+        .await
+        .map_err(failure)?;
     result.map_err(|error| (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()))
 }
 
@@ -97,8 +124,13 @@ async fn write(log: &Log, headers: &HeaderMap, command: Command) -> Response {
         None => log.submit(command),
         Some(header) => {
             let parts = header.to_str().ok().and_then(|text| text.rsplit_once('/'));
-            let id = parts.and_then(|(client, sequence)| Some(RequestId::new(client, sequence.parse().ok()?)));
-            log.submit_once(&id.ok_or((StatusCode::BAD_REQUEST, "expected request-id: CLIENT/NUMBER".into()))?, command)
+            let id = parts.and_then(|(client, sequence)| {
+                Some(RequestId::new(client, sequence.parse().ok()?))
+            });
+            log.submit_once(
+                &id.ok_or((StatusCode::BAD_REQUEST, "expected request-id: CLIENT/NUMBER".into()))?,
+                command,
+            )
         }
     };
     match request.timeout(DEADLINE).await.map_err(failure)? {
@@ -109,5 +141,8 @@ async fn write(log: &Log, headers: &HeaderMap, command: Command) -> Response {
 }
 
 fn failure(error: RequestError) -> (StatusCode, String) {
-    (if error.is_transient() { StatusCode::SERVICE_UNAVAILABLE } else { StatusCode::CONFLICT }, error.to_string())
+    (
+        if error.is_transient() { StatusCode::SERVICE_UNAVAILABLE } else { StatusCode::CONFLICT },
+        error.to_string(),
+    )
 }

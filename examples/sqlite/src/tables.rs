@@ -1,4 +1,5 @@
-//! The tables of the application, and what changes them. Every statement must be deterministic: no `random()`, no `datetime('now')`.
+//! The tables of the application, and what changes them. Every statement must be deterministic: no
+//! `random()`, no `datetime('now')`.
 
 use rusqlite::{Connection, OptionalExtension, Result};
 use serde::{Deserialize, Serialize};
@@ -27,7 +28,9 @@ pub fn execute(db: &Connection, command: Command) -> Result<Answer> {
             Ok(Answer::Stored)
         }
         Command::Add { name, amount } => {
-            let Some(sum) = counter(db, &name)?.checked_add(amount) else { return Ok(Answer::Overflow) };
+            let Some(sum) = counter(db, &name)?.checked_add(amount) else {
+                return Ok(Answer::Overflow);
+            };
             db.prepare_cached("REPLACE INTO counters VALUES (?1, ?2)")?.execute((name, sum))?;
             Ok(Answer::Sum(sum))
         }
@@ -35,10 +38,15 @@ pub fn execute(db: &Connection, command: Command) -> Result<Answer> {
 }
 
 pub fn document(db: &Connection, name: &str) -> Result<Option<String>> {
-    db.prepare_cached("SELECT text FROM documents WHERE name = ?1")?.query_row([name], |row| row.get(0)).optional()
+    db.prepare_cached("SELECT text FROM documents WHERE name = ?1")?
+        .query_row([name], |row| row.get(0))
+        .optional()
 }
 
 pub fn counter(db: &Connection, name: &str) -> Result<i64> {
-    let value = db.prepare_cached("SELECT value FROM counters WHERE name = ?1")?.query_row([name], |row| row.get(0)).optional()?;
+    let value = db
+        .prepare_cached("SELECT value FROM counters WHERE name = ?1")?
+        .query_row([name], |row| row.get(0))
+        .optional()?;
     Ok(value.unwrap_or(0))
 }

@@ -41,11 +41,20 @@ pub fn ask(address: SocketAddr, method: &str, path: &str, body: &str) -> Option<
 }
 
 /// The same with header lines.
-pub fn ask_with(address: SocketAddr, method: &str, path: &str, headers: &str, body: &str) -> Option<(u16, String)> {
+pub fn ask_with(
+    address: SocketAddr,
+    method: &str,
+    path: &str,
+    headers: &str,
+    body: &str,
+) -> Option<(u16, String)> {
     let mut stream = TcpStream::connect_timeout(&address, PATIENCE).ok()?;
     stream.set_read_timeout(Some(PATIENCE)).ok()?;
-    let request =
-        format!("{method} {path} HTTP/1.1\r\nhost: test\r\n{headers}content-length: {}\r\nconnection: close\r\n\r\n{body}", body.len());
+    let request = format!(
+        "{method} {path} HTTP/1.1\r\nhost: test\r\n{headers}content-length: {}\r\nconnection: \
+         close\r\n\r\n{body}",
+        body.len()
+    );
     stream.write_all(request.as_bytes()).ok()?;
     let mut answer = String::new();
     stream.read_to_string(&mut answer).ok()?;
@@ -56,6 +65,8 @@ pub fn ask_with(address: SocketAddr, method: &str, path: &str, headers: &str, bo
 /// Waits until a server takes requests.
 pub fn await_start(server: &mut Child) {
     let mut line = String::new();
-    BufReader::new(server.stdout.as_mut().expect("it is piped")).read_line(&mut line).expect("it speaks");
+    BufReader::new(server.stdout.as_mut().expect("it is piped"))
+        .read_line(&mut line)
+        .expect("it speaks");
     assert!(line.starts_with("http://"), "{line}");
 }

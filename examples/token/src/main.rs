@@ -1,6 +1,7 @@
 //! A token that spreads: one process has a value, whoever hears it keeps it and passes it on.
 //!
-//! `cargo run -- check token`, `cargo run -- explain token`, `cargo run -- cluster token -n 3 --inputs 7,8,9`
+//! `cargo run -- check token`, `cargo run -- explain token`,
+//! `cargo run -- cluster token -n 3 --inputs 7,8,9`
 
 use heardof::prelude::*;
 
@@ -66,7 +67,9 @@ impl<V: Value> Token<V> {
     /// There is one token.
     #[property]
     pub fn agreement(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| implies(s[i].token.is_some() && s[j].token.is_some(), s[i].token == s[j].token))
+        s.forall_pairs(|i, j| {
+            implies(s[i].token.is_some() && s[j].token.is_some(), s[i].token == s[j].token)
+        })
     }
     /// It is the source's.
     #[invariant]

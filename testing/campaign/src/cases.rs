@@ -48,8 +48,11 @@ impl Sources {
     pub fn of(folders: &[PathBuf]) -> std::io::Result<Sources> {
         let mut texts = vec![];
         for folder in folders {
-            let entries = std::fs::read_dir(folder)?.map(|entry| entry.map(|entry| entry.path())).collect::<Result<Vec<_>, _>>()?;
-            let files = entries.into_iter().filter(|path| path.extension().is_some_and(|end| end == "rs"));
+            let entries = std::fs::read_dir(folder)?
+                .map(|entry| entry.map(|entry| entry.path()))
+                .collect::<Result<Vec<_>, _>>()?;
+            let files =
+                entries.into_iter().filter(|path| path.extension().is_some_and(|end| end == "rs"));
             for path in files {
                 let text = std::fs::read_to_string(&path)?;
                 texts.push((path, text));
@@ -60,9 +63,14 @@ impl Sources {
     /// Those of the catalogue, wrong variants included.
     pub fn of_the_catalogue() -> Sources {
         let folder = folder("algorithms/src");
-        Sources::readable(heardof_algorithms::TEXTS.iter().map(|(name, text)| (folder.join(format!("{name}.rs")), (*text).into())))
+        Sources::readable(
+            heardof_algorithms::TEXTS
+                .iter()
+                .map(|(name, text)| (folder.join(format!("{name}.rs")), (*text).into())),
+        )
     }
-    /// The texts of this project that say most: the catalogue, and what tools were wrong about before.
+    /// The texts of this project that say most: the catalogue, and what tools were wrong about
+    /// before.
     ///
     /// # Errors
     /// If the folder of the latter cannot be read.
@@ -81,7 +89,8 @@ impl Sources {
         texts.sort();
         Sources { texts, is_only_ordinary: false }
     }
-    /// The next texts to judge together, taken from the front of `seeds`; none when these are used up.
+    /// The next texts to judge together, taken from the front of `seeds`; none when these are used
+    /// up.
     pub fn batch(&self, seeds: &mut Range<u64>) -> Vec<Drawn> {
         let drawn = |seed| {
             let case = self.case(seed)?;
@@ -96,7 +105,8 @@ impl Sources {
             return Some(Case { of: None, text: ordinary::source(seed) });
         }
         let dice = &mut Dice::new(seed);
-        // They have more conditions than texts that are made up, and take most of the time all the same.
+        // They have more conditions than texts that are made up, and take most of the time all the
+        // same.
         if !self.texts.is_empty() && dice.percent(12) {
             let (path, text) = dice.one_of(&self.texts);
             return Some(Case { of: Some(path.clone()), text: mutate(text, dice)? });

@@ -24,8 +24,9 @@ type Failure = Box<dyn Error>;
 pub enum Command {
     /// Compile random algorithms with rustc, and compare them with the reader and the evaluator.
     ///
-    /// The reader must refuse what rustc refuses, the macros must describe the algorithm that the reader reads, and every function
-    /// must have the same result or the same panic in both. One seed in seven has an injected type error.
+    /// The reader must refuse what rustc refuses, the macros must describe the algorithm that the
+    /// reader reads, and every function must have the same result or the same panic in both. One
+    /// seed in seven has an injected type error.
     Compile {
         /// Files to compare instead of random algorithms. Each must call its state `Case`.
         files: Vec<PathBuf>,
@@ -35,16 +36,19 @@ pub enum Command {
         /// The number of algorithms in one run of rustc.
         #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..))]
         batch: u64,
-        /// Use algorithms with collections, loops and methods, instead of those from the table of operations.
+        /// Use algorithms with collections, loops and methods, instead of those from the table of
+        /// operations.
         #[arg(long)]
         ordinary: bool,
         #[command(flatten)]
         common: Common,
     },
-    /// Rewrite random algorithms without changing their meaning, and compare the verdicts before and after.
+    /// Rewrite random algorithms without changing their meaning, and compare the verdicts before
+    /// and after.
     ///
-    /// Each seed applies one to three rewrites: extract a helper, alias a variable or a type, rename, move into a module, add an unused
-    /// field. The verdict of `check` for n = 1 and n = 2 must stay, and so must that of `prove` for a sample.
+    /// Each seed applies one to three rewrites: extract a helper, alias a variable or a type,
+    /// rename, move into a module, add an unused field. The verdict of `check` for n = 1 and n = 2
+    /// must stay, and so must that of `prove` for a sample.
     Rewrite {
         /// The number of rewritten algorithms.
         #[arg(long, default_value_t = 1000)]
@@ -57,7 +61,8 @@ pub enum Command {
     },
     /// Check random algorithms with and without reduction, and compare the results.
     ///
-    /// For n = 1..3 the same claims must fail, after the same number of rounds. Without symmetry the numbers of states must be equal too.
+    /// For n = 1..3 the same claims must fail, after the same number of rounds. Without symmetry
+    /// the numbers of states must be equal too.
     Reduction {
         /// The number of algorithms.
         #[arg(long, default_value_t = 1000)]
@@ -86,16 +91,30 @@ pub struct Common {
 impl Command {
     pub fn run(self) -> Result<ExitCode, Failure> {
         let report = match self {
-            Command::Compile { files, cases, batch, ordinary: true, common } if files.is_empty() => {
+            Command::Compile { files, cases, batch, ordinary: true, common }
+                if files.is_empty() =>
+            {
                 compile_ordinary(Report::new(common), cases, batch)?
             }
-            Command::Compile { files, cases, batch, common, .. } if files.is_empty() => compile(Report::new(common), cases, batch)?,
+            Command::Compile { files, cases, batch, common, .. } if files.is_empty() => {
+                compile(Report::new(common), cases, batch)?
+            }
             Command::Compile { files, common, .. } => compile_files(Report::new(common), &files)?,
-            Command::Rewrite { cases, prove_every, common } => rewrite(Report::new(common), cases, prove_every)?,
+            Command::Rewrite { cases, prove_every, common } => {
+                rewrite(Report::new(common), cases, prove_every)?
+            }
             Command::Reduction { cases, common } => reduction(Report::new(common), cases)?,
         };
-        report.counts.iter().chain(&report.disagreements).for_each(|(what, count)| println!("{count:>9}  {what}"));
-        println!("{} disagreements ({:.0} s)", report.disagreements.values().sum::<usize>(), report.started.elapsed().as_secs_f64());
+        report
+            .counts
+            .iter()
+            .chain(&report.disagreements)
+            .for_each(|(what, count)| println!("{count:>9}  {what}"));
+        println!(
+            "{} disagreements ({:.0} s)",
+            report.disagreements.values().sum::<usize>(),
+            report.started.elapsed().as_secs_f64()
+        );
         Ok(ExitCode::from(u8::from(!report.disagreements.is_empty())))
     }
 }
@@ -131,8 +150,12 @@ impl Report {
     fn progress(&mut self, seed: u64, cases: u64) {
         if self.started.elapsed() > self.last_progress + PROGRESS_INTERVAL {
             self.last_progress = self.started.elapsed();
-            let (done, found) = (seed - self.options.seed + 1, self.disagreements.values().sum::<usize>());
-            eprintln!("seed {seed}: {done} of {cases}, {found} disagreements ({} s)", self.last_progress.as_secs());
+            let (done, found) =
+                (seed - self.options.seed + 1, self.disagreements.values().sum::<usize>());
+            eprintln!(
+                "seed {seed}: {done} of {cases}, {found} disagreements ({} s)",
+                self.last_progress.as_secs()
+            );
         }
     }
 
@@ -152,7 +175,8 @@ impl Report {
     fn show(&self, name: &str, source: &impl ToString) -> Result<(), Failure> {
         let (path, text) = (self.options.keep.join(name), source.to_string());
         println!("// {}\n{text}", path.display());
-        let written = std::fs::create_dir_all(&self.options.keep).and_then(|()| std::fs::write(&path, text));
+        let written =
+            std::fs::create_dir_all(&self.options.keep).and_then(|()| std::fs::write(&path, text));
         Ok(written.map_err(|error| format!("{}: {error}", path.display()))?)
     }
 
@@ -173,14 +197,18 @@ impl Report {
                 println!("{name}: only the macros' description is refused: {error}");
                 self.count("refused by `describe` alone", 1);
             }
-            Outcome::Disagree(kind, details) => return self.disagreement(name, &kind.to_string(), details).then_some(*kind),
+            Outcome::Disagree(kind, details) => {
+                return self.disagreement(name, &kind.to_string(), details).then_some(*kind);
+            }
         }
         None
     }
 }
 
 fn compile_files(mut report: Report, files: &[PathBuf]) -> Result<Report, Failure> {
-    let read = |file: &PathBuf| std::fs::read_to_string(file).map_err(|error| format!("{}: {error}", file.display()));
+    let read = |file: &PathBuf| {
+        std::fs::read_to_string(file).map_err(|error| format!("{}: {error}", file.display()))
+    };
     let texts = files.iter().map(read).collect::<Result<Vec<_>, _>>()?;
     for (file, outcome) in files.iter().zip(compiled::compare(&Compiler::new()?, &texts)?) {
         if let Outcome::BothRefuse(error) = &outcome {
@@ -193,7 +221,9 @@ fn compile_files(mut report: Report, files: &[PathBuf]) -> Result<Report, Failur
 
 fn compile(mut report: Report, cases: u64, batch: u64) -> Result<Report, Failure> {
     let compiler = Compiler::new()?;
-    let compare = |sources: &[Source]| compiled::compare(&compiler, &sources.iter().map(Source::to_string).collect::<Vec<_>>());
+    let compare = |sources: &[Source]| {
+        compiled::compare(&compiler, &sources.iter().map(Source::to_string).collect::<Vec<_>>())
+    };
     let all = report.seeds(cases);
     for first in all.clone().step_by(usize::try_from(batch)?) {
         let seeds = first..first.saturating_add(batch).min(all.end);
@@ -205,10 +235,15 @@ fn compile(mut report: Report, cases: u64, batch: u64) -> Result<Report, Failure
             }
             let Some(kind) = report.outcome(&format!("seed {seed}"), &outcome) else { continue };
             let shows = |outcome: &Outcome| matches!(outcome, Outcome::Disagree(found, _) if *found == kind);
-            let mut first_showing = |candidates: &[Source]| compare(candidates).ok()?.iter().position(shows);
-            report
-                .show(&format!("compile_{seed}.rs"), &reduce(source, REDUCTION_BATCH, &report.reduction_deadline(), &mut first_showing))?;
-            println!("reproduce: {COMMAND} compile --seed {seed} --cases 1, or {COMMAND} compile FILE\n");
+            let mut first_showing =
+                |candidates: &[Source]| compare(candidates).ok()?.iter().position(shows);
+            report.show(
+                &format!("compile_{seed}.rs"),
+                &reduce(source, REDUCTION_BATCH, &report.reduction_deadline(), &mut first_showing),
+            )?;
+            println!(
+                "reproduce: {COMMAND} compile --seed {seed} --cases 1, or {COMMAND} compile FILE\n"
+            );
         }
         report.progress(seeds.end - 1, cases);
     }
@@ -220,7 +255,9 @@ fn compile_ordinary(mut report: Report, cases: u64, batch: u64) -> Result<Report
     for first in all.clone().step_by(usize::try_from(batch)?) {
         let seeds = first..first.saturating_add(batch).min(all.end);
         let sources: Vec<String> = seeds.clone().map(ordinary::source).collect();
-        for ((seed, source), outcome) in seeds.clone().zip(&sources).zip(compiled::compare(&compiler, &sources)?) {
+        for ((seed, source), outcome) in
+            seeds.clone().zip(&sources).zip(compiled::compare(&compiler, &sources)?)
+        {
             if report.options.print {
                 println!("// seed {seed}: {outcome:?}\n{source}");
             }
@@ -245,15 +282,23 @@ fn rewrite(mut report: Report, cases: u64, prove_every: u64) -> Result<Report, F
         let (original, rewritten) = (&trial.original, trial.rewritten());
         trial.kinds().iter().for_each(|kind| report.count(format!("rewrites: {kind:?}"), 1));
         let known = checked_original.take().filter(|_| !seed.is_multiple_of(SEEDS_PER_ALGORITHM));
-        let checked = checked_original.insert(known.unwrap_or_else(|| Tool::Checker.verdict(original, original)));
+        let checked = checked_original
+            .insert(known.unwrap_or_else(|| Tool::Checker.verdict(original, original)));
         let mut tools = vec![("check", &Tool::Checker, checked.clone())];
         tools.extend(
-            prover.iter().filter(|_| seed.is_multiple_of(prove_every)).map(|tool| ("prove", tool, tool.verdict(original, original))),
+            prover
+                .iter()
+                .filter(|_| seed.is_multiple_of(prove_every))
+                .map(|tool| ("prove", tool, tool.verdict(original, original))),
         );
         for (name, tool, before) in tools {
             let after = tool.verdict(&rewritten, original);
             if report.options.print {
-                println!("// seed {seed}, {name}: {before:?}\n{original}\n// after {:?}: {after:?}\n{rewritten}", trial.kinds());
+                println!(
+                    "// seed {seed}, {name}: {before:?}\n{original}\n// after {:?}: \
+                     {after:?}\n{rewritten}",
+                    trial.kinds()
+                );
             }
             let (change, details) = match before.compare(&after) {
                 Ok(compared) => {
@@ -262,10 +307,20 @@ fn rewrite(mut report: Report, cases: u64, prove_every: u64) -> Result<Report, F
                 }
                 Err(difference) => difference,
             };
-            if report.disagreement(&format!("seed {seed}"), &format!("{name}: {change}"), &format!("{:?}: {details}", trial.kinds())) {
-                let shows = |source: &Source| tool.compare(&trial.of(source.clone())).is_err_and(|(found, _)| found == change);
-                let reduced =
-                    trial.of(reduce(original.clone(), 1, &report.reduction_deadline(), &mut |sources| sources.iter().position(shows)));
+            if report.disagreement(
+                &format!("seed {seed}"),
+                &format!("{name}: {change}"),
+                &format!("{:?}: {details}", trial.kinds()),
+            ) {
+                let shows = |source: &Source| {
+                    tool.compare(&trial.of(source.clone())).is_err_and(|(found, _)| found == change)
+                };
+                let reduced = trial.of(reduce(
+                    original.clone(),
+                    1,
+                    &report.reduction_deadline(),
+                    &mut |sources| sources.iter().position(shows),
+                ));
                 report.show(&format!("rewrite_{seed}_{name}_before.rs"), &reduced.original)?;
                 report.show(&format!("rewrite_{seed}_{name}_after.rs"), &reduced.rewritten())?;
                 println!(
@@ -306,9 +361,16 @@ fn reduction(mut report: Report, cases: u64) -> Result<Report, Failure> {
                 report.count("sizes with equal numbers of states", compared.counted);
                 report.count("counterexamples of equal length, at least one round", compared.runs);
             }
-            Err(difference) if report.disagreement(&format!("seed {seed}"), "reduction changes a result", &difference) => {
+            Err(difference)
+                if report.disagreement(
+                    &format!("seed {seed}"),
+                    "reduction changes a result",
+                    &difference,
+                ) =>
+            {
                 let is_late = report.reduction_deadline();
-                let short = shrink(&source, &mut |text| !is_late() && reduced::compare(text).is_err());
+                let short =
+                    shrink(&source, &mut |text| !is_late() && reduced::compare(text).is_err());
                 report.show(&format!("reduction_{seed}.rs"), &short)?;
                 println!("repeat: {COMMAND} reduction --seed {seed} --cases 1\n");
             }

@@ -1,7 +1,8 @@
 //! Compares the reader and the evaluator with rustc on random algorithms.
 //!
-//! The sources that the reader accepts become the modules of one program (`rustc`). That program links this crate and compares each
-//! compiled algorithm with the reader's (`driver`, `probe`). The sources that the reader refuses are only type-checked.
+//! The sources that the reader accepts become the modules of one program (`rustc`). That program
+//! links this crate and compares each compiled algorithm with the reader's (`driver`, `probe`). The
+//! sources that the reader refuses are only type-checked.
 
 pub mod driver;
 mod probe;
@@ -22,7 +23,8 @@ use std::fmt;
 /// One seed in this many gets a type error.
 const SEEDS_PER_MISTAKE: u64 = 7;
 
-/// The source of a seed: a random algorithm after up to three rewrites, sometimes with a type error.
+/// The source of a seed: a random algorithm after up to three rewrites, sometimes with a type
+/// error.
 pub fn source(seed: u64) -> Source {
     let (mut source, _) = synthesize(seed, Profile::Broad);
     let dice = &mut Dice::new(!seed);
@@ -47,9 +49,11 @@ pub enum Outcome {
     },
     /// rustc and the reader refuse the source. This is rustc's first error.
     BothRefuse(String),
-    /// rustc accepts the source and the reader refuses it with this error. No wrong verdict can follow.
+    /// rustc accepts the source and the reader refuses it with this error. No wrong verdict can
+    /// follow.
     ReaderRefuses(String),
-    /// rustc and the reader accept the source, and `describe` refuses it with this error. No wrong verdict can follow.
+    /// rustc and the reader accept the source, and `describe` refuses it with this error. No wrong
+    /// verdict can follow.
     MacrosRefuse(String),
     /// A defect, with its details.
     Disagree(Disagreement, String),
@@ -85,7 +89,8 @@ impl fmt::Display for Disagreement {
 /// If rustc cannot be run, or fails for a reason that is in none of the files.
 pub fn compare(compiler: &Compiler, texts: &[String]) -> Result<Vec<Outcome>, CompilerError> {
     let readings: Vec<_> = texts.iter().map(|text| guarded(|| read(text).map(drop))).collect();
-    let (accepted, refused): (Vec<usize>, Vec<usize>) = (0..texts.len()).partition(|k| readings[*k] == Ok(Ok(())));
+    let (accepted, refused): (Vec<usize>, Vec<usize>) =
+        (0..texts.len()).partition(|k| readings[*k] == Ok(Ok(())));
     let select = |indices: &[usize]| indices.iter().map(|k| texts[*k].as_str()).collect::<Vec<_>>();
     let mut ran = compiler.run(&select(&accepted))?.into_iter();
     let mut checked = compiler.type_check(&select(&refused))?.into_iter();
@@ -95,7 +100,9 @@ pub fn compare(compiler: &Compiler, texts: &[String]) -> Result<Vec<Outcome>, Co
             ran.unwrap_or_else(|error| Outcome::Disagree(Disagreement::OnlyReaderAccepts, error))
         }
         refusal => match (refusal, checked.next().expect("`type_check` answers for each file")) {
-            (Err(panic), _) => Outcome::Disagree(Disagreement::Crash, format!("the reader: {panic}")),
+            (Err(panic), _) => {
+                Outcome::Disagree(Disagreement::Crash, format!("the reader: {panic}"))
+            }
             (Ok(Err(error)), Ok(())) => Outcome::ReaderRefuses(error),
             (Ok(_), checked) => Outcome::BothRefuse(checked.err().unwrap_or_default()),
         },

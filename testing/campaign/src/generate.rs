@@ -1,7 +1,8 @@
 //! Random algorithms: one file each.
 //!
-//! The shape is drawn first (fields, rounds, parameters, requests, the coordinator, whether processes halt), then the functions from what
-//! is in scope. Claims are drawn in `claim`; nearly all random claims are false, so `mutate` and `sieve` contribute true ones.
+//! The shape is drawn first (fields, rounds, parameters, requests, the coordinator, whether
+//! processes halt), then the functions from what is in scope. Claims are drawn in `claim`; nearly
+//! all random claims are false, so `mutate` and `sieve` contribute true ones.
 
 mod claim;
 mod expression;
@@ -36,10 +37,15 @@ impl Shape {
     fn random(dice: &mut Dice) -> Shape {
         // Of a small text more is proved, and nothing else is in the way of what is wrong.
         let small = dice.percent(50);
-        let fields =
-            (0..if small { 1 } else { 1 + dice.below(3) }).map(|k| (["a", "b", "c"][k].to_string(), *dice.one_of(&TYPES))).collect();
-        let input = dice.percent(70).then(|| *dice.one_of(&[Type::Bool, Type::Word, Type::Count, Type::MaybeCount]));
-        let rounds = (0..if small { 1 } else { *dice.one_of(&[1, 1, 1, 2, 2, 3]) }).map(|_| *dice.one_of(&TYPES)).collect();
+        let fields = (0..if small { 1 } else { 1 + dice.below(3) })
+            .map(|k| (["a", "b", "c"][k].to_string(), *dice.one_of(&TYPES)))
+            .collect();
+        let input = dice
+            .percent(70)
+            .then(|| *dice.one_of(&[Type::Bool, Type::Word, Type::Count, Type::MaybeCount]));
+        let rounds = (0..if small { 1 } else { *dice.one_of(&[1, 1, 1, 2, 2, 3]) })
+            .map(|_| *dice.one_of(&TYPES))
+            .collect();
         Shape {
             fields,
             input,
@@ -64,9 +70,16 @@ impl Shape {
     }
     /// What a context can be asked.
     fn asked(&self, dice: &mut Dice, starts: bool) -> Scope {
-        let mut atoms = vec![(Type::Pid, "ctx.id()".to_string()), (Type::Count, "ctx.n()".into()), (Type::Pids, "ctx.processes()".into())];
+        let mut atoms = vec![
+            (Type::Pid, "ctx.id()".to_string()),
+            (Type::Count, "ctx.n()".into()),
+            (Type::Pids, "ctx.processes()".into()),
+        ];
         if self.coordinator && !starts {
-            atoms.extend([(Type::Pid, "ctx.coordinator()".into()), (Type::Bool, "ctx.is_coordinator()".into())]);
+            atoms.extend([
+                (Type::Pid, "ctx.coordinator()".into()),
+                (Type::Bool, "ctx.is_coordinator()".into()),
+            ]);
         }
         if self.parameter {
             atoms.push((Type::Count, "ctx.parameters().f".into()));
@@ -77,7 +90,10 @@ impl Shape {
             None => {}
         }
         if !starts && dice.percent(25) {
-            atoms.push((Type::Count, if dice.percent(50) { "ctx.phase().number()" } else { "ctx.round()" }.into()));
+            atoms.push((
+                Type::Count,
+                if dice.percent(50) { "ctx.phase().number()" } else { "ctx.round()" }.into(),
+            ));
         }
         if !starts && dice.percent(if self.theme == Theme::Echo { 60 } else { 15 }) {
             atoms.push((Type::Bool, "ctx.coin()".into()));
@@ -137,20 +153,26 @@ fn process(shape: &Shape, dice: &mut Dice, out: &mut String) {
     let input = shape.input.map_or("()", Type::name);
     let _ = write!(
         out,
-        "#[process]\nimpl Process for {NAME} {{\n    type Input = {input};\n    type Rounds = ({},);\n    fn init(input: {input}, ctx: &{}) -> Self {{\n",
+        "#[process]\nimpl Process for {NAME} {{\n    type Input = {input};\n    type Rounds = \
+         ({},);\n    fn init(input: {input}, ctx: &{}) -> Self {{\n",
         rounds.join(", "),
         shape.context()
     );
     let mut scope = shape.asked(dice, true);
     scope.atoms.extend(shape.input.map(|ty| (ty, "input".into())));
-    let random = shape.fields.iter().map(|(name, ty)| format!("{name}: {}", value(dice, &scope, *ty, 1)));
+    let random =
+        shape.fields.iter().map(|(name, ty)| format!("{name}: {}", value(dice, &scope, *ty, 1)));
     let themed = shape.theme.fields().iter().map(|(name, _, first)| format!("{name}: {first}"));
     let fields: Vec<String> = random.chain(themed).collect();
     let _ = write!(out, "        Self {{ {} }}\n    }}\n", fields.join(", "));
     out.push_str(shape.theme.process());
     if shape.theme.process().is_empty() && dice.percent(15) {
         let scope = Scope { atoms: shape.fields_of("self").collect(), ..Scope::default() };
-        let _ = write!(out, "    fn halted(&self) -> bool {{\n        {}\n    }}\n", value(dice, &scope, Type::Bool, 2));
+        let _ = write!(
+            out,
+            "    fn halted(&self) -> bool {{\n        {}\n    }}\n",
+            value(dice, &scope, Type::Bool, 2)
+        );
     }
     if shape.coordinator && dice.percent(70) {
         let parameters = if shape.parameter { "Limits" } else { "()" };
@@ -161,7 +183,11 @@ fn process(shape: &Shape, dice: &mut Dice, out: &mut String) {
             "phase.rotate(n + 1)",
             "phase.rotate(n - 1)",
         ]);
-        let _ = write!(out, "    fn coordinator(phase: Phase, n: usize, _p: &{parameters}) -> Pid {{\n        {by}\n    }}\n");
+        let _ = write!(
+            out,
+            "    fn coordinator(phase: Phase, n: usize, _p: &{parameters}) -> Pid {{\n        \
+             {by}\n    }}\n"
+        );
     }
     out.push_str("}\n\n");
 }
@@ -173,20 +199,34 @@ fn round_name(k: usize) -> String {
 fn round(shape: &Shape, k: usize, dice: &mut Dice, out: &mut String) {
     let (name, message, context) = (round_name(k), shape.rounds[k], shape.context());
     let ty = message.name();
-    let _ = write!(out, "pub struct {name};\n#[round]\nimpl Round<{NAME}> for {name} {{\n    type Message = {ty};\n");
+    let _ = write!(
+        out,
+        "pub struct {name};\n#[round]\nimpl Round<{NAME}> for {name} {{\n    type Message = \
+         {ty};\n"
+    );
     let mut scope = shape.asked(dice, false);
     scope.atoms.extend(shape.fields_of("p"));
     let sent = value(dice, &scope, message, 1);
     let when = value(dice, &scope, Type::Bool, 2);
-    let when = if shape.theme == Theme::Echo { expression::known_truth(dice, &scope) } else { when };
+    let when =
+        if shape.theme == Theme::Echo { expression::known_truth(dice, &scope) } else { when };
     let outbox = match dice.below(8) {
-        _ if shape.theme == Theme::Echo => format!("if {when} {{ broadcast({sent}) }} else {{ silent() }}"),
+        _ if shape.theme == Theme::Echo => {
+            format!("if {when} {{ broadcast({sent}) }} else {{ silent() }}")
+        }
         k if k < 5 || shape.theme.is_alone() => format!("broadcast({sent})"),
         5 | 6 => format!("if {when} {{ broadcast({sent}) }} else {{ silent() }}"),
-        _ => format!("each(&ctx.processes(), |q| if {when} || q == ctx.id() {{ Some({sent}) }} else {{ None }})"),
+        _ => format!(
+            "each(&ctx.processes(), |q| if {when} || q == ctx.id() {{ Some({sent}) }} else {{ \
+             None }})"
+        ),
     };
-    let _ = write!(out, "    fn send(p: &{NAME}, ctx: &{context}) -> Outbox<{ty}> {{\n        {outbox}\n    }}\n");
-    let _ = writeln!(out, "    fn update(p: &mut {NAME}, mailbox: &Mailbox<{ty}>, ctx: &{context}) {{");
+    let _ = write!(
+        out,
+        "    fn send(p: &{NAME}, ctx: &{context}) -> Outbox<{ty}> {{\n        {outbox}\n    }}\n"
+    );
+    let _ =
+        writeln!(out, "    fn update(p: &mut {NAME}, mailbox: &Mailbox<{ty}>, ctx: &{context}) {{");
     scope.mailbox = Some(message);
     scope.atoms.extend(["mailbox.len()", "mailbox.len()"].map(|size| (Type::Count, size.into())));
     scope.atoms.push((Type::Bool, "mailbox.is_empty()".into()));
@@ -207,7 +247,10 @@ fn statement(shape: &Shape, dice: &mut Dice, scope: &Scope, indent: usize, out: 
             true => {
                 let variable = format!("w{indent}");
                 let inside = option.inside().unwrap_or(Type::Bool);
-                (format!("let Some({variable}) = {}", value(dice, scope, option, 2)), scope.with(inside, variable))
+                (
+                    format!("let Some({variable}) = {}", value(dice, scope, option, 2)),
+                    scope.with(inside, variable),
+                )
             }
             false => (value(dice, scope, Type::Bool, DEPTH), scope.clone()),
         };

@@ -1,20 +1,27 @@
-//! Tests Heardof's tools with random algorithms. Where two of them disagree, or one disagrees with rustc, a tool has a defect.
+//! Tests Heardof's tools with random algorithms. Where two of them disagree, or one disagrees with
+//! rustc, a tool has a defect.
 //!
-//! The first two campaigns use well-typed sources from the table of operations ([`synthesize`], `tree`, [`reduce()`]):
+//! The first two campaigns use well-typed sources from the table of operations ([`synthesize`],
+//! `tree`, [`reduce()`]):
 //!
-//! * [`compiled`]: the reader and the evaluator against rustc, also on sources with a type error (`mistake`)
+//! * [`compiled`]: the reader and the evaluator against rustc, also on sources with a type error
+//!   (`mistake`)
 //! * [`rewritten`]: the checker and the prover against themselves, before and after a `rewrite`
 //!
-//! The third needs claims that are often true, so it uses sources with a theme (`generate`, `sieve`) and mutants of real algorithms
-//! (`mutate`), both from [`cases`], and reduces them as text ([`shrink()`]):
+//! The third needs claims that are often true, so it uses sources with a theme (`generate`,
+//! `sieve`) and mutants of real algorithms (`mutate`), both from [`cases`], and reduces them as
+//! text ([`shrink()`]):
 //!
 //! * [`oracle`]: the prover against the checker, the certificate checker and the simulator
 //!
-//! The fourth, [`reduced`], compares the checker with and without its reductions, on sources of both kinds.
+//! The fourth, [`reduced`], compares the checker with and without its reductions, on sources of
+//! both kinds.
 //!
-//! Sources with collections, loops and methods come from a grammar ([`ordinary`]). The first, third and fourth campaign also use those.
+//! Sources with collections, loops and methods come from a grammar ([`ordinary`]). The first, third
+//! and fourth campaign also use those.
 //!
-//! Example: `cargo run --release -p heardof-campaign -- compile --seed 7 --cases 1 --print` shows the source of seed 7 and its outcome.
+//! Example: `cargo run --release -p heardof-campaign -- compile --seed 7 --cases 1 --print` shows
+//! the source of seed 7 and its outcome.
 
 #![forbid(unsafe_code)]
 

@@ -18,9 +18,10 @@ use std::time::Duration;
 
 /// Tests the checker, the prover and the certificate checker on random algorithms.
 ///
-/// Without a subcommand, each seed generates an algorithm. The tools must agree on it: proved claims hold for n = 1..3 and in simulated runs,
-/// the interpreter can replay counterexamples, certificates are accepted, and reduction changes no verdict.
-/// An algorithm that exposes a fault is shrunk and printed.
+/// Without a subcommand, each seed generates an algorithm. The tools must agree on it: proved
+/// claims hold for n = 1..3 and in simulated runs, the interpreter can replay counterexamples,
+/// certificates are accepted, and reduction changes no verdict. An algorithm that exposes a fault
+/// is shrunk and printed.
 #[derive(Parser, Debug)]
 #[command(
     name = "heardof-campaign",
@@ -30,8 +31,10 @@ use std::time::Duration;
   cargo run --release -p heardof-campaign -- --seed 815 --cases 1     # repeat seed 815
   cargo run --release -p heardof-campaign -- target/campaign/815.rs   # a saved algorithm
   cargo run --release -p heardof-campaign -- compile --cases 2000     # compare with rustc
-  cargo run --release -p heardof-campaign -- rewrite --cases 10000    # rewrites that must keep the verdict
-  cargo run --release -p heardof-campaign -- reduction --cases 10000  # the checker with and without reduction
+  cargo run --release -p heardof-campaign -- rewrite --cases 10000    # rewrites that must keep \
+                  the verdict
+  cargo run --release -p heardof-campaign -- reduction --cases 10000  # the checker with and \
+                  without reduction
 
 Exit codes: 0 no fault; 1 a fault was found (and shown); 2 usage or environment."
 )]
@@ -85,7 +88,8 @@ fn main() -> ExitCode {
         Ok(judge) => judge,
         Err(error) => return failed(&error.to_string()),
     };
-    let campaign = Campaign { arguments, judge, kinds: BTreeMap::new(), figures: Figures::default() };
+    let campaign =
+        Campaign { arguments, judge, kinds: BTreeMap::new(), figures: Figures::default() };
     campaign.run().unwrap_or_else(|error| failed(&error))
 }
 
@@ -106,7 +110,8 @@ impl Campaign {
     fn run(mut self) -> Result<ExitCode, String> {
         let started = Stopwatch::start();
         for file in self.arguments.files.clone() {
-            let text = std::fs::read_to_string(&file).map_err(|error| format!("{}: {error}", file.display()))?;
+            let text = std::fs::read_to_string(&file)
+                .map_err(|error| format!("{}: {error}", file.display()))?;
             let algorithm = read(&text).map_err(|error| format!("{}: {error}", file.display()))?;
             let findings = self.judge.judge(&algorithm);
             self.note(&text, &file.display().to_string(), findings, false);
@@ -129,23 +134,34 @@ impl Campaign {
             _ => Sources::of(folders),
         };
         let sources = sources.map_err(|error| format!("{folders:?}: {error}"))?;
-        let (first, limit) = (self.arguments.seed, Duration::from_secs(60 * self.arguments.minutes));
-        let mut seeds = first..self.arguments.cases.map_or(u64::MAX, |cases| first.saturating_add(cases));
+        let (first, limit) =
+            (self.arguments.seed, Duration::from_secs(60 * self.arguments.minutes));
+        let mut seeds =
+            first..self.arguments.cases.map_or(u64::MAX, |cases| first.saturating_add(cases));
         let mut told_at = Duration::ZERO;
         while started.elapsed() <= limit && (!self.arguments.first || self.kinds.is_empty()) {
             if started.elapsed() > told_at + NEWS {
                 told_at = started.elapsed();
-                eprintln!("seed {}: {} ({} s)", seeds.start, told(&self.figures), told_at.as_secs());
+                eprintln!(
+                    "seed {}: {} ({} s)",
+                    seeds.start,
+                    told(&self.figures),
+                    told_at.as_secs()
+                );
             }
             let batch = sources.batch(&mut seeds);
             if batch.is_empty() {
                 break;
             }
             if self.arguments.print {
-                batch.iter().for_each(|Drawn { seed, case, .. }| println!("// seed {seed}, of {:?}\n{}", case.of, case.text));
+                batch.iter().for_each(|Drawn { seed, case, .. }| {
+                    println!("// seed {seed}, of {:?}\n{}", case.of, case.text)
+                });
             }
             let algorithms: Vec<&Algorithm> = batch.iter().map(|drawn| &drawn.algorithm).collect();
-            for (Drawn { seed, case, .. }, findings) in batch.iter().zip(self.judge.judge_all(&algorithms)) {
+            for (Drawn { seed, case, .. }, findings) in
+                batch.iter().zip(self.judge.judge_all(&algorithms))
+            {
                 self.note(&case.text, &seed.to_string(), findings, true);
             }
         }
@@ -153,7 +169,13 @@ impl Campaign {
     }
 
     /// Tells what a text shows; `random` ones are made short.
-    fn note(&mut self, text: &str, name: &str, Findings { figures, faults }: Findings, random: bool) {
+    fn note(
+        &mut self,
+        text: &str,
+        name: &str,
+        Findings { figures, faults }: Findings,
+        random: bool,
+    ) {
         self.figures += figures;
         let mut seen = vec![];
         for fault in faults {
@@ -180,23 +202,39 @@ impl Campaign {
             if started.elapsed() > LONGEST {
                 return false;
             }
-            let found = read(text).map(|algorithm| self.judge.judge(&algorithm).faults).unwrap_or_default();
+            let found =
+                read(text).map(|algorithm| self.judge.judge(&algorithm).faults).unwrap_or_default();
             found.iter().any(|found| found.kind == fault.kind)
         };
         let short = shrink(text, &mut shows);
         println!("{short}");
-        let words: String = fault.kind.chars().map(|c| if c.is_ascii_alphanumeric() { c } else { '_' }).collect();
+        let words: String =
+            fault.kind.chars().map(|c| if c.is_ascii_alphanumeric() { c } else { '_' }).collect();
         let file = self.arguments.keep.join(format!("{name}_{words}.rs"));
-        match std::fs::create_dir_all(&self.arguments.keep).and_then(|()| std::fs::write(&file, short)) {
-            Ok(()) => println!("reproduce: cargo run --release -p heardof-campaign -- {}", file.display()),
+        match std::fs::create_dir_all(&self.arguments.keep)
+            .and_then(|()| std::fs::write(&file, short))
+        {
+            Ok(()) => {
+                println!("reproduce: cargo run --release -p heardof-campaign -- {}", file.display())
+            }
             Err(error) => println!("{}: {error}", file.display()),
         }
-        println!("the algorithm before shrinking: cargo run --release -p heardof-campaign -- --print --cases 1 --seed {name}\n");
+        println!(
+            "the algorithm before shrinking: cargo run --release -p heardof-campaign -- --print \
+             --cases 1 --seed {name}\n"
+        );
     }
 }
 
 fn told(figures: &Figures) -> String {
-    let Figures { conditions, proved, refuted, certificates, replayed, evaluated, simulated, .. } = figures;
-    let verdicts = format!("{proved} proved ({certificates} certificates), {refuted} refuted ({replayed} replayed)");
-    format!("{conditions} conditions: {verdicts}, {evaluated} formulas evaluated, {simulated} runs simulated")
+    let Figures {
+        conditions, proved, refuted, certificates, replayed, evaluated, simulated, ..
+    } = figures;
+    let verdicts = format!(
+        "{proved} proved ({certificates} certificates), {refuted} refuted ({replayed} replayed)"
+    );
+    format!(
+        "{conditions} conditions: {verdicts}, {evaluated} formulas evaluated, {simulated} runs \
+         simulated"
+    )
 }

@@ -1,9 +1,12 @@
 //! What must be so whatever the text: where one of these fails, a tool is wrong.
 //!
-//! * `explored`: with and without reduction the checker finds the same, and each run that it shows is one
-//! * the cross-check: on random systems the formulas of its conditions say what the interpreter does
-//! * `proved`: what is proved holds in every exploration and of every state that satisfies the invariants, for n = 1..3; certificates are
-//!   accepted; what is refuted is a step that the interpreter takes
+//! * `explored`: with and without reduction the checker finds the same, and each run that it shows
+//!   is one
+//! * the cross-check: on random systems the formulas of its conditions say what the interpreter
+//!   does
+//! * `proved`: what is proved holds in every exploration and of every state that satisfies the
+//!   invariants, for n = 1..3; certificates are accepted; what is refuted is a step that the
+//!   interpreter takes
 //! * `simulated`: what is proved holds in simulated runs of the node
 
 mod explored;
@@ -99,7 +102,11 @@ impl Judge {
             Choice::At(program) => program,
             _ => "z3".into(),
         };
-        Ok(Judge { solver: Choice::At(program.clone()), certifier: SolverProgram::z3(program, 10), timeout })
+        Ok(Judge {
+            solver: Choice::At(program.clone()),
+            certifier: SolverProgram::z3(program, 10),
+            timeout,
+        })
     }
 
     /// Everything that is wrong with the tools, as far as this text shows it.
@@ -107,7 +114,8 @@ impl Judge {
         self.judge_all(&[algorithm]).pop().unwrap_or_default()
     }
 
-    /// The same of each of several texts. To start a solver takes longer than most proofs, and they share one.
+    /// The same of each of several texts. To start a solver takes longer than most proofs, and they
+    /// share one.
     pub fn judge_all(&self, algorithms: &[&Algorithm]) -> Vec<Findings> {
         let mut all = vec![];
         for &algorithm in algorithms {

@@ -1,7 +1,9 @@
-//! Random algorithms in ordinary Rust: collections, iterator chains, loops, early exits, methods and mutable references.
+//! Random algorithms in ordinary Rust: collections, iterator chains, loops, early exits, methods
+//! and mutable references.
 //!
-//! The rows of the table do not say how std borrows, so these sources come from a grammar, `ordinary/grammar.txt`. Each seed enables
-//! a few fields of the state, and expands only the productions that mention no other field.
+//! The rows of the table do not say how std borrows, so these sources come from a grammar,
+//! `ordinary/grammar.txt`. Each seed enables a few fields of the state, and expands only the
+//! productions that mention no other field.
 
 use crate::dice::Dice;
 use std::fmt::Write;
@@ -30,19 +32,35 @@ const FIELDS: [Field; 11] = [
 const ITEMS: [(&str, &str); 9] = [
     ("BTree", "use std::collections::{BTreeMap, BTreeSet};"),
     ("LIMIT", "#[pure]\nconst LIMIT: usize = 1 + 1;"),
-    ("halved(", "#[pure]\nfn halved(x: Option<usize>) -> Option<usize> {\nSome(x?.checked_sub(1)? / 2)\n}"),
-    ("raise(", "#[pure]\nfn raise(x: &mut usize, to: usize) {\nif *x >= to { return; }\n*x = to;\n}"),
+    (
+        "halved(",
+        "#[pure]\nfn halved(x: Option<usize>) -> Option<usize> {\nSome(x?.checked_sub(1)? / 2)\n}",
+    ),
+    (
+        "raise(",
+        "#[pure]\nfn raise(x: &mut usize, to: usize) {\nif *x >= to { return; }\n*x = to;\n}",
+    ),
     (
         "first_above(",
-        "#[pure]\nfn first_above(v: &[usize], bound: usize) -> Option<usize> {\nfor x in v { if *x > bound { return Some(*x); } }\nNone\n}",
+        "#[pure]\nfn first_above(v: &[usize], bound: usize) -> Option<usize> {\nfor x in v { if \
+         *x > bound { return Some(*x); } }\nNone\n}",
     ),
-    ("advance(", "#[pure]\nimpl Case {\nfn advance(&mut self, to: usize) -> bool {\nlet is_new = to > self.a;\nself.a = to;\nis_new\n}\n}"),
-    ("Role", "#[derive(Data, Default)]\npub enum Role { #[default] Follower, Leader { next: usize, acks: usize } }"),
+    (
+        "advance(",
+        "#[pure]\nimpl Case {\nfn advance(&mut self, to: usize) -> bool {\nlet is_new = to > \
+         self.a;\nself.a = to;\nis_new\n}\n}",
+    ),
+    (
+        "Role",
+        "#[derive(Data, Default)]\npub enum Role { #[default] Follower, Leader { next: usize, \
+         acks: usize } }",
+    ),
     ("Entry", "#[derive(Data, Default)]\npub struct Entry { pub term: usize, pub done: bool }"),
     (
         "Entry",
-        "#[pure]\nimpl Entry {\nfn weight(&self) -> usize { self.term + self.done as usize }\n\
-         fn finish(&mut self, term: usize) -> bool {\nif self.term != term { return false; }\nself.done = true;\ntrue\n}\n}",
+        "#[pure]\nimpl Entry {\nfn weight(&self) -> usize { self.term + self.done as usize }\nfn \
+         finish(&mut self, term: usize) -> bool {\nif self.term != term { return false; \
+         }\nself.done = true;\ntrue\n}\n}",
     ),
 ];
 
@@ -60,7 +78,10 @@ struct Scope {
 impl Scope {
     /// Whether `code` mentions nothing that is absent. `p.e` is not mentioned by `p.extend`.
     fn admits(&self, code: &str) -> bool {
-        let mentions = |text: &String| code.match_indices(text).any(|(at, _)| !code[at + text.len()..].starts_with(char::is_alphabetic));
+        let mentions = |text: &String| {
+            code.match_indices(text)
+                .any(|(at, _)| !code[at + text.len()..].starts_with(char::is_alphabetic))
+        };
         !self.absent.iter().any(mentions)
     }
 }
@@ -78,11 +99,17 @@ struct Parts {
 pub fn source(seed: u64) -> String {
     let dice = &mut Dice::new(seed);
     // Logs are the main use of collections, so half of the states have a `Vec`.
-    let chosen = [*dice.one_of(&FIELDS), if dice.percent(50) { FIELDS[0] } else { *dice.one_of(&FIELDS) }];
-    let (fields, others): (Vec<Field>, Vec<Field>) = FIELDS.iter().partition(|field| chosen.contains(field));
-    let mut absent: Vec<String> = others.iter().flat_map(|(name, ..)| [format!("P.{name}"), format!("p.{name}")]).collect();
+    let chosen =
+        [*dice.one_of(&FIELDS), if dice.percent(50) { FIELDS[0] } else { *dice.one_of(&FIELDS) }];
+    let (fields, others): (Vec<Field>, Vec<Field>) =
+        FIELDS.iter().partition(|field| chosen.contains(field));
+    let mut absent: Vec<String> =
+        others.iter().flat_map(|(name, ..)| [format!("P.{name}"), format!("p.{name}")]).collect();
     let sends_logs = chosen.contains(&FIELDS[0]) && dice.percent(40);
-    absent.extend([if sends_logs { "mailbox" } else { "logs" }, "{ break", "» break", "{ continue;"].map(String::from));
+    absent.extend(
+        [if sends_logs { "mailbox" } else { "logs" }, "{ break", "» break", "{ continue;"]
+            .map(String::from),
+    );
     let process = Scope { states: vec!["p"], numbers: vec![], absent };
     let mut claim = Scope { states: vec!["s[i]", "s[j]"], ..process.clone() };
     claim.absent.extend(["mailbox", "logs", "ctx"].map(String::from));
@@ -90,25 +117,41 @@ pub fn source(seed: u64) -> String {
     // The claim about `seen` is true if both expansions are the same.
     let of_one_state = Scope { states: vec!["§"], ..claim.clone() };
     let observed = expand(dice, "int", &of_one_state, 2);
-    let predicted = if dice.percent(70) { observed.clone() } else { expand(dice, "int", &of_one_state, 1) };
+    let predicted =
+        if dice.percent(70) { observed.clone() } else { expand(dice, "int", &of_one_state, 1) };
     let mut update = format!("p.seen = {};\n", observed.replace('§', "o"));
     for _ in 0..1 + dice.below(2) {
         let depth = 1 + dice.below(3);
         let _ = writeln!(update, "{}", expand(dice, "do", &process, depth));
     }
     if dice.percent(70) {
-        let _ = writeln!(update, "p.a = p.a.min(2);\n{}", fields.iter().map(|(.., bound)| *bound).collect::<String>());
+        let _ = writeln!(
+            update,
+            "p.a = p.a.min(2);\n{}",
+            fields.iter().map(|(.., bound)| *bound).collect::<String>()
+        );
     }
-    let claims = [predicted.replace('§', "old[i]"), expand(dice, "bool", &claim, 2), expand(dice, "bool", &claim, 2)];
+    let claims = [
+        predicted.replace('§', "old[i]"),
+        expand(dice, "bool", &claim, 2),
+        expand(dice, "bool", &claim, 2),
+    ];
     written(&Parts { fields, sends_logs, update, claims })
 }
 
-/// A source with each production once, except for those that need a loop around them or logs as messages.
+/// A source with each production once, except for those that need a loop around them or logs as
+/// messages.
 pub fn every_production() -> String {
-    let scope =
-        Scope { states: vec!["p"], numbers: vec![], absent: ["logs", "{ break", "» break", "{ continue;"].map(String::from).into() };
+    let scope = Scope {
+        states: vec!["p"],
+        numbers: vec![],
+        absent: ["logs", "{ break", "» break", "{ continue;"].map(String::from).into(),
+    };
     let (dice, mut update) = (&mut Dice::new(0), String::new());
-    let productions = GRAMMAR.lines().filter(|line| !line.starts_with('#')).filter_map(|line| line.split_once(" = "));
+    let productions = GRAMMAR
+        .lines()
+        .filter(|line| !line.starts_with('#'))
+        .filter_map(|line| line.split_once(" = "));
     for (kind, code) in productions.filter(|(_, code)| scope.admits(code)) {
         let code = filled(dice, code, &scope, 1);
         let _ = match kind {
@@ -117,13 +160,26 @@ pub fn every_production() -> String {
             _ => writeln!(update, "let _ = &{code};"),
         };
     }
-    written(&Parts { fields: FIELDS.into(), sends_logs: false, update, claims: ["0", "true", "true"].map(String::from) })
+    written(&Parts {
+        fields: FIELDS.into(),
+        sends_logs: false,
+        update,
+        claims: ["0", "true", "true"].map(String::from),
+    })
 }
 
-fn written(Parts { fields, sends_logs, update, claims: [predicted, invariant, property] }: &Parts) -> String {
-    let (mailbox, message, sent) = if *sends_logs { ("logs", "Vec<usize>", "p.v.clone()") } else { ("mailbox", "usize", "p.a") };
-    let declared: String = fields.iter().map(|(name, ty, ..)| format!("pub {name}: {ty}, ")).collect();
-    let initial: String = fields.iter().map(|(name, _, first, _)| format!("{name}: {first}, ")).collect();
+fn written(
+    Parts { fields, sends_logs, update, claims: [predicted, invariant, property] }: &Parts,
+) -> String {
+    let (mailbox, message, sent) = if *sends_logs {
+        ("logs", "Vec<usize>", "p.v.clone()")
+    } else {
+        ("mailbox", "usize", "p.a")
+    };
+    let declared: String =
+        fields.iter().map(|(name, ty, ..)| format!("pub {name}: {ty}, ")).collect();
+    let initial: String =
+        fields.iter().map(|(name, _, first, _)| format!("{name}: {first}, ")).collect();
     let text = format!(
         "#[derive(State)]\npub struct Case {{ {declared}pub a: usize, pub seen: usize }}
 #[process]\nimpl Process for Case {{\ntype Input = bool;\ntype Rounds = (First,);
@@ -137,16 +193,22 @@ fn update(p: &mut Case, {mailbox}: &Mailbox<{message}>, ctx: &Context) {{\nlet o
 #[property]\npub fn claim(s: &System<Self>) -> bool {{\ns.forall_pairs(|i, j| {property})\n}}\n}}\n"
     );
     let items = ITEMS.iter().filter(|(name, _)| text.contains(name)).map(|(_, item)| *item);
-    std::iter::once("use heardof::prelude::*;").chain(items).chain([text.as_str()]).collect::<Vec<_>>().join("\n")
+    std::iter::once("use heardof::prelude::*;")
+        .chain(items)
+        .chain([text.as_str()])
+        .collect::<Vec<_>>()
+        .join("\n")
 }
 
 /// Code of this kind, with holes nested at most `depth` deep.
 fn expand(dice: &mut Dice, kind: &str, scope: &Scope, depth: usize) -> String {
-    if kind == "int" && !scope.numbers.is_empty() && dice.percent(if depth == 0 { 75 } else { 35 }) {
+    if kind == "int" && !scope.numbers.is_empty() && dice.percent(if depth == 0 { 75 } else { 35 })
+    {
         return format!("({})", dice.one_of(&scope.numbers));
     }
     let is_leaf = depth == 0 || (kind != "do" && dice.percent(20));
-    let productions = GRAMMAR.lines().filter_map(|line| line.strip_prefix(kind)?.strip_prefix(" = "));
+    let productions =
+        GRAMMAR.lines().filter_map(|line| line.strip_prefix(kind)?.strip_prefix(" = "));
     let applies = |code: &&str| !(is_leaf && code.contains('«')) && scope.admits(code);
     let code = dice.one_of(&productions.filter(applies).collect::<Vec<_>>()).to_owned();
     filled(dice, code, scope, depth)
@@ -167,7 +229,9 @@ fn filled(dice: &mut Dice, code: &'static str, scope: &Scope, depth: usize) -> S
         for word in words {
             match word {
                 "!" => inner.states = vec!["o"],
-                "loop" => inner.absent.retain(|text| !text.contains("break") && !text.contains("continue")),
+                "loop" => inner
+                    .absent
+                    .retain(|text| !text.contains("break") && !text.contains("continue")),
                 number => inner.numbers.push(number),
             }
         }
@@ -176,7 +240,8 @@ fn filled(dice: &mut Dice, code: &'static str, scope: &Scope, depth: usize) -> S
     out
 }
 
-/// Whether `code` has a variable with the name of that in `number`, which is written like `x`, `*x` or `e.term`.
+/// Whether `code` has a variable with the name of that in `number`, which is written like `x`, `*x`
+/// or `e.term`.
 fn binds(code: &str, number: &str) -> bool {
     let name = number.trim_start_matches('*').split('.').next().unwrap_or(number);
     code.split(|c: char| !c.is_alphanumeric() && c != '_').any(|word| word == name)

@@ -6,7 +6,8 @@ use std::sync::{Mutex, PoisonError};
 /// What the last panic of any thread said, and where it was.
 static LAST: Mutex<Option<String>> = Mutex::new(None);
 
-/// Does some work; an error says what it panicked with. Threads that the work starts are silent, too.
+/// Does some work; an error says what it panicked with. Threads that the work starts are silent,
+/// too.
 ///
 /// # Errors
 /// If the work panics.

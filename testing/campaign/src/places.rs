@@ -1,4 +1,5 @@
-//! Where a text can be changed: its functions, statements and expressions as ranges of bytes, so that the rest stays as it was written.
+//! Where a text can be changed: its functions, statements and expressions as ranges of bytes, so
+//! that the rest stays as it was written.
 
 use std::ops::Range;
 use syn::spanned::Spanned;
@@ -81,7 +82,9 @@ fn range(of: &impl Spanned) -> Range<usize> {
 
 fn last(ty: &syn::Type) -> String {
     match ty {
-        syn::Type::Path(path) => path.path.segments.last().map(|segment| segment.ident.to_string()).unwrap_or_default(),
+        syn::Type::Path(path) => {
+            path.path.segments.last().map(|segment| segment.ident.to_string()).unwrap_or_default()
+        }
         _ => String::new(),
     }
 }
@@ -90,7 +93,10 @@ impl<'ast> Visit<'ast> for Places {
     fn visit_item_struct(&mut self, item: &'ast syn::ItemStruct) {
         self.items.push((item.ident.to_string(), range(item)));
         for field in &item.fields {
-            self.field(field.ident.as_ref().map(ToString::to_string).unwrap_or_default(), range(field));
+            self.field(
+                field.ident.as_ref().map(ToString::to_string).unwrap_or_default(),
+                range(field),
+            );
         }
     }
     fn visit_item_impl(&mut self, item: &'ast syn::ItemImpl) {
@@ -123,7 +129,12 @@ impl<'ast> Visit<'ast> for Places {
             _ => None,
         };
         self.open.push(self.expressions.len());
-        self.expressions.push(Place { range: here, inside: vec![], function: self.functions.len(), word });
+        self.expressions.push(Place {
+            range: here,
+            inside: vec![],
+            function: self.functions.len(),
+            word,
+        });
         visit::visit_expr(self, expression);
         self.open.pop();
     }

@@ -20,5 +20,10 @@ pub fn read(text: &str) -> Result<Algorithm, String> {
     if let Some(error) = reading.errors.first() {
         return Err(format!("{}:{}: {}", error.from.line, error.from.column, error.message));
     }
-    reading.algorithms.into_iter().next().map(|read| read.algorithm).ok_or_else(|| "no algorithm".into())
+    reading
+        .algorithms
+        .into_iter()
+        .next()
+        .map(|read| read.algorithm)
+        .ok_or_else(|| "no algorithm".into())
 }

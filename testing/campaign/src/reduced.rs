@@ -1,7 +1,9 @@
-//! Compares the checker with and without its reductions: symmetry, and results that are shared between states.
+//! Compares the checker with and without its reductions: symmetry, and results that are shared
+//! between states.
 //!
-//! Both must violate the same claims, by shortest counterexamples of the same length. If the state holds a process id, no state is
-//! merged with another, so the numbers of states, successors and assignments must be equal too.
+//! Both must violate the same claims, by shortest counterexamples of the same length. If the state
+//! holds a process id, no state is merged with another, so the numbers of states, successors and
+//! assignments must be equal too.
 
 use crate::dice::Dice;
 use crate::generate::with_patterns;
@@ -28,7 +30,8 @@ pub struct Compared {
     pub runs: usize,
 }
 
-/// The algorithm of a seed: one with claims that aim at the caches, one in ordinary Rust, or one from the table of operations.
+/// The algorithm of a seed: one with claims that aim at the caches, one in ordinary Rust, or one
+/// from the table of operations.
 pub fn source(seed: u64) -> String {
     match seed % 4 {
         2 => ordinary::source(seed),
@@ -37,41 +40,71 @@ pub fn source(seed: u64) -> String {
     }
 }
 
-/// Compares the results for n = 1..3, as far as they are within the limits. Nothing is compared if the source is refused.
+/// Compares the results for n = 1..3, as far as they are within the limits. Nothing is compared if
+/// the source is refused.
 ///
 /// # Errors
 /// The first difference, or a panic of the checker.
 pub fn compare(source: &str) -> Result<Compared, String> {
     let mut compared = Compared::default();
-    let Some(program) = read(source).ok().and_then(|algorithm| Program::new(&algorithm).ok()) else { return Ok(compared) };
+    let Some(program) = read(source).ok().and_then(|algorithm| Program::new(&algorithm).ok())
+    else {
+        return Ok(compared);
+    };
     let is_asymmetric = program.algorithm().state.any(&|sort| *sort == Sort::Pid);
     for n in 1..=MAX_PROCESSES {
-        let limits = Options { limit_asked: Some(MAX_SUCCESSORS), limit_states: MAX_SUCCESSORS, threads: 1, ..Options::default() };
-        let options = |reduce| Options { n: Some(n..=n), phases: Some(2), reduce, ..limits.clone() };
-        let [reduced, plain] = [true, false].map(|reduce| guarded(|| check(&program, &options(reduce), &|_| {})));
+        let limits = Options {
+            limit_asked: Some(MAX_SUCCESSORS),
+            limit_states: MAX_SUCCESSORS,
+            threads: 1,
+            ..Options::default()
+        };
+        let options =
+            |reduce| Options { n: Some(n..=n), phases: Some(2), reduce, ..limits.clone() };
+        let [reduced, plain] =
+            [true, false].map(|reduce| guarded(|| check(&program, &options(reduce), &|_| {})));
         let (reduced, plain) = match (reduced?, plain?) {
             (Err(CheckError::TooLarge { .. }), _) | (_, Err(CheckError::TooLarge { .. })) => break,
             (Ok(report), _) | (_, Ok(report)) if report.figures.is_empty() => break,
-            (Ok(reduced), Ok(plain)) if reduced.notes.iter().chain(&plain.notes).any(|note| note.starts_with("left out")) => break,
+            (Ok(reduced), Ok(plain))
+                if reduced
+                    .notes
+                    .iter()
+                    .chain(&plain.notes)
+                    .any(|note| note.starts_with("left out")) =>
+            {
+                break;
+            }
             (Ok(reduced), Ok(plain)) => (reduced, plain),
             // Which function panics first depends on the order of the states.
             (Err(_), Err(_)) => break,
-            (Err(error), Ok(_)) | (Ok(_), Err(error)) => return Err(format!("n = {n}: only one of the checks fails: {error}")),
+            (Err(error), Ok(_)) | (Ok(_), Err(error)) => {
+                return Err(format!("n = {n}: only one of the checks fails: {error}"));
+            }
         };
         for violation in &reduced.violations {
-            violation.run.replay(&program).map_err(|error| format!("n = {n}: `{}` does not replay: {error}", violation.property))?;
+            violation.run.replay(&program).map_err(|error| {
+                format!("n = {n}: `{}` does not replay: {error}", violation.property)
+            })?;
         }
         // The successors that were generated before a step got stuck depend on their order.
-        let is_stuck = |report: &Report| report.violations.iter().any(|violation| violation.kind == "stuck");
+        let is_stuck =
+            |report: &Report| report.violations.iter().any(|violation| violation.kind == "stuck");
         if is_stuck(&reduced) && is_stuck(&plain) {
             break;
         }
         let (found, expected) = (lengths(&reduced), lengths(&plain));
         if found != expected {
-            return Err(format!("n = {n}: counterexamples {found:?}, and without reduction {expected:?}"));
+            return Err(format!(
+                "n = {n}: counterexamples {found:?}, and without reduction {expected:?}"
+            ));
         }
         if is_asymmetric && counts(&reduced) != counts(&plain) {
-            return Err(format!("n = {n}: figures {:?}, and without reduction {:?}", counts(&reduced), counts(&plain)));
+            return Err(format!(
+                "n = {n}: figures {:?}, and without reduction {:?}",
+                counts(&reduced),
+                counts(&plain)
+            ));
         }
         compared.sizes += 1;
         compared.counted += usize::from(is_asymmetric);
@@ -80,10 +113,17 @@ pub fn compare(source: &str) -> Result<Compared, String> {
     Ok(compared)
 }
 
-/// The violated claims, with the rounds of the counterexample where breadth-first search makes it a shortest one.
+/// The violated claims, with the rounds of the counterexample where breadth-first search makes it a
+/// shortest one.
 fn lengths(report: &Report) -> BTreeMap<(&str, &str), Option<usize>> {
-    let rounds = |v: &heardof_check::Violation| ["property", "invariant", "lemma"].contains(&v.kind).then_some(v.run.rounds.len());
-    report.violations.iter().map(|violation| ((violation.property.as_str(), violation.kind), rounds(violation))).collect()
+    let rounds = |v: &heardof_check::Violation| {
+        ["property", "invariant", "lemma"].contains(&v.kind).then_some(v.run.rounds.len())
+    };
+    report
+        .violations
+        .iter()
+        .map(|violation| ((violation.property.as_str(), violation.kind), rounds(violation)))
+        .collect()
 }
 
 /// States, successors and assignments of each row.

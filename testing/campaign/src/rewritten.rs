@@ -1,6 +1,7 @@
 //! Checks that rewrites keep the verdicts of the checker and of the prover.
 //!
-//! Consecutive seeds share a random algorithm, so its verdict is computed once. Each seed applies one to three rewrites to it.
+//! Consecutive seeds share a random algorithm, so its verdict is computed once. Each seed applies
+//! one to three rewrites to it.
 
 use crate::dice::Dice;
 use crate::panics::guarded;
@@ -61,7 +62,9 @@ impl Trial {
 
     /// The algorithm after those rewrites whose target it has.
     pub fn rewritten(&self) -> Source {
-        self.rewrites.iter().fold(self.original.clone(), |source, rewrite| rewrite.apply(&source).unwrap_or(source))
+        self.rewrites
+            .iter()
+            .fold(self.original.clone(), |source, rewrite| rewrite.apply(&source).unwrap_or(source))
     }
 }
 
@@ -81,7 +84,8 @@ pub enum Verdict {
     Refused(String),
     /// A tool panics or fails with this message.
     Crash(String),
-    /// An answer for each number of processes (checker) or each claim (prover). Questions that exceeded a limit are left out.
+    /// An answer for each number of processes (checker) or each claim (prover). Questions that
+    /// exceeded a limit are left out.
     Answers(BTreeMap<String, Answer>),
 }
 
@@ -125,22 +129,37 @@ impl fmt::Display for Change {
 }
 
 impl Verdict {
-    /// Compares this verdict with that of a rewritten source, and returns the number of answers that both have.
+    /// Compares this verdict with that of a rewritten source, and returns the number of answers
+    /// that both have.
     ///
     /// # Errors
     /// The first difference, with its details.
     pub fn compare(&self, rewritten: &Verdict) -> Result<usize, (Change, String)> {
         match (self, rewritten) {
-            (Verdict::Crash(message), _) | (_, Verdict::Crash(message)) => Err((Change::Crash, message.clone())),
+            (Verdict::Crash(message), _) | (_, Verdict::Crash(message)) => {
+                Err((Change::Crash, message.clone()))
+            }
             (Verdict::Refused(_), _) => Ok(0),
             (_, Verdict::Refused(error)) => Err((Change::Refused, error.clone())),
             (Verdict::Answers(before), Verdict::Answers(after)) => {
-                let pairs: Vec<_> = before.iter().filter_map(|(question, before)| Some((question, before, after.get(question)?))).collect();
-                let Some((question, before, after)) = pairs.iter().find(|(_, before, after)| before != after) else {
+                let pairs: Vec<_> = before
+                    .iter()
+                    .filter_map(|(question, before)| Some((question, before, after.get(question)?)))
+                    .collect();
+                let Some((question, before, after)) =
+                    pairs.iter().find(|(_, before, after)| before != after)
+                else {
                     return Ok(pairs.len());
                 };
-                let change = if [before, after].contains(&&&Answer::NotCovered) { Change::Coverage } else { Change::Answer };
-                Err((change, format!("{question}: {before:?} before the rewrite, {after:?} after it")))
+                let change = if [before, after].contains(&&&Answer::NotCovered) {
+                    Change::Coverage
+                } else {
+                    Change::Answer
+                };
+                Err((
+                    change,
+                    format!("{question}: {before:?} before the rewrite, {after:?} after it"),
+                ))
             }
         }
     }
@@ -152,14 +171,27 @@ impl Tool {
     /// # Errors
     /// If there is no solver.
     pub fn prover() -> Result<Tool, SolverError> {
-        Ok(Tool::Prover(Settings { solver: locate(&Choice::Z3)?, seed: 0, timeout: PROVER_TIMEOUT, threads: 1 }))
+        Ok(Tool::Prover(Settings {
+            solver: locate(&Choice::Z3)?,
+            seed: 0,
+            timeout: PROVER_TIMEOUT,
+            threads: 1,
+        }))
     }
 
-    /// The verdict on `source`, which is `original` or a rewrite of it. Claims and rounds have the names that they have in `original`.
+    /// The verdict on `source`, which is `original` or a rewrite of it. Claims and rounds have the
+    /// names that they have in `original`.
     pub fn verdict(&self, source: &Source, original: &Source) -> Verdict {
         let original_name = |name: &str| {
-            let is_it = |symbol: &_| source[*symbol].name == name && matches!(source[*symbol].kind, Kind::SpecFunction | Kind::Type);
-            original.all_symbols().find(is_it).map_or(name, |symbol| &original[symbol].name).to_string()
+            let is_it = |symbol: &_| {
+                source[*symbol].name == name
+                    && matches!(source[*symbol].kind, Kind::SpecFunction | Kind::Type)
+            };
+            original
+                .all_symbols()
+                .find(is_it)
+                .map_or(name, |symbol| &original[symbol].name)
+                .to_string()
         };
         let verdict = || match (read(&source.to_string()), self) {
             (Err(error), _) => Verdict::Refused(error),
@@ -174,7 +206,8 @@ impl Tool {
     /// # Errors
     /// The first difference, with its details.
     pub fn compare(&self, trial: &Trial) -> Result<usize, (Change, String)> {
-        self.verdict(&trial.original, &trial.original).compare(&self.verdict(&trial.rewritten(), &trial.original))
+        self.verdict(&trial.original, &trial.original)
+            .compare(&self.verdict(&trial.rewritten(), &trial.original))
     }
 }
 
@@ -185,11 +218,25 @@ fn checked(algorithm: &Algorithm, original_name: &dyn Fn(&str) -> String) -> Ver
     };
     let mut answers = BTreeMap::new();
     for n in 1..=MAX_PROCESSES {
-        let limits = Options { limit_asked: Some(MAX_SUCCESSORS), limit_states: MAX_SUCCESSORS, ..Options::default() };
-        let answer = match check(&program, &Options { n: Some(n..=n), phases: Some(2), ..limits }, &|_| {}) {
+        let limits = Options {
+            limit_asked: Some(MAX_SUCCESSORS),
+            limit_states: MAX_SUCCESSORS,
+            ..Options::default()
+        };
+        let answer = match check(
+            &program,
+            &Options { n: Some(n..=n), phases: Some(2), ..limits },
+            &|_| {},
+        ) {
             Ok(report) if report.notes.iter().any(|note| note.starts_with("left out")) => break,
             Ok(report) if report.holds() => Answer::Holds,
-            Ok(report) => Answer::Violated(report.violations.iter().map(|violation| original_name(&violation.property)).collect()),
+            Ok(report) => Answer::Violated(
+                report
+                    .violations
+                    .iter()
+                    .map(|violation| original_name(&violation.property))
+                    .collect(),
+            ),
             Err(CheckError::TooLarge { .. }) => break,
             Err(CheckError::Stuck { .. }) => Answer::Stuck,
             Err(_) => Answer::NotCovered,
@@ -199,9 +246,14 @@ fn checked(algorithm: &Algorithm, original_name: &dyn Fn(&str) -> String) -> Ver
     Verdict::Answers(answers)
 }
 
-fn proved(algorithm: &Algorithm, settings: &Settings, original_name: &dyn Fn(&str) -> String) -> Verdict {
+fn proved(
+    algorithm: &Algorithm,
+    settings: &Settings,
+    original_name: &dyn Fn(&str) -> String,
+) -> Verdict {
     let problem = lower(algorithm);
-    // A function that is not covered may be missing from the hypotheses of other claims, so their answers say little.
+    // A function that is not covered may be missing from the hypotheses of other claims, so their
+    // answers say little.
     if problem.uncovered.iter().any(|gap| !gap.starts_with("liveness/")) {
         return Verdict::Answers([("coverage".to_string(), Answer::NotCovered)].into());
     }
@@ -209,18 +261,30 @@ fn proved(algorithm: &Algorithm, settings: &Settings, original_name: &dyn Fn(&st
         Ok(proofs) => proofs,
         Err(error) => return Verdict::Crash(error.to_string()),
     };
-    // A rewrite changes how a claim is split into conditions, and the names of the conditions that rule out panics.
+    // A rewrite changes how a claim is split into conditions, and the names of the conditions that
+    // rule out panics.
     let mut claims: BTreeMap<String, Vec<&prove::Verdict>> = BTreeMap::new();
     for proof in &proofs {
-        let stem = if proof.name.starts_with("defined/") { "defined" } else { proof.name.split(['.', '#']).next().unwrap_or_default() };
-        claims.entry(stem.split('/').map(original_name).collect::<Vec<_>>().join("/")).or_default().push(&proof.verdict);
+        let stem = if proof.name.starts_with("defined/") {
+            "defined"
+        } else {
+            proof.name.split(['.', '#']).next().unwrap_or_default()
+        };
+        claims
+            .entry(stem.split('/').map(original_name).collect::<Vec<_>>().join("/"))
+            .or_default()
+            .push(&proof.verdict);
     }
     let answer = |verdicts: &[&prove::Verdict]| {
-        let is_refuted = verdicts.iter().any(|verdict| matches!(verdict, prove::Verdict::Refuted(_)));
+        let is_refuted =
+            verdicts.iter().any(|verdict| matches!(verdict, prove::Verdict::Refuted(_)));
         let is_proved = verdicts.iter().all(|verdict| matches!(verdict, prove::Verdict::Proved(_)));
         if is_refuted { Some(Answer::Refuted) } else { is_proved.then_some(Answer::Holds) }
     };
-    let mut answers = BTreeMap::from([("coverage".to_string(), Answer::Holds), ("defined".to_string(), Answer::Holds)]);
+    let mut answers = BTreeMap::from([
+        ("coverage".to_string(), Answer::Holds),
+        ("defined".to_string(), Answer::Holds),
+    ]);
     for (claim, verdicts) in claims {
         match answer(&verdicts) {
             Some(answer) => answers.insert(claim, answer),

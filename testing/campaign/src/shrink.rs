@@ -6,7 +6,8 @@ use crate::reading::read;
 /// How many texts are judged on the way.
 const MOST: usize = 600;
 
-/// The shortest text found for which `shows` is true, as it is for `text`. Only texts that can be read are asked about.
+/// The shortest text found for which `shows` is true, as it is for `text`. Only texts that can be
+/// read are asked about.
 pub fn shrink(text: &str, shows: &mut dyn FnMut(&str) -> bool) -> String {
     let (mut text, mut asked) = (plain(text), 0);
     // Comments may be all that is left of a text, but they show nothing.
@@ -15,7 +16,9 @@ pub fn shrink(text: &str, shows: &mut dyn FnMut(&str) -> bool) -> String {
         let Some(places) = Places::of(&text) else { break };
         let steps = steps(&text, &places);
         let mut found = None;
-        for (k, edits) in steps.iter().enumerate().skip(from).chain(steps.iter().enumerate().take(from)) {
+        for (k, edits) in
+            steps.iter().enumerate().skip(from).chain(steps.iter().enumerate().take(from))
+        {
             let shorter = tidy(&edited(&text, edits));
             if shorter.len() < text.len() && asked < MOST && read(&shorter).is_ok() {
                 asked += 1;
@@ -40,7 +43,10 @@ fn plain(text: &str) -> String {
 
 /// Without empty lines.
 fn tidy(text: &str) -> String {
-    text.lines().filter(|line| !line.trim().is_empty() && line.trim() != ",").map(|line| format!("{}\n", line.trim_end())).collect()
+    text.lines()
+        .filter(|line| !line.trim().is_empty() && line.trim() != ",")
+        .map(|line| format!("{}\n", line.trim_end()))
+        .collect()
 }
 
 /// Whether no letter or digit goes on before or after these bytes.
@@ -53,13 +59,21 @@ fn is_word(text: &str, at: usize, length: usize) -> bool {
 fn steps(text: &str, places: &Places) -> Vec<Vec<Edit>> {
     let mut steps: Vec<Vec<Edit>> = vec![];
     // A round with all that belongs to it.
-    for (name, _) in places.items.iter().filter(|(name, _)| text.contains(&format!("> for {name} "))) {
-        let mut edits: Vec<Edit> =
-            places.items.iter().filter(|(of, _)| of == name).map(|(_, range)| Edit::without(range.clone())).collect();
+    for (name, _) in
+        places.items.iter().filter(|(name, _)| text.contains(&format!("> for {name} ")))
+    {
+        let mut edits: Vec<Edit> = places
+            .items
+            .iter()
+            .filter(|(of, _)| of == name)
+            .map(|(_, range)| Edit::without(range.clone()))
+            .collect();
         let list = text.find("type Rounds = (").map(|at| at + "type Rounds = (".len());
         let end = list.and_then(|start| Some(start + text[start..].find(')')?));
         if let (Some(start), Some(end)) = (list, end)
-            && let Some((at, _)) = text[start..end].match_indices(name.as_str()).find(|(at, _)| is_word(&text[start..end], *at, name.len()))
+            && let Some((at, _)) = text[start..end]
+                .match_indices(name.as_str())
+                .find(|(at, _)| is_word(&text[start..end], *at, name.len()))
         {
             // The last one may have no comma, and leaves the one before it.
             let comma = usize::from(text[start + at + name.len()..].starts_with(','));
@@ -73,8 +87,13 @@ fn steps(text: &str, places: &Places) -> Vec<Vec<Edit>> {
             let comma = usize::from(text[range.end..].starts_with(','));
             Edit::without(range.start..range.end + comma)
         };
-        let assigned = places.statements.iter().filter(|range| text[(*range).clone()].starts_with(&format!("p.{name} = ")));
-        steps.push(ranges.iter().map(with_comma).chain(assigned.cloned().map(Edit::without)).collect());
+        let assigned = places
+            .statements
+            .iter()
+            .filter(|range| text[(*range).clone()].starts_with(&format!("p.{name} = ")));
+        steps.push(
+            ranges.iter().map(with_comma).chain(assigned.cloned().map(Edit::without)).collect(),
+        );
     }
     steps.extend(places.statements.iter().map(|range| vec![Edit::without(range.clone())]));
     for place in &places.expressions {
@@ -85,8 +104,12 @@ fn steps(text: &str, places: &Places) -> Vec<Vec<Edit>> {
         }
     }
     // Remove the inputs.
-    let between = |from: &str, to: &str| text.find(from).and_then(|at| Some(at + from.len()..at + text[at..].find(to)?));
-    if let (Some(ty), Some(argument)) = (between("type Input = ", ";"), between("fn init(input: ", ",")) {
+    let between = |from: &str, to: &str| {
+        text.find(from).and_then(|at| Some(at + from.len()..at + text[at..].find(to)?))
+    };
+    if let (Some(ty), Some(argument)) =
+        (between("type Input = ", ";"), between("fn init(input: ", ","))
+    {
         steps.push([ty, argument].map(|range| Edit { range, new: "()".into() }).into());
     }
     steps

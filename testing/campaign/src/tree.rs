@@ -1,8 +1,9 @@
 //! The source of a generated algorithm as a tree that knows its types and names.
 //!
-//! The tree is Rust text with structure only where a rewrite needs it: expressions with their types, declarations and uses of names, and
-//! written types. `p.a + 1` is a [`Node`] of type `u8` with the parts `[Operand(p.a), Text(" + "), Operand(1)]`. So a rewrite works on every
-//! construct without knowing any of them.
+//! The tree is Rust text with structure only where a rewrite needs it: expressions with their
+//! types, declarations and uses of names, and written types. `p.a + 1` is a [`Node`] of type `u8`
+//! with the parts `[Operand(p.a), Text(" + "), Operand(1)]`. So a rewrite works on every construct
+//! without knowing any of them.
 
 mod print;
 mod ty;
@@ -155,7 +156,11 @@ impl Source {
 
     /// The type and binding of a symbol, if it is a variable.
     pub(crate) fn variable(&self, symbol: Symbol) -> Option<(&Ty, Binding)> {
-        if let Kind::Variable(ty, binding) = &self[symbol].kind { Some((ty, *binding)) } else { None }
+        if let Kind::Variable(ty, binding) = &self[symbol].kind {
+            Some((ty, *binding))
+        } else {
+            None
+        }
     }
 
     /// Every part, outer ones first.
@@ -191,7 +196,10 @@ impl Source {
     /// Inserts code before a slot.
     pub(crate) fn insert(&mut self, slot: Slot, parts: Vec<Part>) {
         let is_slot = |part: &Part| matches!(part, Part::Slot(found) if *found == slot);
-        let found = self.items.iter_mut().find_map(|item| Some((item.parts.iter().position(is_slot)?, item)));
+        let found = self
+            .items
+            .iter_mut()
+            .find_map(|item| Some((item.parts.iter().position(is_slot)?, item)));
         let (position, item) = found.expect("every source has every slot directly in an item");
         item.parts.splice(position..position, parts);
     }
@@ -199,9 +207,15 @@ impl Source {
     /// The variables that a node uses and does not declare.
     pub(crate) fn free_variables(&self, node: &Node) -> Vec<Symbol> {
         let parts = descendants(&node.parts);
-        let is_declared = |symbol: Symbol| parts.iter().any(|part| matches!(part, Part::Declare(declared) if *declared == symbol));
-        let used = parts.iter().filter_map(|part| if let Part::Use(symbol) = part { Some(*symbol) } else { None });
-        let mut free: Vec<Symbol> = used.filter(|symbol| self.variable(*symbol).is_some() && !is_declared(*symbol)).collect();
+        let is_declared = |symbol: Symbol| {
+            parts.iter().any(|part| matches!(part, Part::Declare(declared) if *declared == symbol))
+        };
+        let used = parts
+            .iter()
+            .filter_map(|part| if let Part::Use(symbol) = part { Some(*symbol) } else { None });
+        let mut free: Vec<Symbol> = used
+            .filter(|symbol| self.variable(*symbol).is_some() && !is_declared(*symbol))
+            .collect();
         free.sort();
         free.dedup();
         free

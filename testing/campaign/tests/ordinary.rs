@@ -9,7 +9,8 @@ use std::collections::BTreeSet;
 
 #[test]
 fn the_grammar_uses_every_operation() {
-    let (mut primitive, mut derived): (BTreeSet<Builtin>, BTreeSet<Derived>) = (operations().collect(), BTreeSet::new());
+    let (mut primitive, mut derived): (BTreeSet<Builtin>, BTreeSet<Derived>) =
+        (operations().collect(), BTreeSet::new());
     let text = every_production();
     let algorithm = read(&text).unwrap_or_else(|error| panic!("{text}\n{error}"));
     let resolution = Resolution::of(&algorithm).expect("the reader has accepted it");
@@ -19,7 +20,11 @@ fn the_grammar_uses_every_operation() {
             derived.extend(resolution.derived(e));
         });
     }
-    let missing_primitive: Vec<_> = Builtin::ALL.iter().filter(|op| op.is_public() && !primitive.contains(op)).collect();
+    let missing_primitive: Vec<_> =
+        Builtin::ALL.iter().filter(|op| op.is_public() && !primitive.contains(op)).collect();
     let missing_derived: Vec<_> = Derived::ALL.iter().filter(|op| !derived.contains(op)).collect();
-    assert!(missing_primitive.is_empty() && missing_derived.is_empty(), "{missing_primitive:?} {missing_derived:?}");
+    assert!(
+        missing_primitive.is_empty() && missing_derived.is_empty(),
+        "{missing_primitive:?} {missing_derived:?}"
+    );
 }

@@ -6,9 +6,14 @@ use heardof_campaign::reduced::{compare, source};
 fn reductions_change_no_result() {
     let (mut counted, mut runs) = (0, 0);
     for seed in 0..24 {
-        let again = format!("cargo run --release -p heardof-campaign -- reduction --seed {seed} --cases 1");
-        let compared = compare(&source(seed)).unwrap_or_else(|difference| panic!("{difference}\n{again}\n{}", source(seed)));
+        let again =
+            format!("cargo run --release -p heardof-campaign -- reduction --seed {seed} --cases 1");
+        let compared = compare(&source(seed))
+            .unwrap_or_else(|difference| panic!("{difference}\n{again}\n{}", source(seed)));
         (counted, runs) = (counted + compared.counted, runs + compared.runs);
     }
-    assert!(counted >= 5 && runs >= 30, "{counted} sizes were counted and {runs} counterexamples compared");
+    assert!(
+        counted >= 5 && runs >= 30,
+        "{counted} sizes were counted and {runs} counterexamples compared"
+    );
 }

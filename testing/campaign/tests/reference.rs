@@ -1,8 +1,11 @@
-//! Writes the book's page of operations from the table. An operation is marked as covered if the prover has formulas for a sample call.
+//! Writes the book's page of operations from the table. An operation is marked as covered if the
+//! prover has formulas for a sample call.
 //!
 //! `BLESS=1 cargo test -p heardof-campaign reference` writes the page anew.
 
-use heardof_builtins::{Bound, Builtin, Derived, DerivedOwner, Effects, Owner, Parameter, Signature, Type};
+use heardof_builtins::{
+    Bound, Builtin, Derived, DerivedOwner, Effects, Owner, Parameter, Signature, Type,
+};
 use heardof_campaign::reading::read;
 use std::fmt::Write;
 
@@ -10,8 +13,10 @@ const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/book/src/ope
 
 const HEAD: &str = "# Operations
 
-These are the functions and methods that the tools know. [The Rust subset](rust-subset.md) has the syntax around them. `check`, `simulate` and
-the node support all of them. The last column says whether `prove` has formulas for a simple call; its [limits](prove.md#collections-and-loops)
+These are the functions and methods that the tools know. [The Rust subset](rust-subset.md) has the \
+                    syntax around them. `check`, `simulate` and
+the node support all of them. The last column says whether `prove` has formulas for a simple call; \
+                    its [limits](prove.md#collections-and-loops)
 concern longer chains and loops. This page is generated from the table in `crates/builtins`.
 ";
 
@@ -45,7 +50,14 @@ fn written(ty: &Type, generics: &[String; 3]) -> String {
         Type::C => generics[2].clone(),
         Type::Unit => "()".into(),
         Type::Bool | Type::Usize | Type::U32 => format!("{ty:?}").to_lowercase(),
-        Type::Pid | Type::Phase | Type::State | Type::Parameters | Type::Request | Type::Context | Type::System | Type::HeardOf => {
+        Type::Pid
+        | Type::Phase
+        | Type::State
+        | Type::Parameters
+        | Type::Request
+        | Type::Context
+        | Type::System
+        | Type::HeardOf => {
             format!("{ty:?}")
         }
         Type::Ref(Type::Seq(element)) => format!("&[{}]", of(element)),
@@ -64,11 +76,18 @@ fn written(ty: &Type, generics: &[String; 3]) -> String {
     }
 }
 
-/// `generics`, with each type parameter that a bound determines replaced by what `bounded` makes of the bound and its other type.
-fn with_bounds(row: &Signature, mut generics: [String; 3], bounded: impl Fn(&Bound, String) -> String) -> [String; 3] {
+/// `generics`, with each type parameter that a bound determines replaced by what `bounded` makes of
+/// the bound and its other type.
+fn with_bounds(
+    row: &Signature,
+    mut generics: [String; 3],
+    bounded: impl Fn(&Bound, String) -> String,
+) -> [String; 3] {
     for bound in row.bounds {
-        if let Bound::Iterable(ty, other) | Bound::Collects(ty, other) | Bound::Same(ty, other) = bound
-            && let Some(k) = [Type::A, Type::B, Type::C].iter().position(|parameter| parameter == ty)
+        if let Bound::Iterable(ty, other) | Bound::Collects(ty, other) | Bound::Same(ty, other) =
+            bound
+            && let Some(k) =
+                [Type::A, Type::B, Type::C].iter().position(|parameter| parameter == ty)
         {
             generics[k] = bounded(bound, written(other, &generics));
         }
@@ -77,11 +96,12 @@ fn with_bounds(row: &Signature, mut generics: [String; 3], bounded: impl Fn(&Bou
 }
 
 fn signature(row: &Signature) -> String {
-    let generics = with_bounds(row, ["A", "B", "C"].map(String::from), |bound, other| match bound {
-        Bound::Iterable(..) => format!("impl IntoIterator<Item = {other}>"),
-        Bound::Collects(..) => format!("impl FromIterator<{other}>"),
-        _ => other,
-    });
+    let generics =
+        with_bounds(row, ["A", "B", "C"].map(String::from), |bound, other| match bound {
+            Bound::Iterable(..) => format!("impl IntoIterator<Item = {other}>"),
+            Bound::Collects(..) => format!("impl FromIterator<{other}>"),
+            _ => other,
+        });
     let parameter = |parameter: &Parameter| match parameter {
         Parameter::Arg(ty) => written(ty, &generics),
         Parameter::Array(ty) => format!("[{}; N]", written(ty, &generics)),
@@ -91,12 +111,18 @@ fn signature(row: &Signature) -> String {
         }
     };
     let receiver = row.effects.contains(Effects::ASSIGNS).then(|| "&mut self".to_string());
-    let parameters: Vec<String> = receiver.into_iter().chain(row.parameters.iter().map(parameter)).collect();
-    let result = if row.result == Type::Unit { String::new() } else { format!(" -> {}", written(&row.result, &generics)) };
+    let parameters: Vec<String> =
+        receiver.into_iter().chain(row.parameters.iter().map(parameter)).collect();
+    let result = if row.result == Type::Unit {
+        String::new()
+    } else {
+        format!(" -> {}", written(&row.result, &generics))
+    };
     format!("{}({}){result}", row.name, parameters.join(", "))
 }
 
-/// An algorithm that calls the operation on fields of its state. The reader erases references, so the source needs none.
+/// An algorithm that calls the operation on fields of its state. The reader erases references, so
+/// the source needs none.
 fn sample(row: &Signature) -> String {
     let first = match row.name {
         _ if row.bounds.contains(&Bound::Lattice(Type::A)) => "Set<Pid>",
@@ -105,11 +131,16 @@ fn sample(row: &Signature) -> String {
         _ => "u64",
     };
     let second = if row.bounds.contains(&Bound::Lattice(Type::B)) { "Set<Pid>" } else { "u64" };
-    let generics = with_bounds(row, [first, second, "u64"].map(String::from), |bound, other| match bound {
-        Bound::Same(..) => other,
-        _ => format!("Vec<{other}>"),
-    });
-    let state = if matches!(row.receiver, Some(Type::Ref(Type::System | Type::HeardOf))) { "s[s.coordinator()]" } else { "p" };
+    let generics =
+        with_bounds(row, [first, second, "u64"].map(String::from), |bound, other| match bound {
+            Bound::Same(..) => other,
+            _ => format!("Vec<{other}>"),
+        });
+    let state = if matches!(row.receiver, Some(Type::Ref(Type::System | Type::HeardOf))) {
+        "s[s.coordinator()]"
+    } else {
+        "p"
+    };
     let mut fields: Vec<String> = vec![];
     let mut value = |ty: &Type| match if let Type::Ref(inner) = ty { inner } else { ty } {
         Type::Context => "ctx".to_string(),
@@ -118,7 +149,8 @@ fn sample(row: &Signature) -> String {
         Type::Mailbox(_) => "mailbox".into(),
         Type::Iter(_) if matches!(row.name, "contains" | "is_empty") => "(0..2u64)".into(),
         ty => {
-            let (stored, call) = if let Type::Iter(item) = ty { (&Type::Seq(item), ".iter()") } else { (ty, "") };
+            let (stored, call) =
+                if let Type::Iter(item) = ty { (&Type::Seq(item), ".iter()") } else { (ty, "") };
             fields.push(written(stored, &generics));
             format!("{state}.f{}{call}", fields.len() - 1)
         }
@@ -128,11 +160,19 @@ fn sample(row: &Signature) -> String {
         Parameter::Arg(ty) => value(ty),
         Parameter::Array(ty) => format!("[{}]", value(ty)),
         Parameter::Closure(inputs, result) => {
-            let inputs = if row.bounds.contains(&Bound::Known(Type::A)) { "_: &u64".into() } else { vec!["_"; inputs.len()].join(", ") };
+            let inputs = if row.bounds.contains(&Bound::Known(Type::A)) {
+                "_: &u64".into()
+            } else {
+                vec!["_"; inputs.len()].join(", ")
+            };
             format!("|{inputs}| {}", value(result))
         }
     };
-    let call = format!("{receiver}{}({})", row.name, row.parameters.iter().map(argument).collect::<Vec<_>>().join(", "));
+    let call = format!(
+        "{receiver}{}({})",
+        row.name,
+        row.parameters.iter().map(argument).collect::<Vec<_>>().join(", ")
+    );
     let statement = match row.result {
         Type::Iter(_) => format!("let _ = {call}.any(|_| true);"),
         Type::Unit
@@ -149,15 +189,25 @@ fn sample(row: &Signature) -> String {
     match row.receiver {
         _ if matches!(row.result, Type::Outbox(_)) => send = call,
         _ if row.effects.contains(Effects::ANY_COORDINATOR) => {
-            process = format!("fn coordinator(phase: Phase, n: usize, _: &()) -> Pid {{ phase.{}(n) }}", row.name);
+            process = format!(
+                "fn coordinator(phase: Phase, n: usize, _: &()) -> Pid {{ phase.{}(n) }}",
+                row.name
+            );
         }
-        Some(Type::Ref(Type::System)) => spec = format!("#[property] pub fn claim(s: &System<Self>) -> bool {{ {statement} true }}"),
+        Some(Type::Ref(Type::System)) => {
+            spec =
+                format!("#[property] pub fn claim(s: &System<Self>) -> bool {{ {statement} true }}")
+        }
         Some(Type::Ref(Type::HeardOf)) => {
-            spec = format!("#[safety] pub fn network(s: &System<Self>, ho: &HeardOf<Self>) -> bool {{ {statement} true }}");
+            spec = format!(
+                "#[safety] pub fn network(s: &System<Self>, ho: &HeardOf<Self>) -> bool {{ \
+                 {statement} true }}"
+            );
         }
         _ => update = statement,
     }
-    let declared: String = fields.iter().enumerate().map(|(k, ty)| format!("pub f{k}: {ty}, ")).collect();
+    let declared: String =
+        fields.iter().enumerate().map(|(k, ty)| format!("pub f{k}: {ty}, ")).collect();
     let copied: String = (0..fields.len()).map(|k| format!("f{k}: input.f{k}, ")).collect();
     let message = &generics[0];
     format!(
@@ -175,7 +225,8 @@ fn sample(row: &Signature) -> String {
             fn send(p: &Case, ctx: &Context) -> Outbox<{message}> {{ {send} }}
             fn update(p: &mut Case, mailbox: &Mailbox<{message}>, ctx: &Context) {{ {update} }}
         }}
-        #[spec] impl Case {{ #[invariant] pub fn kept(s: &System<Self>) -> bool {{ s.forall(|i| s[i].last) }} {spec} }}"
+        #[spec] impl Case {{ #[invariant] pub fn kept(s: &System<Self>) -> bool {{ s.forall(|i| \
+         s[i].last) }} {spec} }}"
     )
 }
 
@@ -186,8 +237,13 @@ fn the_page_of_operations_is_current() {
     let derived = || Derived::ALL.iter().filter(|op| op.is_public());
     for (title, owners, derived_owners) in SECTIONS {
         let rows = primitive().filter(|op| owners.contains(&op.owner())).map(|op| op.signature());
-        let mut rows: Vec<&Signature> =
-            rows.chain(derived().filter(|op| derived_owners.contains(&op.owner())).map(|op| op.signature())).collect();
+        let mut rows: Vec<&Signature> = rows
+            .chain(
+                derived()
+                    .filter(|op| derived_owners.contains(&op.owner()))
+                    .map(|op| op.signature()),
+            )
+            .collect();
         rows.sort_by_key(|row| row.name);
         let _ = writeln!(page, "\n## {title}\n\n| operation | `prove` |\n|---|---|");
         for row in rows {
@@ -195,16 +251,29 @@ fn the_page_of_operations_is_current() {
             match read(&sample(row)) {
                 Ok(algorithm) => {
                     let is_covered = heardof_prove::lower::lower(&algorithm).uncovered.is_empty();
-                    let _ = writeln!(page, "| `{}` | {} |", signature(row), if is_covered { "yes" } else { "no" });
+                    let _ = writeln!(
+                        page,
+                        "| `{}` | {} |",
+                        signature(row),
+                        if is_covered { "yes" } else { "no" }
+                    );
                 }
                 Err(error) => refused.push(format!("{title}: {}: {error}", row.name)),
             }
         }
     }
     assert!(refused.is_empty(), "{refused:#?}");
-    assert_eq!(listed, primitive().count() + derived().count(), "a group of operations has no section");
+    assert_eq!(
+        listed,
+        primitive().count() + derived().count(),
+        "a group of operations has no section"
+    );
     if std::env::var_os("BLESS").is_some() {
         std::fs::write(PAGE, &page).expect("the page is writable");
     }
-    assert_eq!(std::fs::read_to_string(PAGE).expect(PAGE), page, "to accept: BLESS=1 cargo test -p heardof-campaign reference");
+    assert_eq!(
+        std::fs::read_to_string(PAGE).expect(PAGE),
+        page,
+        "to accept: BLESS=1 cargo test -p heardof-campaign reference"
+    );
 }

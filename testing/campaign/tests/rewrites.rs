@@ -12,12 +12,19 @@ fn kept(tool: &Tool, seed: u64) -> Vec<Answer> {
     let (original, rewritten) = (&trial.original, trial.rewritten());
     let before = tool.verdict(original, original);
     if let Err(difference) = before.compare(&tool.verdict(&rewritten, original)) {
-        let again = format!("cargo run --release -p heardof-campaign -- rewrite --seed {seed} --cases 1 --prove-every 1");
+        let again = format!(
+            "cargo run --release -p heardof-campaign -- rewrite --seed {seed} --cases 1 \
+             --prove-every 1"
+        );
         panic!("{difference:?}\n{again}\n{original}\n{rewritten}");
     }
     let Verdict::Answers(answers) = before else { return vec![] };
     // These two hold even if nothing was proved.
-    answers.into_iter().filter(|(name, _)| name != "coverage" && name != "defined").map(|(_, answer)| answer).collect()
+    answers
+        .into_iter()
+        .filter(|(name, _)| name != "coverage" && name != "defined")
+        .map(|(_, answer)| answer)
+        .collect()
 }
 
 /// One seed of each of the first algorithms.
@@ -54,7 +61,11 @@ fn a_changed_verdict_is_a_disagreement() {
         (Verdict::Refused(String::new()), Err(Change::Refused)),
         (Verdict::Crash(String::new()), Err(Change::Crash)),
     ] {
-        assert_eq!(verdict(Answer::Holds).compare(&after).map_err(|(change, _)| change), expected, "{after:?}");
+        assert_eq!(
+            verdict(Answer::Holds).compare(&after).map_err(|(change, _)| change),
+            expected,
+            "{after:?}"
+        );
     }
 }
 
@@ -62,8 +73,16 @@ fn a_changed_verdict_is_a_disagreement() {
 fn reduction_keeps_what_shows_the_disagreement() {
     let original = Trial::new(0).original;
     let shows = |text: String| text.contains("never_seen");
-    let reduced =
-        reduce(original.clone(), 1, &|| false, &mut |sources| sources.iter().position(|source| shows(source.to_string()))).to_string();
-    assert!(shows(reduced.clone()) && read(&reduced).is_ok() && !reduced.contains("fn claim"), "{reduced}");
-    assert!(original.to_string().contains("p.seen = true") && !reduced.contains("p.seen = true"), "{reduced}");
+    let reduced = reduce(original.clone(), 1, &|| false, &mut |sources| {
+        sources.iter().position(|source| shows(source.to_string()))
+    })
+    .to_string();
+    assert!(
+        shows(reduced.clone()) && read(&reduced).is_ok() && !reduced.contains("fn claim"),
+        "{reduced}"
+    );
+    assert!(
+        original.to_string().contains("p.seen = true") && !reduced.contains("p.seen = true"),
+        "{reduced}"
+    );
 }

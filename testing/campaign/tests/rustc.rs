@@ -37,16 +37,29 @@ fn with_update(statement: &str) -> String {
 
 #[test]
 fn the_evaluator_agrees_with_rustc_on_every_operation() {
-    // Sources with known outcomes share the batch. The reader leaves moves to rustc, so the third one stands in for a defect.
-    let known = ["p.a = p.a + 1;", "p.a = true;", "let moved = p.b; p.b = moved;", "p.a = 256;"].map(with_update);
-    let of_grammar: Vec<String> = std::iter::once(ordinary::every_production()).chain(ORDINARY_SEEDS.map(ordinary::source)).collect();
+    // Sources with known outcomes share the batch. The reader leaves moves to rustc, so the third
+    // one stands in for a defect.
+    let known = ["p.a = p.a + 1;", "p.a = true;", "let moved = p.b; p.b = moved;", "p.a = 256;"]
+        .map(with_update);
+    let of_grammar: Vec<String> = std::iter::once(ordinary::every_production())
+        .chain(ORDINARY_SEEDS.map(ordinary::source))
+        .collect();
     let of_table = SEEDS.map(|seed| source(seed).to_string());
     let texts: Vec<String> = known.into_iter().chain(of_table).chain(of_grammar.clone()).collect();
-    let outcomes = compare(&Compiler::new().expect("the tests were built by rustc"), &texts).expect("the batch compiles");
+    let outcomes = compare(&Compiler::new().expect("the tests were built by rustc"), &texts)
+        .expect("the batch compiles");
     let (known, random) = outcomes.split_at(4);
     assert!(matches!(known[0], Outcome::Agree { panics: 1.., .. }), "{:?}", known[0]);
-    assert!(matches!(&known[1], Outcome::BothRefuse(error) if error.contains("E0308")), "{:?}", known[1]);
-    assert!(matches!(&known[2], Outcome::Disagree(Disagreement::OnlyReaderAccepts, error) if error.contains("E0507")), "{:?}", known[2]);
+    assert!(
+        matches!(&known[1], Outcome::BothRefuse(error) if error.contains("E0308")),
+        "{:?}",
+        known[1]
+    );
+    assert!(
+        matches!(&known[2], Outcome::Disagree(Disagreement::OnlyReaderAccepts, error) if error.contains("E0507")),
+        "{:?}",
+        known[2]
+    );
     assert!(matches!(known[3], Outcome::BothRefuse(_)), "{:?}", known[3]);
 
     for (text, outcome) in of_grammar.iter().zip(&random[SEEDS.count()..]) {
@@ -55,8 +68,13 @@ fn the_evaluator_agrees_with_rustc_on_every_operation() {
 
     let mut compared = BTreeSet::new();
     for (seed, outcome) in SEEDS.zip(random) {
-        let again = format!("cargo run --release -p heardof-campaign -- compile --seed {seed} --cases 1");
-        assert!(!matches!(outcome, Outcome::Disagree(..)), "{outcome:?}\n{again}\n{}", source(seed));
+        let again =
+            format!("cargo run --release -p heardof-campaign -- compile --seed {seed} --cases 1");
+        assert!(
+            !matches!(outcome, Outcome::Disagree(..)),
+            "{outcome:?}\n{again}\n{}",
+            source(seed)
+        );
         if matches!(outcome, Outcome::Agree { .. }) {
             compared.extend(synthesize(seed, Profile::Broad).1);
         }

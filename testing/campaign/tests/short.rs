@@ -1,4 +1,5 @@
-//! A short campaign: the tools agree on some random texts, and one with an injected disagreement is found and made short.
+//! A short campaign: the tools agree on some random texts, and one with an injected disagreement is
+//! found and made short.
 
 use heardof_campaign::cases::{Drawn, Sources};
 use heardof_campaign::oracle::{Figures, Judge};
@@ -16,7 +17,8 @@ fn the_tools_agree_on_random_texts() {
     let Ok(judge) = Judge::new(TIMEOUT).map_err(not_tested) else { return };
     let (sources, mut figures) = (Sources::default(), Figures::default());
     let mut seeds = 0..CASES;
-    let batches = std::iter::from_fn(|| Some(sources.batch(&mut seeds)).filter(|batch| !batch.is_empty()));
+    let batches =
+        std::iter::from_fn(|| Some(sources.batch(&mut seeds)).filter(|batch| !batch.is_empty()));
     let cases: Vec<_> = batches.flatten().collect();
     let algorithms: Vec<_> = cases.iter().map(|drawn| &drawn.algorithm).collect();
     for (Drawn { seed, case, .. }, findings) in cases.iter().zip(judge.judge_all(&algorithms)) {
@@ -24,10 +26,14 @@ fn the_tools_agree_on_random_texts() {
         assert!(findings.faults.is_empty(), "{:?}\n{again}\n{}", findings.faults, case.text);
         figures += findings.figures;
     }
-    assert!(figures.conditions > 40 && figures.evaluated > 500 && figures.simulated > 0, "{figures:?}");
+    assert!(
+        figures.conditions > 40 && figures.evaluated > 500 && figures.simulated > 0,
+        "{figures:?}"
+    );
 }
 
-/// A formula also doubles the value of an option that is none. No state has such a value, and none contradicts it.
+/// A formula also doubles the value of an option that is none. No state has such a value, and none
+/// contradicts it.
 #[test]
 fn a_calculation_on_nothing_is_no_fault() {
     let Ok(judge) = Judge::new(TIMEOUT).map_err(not_tested) else { return };
@@ -45,7 +51,8 @@ fn a_calculation_on_nothing_is_no_fault() {
         impl Round<Case> for First {
             type Message = Pid;
             fn send(_p: &Case, ctx: &Context) -> Outbox<Pid> { broadcast(ctx.id()) }
-            fn update(p: &mut Case, _mailbox: &Mailbox<Pid>, _ctx: &Context) { p.a = p.a.map(|v| v + v); }
+            fn update(p: &mut Case, _mailbox: &Mailbox<Pid>, _ctx: &Context) { p.a = p.a.map(|v| v \
+                + v); }
         }
         #[spec]
         impl Case {
@@ -54,13 +61,21 @@ fn a_calculation_on_nothing_is_no_fault() {
         }";
     let algorithm = read(text).expect("it is an algorithm");
     let findings = judge.judge_all(&[&algorithm]);
-    assert!(findings.iter().all(|findings| findings.faults.is_empty() && findings.figures.evaluated > 0), "{:?}", findings[0].faults);
+    assert!(
+        findings
+            .iter()
+            .all(|findings| findings.faults.is_empty() && findings.figures.evaluated > 0),
+        "{:?}",
+        findings[0].faults
+    );
 }
 
 #[test]
 fn a_seed_is_a_text() {
     let sources = Sources::default();
-    let texts = |seeds: std::ops::Range<u64>| seeds.filter_map(|seed| sources.case(seed)).map(|case| case.text).collect::<Vec<_>>();
+    let texts = |seeds: std::ops::Range<u64>| {
+        seeds.filter_map(|seed| sources.case(seed)).map(|case| case.text).collect::<Vec<_>>()
+    };
     assert_eq!(texts(0..20), texts(0..20));
     assert_ne!(texts(0..20), texts(20..40));
 }
@@ -70,6 +85,9 @@ fn a_seed_is_a_text() {
 fn shrinking_leaves_what_matters() {
     let text = include_str!("../../../testdata/soundness/three_rounds.rs");
     let short = shrink(text, &mut |text| text.contains("Second") && text.contains("#[property]"));
-    assert!(read(&short).is_ok() && short.contains("Second") && !short.contains("Third"), "{short}");
+    assert!(
+        read(&short).is_ok() && short.contains("Second") && !short.contains("Third"),
+        "{short}"
+    );
     assert!(short.lines().count() < text.lines().count() * 2 / 3, "{short}");
 }

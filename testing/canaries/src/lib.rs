@@ -1,7 +1,8 @@
 //! Canaries: bugs that are made on purpose, to see whether the simulation finds them.
 //!
-//! A simulation that finds nothing may be one in which nothing happens. So each mistake of [`canaries`] is made, one at a time, in the node or
-//! in the text of an algorithm, and has to be found in one of a hundred seeds. And each kind of fault has one that shows by it, and not
+//! A simulation that finds nothing may be one in which nothing happens. So each mistake of
+//! [`canaries`] is made, one at a time, in the node or in the text of an algorithm, and has to be
+//! found in one of a hundred seeds. And each kind of fault has one that shows by it, and not
 //! without: [`of_kind`].
 //!
 //! ```text
@@ -11,7 +12,9 @@
 pub mod texts;
 pub mod wrong_axioms;
 
-use heardof_algorithms::{LastVoting, OneThirdRule, PbftNormal, PhaseKing, UniformVoting, newcomer, published};
+use heardof_algorithms::{
+    LastVoting, OneThirdRule, PbftNormal, PhaseKing, UniformVoting, newcomer, published,
+};
 use heardof_core::Set;
 use heardof_core::describe::Described;
 use heardof_core::trace::algorithm_name;
@@ -104,27 +107,38 @@ impl Canary {
     }
     fn injected(bug: Bug) -> Canary {
         let right = shows(bug);
-        // A time-out that is too short affects all instances, and an instance that never decides is slow to simulate.
+        // A time-out that is too short affects all instances, and an instance that never decides is
+        // slow to simulate.
         let slots = if bug == Bug::TimeoutFixed { 1 } else { right.slots };
         Canary { name: bug.name(), says: bug.says(), bug: Some(bug), slots, ..right }
     }
-    /// Rounds right, algorithm wrong: it takes a rare run of an instance, and there are more of them where instances share the setting up.
+    /// Rounds right, algorithm wrong: it takes a rare run of an instance, and there are more of
+    /// them where instances share the setting up.
     fn text<P: Described>(name: &'static str, says: &'static str) -> Canary {
         Canary { name, says, slots: 50, ..Canary::nothing::<P>() }
     }
 
-    /// Runs the first seeds until it was found often enough. One hunt at a time: what is injected is in every node of the program.
+    /// Runs the first seeds until it was found often enough. One hunt at a time: what is injected
+    /// is in every node of the program.
     pub fn hunt(&self, swarm: &Swarm, seeds: u64, enough: u64, threads: usize) -> Found {
         let mut found = Found::default();
         let sizes = self.size.map_or_else(|| swarm.sizes.clone(), |n| vec![n]);
-        let swarm = Swarm { sizes, slots: self.slots, synchronous: swarm.synchronous || self.is_synchronous, ..swarm.clone() };
+        let swarm = Swarm {
+            sizes,
+            slots: self.slots,
+            synchronous: swarm.synchronous || self.is_synchronous,
+            ..swarm.clone()
+        };
         inject(self.bug);
         while found.seeds < seeds && found.runs < enough {
             let some = found.seeds..seeds.min(found.seeds + AT_ONCE);
             let tally = (self.algorithm.simulate)(swarm.clone(), some, threads);
             found.seeds += tally.runs;
             found.runs += if self.is_belief { tally.outside } else { tally.failed_runs };
-            tally.failed.iter().for_each(|(what, runs)| *found.by.entry(*what).or_default() += runs);
+            tally
+                .failed
+                .iter()
+                .for_each(|(what, runs)| *found.by.entry(*what).or_default() += runs);
         }
         inject(None);
         found
@@ -134,11 +148,21 @@ impl Canary {
 /// The right algorithm that shows a bug of the node.
 fn shows(bug: Bug) -> Canary {
     match bug {
-        Bug::LateCounts | Bug::EarlyCounts | Bug::DuplicateCounts | Bug::UpdateSkipped => Canary::nothing::<OneThirdRule<u64>>(),
+        Bug::LateCounts | Bug::EarlyCounts | Bug::DuplicateCounts | Bug::UpdateSkipped => {
+            Canary::nothing::<OneThirdRule<u64>>()
+        }
         Bug::DeadlineIgnored => Canary::nothing::<OneThirdRule<u64>>(),
-        Bug::BlockIgnored | Bug::BlockExpires | Bug::WrongAnswer => Canary::nothing::<UniformVoting<u64>>(),
-        Bug::TimerLate | Bug::NeverAsks | Bug::FrameUnchecked | Bug::CoinForgotten | Bug::DebtsForgotten => Canary::nothing::<Tosses>(),
-        Bug::SentBeforeSync | Bug::SyncExpires | Bug::LastBatchUnread => Canary::nothing::<Tosses>(),
+        Bug::BlockIgnored | Bug::BlockExpires | Bug::WrongAnswer => {
+            Canary::nothing::<UniformVoting<u64>>()
+        }
+        Bug::TimerLate
+        | Bug::NeverAsks
+        | Bug::FrameUnchecked
+        | Bug::CoinForgotten
+        | Bug::DebtsForgotten => Canary::nothing::<Tosses>(),
+        Bug::SentBeforeSync | Bug::SyncExpires | Bug::LastBatchUnread => {
+            Canary::nothing::<Tosses>()
+        }
         Bug::BatchUnchecked | Bug::DamageIsTheEnd | Bug::FlipIsTorn => Canary::nothing::<Tosses>(),
         Bug::RoundEndsEarly => Canary::phase_king(),
         Bug::LiarSetsPace => Canary::tolerant::<PbftNormal<u64>>(4),
@@ -152,13 +176,22 @@ fn shows(bug: Bug) -> Canary {
 /// All mistakes.
 pub fn canaries() -> Vec<Canary> {
     let texts = [
-        Canary::text::<newcomer::OtrHalf<u64>>("wrong-quorum", "More than n/2 are a quorum, where more than 2n/3 are needed."),
+        Canary::text::<newcomer::OtrHalf<u64>>(
+            "wrong-quorum",
+            "More than n/2 are a quorum, where more than 2n/3 are needed.",
+        ),
         Canary::text::<published::LastVotingAnyValue<u64>>(
             "any-value",
             "The coordinator proposes any estimate, not one with the latest timestamp.",
         ),
-        Canary::text::<published::LastVotingForgetsTimestamp<u64>>("timestamp-lost", "A process adopts a proposal without its timestamp."),
-        Canary::text::<UniformVotingKeepsVote<u64>>("vote-stays", "The vote of the last phase is not reset."),
+        Canary::text::<published::LastVotingForgetsTimestamp<u64>>(
+            "timestamp-lost",
+            "A process adopts a proposal without its timestamp.",
+        ),
+        Canary::text::<UniformVotingKeepsVote<u64>>(
+            "vote-stays",
+            "The vote of the last phase is not reset.",
+        ),
     ];
     Bug::ALL.iter().map(|bug| Canary::injected(*bug)).chain(texts).collect()
 }
@@ -190,11 +223,15 @@ pub struct OfKind {
 }
 
 impl OfKind {
-    /// Looks for it until it is found often enough, and then in as many seeds without this kind of fault.
+    /// Looks for it until it is found often enough, and then in as many seeds without this kind of
+    /// fault.
     pub fn hunt(&self, seeds: u64, enough: u64, threads: usize) -> [Found; 2] {
-        let swarm = |allowed: Vec<FaultKind>| Swarm { allowed, synchronous: true, ..Swarm::default() };
-        let with = self.canary.hunt(&swarm([self.besides, &[self.kind]].concat()), seeds, enough, threads);
-        let without = self.canary.hunt(&swarm(self.besides.to_vec()), with.seeds, u64::MAX, threads);
+        let swarm =
+            |allowed: Vec<FaultKind>| Swarm { allowed, synchronous: true, ..Swarm::default() };
+        let with =
+            self.canary.hunt(&swarm([self.besides, &[self.kind]].concat()), seeds, enough, threads);
+        let without =
+            self.canary.hunt(&swarm(self.besides.to_vec()), with.seeds, u64::MAX, threads);
         [with, without]
     }
 }
@@ -209,7 +246,12 @@ pub fn of_kind(kind: FaultKind) -> OfKind {
         | FaultKind::Bridge
         | FaultKind::OneWay
         | FaultKind::Flap => Bug::NeverAsks,
-        FaultKind::Delay | FaultKind::Reorder | FaultKind::Stale | FaultKind::Clog | FaultKind::Pause | FaultKind::Slow => Bug::LateCounts,
+        FaultKind::Delay
+        | FaultKind::Reorder
+        | FaultKind::Stale
+        | FaultKind::Clog
+        | FaultKind::Pause
+        | FaultKind::Slow => Bug::LateCounts,
         FaultKind::Duplicate => Bug::DuplicateCounts,
         FaultKind::Corrupt => Bug::FrameUnchecked,
         FaultKind::Crash => Bug::DeadlineIgnored,
@@ -225,16 +267,31 @@ pub fn of_kind(kind: FaultKind) -> OfKind {
         FaultKind::Misdirected => Bug::DamageIsTheEnd,
         // Nothing needs to be injected: the disk breaks its promise, and that is noticed.
         FaultKind::LostSync | FaultKind::Rollback | FaultKind::TotalLoss => {
-            let canary = Canary { name: "trust", says: "A process trusts its disk.", is_belief: true, ..Canary::nothing::<Tosses>() };
-            return OfKind { kind, canary, besides: &[FaultKind::Restart, FaultKind::RestartStorm] };
+            let canary = Canary {
+                name: "trust",
+                says: "A process trusts its disk.",
+                is_belief: true,
+                ..Canary::nothing::<Tosses>()
+            };
+            return OfKind {
+                kind,
+                canary,
+                besides: &[FaultKind::Restart, FaultKind::RestartStorm],
+            };
         }
     };
     let besides: &[FaultKind] = match kind {
         FaultKind::Overflow => &[FaultKind::Clog, FaultKind::Delay],
-        FaultKind::Skew | FaultKind::Drift | FaultKind::JumpForward | FaultKind::JumpBack | FaultKind::Coalesce => &[FaultKind::Loss],
-        FaultKind::TornWrite | FaultKind::SlowDisk | FaultKind::DiskFull | FaultKind::BitRot | FaultKind::Misdirected => {
-            &[FaultKind::Restart]
-        }
+        FaultKind::Skew
+        | FaultKind::Drift
+        | FaultKind::JumpForward
+        | FaultKind::JumpBack
+        | FaultKind::Coalesce => &[FaultKind::Loss],
+        FaultKind::TornWrite
+        | FaultKind::SlowDisk
+        | FaultKind::DiskFull
+        | FaultKind::BitRot
+        | FaultKind::Misdirected => &[FaultKind::Restart],
         _ => &[],
     };
     OfKind { kind, canary: Canary::injected(canary), besides }

@@ -1,7 +1,8 @@
 //! Hunts every canary, and prints in how many seeds it was found, and how.
 //!
-//! `cargo run --release --manifest-path testing/canaries/Cargo.toml -- --seeds 4000`; names of canaries or of kinds of faults after it: only
-//! these. Ends with 1 if one is found in fewer than 1 % of the seeds, or a run fails in which nothing is wrong.
+//! `cargo run --release --manifest-path testing/canaries/Cargo.toml -- --seeds 4000`; names of
+//! canaries or of kinds of faults after it: only these. Ends with 1 if one is found in fewer than 1
+//! % of the seeds, or a run fails in which nothing is wrong.
 
 use heardof_canaries::{Canary, Found, canaries, of_kind, right};
 use heardof_sim::{FaultKind, Swarm, What};
@@ -30,11 +31,17 @@ fn main() -> ExitCode {
     hunt.everywhere();
     hunt.by_kind();
     if hunt.failed.is_empty() {
-        println!("each bug is found in at least 1 % of {seeds} seeds, and no run fails without a bug");
+        println!(
+            "each bug is found in at least 1 % of {seeds} seeds, and no run fails without a bug"
+        );
         return ExitCode::SUCCESS;
     }
     println!("NOT AS EXPECTED: {}", hunt.failed.join(", "));
-    println!("reproduce: cargo run --release --manifest-path testing/canaries/Cargo.toml -- --seeds {seeds} {}", hunt.failed.join(" "));
+    println!(
+        "reproduce: cargo run --release --manifest-path testing/canaries/Cargo.toml -- --seeds \
+         {seeds} {}",
+        hunt.failed.join(" ")
+    );
     ExitCode::FAILURE
 }
 
@@ -48,7 +55,10 @@ fn arguments(mut words: impl Iterator<Item = String>) -> Option<(u64, Vec<String
             name => names.push(name.to_string()),
         }
     }
-    let known = |name: &String| canaries().iter().chain(&right()).any(|c| c.name == name) || FaultKind::named(name).is_some();
+    let known = |name: &String| {
+        canaries().iter().chain(&right()).any(|c| c.name == name)
+            || FaultKind::named(name).is_some()
+    };
     names.iter().all(known).then_some((seeds, names))
 }
 
@@ -60,7 +70,8 @@ impl Hunt {
     /// Each canary under all faults, until it was found often enough.
     fn everywhere(&mut self) {
         let (right, wrong) = (right(), canaries());
-        let wanted: Vec<&Canary> = right.iter().chain(&wrong).filter(|canary| self.wants(canary.name)).collect();
+        let wanted: Vec<&Canary> =
+            right.iter().chain(&wrong).filter(|canary| self.wants(canary.name)).collect();
         if !wanted.is_empty() {
             println!(
                 "{:<22}{:>8}{:>9}{:>8}{:>10}  {:<26}what is wrong",
@@ -69,12 +80,21 @@ impl Hunt {
         }
         for canary in wanted {
             let nothing = canary.name == "nothing";
-            let found = canary.hunt(&Swarm::default(), self.seeds, if nothing { 1 } else { self.enough }, self.threads);
+            let found = canary.hunt(
+                &Swarm::default(),
+                self.seeds,
+                if nothing { 1 } else { self.enough },
+                self.threads,
+            );
             let by = |what: What| found.by.get(&what).copied().unwrap_or(0);
-            let (replay, property, otherwise) = (by(What::Replay), by(What::Property), otherwise(&found));
+            let (replay, property, otherwise) =
+                (by(What::Replay), by(What::Property), otherwise(&found));
             let Found { runs, seeds, .. } = found;
             let (name, algorithm, says) = (canary.name, &canary.algorithm.name, canary.says);
-            println!("{name:<22}{runs:>8}{seeds:>9}{replay:>8}{property:>10}  {otherwise:<26}{algorithm}: {says}");
+            println!(
+                "{name:<22}{runs:>8}{seeds:>9}{replay:>8}{property:>10}  \
+                 {otherwise:<26}{algorithm}: {says}"
+            );
             if nothing != (runs == 0) || !nothing && runs < self.enough {
                 self.failed.push(name.into());
             }
@@ -83,16 +103,31 @@ impl Hunt {
 
     /// For each kind of fault what it finds, and whether that is found without it.
     fn by_kind(&mut self) {
-        let wanted: Vec<FaultKind> = FaultKind::ALL.into_iter().filter(|kind| self.wants(kind.name())).collect();
+        let wanted: Vec<FaultKind> =
+            FaultKind::ALL.into_iter().filter(|kind| self.wants(kind.name())).collect();
         if !wanted.is_empty() {
-            println!("\n{:<22}{:>8}{:>9}{:>12}  what it finds", "fault by itself", "found in", "of seeds", "without it");
+            println!(
+                "\n{:<22}{:>8}{:>9}{:>12}  what it finds",
+                "fault by itself", "found in", "of seeds", "without it"
+            );
         }
         for kind in wanted {
             let proof = of_kind(kind);
             let [with, without] = proof.hunt(self.seeds, self.enough, self.threads);
             let besides: Vec<&str> = proof.besides.iter().map(|kind| kind.name()).collect();
-            let besides = if besides.is_empty() { String::new() } else { format!(" (with {})", besides.join(", ")) };
-            println!("{:<22}{:>8}{:>9}{:>12}  {}{besides}", kind.name(), with.runs, with.seeds, without.runs, proof.canary.name);
+            let besides = if besides.is_empty() {
+                String::new()
+            } else {
+                format!(" (with {})", besides.join(", "))
+            };
+            println!(
+                "{:<22}{:>8}{:>9}{:>12}  {}{besides}",
+                kind.name(),
+                with.runs,
+                with.seeds,
+                without.runs,
+                proof.canary.name
+            );
             if with.runs < self.enough || 4 * without.runs > with.runs {
                 self.failed.push(kind.name().into());
             }

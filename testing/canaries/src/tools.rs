@@ -1,9 +1,11 @@
-//! Injects bugs in checker, prover, simulator and certificate checker, one at a time, and prints after how many conditions the campaign of random
-//! algorithms shows them.
+//! Injects bugs in checker, prover, simulator and certificate checker, one at a time, and prints
+//! after how many conditions the campaign of random algorithms shows them.
 //!
-//! `cargo run --release --manifest-path testing/canaries/Cargo.toml --bin tool-canaries -- 2000`: in so many conditions at most; names of bugs
-//! after it: only these; files (`.rs`): these instead of random texts. Texts that were written for one of these bugs are not used. Each bug has a
-//! process of its own, for some end the prover with a full stack. Ends with 1 if one is not found, or something is found where nothing is injected.
+//! `cargo run --release --manifest-path testing/canaries/Cargo.toml --bin tool-canaries -- 2000`:
+//! in so many conditions at most; names of bugs after it: only these; files (`.rs`): these instead
+//! of random texts. Texts that were written for one of these bugs are not used. Each bug has a
+//! process of its own, for some end the prover with a full stack. Ends with 1 if one is not found,
+//! or something is found where nothing is injected.
 
 use heardof_campaign::cases::{Drawn, Sources};
 use heardof_campaign::oracle::{Fault, Judge};
@@ -38,10 +40,15 @@ enum Injected {
 impl Injected {
     fn all() -> Vec<Injected> {
         // `axiom-canaries` injects the wrong axioms.
-        let prove = prove::Bug::ALL.iter().copied().filter(|bug| WRONG_AXIOMS.iter().all(|(axiom, _)| axiom != bug));
+        let prove = prove::Bug::ALL
+            .iter()
+            .copied()
+            .filter(|bug| WRONG_AXIOMS.iter().all(|(axiom, _)| axiom != bug));
         let check = check::Bug::ALL.iter().copied();
-        let bugs =
-            check.map(Injected::Check).chain(prove.map(Injected::Prove)).chain(sim::Bug::ALL.iter().copied().map(Injected::Simulate));
+        let bugs = check
+            .map(Injected::Check)
+            .chain(prove.map(Injected::Prove))
+            .chain(sim::Bug::ALL.iter().copied().map(Injected::Simulate));
         [Injected::Nothing].into_iter().chain(bugs).chain([Injected::Certify]).collect()
     }
     fn name(self) -> &'static str {
@@ -59,7 +66,9 @@ impl Injected {
             Injected::Check(bug) => bug.says(),
             Injected::Prove(bug) => bug.says(),
             Injected::Simulate(bug) => bug.says(),
-            Injected::Certify => "The certificate checker rejects formulas that mix counts, values and phases.",
+            Injected::Certify => {
+                "The certificate checker rejects formulas that mix counts, values and phases."
+            }
         }
     }
     /// In the place of what was injected before.
@@ -112,11 +121,14 @@ Injects a bug in the tools, and searches for an algorithm that exposes it.
 
 Usage: tool-canaries [CONDITIONS] [BUG]... [FILE.rs]...
 
-CONDITIONS limits the conditions tested per bug (default: 2000). Without BUG, all bugs are injected in turn, which takes minutes.
+CONDITIONS limits the conditions tested per bug (default: 2000). Without BUG, all bugs are \
+                    injected in turn, which takes minutes.
 
-Example: cargo run --release --manifest-path testing/canaries/Cargo.toml --bin tool-canaries -- 2000 option-is-natural
+Example: cargo run --release --manifest-path testing/canaries/Cargo.toml --bin tool-canaries -- \
+                    2000 option-is-natural
 
-Exit codes: 0 all bugs were found; 1 a bug was missed, or a fault appeared without an injected bug; 2 usage or environment.";
+Exit codes: 0 all bugs were found; 1 a bug was missed, or a fault appeared without an injected \
+                    bug; 2 usage or environment.";
 
 fn main() -> ExitCode {
     let mut words = std::env::args().skip(1).peekable();
@@ -131,8 +143,10 @@ fn main() -> ExitCode {
         eprintln!("unknown bug `{name}`; expected one of {}", known.join(", "));
         return ExitCode::from(2);
     }
-    let injected: Vec<Injected> =
-        Injected::all().into_iter().filter(|injected| names.is_empty() || names.iter().any(|name| name == injected.name())).collect();
+    let injected: Vec<Injected> = Injected::all()
+        .into_iter()
+        .filter(|injected| names.is_empty() || names.iter().any(|name| name == injected.name()))
+        .collect();
     let ended = match injected.as_slice() {
         [one] => alone(*one, most, &files),
         many => many.iter().try_fold(true, |well, one| Ok(apart(*one, most, &files)? && well)),
@@ -147,7 +161,8 @@ fn main() -> ExitCode {
     }
 }
 
-/// Hunts in this process, and prints what came of it: whether a bug was found, or nothing where none is injected.
+/// Hunts in this process, and prints what came of it: whether a bug was found, or nothing where
+/// none is injected.
 fn alone(injected: Injected, most: usize, files: &[String]) -> Result<bool, String> {
     injected.inject();
     let judge = Judge::new(TIMEOUT).map_err(|error| error.to_string())?;
@@ -164,19 +179,38 @@ fn alone(injected: Injected, most: usize, files: &[String]) -> Result<bool, Stri
 fn apart(injected: Injected, most: usize, files: &[String]) -> Result<bool, String> {
     let program = std::env::current_exe().map_err(|error| error.to_string())?;
     let mut command = Command::new(program);
-    command.arg(most.to_string()).arg(injected.name()).args(files).stdout(Stdio::piped()).stderr(Stdio::null());
+    command
+        .arg(most.to_string())
+        .arg(injected.name())
+        .args(files)
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null());
     let mut child = command.spawn().map_err(|error| error.to_string())?;
     let mut conditions = 0;
-    for line in child.stdout.take().into_iter().flat_map(|out| BufReader::new(out).lines()).map_while(Result::ok) {
+    for line in child
+        .stdout
+        .take()
+        .into_iter()
+        .flat_map(|out| BufReader::new(out).lines())
+        .map_while(Result::ok)
+    {
         match line.strip_prefix(SO_FAR) {
-            Some(count) => conditions = count.split_whitespace().next().and_then(|count| count.parse().ok()).unwrap_or(conditions),
+            Some(count) => {
+                conditions = count
+                    .split_whitespace()
+                    .next()
+                    .and_then(|count| count.parse().ok())
+                    .unwrap_or(conditions)
+            }
             None => println!("{line}"),
         }
     }
     match child.wait().map_err(|error| error.to_string())?.code() {
         Some(0) => Ok(true),
         Some(1) => Ok(false),
-        Some(_) => Err(format!("{}: the search failed; run this bug alone to see why", injected.name())),
+        Some(_) => {
+            Err(format!("{}: the search failed; run this bug alone to see why", injected.name()))
+        }
         None => {
             tell(injected, conditions, Some("the program was killed by a signal".into()));
             Ok(!matches!(injected, Injected::Nothing))
@@ -185,6 +219,8 @@ fn apart(injected: Injected, most: usize, files: &[String]) -> Result<bool, Stri
 }
 
 fn tell(injected: Injected, conditions: usize, how: Option<String>) {
-    let found = how.map_or(format!("not found in {conditions} conditions"), |how| format!("{conditions:>6} conditions, {how}"));
+    let found = how.map_or(format!("not found in {conditions} conditions"), |how| {
+        format!("{conditions:>6} conditions, {how}")
+    });
     println!("{:<20}{found}\n    {}", injected.name(), injected.says());
 }

@@ -1,4 +1,5 @@
-//! The wrong axioms that can be injected into the prover, each with an algorithm that uses the operation.
+//! The wrong axioms that can be injected into the prover, each with an algorithm that uses the
+//! operation.
 
 use heardof_prove::injected_bug::Bug;
 

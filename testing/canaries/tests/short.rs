@@ -1,9 +1,11 @@
-//! A short search: every canary is found, every kind of fault finds only its own canary, and no run fails without a bug.
+//! A short search: every canary is found, every kind of fault finds only its own canary, and no run
+//! fails without a bug.
 
 use heardof_canaries::{canaries, of_kind, right};
 use heardof_sim::{FaultKind, Swarm};
 
-/// Most are found in the first few. Those that are found in one of a hundred are missed here once in 20 000 times.
+/// Most are found in the first few. Those that are found in one of a hundred are missed here once
+/// in 20 000 times.
 const SEEDS: u64 = 1000;
 
 /// One test, for what is injected is in every node of the program.
@@ -15,12 +17,17 @@ fn canaries_are_found() {
     }
     let mut alive = vec![];
     for canary in canaries() {
-        alive.extend((canary.hunt(&Swarm::default(), SEEDS, 1, 2).runs == 0).then_some(canary.name));
+        alive
+            .extend((canary.hunt(&Swarm::default(), SEEDS, 1, 2).runs == 0).then_some(canary.name));
     }
     for kind in FaultKind::ALL {
         let [with, without] = of_kind(kind).hunt(SEEDS, 1, 2);
         alive.extend((with.runs == 0 || 4 * without.runs > with.runs).then_some(kind.name()));
     }
     let again = "cargo run --release --manifest-path testing/canaries/Cargo.toml -- --seeds 1000";
-    assert!(alive.is_empty(), "not found, or found for another reason; {again} {}", alive.join(" "));
+    assert!(
+        alive.is_empty(),
+        "not found, or found for another reason; {again} {}",
+        alive.join(" ")
+    );
 }

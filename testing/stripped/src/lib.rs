@@ -1,6 +1,8 @@
-//! The algorithms of the catalogue with every attribute deleted except the derives: plain Rust that compiles and runs.
+//! The algorithms of the catalogue with every attribute deleted except the derives: plain Rust that
+//! compiles and runs.
 //!
-//! Attributes add texts for the tools and change nothing. `algorithms/catalogue/tests/stripped.rs` runs these beside the originals.
+//! Attributes add texts for the tools and change nothing. `algorithms/catalogue/tests/stripped.rs`
+//! runs these beside the originals.
 
 #[cfg(test)]
 mod strip;

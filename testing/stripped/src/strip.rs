@@ -1,8 +1,10 @@
 //! Deletes attributes from Rust text.
 //!
-//! A pass over the characters that knows comments and strings; what it deletes, it replaces by nothing, so lines stay where they are.
+//! A pass over the characters that knows comments and strings; what it deletes, it replaces by
+//! nothing, so lines stay where they are.
 //!
-//! Worked example: `#[output] pub decision: Option<V>, // #[output]` becomes ` pub decision: Option<V>, // #[output]`.
+//! Worked example: `#[output] pub decision: Option<V>, // #[output]` becomes
+//! ` pub decision: Option<V>, // #[output]`.
 
 /// The attributes that stay: the derives, and what says a type to them.
 const STAY: [&str; 3] = ["derive", "parameters", "requests"];
@@ -75,10 +77,16 @@ mod tests {
     fn attributes_go_and_nothing_else() {
         let table = [
             ("#[output] pub x: V, // #[output]", " pub x: V, // #[output]"),
-            ("#[derive(State)] #[parameters(Q)] struct S;", "#[derive(State)] #[parameters(Q)] struct S;"),
+            (
+                "#[derive(State)] #[parameters(Q)] struct S;",
+                "#[derive(State)] #[parameters(Q)] struct S;",
+            ),
             ("#[spec(Consensus)]\nimpl S {}", "\nimpl S {}"),
             ("#[native(\"a ] in \\\" it\")] fn f() {}", " fn f() {}"),
-            ("#[progress(stage = 1, before(A))] fn f() { g(\"#[kept]\") }", " fn f() { g(\"#[kept]\") }"),
+            (
+                "#[progress(stage = 1, before(A))] fn f() { g(\"#[kept]\") }",
+                " fn f() { g(\"#[kept]\") }",
+            ),
             ("#[cfg([a])] x # [b] é", " x # [b] é"),
         ];
         for (text, expected) in table {

@@ -1,4 +1,5 @@
-//! The only way to skip a test. A skipped test prints `NOT TESTED` with its reason. In CI (`CI=true`) it fails instead.
+//! The only way to skip a test. A skipped test prints `NOT TESTED` with its reason. In CI
+//! (`CI=true`) it fails instead.
 //!
 //! ```no_run
 //! use heardof_test_support::{Tool, require};
@@ -23,7 +24,8 @@ pub enum Tool {
     Ip,
 }
 
-/// Returns the name under which the tool is on the `PATH`. If it is missing, calls [`not_tested`] and returns `None`.
+/// Returns the name under which the tool is on the `PATH`. If it is missing, calls [`not_tested`]
+/// and returns `None`.
 ///
 /// # Panics
 /// In CI, if the tool is missing.
@@ -31,23 +33,33 @@ pub enum Tool {
 #[track_caller]
 pub fn require(tool: Tool) -> Option<&'static str> {
     let (names, version_flag, package): (&[&str], _, _) = match tool {
-        Tool::Chromium => (&["chromium", "chromium-browser", "google-chrome", "chrome"], "--version", "chromium"),
+        Tool::Chromium => {
+            (&["chromium", "chromium-browser", "google-chrome", "chrome"], "--version", "chromium")
+        }
         Tool::Cvc5 => (&["cvc5"], "--version", "cvc5"),
         Tool::Ip => (&["ip"], "-Version", "iproute2"),
     };
     let runs = |name: &&str| {
-        let status = Command::new(name).arg(version_flag).stdout(Stdio::null()).stderr(Stdio::null()).status();
+        let status = Command::new(name)
+            .arg(version_flag)
+            .stdout(Stdio::null())
+            .stderr(Stdio::null())
+            .status();
         status.is_ok_and(|status| status.success())
     };
     let found = names.iter().copied().find(runs);
     if found.is_none() {
-        not_tested(format!("{} is not on the PATH; `apt-get install {package}` installs it", names[0]));
+        not_tested(format!(
+            "{} is not on the PATH; `apt-get install {package}` installs it",
+            names[0]
+        ));
     }
     found
 }
 
-/// Returns a program of an earlier release, such as `heardof-store-3ca6a6a`, from the directory that `HEARDOF_EARLIER` names. If the variable
-/// is not set, calls [`not_tested`] and returns `None`.
+/// Returns a program of an earlier release, such as `heardof-store-3ca6a6a`, from the directory
+/// that `HEARDOF_EARLIER` names. If the variable is not set, calls [`not_tested`] and returns
+/// `None`.
 ///
 /// # Panics
 /// If the directory does not contain the program. In CI, also if the variable is not set.
@@ -55,7 +67,9 @@ pub fn require(tool: Tool) -> Option<&'static str> {
 #[track_caller]
 pub fn earlier_program(name: &str) -> Option<PathBuf> {
     const HINT: &str = "HEARDOF_EARLIER=$(cargo run -p xtask -- earlier)";
-    let Some(directory) = std::env::var_os("HEARDOF_EARLIER").filter(|directory| !directory.is_empty()) else {
+    let Some(directory) =
+        std::env::var_os("HEARDOF_EARLIER").filter(|directory| !directory.is_empty())
+    else {
         not_tested(format!("{name} is not built; set {HINT}"));
         return None;
     };
@@ -64,7 +78,8 @@ pub fn earlier_program(name: &str) -> Option<PathBuf> {
     Some(program)
 }
 
-/// Reports that the calling test skips all or some of its checks. Use it for a requirement that is not a [`Tool`], such as root privileges.
+/// Reports that the calling test skips all or some of its checks. Use it for a requirement that is
+/// not a [`Tool`], such as root privileges.
 ///
 /// # Panics
 /// In CI.
@@ -83,7 +98,8 @@ fn report(reason: &str, is_ci: bool) {
     let thread = std::thread::current();
     let test = thread.name().unwrap_or("a test");
     let summary = reason.lines().next().unwrap_or_default().trim_end_matches(':');
-    // The test harness captures `eprintln!`, but not a direct write. A closed stderr must not fail the test.
+    // The test harness captures `eprintln!`, but not a direct write. A closed stderr must not fail
+    // the test.
     let _ = writeln!(std::io::stderr(), "NOT TESTED: {test}: {summary}");
 }
 
@@ -99,7 +115,14 @@ mod tests {
 
     #[test]
     fn the_variable_ci_is_read_as_a_flag() {
-        let cases = [(Some("true"), true), (Some("1"), true), (Some("false"), false), (Some("0"), false), (Some(""), false), (None, false)];
+        let cases = [
+            (Some("true"), true),
+            (Some("1"), true),
+            (Some("false"), false),
+            (Some("0"), false),
+            (Some(""), false),
+            (None, false),
+        ];
         for (variable, expected) in cases {
             assert_eq!(is_ci(variable), expected, "{variable:?}");
         }

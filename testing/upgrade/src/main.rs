@@ -1,7 +1,8 @@
-//! One replica of a typed log, for the rolling-upgrade test. `xtask earlier` also compiles this file against commit 3ca6a6a, so it may use
-//! only the public API of that commit.
+//! One replica of a typed log, for the rolling-upgrade test. `xtask earlier` also compiles this
+//! file against commit 3ca6a6a, so it may use only the public API of that commit.
 //!
-//! `typed-replica ID PEERS CLIENTS DIRECTORY` opens the log, prints `ready`, and then executes the lines of its standard input:
+//! `typed-replica ID PEERS CLIENTS DIRECTORY` opens the log, prints `ready`, and then executes the
+//! lines of its standard input:
 //!
 //! | line | effect |
 //! |---|---|
@@ -24,7 +25,8 @@ struct History {
     commands: Vec<Command>,
 }
 
-/// The shapes whose encoding can differ between releases. Each command is unique through its client and its sequence number.
+/// The shapes whose encoding can differ between releases. Each command is unique through its client
+/// and its sequence number.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Command {
     Allow { client: u32, sequence: u32, address: IpAddr },
@@ -36,9 +38,25 @@ impl Command {
     fn numbered(client: u32, sequence: u32) -> Command {
         match sequence % 5 {
             0 => Command::Allow { client, sequence, address: Ipv4Addr::from(sequence).into() },
-            1 => Command::Allow { client, sequence, address: Ipv6Addr::from(u128::from(sequence) << 64).into() },
-            2 => Command::Transfer { client, sequence, credit: sequence.into(), debit: 0, note: None },
-            3 => Command::Transfer { client, sequence, credit: 0, debit: sequence.into(), note: Some(format!("note {sequence}")) },
+            1 => Command::Allow {
+                client,
+                sequence,
+                address: Ipv6Addr::from(u128::from(sequence) << 64).into(),
+            },
+            2 => Command::Transfer {
+                client,
+                sequence,
+                credit: sequence.into(),
+                debit: 0,
+                note: None,
+            },
+            3 => Command::Transfer {
+                client,
+                sequence,
+                credit: 0,
+                debit: sequence.into(),
+                note: Some(format!("note {sequence}")),
+            },
             _ => Command::Mark(client, sequence),
         }
     }
@@ -54,10 +72,13 @@ impl State for History {
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let [id, peers, clients, directory] = &arguments[..] else { return Err("usage: typed-replica ID PEERS CLIENTS DIRECTORY".into()) };
+    let [id, peers, clients, directory] = &arguments[..] else {
+        return Err("usage: typed-replica ID PEERS CLIENTS DIRECTORY".into());
+    };
     let mut config = Config::parse(id.parse()?, peers, clients)?;
     config.storage = Some(directory.into());
-    // Replicas of different releases must compare their states during the test, and find no difference.
+    // Replicas of different releases must compare their states during the test, and find no
+    // difference.
     config.compare_every = Duration::from_millis(200);
     let log = Log::<History>::open(config).wait()?;
     let mut watch = log.watch();
@@ -91,7 +112,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
 
 fn propose_until_closed(log: &Log<History>, client: u32) -> Result<(), Error> {
     for first in (0..).step_by(COMMANDS_IN_FLIGHT as usize) {
-        let commands: Vec<Command> = (first..first + COMMANDS_IN_FLIGHT).map(|sequence| Command::numbered(client, sequence)).collect();
+        let commands: Vec<Command> = (first..first + COMMANDS_IN_FLIGHT)
+            .map(|sequence| Command::numbered(client, sequence))
+            .collect();
         commands.iter().for_each(|command| println!("proposed {command:?}"));
         for (command, answer) in commands.iter().zip(log.propose_all(commands.clone())) {
             match answer.wait() {

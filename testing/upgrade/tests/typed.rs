@@ -1,4 +1,5 @@
-//! A rolling upgrade of a typed log under load. `src/main.rs` is the replica, and describes the lines that it reads and prints.
+//! A rolling upgrade of a typed log under load. `src/main.rs` is the replica, and describes the
+//! lines that it reads and prints.
 //!
 //! `HEARDOF_EARLIER=$(cargo run -p xtask -- earlier) cargo test -p heardof-upgrade`
 
@@ -13,7 +14,8 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 
 const REPLICAS: usize = 3;
-/// How many commands each replica must acknowledge after each replacement. They take longer than two comparisons of the states.
+/// How many commands each replica must acknowledge after each replacement. They take longer than
+/// two comparisons of the states.
 const COMMANDS_PER_STEP: usize = 200;
 /// Each step takes at least half a second.
 const MAX_STEPS_BEFORE_SNAPSHOT: usize = 120;
@@ -29,7 +31,8 @@ fn a_rolling_upgrade_from_3ca6a6a_keeps_every_acknowledged_command() {
     (0..REPLICAS).for_each(|id| cluster.load(id));
     cluster.wait_for_progress();
 
-    // A restarted replica writes a snapshot. So the current release finds one in this data directory, and only journals in the others.
+    // A restarted replica writes a snapshot. So the current release finds one in this data
+    // directory, and only journals in the others.
     cluster.replace(1, &earlier);
     cluster.wait_for_snapshot(1);
     for id in 0..REPLICAS {
@@ -37,7 +40,10 @@ fn a_rolling_upgrade_from_3ca6a6a_keeps_every_acknowledged_command() {
     }
 
     // All replicas crash under load, and restart from their data directories.
-    cluster.replicas.iter_mut().for_each(|replica| replica.process.kill().expect("the replica runs"));
+    cluster
+        .replicas
+        .iter_mut()
+        .for_each(|replica| replica.process.kill().expect("the replica runs"));
     for id in 0..REPLICAS {
         cluster.wait_for_exit(id);
     }
@@ -48,14 +54,20 @@ fn a_rolling_upgrade_from_3ca6a6a_keeps_every_acknowledged_command() {
         let mut applied = BTreeSet::new();
         for command in state {
             assert!(applied.insert(command), "replica {id} applied {command} twice");
-            assert!(cluster.proposed.contains(command), "replica {id} applied {command}, which nobody proposed");
+            assert!(
+                cluster.proposed.contains(command),
+                "replica {id} applied {command}, which nobody proposed"
+            );
         }
         let lost = cluster.acknowledged.iter().find(|command| !applied.contains(command));
         assert_eq!(lost, None, "replica {id} lost an acknowledged command");
     }
     // A command that was in flight during the crash may be decided between two reads.
     let common = states.iter().map(Vec::len).min().expect("there are replicas");
-    assert!(states.iter().all(|state| state[..common] == states[0][..common]), "the replicas applied the commands in different orders");
+    assert!(
+        states.iter().all(|state| state[..common] == states[0][..common]),
+        "the replicas applied the commands in different orders"
+    );
 }
 
 struct Replica {
@@ -88,18 +100,35 @@ impl Cluster {
         // It exists only if the test ran before.
         let _ = std::fs::remove_dir_all(&directory);
         let addresses = reserve_addresses(2 * REPLICAS).expect("there are free ports").leak();
-        Cluster { directory, addresses, replicas: vec![], clients: 0, proposed: BTreeSet::new(), acknowledged: BTreeSet::new() }
+        Cluster {
+            directory,
+            addresses,
+            replicas: vec![],
+            clients: 0,
+            proposed: BTreeSet::new(),
+            acknowledged: BTreeSet::new(),
+        }
     }
 
     fn spawn(&self, id: usize, program: &Path) -> Replica {
-        let list = |addresses: &[SocketAddr]| addresses.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",");
+        let list = |addresses: &[SocketAddr]| {
+            addresses.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",")
+        };
         let (peers, clients) = self.addresses.split_at(REPLICAS);
         let mut command = Command::new(program);
-        command.args([id.to_string(), list(peers), list(clients)]).arg(self.directory.join(id.to_string()));
-        let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("the replica starts");
+        command
+            .args([id.to_string(), list(peers), list(clients)])
+            .arg(self.directory.join(id.to_string()));
+        let mut process = command
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .expect("the replica starts");
         let output = BufReader::new(process.stdout.take().expect("stdout is piped"));
         let (sender, lines) = channel();
-        std::thread::spawn(move || output.lines().map_while(Result::ok).try_for_each(|line| sender.send(line)));
+        std::thread::spawn(move || {
+            output.lines().map_while(Result::ok).try_for_each(|line| sender.send(line))
+        });
         Replica { process, lines }
     }
 
@@ -148,17 +177,27 @@ impl Cluster {
     /// The commands in the state of a replica, in order.
     fn state(&mut self, id: usize) -> Vec<String> {
         self.send(id, "state");
-        let lines = std::iter::repeat_with(|| self.next_line(id).unwrap_or_else(|| panic!("replica {id} exited while it was read")));
-        lines.take_while(|line| line != "end").filter_map(|line| line.strip_prefix("applied ").map(String::from)).collect()
+        let lines = std::iter::repeat_with(|| {
+            self.next_line(id).unwrap_or_else(|| panic!("replica {id} exited while it was read"))
+        });
+        lines
+            .take_while(|line| line != "end")
+            .filter_map(|line| line.strip_prefix("applied ").map(String::from))
+            .collect()
     }
 
     fn send(&mut self, id: usize, request: &str) {
         let input = self.replicas[id].process.stdin.as_mut().expect("stdin is piped");
-        writeln!(input, "{request}").unwrap_or_else(|error| panic!("replica {id} does not read `{request}`: {error}"));
+        writeln!(input, "{request}")
+            .unwrap_or_else(|error| panic!("replica {id} does not read `{request}`: {error}"));
     }
 
     fn wait_for(&mut self, id: usize, prefix: &str) {
-        while !self.next_line(id).unwrap_or_else(|| panic!("replica {id} exited before it printed `{prefix}`")).starts_with(prefix) {}
+        while !self
+            .next_line(id)
+            .unwrap_or_else(|| panic!("replica {id} exited before it printed `{prefix}`"))
+            .starts_with(prefix)
+        {}
     }
 
     /// Records the remaining output of a replica, and returns whether it exited successfully.
@@ -172,7 +211,9 @@ impl Cluster {
         match self.replicas[id].lines.recv_timeout(TIMEOUT) {
             Ok(line) => Some(line).inspect(|line| self.record(id, line)),
             Err(RecvTimeoutError::Disconnected) => None,
-            Err(RecvTimeoutError::Timeout) => panic!("replica {id} printed nothing for {TIMEOUT:?}"),
+            Err(RecvTimeoutError::Timeout) => {
+                panic!("replica {id} printed nothing for {TIMEOUT:?}")
+            }
         }
     }
 

@@ -1,13 +1,23 @@
-//! The rule on Cargo profiles: `release`, and every profile that inherits from it, fully optimises the code that runs in production.
+//! The rule on Cargo profiles: `release`, and every profile that inherits from it, fully optimises
+//! the code that runs in production.
 //!
-//! For example, `opt-level = 0` under `[profile.release.package."*"]` is a finding, because it applies to `ring` and `rustls`. Build
-//! scripts and procedural macros (`build-override`) do not run in production, and may have any level.
+//! For example, `opt-level = 0` under `[profile.release.package."*"]` is a finding, because it
+//! applies to `ring` and `rustls`. Build scripts and procedural macros (`build-override`) do not
+//! run in production, and may have any level.
 
 use super::Finding;
 use toml::{Table, Value};
 
-/// The crates that only read and prove algorithms. They may have level 1 or 2, which shortens the build.
-const OFFLINE_TOOLS: [&str; 6] = ["heardof-certify", "heardof-infer", "heardof-logic", "heardof-prove", "heardof-reader", "heardof-syntax"];
+/// The crates that only read and prove algorithms. They may have level 1 or 2, which shortens the
+/// build.
+const OFFLINE_TOOLS: [&str; 6] = [
+    "heardof-certify",
+    "heardof-infer",
+    "heardof-logic",
+    "heardof-prove",
+    "heardof-reader",
+    "heardof-syntax",
+];
 
 /// The findings in one manifest.
 pub fn check(file: &str, manifest: &str) -> Vec<Finding> {
@@ -19,7 +29,10 @@ pub fn check(file: &str, manifest: &str) -> Vec<Finding> {
     let Some(profiles) = table.get("profile").and_then(Value::as_table) else { return vec![] };
     let mut findings = vec![];
     for (name, profile) in profiles.iter().filter(|(name, _)| inherits_release(profiles, name)) {
-        let line = 1 + manifest.lines().position(|line| line.starts_with(&format!("[profile.{name}"))).unwrap_or(0);
+        let line = 1 + manifest
+            .lines()
+            .position(|line| line.starts_with(&format!("[profile.{name}")))
+            .unwrap_or(0);
         let overrides = profile.get("package").and_then(Value::as_table).into_iter().flatten();
         let overrides = overrides.map(|(package, settings)| (package.as_str(), settings));
         for (package, settings) in [("*", profile)].into_iter().chain(overrides) {
@@ -27,7 +40,10 @@ pub fn check(file: &str, manifest: &str) -> Vec<Finding> {
             let required = if OFFLINE_TOOLS.contains(&package) { 1 } else { 3 };
             // The levels "s" and "z" are strings, and optimise for size.
             if level.as_integer().is_none_or(|level| level < required) {
-                let what = format!("profile `{name}` compiles `{package}` with opt-level {level}; it needs at least {required}");
+                let what = format!(
+                    "profile `{name}` compiles `{package}` with opt-level {level}; it needs at \
+                     least {required}"
+                );
                 findings.push(finding(line, what));
             }
         }
@@ -36,7 +52,8 @@ pub fn check(file: &str, manifest: &str) -> Vec<Finding> {
 }
 
 fn inherits_release(profiles: &Table, name: &str) -> bool {
-    let ancestors = std::iter::successors(Some(name), |name| profiles.get(*name)?.get("inherits")?.as_str());
+    let ancestors =
+        std::iter::successors(Some(name), |name| profiles.get(*name)?.get("inherits")?.as_str());
     // The limit ends a cycle of profiles.
     ancestors.take(profiles.len() + 1).any(|name| name == "release")
 }
@@ -55,7 +72,11 @@ mod tests {
             ("[profile.release]\nopt-level = 1", 1),
             ("[profile.production]\ninherits = \"release\"\npackage.rustls.opt-level = 0", 1),
             ("[profile.release", 1),
-            ("[profile.release.package]\nheardof-prove = { opt-level = 2 }\nring = { opt-level = 3 }\nmio = { debug = true }", 0),
+            (
+                "[profile.release.package]\nheardof-prove = { opt-level = 2 }\nring = { opt-level \
+                 = 3 }\nmio = { debug = true }",
+                0,
+            ),
             ("[profile.release.build-override]\nopt-level = 0", 0),
             ("[profile.dev.package.\"*\"]\nopt-level = 0", 0),
             ("[profile.cycle]\ninherits = \"cycle\"\nopt-level = 0", 0),

@@ -1,7 +1,9 @@
-//! The rules on the structure of a crate: no circles of modules, no large structs, one style of folders.
+//! The rules on the structure of a crate: no circles of modules, no large structs, one style of
+//! folders.
 //!
-//! A module counts together with the modules in its folder. So a path from `a/x.rs` to `b.rs` and one from `b.rs` to `a/y.rs` are a circle
-//! of `a` and `b`. A module may use its parent. Tests, deprecated aliases and the arguments of macros are not read.
+//! A module counts together with the modules in its folder. So a path from `a/x.rs` to `b.rs` and
+//! one from `b.rs` to `a/y.rs` are a circle of `a` and `b`. A module may use its parent. Tests,
+//! deprecated aliases and the arguments of macros are not read.
 
 use super::Finding;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,7 +20,10 @@ pub fn check(sources: &[(String, String)]) -> Vec<Finding> {
     let mut project = Project::default();
     for (file, text) in sources {
         let Some((folder, inside)) = file.split_once("/src/") else { continue };
-        let names = inside.trim_end_matches(".rs").split('/').filter(|name| !["lib", "main"].contains(name));
+        let names = inside
+            .trim_end_matches(".rs")
+            .split('/')
+            .filter(|name| !["lib", "main"].contains(name));
         let module: Path = [folder].into_iter().chain(names).map(String::from).collect();
         if module.iter().any(|name| name == "tests") {
             continue;
@@ -26,7 +31,9 @@ pub fn check(sources: &[(String, String)]) -> Vec<Finding> {
         project.files.insert(module.clone(), file.clone());
         let mut reader = Reader { project: &mut project, file, module };
         match syn::parse_file(text) {
-            Ok(_) if file.ends_with("/mod.rs") => reader.report("a module with a folder is `name.rs` beside `name/`".into()),
+            Ok(_) if file.ends_with("/mod.rs") => {
+                reader.report("a module with a folder is `name.rs` beside `name/`".into())
+            }
             Ok(parsed) => reader.visit_file(&parsed),
             Err(error) => reader.report(format!("does not parse: {error}")),
         }
@@ -47,7 +54,11 @@ struct Project {
 
 impl Project {
     /// The two siblings that contain `module` and the item at `path`.
-    fn siblings<'a>(&'a self, module: &'a [String], mut path: &'a [String]) -> Option<(&'a [String], &'a [String])> {
+    fn siblings<'a>(
+        &'a self,
+        module: &'a [String],
+        mut path: &'a [String],
+    ) -> Option<(&'a [String], &'a [String])> {
         // A chain of imports is longer than this only if it is endless, as in `use name::name`.
         for _ in 0..8 {
             let common = module.iter().zip(path).take_while(|(a, b)| a == b).count();
@@ -61,20 +72,31 @@ impl Project {
     }
 
     fn circles(&self) -> Vec<Finding> {
-        let arrows: BTreeSet<_> = self.uses.iter().filter_map(|(module, path)| self.siblings(module, path)).collect();
+        let arrows: BTreeSet<_> =
+            self.uses.iter().filter_map(|(module, path)| self.siblings(module, path)).collect();
         let mut findings = vec![];
         for (first, file) in &self.files {
-            // Breadth first, for a shortest circle. It is reported at its alphabetically first module.
+            // Breadth first, for a shortest circle. It is reported at its alphabetically first
+            // module.
             let mut ways = vec![vec![&first[..]]];
             let mut next = 0;
             while let Some(way) = ways.get(next).cloned() {
                 let last = way[way.len() - 1];
                 if arrows.contains(&(last, &first[..])) {
-                    let names: Vec<&str> = way.iter().chain(&way[..1]).map(|module| module[module.len() - 1].as_str()).collect();
-                    findings.push(Finding { file: file.clone(), line: 1, what: format!("a cycle of modules: {}", names.join(" -> ")) });
+                    let names: Vec<&str> = way
+                        .iter()
+                        .chain(&way[..1])
+                        .map(|module| module[module.len() - 1].as_str())
+                        .collect();
+                    findings.push(Finding {
+                        file: file.clone(),
+                        line: 1,
+                        what: format!("a cycle of modules: {}", names.join(" -> ")),
+                    });
                     break;
                 }
-                for (_, to) in arrows.iter().filter(|(from, to)| *from == last && *to > &first[..]) {
+                for (_, to) in arrows.iter().filter(|(from, to)| *from == last && *to > &first[..])
+                {
                     if ways.iter().all(|way| way.last() != Some(to)) {
                         ways.push([&way[..], &[*to]].concat());
                     }
@@ -116,7 +138,9 @@ impl Reader<'_> {
         let with = |path: &[String], name: &syn::Ident| [path, &[name.to_string()]].concat();
         let (item, name) = match tree {
             UseTree::Path(path) => return self.import(&with(before, &path.ident), &path.tree),
-            UseTree::Group(group) => return group.items.iter().for_each(|tree| self.import(before, tree)),
+            UseTree::Group(group) => {
+                return group.items.iter().for_each(|tree| self.import(before, tree));
+            }
             UseTree::Glob(_) => return drop(self.note(before.to_vec())),
             UseTree::Name(name) => (&name.ident, &name.ident),
             UseTree::Rename(name) => (&name.ident, &name.rename),
@@ -127,7 +151,8 @@ impl Reader<'_> {
 }
 
 fn is_skipped(attribute: &Attribute) -> bool {
-    let is_test = attribute.path().is_ident("cfg") && attribute.parse_args::<syn::Ident>().is_ok_and(|word| word == "test");
+    let is_test = attribute.path().is_ident("cfg")
+        && attribute.parse_args::<syn::Ident>().is_ok_and(|word| word == "test");
     is_test || attribute.path().is_ident("deprecated")
 }
 
@@ -150,7 +175,11 @@ impl Visit<'_> for Reader<'_> {
     }
     fn visit_item_struct(&mut self, item: &syn::ItemStruct) {
         if item.fields.len() > MAX_FIELDS {
-            self.report(format!("`{}` has {} fields, more than {MAX_FIELDS}: split it", item.ident, item.fields.len()));
+            self.report(format!(
+                "`{}` has {} fields, more than {MAX_FIELDS}: split it",
+                item.ident,
+                item.fields.len()
+            ));
         }
         visit::visit_item_struct(self, item);
     }
@@ -164,19 +193,39 @@ mod tests {
     fn findings_of_small_crates() {
         let wide = |fields| format!("a: struct S({});", "u8,".repeat(fields));
         let cases = [
-            ("a: use crate::b::B; | b: fn f() { super::a::g() }", "a cycle of modules: a -> b -> a"),
-            ("a: | a/x: use crate::b::*; | a/y: | b: use crate::{c, d}; | c: use crate::a::y::Y;", "a cycle of modules: a -> b -> c -> a"),
-            ("lib: pub use a::A as Z; | a: use crate::b::B; | b: use crate::Z;", "a cycle of modules: a -> b -> a"),
+            (
+                "a: use crate::b::B; | b: fn f() { super::a::g() }",
+                "a cycle of modules: a -> b -> a",
+            ),
+            (
+                "a: | a/x: use crate::b::*; | a/y: | b: use crate::{c, d}; | c: use \
+                 crate::a::y::Y;",
+                "a cycle of modules: a -> b -> c -> a",
+            ),
+            (
+                "lib: pub use a::A as Z; | a: use crate::b::B; | b: use crate::Z;",
+                "a cycle of modules: a -> b -> a",
+            ),
             ("a: use x::X; | a/x: use super::A;", ""),
-            ("a: use crate::b::B; | b: #[deprecated] pub use crate::a::A; #[cfg(test)] mod tests { use crate::a::A; }", ""),
+            (
+                "a: use crate::b::B; | b: #[deprecated] pub use crate::a::A; #[cfg(test)] mod \
+                 tests { use crate::a::A; }",
+                "",
+            ),
             ("a/mod:", "a module with a folder is `name.rs` beside `name/`"),
             (&wide(20), ""),
             (&wide(21), "`S` has 21 fields, more than 20: split it"),
         ];
         for (files, expected) in cases {
             let sources = files.split(" | ").filter_map(|file| file.split_once(':'));
-            let sources: Vec<_> = sources.map(|(name, text)| (format!("c/src/{name}.rs"), text.to_string())).collect();
-            assert_eq!(check(&sources).into_iter().map(|finding| finding.what).collect::<String>(), expected, "{files}");
+            let sources: Vec<_> = sources
+                .map(|(name, text)| (format!("c/src/{name}.rs"), text.to_string()))
+                .collect();
+            assert_eq!(
+                check(&sources).into_iter().map(|finding| finding.what).collect::<String>(),
+                expected,
+                "{files}"
+            );
         }
     }
 }

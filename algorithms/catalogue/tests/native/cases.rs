@@ -76,7 +76,10 @@ impl<'a> Pair<'a> {
             requests,
             messages: a.rounds.iter().map(|r| all(&r.message)).collect(),
             // From the full set down: the first of them is the usual one.
-            subsets: (0..1 << n).rev().map(|mask: usize| Pid::all(n).filter(|q| mask >> q.index() & 1 == 1).collect()).collect(),
+            subsets: (0..1 << n)
+                .rev()
+                .map(|mask: usize| Pid::all(n).filter(|q| mask >> q.index() & 1 == 1).collect())
+                .collect(),
         }
     }
 
@@ -103,24 +106,39 @@ impl<'a> Pair<'a> {
         check: impl Fn(&mut Digits<'_>) -> Result<u64, String> + Sync + 'b,
     ) -> Cases<'b> {
         let of = format!("{} n={} {of}", self.native.algorithm().name, self.n);
-        Cases { of, space: Space(space), limit, check: Box::new(move |point| check(&mut Digits::of(point))) }
+        Cases {
+            of,
+            space: Space(space),
+            limit,
+            check: Box::new(move |point| check(&mut Digits::of(point))),
+        }
     }
 
     fn of_process(&self) -> Vec<Cases<'_>> {
         let (native, text, n) = (self.native, &*self.text, self.n);
-        let init = self.entry("init", vec![self.inputs.len(), self.parameters.len(), n], u64::MAX, move |d| {
-            let (input, parameters) = (d.of_these(&self.inputs), d.of_these(&self.parameters));
-            let at = self.moment(0, Pid::new(d.next()), Pid::new(0), parameters, false, None);
-            same(&(input, &at), native.init(input, &at), text.init(input, &at))
-        });
+        let init = self.entry(
+            "init",
+            vec![self.inputs.len(), self.parameters.len(), n],
+            u64::MAX,
+            move |d| {
+                let (input, parameters) = (d.of_these(&self.inputs), d.of_these(&self.parameters));
+                let at = self.moment(0, Pid::new(d.next()), Pid::new(0), parameters, false, None);
+                same(&(input, &at), native.init(input, &at), text.init(input, &at))
+            },
+        );
         let halted = self.entry("halted", vec![self.states.len()], u64::MAX, move |d| {
             let state = d.of_these(&self.states);
             same(state, native.halted(state), text.halted(state))
         });
-        let coordinator = self.entry("coordinator", vec![self.parameters.len(), 8], u64::MAX, move |d| {
-            let (parameters, phase) = (d.of_these(&self.parameters), Phase::new(d.next()));
-            same(&(phase, parameters), native.coordinator(phase, n, parameters), text.coordinator(phase, n, parameters))
-        });
+        let coordinator =
+            self.entry("coordinator", vec![self.parameters.len(), 8], u64::MAX, move |d| {
+                let (parameters, phase) = (d.of_these(&self.parameters), Phase::new(d.next()));
+                same(
+                    &(phase, parameters),
+                    native.coordinator(phase, n, parameters),
+                    text.coordinator(phase, n, parameters),
+                )
+            });
         let faults = self.entry("faults", vec![self.parameters.len()], u64::MAX, move |d| {
             let parameters = d.of_these(&self.parameters);
             same(parameters, native.faults(parameters), text.faults(parameters))
@@ -130,13 +148,25 @@ impl<'a> Pair<'a> {
 
     fn of_round(&self, k: usize, limit: u64) -> [Cases<'_>; 2] {
         let (native, text) = (self.native, &*self.text);
-        // state, parameters, process, coordinator, phase, coin, request; then from each process nothing or a message
-        // (a coin that native code looks at and the text does not would be a mismatch of `drew`)
+        // state, parameters, process, coordinator, phase, coin, request; then from each process
+        // nothing or a message (a coin that native code looks at and the text does not would be a
+        // mismatch of `drew`)
         let round = &native.algorithm().rounds[k];
-        let tosses =
-            |f: &Function| f.body.as_ref().is_ok_and(|body| body.any(&|e| matches!(&e.node, ExprNode::Method(m, ..) if m == "coin")));
+        let tosses = |f: &Function| {
+            f.body.as_ref().is_ok_and(|body| {
+                body.any(&|e| matches!(&e.node, ExprNode::Method(m, ..) if m == "coin"))
+            })
+        };
         let coins = if tosses(&round.send) || tosses(&round.update) { 2 } else { 1 };
-        let mut space = vec![self.states.len(), self.parameters.len(), self.n, self.n, 2, coins, self.requests.len()];
+        let mut space = vec![
+            self.states.len(),
+            self.parameters.len(),
+            self.n,
+            self.n,
+            2,
+            coins,
+            self.requests.len(),
+        ];
         let name = &round.name;
         let send = self.entry(&format!("{name}::send"), space.clone(), limit, move |d| {
             let (state, at) = self.at_work(k, d);
@@ -148,18 +178,28 @@ impl<'a> Pair<'a> {
         let update = self.entry(&format!("{name}::update and ready"), space, limit, move |d| {
             let (state, at) = self.at_work(k, d);
             let twin = at.clone();
-            let heard = Pid::all(self.n).filter_map(|q| Some((q, self.messages[k][d.next().checked_sub(1)?].clone())));
+            let heard = Pid::all(self.n)
+                .filter_map(|q| Some((q, self.messages[k][d.next().checked_sub(1)?].clone())));
             let mailbox: Mailbox<Datum> = heard.collect();
-            same(&(state, &mailbox, &at), native.update(k, state, &mailbox, &at), text.update(k, state, &mailbox, &twin))?;
+            same(
+                &(state, &mailbox, &at),
+                native.update(k, state, &mailbox, &at),
+                text.update(k, state, &mailbox, &twin),
+            )?;
             same(&(state, &mailbox, &at), at.drew.get(), twin.drew.get())?;
-            same(&(state, &mailbox, &at), native.ready(k, state, &mailbox, &at), text.ready(k, state, &mailbox, &at))
+            same(
+                &(state, &mailbox, &at),
+                native.ready(k, state, &mailbox, &at),
+                text.ready(k, state, &mailbox, &at),
+            )
         });
         [send, update]
     }
 
     fn at_work(&self, k: usize, d: &mut Digits<'_>) -> (&Datum, Moment<'_>) {
         let (state, parameters) = (d.of_these(&self.states), d.of_these(&self.parameters));
-        let (id, coordinator, round) = (Pid::new(d.next()), Pid::new(d.next()), d.next() * self.messages.len() + k);
+        let (id, coordinator, round) =
+            (Pid::new(d.next()), Pid::new(d.next()), d.next() * self.messages.len() + k);
         let (coin, request) = (d.next() == 1, d.of_these(&self.requests).as_ref());
         (state, self.moment(round, id, coordinator, parameters, coin, request))
     }
@@ -174,7 +214,17 @@ impl<'a> Pair<'a> {
         request: Option<&'b Datum>,
     ) -> Moment<'b> {
         let phase = Phase::new(round / self.messages.len());
-        Moment { id, n: self.n, round, phase, coordinator, parameters, coin, request, drew: Cell::new(false) }
+        Moment {
+            id,
+            n: self.n,
+            round,
+            phase,
+            coordinator,
+            parameters,
+            coin,
+            request,
+            drew: Cell::new(false),
+        }
     }
 
     /// Everything that the text of a specification function can tell apart.
@@ -185,15 +235,22 @@ impl<'a> Pair<'a> {
         let some = |asked: bool, all: &[Datum]| all[..if asked { all.len() } else { 1 }].to_vec();
         Domain {
             parameters: some(
-                text.speaks == Speaks::Size || reads.asks(&["parameters"]) || led && a.coordinator.is_some(),
+                text.speaks == Speaks::Size
+                    || reads.asks(&["parameters"])
+                    || led && a.coordinator.is_some(),
                 &self.parameters,
             ),
-            rounds: match (reads.asks(&["round"]), led || reads.asks(&["phase", "exists_phase", "forall_phase"])) {
+            rounds: match (
+                reads.asks(&["round"]),
+                led || reads.asks(&["phase", "exists_phase", "forall_phase"]),
+            ) {
                 (true, _) => (0..2 * len).collect(),
                 (false, true) => vec![0, len],
                 (false, false) => vec![0],
             },
-            kernels: self.subsets[..if reads.asks(&["kernel", "kernel_before"]) { self.subsets.len() } else { 1 }].to_vec(),
+            kernels: self.subsets
+                [..if reads.asks(&["kernel", "kernel_before"]) { self.subsets.len() } else { 1 }]
+                .to_vec(),
             states: reads.states(a, &self.states),
             first_states: Some(reads.first_states(a, &self.states, self.n)),
             coins: if reads.asks(&["coin"]) { self.subsets.len() } else { 1 },
@@ -215,7 +272,13 @@ impl<'a> Pair<'a> {
         }
     }
 
-    fn of_spec<'b>(&'b self, spec: usize, text: &'b SpecText, domain: Domain, limit: u64) -> Cases<'b> {
+    fn of_spec<'b>(
+        &'b self,
+        spec: usize,
+        text: &'b SpecText,
+        domain: Domain,
+        limit: u64,
+    ) -> Cases<'b> {
         let n = self.n;
         let (systems, heards) = match text.speaks {
             Speaks::State => (1, 0),
@@ -232,7 +295,12 @@ impl<'a> Pair<'a> {
             space.extend([domain.rounds.len(), domain.kernels.len(), self.byzantine().len()]);
         }
         if systems > 0 {
-            space.extend(domain.first_states.as_ref().map_or(vec![domain.states.len(); n], |lists| vec![lists.len()]));
+            space.extend(
+                domain
+                    .first_states
+                    .as_ref()
+                    .map_or(vec![domain.states.len(); n], |lists| vec![lists.len()]),
+            );
         }
         space.extend(vec![domain.states.len(); systems * n]);
         for _ in 0..heards {
@@ -246,7 +314,9 @@ impl<'a> Pair<'a> {
             }
             let (round, kernel) = (*d.of_these(&domain.rounds), d.of_these(&domain.kernels));
             let byzantine = d.of_these(self.byzantine());
-            let states = |d: &mut Digits<'_>| (0..n).map(|_| d.of_these(&domain.states).clone()).collect::<Vec<_>>();
+            let states = |d: &mut Digits<'_>| {
+                (0..n).map(|_| d.of_these(&domain.states).clone()).collect::<Vec<_>>()
+            };
             let (first, before) = match &domain.first_states {
                 _ if systems == 0 => (vec![], &[][..]),
                 Some(lists) => {
@@ -263,16 +333,28 @@ impl<'a> Pair<'a> {
                 kernel: kernel.clone(),
                 byzantine: byzantine.clone(),
             };
-            let heard = |d: &mut Digits<'_>, round: usize| self.heard(d, round, (kernel, byzantine), parameters);
+            let heard = |d: &mut Digits<'_>, round: usize| {
+                self.heard(d, round, (kernel, byzantine), parameters)
+            };
             match text.speaks {
                 Speaks::State => {
                     let s = system(d, round);
-                    if self.repeats(&domain.reads, before, &s) { Ok(0) } else { self.holds(spec, Subject::State(&s)) }
+                    if self.repeats(&domain.reads, before, &s) {
+                        Ok(0)
+                    } else {
+                        self.holds(spec, Subject::State(&s))
+                    }
                 }
-                Speaks::Step => self.holds(spec, Subject::Step(&system(d, round), &system(d, round + 1))),
+                Speaks::Step => {
+                    self.holds(spec, Subject::Step(&system(d, round), &system(d, round + 1)))
+                }
                 Speaks::Heard => self.holds(spec, Subject::Heard(&heard(d, round))),
-                Speaks::StateHeard => self.holds(spec, Subject::StateHeard(&system(d, round), &heard(d, round))),
-                Speaks::HeardTwice => self.holds(spec, Subject::HeardTwice(&heard(d, round), &heard(d, round + 1))),
+                Speaks::StateHeard => {
+                    self.holds(spec, Subject::StateHeard(&system(d, round), &heard(d, round)))
+                }
+                Speaks::HeardTwice => {
+                    self.holds(spec, Subject::HeardTwice(&heard(d, round), &heard(d, round + 1)))
+                }
                 Speaks::Size => Err("handled above".into()),
             }
         })
@@ -281,7 +363,11 @@ impl<'a> Pair<'a> {
     /// The sets of processes that may not follow the text: the empty one is the last of all.
     fn byzantine(&self) -> &[Set<Pid>] {
         let faults = self.native.algorithm().faults.as_ref().and_then(|f| f.body.as_ref().ok());
-        let any = faults.is_some_and(|body| body.any(&|e| matches!(&e.node, ExprNode::Variant(name, _) if name == "Faults::Byzantine")));
+        let any = faults.is_some_and(|body| {
+            body.any(
+                &|e| matches!(&e.node, ExprNode::Variant(name, _) if name == "Faults::Byzantine"),
+            )
+        });
         if any { &self.subsets } else { &self.subsets[self.subsets.len() - 1..] }
     }
 
@@ -292,10 +378,14 @@ impl<'a> Pair<'a> {
         (kernel_before, byzantine): (&Set<Pid>, &Set<Pid>),
         parameters: &Datum,
     ) -> HeardOfData {
-        // The first of `subsets` are all processes: a component that is not read gets no coin at all, and no forged message.
-        let (tails, safe, active) = (d.of_these(&self.subsets), d.of_these(&self.subsets), d.of_these(&self.subsets));
+        // The first of `subsets` are all processes: a component that is not read gets no coin at
+        // all, and no forged message.
+        let (tails, safe, active) =
+            (d.of_these(&self.subsets), d.of_these(&self.subsets), d.of_these(&self.subsets));
         let heard = Pid::all(self.n).map(|p| (d.of_these(&self.subsets), p));
-        let heard: Vec<Set<Pid>> = heard.map(|(set, p)| if active.contains(&p) { set.intersection(active) } else { Set::new() }).collect();
+        let heard: Vec<Set<Pid>> = heard
+            .map(|(set, p)| if active.contains(&p) { set.intersection(active) } else { Set::new() })
+            .collect();
         HeardOfData {
             safe: heard.iter().map(|set| set.intersection(safe)).collect(),
             heard,
@@ -308,7 +398,8 @@ impl<'a> Pair<'a> {
         }
     }
 
-    /// Whether a text that reads no first state, but the values that occur, was asked the same with one of the lists `before`.
+    /// Whether a text that reads no first state, but the values that occur, was asked the same with
+    /// one of the lists `before`.
     fn repeats(&self, reads: &Reads, before: &[Vec<Datum>], s: &SystemData) -> bool {
         let a = self.native.algorithm();
         let occurring = |first: &[Datum]| &reads.occurring(a, first) | &reads.occurring(a, &s.now);
@@ -324,5 +415,9 @@ impl<'a> Pair<'a> {
 }
 
 fn same<T: PartialEq + Debug>(arguments: &dyn Debug, native: T, text: T) -> Result<u64, String> {
-    if native == text { Ok(1) } else { Err(format!("native {native:?}, text {text:?}, on {arguments:?}")) }
+    if native == text {
+        Ok(1)
+    } else {
+        Err(format!("native {native:?}, text {text:?}, on {arguments:?}"))
+    }
 }

@@ -1,5 +1,5 @@
-//! The algorithms, compiled: the descriptions of all, and the machines of a sample, for those take minutes to compile. With
-//! `--features every-algorithm` it is the machines of all.
+//! The algorithms, compiled: the descriptions of all, and the machines of a sample, for those take
+//! minutes to compile. With `--features every-algorithm` it is the machines of all.
 
 use heardof::prelude::Set;
 use heardof_algorithms::newcomer::*;

@@ -1,15 +1,18 @@
-//! Native code and text mean the same: every function of every algorithm, compiled and evaluated, on the same arguments. The wrong
-//! variants are wrong in both.
+//! Native code and text mean the same: every function of every algorithm, compiled and evaluated,
+//! on the same arguments. The wrong variants are wrong in both.
 //!
-//! * For n ≤ 3, with values 0..3, phases 0 and 1, and parameters up to n: `init`, `halted`, `coordinator` and `faults` on all arguments;
-//!   `send`, `update` and `ready` on all states, contexts and mailboxes; specification functions on all arguments that differ in what
-//!   their text reads (see [`reads`]), and on random ones for what native code alone might read. A function of more than [`BUDGET`]
-//!   arguments is given that many random ones.
-//! * The same with `HEARDOF_EXHAUSTIVE=1`, where every function of every algorithm (not of the wrong variants) is given all of them.
+//! * For n ≤ 3, with values 0..3, phases 0 and 1, and parameters up to n: `init`, `halted`,
+//!   `coordinator` and `faults` on all arguments; `send`, `update` and `ready` on all states,
+//!   contexts and mailboxes; specification functions on all arguments that differ in what their
+//!   text reads (see [`reads`]), and on random ones for what native code alone might read. A
+//!   function of more than [`BUDGET`] arguments is given that many random ones.
+//! * The same with `HEARDOF_EXHAUSTIVE=1`, where every function of every algorithm (not of the
+//!   wrong variants) is given all of them.
 //! * For n = 4, 5 and 7, a million random cases.
 //!
 //! All of it, 55 million comparisons:
-//! `HEARDOF_EXHAUSTIVE=1 cargo test --release -p heardof-catalogue --features every-algorithm --test native -- --nocapture`
+//! `HEARDOF_EXHAUSTIVE=1 cargo test --release -p heardof-catalogue --features every-algorithm
+//! --test native -- --nocapture`
 
 use crate::cases::{Limits, Pair};
 use crate::compiled::{right_machines, wrong_machines};
@@ -33,18 +36,23 @@ fn evaluator(text: &Algorithm) -> Box<dyn Machine> {
 
 /// Compares, or fails with the mismatch; the same command finds it again.
 fn compare(machines: &[&dyn Machine], sizes: &[usize], limits: Limits) -> Report {
-    let pairs_of = |n: &usize| machines.iter().map(|m| Pair::new(*m, evaluator(m.algorithm()), *n)).collect::<Vec<_>>();
+    let pairs_of = |n: &usize| {
+        machines.iter().map(|m| Pair::new(*m, evaluator(m.algorithm()), *n)).collect::<Vec<_>>()
+    };
     let pairs: Vec<Pair<'_>> = sizes.iter().flat_map(pairs_of).collect();
     let cases: Vec<_> = pairs.iter().flat_map(|p| p.cases(limits)).collect();
-    run(&cases).unwrap_or_else(|mismatch| panic!("{mismatch}\ncargo test -p heardof-catalogue --test native"))
+    run(&cases).unwrap_or_else(|mismatch| {
+        panic!("{mismatch}\ncargo test -p heardof-catalogue --test native")
+    })
 }
 
-/// Whether all values of its state and messages can be enumerated: maps are not, and signing keys are too many. The others are compared
-/// by [`with_maps`].
+/// Whether all values of its state and messages can be enumerated: maps are not, and signing keys
+/// are too many. The others are compared by [`with_maps`].
 fn is_enumerated(machine: &dyn Machine) -> bool {
     let (a, bounds) = (machine.algorithm(), Bounds { n: 1, values: 1, phases: 1, nat: 1 });
     let messages = a.rounds.iter().map(|round| &round.message);
-    !a.has_signatures() && messages.chain([&a.state, &a.input]).all(|sort| !sort.enumerate(&bounds).is_empty())
+    !a.has_signatures()
+        && messages.chain([&a.state, &a.input]).all(|sort| !sort.enumerate(&bounds).is_empty())
 }
 
 fn enumerated(machines: &[Box<dyn Compiled>]) -> Vec<&dyn Machine> {
@@ -56,20 +64,31 @@ fn enumerated(machines: &[Box<dyn Compiled>]) -> Vec<&dyn Machine> {
 fn with_maps() {
     let mut compared = vec![];
     // The wrong variants with signatures have violations, or no first state, with so few processes.
-    let wrong: Vec<_> = wrong_machines().into_iter().filter(|m| !m.algorithm().has_signatures()).collect();
+    let wrong: Vec<_> =
+        wrong_machines().into_iter().filter(|m| !m.algorithm().has_signatures()).collect();
     for native in right_machines().iter().chain(&wrong).filter(|m| !is_enumerated(&***m)) {
         let name = &native.algorithm().name;
         let phases = native.algorithm().has_signatures().then_some(2);
         let options = Options { n: Some(1..=2), phases, threads: 1, ..Options::default() };
         let figures = |machine: &dyn Machine| {
-            let report = check(machine, &options, &|_| ()).unwrap_or_else(|error| panic!("{name}: {error}"));
+            let report =
+                check(machine, &options, &|_| ()).unwrap_or_else(|error| panic!("{name}: {error}"));
             assert!(report.violations.is_empty(), "{name}");
-            report.figures.iter().map(|f| (f.n, f.parameters.clone(), f.states, f.successors, f.depth, f.good_phases)).collect::<Vec<_>>()
+            report
+                .figures
+                .iter()
+                .map(|f| {
+                    (f.n, f.parameters.clone(), f.states, f.successors, f.depth, f.good_phases)
+                })
+                .collect::<Vec<_>>()
         };
         assert_eq!(figures(&**native), figures(&*evaluator(native.algorithm())), "{name}");
         compared.push(name.clone());
     }
-    assert!(["vector_consensus", "tendermint"].iter().all(|name| compared.contains(&name.to_string())), "{compared:?}");
+    assert!(
+        ["vector_consensus", "tendermint"].iter().all(|name| compared.contains(&name.to_string())),
+        "{compared:?}"
+    );
 }
 
 #[test]
@@ -79,12 +98,16 @@ fn small_systems() {
     let most = if exhaustive { EXHAUSTIVE } else { BUDGET };
     let mut sampled = vec![];
     for n in 1..=3 {
-        for (kind, machines, limit) in [("algorithms", enumerated(&right), most), ("wrong variants", enumerated(&wrong), BUDGET)] {
+        for (kind, machines, limit) in [
+            ("algorithms", enumerated(&right), most),
+            ("wrong variants", enumerated(&wrong), BUDGET),
+        ] {
             let read = compare(&machines, &[n], Limits { rounds: limit, read: limit, any: 0 });
             let any = compare(&machines, &[n], Limits { rounds: 1, read: 0, any: BESIDE });
             let (cases, beside, some) = (read.cases, any.cases, read.sampled.len());
             println!(
-                "{kind}, n = {n}: {cases} cases and {beside} random ones beside them, no mismatch; {some} functions with random ones only"
+                "{kind}, n = {n}: {cases} cases and {beside} random ones beside them, no \
+                 mismatch; {some} functions with random ones only"
             );
             assert!(cases > 1000);
             if limit == most {
@@ -99,7 +122,8 @@ fn small_systems() {
 fn a_million_random_cases() {
     let right = right_machines();
     let machines = enumerated(&right);
-    let functions: usize = machines.iter().map(|m| 2 * m.algorithm().rounds.len() + m.algorithm().specs.len()).sum();
+    let functions: usize =
+        machines.iter().map(|m| 2 * m.algorithm().rounds.len() + m.algorithm().specs.len()).sum();
     // Some functions have few arguments: a little more for each of the others.
     let each = 1_100_000 / (3 * functions as u64);
     let report = compare(&machines, &[4, 5, 7], Limits { rounds: each, read: 0, any: each });
@@ -110,11 +134,15 @@ fn a_million_random_cases() {
 /// The mismatch that is found when the text of an algorithm is changed.
 fn mismatch(name: &str, change: impl FnOnce(&mut Algorithm)) -> String {
     let right = right_machines();
-    let native: &dyn Machine = &**right.iter().find(|m| m.algorithm().name == name).expect("the algorithm is in the sample");
+    let native: &dyn Machine = &**right
+        .iter()
+        .find(|m| m.algorithm().name == name)
+        .expect("the algorithm is in the sample");
     let mut text = native.algorithm().clone();
     change(&mut text);
     let pair = Pair::new(native, evaluator(&text), 2);
-    run(&pair.cases(Limits { rounds: BUDGET, read: BUDGET, any: 0 })).expect_err("a changed text passed as the original")
+    run(&pair.cases(Limits { rounds: BUDGET, read: BUDGET, any: 0 }))
+        .expect_err("a changed text passed as the original")
 }
 
 #[test]
@@ -130,13 +158,20 @@ fn injected_differences_are_found() {
             });
         }
     }
-    let largest = mismatch("one_third_rule", |a| rename("most_often", "max", &mut a.rounds[0].update));
-    assert!(largest.starts_with("one_third_rule n=2 Exchange::update and ready: native Ok("), "{largest}");
+    let largest =
+        mismatch("one_third_rule", |a| rename("most_often", "max", &mut a.rounds[0].update));
+    assert!(
+        largest.starts_with("one_third_rule n=2 Exchange::update and ready: native Ok("),
+        "{largest}"
+    );
     let uniform = mismatch("uniform_voting", |a| {
         let spec = a.specs.iter_mut().find(|s| s.name == "no_split").expect("the predicate");
         rename("intersection", "union", &mut spec.function);
     });
-    assert!(uniform.starts_with("uniform_voting n=2 no_split: native Ok(false), text Ok(true)"), "{uniform}");
+    assert!(
+        uniform.starts_with("uniform_voting n=2 no_split: native Ok(false), text Ok(true)"),
+        "{uniform}"
+    );
     let coin = mismatch("ben_or", |a| rename("coin", "is_coordinator", &mut a.rounds[1].update));
     assert!(coin.starts_with("ben_or n=2 Vote::update and ready: native "), "{coin}");
 }

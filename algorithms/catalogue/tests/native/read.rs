@@ -1,5 +1,5 @@
-//! The program's texts, read without a compiler, are the algorithms that were compiled from them: the same data, and the same figures when
-//! they are checked.
+//! The program's texts, read without a compiler, are the algorithms that were compiled from them:
+//! the same data, and the same figures when they are checked.
 
 use crate::compiled::{right_descriptions, right_machines, wrong_descriptions, wrong_machines};
 use heardof_check::{Options, check};
@@ -16,10 +16,13 @@ fn what_is_read_is_what_is_compiled() {
         assert_eq!(entry.fingerprint, algorithm.fingerprint(), "{}", entry.name);
     }
     for machine in right_machines().iter().chain(&wrong_machines()) {
-        let entry = registry.find(&machine.algorithm().name).unwrap_or_else(|error| panic!("{error}"));
+        let entry =
+            registry.find(&machine.algorithm().name).unwrap_or_else(|error| panic!("{error}"));
         for n in 1..=2 {
             let options = Options { n: Some(n..=n), ..Options::default() };
-            let report = |machine: &dyn Machine| check(machine, &options, &|_| ()).map_err(|e| e.to_string());
+            let report = |machine: &dyn Machine| {
+                check(machine, &options, &|_| ()).map_err(|e| e.to_string())
+            };
             assert_eq!(report(&*entry.machine), report(&**machine), "{}, n = {n}", entry.name);
         }
     }

@@ -1,6 +1,7 @@
 //! Cases by number: every combination of choices, or as many pseudo-random ones, on all processors.
 //!
-//! Worked example: a function of a state (12 of them) and a coin has the space `[12, 2]`; its case 17 is `[5, 1]`.
+//! Worked example: a function of a state (12 of them) and a coin has the space `[12, 2]`; its case
+//! 17 is `[5, 1]`.
 
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
@@ -58,8 +59,8 @@ impl<'a> Digits<'a> {
     }
 }
 
-/// Compares native code and text at one point, and says how many comparisons that were (none where the point repeats another); an error
-/// says how they differ.
+/// Compares native code and text at one point, and says how many comparisons that were (none where
+/// the point repeats another); an error says how they differ.
 pub type Check<'a> = Box<dyn Fn(&[usize]) -> Result<u64, String> + Sync + 'a>;
 
 /// A function, its arguments by number, and what is asserted of each.
@@ -111,8 +112,11 @@ pub struct Report {
 
 /// Runs all cases; the first mismatch found ends it.
 pub fn run(all: &[Cases<'_>]) -> Result<Report, String> {
-    let chunks: Vec<(usize, u64)> =
-        all.iter().enumerate().flat_map(|(k, cases)| (0..cases.count().div_ceil(CHUNK)).map(move |chunk| (k, chunk))).collect();
+    let chunks: Vec<(usize, u64)> = all
+        .iter()
+        .enumerate()
+        .flat_map(|(k, cases)| (0..cases.count().div_ceil(CHUNK)).map(move |chunk| (k, chunk)))
+        .collect();
     let (next, made, mismatch) = (AtomicUsize::new(0), AtomicU64::new(0), Mutex::new(None));
     let work = || {
         while let Some((k, chunk)) = chunks.get(next.fetch_add(1, Ordering::Relaxed)) {

@@ -1,5 +1,5 @@
-//! Attributes add and do not change: with all of them deleted except the derives, the algorithms compile (in `heardof-stripped`) and
-//! take the same steps as the originals.
+//! Attributes add and do not change: with all of them deleted except the derives, the algorithms
+//! compile (in `heardof-stripped`) and take the same steps as the originals.
 
 use heardof_core::datum::Bounds;
 use heardof_core::lockstep::{Choice, step};
@@ -9,7 +9,8 @@ use proptest::prelude::*;
 /// Rounds of a run: at least three phases of every algorithm.
 const ROUNDS: usize = 12;
 
-/// A run, as far as the adversary and the inputs make it: numbers from which both versions draw the same values.
+/// A run, as far as the adversary and the inputs make it: numbers from which both versions draw the
+/// same values.
 #[derive(Clone, Debug)]
 struct Plan {
     n: usize,
@@ -23,9 +24,15 @@ fn plans() -> impl Strategy<Value = Plan> {
     (1usize..=5).prop_flat_map(|n| {
         let inputs = prop::collection::vec(0usize..60, n);
         // Half the sets are full: rounds in which nothing gets through decide nothing.
-        let heard = prop_oneof![0u8..64, 0u8..2].prop_map(|bits| if bits < 2 { 31 | bits << 5 } else { bits });
+        let heard = prop_oneof![0u8..64, 0u8..2]
+            .prop_map(|bits| if bits < 2 { 31 | bits << 5 } else { bits });
         let rounds = prop::collection::vec(prop::collection::vec(heard, n), ROUNDS);
-        (inputs, 0usize..60, rounds).prop_map(move |(inputs, parameters, rounds)| Plan { n, inputs, parameters, rounds })
+        (inputs, 0usize..60, rounds).prop_map(move |(inputs, parameters, rounds)| Plan {
+            n,
+            inputs,
+            parameters,
+            rounds,
+        })
     })
 }
 
@@ -41,13 +48,19 @@ fn run<P: Process>(plan: &Plan) -> Vec<String> {
     let start = Phase::new(0);
     let first = plan.inputs.iter().enumerate().map(|(k, input)| {
         let coordinator = P::coordinator(start, plan.n, &parameters);
-        P::init(drawn(*input, plan.n), &Context::new(Pid::new(k), plan.n, 0, start, coordinator, parameters.clone()))
+        P::init(
+            drawn(*input, plan.n),
+            &Context::new(Pid::new(k), plan.n, 0, start, coordinator, parameters.clone()),
+        )
     });
     let mut system = System::<P>::start(first.collect(), parameters.clone());
     let mut states = vec![format!("{:?}", system.states())];
     for round in &plan.rounds {
-        let heard = round.iter().map(|bits| Pid::all(plan.n).filter(|q| bits >> q.index() & 1 == 1).collect::<Set<Pid>>());
-        let choice = Choice::new(heard.collect()).with_coins(round.iter().map(|bits| bits >> 5 == 1).collect());
+        let heard = round.iter().map(|bits| {
+            Pid::all(plan.n).filter(|q| bits >> q.index() & 1 == 1).collect::<Set<Pid>>()
+        });
+        let choice = Choice::new(heard.collect())
+            .with_coins(round.iter().map(|bits| bits >> 5 == 1).collect());
         system = step(&system, &choice);
         states.push(format!("{:?}", system.states()));
     }
@@ -78,7 +91,8 @@ proptest! {
 /// Runs in which nothing happens would agree as well.
 #[test]
 fn runs_decide() {
-    let everybody = Plan { n: 3, inputs: vec![0, 1, 1], parameters: 0, rounds: vec![vec![63; 3]; ROUNDS] };
+    let everybody =
+        Plan { n: 3, inputs: vec![0, 1, 1], parameters: 0, rounds: vec![vec![63; 3]; ROUNDS] };
     let last = |states: Vec<String>| states.last().cloned().unwrap_or_default();
     use heardof_stripped as s;
     let ends = [

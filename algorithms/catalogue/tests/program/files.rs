@@ -1,4 +1,5 @@
-//! Files on the command line: what is read, what is said of a wrong file, and what happens when one changes.
+//! Files on the command line: what is read, what is said of a wrong file, and what happens when one
+//! changes.
 
 use std::fs;
 use std::io::{BufRead, BufReader, Write};
@@ -17,28 +18,53 @@ pub fn folder(name: &str) -> PathBuf {
     folder
 }
 
-/// The exit code, and what was printed, of `heardof LINE` in this folder with this on standard input.
+/// The exit code, and what was printed, of `heardof LINE` in this folder with this on standard
+/// input.
 pub fn run(folder: &Path, line: &str, input: &str) -> (Option<i32>, String) {
     let mut command = Command::new(PROGRAM);
     command.args(line.split_whitespace()).current_dir(folder);
-    let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("the program starts");
+    let mut child = command
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()
+        .expect("the program starts");
     // Who does not read it has ended before.
     let _ = child.stdin.take().expect("piped").write_all(input.as_bytes());
     let output = child.wait_with_output().expect("it ends");
-    (output.status.code(), [output.stdout, output.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).concat())
+    (
+        output.status.code(),
+        [output.stdout, output.stderr]
+            .map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
+            .concat(),
+    )
 }
 
 #[test]
 fn a_file_stands_where_a_name_does() {
     let here = folder("names");
-    let write = |name: &str, text: &str| fs::write(here.join(name), text).expect("the folder is writable");
+    let write =
+        |name: &str, text: &str| fs::write(here.join(name), text).expect("the folder is writable");
     write("good.rs", ONE_THIRD_RULE);
-    write("half.rs", &ONE_THIRD_RULE.replace("3 * mailbox.count(|m| m == v) > 2", "2 * mailbox.count(|m| m == v) > 1"));
+    write(
+        "half.rs",
+        &ONE_THIRD_RULE
+            .replace("3 * mailbox.count(|m| m == v) > 2", "2 * mailbox.count(|m| m == v) > 1"),
+    );
     write(
         "two.rs",
-        &format!("mod a {{ {ONE_THIRD_RULE} }}\nmod b {{ {} }}", ONE_THIRD_RULE.replace("OneThirdRule", "Other")).replace("//!", "//"),
+        &format!(
+            "mod a {{ {ONE_THIRD_RULE} }}\nmod b {{ {} }}",
+            ONE_THIRD_RULE.replace("OneThirdRule", "Other")
+        )
+        .replace("//!", "//"),
     );
-    write("wrong.rs", &ONE_THIRD_RULE.replace("mailbox.len()", "mailbox.lenn()").replace("p.x = v.clone();", "p.x = Some(v.clone());"));
+    write(
+        "wrong.rs",
+        &ONE_THIRD_RULE
+            .replace("mailbox.len()", "mailbox.lenn()")
+            .replace("p.x = v.clone();", "p.x = Some(v.clone());"),
+    );
     write("empty.rs", "");
     write("native.rs", &ONE_THIRD_RULE.replace("#[round]", "#[round]\n#[native(\"a table\")]"));
     write("windows.rs", &format!("\u{feff}{}", ONE_THIRD_RULE.replace('\n', "\r\n")));
@@ -86,21 +112,33 @@ fn certify_names_what_it_has_checked() {
         return heardof_test_support::not_tested(error);
     }
     let here = folder("certify");
-    let write = |name: &str, text: &str| fs::write(here.join(name), text).expect("the folder is writable");
+    let write =
+        |name: &str, text: &str| fs::write(here.join(name), text).expect("the folder is writable");
     write("other.rs", &ONE_THIRD_RULE.replace("OneThirdRule", "Other"));
-    write("half.rs", &ONE_THIRD_RULE.replace("3 * mailbox.count(|m| m == v) > 2", "2 * mailbox.count(|m| m == v) > 1"));
+    write(
+        "half.rs",
+        &ONE_THIRD_RULE
+            .replace("3 * mailbox.count(|m| m == v) > 2", "2 * mailbox.count(|m| m == v) > 1"),
+    );
     for (line, exit, part) in [
         ("prove one_third_rule --certificates all", 0, "all proved"),
         ("certify all --complete", 0, "one_third_rule (built into this program)"),
         ("certify all half.rs", 1, "does not assume this formula as \"round Exchange\""),
-        ("certify all other.rs", 2, "other.rs: the folder has no certificate for it, only for one_third_rule"),
+        (
+            "certify all other.rs",
+            2,
+            "other.rs: the folder has no certificate for it, only for one_third_rule",
+        ),
         ("prove other.rs --only agreement --certificates some", 0, "proved"),
         ("certify some", 1, "unknown algorithm `other`"),
         ("certify some other.rs", 0, "0 rejected; conditions WITHOUT a certificate: "),
         ("certify some other.rs --complete", 3, "other (other.rs: read, not compiled)"),
     ] {
         let (code, printed) = run(&here, line, "");
-        assert!(code == Some(exit) && printed.contains(part), "{line}: expected {exit} and {part:?}, found {code:?} and\n{printed}");
+        assert!(
+            code == Some(exit) && printed.contains(part),
+            "{line}: expected {exit} and {part:?}, found {code:?} and\n{printed}"
+        );
     }
 }
 
@@ -110,12 +148,17 @@ fn a_change_is_checked_at_once() {
     let file = here.join("rule.rs");
     fs::write(&file, ONE_THIRD_RULE).expect("the folder is writable");
     let mut command = Command::new(PROGRAM);
-    command.args(["check", "rule.rs", "-n", "1..2", "--watch"]).current_dir(&here).stdout(Stdio::piped()).stderr(Stdio::null());
+    command
+        .args(["check", "rule.rs", "-n", "1..2", "--watch"])
+        .current_dir(&here)
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null());
     let mut child = command.spawn().expect("the program starts");
     let mut lines = BufReader::new(child.stdout.take().expect("piped")).lines();
     let mut until = |words: &str| lines.any(|line| line.expect("text").contains(words));
     assert!(until("holds, checked for n = 1..2"));
-    fs::write(&file, ONE_THIRD_RULE.replace("p.decision = Some(v.clone());", "p.decision = None;")).expect("writable");
+    fs::write(&file, ONE_THIRD_RULE.replace("p.decision = Some(v.clone());", "p.decision = None;"))
+        .expect("writable");
     assert!(until("VIOLATED, checked for n = 1..2"));
     fs::write(&file, ONE_THIRD_RULE).expect("writable");
     assert!(until("holds, checked for n = 1..2"));

@@ -1,4 +1,5 @@
-//! `prove` on algorithms without invariants: it proves the right ones, writes what it found, and shows a run of the wrong ones.
+//! `prove` on algorithms without invariants: it proves the right ones, writes what it found, and
+//! shows a run of the wrong ones.
 
 use heardof_test_support::not_tested;
 use std::fs;
@@ -11,20 +12,40 @@ struct Directory(PathBuf);
 impl Directory {
     /// `None` if there is no solver.
     fn new(test: &str, algorithm: &str, edit: impl Fn(String) -> String) -> Option<Directory> {
-        heardof_prove::solver::locate(&heardof_prove::solver::Choice::Z3).map_err(not_tested).ok()?;
-        let source = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../testdata/inference/{algorithm}.rs"));
-        let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("inference").join(format!("{test}_{algorithm}"));
+        heardof_prove::solver::locate(&heardof_prove::solver::Choice::Z3)
+            .map_err(not_tested)
+            .ok()?;
+        let source = Path::new(env!("CARGO_MANIFEST_DIR"))
+            .join(format!("../../testdata/inference/{algorithm}.rs"));
+        let directory = Path::new(env!("CARGO_TARGET_TMPDIR"))
+            .join("inference")
+            .join(format!("{test}_{algorithm}"));
         // It exists only after an earlier run.
         let _ = fs::remove_dir_all(&directory);
         fs::create_dir_all(&directory).expect("the target directory is writable");
-        fs::write(directory.join("a.rs"), edit(fs::read_to_string(source).expect("the algorithm exists"))).expect("it is writable");
+        fs::write(
+            directory.join("a.rs"),
+            edit(fs::read_to_string(source).expect("the algorithm exists")),
+        )
+        .expect("it is writable");
         Some(Directory(directory))
     }
     fn expect(&self, line: &str, code: i32, texts: &[&str]) {
-        let output = Command::new(env!("CARGO_BIN_EXE_heardof")).args(line.split(' ')).current_dir(&self.0).output().expect("it starts");
-        let printed = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
-        let is_expected = output.status.code() == Some(code) && texts.iter().all(|text| printed.contains(text));
-        assert!(is_expected, "heardof {line} in {}: expected {code} and {texts:?}, found {}:\n{printed}", self.0.display(), output.status);
+        let output = Command::new(env!("CARGO_BIN_EXE_heardof"))
+            .args(line.split(' '))
+            .current_dir(&self.0)
+            .output()
+            .expect("it starts");
+        let printed =
+            String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
+        let is_expected =
+            output.status.code() == Some(code) && texts.iter().all(|text| printed.contains(text));
+        assert!(
+            is_expected,
+            "heardof {line} in {}: expected {code} and {texts:?}, found {}:\n{printed}",
+            self.0.display(),
+            output.status
+        );
     }
     fn source(&self) -> String {
         fs::read_to_string(self.0.join("a.rs")).expect("the file is still there")
@@ -43,7 +64,11 @@ fn algorithms_without_invariants_are_proved_and_certified() {
     for algorithm in ["one_vote", "sequencer", "stable_minimum"] {
         let Some(directory) = Directory::new("proved", algorithm, |text| text) else { return };
         directory.expect("prove a.rs --no-infer", 1, &["REFUTED"]);
-        directory.expect("prove a.rs --budget 10m --certificates proofs", 0, &["all proved, for every n, with", "--write adds"]);
+        directory.expect(
+            "prove a.rs --budget 10m --certificates proofs",
+            0,
+            &["all proved, for every n, with", "--write adds"],
+        );
         directory.expect("certify proofs a.rs --complete", 0, &["0 rejected"]);
     }
 }
@@ -54,9 +79,18 @@ fn a_folder_of_certificates_cannot_add_an_assumption() {
     directory.expect("prove a.rs --budget 10m --certificates proofs", 0, &[]);
     let path = directory.0.join("proofs/one_vote.inferred.rs");
     let inferred = fs::read_to_string(&path).expect("the functions are stored");
-    for (mark, code, text) in [("initial", 2, "expected `#[invariant]`"), ("invariant", 1, "no certificate: one_vote initial/never")] {
-        fs::write(&path, format!("{inferred} #[{mark}] fn never(s: &System<Self>) -> bool {{ s.forall(|i| s[i].leads) }}"))
-            .expect("writable");
+    for (mark, code, text) in [
+        ("initial", 2, "expected `#[invariant]`"),
+        ("invariant", 1, "no certificate: one_vote initial/never"),
+    ] {
+        fs::write(
+            &path,
+            format!(
+                "{inferred} #[{mark}] fn never(s: &System<Self>) -> bool {{ s.forall(|i| \
+                 s[i].leads) }}"
+            ),
+        )
+        .expect("writable");
         directory.expect("certify proofs a.rs --complete", code, &[text]);
     }
 }
@@ -68,7 +102,11 @@ fn write_only_adds_to_the_file_and_plain_prove_then_succeeds() {
     let before = directory.source();
     directory.expect("prove a.rs --write --budget 10m", 0, &["written to a.rs"]);
     let (after, end) = (directory.source(), "}\r\n// The end.\r\n");
-    assert!(after.starts_with(before.strip_suffix(end).expect("the block is last")) && after.ends_with(end), "{after}");
+    assert!(
+        after.starts_with(before.strip_suffix(end).expect("the block is last"))
+            && after.ends_with(end),
+        "{after}"
+    );
     assert_eq!(after.matches('\n').count(), after.matches("\r\n").count());
     directory.expect("prove a.rs --no-infer", 0, &["all proved"]);
     directory.expect("check a.rs -n 1..3 --phases 2", 0, &["holds"]);
@@ -79,12 +117,17 @@ fn write_only_adds_to_the_file_and_plain_prove_then_succeeds() {
 
 #[test]
 fn a_wrong_algorithm_gets_a_run_and_its_file_stays() {
-    for (algorithm, old, new) in
-        [("one_vote", "len() > ctx.n() / 2", "len() >= ctx.n() / 2"), ("stable_minimum", "> p.discarded", ">= p.discarded")]
-    {
+    for (algorithm, old, new) in [
+        ("one_vote", "len() > ctx.n() / 2", "len() >= ctx.n() / 2"),
+        ("stable_minimum", "> p.discarded", ">= p.discarded"),
+    ] {
         let Some(directory) = Directory::new("wrong", algorithm, replace(old, new)) else { return };
         let before = directory.source();
-        directory.expect("prove a.rs --write --budget 10m", 1, &["the algorithm is wrong", "reproduce: "]);
+        directory.expect(
+            "prove a.rs --write --budget 10m",
+            1,
+            &["the algorithm is wrong", "reproduce: "],
+        );
         assert_eq!(directory.source(), before);
     }
 }
@@ -92,5 +135,9 @@ fn a_wrong_algorithm_gets_a_run_and_its_file_stays() {
 #[test]
 fn a_search_without_time_shows_the_counterexample_to_induction() {
     let Some(directory) = Directory::new("budget", "one_vote", |text| text) else { return };
-    directory.expect("prove a.rs --budget 1ms", 1, &["is refuted", "no invariants were inferred for `one_leader` in time"]);
+    directory.expect(
+        "prove a.rs --budget 1ms",
+        1,
+        &["is refuted", "no invariants were inferred for `one_leader` in time"],
+    );
 }

@@ -1,5 +1,5 @@
-//! Consecutive good phases, choices, arbitrary coordinators and fixed parameters in every command. The cases are in
-//! `testdata/modelling/cases.txt`, which explains its format.
+//! Consecutive good phases, choices, arbitrary coordinators and fixed parameters in every command.
+//! The cases are in `testdata/modelling/cases.txt`, which explains its format.
 
 use crate::files::{folder, run};
 use heardof_prove::solver::{Choice, locate};
@@ -11,7 +11,8 @@ use std::path::Path;
 fn assert_cases(commands: &[&str]) {
     let data = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testdata/modelling");
     let read = |name: &str| fs::read_to_string(data.join(name)).expect("the test data is there");
-    let (here, mut source, mut tried, mut wrong) = (folder(&format!("modelling_{}", commands[0])), String::new(), 0, vec![]);
+    let (here, mut source, mut tried, mut wrong) =
+        (folder(&format!("modelling_{}", commands[0])), String::new(), 0, vec![]);
     for (line, number) in read("cases.txt").lines().zip(1..) {
         match line.split_once(' ') {
             Some(("file", name)) => source = read(name),
@@ -21,7 +22,8 @@ fn assert_cases(commands: &[&str]) {
                 source = source.replace(old, new.trim());
             }
             Some(("$", case)) if commands.iter().any(|command| case.starts_with(command)) => {
-                let (command, expected) = case.split_once(" => ").expect("a case has an expectation");
+                let (command, expected) =
+                    case.split_once(" => ").expect("a case has an expectation");
                 let (code, text) = expected.split_once(' ').expect("an exit code and a text");
                 fs::write(here.join("case.rs"), &source).expect("the folder is writable");
                 let (found, printed) = run(&here, &command.replace("FILE", "case.rs"), "");
@@ -34,7 +36,12 @@ fn assert_cases(commands: &[&str]) {
             Some(_) => panic!("line {number} is malformed"),
         }
     }
-    assert!(tried >= 5 && wrong.is_empty(), "{} of {tried} are wrong:\n{}", wrong.len(), wrong.join("\n"));
+    assert!(
+        tried >= 5 && wrong.is_empty(),
+        "{} of {tried} are wrong:\n{}",
+        wrong.len(),
+        wrong.join("\n")
+    );
 }
 
 #[test]

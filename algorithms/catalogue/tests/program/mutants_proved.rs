@@ -1,18 +1,21 @@
-//! Mutants put to the checker and the prover: what is killed is not proved, and what is proved needs no reason.
+//! Mutants put to the checker and the prover: what is killed is not proved, and what is proved
+//! needs no reason.
 //!
 //! Only a few of them; `heardof mutants --all --with both` takes minutes.
 
 use heardof_test_support::not_tested;
 use std::process::Command;
 
-/// Words of `heardof mutants`, the exit code, and lines among what it prints (without their blanks).
+/// Words of `heardof mutants`, the exit code, and lines among what it prints (without their
+/// blanks).
 const CASES: [(&str, i32, &[&str]); 3] = [
     (
         "two_phase_commit --only Votes.update/compare -n 1..3 --with both",
         0,
         &[
             "Votes.update/compare#1: == to >= survives proved",
-            "Votes.update/compare#1: == to <= 1,2,3 unanimity (safety) refuted: inductive/Votes/only_unanimous (n = 1)",
+            "Votes.update/compare#1: == to <= 1,2,3 unanimity (safety) refuted: \
+             inductive/Votes/only_unanimous (n = 1)",
             "3 killed, 2 survive, 0 undecided",
         ],
     ),
@@ -34,16 +37,24 @@ fn check_and_prover_agree() {
     for (words, code, lines) in CASES {
         // A busy machine may need more than the usual time.
         let words = format!("mutants {words} --timeout 600s");
-        let output = Command::new(env!("CARGO_BIN_EXE_heardof")).args(words.split_whitespace()).output().expect("it runs");
-        let (printed, said) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+        let output = Command::new(env!("CARGO_BIN_EXE_heardof"))
+            .args(words.split_whitespace())
+            .output()
+            .expect("it runs");
+        let (printed, said) =
+            (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
         if said.contains("there is no z3 here (4.8.12 or newer), and") {
             return not_tested("there is no z3");
         }
         println!("heardof {words}\n{printed}{said}");
         assert_eq!(output.status.code(), Some(code), "heardof {words}\n{printed}{said}");
-        let plain: Vec<String> = printed.lines().map(|l| l.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
+        let plain: Vec<String> =
+            printed.lines().map(|l| l.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
         for line in lines {
-            assert!(plain.iter().any(|p| p == line), "`{line}` is missing: heardof {words}\n{printed}");
+            assert!(
+                plain.iter().any(|p| p == line),
+                "`{line}` is missing: heardof {words}\n{printed}"
+            );
         }
     }
 }

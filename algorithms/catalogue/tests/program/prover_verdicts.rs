@@ -1,4 +1,5 @@
-//! `prove` and `certify` on small generated algorithms: every requirement gets a verdict, limits hold, and nothing vacuous is a proof.
+//! `prove` and `certify` on small generated algorithms: every requirement gets a verdict, limits
+//! hold, and nothing vacuous is a proof.
 
 use heardof_test_support::not_tested;
 use serde_json::Value;
@@ -27,8 +28,11 @@ impl Source {
     }
     fn text(&self) -> String {
         let Source { items, update, ready, spec } = self;
-        let ready =
-            ready.map_or(String::new(), |body| format!("fn ready(p: &P, mailbox: &Mailbox<bool>, ctx: &Context) -> Progress {{ {body} }}"));
+        let ready = ready.map_or(String::new(), |body| {
+            format!(
+                "fn ready(p: &P, mailbox: &Mailbox<bool>, ctx: &Context) -> Progress {{ {body} }}"
+            )
+        });
         format!(
             "use heardof::prelude::*;
             {items}
@@ -54,15 +58,22 @@ impl Source {
     }
 }
 
-const NEVER_BAD: &str = "#[invariant(always)] pub fn never_bad(s: &System<Self>) -> bool { s.forall(|i| !s[i].bad) }";
-const CLAIM: &str = "#[property] pub fn claim(s: &System<Self>) -> bool { s.forall(|i| !s[i].bad) }";
+const NEVER_BAD: &str =
+    "#[invariant(always)] pub fn never_bad(s: &System<Self>) -> bool { s.forall(|i| !s[i].bad) }";
+const CLAIM: &str =
+    "#[property] pub fn claim(s: &System<Self>) -> bool { s.forall(|i| !s[i].bad) }";
 const TRIVIAL: &str = "#[property] pub fn trivial(s: &System<Self>) -> bool { true }";
-const MAJORITY: &str = "#[safety] pub fn net(ho: &HeardOf<Self>) -> bool { 2 * ho.min_len() > ho.n() }";
-const IMPOSSIBLE: &str = "#[safety] pub fn net(ho: &HeardOf<Self>) -> bool { ho.min_len() > ho.n() }";
-const LADDER: &str = "#[progress(stage = 1)] pub fn reached(s: &System<Self>) -> bool { s.forall(|i| s[i].bad) }
+const MAJORITY: &str =
+    "#[safety] pub fn net(ho: &HeardOf<Self>) -> bool { 2 * ho.min_len() > ho.n() }";
+const IMPOSSIBLE: &str =
+    "#[safety] pub fn net(ho: &HeardOf<Self>) -> bool { ho.min_len() > ho.n() }";
+const LADDER: &str = "#[progress(stage = 1)] pub fn reached(s: &System<Self>) -> bool { \
+                      s.forall(|i| s[i].bad) }
     #[termination] pub fn done(s: &System<Self>) -> bool { s.forall(|i| s[i].bad) }";
-const GOOD_ALL: &str = "#[liveness] pub fn good(ho: &HeardOf<Self>) -> bool { ho.min_len() == ho.n() }";
-const GOOD_MAJORITY: &str = "#[liveness] pub fn good(ho: &HeardOf<Self>) -> bool { 2 * ho.min_len() > ho.n() }";
+const GOOD_ALL: &str =
+    "#[liveness] pub fn good(ho: &HeardOf<Self>) -> bool { ho.min_len() == ho.n() }";
+const GOOD_MAJORITY: &str =
+    "#[liveness] pub fn good(ho: &HeardOf<Self>) -> bool { 2 * ho.min_len() > ho.n() }";
 
 /// A new directory that contains `p.rs`.
 struct Project(PathBuf);
@@ -83,17 +94,31 @@ impl Project {
     }
     /// The exit code and the output of `heardof LINE`.
     fn run(&self, line: &str) -> (Option<i32>, String) {
-        let output = Command::new(env!("CARGO_BIN_EXE_heardof")).args(line.split(' ')).current_dir(&self.0).output().expect("it starts");
+        let output = Command::new(env!("CARGO_BIN_EXE_heardof"))
+            .args(line.split(' '))
+            .current_dir(&self.0)
+            .output()
+            .expect("it starts");
         assert_eq!(String::from_utf8_lossy(&output.stderr), "", "{line} in {}", self.0.display());
         (output.status.code(), String::from_utf8_lossy(&output.stdout).into_owned())
     }
-    /// Checks the exit code and the verdicts, written as `name: verdict, ..`. Returns the algorithm's object.
+    /// Checks the exit code and the verdicts, written as `name: verdict, ..`. Returns the
+    /// algorithm's object.
     fn expect(&self, line: &str, code: i32, verdicts: &str) -> Value {
         let (found, printed) = self.run(&format!("{line} --json"));
-        let algorithm = serde_json::from_str::<Value>(&printed).expect("it prints JSON")["algorithms"][0].take();
+        let algorithm =
+            serde_json::from_str::<Value>(&printed).expect("it prints JSON")["algorithms"][0]
+                .take();
         let requirements = algorithm["requirements"].as_array().expect("a list").iter();
-        let listed: Vec<String> = requirements.map(|r| format!("{}: {}", r["name"], r["verdict"]).replace('"', "")).collect();
-        assert_eq!((found, listed.join(", ").as_str()), (Some(code), verdicts), "{line} in {}: {printed}", self.0.display());
+        let listed: Vec<String> = requirements
+            .map(|r| format!("{}: {}", r["name"], r["verdict"]).replace('"', ""))
+            .collect();
+        assert_eq!(
+            (found, listed.join(", ").as_str()),
+            (Some(code), verdicts),
+            "{line} in {}: {printed}",
+            self.0.display()
+        );
         algorithm
     }
 }
@@ -111,19 +136,51 @@ fn a_requirement_is_proved_only_if_what_it_assumes_is() {
     expect_all(
         "prove p.rs",
         &[
-            ("right", Source::new("", &all), 0, "never_bad: proved, claim: proved, trivial: proved"),
-            ("wrong", Source::new("p.bad = true;", &all[..2]), 1, "never_bad: refuted, claim: unknown"),
-            ("undefined", Source::new("p.k = p.k - 1;", &all[..2]), 1, "never_bad: unknown, claim: unknown"),
-            ("not_linear", Source::new("p.k = p.k * p.k;", &all[..2]), 3, "never_bad: not covered, claim: not covered"),
-            ("vacuous", Source::new("p.bad = true;", &[NEVER_BAD, IMPOSSIBLE]), 1, "never_bad: unknown, net: assumed"),
+            (
+                "right",
+                Source::new("", &all),
+                0,
+                "never_bad: proved, claim: proved, trivial: proved",
+            ),
+            (
+                "wrong",
+                Source::new("p.bad = true;", &all[..2]),
+                1,
+                "never_bad: refuted, claim: unknown",
+            ),
+            (
+                "undefined",
+                Source::new("p.k = p.k - 1;", &all[..2]),
+                1,
+                "never_bad: unknown, claim: unknown",
+            ),
+            (
+                "not_linear",
+                Source::new("p.k = p.k * p.k;", &all[..2]),
+                3,
+                "never_bad: not covered, claim: not covered",
+            ),
+            (
+                "vacuous",
+                Source::new("p.bad = true;", &[NEVER_BAD, IMPOSSIBLE]),
+                1,
+                "never_bad: unknown, net: assumed",
+            ),
         ],
     );
 }
 
 #[test]
 fn a_specification_without_a_claim_is_no_proof() {
-    let Some(project) = Project::new("no_claim", &Source::new("p.k = ctx.n() - 1;", &[MAJORITY]).text()) else { return };
-    assert_eq!(project.expect("prove p.rs --certificates proofs", 3, "net: assumed")["nothing_to_prove"], true);
+    let Some(project) =
+        Project::new("no_claim", &Source::new("p.k = ctx.n() - 1;", &[MAJORITY]).text())
+    else {
+        return;
+    };
+    assert_eq!(
+        project.expect("prove p.rs --certificates proofs", 3, "net: assumed")["nothing_to_prove"],
+        true
+    );
     project.expect("prove p.rs --infer", 3, "net: assumed");
     project.expect("certify proofs p.rs", 0, "net: assumed");
     project.expect("certify proofs p.rs --complete", 3, "net: assumed");
@@ -135,10 +192,13 @@ fn a_specification_without_a_claim_is_no_proof() {
 fn a_ready_that_blocks_in_a_good_round_defeats_termination() {
     const LIVE: &str = "reached: proved, done: proved, good: assumed";
     const STUCK: &str = "reached: refuted, done: refuted, good: assumed";
-    const WAITS_FOR_ALL: &str = "if mailbox.len() == ctx.n() { Progress::GoAhead } else { Progress::Block }";
+    const WAITS_FOR_ALL: &str =
+        "if mailbox.len() == ctx.n() { Progress::GoAhead } else { Progress::Block }";
     let with = |good, ready| Source::new("p.bad = true;", &[LADDER, good]).ready(ready);
-    let done_by_one = Source::new("p.bad = true;", &[&LADDER.replace("forall", "exists"), GOOD_ALL]);
-    let enforcing = |ready| Source::new("p.bad = true;", &[LADDER, GOOD_ALL, MAJORITY]).ready(ready);
+    let done_by_one =
+        Source::new("p.bad = true;", &[&LADDER.replace("forall", "exists"), GOOD_ALL]);
+    let enforcing =
+        |ready| Source::new("p.bad = true;", &[LADDER, GOOD_ALL, MAJORITY]).ready(ready);
     expect_all(
         "prove p.rs",
         &[
@@ -146,8 +206,18 @@ fn a_ready_that_blocks_in_a_good_round_defeats_termination() {
             ("majority_for_all", with(GOOD_MAJORITY, WAITS_FOR_ALL), 1, STUCK),
             ("sync_all", with(GOOD_ALL, "Progress::Sync(ctx.n())"), 0, LIVE),
             ("sync_majority", with(GOOD_MAJORITY, "Progress::Sync(ctx.n())"), 1, STUCK),
-            ("by_state", with(GOOD_ALL, "if p.bad { Progress::GoAhead } else { Progress::Block }"), 1, STUCK),
-            ("when_done", done_by_one.ready("if p.bad { Progress::Block } else { Progress::Deadline }"), 0, LIVE),
+            (
+                "by_state",
+                with(GOOD_ALL, "if p.bad { Progress::GoAhead } else { Progress::Block }"),
+                1,
+                STUCK,
+            ),
+            (
+                "when_done",
+                done_by_one.ready("if p.bad { Progress::Block } else { Progress::Deadline }"),
+                0,
+                LIVE,
+            ),
             ("enforcing", enforcing(WAITS_FOR_ALL), 0, &format!("{LIVE}, net: proved")),
             ("enforcing_never", enforcing("Progress::Block"), 1, &format!("{STUCK}, net: unknown")),
         ],
@@ -156,22 +226,40 @@ fn a_ready_that_blocks_in_a_good_round_defeats_termination() {
 
 #[test]
 fn blocking_is_seen_through_helpers_and_variables() {
-    let helper = "#[pure] pub fn wait_unless(enough: bool) -> Progress { if enough { Progress::GoAhead } else { Progress::Block } }";
+    let helper = "#[pure] pub fn wait_unless(enough: bool) -> Progress { if enough { \
+                  Progress::GoAhead } else { Progress::Block } }";
     let with = |ready| Source::new("", &[TRIVIAL, MAJORITY]).items(helper).ready(ready);
     expect_all(
         "prove p.rs",
         &[
-            ("helper_enough", with("wait_unless(2 * mailbox.len() > ctx.n())"), 0, "trivial: proved, net: proved"),
-            ("helper_too_few", with("let verdict = wait_unless(!mailbox.is_empty()); verdict"), 1, "trivial: proved, net: refuted"),
-            ("never_taken", with("let unused = Progress::Block; wait_unless(true)"), 0, "trivial: proved, net: assumed"),
+            (
+                "helper_enough",
+                with("wait_unless(2 * mailbox.len() > ctx.n())"),
+                0,
+                "trivial: proved, net: proved",
+            ),
+            (
+                "helper_too_few",
+                with("let verdict = wait_unless(!mailbox.is_empty()); verdict"),
+                1,
+                "trivial: proved, net: refuted",
+            ),
+            (
+                "never_taken",
+                with("let unused = Progress::Block; wait_unless(true)"),
+                0,
+                "trivial: proved, net: assumed",
+            ),
         ],
     );
 }
 
 #[test]
 fn inference_owes_every_condition() {
-    let few = "#[property] pub fn few(old: &System<Self>, new: &System<Self>) -> bool { new.n() < 3 }";
-    let no_count = "#[invariant(always)] pub fn no_count(s: &System<Self>) -> bool { s.forall(|i| s[i].k == 0) }";
+    let few =
+        "#[property] pub fn few(old: &System<Self>, new: &System<Self>) -> bool { new.n() < 3 }";
+    let no_count = "#[invariant(always)] pub fn no_count(s: &System<Self>) -> bool { s.forall(|i| \
+                    s[i].k == 0) }";
     let too_few = "if mailbox.is_empty() { Progress::Block } else { Progress::Deadline }";
     expect_all(
         "prove p.rs --infer",
@@ -179,15 +267,28 @@ fn inference_owes_every_condition() {
             ("infer_undefined", Source::new("p.k = 2 - ctx.n();", &[few]), 1, "few: unknown"),
             ("infer_vacuous", Source::new("", &[few, IMPOSSIBLE]), 1, "few: unknown, net: assumed"),
             ("infer_invariant", Source::new("p.k = 1;", &[no_count]), 1, "no_count: refuted"),
-            ("infer_enforced", Source::new("", &[TRIVIAL, MAJORITY]).ready(too_few), 1, "trivial: proved, net: refuted"),
-            ("infer_liveness", Source::new("", &[LADDER, GOOD_ALL]), 1, "reached: refuted, done: unknown, good: assumed"),
+            (
+                "infer_enforced",
+                Source::new("", &[TRIVIAL, MAJORITY]).ready(too_few),
+                1,
+                "trivial: proved, net: refuted",
+            ),
+            (
+                "infer_liveness",
+                Source::new("", &[LADDER, GOOD_ALL]),
+                1,
+                "reached: refuted, done: unknown, good: assumed",
+            ),
         ],
     );
 }
 
 #[test]
 fn inference_strengthens_a_written_invariant() {
-    let source = Source::new("if p.k { p.bad = true; }", &[NEVER_BAD]).text().replace("k: usize", "k: bool").replace("k: 0", "k: false");
+    let source = Source::new("if p.k { p.bad = true; }", &[NEVER_BAD])
+        .text()
+        .replace("k: usize", "k: bool")
+        .replace("k: 0", "k: false");
     let Some(project) = Project::new("infer_stronger", &source) else { return };
     project.expect("prove p.rs", 1, "never_bad: refuted");
     project.expect("prove p.rs --infer", 0, "never_bad: proved, not_k: proved");
@@ -196,38 +297,79 @@ fn inference_strengthens_a_written_invariant() {
 #[test]
 fn what_is_too_large_is_not_covered() {
     let chain = |calls: &str, length: usize| -> String {
-        let helper = |k: usize| format!("#[pure] pub fn f{k}(x: bool) -> bool {{ {} }}\n", calls.replace('F', &format!("f{}", k - 1)));
-        (1..=length).map(helper).chain(["#[pure] pub fn f0(x: bool) -> bool { x }".into()]).collect()
+        let helper = |k: usize| {
+            format!(
+                "#[pure] pub fn f{k}(x: bool) -> bool {{ {} }}\n",
+                calls.replace('F', &format!("f{}", k - 1))
+            )
+        };
+        (1..=length)
+            .map(helper)
+            .chain(["#[pure] pub fn f0(x: bool) -> bool { x }".into()])
+            .collect()
     };
-    let repeated = |statement: &str, times| format!("let k = mailbox.len(); {} p.bad = k == k;", statement.repeat(times));
+    let repeated = |statement: &str, times| {
+        format!("let k = mailbox.len(); {} p.bad = k == k;", statement.repeat(times))
+    };
     let cases = [
-        ("choices", repeated("let k = if k > 1 { k - 1 } else { k + 1 };", 30), String::new(), "the formula has more than"),
+        (
+            "choices",
+            repeated("let k = if k > 1 { k - 1 } else { k + 1 };", 30),
+            String::new(),
+            "the formula has more than",
+        ),
         ("sums", repeated("let k = k + k;", 40), String::new(), "the formula has more than"),
-        ("depth", repeated("let k = if ctx.coin() { k + 1 } else { 0 };", 300), String::new(), "the formula is nested more than"),
+        (
+            "depth",
+            repeated("let k = if ctx.coin() { k + 1 } else { 0 };", 300),
+            String::new(),
+            "the formula is nested more than",
+        ),
         ("calls", "p.bad = f40(p.bad);".into(), chain("F(F(x))", 40), "with its helpers inlined"),
     ];
     for (name, update, items, reason) in cases {
-        let Some(project) = Project::new(name, &Source::new(&update, &[NEVER_BAD]).items(&items).text()) else { return };
+        let Some(project) =
+            Project::new(name, &Source::new(&update, &[NEVER_BAD]).items(&items).text())
+        else {
+            return;
+        };
         let algorithm = project.expect("prove p.rs", 3, "never_bad: not covered");
-        assert!(algorithm["requirements"][0]["reason"].to_string().contains(reason), "{name}: {algorithm}");
-        assert_eq!(algorithm["conditions"][0]["verdict"], "proved", "{name}: the initial states do not depend on the round");
+        assert!(
+            algorithm["requirements"][0]["reason"].to_string().contains(reason),
+            "{name}: {algorithm}"
+        );
+        assert_eq!(
+            algorithm["conditions"][0]["verdict"], "proved",
+            "{name}: the initial states do not depend on the round"
+        );
     }
 }
 
 #[test]
 fn vacuous_certificates_are_not_a_complete_proof() {
-    let Some(project) = Project::new("vacuous_proof", &Source::new("p.bad = true;", &[NEVER_BAD, IMPOSSIBLE]).text()) else { return };
+    let Some(project) = Project::new(
+        "vacuous_proof",
+        &Source::new("p.bad = true;", &[NEVER_BAD, IMPOSSIBLE]).text(),
+    ) else {
+        return;
+    };
     project.run("prove p.rs --certificates proofs");
-    let algorithm = project.expect("certify proofs p.rs --complete", 1, "never_bad: unknown, net: assumed");
+    let algorithm =
+        project.expect("certify proofs p.rs --complete", 1, "never_bad: unknown, net: assumed");
     assert_eq!(algorithm["vacuous"][0], "inductive/A/never_bad");
 }
 
 #[test]
 fn fields_may_have_the_names_of_words_of_certificates() {
     let two_majorities = "#[property] pub fn meet(s: &System<Self>) -> bool {
-        2 * s.count(|i| s[i].bad) <= s.n() || 2 * s.count(|i| s[i].k > 0) <= s.n() || s.exists(|i| s[i].bad && s[i].k > 0) }";
+        2 * s.count(|i| s[i].bad) <= s.n() || 2 * s.count(|i| s[i].k > 0) <= s.n() || s.exists(|i| \
+                          s[i].bad && s[i].k > 0) }";
     for name in ["any", "set", "sk0", "v1"] {
-        let Some(project) = Project::new(name, &Source::new("", &[two_majorities]).text().replace("bad", name)) else { return };
+        let Some(project) =
+            Project::new(name, &Source::new("", &[two_majorities]).text().replace("bad", name))
+        else {
+            return;
+        };
         project.expect("prove p.rs --certificates proofs", 0, "meet: proved");
         project.expect("certify proofs p.rs --complete", 0, "meet: proved");
     }
@@ -235,8 +377,15 @@ fn fields_may_have_the_names_of_words_of_certificates() {
 
 #[test]
 fn an_election_with_fields_that_hold_processes_has_complete_certificates() {
-    let Some(project) = Project::new("election", include_str!("../../../../testdata/protocols/raft_election.rs")) else { return };
-    assert_eq!(project.run("prove p.rs --only inductive/Timeout/present --certificates proofs").0, Some(0));
+    let Some(project) =
+        Project::new("election", include_str!("../../../../testdata/protocols/raft_election.rs"))
+    else {
+        return;
+    };
+    assert_eq!(
+        project.run("prove p.rs --only inductive/Timeout/present --certificates proofs").0,
+        Some(0)
+    );
     let (code, printed) = project.run("certify proofs p.rs");
     assert!(code == Some(0) && printed.contains("5 certificates: 5 accepted"), "{printed}");
 }
@@ -249,7 +398,8 @@ fn conditions_with_similar_names_have_separate_certificates() {
         fn update(p: &mut P, mailbox: &Mailbox<bool>, ctx: &Context) {}
     }";
     let spec = [TRIVIAL.replace("trivial", "x_y"), TRIVIAL.replace("trivial", "y")];
-    let source = Source::new("", &[&spec[0], &spec[1]]).items(rounds).text().replace("(A,)", "(A, A_x)");
+    let source =
+        Source::new("", &[&spec[0], &spec[1]]).items(rounds).text().replace("(A,)", "(A, A_x)");
     let Some(project) = Project::new("similar_names", &source) else { return };
     project.expect("prove p.rs --certificates proofs", 0, "x_y: proved, y: proved");
     assert_eq!(fs::read_dir(project.0.join("proofs")).expect("it was created").count(), 4);

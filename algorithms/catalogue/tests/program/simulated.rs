@@ -23,15 +23,36 @@ fn no_run_of_the_catalogue_fails_and_every_fault_fires() {
     let mut silent = FaultKind::ALL.to_vec();
     for entry in registry().right() {
         let is_long_lived = Lifetime::of(entry.machine.algorithm()).is_long_lived();
-        let tally = with(&entry.name, Swarm { slots: if is_long_lived { 2 } else { 20 }, ..Swarm::default() }, 100, 2);
-        let failures: Vec<_> = tally.first.values().map(|(plan, failures)| (plan.seed, failures)).collect();
+        let tally = with(
+            &entry.name,
+            Swarm { slots: if is_long_lived { 2 } else { 20 }, ..Swarm::default() },
+            100,
+            2,
+        );
+        let failures: Vec<_> =
+            tally.first.values().map(|(plan, failures)| (plan.seed, failures)).collect();
         assert_eq!((tally.runs, tally.failed_runs), (100, 0), "{}: {failures:?}", entry.name);
-        assert!(tally.process_rounds > 100 * 40, "{}: {} process-rounds", entry.name, tally.process_rounds);
+        assert!(
+            tally.process_rounds > 100 * 40,
+            "{}: {} process-rounds",
+            entry.name,
+            tally.process_rounds
+        );
         assert!(tally.hostile >= 50, "{}: {}", entry.name, tally.hostile);
         silent.retain(|kind| tally.fired.times(*kind) == 0);
-        // At least half of what survives decides, if it is to decide at all: a simulation in which nothing happens finds nothing.
-        let terminates = entry.machine.algorithm().specs.iter().any(|spec| spec.kind == ir::SpecKind::Termination);
-        assert!(!terminates || is_long_lived || promises_outputs(entry.machine.algorithm()), "{}", entry.name);
+        // At least half of what survives decides, if it is to decide at all: a simulation in which
+        // nothing happens finds nothing.
+        let terminates = entry
+            .machine
+            .algorithm()
+            .specs
+            .iter()
+            .any(|spec| spec.kind == ir::SpecKind::Termination);
+        assert!(
+            !terminates || is_long_lived || promises_outputs(entry.machine.algorithm()),
+            "{}",
+            entry.name
+        );
         assert!(
             !terminates || is_long_lived || tally.excused * 2 < tally.pairs,
             "{}: {} of {} need not decide",
@@ -47,7 +68,8 @@ fn no_run_of_the_catalogue_fails_and_every_fault_fires() {
 #[test]
 fn what_failed_once_does_not_again() {
     const RUNS: [(&str, u64, u64); 2] = [
-        // A process is told the decision, crashes before it is durable, and is the only one that survives: it waits for a majority.
+        // A process is told the decision, crashes before it is durable, and is the only one that
+        // survives: it waits for a majority.
         ("uniform_voting", 48, 18_028),
         // The same where it then comes to another decision.
         ("midpoint", 20, 36),
@@ -55,14 +77,28 @@ fn what_failed_once_does_not_again() {
     for (name, slots, seed) in RUNS {
         let (registry, swarm) = (registry(), Swarm { slots, ..Swarm::default() });
         let campaign = Campaign { swarm, seeds: seed..seed + 1, threads: 1, going: &|_| true };
-        let tally = registry.find(name).expect("it is registered").typed.simulate(&campaign).expect("it runs");
-        assert_eq!((tally.runs, tally.failed_runs), (1, 0), "{name}, seed {seed}: {:?}", tally.first);
+        let tally = registry
+            .find(name)
+            .expect("it is registered")
+            .typed
+            .simulate(&campaign)
+            .expect("it runs");
+        assert_eq!(
+            (tally.runs, tally.failed_runs),
+            (1, 0),
+            "{name}, seed {seed}: {:?}",
+            tally.first
+        );
     }
 }
 
-/// Wrong variants, with how many instances, and in how many of 1000 runs at least a property is seen to break. They are played like right
-/// ones, so that the replay agrees with every run.
-const WRONG: [(&str, u64, u64); 3] = [("lattice_agreement_half", 20, 60), ("otr_half", 20, 100), ("two_phase_commit_timeout", 20, 300)];
+/// Wrong variants, with how many instances, and in how many of 1000 runs at least a property is
+/// seen to break. They are played like right ones, so that the replay agrees with every run.
+const WRONG: [(&str, u64, u64); 3] = [
+    ("lattice_agreement_half", 20, 60),
+    ("otr_half", 20, 100),
+    ("two_phase_commit_timeout", 20, 300),
+];
 
 #[test]
 fn wrong_algorithms_are_caught() {
@@ -80,7 +116,11 @@ fn wrong_long_lived_algorithms_are_caught() {
     for name in ["abd_no_write_back", "raft_stale_candidate", "multi_paxos_any_vote"] {
         let tally = with(name, Swarm { sizes: vec![3], slots: 5, ..Swarm::default() }, 20, 2);
         // A log that has lost committed entries also makes Raft index beyond its end.
-        assert_eq!(tally.failed.into_keys().filter(|what| *what != What::Alarm).collect::<Vec<_>>(), [What::Property], "{name}");
+        assert_eq!(
+            tally.failed.into_keys().filter(|what| *what != What::Alarm).collect::<Vec<_>>(),
+            [What::Property],
+            "{name}"
+        );
     }
 }
 
@@ -89,19 +129,32 @@ fn wrong_long_lived_algorithms_are_caught() {
 fn runs_are_the_same_again_whatever_the_threads() {
     for name in ["last_voting", "ben_or", "two_phase_commit_timeout"] {
         let (once, again) = (simulated(name, 100, 1), simulated(name, 100, 2));
-        assert_eq!((once.log, once.process_rounds, once.failed), (again.log, again.process_rounds, again.failed), "{name}");
+        assert_eq!(
+            (once.log, once.process_rounds, once.failed),
+            (again.log, again.process_rounds, again.failed),
+            "{name}"
+        );
         assert_eq!(once.fired, again.fired, "{name}");
         assert_ne!(once.log, simulated(name, 99, 1).log, "{name}");
     }
 }
 
-/// The line that is printed to reproduce a failure does, with the options that the seed was drawn with.
+/// The line that is printed to reproduce a failure does, with the options that the seed was drawn
+/// with.
 #[test]
 fn a_failure_is_reproduced_by_the_line_that_says_so() {
-    let run = |words: &str| Command::new(env!("CARGO_BIN_EXE_heardof")).args(words.split_whitespace()).output().expect("it runs");
+    let run = |words: &str| {
+        Command::new(env!("CARGO_BIN_EXE_heardof"))
+            .args(words.split_whitespace())
+            .output()
+            .expect("it runs")
+    };
     let found = run("simulate otr_half --seeds 50 -n 3..4 --faults loss,split --instances 7");
     let printed = String::from_utf8_lossy(&found.stdout);
-    let line = printed.lines().find_map(|line| line.strip_prefix("reproduce: heardof ")).expect("a run fails");
+    let line = printed
+        .lines()
+        .find_map(|line| line.strip_prefix("reproduce: heardof "))
+        .expect("a run fails");
     assert!(line.ends_with(" -n 3..4 --instances 7 --faults loss,split"), "{line}");
     let again = run(line);
     assert_eq!(again.status.code(), Some(1), "{line}");

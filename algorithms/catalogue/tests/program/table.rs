@@ -1,7 +1,9 @@
-//! The table of algorithms in the book is what their texts say, and what it calls proved is. The README has its totals.
+//! The table of algorithms in the book is what their texts say, and what it calls proved is. The
+//! README has its totals.
 //!
-//! `BLESS=1 cargo test -p heardof-catalogue table` writes it anew. What was checked and simulated for long is kept in
-//! `testdata/campaigns.txt`, and forgotten when a text changes. These write it anew:
+//! `BLESS=1 cargo test -p heardof-catalogue table` writes it anew. What was checked and simulated
+//! for long is kept in `testdata/campaigns.txt`, and forgotten when a text changes. These write it
+//! anew:
 //!
 //! ```text
 //! target/release/heardof check --all --json > target/checked.json
@@ -22,12 +24,17 @@ fn root() -> PathBuf {
 }
 
 fn heardof(words: &str) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_heardof")).args(words.split_whitespace()).output().expect("it runs")
+    Command::new(env!("CARGO_BIN_EXE_heardof"))
+        .args(words.split_whitespace())
+        .output()
+        .expect("it runs")
 }
 
-/// Lines of code of an algorithm: without specification, the methods of its problem, `ready`, comments and blank lines.
+/// Lines of code of an algorithm: without specification, the methods of its problem, `ready`,
+/// comments and blank lines.
 fn lines(name: &str) -> usize {
-    let text = std::fs::read_to_string(root().join(format!("algorithms/src/{name}.rs"))).expect("each algorithm has a file of its name");
+    let text = std::fs::read_to_string(root().join(format!("algorithms/src/{name}.rs")))
+        .expect("each algorithm has a file of its name");
     let (mut count, mut until) = (0, None);
     let mut lines = text.lines().peekable();
     while let Some(line) = lines.next() {
@@ -69,35 +76,53 @@ fn together() -> (usize, usize) {
 
 /// How long each is, here and there.
 fn lengths() -> String {
-    let rows: String = PSYNC.iter().map(|(name, theirs)| format!("| {name} | {} | {theirs} |\n", lines(name))).collect();
+    let rows: String = PSYNC
+        .iter()
+        .map(|(name, theirs)| format!("| {name} | {} | {theirs} |\n", lines(name)))
+        .collect();
     let (here, there) = together();
     format!("| algorithm | lines | PSync |\n|---|---|---|\n{rows}| all ten | {here} | {there} |\n")
 }
 
 fn words(value: &Value) -> Vec<String> {
-    value.as_array().into_iter().flatten().filter_map(|word| Some(word.as_str()?.to_string())).collect()
+    value
+        .as_array()
+        .into_iter()
+        .flatten()
+        .filter_map(|word| Some(word.as_str()?.to_string()))
+        .collect()
 }
 
-/// What was found out about the algorithm whose text has this digest: up to which n it was checked, how many seeds were simulated.
+/// What was found out about the algorithm whose text has this digest: up to which n it was checked,
+/// how many seeds were simulated.
 type Campaigns = BTreeMap<(String, &'static str), String>;
 
 /// What is kept of the results for an algorithm, if it did well.
 type Figure = fn(&Value) -> Option<String>;
 
-/// The two kinds of campaign: its name, where its latest results are, if somebody has just run it, and what is kept of them.
+/// The two kinds of campaign: its name, where its latest results are, if somebody has just run it,
+/// and what is kept of them.
 const CAMPAIGNS: [(&str, &str, Figure); 2] = [
     ("checked", "target/checked.json", checked),
-    ("simulated", "target/simulated.json", |of| (of["failed_runs"] == 0).then(|| of["runs"].to_string())),
+    ("simulated", "target/simulated.json", |of| {
+        (of["failed_runs"] == 0).then(|| of["runs"].to_string())
+    }),
 ];
 
 /// The largest n with which everything was looked at; `5+`: and some parameters with the next one.
 fn checked(of: &Value) -> Option<String> {
     let notes = words(&of["notes"]);
-    let sizes = notes.iter().filter_map(|note| note.strip_prefix("left out, because it takes long: n = "));
-    let left_out = sizes.filter_map(|rest| rest.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()).min().unwrap_or(u64::MAX);
-    let looked_at: Vec<u64> = of["figures"].as_array()?.iter().filter_map(|figures| figures["n"].as_u64()).collect();
+    let sizes =
+        notes.iter().filter_map(|note| note.strip_prefix("left out, because it takes long: n = "));
+    let left_out = sizes
+        .filter_map(|rest| rest.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok())
+        .min()
+        .unwrap_or(u64::MAX);
+    let looked_at: Vec<u64> =
+        of["figures"].as_array()?.iter().filter_map(|figures| figures["n"].as_u64()).collect();
     let whole = looked_at.iter().filter(|n| **n < left_out).max()?;
-    (of["verdict"] == "holds").then(|| format!("{whole}{}", if looked_at.contains(&left_out) { "+" } else { "" }))
+    (of["verdict"] == "holds")
+        .then(|| format!("{whole}{}", if looked_at.contains(&left_out) { "+" } else { "" }))
 }
 
 /// What is kept of the last campaigns; with `BLESS`, of the latest.
@@ -106,8 +131,11 @@ fn campaigns(names: &BTreeMap<String, String>) -> Campaigns {
     let mut kept = Campaigns::new();
     for line in std::fs::read_to_string(&path).expect("it is there").lines() {
         let words: Vec<&str> = line.split(' ').collect();
-        let [_, digest, what, figure] = words[..] else { panic!("expected four words, found `{line}`") };
-        let (what, ..) = CAMPAIGNS.into_iter().find(|(name, ..)| *name == what).expect("a kind of campaign");
+        let [_, digest, what, figure] = words[..] else {
+            panic!("expected four words, found `{line}`")
+        };
+        let (what, ..) =
+            CAMPAIGNS.into_iter().find(|(name, ..)| *name == what).expect("a kind of campaign");
         kept.insert((digest.into(), what), figure.into());
     }
     if std::env::var_os("BLESS").is_none() {
@@ -122,7 +150,9 @@ fn campaigns(names: &BTreeMap<String, String>) -> Campaigns {
         }
     }
     kept.retain(|(digest, _), _| names.contains_key(digest));
-    let lines = kept.iter().map(|((digest, what), figure)| format!("{} {digest} {what} {figure}\n", names[digest]));
+    let lines = kept
+        .iter()
+        .map(|((digest, what), figure)| format!("{} {digest} {what} {figure}\n", names[digest]));
     let mut lines: Vec<String> = lines.collect();
     lines.sort();
     std::fs::write(path, lines.concat()).expect("it can be written");
@@ -134,27 +164,36 @@ fn table() -> String {
     let (registry, listed) = (registry(), heardof("list --json"));
     let listed: Value = serde_json::from_slice(&listed.stdout).expect("it prints JSON");
     let mut page = String::from(
-        "| algorithm | problem | faults | rounds per phase | constraint | predicate of every round | proved | checked up to n | simulated runs | lines |\n|---|---|---|---|---|---|---|---|---|---|\n",
+        "| algorithm | problem | faults | rounds per phase | constraint | predicate of every \
+         round | proved | checked up to n | simulated runs | lines \
+         |\n|---|---|---|---|---|---|---|---|---|---|\n",
     );
     let entries = listed["algorithms"].as_array().expect("a list");
     let word = |entry: &Value, key: &str| entry[key].as_str().unwrap_or_default().to_string();
-    let campaigns = campaigns(&entries.iter().map(|entry| (word(entry, "digest"), word(entry, "name"))).collect());
+    let campaigns = campaigns(
+        &entries.iter().map(|entry| (word(entry, "digest"), word(entry, "name"))).collect(),
+    );
     for entry in entries {
         let text = |key: &str| word(entry, key);
         let campaign = |what| campaigns.get(&(text("digest"), what)).map_or("–", String::as_str);
         let name = text("name");
         let algorithm = registry.find(&name).expect("it is listed").machine.algorithm();
-        let enforced = words(&entry["enforced"]).into_iter().map(|predicate| format!("{predicate}, by waiting"));
-        let assumed = words(&entry["assumed"]).into_iter().map(|predicate| format!("{predicate}, assumed"));
+        let enforced = words(&entry["enforced"])
+            .into_iter()
+            .map(|predicate| format!("{predicate}, by waiting"));
+        let assumed =
+            words(&entry["assumed"]).into_iter().map(|predicate| format!("{predicate}, assumed"));
         let predicates: Vec<String> = enforced.chain(assumed).collect();
-        let live = algorithm.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Progress { .. }));
+        let live =
+            algorithm.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Progress { .. }));
         let proved = match (registry.gap(&name), live) {
             (Some(_), _) => "–",
             (None, true) => "safe and live",
             (None, false) => "safe",
         };
         page += &format!(
-            "| [{name}](../../../algorithms/src/{name}.rs) | {} | {} | {} | {} | {} | {proved} | {} | {} | {} |\n",
+            "| [{name}](../../../algorithms/src/{name}.rs) | {} | {} | {} | {} | {} | {proved} | \
+             {} | {} | {} |\n",
             text("problem"),
             text("faults"),
             entry["rounds_per_phase"],
@@ -168,19 +207,26 @@ fn table() -> String {
     page
 }
 
-const TABLE: &str = "<!-- Written by algorithms/catalogue/tests/program/table.rs, up to the end of the table. -->\n";
+const TABLE: &str = "<!-- Written by algorithms/catalogue/tests/program/table.rs, up to the end \
+                     of the table. -->\n";
 const LENGTHS: &str = "<!-- Written by the same test. -->\n";
 
 /// The table behind the line `begin` of a document is `expected`, or becomes it.
 fn stands(document: &str, begin: &str, expected: &str) {
     let path = root().join(document);
     let page = std::fs::read_to_string(&path).expect("it is there");
-    let (before, rest) = page.split_once(begin).unwrap_or_else(|| panic!("{document} has no table behind {begin}"));
+    let (before, rest) =
+        page.split_once(begin).unwrap_or_else(|| panic!("{document} has no table behind {begin}"));
     let (found, after) = rest.split_once("\n\n").expect("something follows the table");
     if std::env::var_os("BLESS").is_some() {
-        std::fs::write(&path, format!("{before}{begin}{expected}\n{after}")).expect("it can be written");
+        std::fs::write(&path, format!("{before}{begin}{expected}\n{after}"))
+            .expect("it can be written");
     } else {
-        assert_eq!(format!("{found}\n"), expected, "{document}: BLESS=1 cargo test -p heardof-catalogue table");
+        assert_eq!(
+            format!("{found}\n"),
+            expected,
+            "{document}: BLESS=1 cargo test -p heardof-catalogue table"
+        );
     }
 }
 
@@ -213,12 +259,17 @@ fn texts_are_as_short_as_those_of_psync() {
 #[test]
 fn what_is_called_proved_is() {
     let output = heardof("prove --all --timeout 600s");
-    let (printed, said) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+    let (printed, said) =
+        (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     if said.contains("there is no z3 here (4.8.12 or newer), and") {
         return not_tested("there is no z3");
     }
     assert_eq!(output.status.code(), Some(0), "{printed}{said}");
     let proved = printed.lines().filter(|line| line.contains("all proved, for every n")).count();
     let registry = registry();
-    assert_eq!(proved, registry.right().filter(|entry| registry.gap(&entry.name).is_none()).count(), "{printed}");
+    assert_eq!(
+        proved,
+        registry.right().filter(|entry| registry.gap(&entry.name).is_none()).count(),
+        "{printed}"
+    );
 }

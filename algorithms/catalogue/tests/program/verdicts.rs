@@ -1,5 +1,6 @@
-//! Small sources aimed at weak spots of reader, checker and prover. Each file of `testdata/verdicts` begins with
-//! `// expect: COMMAND => exit CODES`, the exit codes that are right for it.
+//! Small sources aimed at weak spots of reader, checker and prover. Each file of
+//! `testdata/verdicts` begins with `// expect: COMMAND => exit CODES`, the exit codes that are
+//! right for it.
 
 use heardof_test_support::not_tested;
 use std::fs;
@@ -7,7 +8,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 fn sources(directory: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(directory).expect("the directory exists").map(|entry| entry.expect("it is readable").path());
+    let entries = fs::read_dir(directory)
+        .expect("the directory exists")
+        .map(|entry| entry.expect("it is readable").path());
     entries.flat_map(|path| if path.is_dir() { sources(&path) } else { vec![path] }).collect()
 }
 
@@ -16,20 +19,43 @@ fn assert_verdicts(command: &str) {
     let (mut tried, mut wrong) = (0, vec![]);
     for file in sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testdata/verdicts")) {
         let source = fs::read_to_string(&file).expect("it is text");
-        let expectation = source.lines().next().and_then(|line| line.strip_prefix("// expect: ")?.strip_prefix(command));
+        let expectation = source
+            .lines()
+            .next()
+            .and_then(|line| line.strip_prefix("// expect: ")?.strip_prefix(command));
         // The others are modules of a file with an expectation, or belong to the other command.
-        let Some((flags, codes)) = expectation.and_then(|rest| rest.split_once(" => exit ")) else { continue };
+        let Some((flags, codes)) = expectation.and_then(|rest| rest.split_once(" => exit ")) else {
+            continue;
+        };
         let mut program = Command::new(env!("CARGO_BIN_EXE_heardof"));
-        let output = program.arg(command).arg(&file).args(flags.split_whitespace()).output().expect("the program starts");
-        let printed = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-        // Exit code 2 must come from the source, not from a mistake in the command line or a missing solver.
-        let is_explained = output.status.code() != Some(2) || !(printed.contains("Usage:") || printed.contains("no z3"));
-        if !is_explained || !codes.split(' ').any(|code| code.parse().ok() == output.status.code()) {
-            wrong.push(format!("{}: {}, expected {codes}\n{printed}", file.display(), output.status));
+        let output = program
+            .arg(command)
+            .arg(&file)
+            .args(flags.split_whitespace())
+            .output()
+            .expect("the program starts");
+        let printed =
+            String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        // Exit code 2 must come from the source, not from a mistake in the command line or a
+        // missing solver.
+        let is_explained = output.status.code() != Some(2)
+            || !(printed.contains("Usage:") || printed.contains("no z3"));
+        if !is_explained || !codes.split(' ').any(|code| code.parse().ok() == output.status.code())
+        {
+            wrong.push(format!(
+                "{}: {}, expected {codes}\n{printed}",
+                file.display(),
+                output.status
+            ));
         }
         tried += 1;
     }
-    assert!(tried >= 10 && wrong.is_empty(), "{} of {tried} are wrong:\n{}", wrong.len(), wrong.join("\n"));
+    assert!(
+        tried >= 10 && wrong.is_empty(),
+        "{} of {tried} are wrong:\n{}",
+        wrong.len(),
+        wrong.join("\n")
+    );
 }
 
 #[test]

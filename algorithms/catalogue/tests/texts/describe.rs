@@ -1,7 +1,8 @@
-//! Every algorithm has a description: its text prints and parses back to the same tree, and is the golden text in `testdata/ir`.
+//! Every algorithm has a description: its text prints and parses back to the same tree, and is the
+//! golden text in `testdata/ir`.
 //!
-//! `BLESS=1 cargo test -p heardof-catalogue describe` writes the golden texts anew. Places (`@line:column`) are left out of
-//! them: moving a function is no change of the algorithm.
+//! `BLESS=1 cargo test -p heardof-catalogue describe` writes the golden texts anew. Places
+//! (`@line:column`) are left out of them: moving a function is no change of the algorithm.
 
 use heardof_core::ir::text::{parse_functions, print_function};
 use heardof_core::ir::{Algorithm, Expr, ExprNode, Function, Pos};
@@ -33,7 +34,13 @@ fn texts_parse_back() {
                     l.sorts.clear();
                 }
             });
-            assert_eq!(parse_functions(&print_function(f)), Ok(vec![untold]), "{} of {}", f.name, algorithm.name);
+            assert_eq!(
+                parse_functions(&print_function(f)),
+                Ok(vec![untold]),
+                "{} of {}",
+                f.name,
+                algorithm.name
+            );
             functions += 1;
         }
     }
@@ -47,7 +54,13 @@ fn sorts_are_inferred() {
         for body in algorithm.all_functions().filter_map(|f| f.body.as_ref().ok()) {
             body.walk(&mut |e| {
                 if let ExprNode::Lambda(l) = &e.node {
-                    assert_eq!(l.sorts.len(), l.params.len(), "{}, {}: {l:?}", algorithm.name, e.at);
+                    assert_eq!(
+                        l.sorts.len(),
+                        l.params.len(),
+                        "{}, {}: {l:?}",
+                        algorithm.name,
+                        e.at
+                    );
                 }
             });
         }
@@ -60,12 +73,24 @@ fn page(a: &Algorithm) -> String {
     let mut line = |text: String| writeln!(out, "{text}").expect("a string can be written to");
     let text = |f: &Function| print_function(&changed(f, |e| e.at = Pos::default()));
     line(format!("algorithm {} ({}) solves {}", a.name, a.type_name, a.problems.join(", ")));
-    a.generics.iter().for_each(|(name, bounds, sort)| line(format!("generic {name}: {bounds} = {sort}")));
+    a.generics
+        .iter()
+        .for_each(|(name, bounds, sort)| line(format!("generic {name}: {bounds} = {sort}")));
     line(format!("input {}, parameters {}, request {}", a.input, a.parameters, a.request));
     for f in &a.fields {
-        line(format!("field {}: {}{}{}", f.name, f.sort, if f.output { " output" } else { "" }, if f.ghost { " ghost" } else { "" }));
+        line(format!(
+            "field {}: {}{}{}",
+            f.name,
+            f.sort,
+            if f.output { " output" } else { "" },
+            if f.ghost { " ghost" } else { "" }
+        ));
     }
-    std::iter::once(&a.init).chain(&a.halted).chain(&a.coordinator).chain(&a.faults).for_each(|f| line(text(f)));
+    std::iter::once(&a.init)
+        .chain(&a.halted)
+        .chain(&a.coordinator)
+        .chain(&a.faults)
+        .for_each(|f| line(text(f)));
     for round in &a.rounds {
         line(format!("\nround {}: {}", round.name, round.message));
         [&round.send, &round.update].into_iter().chain(&round.ready).for_each(|f| line(text(f)));
@@ -74,7 +99,12 @@ fn page(a: &Algorithm) -> String {
     a.functions.iter().for_each(|f| line(text(f)));
     for spec in &a.specs {
         let problem = spec.problem.as_ref().map_or(String::new(), |p| format!(" of {p}"));
-        line(format!("\n{:?} over {:?}{problem}\n{}", spec.kind, spec.speaks, text(&spec.function)));
+        line(format!(
+            "\n{:?} over {:?}{problem}\n{}",
+            spec.kind,
+            spec.speaks,
+            text(&spec.function)
+        ));
     }
     out
 }
@@ -90,12 +120,17 @@ fn texts_are_golden() {
             std::fs::write(&path, &page).expect("the golden text can be written");
         }
         let expected = std::fs::read_to_string(&path).unwrap_or_default();
-        assert_eq!(page, expected, "{}: BLESS=1 cargo test -p heardof-catalogue describe", algorithm.name);
+        assert_eq!(
+            page, expected,
+            "{}: BLESS=1 cargo test -p heardof-catalogue describe",
+            algorithm.name
+        );
         names.push(format!("{}.txt", algorithm.name));
     }
     names.sort();
     let entries = std::fs::read_dir(&folder).expect("there are golden texts");
-    let mut there: Vec<String> = entries.map(|e| e.expect("a file").file_name().to_string_lossy().into_owned()).collect();
+    let mut there: Vec<String> =
+        entries.map(|e| e.expect("a file").file_name().to_string_lossy().into_owned()).collect();
     there.sort();
     assert_eq!(there, names, "a golden text of no algorithm");
 }

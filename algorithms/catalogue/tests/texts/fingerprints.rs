@@ -1,9 +1,15 @@
-//! Recordings, node logs and running clusters identify an algorithm by its fingerprint, so a release must not change it.
+//! Recordings, node logs and running clusters identify an algorithm by its fingerprint, so a
+//! release must not change it.
 
-/// `fingerprints.txt` has the values of release 3ca6a6a. Add a line for a new algorithm; never change one.
+/// `fingerprints.txt` has the values of release 3ca6a6a. Add a line for a new algorithm; never
+/// change one.
 #[test]
 fn fingerprints_are_pinned() {
     let registry = heardof_catalogue::registry();
-    let actual: Vec<String> = registry.entries().iter().map(|entry| format!("{} {:016x}", entry.name, entry.fingerprint)).collect();
+    let actual: Vec<String> = registry
+        .entries()
+        .iter()
+        .map(|entry| format!("{} {:016x}", entry.name, entry.fingerprint))
+        .collect();
     assert_eq!(actual, include_str!("fingerprints.txt").lines().collect::<Vec<_>>());
 }

@@ -1,7 +1,10 @@
-//! The mutants of the algorithms: which n kill those of One-Third Rule, and that every survivor of any has a written reason.
+//! The mutants of the algorithms: which n kill those of One-Third Rule, and that every survivor of
+//! any has a written reason.
 
 use heardof_catalogue::registry;
-use heardof_check::mutants::{Judgement, Matrix, MatrixOptions, Reasons, generate, judge_goals, run_matrix};
+use heardof_check::mutants::{
+    Judgement, Matrix, MatrixOptions, Reasons, generate, judge_goals, run_matrix,
+};
 use heardof_core::ir::Algorithm;
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -63,12 +66,14 @@ const ONE_THIRD_RULE: [(&str, &[usize]); 8] = [
 
 fn algorithm(name: &str) -> Algorithm {
     let registry = registry();
-    let entry = registry.entries().iter().find(|e| e.name == name).unwrap_or_else(|| panic!("no {name}"));
+    let entry =
+        registry.entries().iter().find(|e| e.name == name).unwrap_or_else(|| panic!("no {name}"));
     entry.machine.algorithm().clone()
 }
 
 fn matrix(name: &str, n: RangeInclusive<usize>, only: Option<&str>, every_n: bool) -> Matrix {
-    let options = MatrixOptions { n, only: only.map(String::from), every_n, threads: 2, progress: None };
+    let options =
+        MatrixOptions { n, only: only.map(String::from), every_n, threads: 2, progress: None };
     run_matrix(&algorithm(name), &options, &|mutant, n| judge_goals(mutant, n, None))
 }
 
@@ -85,7 +90,11 @@ fn one_third_rule_dies_where_it_is_known_to() {
 #[test]
 fn never_updating_is_safe_but_not_live() {
     let matrix = matrix("one_third_rule", 1..=6, Some("Exchange.update/assignment#2: drop"), true);
-    assert!(matrix.rows[0].kills.iter().all(|k| k.by == "termination"), "{:?}", matrix.rows[0].kills);
+    assert!(
+        matrix.rows[0].kills.iter().all(|k| k.by == "termination"),
+        "{:?}",
+        matrix.rows[0].kills
+    );
 }
 
 #[test]
@@ -99,15 +108,26 @@ fn every_algorithm_has_25_mutants() {
 #[test]
 fn survivors_have_reasons_and_reasons_survivors() {
     for (name, n) in SIZES {
-        let reasons = Reasons::parse(registry().reasons(name)).unwrap_or_else(|e| panic!("{name}: {e}"));
+        let reasons =
+            Reasons::parse(registry().reasons(name)).unwrap_or_else(|e| panic!("{name}: {e}"));
         let matrix = matrix(name, n, None, false);
         let survivors = reasons.pair(&matrix);
-        let undecided: Vec<&str> = matrix.rows.iter().filter(|r| !r.undecided.is_empty()).map(|r| r.id.as_str()).collect();
+        let undecided: Vec<&str> =
+            matrix.rows.iter().filter(|r| !r.undecided.is_empty()).map(|r| r.id.as_str()).collect();
         assert!(undecided.is_empty(), "{name}: undecided: {undecided:?}");
-        assert!(survivors.stale.is_empty(), "{name}: reasons without a survivor: {:?}", survivors.stale);
-        let unexplained: BTreeSet<&str> = survivors.unexplained.iter().map(String::as_str).collect();
-        let later: BTreeSet<&str> = LATER.iter().filter(|(of, ..)| *of == name).map(|(_, id, _)| *id).collect();
-        assert_eq!(unexplained, later, "{name}: survivors without a reason, and those that die later");
+        assert!(
+            survivors.stale.is_empty(),
+            "{name}: reasons without a survivor: {:?}",
+            survivors.stale
+        );
+        let unexplained: BTreeSet<&str> =
+            survivors.unexplained.iter().map(String::as_str).collect();
+        let later: BTreeSet<&str> =
+            LATER.iter().filter(|(of, ..)| *of == name).map(|(_, id, _)| *id).collect();
+        assert_eq!(
+            unexplained, later,
+            "{name}: survivors without a reason, and those that die later"
+        );
     }
 }
 
@@ -115,8 +135,12 @@ fn survivors_have_reasons_and_reasons_survivors() {
 fn some_die_later() {
     for (name, id, n) in LATER {
         let mutants = generate(&algorithm(name));
-        let mutant = mutants.iter().find(|m| m.id == id).unwrap_or_else(|| panic!("{name}: no {id}"));
+        let mutant =
+            mutants.iter().find(|m| m.id == id).unwrap_or_else(|| panic!("{name}: no {id}"));
         let judgement = judge_goals(&mutant.algorithm, n, None);
-        assert!(matches!(judgement, Judgement::Killed { .. }), "{name}: {id} at n = {n}: {judgement:?}");
+        assert!(
+            matches!(judgement, Judgement::Killed { .. }),
+            "{name}: {id} at n = {n}: {judgement:?}"
+        );
     }
 }

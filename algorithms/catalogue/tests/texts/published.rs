@@ -1,4 +1,5 @@
-//! The wrong variants are test data: each must have a text that the tools can read, be known by name, and say in a line what is wrong.
+//! The wrong variants are test data: each must have a text that the tools can read, be known by
+//! name, and say in a line what is wrong.
 
 use heardof::cli::Registry;
 use heardof_check::{Options, Values, check, induction};
@@ -48,7 +49,11 @@ fn each_has_a_text() {
         ("zyzzyva", 2),
     ];
     let registry = heardof_catalogue::published(Registry::new());
-    let registered: Vec<(&str, usize)> = registry.entries().iter().map(|e| (e.name.as_str(), e.machine.algorithm().rounds.len())).collect();
+    let registered: Vec<(&str, usize)> = registry
+        .entries()
+        .iter()
+        .map(|e| (e.name.as_str(), e.machine.algorithm().rounds.len()))
+        .collect();
     assert_eq!(registered, table);
     for entry in registry.entries() {
         for function in entry.machine.algorithm().all_functions() {
@@ -64,11 +69,16 @@ fn each_says_in_a_line_what_is_wrong() {
     assert_eq!(registry.right().count(), 0);
     for entry in registry.entries() {
         let why = entry.wrong.unwrap_or_default();
-        assert!(!why.is_empty() && !why.contains('\n') && why.chars().count() <= 140, "{}: {why}", entry.name);
+        assert!(
+            !why.is_empty() && !why.contains('\n') && why.chars().count() <= 140,
+            "{}: {why}",
+            entry.name
+        );
     }
 }
 
-/// The name, how it is found (with `--induction` or without), the smallest n, and what breaks there.
+/// The name, how it is found (with `--induction` or without), the smallest n, and what breaks
+/// there.
 const FOUND: [(&str, bool, usize, &str); 18] = [
     ("abd_no_write_back", false, 2, "at_a_majority"),
     ("ben_or_silent_heard", false, 3, "agreement"),
@@ -90,7 +100,8 @@ const FOUND: [(&str, bool, usize, &str); 18] = [
     ("two_phase_commit_timeout", false, 1, "unanimity"),
 ];
 
-/// Errors that need bounds of their own: the name, n, the phases, the values, and the property that breaks.
+/// Errors that need bounds of their own: the name, n, the phases, the values, and the property that
+/// breaks.
 const BOUNDED: [(&str, usize, usize, usize, &str); 8] = [
     ("abd_reused_tag", 3, 2, 2, "unique_tags"),
     ("hotstuff_unchecked_step", 2, 2, 2, "agreement"),
@@ -103,14 +114,20 @@ const BOUNDED: [(&str, usize, usize, usize, &str); 8] = [
 ];
 
 /// Errors that need a Byzantine process: the name, n, the phases, and the property that breaks.
-const BYZANTINE: [(&str, usize, usize, &str); 3] =
-    [("ibft_deadlock", 4, 2, "can_proceed"), ("ibft_small_quorum", 5, 1, "agreement"), ("zyzzyva", 4, 3, "agreement")];
+const BYZANTINE: [(&str, usize, usize, &str); 3] = [
+    ("ibft_deadlock", 4, 2, "can_proceed"),
+    ("ibft_small_quorum", 5, 1, "agreement"),
+    ("zyzzyva", 4, 3, "agreement"),
+];
 
 /// What takes more processes than any tool reaches; a test of its own runs the counterexample.
 const OUT_OF_REACH: [&str; 1] = ["ate_low_threshold"];
-/// The name, the condition that the prover refutes, and the n of the counterexample: out of reach of the checker.
-const REFUTED: [(&str, &str, usize); 2] =
-    [("byzantine_ben_or_lemma8", "inductive/Report/lemma_8", 11), ("tendermint_stale_polka", "inductive/Propose/loyal.2", 1)];
+/// The name, the condition that the prover refutes, and the n of the counterexample: out of reach
+/// of the checker.
+const REFUTED: [(&str, &str, usize); 2] = [
+    ("byzantine_ben_or_lemma8", "inductive/Report/lemma_8", 11),
+    ("tendermint_stale_polka", "inductive/Propose/loyal.2", 1),
+];
 /// The same of what the checker finds, too.
 const REFUTED_TOO: [(&str, &str, usize); 7] = [
     ("abd_no_write_back", "inductive/Acknowledge/at_a_majority", 2),
@@ -135,10 +152,16 @@ fn each_is_refuted() {
             check(&*entry.machine, &options, &|_| ()).map(|report| report.violations)
         };
         let violations = violations.unwrap_or_else(|error| panic!("{name}: {error}"));
-        let found: Vec<(usize, &str)> = violations.iter().map(|v| (v.run.n, v.property.as_str())).collect();
+        let found: Vec<(usize, &str)> =
+            violations.iter().map(|v| (v.run.n, v.property.as_str())).collect();
         assert!(found.contains(&(n, property)), "{name}: {found:?}");
     }
-    let mut named: Vec<&str> = FOUND.iter().map(|(name, ..)| *name).chain(REFUTED.map(|(name, ..)| name)).chain(OUT_OF_REACH).collect();
+    let mut named: Vec<&str> = FOUND
+        .iter()
+        .map(|(name, ..)| *name)
+        .chain(REFUTED.map(|(name, ..)| name))
+        .chain(OUT_OF_REACH)
+        .collect();
     named.extend(BOUNDED.map(|(name, ..)| name));
     named.extend(BYZANTINE.map(|(name, ..)| name));
     named.sort_unstable();
@@ -150,10 +173,20 @@ fn errors_in_collections_break_a_property() {
     let registry = heardof_catalogue::published(Registry::new());
     for (name, n, phases, values, property) in BOUNDED {
         let entry = registry.find(name).unwrap_or_else(|error| panic!("{error}"));
-        let options = Options { n: Some(n..=n), phases: Some(phases), values: Values::Fixed(values), threads: 2, ..Options::default() };
-        let report = check(&*entry.machine, &options, &|_| ()).unwrap_or_else(|error| panic!("{name}: {error}"));
+        let options = Options {
+            n: Some(n..=n),
+            phases: Some(phases),
+            values: Values::Fixed(values),
+            threads: 2,
+            ..Options::default()
+        };
+        let report = check(&*entry.machine, &options, &|_| ())
+            .unwrap_or_else(|error| panic!("{name}: {error}"));
         let found: Vec<&str> = report.violations.iter().map(|v| v.property.as_str()).collect();
-        assert!(found.contains(&property), "{found:?}: heardof check {name} -n {n} --phases {phases} --values {values}");
+        assert!(
+            found.contains(&property),
+            "{found:?}: heardof check {name} -n {n} --phases {phases} --values {values}"
+        );
     }
 }
 
@@ -163,19 +196,34 @@ fn a_byzantine_process_breaks_ibft_and_zyzzyva() {
     for (name, n, phases, property) in BYZANTINE {
         let entry = registry.find(name).unwrap_or_else(|error| panic!("{error}"));
         let parameters = vec![("f".to_string(), Datum::nat(1))];
-        let options = Options { n: Some(n..=n), phases: Some(phases), parameters, hurry: true, threads: 2, ..Options::default() };
-        let report = check(&*entry.machine, &options, &|_| ()).unwrap_or_else(|error| panic!("{name}: {error}"));
-        let found: Vec<(&str, usize)> = report.violations.iter().map(|v| (v.property.as_str(), v.run.byzantine.len())).collect();
+        let options = Options {
+            n: Some(n..=n),
+            phases: Some(phases),
+            parameters,
+            hurry: true,
+            threads: 2,
+            ..Options::default()
+        };
+        let report = check(&*entry.machine, &options, &|_| ())
+            .unwrap_or_else(|error| panic!("{name}: {error}"));
+        let found: Vec<(&str, usize)> = report
+            .violations
+            .iter()
+            .map(|v| (v.property.as_str(), v.run.byzantine.len()))
+            .collect();
         assert_eq!(found, [(property, 1)], "heardof check {name} -n {n} --phases {phases}");
         assert_eq!(report.violations[0].run.replay(&*entry.machine), Ok(()), "{name}");
     }
 }
 
-/// With Byzantine processes, a counterexample may need more of them than can be enumerated; the prover finds it.
+/// With Byzantine processes, a counterexample may need more of them than can be enumerated; the
+/// prover finds it.
 #[test]
 fn what_takes_many_processes_is_refuted_by_the_prover() {
     for (name, condition, n) in REFUTED.into_iter().chain(REFUTED_TOO) {
-        let run = Command::new(env!("CARGO_BIN_EXE_heardof")).args(["prove", name, "--only", condition, "--timeout", "600s"]).output();
+        let run = Command::new(env!("CARGO_BIN_EXE_heardof"))
+            .args(["prove", name, "--only", condition, "--timeout", "600s"])
+            .output();
         let run = run.unwrap_or_else(|error| panic!("{error}"));
         if run.status.code() == Some(2) {
             return not_tested(String::from_utf8_lossy(&run.stderr));
@@ -191,35 +239,63 @@ fn what_takes_many_processes_is_refuted_by_the_prover() {
 fn the_published_invariant_breaks_in_three_rounds() {
     let registry = heardof_catalogue::published(Registry::new());
     let entry = registry.find("last_voting_published").unwrap_or_else(|error| panic!("{error}"));
-    let report = induction(&*entry.machine, &Options { n: Some(2..=2), threads: 2, ..Options::default() }, &|_, _| ());
+    let report = induction(
+        &*entry.machine,
+        &Options { n: Some(2..=2), threads: 2, ..Options::default() },
+        &|_, _| (),
+    );
     let report = report.unwrap_or_else(|error| panic!("{error}"));
-    for (before, after) in [("Propose", "Acknowledge"), ("Acknowledge", "Decide"), ("Decide", "Collect")] {
-        let said = format!("the invariants hold before {before}; `safety_invariant` does not hold before {after}");
-        assert!(report.violations.iter().any(|v| v.explanation == said), "{said}: {:?}", report.violations);
+    for (before, after) in
+        [("Propose", "Acknowledge"), ("Acknowledge", "Decide"), ("Decide", "Collect")]
+    {
+        let said = format!(
+            "the invariants hold before {before}; `safety_invariant` does not hold before {after}"
+        );
+        assert!(
+            report.violations.iter().any(|v| v.explanation == said),
+            "{said}: {:?}",
+            report.violations
+        );
     }
 }
 
-/// T lowered by α: with α ≤ 2 nothing breaks, and α = 3 leaves room for T = E = 11 from n = 12 on, which is out of reach of `check` and
-/// takes `prove` too long. In one round p0 decides 1, thanks to three forged messages, and the others, who hear six of each, take 0, the
-/// smaller one; in the next round they decide it.
+/// T lowered by α: with α ≤ 2 nothing breaks, and α = 3 leaves room for T = E = 11 from n = 12 on,
+/// which is out of reach of `check` and takes `prove` too long. In one round p0 decides 1, thanks
+/// to three forged messages, and the others, who hear six of each, take 0, the smaller one; in the
+/// next round they decide it.
 #[test]
 fn a_threshold_lowered_by_alpha_breaks_agreement_with_twelve_processes() {
     const N: usize = 12;
     let registry = heardof_catalogue::published(Registry::new());
-    let machine = &registry.find("ate_low_threshold").unwrap_or_else(|error| panic!("{error}")).machine;
-    let parameters = parsed("Thresholds { t: 11, e: 11, alpha: 3 }", &machine.algorithm().parameters);
-    let states: Vec<Datum> = (0..N).map(|p| state(machine.algorithm(), u64::from(p < 9), None)).collect();
-    // What a process hears: so many ones, the rest zeros, differing from what was sent in at most α messages.
+    let machine =
+        &registry.find("ate_low_threshold").unwrap_or_else(|error| panic!("{error}")).machine;
+    let parameters =
+        parsed("Thresholds { t: 11, e: 11, alpha: 3 }", &machine.algorithm().parameters);
+    let states: Vec<Datum> =
+        (0..N).map(|p| state(machine.algorithm(), u64::from(p < 9), None)).collect();
+    // What a process hears: so many ones, the rest zeros, differing from what was sent in at most α
+    // messages.
     let heard = |sent_ones: usize, ones: usize| -> Mailbox<Datum> {
         assert!(sent_ones.abs_diff(ones) <= 3);
         Pid::all(N).map(|q| (q, Datum::Nat(u64::from(q.index() < ones)))).collect()
     };
     let step = |p: usize, round: usize, before: &Datum, mailbox: Mailbox<Datum>| {
         let (id, phase, drew) = (Pid::new(p), Phase::new(round), Cell::new(false));
-        let at = Moment { id, n: N, round, phase, coordinator: id, parameters: &parameters, coin: false, request: None, drew };
+        let at = Moment {
+            id,
+            n: N,
+            round,
+            phase,
+            coordinator: id,
+            parameters: &parameters,
+            coin: false,
+            request: None,
+            drew,
+        };
         machine.update(0, before, &mailbox, &at).unwrap_or_else(|stuck| panic!("{stuck}"))
     };
-    let after: Vec<Datum> = (0..N).map(|p| step(p, 0, &states[p], heard(9, if p == 0 { 12 } else { 6 }))).collect();
+    let after: Vec<Datum> =
+        (0..N).map(|p| step(p, 0, &states[p], heard(9, if p == 0 { 12 } else { 6 }))).collect();
     assert_eq!(after[0], state(machine.algorithm(), 1, Some(1)));
     assert!(after[1..].iter().all(|s| *s == state(machine.algorithm(), 0, None)));
     let end = step(1, 1, &after[1], heard(1, 0));

@@ -1,4 +1,5 @@
-//! What transfers to the asynchronous system: one line for each claim of every algorithm, wrong variants included.
+//! What transfers to the asynchronous system: one line for each claim of every algorithm, wrong
+//! variants included.
 //!
 //! `BLESS=1 cargo test -p heardof-catalogue transfer` writes the golden list anew.
 
@@ -33,7 +34,9 @@ fn what_consensus_and_atomic_commit_ask_for_transfers() {
         for (spec, transfer) in transfers(entry.machine.algorithm()) {
             let Some(problem) = &spec.problem else { continue };
             let expected = match spec.name.as_str() {
-                "agreement" | "comparability" | "closeness" | "unanimity" | "termination" => matches!(transfer, Transfer::Outputs { .. }),
+                "agreement" | "comparability" | "closeness" | "unanimity" | "termination" => {
+                    matches!(transfer, Transfer::Outputs { .. })
+                }
                 // Of a sender that may lie it speaks of two processes.
                 "integrity" => transfer.holds(),
                 _ => transfer == Transfer::Local,

@@ -90,7 +90,8 @@ impl Node for Floor {
                 loop {
                     let from = at;
                     while at < end && at - from < 64 << 10 {
-                        at += 4 + u32::from_le_bytes(self.log[at..at + 4].try_into().unwrap()) as usize;
+                        at += 4 + u32::from_le_bytes(self.log[at..at + 4].try_into().unwrap())
+                            as usize;
                     }
                     for to in net.peers() {
                         let body = &self.log[from..at];

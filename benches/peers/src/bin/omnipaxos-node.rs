@@ -201,11 +201,31 @@ fn main() {
     let a = NodeArgs::parse();
     let net = Net::start(&a).expect("net");
     let wal = a.wal().map(|wal| Rc::new(RefCell::new(wal)));
-    let store = Store { log: vec![], promise: None, accepted: None, decided: 0, compacted: 0, stopsign: None, wal: wal.clone() };
+    let store = Store {
+        log: vec![],
+        promise: None,
+        accepted: None,
+        decided: 0,
+        compacted: 0,
+        stopsign: None,
+        wal: wal.clone(),
+    };
     let cfg = OmniPaxosConfig {
-        cluster_config: ClusterConfig { configuration_id: 1, nodes: vec![1, 2, 3], flexible_quorum: None },
-        server_config: ServerConfig { pid: a.id, election_tick_timeout: 10, resend_message_tick_timeout: 200, ..Default::default() },
+        cluster_config: ClusterConfig {
+            configuration_id: 1,
+            nodes: vec![1, 2, 3],
+            flexible_quorum: None,
+        },
+        server_config: ServerConfig {
+            pid: a.id,
+            election_tick_timeout: 10,
+            resend_message_tick_timeout: 200,
+            ..Default::default()
+        },
     };
     let op = cfg.build(store).expect("config");
-    net.run(Op { op, out: vec![], applied: 0, pending: VecDeque::new(), sm: Fold::default(), wal }, Duration::from_millis(10))
+    net.run(
+        Op { op, out: vec![], applied: 0, pending: VecDeque::new(), sm: Fold::default(), wal },
+        Duration::from_millis(10),
+    )
 }

@@ -38,7 +38,8 @@ pub struct Reply<T>(UnboundedSender<u64>, u64, PhantomData<fn(T)>);
 impl<T: OptionalSend + 'static> openraft::raft::responder::Responder<C, T> for Reply<T> {
     fn on_complete(self, result: T) {
         // only a committed and applied write is acknowledged
-        if let Some(Ok(_)) = (&result as &dyn std::any::Any).downcast_ref::<ClientWriteResult<C>>() {
+        if let Some(Ok(_)) = (&result as &dyn std::any::Any).downcast_ref::<ClientWriteResult<C>>()
+        {
             let _ = self.0.send(self.1);
         }
     }
@@ -121,7 +122,10 @@ fn bounds(r: impl RangeBounds<u64>, len: usize) -> (usize, usize) {
 }
 
 impl RaftLogReader<C> for Store {
-    async fn try_get_log_entries<RB: RangeBounds<u64> + Clone + Debug + OptionalSend>(&mut self, range: RB) -> Result<Vec<Ent>, io::Error> {
+    async fn try_get_log_entries<RB: RangeBounds<u64> + Clone + Debug + OptionalSend>(
+        &mut self,
+        range: RB,
+    ) -> Result<Vec<Ent>, io::Error> {
         let l = self.log.lock().unwrap();
         let (a, b) = bounds(range, l.0.len());
         Ok(l.0[a..b].to_vec())
@@ -192,7 +196,9 @@ impl RaftSnapshotBuilder<C> for Machine {
 impl RaftStateMachine<C> for Machine {
     type SnapshotData = Vec<u8>;
     type SnapshotBuilder = Self;
-    async fn applied_state(&mut self) -> Result<(Option<LogIdOf<C>>, StoredMembershipOf<C>), io::Error> {
+    async fn applied_state(
+        &mut self,
+    ) -> Result<(Option<LogIdOf<C>>, StoredMembershipOf<C>), io::Error> {
         let m = self.0.lock().unwrap();
         Ok((m.1, m.2.clone()))
     }
@@ -205,7 +211,9 @@ impl RaftStateMachine<C> for Machine {
             m.1 = Some(e.log_id);
             match e.payload {
                 EntryPayload::Normal(c) => m.0.apply(&c.0),
-                EntryPayload::Membership(x) => m.2 = StoredMembershipOf::<C>::new(Some(e.log_id), x),
+                EntryPayload::Membership(x) => {
+                    m.2 = StoredMembershipOf::<C>::new(Some(e.log_id), x)
+                }
                 EntryPayload::Blank => {}
             }
             drop(m);
@@ -218,7 +226,11 @@ impl RaftStateMachine<C> for Machine {
     async fn get_snapshot_builder(&mut self) -> Self {
         self.clone()
     }
-    async fn install_snapshot(&mut self, _: &SnapshotMetaOf<C>, _: Vec<u8>) -> Result<(), io::Error> {
+    async fn install_snapshot(
+        &mut self,
+        _: &SnapshotMetaOf<C>,
+        _: Vec<u8>,
+    ) -> Result<(), io::Error> {
         unreachable!("snapshot policy is Never")
     }
     async fn get_current_snapshot(&mut self) -> Result<Option<SnapshotOf<C, Vec<u8>>>, io::Error> {
@@ -235,7 +247,10 @@ enum Rpc {
     PreVote(VoteRequest<C>),
 }
 
-async fn read_msg<R: DeserializeOwned>(s: &mut (impl AsyncRead + Unpin), buf: &mut Vec<u8>) -> io::Result<R> {
+async fn read_msg<R: DeserializeOwned>(
+    s: &mut (impl AsyncRead + Unpin),
+    buf: &mut Vec<u8>,
+) -> io::Result<R> {
     let n = s.read_u32_le().await? as usize;
     buf.resize(n, 0);
     s.read_exact(buf).await?;
@@ -277,7 +292,11 @@ impl Link {
 
 impl RaftNetworkV2<C> for Link {
     type SnapshotData = Vec<u8>;
-    async fn append_entries(&mut self, r: AppendEntriesRequest<C>, _: RPCOption) -> Result<AppendEntriesResponse<C>, RPCError<C>> {
+    async fn append_entries(
+        &mut self,
+        r: AppendEntriesRequest<C>,
+        _: RPCOption,
+    ) -> Result<AppendEntriesResponse<C>, RPCError<C>> {
         self.call(Rpc::Append(r)).await
     }
     fn stream_append<'s, S>(
@@ -314,7 +333,10 @@ impl RaftNetworkV2<C> for Link {
                     let m = read_msg::<StreamAppendResult<C>>(&mut r, &mut buf).await;
                     got += m.is_ok() as u64;
                     // the leader ended the stream and has every answer: a clean end, not an error
-                    if m.is_err() && sent.1.load(Ordering::SeqCst) && sent.0.load(Ordering::SeqCst) == got {
+                    if m.is_err()
+                        && sent.1.load(Ordering::SeqCst)
+                        && sent.0.load(Ordering::SeqCst) == got
+                    {
                         break;
                     }
                     let end = !matches!(m, Ok(Ok(_)));
@@ -329,10 +351,18 @@ impl RaftNetworkV2<C> for Link {
             Ok(out)
         })
     }
-    async fn vote(&mut self, r: VoteRequest<C>, _: RPCOption) -> Result<VoteResponse<C>, RPCError<C>> {
+    async fn vote(
+        &mut self,
+        r: VoteRequest<C>,
+        _: RPCOption,
+    ) -> Result<VoteResponse<C>, RPCError<C>> {
         self.call(Rpc::Vote(r)).await
     }
-    async fn pre_vote(&mut self, r: VoteRequest<C>, _: RPCOption) -> Result<VoteResponse<C>, RPCError<C>> {
+    async fn pre_vote(
+        &mut self,
+        r: VoteRequest<C>,
+        _: RPCOption,
+    ) -> Result<VoteResponse<C>, RPCError<C>> {
         self.call(Rpc::PreVote(r)).await
     }
     async fn full_snapshot(
@@ -375,10 +405,13 @@ async fn serve_stream(s: BufReader<TcpStream>, raft: R) -> io::Result<()> {
     let early = std::io::Cursor::new(s.buffer().to_vec());
     let (r, mut w) = s.into_inner().into_split();
     let r = early.chain(r);
-    let input = futures_util::stream::unfold((BufReader::with_capacity(256 << 10, r), vec![]), |(mut r, mut buf)| async {
-        let m = read_msg::<AppendEntriesRequest<C>>(&mut r, &mut buf).await.ok()?;
-        Some((m, (r, buf)))
-    });
+    let input = futures_util::stream::unfold(
+        (BufReader::with_capacity(256 << 10, r), vec![]),
+        |(mut r, mut buf)| async {
+            let m = read_msg::<AppendEntriesRequest<C>>(&mut r, &mut buf).await.ok()?;
+            Some((m, (r, buf)))
+        },
+    );
     let mut results = Box::pin(raft.stream_append(input));
     while let Some(x) = results.next().await {
         w.write_all(&frame(&x.map_err(io::Error::other)?)).await?;
@@ -452,7 +485,8 @@ async fn run(a: NodeArgs) {
     let pl = TcpListener::bind(a.peers[a.id as usize - 1]).await.expect("bind");
     let cl = TcpListener::bind(a.clients[a.id as usize - 1]).await.expect("bind");
     let cfg = Arc::new(cfg.validate().expect("config"));
-    let raft: R = Raft::new(a.id, cfg, Links(a.peers.clone()), store, sm.clone()).await.expect("raft");
+    let raft: R =
+        Raft::new(a.id, cfg, Links(a.peers.clone()), store, sm.clone()).await.expect("raft");
     let r2 = raft.clone();
     tokio::spawn(async move {
         while let Ok((s, _)) = pl.accept().await {
@@ -471,5 +505,9 @@ async fn run(a: NodeArgs) {
 
 fn main() {
     // One thread takes less CPU time than two workers.
-    tokio::runtime::Builder::new_current_thread().enable_all().build().expect("runtime").block_on(run(NodeArgs::parse()));
+    tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()
+        .expect("runtime")
+        .block_on(run(NodeArgs::parse()));
 }

@@ -1,7 +1,8 @@
 //! One random corruption of a certificate, and what became of it.
 //!
-//! Worked example: `(instance 4 (w))` becomes `(instance 5 (w))`, `(instance 4 (sk2))`, or is dropped; `(< (* 2 n) (card C0))` within an
-//! assumption becomes `(not (< (* 2 n) (card C0)))` or `(<= (* 2 n) (card C0))`.
+//! Worked example: `(instance 4 (w))` becomes `(instance 5 (w))`, `(instance 4 (sk2))`, or is
+//! dropped; `(< (* 2 n) (card C0))` within an assumption becomes `(not (< (* 2 n) (card C0)))` or
+//! `(<= (* 2 n) (card C0))`.
 
 use super::support::{Sexp, read, write};
 use heardof_certify::{Rejected, SolverProgram, check_condition};
@@ -23,7 +24,8 @@ impl Chance {
     }
 }
 
-/// A kind of corruption: its name, the lines that it changes, and all changes of one line by one step; none leaves the line out.
+/// A kind of corruption: its name, the lines that it changes, and all changes of one line by one
+/// step; none leaves the line out.
 pub struct Corruption {
     pub name: &'static str,
     line: &'static str,
@@ -36,24 +38,52 @@ pub struct Corruption {
 pub const KINDS: [Corruption; 13] = [
     Corruption { name: "assumption: an atom negated", line: "assume", part: 2, changes: negated },
     Corruption { name: "assumption: a word changed", line: "assume", part: 2, changes: reworded },
-    Corruption { name: "instance: another clause", line: "instance", part: 1, changes: other_clause },
+    Corruption {
+        name: "instance: another clause",
+        line: "instance",
+        part: 1,
+        changes: other_clause,
+    },
     Corruption { name: "instance: another term", line: "instance", part: 2, changes: other_member },
     Corruption { name: "instance: dropped", line: "instance", part: 0, changes: dropped },
-    Corruption { name: "trivial: another set or element", line: "trivial", part: 0, changes: other_member },
-    Corruption { name: "lemma: a coefficient or set", line: "counting", part: 1, changes: other_weight },
+    Corruption {
+        name: "trivial: another set or element",
+        line: "trivial",
+        part: 0,
+        changes: other_member,
+    },
+    Corruption {
+        name: "lemma: a coefficient or set",
+        line: "counting",
+        part: 1,
+        changes: other_weight,
+    },
     Corruption { name: "lemma: another bound", line: "counting", part: 2, changes: other_number },
-    Corruption { name: "lemma: other exact elements", line: "counting", part: 3, changes: other_member },
+    Corruption {
+        name: "lemma: other exact elements",
+        line: "counting",
+        part: 3,
+        changes: other_member,
+    },
     Corruption { name: "lemma: a guard", line: "counting", part: 4, changes: other_guard },
     Corruption { name: "lemma: another witness", line: "counting", part: 5, changes: other_member },
     Corruption { name: "lemma: its context", line: "counting", part: 6, changes: other_context },
-    Corruption { name: "lemma or trivial fact: dropped", line: "counting trivial", part: 0, changes: dropped },
+    Corruption {
+        name: "lemma or trivial fact: dropped",
+        line: "counting trivial",
+        part: 0,
+        changes: dropped,
+    },
 ];
 
 impl Corruption {
-    /// The certificate with one corruption of this kind and the line that was changed; none where it has no such line.
+    /// The certificate with one corruption of this kind and the line that was changed; none where
+    /// it has no such line.
     pub fn corrupt(&self, lines: &[Sexp], chance: &mut Chance) -> Option<(Vec<Sexp>, usize)> {
         let pool = pool(lines);
-        let fits: Vec<usize> = (0..lines.len()).filter(|&k| self.line.split(' ').any(|head| head == lines[k].head())).collect();
+        let fits: Vec<usize> = (0..lines.len())
+            .filter(|&k| self.line.split(' ').any(|head| head == lines[k].head()))
+            .collect();
         let k = *chance.of(&fits)?;
         let whole = &lines[k];
         let part = if self.part == 0 { whole } else { whole.list().get(self.part)? };
@@ -76,7 +106,9 @@ fn pool(lines: &[Sexp]) -> Vec<Sexp> {
     for line in lines {
         match line.list() {
             [head, _, terms] if head.head() == "instance" => found.extend_from_slice(terms.list()),
-            [head, sets, ..] if head.head() == "counting" => found.extend(sets.list().iter().filter_map(|s| s.list().get(1)).cloned()),
+            [head, sets, ..] if head.head() == "counting" => {
+                found.extend(sets.list().iter().filter_map(|s| s.list().get(1)).cloned())
+            }
             _ => {}
         }
     }
@@ -106,7 +138,9 @@ fn dropped(_: &Sexp, _: &[Sexp]) -> Vec<Option<Sexp>> {
 /// The changes of each place of an expression, put into the expression.
 fn everywhere(formula: &Sexp, change: &dyn Fn(&Sexp) -> Vec<Sexp>) -> Vec<Option<Sexp>> {
     let inner = formula.list().iter().enumerate();
-    let inner = inner.flat_map(|(k, part)| everywhere(part, change).into_iter().map(move |changed| with(formula.list(), k, changed)));
+    let inner = inner.flat_map(|(k, part)| {
+        everywhere(part, change).into_iter().map(move |changed| with(formula.list(), k, changed))
+    });
     change(formula).into_iter().chain(inner).map(Some).collect()
 }
 fn negated(formula: &Sexp, _: &[Sexp]) -> Vec<Option<Sexp>> {
@@ -116,10 +150,13 @@ fn negated(formula: &Sexp, _: &[Sexp]) -> Vec<Option<Sexp>> {
     })
 }
 fn reworded(formula: &Sexp, _: &[Sexp]) -> Vec<Option<Sexp>> {
-    const PAIRS: [(&str, &str); 4] = [("<", "<="), ("and", "or"), ("forall", "exists"), ("true", "false")];
+    const PAIRS: [(&str, &str); 4] =
+        [("<", "<="), ("and", "or"), ("forall", "exists"), ("true", "false")];
     everywhere(formula, &|part| match part {
         Sexp::Word(text) => {
-            let other = PAIRS.iter().find_map(|&(a, b)| if a == text { Some(b) } else { (b == text).then_some(a) });
+            let other = PAIRS
+                .iter()
+                .find_map(|&(a, b)| if a == text { Some(b) } else { (b == text).then_some(a) });
             other.map(word).into_iter().chain(numbers(part)).collect()
         }
         Sexp::List(_) => vec![],
@@ -129,7 +166,11 @@ fn reworded(formula: &Sexp, _: &[Sexp]) -> Vec<Option<Sexp>> {
 /// Other integers than this.
 fn numbers(number: &Sexp) -> Vec<Sexp> {
     let Ok(k) = number.head().parse::<i64>() else { return vec![] };
-    if number.list().is_empty() { [k - 1, k + 1, k + 2, -k].map(|k| word(&k.to_string())).to_vec() } else { vec![] }
+    if number.list().is_empty() {
+        [k - 1, k + 1, k + 2, -k].map(|k| word(&k.to_string())).to_vec()
+    } else {
+        vec![]
+    }
 }
 fn other_number(number: &Sexp, _: &[Sexp]) -> Vec<Option<Sexp>> {
     numbers(number).into_iter().map(Some).collect()
@@ -139,7 +180,8 @@ fn other_clause(number: &Sexp, _: &[Sexp]) -> Vec<Option<Sexp>> {
     let last = number.head().parse::<usize>().unwrap_or(0) + 2;
     (0..=last).map(|k| Some(word(&k.to_string()))).collect()
 }
-/// A member of the list is another one or is left out, or there is one more; words that say what the list is stay.
+/// A member of the list is another one or is left out, or there is one more; words that say what
+/// the list is stay.
 fn other_member(list: &Sexp, pool: &[Sexp]) -> Vec<Option<Sexp>> {
     let headed = ["trivial", "exact", "guards", "witness"].contains(&list.head());
     let members = list.list();
@@ -148,7 +190,11 @@ fn other_member(list: &Sexp, pool: &[Sexp]) -> Vec<Option<Sexp>> {
         found.push(with(members, k, None));
         found.extend(pool.iter().map(|other| with(members, k, Some(other.clone()))));
     }
-    found.extend(pool.iter().filter(|_| headed).map(|other| Sexp::List([members, std::slice::from_ref(other)].concat())));
+    found.extend(
+        pool.iter()
+            .filter(|_| headed)
+            .map(|other| Sexp::List([members, std::slice::from_ref(other)].concat())),
+    );
     found.into_iter().map(Some).collect()
 }
 fn other_weight(sets: &Sexp, pool: &[Sexp]) -> Vec<Option<Sexp>> {
@@ -164,7 +210,10 @@ fn other_weight(sets: &Sexp, pool: &[Sexp]) -> Vec<Option<Sexp>> {
 }
 fn other_guard(guards: &Sexp, _: &[Sexp]) -> Vec<Option<Sexp>> {
     let members = guards.list();
-    (1..members.len()).flat_map(|k| [with(members, k, None), with(members, k, Some(not(&members[k])))]).map(Some).collect()
+    (1..members.len())
+        .flat_map(|k| [with(members, k, None), with(members, k, Some(not(&members[k])))])
+        .map(Some)
+        .collect()
 }
 fn other_context(context: &Sexp, pool: &[Sexp]) -> Vec<Option<Sexp>> {
     let members = context.list();
@@ -172,8 +221,10 @@ fn other_context(context: &Sexp, pool: &[Sexp]) -> Vec<Option<Sexp>> {
     for (k, instance) in members.iter().enumerate().skip(1) {
         let [number, terms] = instance.list() else { continue };
         found.push(Some(with(members, k, None)));
-        let other_numbers = other_clause(number, pool).into_iter().flatten().map(|other| [other, terms.clone()]);
-        let other_terms = other_member(terms, pool).into_iter().flatten().map(|other| [number.clone(), other]);
+        let other_numbers =
+            other_clause(number, pool).into_iter().flatten().map(|other| [other, terms.clone()]);
+        let other_terms =
+            other_member(terms, pool).into_iter().flatten().map(|other| [number.clone(), other]);
         let others = other_numbers.chain(other_terms).filter(|[n, at]| (n, at) != (number, terms));
         found.extend(others.map(|pair| Some(with(members, k, Some(Sexp::List(pair.to_vec()))))));
     }
@@ -183,8 +234,8 @@ fn other_context(context: &Sexp, pool: &[Sexp]) -> Vec<Option<Sexp>> {
 /// What became of a corrupted certificate.
 pub enum Outcome {
     Rejected(Rejected),
-    /// Accepted, and rightly: the assumptions are those that they were, and a second solver accepts the steps, too. A proof of the same
-    /// condition by another step.
+    /// Accepted, and rightly: the assumptions are those that they were, and a second solver accepts
+    /// the steps, too. A proof of the same condition by another step.
     StillAProof,
     /// Accepted without a known reason.
     Wrong(String),
@@ -192,7 +243,9 @@ pub enum Outcome {
 
 /// Judges a corrupted certificate by the condition of the right one.
 pub fn judge(right: &[Sexp], corrupted: &[Sexp], solvers: [&SolverProgram; 2]) -> Outcome {
-    let head = |lines: &[Sexp]| write(&lines.iter().filter(|line| !line.is_step()).cloned().collect::<Vec<Sexp>>());
+    let head = |lines: &[Sexp]| {
+        write(&lines.iter().filter(|line| !line.is_step()).cloned().collect::<Vec<Sexp>>())
+    };
     let [first, second] = solvers;
     if let Err(why) = check_condition(&write(corrupted), &head(right), first) {
         return Outcome::Rejected(why);

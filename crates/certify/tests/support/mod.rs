@@ -1,4 +1,5 @@
-//! A separate reader and writer for the expressions of certificates, used by tests and by the code that corrupts certificates.
+//! A separate reader and writer for the expressions of certificates, used by tests and by the code
+//! that corrupts certificates.
 
 use std::fmt;
 
@@ -26,13 +27,19 @@ impl fmt::Display for Sexp {
 /// The certificate's lines.
 pub fn read(text: &str) -> Vec<Sexp> {
     let mut open = vec![Vec::new()];
-    let plain: Vec<&str> = text.lines().map(|line| line.split(';').next().unwrap_or_default()).collect();
-    // Texts are what is between an odd and an even quote; they have no parentheses, and their spaces do not matter.
+    let plain: Vec<&str> =
+        text.lines().map(|line| line.split(';').next().unwrap_or_default()).collect();
+    // Texts are what is between an odd and an even quote; they have no parentheses, and their
+    // spaces do not matter.
     let joined: String = plain
         .join(" ")
         .split('"')
         .enumerate()
-        .map(|(k, part)| if k % 2 == 1 { format!("\"{}\"", part.replace(' ', "_")) } else { part.into() })
+        .map(
+            |(k, part)| {
+                if k % 2 == 1 { format!("\"{}\"", part.replace(' ', "_")) } else { part.into() }
+            },
+        )
         .collect();
     for word in joined.replace('(', " ( ").replace(')', " ) ").split_whitespace() {
         match word {

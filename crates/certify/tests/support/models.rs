@@ -1,7 +1,8 @@
 //! A second reading of certificates: their assumptions in finite models.
 //!
-//! [`satisfiable`] decides by enumeration whether assumptions hold somewhere with up to three processes and the values 0, 1, 2. It
-//! shares nothing with the checker: what the checker accepts must not be satisfiable here.
+//! [`satisfiable`] decides by enumeration whether assumptions hold somewhere with up to three
+//! processes and the values 0, 1, 2. It shares nothing with the checker: what the checker accepts
+//! must not be satisfiable here.
 
 use super::support::Sexp;
 use std::collections::BTreeMap;
@@ -15,7 +16,8 @@ struct Model {
     tables: BTreeMap<String, Vec<i64>>,
 }
 
-/// Whether the assumptions of the certificate hold in a model with n = 1..3; `None` when they cannot be evaluated.
+/// Whether the assumptions of the certificate hold in a model with n = 1..3; `None` when they
+/// cannot be evaluated.
 pub fn satisfiable(certificate: &[Sexp]) -> Option<bool> {
     let mut symbols = BTreeMap::<String, Signature>::new();
     let mut assumptions = Vec::new();
@@ -33,7 +35,8 @@ pub fn satisfiable(certificate: &[Sexp]) -> Option<bool> {
     for n in 1..=3usize {
         let mut entries = Vec::new();
         for (name, (arguments, result)) in &symbols {
-            let sizes = arguments.iter().map(|sort| size(sort, n)).collect::<Option<Vec<usize>>>()?;
+            let sizes =
+                arguments.iter().map(|sort| size(sort, n)).collect::<Option<Vec<usize>>>()?;
             if arguments.iter().any(|sort| sort != "Process") || size(result, n).is_none() {
                 return None;
             }
@@ -52,7 +55,9 @@ pub fn satisfiable(certificate: &[Sexp]) -> Option<bool> {
             if holds {
                 return Some(true);
             }
-            let Some(k) = (0..choice.len()).find(|&k| Some(choice[k] + 1) < entries[k].1) else { break };
+            let Some(k) = (0..choice.len()).find(|&k| Some(choice[k] + 1) < entries[k].1) else {
+                break;
+            };
             choice[..k].fill(0);
             choice[k] += 1;
         }
@@ -76,7 +81,8 @@ impl Model {
         let Sexp::List(list) = term else { return self.word(term.head(), scope) };
         let (head, parts) = (list.first()?.head(), list.get(1..)?);
         if let ("forall" | "exists" | "set", [binders, body]) = (head, parts) {
-            let binders = if head == "set" { std::slice::from_ref(binders) } else { binders.list() };
+            let binders =
+                if head == "set" { std::slice::from_ref(binders) } else { binders.list() };
             let values = self.each(binders, body, scope)?;
             return Some(match head {
                 "forall" => i64::from(values.iter().all(|&v| v == 1)),
@@ -84,7 +90,8 @@ impl Model {
                 _ => values.iter().enumerate().map(|(k, v)| v << k).sum(),
             });
         }
-        let values = parts.iter().map(|part| self.value(part, scope)).collect::<Option<Vec<i64>>>()?;
+        let values =
+            parts.iter().map(|part| self.value(part, scope)).collect::<Option<Vec<i64>>>()?;
         let truth = |holds: bool| Some(i64::from(holds));
         match (head, &values[..]) {
             ("not", [a]) => Some(1 - a),
@@ -99,7 +106,9 @@ impl Model {
             ("in", [e, set]) => Some(set.checked_shr(u32::try_from(*e).ok()?)? & 1),
             ("card", [set]) => Some(i64::from(set.count_ones())),
             (name, _) => {
-                let index = values.iter().try_fold(0, |index, &v| Some(index * self.n + usize::try_from(v).ok()?))?;
+                let index = values
+                    .iter()
+                    .try_fold(0, |index, &v| Some(index * self.n + usize::try_from(v).ok()?))?;
                 self.tables.get(name)?.get(index).copied()
             }
         }
@@ -115,8 +124,15 @@ impl Model {
         bound.or(known).or_else(|| self.tables.get(word)?.first().copied())
     }
     /// The body's values for all values of the binders, which are over processes and sets of them.
-    fn each(&self, binders: &[Sexp], body: &Sexp, scope: &mut Vec<(String, i64)>) -> Option<Vec<i64>> {
-        let Some((first, rest)) = binders.split_first() else { return Some(vec![self.value(body, scope)?]) };
+    fn each(
+        &self,
+        binders: &[Sexp],
+        body: &Sexp,
+        scope: &mut Vec<(String, i64)>,
+    ) -> Option<Vec<i64>> {
+        let Some((first, rest)) = binders.split_first() else {
+            return Some(vec![self.value(body, scope)?]);
+        };
         let [name, sort] = first.list() else { return None };
         let sort = sort.to_string();
         if !sort.contains("Process") {

@@ -23,7 +23,8 @@ fn z3() -> Result<PathBuf, String> {
     Z3.get_or_init(found).clone()
 }
 
-/// z3 and cvc5, with so many seconds. Outside CI, z3 replaces a missing cvc5, and the result is `None` without z3.
+/// z3 and cvc5, with so many seconds. Outside CI, z3 replaces a missing cvc5, and the result is
+/// `None` without z3.
 pub fn solvers(seconds: u64) -> Option<[SolverProgram; 2]> {
     let z3 = match z3() {
         Ok(z3) => z3,

@@ -1,7 +1,9 @@
-//! Why a process reaches its state in a round of a run. The machine answers: its `update` is run again with messages removed or added.
+//! Why a process reaches its state in a round of a run. The machine answers: its `update` is run
+//! again with messages removed or added.
 //!
-//! Example: a process receives 1 from p1, p2 and p3, and decides. It does not decide without one of them, so all three are causes. It would
-//! adopt 0 with the message of p0, so that one is reported as lost.
+//! Example: a process receives 1 from p1, p2 and p3, and decides. It does not decide without one of
+//! them, so all three are causes. It would adopt 0 with the message of p0, so that one is reported
+//! as lost.
 
 use super::{Counterexample, Scene};
 use heardof_core::machine::{Machine, Moment};
@@ -23,18 +25,22 @@ pub struct RoundCauses {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
 pub struct Causes {
-    /// If the state changes: received messages that lead to the same state without the others. Each is needed among these or in the whole
-    /// mailbox, or offers another choice. If the state stays: the forged messages that keep it so.
+    /// If the state changes: received messages that lead to the same state without the others. Each
+    /// is needed among these or in the whole mailbox, or offers another choice. If the state stays:
+    /// the forged messages that keep it so.
     pub messages: Vec<Message>,
-    /// Messages that were sent to the process and not received, if the state would be another with one or all of them.
+    /// Messages that were sent to the process and not received, if the state would be another with
+    /// one or all of them.
     pub lost: Vec<Message>,
     /// The coin, if the other side leads to another state.
     pub coin: Option<bool>,
     /// The request, if the state would be another without it.
     pub request: Option<Datum>,
-    /// Whether the process could also reach another state by breaking a tie or making a choice differently.
+    /// Whether the process could also reach another state by breaking a tie or making a choice
+    /// differently.
     pub has_choice: bool,
-    /// For each call of `choose_from` on several elements: the position of the result in the set, from 0, and the size of the set.
+    /// For each call of `choose_from` on several elements: the position of the result in the set,
+    /// from 0, and the size of the set.
     pub chosen: Vec<(usize, usize)>,
     /// Whether the process halts in its next state.
     pub halts: bool,
@@ -58,14 +64,21 @@ impl Counterexample {
     /// # Errors
     /// If the run does not [replay](Counterexample::replay) on `machine`.
     pub fn causes(&self, machine: &dyn Machine) -> Result<Vec<RoundCauses>, String> {
-        if let Some(scheduled) = crate::coordinators::scheduled(machine.algorithm()).map_err(|e| e.to_string())? {
+        if let Some(scheduled) =
+            crate::coordinators::scheduled(machine.algorithm()).map_err(|e| e.to_string())?
+        {
             return self.causes(&scheduled);
         }
         self.replay(machine)?;
         let of_round = |k: usize| {
             let scene = Scene::new(machine, self, k)?;
-            let of_process = |p: Pid| if scene.active.contains(&p) { scene.causes(p) } else { Ok(Causes::default()) };
-            Ok(RoundCauses { coordinator: scene.coordinator, processes: Pid::all(self.n).map(of_process).collect::<Result<_, String>>()? })
+            let of_process = |p: Pid| {
+                if scene.active.contains(&p) { scene.causes(p) } else { Ok(Causes::default()) }
+            };
+            Ok(RoundCauses {
+                coordinator: scene.coordinator,
+                processes: Pid::all(self.n).map(of_process).collect::<Result<_, String>>()?,
+            })
         };
         (0..self.rounds.len()).map(of_round).collect()
     }
@@ -77,10 +90,16 @@ impl Scene<'_> {
     fn causes(&self, p: Pid) -> Result<Causes, String> {
         let (heard, moment, i) = (self.heard(p)?, self.moment(p), p.index());
         let after = &self.round.after[i];
-        let reaches = |messages: &Messages, at: &Moment<'_>| self.outcomes(messages, at).any(|state| state.as_ref() == Some(after));
+        let reaches = |messages: &Messages, at: &Moment<'_>| {
+            self.outcomes(messages, at).any(|state| state.as_ref() == Some(after))
+        };
         let suffices = |messages: &Messages| reaches(messages, &moment);
-        let without = |messages: &Messages, q: Pid| messages.iter().filter(|(from, _)| *from != q).cloned().collect::<Vec<_>>();
-        let allows_another = |messages: &Messages| self.outcomes(messages, &moment).any(|state| state.as_ref() != Some(after));
+        let without = |messages: &Messages, q: Pid| {
+            messages.iter().filter(|(from, _)| *from != q).cloned().collect::<Vec<_>>()
+        };
+        let allows_another = |messages: &Messages| {
+            self.outcomes(messages, &moment).any(|state| state.as_ref() != Some(after))
+        };
         let has_choice = allows_another(&heard);
         let is_forged = |q: Pid| self.round.forged[i].get(&q).is_some();
 
@@ -100,9 +119,17 @@ impl Scene<'_> {
             kept.retain(|(q, _)| is_forged(*q) && needed.contains(q));
         } else {
             // The messages among which the process chose are kept.
-            let explains = |fewer: &Vec<(Pid, Datum)>| suffices(fewer) && (!has_choice || allows_another(fewer));
+            let explains = |fewer: &Vec<(Pid, Datum)>| {
+                suffices(fewer) && (!has_choice || allows_another(fewer))
+            };
             // `update` need not be monotonic, so each removal may allow one that failed before.
-            while let Some(fewer) = kept.iter().rev().filter(|(q, _)| !needed.contains(q)).map(|(q, _)| without(&kept, *q)).find(explains) {
+            while let Some(fewer) = kept
+                .iter()
+                .rev()
+                .filter(|(q, _)| !needed.contains(q))
+                .map(|(q, _)| without(&kept, *q))
+                .find(explains)
+            {
                 kept = fewer;
             }
         }
@@ -112,17 +139,26 @@ impl Scene<'_> {
             missing.extend(self.sent(q, p)?.map(|message| (q, message)));
         }
         let matters = |more: &Messages| !suffices(&[&heard, more].concat());
-        let mut lost: Vec<_> = missing.iter().filter(|message| matters(std::slice::from_ref(message))).cloned().collect();
+        let mut lost: Vec<_> = missing
+            .iter()
+            .filter(|message| matters(std::slice::from_ref(message)))
+            .cloned()
+            .collect();
         if lost.is_empty() && matters(&missing) {
             lost = missing;
         }
 
-        let message = |(from, value): (Pid, Datum)| Message { from, value, is_forged: is_forged(from) };
+        let message =
+            |(from, value): (Pid, Datum)| Message { from, value, is_forged: is_forged(from) };
         Ok(Causes {
             messages: kept.into_iter().map(message).collect(),
             lost: lost.into_iter().map(message).collect(),
-            coin: self.round.coins[i].filter(|coin| !reaches(&heard, &Moment { coin: !coin, ..moment.clone() })),
-            request: moment.request.filter(|_| !reaches(&heard, &Moment { request: None, ..moment.clone() })).cloned(),
+            coin: self.round.coins[i]
+                .filter(|coin| !reaches(&heard, &Moment { coin: !coin, ..moment.clone() })),
+            request: moment
+                .request
+                .filter(|_| !reaches(&heard, &Moment { request: None, ..moment.clone() }))
+                .cloned(),
             has_choice,
             chosen: self
                 .runs(&heard, &moment)
@@ -133,12 +169,20 @@ impl Scene<'_> {
     }
 
     /// The next state for each way to break ties; `None` where `update` is stuck.
-    fn outcomes<'a>(&'a self, messages: &Messages, at: &'a Moment<'a>) -> impl Iterator<Item = Option<Datum>> + use<'a> {
+    fn outcomes<'a>(
+        &'a self,
+        messages: &Messages,
+        at: &'a Moment<'a>,
+    ) -> impl Iterator<Item = Option<Datum>> + use<'a> {
         self.runs(messages, at).map(|(state, _)| state)
     }
 
     /// The same, each with the tape of its choices.
-    fn runs<'a>(&'a self, messages: &Messages, at: &'a Moment<'a>) -> impl Iterator<Item = (Option<Datum>, Arc<Tape>)> + use<'a> {
+    fn runs<'a>(
+        &'a self,
+        messages: &Messages,
+        at: &'a Moment<'a>,
+    ) -> impl Iterator<Item = (Option<Datum>, Arc<Tape>)> + use<'a> {
         let mailbox: Mailbox<Datum> = messages.iter().cloned().collect();
         let mut script = Some(vec![]);
         std::iter::from_fn(move || {

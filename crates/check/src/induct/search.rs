@@ -1,6 +1,8 @@
-//! Enumerates the states that satisfy the invariants before one round, and takes every step from each.
+//! Enumerates the states that satisfy the invariants before one round, and takes every step from
+//! each.
 //!
-//! Example: an invariant on single processes first filters the local states; only the remaining ones are combined.
+//! Example: an invariant on single processes first filters the local states; only the remaining
+//! ones are combined.
 
 use super::{InductionFigures, LIMIT};
 use crate::counterexample::Counterexample;
@@ -59,7 +61,8 @@ struct Search<'a, 'm> {
     /// The functions due before this round and before the next.
     now: Vec<usize>,
     next: Vec<usize>,
-    /// State properties, to follow from the invariants; stages, to be stable over a phase of one round.
+    /// State properties, to follow from the invariants; stages, to be stable over a phase of one
+    /// round.
     properties: Vec<usize>,
     stages: Vec<(usize, Vec<usize>)>,
     steps: Vec<usize>,
@@ -90,7 +93,18 @@ pub(super) fn search(
     let a = machine.algorithm();
     let Task { n, parameters, phase, fault, requests, .. } = task;
     let bounds = &Bounds { n: *n, values: task.values, phases: task.phases, nat: *n };
-    let set = Setting { machine, text, facts, n: *n, parameters, phases: phase + 1, fault, bounds, requests, origin: None };
+    let set = Setting {
+        machine,
+        text,
+        facts,
+        n: *n,
+        parameters,
+        phases: phase + 1,
+        fault,
+        bounds,
+        requests,
+        origin: None,
+    };
     let mut stepper = Stepper::new(set);
     stepper.signals = signals;
     let mut judge = Judge::new(text);
@@ -105,15 +119,24 @@ pub(super) fn search(
         firsts.push(stepper.init(p, input).map_err(stuck("init"))?);
     }
     judge.begin(facts, &firsts, task.fault.byzantine);
-    let leader = if facts.uses_coordinator { Some(stepper.coordinator(round).map_err(stuck("coordinator"))?.index()) } else { None };
-    let apart = stepper.placed(round).map_err(stuck("coordinator"))? | starting_differently(&mut stepper, task)?;
+    let leader = if facts.uses_coordinator {
+        Some(stepper.coordinator(round).map_err(stuck("coordinator"))?.index())
+    } else {
+        None
+    };
+    let apart = stepper.placed(round).map_err(stuck("coordinator"))?
+        | starting_differently(&mut stepper, task)?;
     let mut order: Vec<usize> = (0..task.n).collect();
     order.sort_by_key(|p| (Some(*p) != leader, apart >> p & 1 == 0, *p));
     let mut search = Search {
         now: judge.due(task.k, invariant),
         next: judge.due((task.k + 1) % a.rounds.len(), invariant),
         properties: judge.due(task.k, |k| *k == SpecKind::Property),
-        stages: if a.rounds.len() == 1 { stages(a).into_iter().map(|stage| (stage, at_end(a, stage))).collect() } else { vec![] },
+        stages: if a.rounds.len() == 1 {
+            stages(a).into_iter().map(|stage| (stage, at_end(a, stage))).collect()
+        } else {
+            vec![]
+        },
         steps: judge.step_properties(task.k, true),
         words: vec![vec![]; task.n],
         good: States::new(stepper.width()),
@@ -134,13 +157,14 @@ pub(super) fn search(
     let has_inputs = task.k == 0 && task.phase == 0 && search.initial(task)?;
     search.place(0, 0, &mut row)?;
     let of_states = search.properties.iter().filter(|_| search.figures.states > 0);
-    let of_steps = search.steps.iter().chain(&search.next).filter(|_| search.figures.successors > 0);
+    let of_steps =
+        search.steps.iter().chain(&search.next).filter(|_| search.figures.successors > 0);
     let examined = of_states.chain(of_steps).copied().collect();
     Ok(Searched { figures: search.figures, violations: search.violations, examined, has_inputs })
 }
 
-/// The coordinator of phase 0 as a mask, if its initial states are enumerated with it and differ from those of the other processes. It
-/// cannot be renamed then, even after its phase.
+/// The coordinator of phase 0 as a mask, if its initial states are enumerated with it and differ
+/// from those of the other processes. It cannot be renamed then, even after its phase.
 fn starting_differently(stepper: &mut Stepper<'_>, task: &Task) -> Result<u64, CheckError> {
     if stepper.set.facts.split || !stepper.set.facts.uses_coordinator {
         return Ok(0);
@@ -165,10 +189,19 @@ impl Search<'_, '_> {
         let bounds = Bounds { n, values: task.values, phases: task.phases, nat: n };
         let all = values_of("local states", &self.a.state, &bounds)?;
         let locals: Vec<u32> = all.into_iter().map(|d| self.stepper.locals.number(d)).collect();
-        let inputs = if self.stepper.set.facts.split { vec![] } else { values_of("inputs", &self.a.input, &bounds)? };
+        let inputs = if self.stepper.set.facts.split {
+            vec![]
+        } else {
+            values_of("inputs", &self.a.input, &bounds)?
+        };
         let pairs = locals.len() as u128 * inputs.len() as u128;
         if pairs > MAX_SUCCESSORS as u128 {
-            return Err(too_many(format!("local states with n = {n}"), pairs, "pairs of an initial and a current state", MAX_SUCCESSORS));
+            return Err(too_many(
+                format!("local states with n = {n}"),
+                pairs,
+                "pairs of an initial and a current state",
+                MAX_SUCCESSORS,
+            ));
         }
         let bits: &[u32] = if self.stepper.set.facts.uses_kernel { &[0, 1] } else { &[0] };
         let mut of_free: Option<Vec<(u32, u32)>> = None;
@@ -199,8 +232,10 @@ impl Search<'_, '_> {
             self.words[p] = words;
         }
         let free = (0..n).filter(|p| self.apart >> p & 1 == 0).count();
-        let named = (0..n).filter(|p| self.apart >> p & 1 == 1).map(|p| self.words[p].len() as u128);
-        let size = named.fold(multisets(of_free.map_or(1, |words| words.len()), free), u128::saturating_mul);
+        let named =
+            (0..n).filter(|p| self.apart >> p & 1 == 1).map(|p| self.words[p].len() as u128);
+        let size = named
+            .fold(multisets(of_free.map_or(1, |words| words.len()), free), u128::saturating_mul);
         if size > LIMIT {
             let what = format!("{} before round {} with n = {n}", self.a.name, self.round);
             return Err(CheckError::TooLarge {
@@ -212,9 +247,14 @@ impl Search<'_, '_> {
         Ok(())
     }
 
-    /// These local states of a process, beside each of its first states: those that `init` gives of the inputs. Without inputs its first state is
-    /// told apart elsewhere.
-    fn with_firsts(&mut self, p: usize, inputs: &[Datum], locals: &[u32]) -> Result<Vec<u32>, CheckError> {
+    /// These local states of a process, beside each of its first states: those that `init` gives of
+    /// the inputs. Without inputs its first state is told apart elsewhere.
+    fn with_firsts(
+        &mut self,
+        p: usize,
+        inputs: &[Datum],
+        locals: &[u32],
+    ) -> Result<Vec<u32>, CheckError> {
         let mut firsts = vec![0; usize::from(inputs.is_empty())];
         for input in inputs {
             firsts.push(self.stepper.init(Pid::new(p), input).map_err(stuck("init"))?);
@@ -244,8 +284,14 @@ impl Search<'_, '_> {
             for part in self.parts(spec) {
                 let name = &self.a.specs[spec].name;
                 let fits = match self.judge.parts[spec][part].reads {
-                    Reads::One => self.judge.one(&mut self.stepper, spec, part, row, &self.firsts, p).map_err(stuck(name))?,
-                    Reads::Two => self.judge.two(&mut self.stepper, spec, part, row, &self.firsts, p, p).map_err(stuck(name))?,
+                    Reads::One => self
+                        .judge
+                        .one(&mut self.stepper, spec, part, row, &self.firsts, p)
+                        .map_err(stuck(name))?,
+                    Reads::Two => self
+                        .judge
+                        .two(&mut self.stepper, spec, part, row, &self.firsts, p, p)
+                        .map_err(stuck(name))?,
                     _ => true,
                 };
                 if !fits {
@@ -267,9 +313,10 @@ impl Search<'_, '_> {
             let spec = self.now[at];
             for part in self.parts(spec) {
                 let fits = match self.judge.parts[spec][part].reads {
-                    Reads::Leader => {
-                        self.judge.one(&mut self.stepper, spec, part, row, &self.firsts, p).map_err(stuck(&self.a.specs[spec].name))?
-                    }
+                    Reads::Leader => self
+                        .judge
+                        .one(&mut self.stepper, spec, part, row, &self.firsts, p)
+                        .map_err(stuck(&self.a.specs[spec].name))?,
                     Reads::Two => {
                         let them = self.stepper.set.fault.byzantine;
                         let byzantine = |q: &usize| them >> q & 1 == 1;
@@ -317,8 +364,14 @@ impl Search<'_, '_> {
         for spec in specs {
             let counts = self.judge.is_whole(*spec);
             if counts
-                && !self.judge.spared(&mut self.stepper, *spec, row, &self.firsts).map_err(stuck(&self.a.specs[*spec].name))?
-                && !self.judge.holds(&mut self.stepper, *spec, row, &self.firsts).map_err(stuck(&self.a.specs[*spec].name))?
+                && !self
+                    .judge
+                    .spared(&mut self.stepper, *spec, row, &self.firsts)
+                    .map_err(stuck(&self.a.specs[*spec].name))?
+                && !self
+                    .judge
+                    .holds(&mut self.stepper, *spec, row, &self.firsts)
+                    .map_err(stuck(&self.a.specs[*spec].name))?
             {
                 return Ok(false);
             }
@@ -326,7 +379,8 @@ impl Search<'_, '_> {
         Ok(true)
     }
 
-    /// A state all of whose processes fit: if the rest of the invariants holds too, it takes every step.
+    /// A state all of whose processes fit: if the rest of the invariants holds too, it takes every
+    /// step.
     fn complete(&mut self, row: &[u32]) -> Result<(), CheckError> {
         let now = self.now.clone();
         if !self.stepper.holds_valid_signatures(row) || !self.whole(&now, row)? {
@@ -335,26 +389,43 @@ impl Search<'_, '_> {
         self.figures.states += 1;
         for spec in self.properties.clone() {
             let name = self.a.specs[spec].name.clone();
-            if !self.judge.holds(&mut self.stepper, spec, row, &self.firsts).map_err(stuck(&name))? {
+            if !self
+                .judge
+                .holds(&mut self.stepper, spec, row, &self.firsts)
+                .map_err(stuck(&name))?
+            {
                 let place = &self.a.rounds[self.round % self.a.rounds.len()].name;
-                self.report(row, None, name.clone(), format!("the invariants before {place} do not imply `{name}`"))?;
+                self.report(
+                    row,
+                    None,
+                    name.clone(),
+                    format!("the invariants before {place} do not imply `{name}`"),
+                )?;
             }
         }
         let mut fresh: Vec<Vec<u32>> = vec![];
         let (good, check_steps) = (&self.good, !self.steps.is_empty() || !self.stages.is_empty());
-        let result = self.stepper.successors(row, &self.firsts, &self.rule, &mut |aligned, canonical| {
-            if check_steps || good.get(canonical).is_none() {
-                fresh.push(aligned.to_vec());
-            }
-        });
+        let result =
+            self.stepper.successors(row, &self.firsts, &self.rule, &mut |aligned, canonical| {
+                if check_steps || good.get(canonical).is_none() {
+                    fresh.push(aligned.to_vec());
+                }
+            });
         match result {
             Ok(covered) => {
                 self.figures.successors = self.figures.successors.saturating_add(covered.products);
-                self.figures.assignments = self.figures.assignments.saturating_add(covered.assignments);
+                self.figures.assignments =
+                    self.figures.assignments.saturating_add(covered.assignments);
             }
             Err(trouble) => {
-                let StuckAt { process, why } = Halt::unless_stuck(trouble).map_err(|halt| too_large(self.a, self.stepper.set.n, halt))?;
-                return self.report(row, None, "stuck".into(), format!("{process} has no next state: {why}"));
+                let StuckAt { process, why } = Halt::unless_stuck(trouble)
+                    .map_err(|halt| too_large(self.a, self.stepper.set.n, halt))?;
+                return self.report(
+                    row,
+                    None,
+                    "stuck".into(),
+                    format!("{process} has no next state: {why}"),
+                );
             }
         }
         for new in fresh {
@@ -367,8 +438,17 @@ impl Search<'_, '_> {
     fn successor(&mut self, row: &[u32], new: &[u32]) -> Result<(), CheckError> {
         for spec in self.steps.clone() {
             let name = self.a.specs[spec].name.clone();
-            if !self.judge.step_holds(&mut self.stepper, spec, row, new, &self.firsts).map_err(stuck(&name))? {
-                self.report(row, Some(new), name.clone(), format!("`{name}` does not hold of the step"))?;
+            if !self
+                .judge
+                .step_holds(&mut self.stepper, spec, row, new, &self.firsts)
+                .map_err(stuck(&name))?
+            {
+                self.report(
+                    row,
+                    Some(new),
+                    name.clone(),
+                    format!("`{name}` does not hold of the step"),
+                )?;
             }
         }
         for k in 0..self.stages.len() {
@@ -377,7 +457,12 @@ impl Search<'_, '_> {
                 let name = self.a.specs[*spec].name.clone();
                 let before = number == 0 && self.all(&specs, row)?;
                 if before && !self.all(&specs, new)? {
-                    self.report(row, Some(new), name.clone(), format!("stage {stage} (`{name}`) is not stable"))?;
+                    self.report(
+                        row,
+                        Some(new),
+                        name.clone(),
+                        format!("stage {stage} (`{name}`) is not stable"),
+                    )?;
                 }
             }
         }
@@ -389,15 +474,25 @@ impl Search<'_, '_> {
         let mut holds = true;
         for spec in self.next.clone() {
             let name = self.a.specs[spec].name.clone();
-            if !self.judge.holds(&mut self.stepper, spec, &canonical, &self.firsts).map_err(stuck(&name))? {
+            if !self
+                .judge
+                .holds(&mut self.stepper, spec, &canonical, &self.firsts)
+                .map_err(stuck(&name))?
+            {
                 holds = false;
                 let rounds = &self.a.rounds;
-                let (before, after) = (&rounds[self.round % rounds.len()].name, &rounds[(self.round + 1) % rounds.len()].name);
+                let (before, after) = (
+                    &rounds[self.round % rounds.len()].name,
+                    &rounds[(self.round + 1) % rounds.len()].name,
+                );
                 self.report(
                     row,
                     Some(new),
                     name.clone(),
-                    format!("the invariants hold before {before}; `{name}` does not hold before {after}"),
+                    format!(
+                        "the invariants hold before {before}; `{name}` does not hold before \
+                         {after}"
+                    ),
                 )?;
             }
         }
@@ -409,19 +504,25 @@ impl Search<'_, '_> {
 
     fn all(&mut self, specs: &[usize], row: &[u32]) -> Result<bool, CheckError> {
         for spec in specs {
-            if !self.judge.holds(&mut self.stepper, *spec, row, &self.firsts).map_err(stuck(&self.a.specs[*spec].name))? {
+            if !self
+                .judge
+                .holds(&mut self.stepper, *spec, row, &self.firsts)
+                .map_err(stuck(&self.a.specs[*spec].name))?
+            {
                 return Ok(false);
             }
         }
         Ok(true)
     }
 
-    /// The first states satisfy the invariants due before the first round. Returns whether there is a first state.
+    /// The first states satisfy the invariants due before the first round. Returns whether there is
+    /// a first state.
     fn initial(&mut self, task: &Task) -> Result<bool, CheckError> {
         let mut has_inputs = false;
         let n = task.n;
         let bounds = Bounds { n, values: task.values, phases: task.phases, nat: n };
-        for inputs in Inputs::new(&self.a.input, &bounds, self.apart, task.fault.byzantine)?.iter() {
+        for inputs in Inputs::new(&self.a.input, &bounds, self.apart, task.fault.byzantine)?.iter()
+        {
             self.poll()?;
             let mut row = vec![0; self.stepper.width()];
             row[n] = self.round as u32;
@@ -441,7 +542,12 @@ impl Search<'_, '_> {
             for spec in self.now.clone() {
                 let name = self.a.specs[spec].name.clone();
                 if admitted && !self.all(&[spec], &row)? {
-                    self.report(&row, None, name.clone(), format!("`{name}` does not hold at the start"))?;
+                    self.report(
+                        &row,
+                        None,
+                        name.clone(),
+                        format!("`{name}` does not hold at the start"),
+                    )?;
                 }
             }
             has_inputs |= admitted;
@@ -451,7 +557,13 @@ impl Search<'_, '_> {
         Ok(has_inputs)
     }
 
-    fn report(&mut self, row: &[u32], new: Option<&[u32]>, property: String, explanation: String) -> Result<(), CheckError> {
+    fn report(
+        &mut self,
+        row: &[u32],
+        new: Option<&[u32]>,
+        property: String,
+        explanation: String,
+    ) -> Result<(), CheckError> {
         if self.violations.iter().any(|v| v.explanation == explanation) {
             return Ok(());
         }
@@ -467,7 +579,10 @@ impl Search<'_, '_> {
             stuck: None,
         };
         if let Some(new) = new {
-            let found = self.stepper.concrete(row, &self.firsts, &self.rule, new, true, false).map_err(stuck("a step"))?;
+            let found = self
+                .stepper
+                .concrete(row, &self.firsts, &self.rule, new, true, false)
+                .map_err(stuck("a step"))?;
             run.rounds.extend(found.map(|c| c.round));
         }
         self.violations.push(Violation { property, kind: "induction", explanation, run });

@@ -1,4 +1,5 @@
-//! Enumerates the combinations of the processes' outcomes: as a product, or as multisets within groups of interchangeable processes.
+//! Enumerates the combinations of the processes' outcomes: as a product, or as multisets within
+//! groups of interchangeable processes.
 
 use crate::limits::{self, Signals};
 use crate::step::Outcomes;
@@ -8,7 +9,8 @@ use std::rc::Rc;
 pub(super) struct Seat {
     pub(super) process: usize,
     pub(super) outcomes: Rc<Outcomes>,
-    /// The process before it is interchangeable with it and in the same state: of the two orders of their outcomes one is enough.
+    /// The process before it is interchangeable with it and in the same state: of the two orders of
+    /// their outcomes one is enough.
     pub(super) follows: bool,
 }
 
@@ -25,14 +27,23 @@ pub(super) struct Chosen {
     pub(super) meet: u64,
 }
 
-/// Every way to give each process an outcome, where processes that follow another do not get one before the other's.
-pub(super) fn multisets(seats: &[Seat], from: usize, row: &mut [u32], signals: Signals<'_>, emit: &mut dyn FnMut(&[u32])) {
+/// Every way to give each process an outcome, where processes that follow another do not get one
+/// before the other's.
+pub(super) fn multisets(
+    seats: &[Seat],
+    from: usize,
+    row: &mut [u32],
+    signals: Signals<'_>,
+    emit: &mut dyn FnMut(&[u32]),
+) {
     let Some((seat, later)) = seats.split_first() else { return emit(row) };
     // The innermost loops are short, and too hot to poll in.
     if later.len() > 1 && signals.stopped() {
         return;
     }
-    for (k, proc) in seat.outcomes.procs.iter().enumerate().skip(if seat.follows { from } else { 0 }) {
+    for (k, proc) in
+        seat.outcomes.procs.iter().enumerate().skip(if seat.follows { from } else { 0 })
+    {
         row[seat.process] = *proc;
         multisets(later, k, row, signals, emit);
     }
@@ -41,10 +52,13 @@ pub(super) fn multisets(seats: &[Seat], from: usize, row: &mut [u32], signals: S
 /// How many rows [`multisets`] emits.
 pub(super) fn count_multisets(seats: &[Seat]) -> u128 {
     let groups = seats.chunk_by(|_, next| next.follows);
-    groups.fold(1, |count, group| limits::multisets(group[0].outcomes.procs.len(), group.len()).saturating_mul(count))
+    groups.fold(1, |count, group| {
+        limits::multisets(group[0].outcomes.procs.len(), group.len()).saturating_mul(count)
+    })
 }
 
-/// Every way to give each of some processes one of its outcomes; the buffers are used again and again.
+/// Every way to give each of some processes one of its outcomes; the buffers are used again and
+/// again.
 pub(super) struct Product<'a> {
     pub(super) active: &'a [usize],
     pub(super) row: Vec<u32>,
@@ -92,7 +106,11 @@ mod tests {
         let outcomes = |procs: &[u32]| Rc::new(Outcomes { procs: procs.to_vec(), assignments: 1 });
         let (three, two) = (outcomes(&[7, 8, 9]), outcomes(&[5, 6]));
         let seats = [(0, &three, false), (1, &three, true), (2, &three, true), (3, &two, false)];
-        let seats = seats.map(|(process, outcomes, follows)| Seat { process, outcomes: outcomes.clone(), follows });
+        let seats = seats.map(|(process, outcomes, follows)| Seat {
+            process,
+            outcomes: outcomes.clone(),
+            follows,
+        });
         let mut rows = vec![];
         multisets(&seats, 0, &mut [0; 4], Signals::default(), &mut |row| rows.push(row.to_vec()));
         assert_eq!((rows.len(), count_multisets(&seats)), (20, 20));

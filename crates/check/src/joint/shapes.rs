@@ -1,11 +1,12 @@
 //! A cache of the combinations of outcomes that a rule admits, for rules that relate processes.
 //!
-//! Which combinations are admitted depends only on the *shape* of each process's choices: its heard-of sets, and which of them lead to
-//! the same outcome. It does not depend on what the outcomes are. So the combinations are computed once, as positions in the lists of
-//! outcomes, and serve every state with the same shapes.
+//! Which combinations are admitted depends only on the *shape* of each process's choices: its
+//! heard-of sets, and which of them lead to the same outcome. It does not depend on what the
+//! outcomes are. So the combinations are computed once, as positions in the lists of outcomes, and
+//! serve every state with the same shapes.
 //!
-//! Example: in a round of acknowledgements each process commits if it hears a majority, and otherwise stays as it is. The shapes are the
-//! same for all logs.
+//! Example: in a round of acknowledgements each process commits if it hears a majority, and
+//! otherwise stays as it is. The shapes are the same for all logs.
 
 use super::{Covered, Numbered, Trouble, at};
 use crate::hash::{Interner, States};
@@ -18,7 +19,8 @@ use std::rc::Rc;
 const MAX_CACHED_WORDS: usize = 1 << 22;
 
 impl Stepper<'_> {
-    /// As [`Stepper::joint`], from the cache if the rule does not read the state and no choice is stuck.
+    /// As [`Stepper::joint`], from the cache if the rule does not read the state and no choice is
+    /// stuck.
     pub(super) fn joint_cached(
         &mut self,
         s: &Situation,
@@ -34,7 +36,9 @@ impl Stepper<'_> {
         let (mut key, mut shaped) = (Vec::with_capacity(n + 4), Vec::with_capacity(n));
         key.extend([rule.number, s.round as u32, s.active as u32, s.kernel as u32]);
         for p in (0..n).filter(|p| s.active >> p & 1 == 1) {
-            let Some(found) = self.shaped(Pid::new(p), s, row[p], rule, view)? else { return self.joint(s, row, rule, view, emit) };
+            let Some(found) = self.shaped(Pid::new(p), s, row[p], rule, view)? else {
+                return self.joint(s, row, rule, view, emit);
+            };
             key.push(found.shape);
             shaped.push((p, found));
         }
@@ -58,7 +62,11 @@ impl Stepper<'_> {
                     self.shapes.combinations.clear();
                     self.shapes.cached_words = rows.len() * (n + 1);
                 }
-                let combinations = Rc::new(Combinations { rows, assignments: covered.assignments, products: covered.products });
+                let combinations = Rc::new(Combinations {
+                    rows,
+                    assignments: covered.assignments,
+                    products: covered.products,
+                });
                 self.shapes.combinations.insert(key, combinations.clone());
                 combinations
             }
@@ -74,7 +82,14 @@ impl Stepper<'_> {
         Ok(Covered { assignments: combinations.assignments, products: combinations.products })
     }
 
-    fn shaped(&mut self, p: Pid, s: &Situation, proc: u32, rule: &Numbered, view: &Viewed<'_>) -> Result<Option<Rc<Shaped>>, Trouble> {
+    fn shaped(
+        &mut self,
+        p: Pid,
+        s: &Situation,
+        proc: u32,
+        rule: &Numbered,
+        view: &Viewed<'_>,
+    ) -> Result<Option<Rc<Shaped>>, Trouble> {
         let key = (u64::from(s.inboxes[p.index()]) << 32 | u64::from(rule.number), proc);
         if let Some(found) = self.shapes.by_inbox.get(&key) {
             return Ok(found.clone());
@@ -84,7 +99,12 @@ impl Stepper<'_> {
             let (mut shape, mut locals) = (vec![], Interner::default());
             for choice in choices.iter() {
                 let outcomes = choice.outcomes.len() as u64;
-                shape.push(outcomes << 34 | choice.coin.map_or(2, u64::from) << 32 | choice.safe << 16 | choice.mask);
+                shape.push(
+                    outcomes << 34
+                        | choice.coin.map_or(2, u64::from) << 32
+                        | choice.safe << 16
+                        | choice.mask,
+                );
                 shape.extend(choice.outcomes.iter().map(|local| u64::from(locals.number(*local))));
             }
             let procs = locals.values().iter().map(|local| self.moved(proc, *local)).collect();

@@ -1,8 +1,9 @@
 //! A cache of verdicts, keyed by the data that they depend on.
 //!
-//! A verdict on a part of a formula depends on the part, the words of at most two processes, and perhaps the round and the first
-//! states. The last two change rarely, so they choose a page; the rest is a key of two numbers within it. Formulas that stay whole have a table of their
-//! own, by the words of all processes.
+//! A verdict on a part of a formula depends on the part, the words of at most two processes, and
+//! perhaps the round and the first states. The last two change rarely, so they choose a page; the
+//! rest is a key of two numbers within it. Formulas that stay whole have a table of their own, by
+//! the words of all processes.
 
 use crate::hash::{FastMap, Interner, States};
 use heardof_core::machine::Stuck;
@@ -20,7 +21,10 @@ pub const SAME: u32 = 0xfffe;
 
 /// The key of a verdict of `table` on processes of these classes with these words.
 pub fn key(table: usize, classes: (u32, u32), words: (u32, u32)) -> Key {
-    ((table as u64) << 32 | u64::from(classes.0) << 16 | u64::from(classes.1), u64::from(words.0) << 32 | u64::from(words.1))
+    (
+        (table as u64) << 32 | u64::from(classes.0) << 16 | u64::from(classes.1),
+        u64::from(words.0) << 32 | u64::from(words.1),
+    )
 }
 
 /// In the place of the first states or the round of a page whose verdicts do not depend on them.
@@ -61,7 +65,8 @@ impl Verdicts {
         if let Some((_, pages)) = self.last.filter(|(last, _)| *last == round) {
             return pages;
         }
-        let pages = [(ANY, ANY), (ANY, round as u32), (self.first, round as u32)].map(|page| self.numbers.number(page) as usize);
+        let pages = [(ANY, ANY), (ANY, round as u32), (self.first, round as u32)]
+            .map(|page| self.numbers.number(page) as usize);
         self.pages.resize_with(self.numbers.values().len(), FastMap::default);
         self.last = Some((round, pages));
         pages
@@ -80,16 +85,26 @@ impl Verdicts {
 
     /// The verdict under a key of a page. If it is not known, `evaluate` gives it.
     #[inline]
-    pub fn get_or(&mut self, at: (usize, Key), evaluate: impl FnOnce() -> Result<bool, Stuck>) -> Result<bool, Stuck> {
+    pub fn get_or(
+        &mut self,
+        at: (usize, Key),
+        evaluate: impl FnOnce() -> Result<bool, Stuck>,
+    ) -> Result<bool, Stuck> {
         self.get(at).map_or_else(|| evaluate().inspect(|verdict| self.keep(at, *verdict)), Ok)
     }
 
     /// The same for a whole formula. All keys of one formula have the same length.
-    pub fn whole(&mut self, spec: usize, key: &[u32], evaluate: impl FnOnce() -> Result<bool, Stuck>) -> Result<bool, Stuck> {
+    pub fn whole(
+        &mut self,
+        spec: usize,
+        key: &[u32],
+        evaluate: impl FnOnce() -> Result<bool, Stuck>,
+    ) -> Result<bool, Stuck> {
         if self.wholes.len() <= spec {
             self.wholes.resize_with(spec + 1, || None);
         }
-        let (keys, verdicts) = self.wholes[spec].get_or_insert_with(|| (States::new(key.len()), vec![]));
+        let (keys, verdicts) =
+            self.wholes[spec].get_or_insert_with(|| (States::new(key.len()), vec![]));
         if let Some(known) = keys.get(key) {
             return Ok(verdicts[known]);
         }
@@ -111,7 +126,11 @@ mod tests {
     fn verdicts_are_told_apart_by_all_that_they_depend_on() {
         let mut verdicts = Verdicts::default();
         let base = key(3, (EVERYBODY, 0), (5, 7));
-        let others = [key(4, (EVERYBODY, 0), (5, 7)), key(3, (0, EVERYBODY), (5, 7)), key(3, (EVERYBODY, 0), (7, 5))];
+        let others = [
+            key(4, (EVERYBODY, 0), (5, 7)),
+            key(3, (0, EVERYBODY), (5, 7)),
+            key(3, (EVERYBODY, 0), (7, 5)),
+        ];
         verdicts.begin(vec![1, 2]);
         let pages = verdicts.pages(0);
         for page in pages {
@@ -119,7 +138,9 @@ mod tests {
             verdicts.keep((page, base), true);
             assert!(others.iter().all(|other| verdicts.get((page, *other)).is_none()));
         }
-        let known = |verdicts: &mut Verdicts, round| verdicts.pages(round).map(|page| verdicts.get((page, base)).is_some());
+        let known = |verdicts: &mut Verdicts, round| {
+            verdicts.pages(round).map(|page| verdicts.get((page, base)).is_some())
+        };
         assert_eq!(known(&mut verdicts, 1), [true, false, false]);
         assert_eq!(known(&mut verdicts, 0), [true, true, true]);
         verdicts.begin(vec![1, 3]);
@@ -147,7 +168,10 @@ mod tests {
             assert_eq!(verdicts.whole(0, &[k], || Ok(true)), Ok(true));
             verdicts.keep((page, key(0, (0, 0), (k, 0))), true);
         }
-        assert_eq!([KEPT as u32, 0].map(|k| verdicts.whole(0, &[k], || Ok(false))), [Ok(true), Ok(false)]);
+        assert_eq!(
+            [KEPT as u32, 0].map(|k| verdicts.whole(0, &[k], || Ok(false))),
+            [Ok(true), Ok(false)]
+        );
         verdicts.begin(vec![]);
         let [page, ..] = verdicts.pages(0);
         assert_eq!(verdicts.get((page, key(0, (0, 0), (0, 0)))), None);

@@ -1,9 +1,11 @@
 //! States from which no good phase can come any more, because too many processes have halted.
 //!
-//! A halted process neither receives nor sends. So a predicate that counts all processes, such as `ho.min_len() == ho.n()`, can hold only
-//! until the first one halts. The remaining processes then wait forever, unless the halted ones pass on their outputs.
+//! A halted process neither receives nor sends. So a predicate that counts all processes, such as
+//! `ho.min_len() == ho.n()`, can hold only until the first one halts. The remaining processes then
+//! wait forever, unless the halted ones pass on their outputs.
 //!
-//! Worked example: a process that hears all processes decides and halts. If one of two decides a round earlier, the other never hears two.
+//! Worked example: a process that hears all processes decides and halts. If one of two decides a
+//! round earlier, the other never hears two.
 
 use super::{Phases, advance, all_hold, has_room};
 use crate::explore::{Explored, Halt};
@@ -24,8 +26,8 @@ pub(super) struct LeftWaiting {
     pub(super) gave_up: bool,
 }
 
-/// The states of `open`, which have not terminated, that admit no further good phase while one process waits and another has halted; `last`
-/// is the last round to explore.
+/// The states of `open`, which have not terminated, that admit no further good phase while one
+/// process waits and another has halted; `last` is the last round to explore.
 pub(super) fn left_waiting(
     stepper: &mut Stepper<'_>,
     judge: &mut Judge<'_>,
@@ -63,16 +65,20 @@ pub(super) fn passed_on(stepper: &mut Stepper<'_>, row: &[u32]) -> Result<bool, 
     let active = stepper.active(row).map_err(|why| Halt::Function("halted", why))?;
     let settled = |p: usize| {
         let state = stepper.locals.value(stepper.now(row[p]));
-        let mut outputs = a.fields.iter().filter(|f| f.output).map(|f| state.field(f.name)).peekable();
-        outputs.peek().is_some() && outputs.all(|value| matches!(value, Some(heardof_core::Datum::Option(Some(_)))))
+        let mut outputs =
+            a.fields.iter().filter(|f| f.output).map(|f| state.field(f.name)).peekable();
+        outputs.peek().is_some()
+            && outputs.all(|value| matches!(value, Some(heardof_core::Datum::Option(Some(_)))))
     };
-    let halted = (0..stepper.set.n).filter(|p| (active | stepper.set.fault.byzantine) >> p & 1 == 0);
-    let helps = stepper.set.text.program().is_ok_and(|program| forwarding_terminates(program.typed()));
+    let halted =
+        (0..stepper.set.n).filter(|p| (active | stepper.set.fault.byzantine) >> p & 1 == 0);
+    let helps =
+        stepper.set.text.program().is_ok_and(|program| forwarding_terminates(program.typed()));
     Ok(helps && halted.into_iter().any(settled))
 }
 
-/// Whether some good phase may still come after `row`, or none is needed: all runs from it terminate, or end where nothing is admitted.
-/// `None` if the search is too large.
+/// Whether some good phase may still come after `row`, or none is needed: all runs from it
+/// terminate, or end where nothing is admitted. `None` if the search is too large.
 fn comes(
     stepper: &mut Stepper<'_>,
     judge: &mut Judge<'_>,
@@ -116,7 +122,12 @@ fn comes(
 }
 
 /// The rows one phase after `row`.
-pub(super) fn after_phase(stepper: &mut Stepper<'_>, rules: &[Numbered], explored: &Explored, row: &[u32]) -> Result<States, Halt> {
+pub(super) fn after_phase(
+    stepper: &mut Stepper<'_>,
+    rules: &[Numbered],
+    explored: &Explored,
+    row: &[u32],
+) -> Result<States, Halt> {
     let mut rows = States::new(stepper.width());
     rows.insert(row);
     for rule in rules {

@@ -1,7 +1,8 @@
 //! The mutation matrix: which mutant is killed by what, at which numbers of processes.
 //!
-//! The judge is a function from a mutant and a number of processes to a [`Judgement`], so that any backend can sit there. Mutants
-//! are judged on several threads; the result does not depend on how many.
+//! The judge is a function from a mutant and a number of processes to a [`Judgement`], so that any
+//! backend can sit there. Mutants are judged on several threads; the result does not depend on how
+//! many.
 
 use super::{Mutant, generate};
 use heardof_core::ir::Algorithm;
@@ -115,7 +116,10 @@ pub struct MatrixOptions<'a> {
 impl std::fmt::Debug for MatrixOptions<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let MatrixOptions { n, only, every_n, threads, .. } = self;
-        write!(f, "MatrixOptions {{ n: {n:?}, only: {only:?}, every_n: {every_n}, threads: {threads} }}")
+        write!(
+            f,
+            "MatrixOptions {{ n: {n:?}, only: {only:?}, every_n: {every_n}, threads: {threads} }}"
+        )
     }
 }
 
@@ -126,7 +130,11 @@ impl Default for MatrixOptions<'_> {
 }
 
 /// Judges every mutant of `algorithm` at every n asked for.
-pub fn run_matrix(algorithm: &Algorithm, options: &MatrixOptions<'_>, judge: &(dyn Fn(&Algorithm, usize) -> Judgement + Sync)) -> Matrix {
+pub fn run_matrix(
+    algorithm: &Algorithm,
+    options: &MatrixOptions<'_>,
+    judge: &(dyn Fn(&Algorithm, usize) -> Judgement + Sync),
+) -> Matrix {
     let wanted = |m: &Mutant| options.only.as_ref().is_none_or(|part| m.id.contains(part.as_str()));
     let mutants: Vec<Mutant> = generate(algorithm).into_iter().filter(wanted).collect();
     let total = mutants.len() * options.n.clone().count();
@@ -135,7 +143,8 @@ pub fn run_matrix(algorithm: &Algorithm, options: &MatrixOptions<'_>, judge: &(d
         let done = done.fetch_add(judgements, Ordering::Relaxed) + judgements;
         options.progress.iter().for_each(|report| report(done, total));
     };
-    let work = |(): &mut (), mutant: &Mutant| Ok::<_, Infallible>(judged(mutant, options, judge, &report));
+    let work =
+        |(): &mut (), mutant: &Mutant| Ok::<_, Infallible>(judged(mutant, options, judge, &report));
     let Ok(rows) = heardof_parallel::map(options.threads, &mutants, || Ok(()), work);
     Matrix { algorithm: algorithm.name.clone(), n: options.n.clone(), rows }
 }

@@ -52,7 +52,12 @@ pub fn propose(e: &Expr, role: Role, scope: &Scope<'_>) -> Vec<Change> {
     out
 }
 
-fn change(operator: &'static str, change: impl Into<String>, words: impl Into<String>, new: ExprNode) -> Change {
+fn change(
+    operator: &'static str,
+    change: impl Into<String>,
+    words: impl Into<String>,
+    new: ExprNode,
+) -> Change {
     Change { operator, change: change.into(), words: words.into(), new, shown: None }
 }
 
@@ -78,7 +83,9 @@ fn operands<'e>(e: &'e Expr, op: Op, out: &mut Vec<&'e Expr>) {
 
 /// The chain of these operands; `None` if there are none.
 fn chained(parts: impl IntoIterator<Item = Expr>, op: Op) -> Option<Expr> {
-    parts.into_iter().reduce(|a, b| Expr { at: a.at, node: ExprNode::Op(op, Box::new(a), Box::new(b)) })
+    parts
+        .into_iter()
+        .reduce(|a, b| Expr { at: a.at, node: ExprNode::Op(op, Box::new(a), Box::new(b)) })
 }
 
 /// Whether a `let` stands in the condition `e` outside closures.

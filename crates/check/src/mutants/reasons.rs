@@ -1,7 +1,7 @@
 //! Written reasons why surviving mutants are not mistakes, compared with the actual survivors.
 //!
-//! A text file for each algorithm, a line for each survivor: `<mutant id> = <reason>`. Lines that are empty or start with `#` are
-//! comments.
+//! A text file for each algorithm, a line for each survivor: `<mutant id> = <reason>`. Lines that
+//! are empty or start with `#` are comments.
 //!
 //! ```text
 //! # equivalent: the order of the values plays no part in the specification
@@ -63,7 +63,9 @@ impl Reasons {
                 continue;
             }
             let fail = |message: String| ReasonsError { line: k + 1, message };
-            let (id, reason) = line.split_once(" = ").ok_or_else(|| fail("expected `<mutant id> = <reason>`".into()))?;
+            let (id, reason) = line
+                .split_once(" = ")
+                .ok_or_else(|| fail("expected `<mutant id> = <reason>`".into()))?;
             let (id, reason) = (id.trim(), reason.trim());
             if id.is_empty() || reason.is_empty() {
                 return Err(fail("expected `<mutant id> = <reason>`, neither empty".into()));
@@ -101,18 +103,33 @@ mod tests {
     use crate::mutants::{Kill, KillKind, Row};
 
     fn row(id: &str, killed: bool, undecided: bool) -> Row {
-        let kills = if killed { vec![Kill { n: 2, by: "agreement".into(), kind: KillKind::Safety }] } else { vec![] };
+        let kills = if killed {
+            vec![Kill { n: 2, by: "agreement".into(), kind: KillKind::Safety }]
+        } else {
+            vec![]
+        };
         let undecided = if undecided { vec![(3, "too large".to_string())] } else { vec![] };
         Row { id: id.into(), description: String::new(), kills, survived: vec![], undecided }
     }
 
     #[test]
     fn survivors_and_reasons_are_paired() {
-        let rows = vec![row("a: == to !=", false, false), row("b", true, false), row("c", false, false), row("d", false, true)];
+        let rows = vec![
+            row("a: == to !=", false, false),
+            row("b", true, false),
+            row("c", false, false),
+            row("d", false, true),
+        ];
         let matrix = Matrix { algorithm: "x".into(), n: 1..=3, rows };
-        let reasons = Reasons::parse("# a comment\na: == to != = equivalent = yes\n\nb = dead\nd = never judged\n").unwrap();
+        let reasons = Reasons::parse(
+            "# a comment\na: == to != = equivalent = yes\n\nb = dead\nd = never judged\n",
+        )
+        .unwrap();
         let survivors = reasons.pair(&matrix);
-        assert_eq!(survivors.explained, [("a: == to !=".to_string(), "equivalent = yes".to_string())]);
+        assert_eq!(
+            survivors.explained,
+            [("a: == to !=".to_string(), "equivalent = yes".to_string())]
+        );
         assert_eq!(survivors.unexplained, ["c"]);
         assert_eq!(survivors.stale, ["b", "d"]);
         assert!(!survivors.is_settled());
@@ -120,7 +137,8 @@ mod tests {
 
     #[test]
     fn other_lines_are_refused_with_a_place() {
-        for (text, line) in [("a = b\nnothing", 2), ("a = b\n\na = c", 3), (" = b", 1), ("a = ", 1)] {
+        for (text, line) in [("a = b\nnothing", 2), ("a = b\n\na = c", 3), (" = b", 1), ("a = ", 1)]
+        {
             assert_eq!(Reasons::parse(text).unwrap_err().line, line, "{text}");
         }
     }

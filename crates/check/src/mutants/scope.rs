@@ -38,19 +38,38 @@ pub struct Scope<'a> {
 
 impl<'a> Scope<'a> {
     /// The scope at the start of a function.
-    pub fn new(algorithm: &'a Algorithm, resolution: &'a Resolution<'a>, part: Part, function: &'a Function) -> Self {
-        Scope { algorithm, resolution, part, function, vars: function.params.iter().map(String::as_str).collect() }
+    pub fn new(
+        algorithm: &'a Algorithm,
+        resolution: &'a Resolution<'a>,
+        part: Part,
+        function: &'a Function,
+    ) -> Self {
+        Scope {
+            algorithm,
+            resolution,
+            part,
+            function,
+            vars: function.params.iter().map(String::as_str).collect(),
+        }
     }
 
     /// The variables that can be written here, outermost first, with their types.
     fn visible(&self) -> impl Iterator<Item = (&'a str, &'a Ty)> {
-        let unshadowed = self.vars.iter().enumerate().filter(|(k, name)| **name != "_" && !self.vars[k + 1..].contains(name));
+        let unshadowed = self
+            .vars
+            .iter()
+            .enumerate()
+            .filter(|(k, name)| **name != "_" && !self.vars[k + 1..].contains(name));
         unshadowed.filter_map(|(_, name)| Some((*name, self.resolution.bound(name)?)))
     }
 
     /// The state of the process, if it can be written here.
     fn process(&self) -> Option<&'a str> {
-        let first = self.function.params.first().filter(|_| matches!(self.part, Part::Send(_) | Part::Update(_) | Part::Halted))?;
+        let first = self
+            .function
+            .params
+            .first()
+            .filter(|_| matches!(self.part, Part::Send(_) | Part::Update(_) | Part::Halted))?;
         self.visible().map(|(name, _)| name).find(|name| std::ptr::eq(*name, first.as_str()))
     }
 
@@ -59,10 +78,14 @@ impl<'a> Scope<'a> {
         matches!(&e.unascribed().node, ExprNode::Var(name) if Some(name.as_str()) == self.process())
     }
 
-    /// Whether the mailbox `e` is a parameter of the function, and not one that the function computed.
+    /// Whether the mailbox `e` is a parameter of the function, and not one that the function
+    /// computed.
     pub fn is_received(&self, e: &Expr) -> bool {
         let ExprNode::Var(name) = &e.unascribed().node else { return false };
-        self.vars.iter().rposition(|var| var == name).is_some_and(|k| k < self.function.params.len())
+        self.vars
+            .iter()
+            .rposition(|var| var == name)
+            .is_some_and(|k| k < self.function.params.len())
     }
 
     /// A call of `op` on the context, if there is one here.
@@ -122,21 +145,32 @@ impl<'a> Scope<'a> {
             }
             Pat::Or(pats) => pats.iter().take(1).for_each(|p| self.bind(p)),
             Pat::Tuple(pats) => pats.iter().for_each(|p| self.bind(p)),
-            Pat::Variant(_, fields) | Pat::Struct(_, fields) => fields.iter().for_each(|(_, p)| self.bind(p)),
+            Pat::Variant(_, fields) | Pat::Struct(_, fields) => {
+                fields.iter().for_each(|(_, p)| self.bind(p))
+            }
         }
     }
 
-    /// Expressions of sort `wanted` that can be written here: variables, fields of the state, numbers and process ids of the context.
+    /// Expressions of sort `wanted` that can be written here: variables, fields of the state,
+    /// numbers and process ids of the context.
     pub fn candidates(&self, wanted: &Sort) -> Vec<ExprNode> {
-        let fits = self.visible().filter(|(_, ty)| self.resolution.sort(ty).as_ref() == Some(wanted));
+        let fits =
+            self.visible().filter(|(_, ty)| self.resolution.sort(ty).as_ref() == Some(wanted));
         let mut found: Vec<ExprNode> = fits.map(|(name, _)| variable(name).node).collect();
         if let Some(p) = self.process() {
             let fields = self.algorithm.fields.iter().filter(|f| f.sort == *wanted && !f.ghost);
-            found.extend(fields.map(|f| ExprNode::Field(Box::new(variable(p)), f.name.to_string())));
+            found
+                .extend(fields.map(|f| ExprNode::Field(Box::new(variable(p)), f.name.to_string())));
         }
-        if let (Some(parameters), Sort::Struct(_, fields)) = (self.context(ContextOp::Parameters), &self.algorithm.parameters) {
+        if let (Some(parameters), Sort::Struct(_, fields)) =
+            (self.context(ContextOp::Parameters), &self.algorithm.parameters)
+        {
             let fields = fields.iter().filter(|(_, sort)| sort == wanted);
-            found.extend(fields.map(|(name, _)| ExprNode::Field(Box::new(parameters.clone()), name.to_string())));
+            found.extend(
+                fields.map(|(name, _)| {
+                    ExprNode::Field(Box::new(parameters.clone()), name.to_string())
+                }),
+            );
         }
         let queries: &[ContextOp] = match wanted {
             Sort::Nat => &[ContextOp::N, ContextOp::Round],

@@ -9,8 +9,8 @@ use crate::requirement::{Coverage, Reason};
 use heardof_core::Set;
 use heardof_core::ir::{Algorithm, SpecKind};
 
-/// The report and its coverage, from one outcome for each row. `found` are the violations of all rows, and `forged` is the note on
-/// forged messages.
+/// The report and its coverage, from one outcome for each row. `found` are the violations of all
+/// rows, and `forged` is the note on forged messages.
 pub(super) fn assemble(
     Batch { machine, text, facts, options, .. }: Batch<'_>,
     rows: &[Outcome],
@@ -18,25 +18,44 @@ pub(super) fn assemble(
     forged: Option<String>,
 ) -> (Report, Coverage) {
     let a = machine.algorithm();
-    // A predicate that depends on the round or the state may admit a good phase after the explored ones.
-    let sees_all_phases = !facts.uses_round || text.program().is_ok_and(|program| predicates_are_timeless(program.typed()));
+    // A predicate that depends on the round or the state may admit a good phase after the explored
+    // ones.
+    let sees_all_phases = !facts.uses_round
+        || text.program().is_ok_and(|program| predicates_are_timeless(program.typed()));
     let (mut report, mut coverage, mut unsaid) = (Report::default(), Coverage::default(), vec![]);
     for row in rows {
-        let has_predicate = a.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Liveness { .. }));
-        let is_vacuous = row.good_stages.as_ref().is_some_and(|stages| stages.is_empty()) && has_predicate && sees_all_phases;
-        // The predicates may exclude some parameters from the claim of termination. A deadlock with those is no doubt about it.
-        let has_good_phase = |other: &Outcome| other.good_stages.as_ref().is_some_and(|stages| !stages.is_empty());
-        let is_excluded = is_vacuous && rows.iter().any(|other| other.figures.n == row.figures.n && has_good_phase(other));
-        coverage.merge(&if is_excluded { row.coverage.without(Reason::Deadlock) } else { row.coverage.clone() });
+        let has_predicate =
+            a.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Liveness { .. }));
+        let is_vacuous = row.good_stages.as_ref().is_some_and(|stages| stages.is_empty())
+            && has_predicate
+            && sees_all_phases;
+        // The predicates may exclude some parameters from the claim of termination. A deadlock with
+        // those is no doubt about it.
+        let has_good_phase =
+            |other: &Outcome| other.good_stages.as_ref().is_some_and(|stages| !stages.is_empty());
+        let is_excluded = is_vacuous
+            && rows.iter().any(|other| other.figures.n == row.figures.n && has_good_phase(other));
+        coverage.merge(&if is_excluded {
+            row.coverage.without(Reason::Deadlock)
+        } else {
+            row.coverage.clone()
+        });
         let good_phases = row.figures.good_phases.filter(|_| !row.coverage.has(Reason::Bounded));
         report.figures.push(Figures { good_phases, ..row.figures.clone() });
         unsaid.extend(never_admitted(a, row).map(|(names, why)| (&row.figures, names, why)));
         // A size at which some round is never admitted is reported below.
-        coverage.doubt_all(a, |_| row.runs_end && never_admitted(a, row).is_none(), Reason::RunsEnd);
+        coverage.doubt_all(
+            a,
+            |_| row.runs_end && never_admitted(a, row).is_none(),
+            Reason::RunsEnd,
+        );
         let Some(admitted) = &row.good_stages else { continue };
         if is_excluded {
             let Figures { n, parameters, .. } = &row.figures;
-            report.notes.push(format!("n = {n} and {parameters}: no reachable state admits a good phase, so liveness is vacuous"));
+            report.notes.push(format!(
+                "n = {n} and {parameters}: no reachable state admits a good phase, so liveness is \
+                 vacuous"
+            ));
             continue;
         }
         if is_vacuous {
@@ -59,46 +78,88 @@ pub(super) fn assemble(
         coverage.doubt_all(a, |_| true, Reason::OtherViolation);
         if report.violations.is_empty() {
             let explanation = format!("{why}, with n = {}", size.n);
-            report.violations.push(Violation { property: names, kind: "vacuous", explanation, run: no_run(size) });
+            report.violations.push(Violation {
+                property: names,
+                kind: "vacuous",
+                explanation,
+                run: no_run(size),
+            });
         }
     }
     report.violations = smallest_of_each(report.violations);
     report.notes.push(match &facts.asymmetric {
         Some(why) => format!("no symmetry reduction: {why}"),
-        None if facts.uses_coordinator => "symmetry reduction over all processes except the coordinators of the remaining phases".into(),
+        None if facts.uses_coordinator => "symmetry reduction over all processes except the \
+                                           coordinators of the remaining phases"
+            .into(),
         None => "symmetry reduction over all processes".into(),
     });
     if heardof_core::ir::schedule::is_scheduled(a) {
-        report.notes.push("every sequence of coordinators was tried for the explored phases".into());
+        report
+            .notes
+            .push("every sequence of coordinators was tried for the explored phases".into());
     }
     report.notes.extend(forged);
-    report.notes.extend(report.figures.last().and_then(|last| options.lengths_note(a, facts, last.n, false)));
+    report.notes.extend(
+        report.figures.last().and_then(|last| options.lengths_note(a, facts, last.n, false)),
+    );
     if report.figures.iter().any(|f| f.blocked > 0) {
         report.notes.push(
-            "some processes terminate only because finished ones pass on their decision: too few are left to satisfy the predicates".into(),
+            "some processes terminate only because finished ones pass on their decision: too few \
+             are left to satisfy the predicates"
+                .into(),
         );
     }
     if report.figures.iter().any(|f| f.dead_ends > 0) {
-        report.notes.push("the predicates admit prefixes that no admissible run continues; they do not count against termination".into());
+        report.notes.push(
+            "the predicates admit prefixes that no admissible run continues; they do not count \
+             against termination"
+                .into(),
+        );
     }
     (report, coverage)
 }
 
 /// What no run of some size satisfies, so that nothing is said of them: the names, and why.
 fn never_admitted(a: &Algorithm, row: &Outcome) -> Option<(String, String)> {
-    let names = |kind: SpecKind| a.specs.iter().filter(|s| s.kind == kind).map(|s| s.name.clone()).collect::<Vec<_>>().join(", ");
+    let names = |kind: SpecKind| {
+        a.specs
+            .iter()
+            .filter(|s| s.kind == kind)
+            .map(|s| s.name.clone())
+            .collect::<Vec<_>>()
+            .join(", ")
+    };
     if row.figures.configurations == 0 {
         let names = Some(names(SpecKind::Initial)).filter(|names| !names.is_empty())?;
-        return Some((names.clone(), format!("no inputs satisfy `{names}`, so no run was checked")));
+        return Some((
+            names.clone(),
+            format!("no inputs satisfy `{names}`, so no run was checked"),
+        ));
     }
     let round = a.rounds.get((row.due & !row.admitted).trailing_zeros() as usize)?;
     let names = names(SpecKind::Safety);
-    Some((names.clone(), format!("no heard-of sets satisfy `{names}` in {}, so no state after that round was checked", round.name)))
+    Some((
+        names.clone(),
+        format!(
+            "no heard-of sets satisfy `{names}` in {}, so no state after that round was checked",
+            round.name
+        ),
+    ))
 }
 
 fn vacuous_violation(a: &Algorithm, size: &Figures) -> Violation {
-    let names: Vec<String> = a.specs.iter().filter(|s| matches!(s.kind, SpecKind::Liveness { .. })).map(|s| s.name.clone()).collect();
-    let explanation = format!("no reachable state admits a good phase ({}) with n = {}: liveness is vacuous", names.join(", "), size.n);
+    let names: Vec<String> = a
+        .specs
+        .iter()
+        .filter(|s| matches!(s.kind, SpecKind::Liveness { .. }))
+        .map(|s| s.name.clone())
+        .collect();
+    let explanation = format!(
+        "no reachable state admits a good phase ({}) with n = {}: liveness is vacuous",
+        names.join(", "),
+        size.n
+    );
     Violation { property: names.join(", "), kind: "vacuous", explanation, run: no_run(size) }
 }
 

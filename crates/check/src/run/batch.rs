@@ -1,6 +1,8 @@
-//! Explores all initial configurations of one number of processes and one value of the parameters, on any number of threads.
+//! Explores all initial configurations of one number of processes and one value of the parameters,
+//! on any number of threads.
 //!
-//! Example: One-Third Rule with n = 4 is a batch of five configurations. Their outcomes add up to one row of the report.
+//! Example: One-Third Rule with n = 4 is a batch of five configurations. Their outcomes add up to
+//! one row of the report.
 
 use super::cases::{Case, Size};
 use super::shown::{panicking, show_found, show_init};
@@ -126,7 +128,8 @@ impl Outcome {
         self.coverage.merge(&other.coverage);
         self.sightings.merge(&other.sightings);
         if !other.violations.is_empty() {
-            self.violations = smallest_of_each(self.violations.drain(..).chain(other.violations).collect());
+            self.violations =
+                smallest_of_each(self.violations.drain(..).chain(other.violations).collect());
         }
     }
 }
@@ -140,15 +143,32 @@ impl<'a> Batch<'a> {
         options: &'a Options,
         signals: Signals<'a>,
     ) -> Self {
-        Batch { machine, text, facts, options, budget: None, signals, depth: None, unfoldable: false, period: 1 }
+        Batch {
+            machine,
+            text,
+            facts,
+            options,
+            budget: None,
+            signals,
+            depth: None,
+            unfoldable: false,
+            period: 1,
+        }
     }
 
-    /// The sum over the configurations that were finished, and the error that ended the batch early. There is at least one case.
-    pub(super) fn run(&self, cases: &[Case], progress: &(dyn Fn(Progress) + Sync)) -> (Outcome, Result<(), CheckError>) {
+    /// The sum over the configurations that were finished, and the error that ended the batch
+    /// early. There is at least one case.
+    pub(super) fn run(
+        &self,
+        cases: &[Case],
+        progress: &(dyn Fn(Progress) + Sync),
+    ) -> (Outcome, Result<(), CheckError>) {
         let a = self.machine.algorithm();
         let (n, total) = (cases[0].size.n, cases.iter().map(|case| case.inputs.len()).sum());
         let (done, stop) = (AtomicUsize::new(0), AtomicBool::new(false));
-        let work = |kept: &mut Option<_>, (case, inputs): (usize, Vec<Datum>)| -> Result<Option<Outcome>, CheckError> {
+        let work = |kept: &mut Option<_>,
+                    (case, inputs): (usize, Vec<Datum>)|
+         -> Result<Option<Outcome>, CheckError> {
             let size = &cases[case].size;
             let (worker, fresh) = match kept {
                 Some((of, worker)) if *of == case => (worker, false),
@@ -156,20 +176,32 @@ impl<'a> Batch<'a> {
             };
             let outcome = self.one(size, &inputs, worker, fresh);
             // After a signal, steps are cut short, and the outcome means nothing.
-            self.signals.limit().map_or(outcome, |limit| Err(too_large(a, n, Halt::Interrupted(limit))))
+            self.signals
+                .limit()
+                .map_or(outcome, |limit| Err(too_large(a, n, Halt::Interrupted(limit))))
         };
         let mut sum = self.empty(&cases[0].size);
-        let mut tasks = cases.iter().enumerate().flat_map(|(k, case)| case.inputs.iter().map(move |inputs| (k, inputs)));
+        let mut tasks = cases
+            .iter()
+            .enumerate()
+            .flat_map(|(k, case)| case.inputs.iter().map(move |inputs| (k, inputs)));
         for start in (0..total).step_by(CONFIGURATIONS_PER_CHUNK) {
-            let chunk = tasks.by_ref().take(CONFIGURATIONS_PER_CHUNK.min(total - start)).take_while(|_| !stop.load(Ordering::Relaxed));
+            let chunk = tasks
+                .by_ref()
+                .take(CONFIGURATIONS_PER_CHUNK.min(total - start))
+                .take_while(|_| !stop.load(Ordering::Relaxed));
             let Ok(results) = heardof_parallel::map(
                 self.options.threads,
                 chunk,
                 || Ok(None),
                 |kept, task| {
                     let result = work(kept, task);
-                    let violated = matches!(&result, Ok(Some(outcome)) if !outcome.violations.is_empty());
-                    stop.fetch_or(result.is_err() || self.options.hurry && violated, Ordering::Relaxed);
+                    let violated =
+                        matches!(&result, Ok(Some(outcome)) if !outcome.violations.is_empty());
+                    stop.fetch_or(
+                        result.is_err() || self.options.hurry && violated,
+                        Ordering::Relaxed,
+                    );
                     progress(Progress { n, done: done.fetch_add(1, Ordering::Relaxed) + 1, total });
                     Ok::<_, Infallible>(result)
                 },
@@ -189,27 +221,58 @@ impl<'a> Batch<'a> {
     }
 
     fn empty(&self, size: &Size) -> Outcome {
-        Outcome::empty(size, self.facts.uses_round.then_some(size.phases * self.machine.algorithm().rounds.len()))
+        Outcome::empty(
+            size,
+            self.facts.uses_round.then_some(size.phases * self.machine.algorithm().rounds.len()),
+        )
     }
 
-    pub(super) fn worker<'b>(&'b self, size: &'b Size, facts: &'b Facts) -> Result<Worker<'b>, CheckError> {
+    pub(super) fn worker<'b>(
+        &'b self,
+        size: &'b Size,
+        facts: &'b Facts,
+    ) -> Result<Worker<'b>, CheckError> {
         let Size { n, parameters, phases: explored, fault, bounds, requests } = size;
         let (machine, text) = (self.machine, self.text);
-        let mut stepper =
-            Stepper::new(Setting { machine, text, facts, n: *n, parameters, phases: *explored, fault, bounds, requests, origin: None });
+        let mut stepper = Stepper::new(Setting {
+            machine,
+            text,
+            facts,
+            n: *n,
+            parameters,
+            phases: *explored,
+            fault,
+            bounds,
+            requests,
+            origin: None,
+        });
         (stepper.signals, stepper.period) = (self.signals, self.period);
         Ok(Worker { stepper, judge: Judge::new(text), phases: phases(text)? })
     }
 
-    /// One first configuration. States are visited in an order that depends on what the worker saw before; which run is shown must not:
-    /// one that is not `fresh` leaves what is violated to one that is.
-    fn one(&self, size: &Size, inputs: &[Datum], worker: &mut Worker<'_>, fresh: bool) -> Result<Option<Outcome>, CheckError> {
+    /// One first configuration. States are visited in an order that depends on what the worker saw
+    /// before; which run is shown must not: one that is not `fresh` leaves what is violated to one
+    /// that is.
+    fn one(
+        &self,
+        size: &Size,
+        inputs: &[Datum],
+        worker: &mut Worker<'_>,
+        fresh: bool,
+    ) -> Result<Option<Outcome>, CheckError> {
         let Worker { stepper, judge, phases } = worker;
         let a = self.machine.algorithm();
         let again = || self.one(size, inputs, &mut self.worker(size, self.facts)?, true);
         let rounds = size.phases * a.rounds.len();
         let Options { limit_states, hurry, goals_only, .. } = *self.options;
-        let reach = Reach { rounds, depth: self.depth, states: limit_states, hurry, goals_only, budget: self.budget };
+        let reach = Reach {
+            rounds,
+            depth: self.depth,
+            states: limit_states,
+            hurry,
+            goals_only,
+            budget: self.budget,
+        };
         let halted = |halt: Halt| too_large(a, size.n, halt);
         let mut outcome = self.empty(size);
         let explored = match explore(stepper, judge, &phases.any, inputs, reach) {
@@ -236,21 +299,32 @@ impl<'a> Batch<'a> {
             ..outcome.figures
         };
         (outcome.due, outcome.admitted) = (explored.due, explored.admitted);
-        outcome.runs_end = !explored.has_lasting_run(stepper, &phases.any, rounds).map_err(halted)?;
+        outcome.runs_end =
+            !explored.has_lasting_run(stepper, &phases.any, rounds).map_err(halted)?;
         outcome.coverage.examined.extend(&explored.examined);
         if !goals_only {
-            outcome.sightings = Sightings::of(size, stepper, &phases.any, &explored).map_err(halted)?;
+            outcome.sightings =
+                Sightings::of(size, stepper, &phases.any, &explored).map_err(halted)?;
         }
         if !explored.found.is_empty() {
             // Liveness is not checked here, and the states after a stuck step are missing.
             let stuck = explored.found.iter().any(|found| matches!(found.what, Broken::Stuck(..)));
-            outcome.coverage.doubt_all(a, |kind| stuck || is_liveness(kind), Reason::OtherViolation);
+            outcome.coverage.doubt_all(
+                a,
+                |kind| stuck || is_liveness(kind),
+                Reason::OtherViolation,
+            );
         } else if self.options.liveness && !phases.good.is_empty() {
-            let reach = live::Reach { rounds, patience: 0, ladder: !goals_only, ready: !goals_only };
+            let reach =
+                live::Reach { rounds, patience: 0, ladder: !goals_only, ready: !goals_only };
             let live = match Liveness::of(stepper, judge, phases, &explored, reach) {
                 Err(Halt::Spec(..)) if !fresh => return again(),
-                Err(Halt::Spec(spec, why)) if let Some(found) = panicking(stepper, &explored, spec, &why) => {
-                    return Ok(Some(outcome.ended_by(a, show_found(a, stepper, phases, &explored, &found)?)));
+                Err(Halt::Spec(spec, why))
+                    if let Some(found) = panicking(stepper, &explored, spec, &why) =>
+                {
+                    return Ok(Some(
+                        outcome.ended_by(a, show_found(a, stepper, phases, &explored, &found)?),
+                    ));
                 }
                 other => other.map_err(halted)?,
             };

@@ -1,6 +1,8 @@
-//! The systems that a check explores: numbers of processes, parameters, faulty processes and inputs.
+//! The systems that a check explores: numbers of processes, parameters, faulty processes and
+//! inputs.
 //!
-//! Example: with n = 6 and t = 1, Byzantine Ben-Or has two cases, without and with a Byzantine process, of seven and six input vectors.
+//! Example: with n = 6 and t = 1, Byzantine Ben-Or has two cases, without and with a Byzantine
+//! process, of seven and six input vectors.
 
 use crate::coordinators::schedules;
 use crate::fault::{Fault, faults};
@@ -27,8 +29,14 @@ pub(crate) struct Case {
     pub(crate) inputs: Inputs,
 }
 
-/// The admissible parameters for `n`. That there are none is an error only if the caller asked for this size.
-pub(crate) fn admissible(machine: &dyn Machine, facts: &Facts, options: &Options, n: usize) -> Result<Vec<Datum>, CheckError> {
+/// The admissible parameters for `n`. That there are none is an error only if the caller asked for
+/// this size.
+pub(crate) fn admissible(
+    machine: &dyn Machine,
+    facts: &Facts,
+    options: &Options,
+    n: usize,
+) -> Result<Vec<Datum>, CheckError> {
     match parameters(machine, facts, options, n) {
         Err(CheckError::NoParameters { .. }) if options.n.is_none() => Ok(vec![]),
         other => other,
@@ -36,8 +44,15 @@ pub(crate) fn admissible(machine: &dyn Machine, facts: &Facts, options: &Options
 }
 
 /// The processes that must not be renamed at the start, as a mask.
-fn apart(machine: &dyn Machine, facts: &Facts, n: usize, parameters: &Datum, phases: usize) -> Result<u64, CheckError> {
-    let apart = facts.told_apart(machine, n, parameters, 0, if facts.uses_round { phases } else { 1 });
+fn apart(
+    machine: &dyn Machine,
+    facts: &Facts,
+    n: usize,
+    parameters: &Datum,
+    phases: usize,
+) -> Result<u64, CheckError> {
+    let apart =
+        facts.told_apart(machine, n, parameters, 0, if facts.uses_round { phases } else { 1 });
     apart.map_err(|why| CheckError::Stuck { function: "coordinator".into(), why })
 }
 
@@ -50,9 +65,17 @@ pub(crate) fn systems(
     parameters: &Datum,
 ) -> Result<Vec<Size>, CheckError> {
     let phases = options.phases(machine.algorithm(), n);
-    let (bounds, apart) = (options.bounds(n, phases), apart(machine, facts, n, parameters, phases)?);
+    let (bounds, apart) =
+        (options.bounds(n, phases), apart(machine, facts, n, parameters, phases)?);
     let requests = requests(machine.algorithm(), facts, &bounds)?;
-    let size = |fault| Size { n, parameters: parameters.clone(), phases, fault, bounds: bounds.clone(), requests: requests.clone() };
+    let size = |fault| Size {
+        n,
+        parameters: parameters.clone(),
+        phases,
+        fault,
+        bounds: bounds.clone(),
+        requests: requests.clone(),
+    };
     Ok(faults(machine, facts, parameters, &bounds, apart)?.into_iter().map(size).collect())
 }
 
@@ -69,7 +92,8 @@ pub(crate) fn cases(
     for parameters in &schedules(a, facts, n, parameters, phases)? {
         let apart = apart(machine, facts, n, parameters, phases)?;
         for size in systems(machine, facts, options, n, parameters)? {
-            let inputs = Inputs::new(&a.input, &options.bounds(n, phases), apart, size.fault.byzantine)?;
+            let inputs =
+                Inputs::new(&a.input, &options.bounds(n, phases), apart, size.fault.byzantine)?;
             total = within_limit((total + inputs.len()) as u128, n)?;
             cases.push(Case { size, inputs });
         }

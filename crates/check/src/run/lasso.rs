@@ -1,10 +1,12 @@
-//! The whole loop of a run that never terminates. `live` decides that there is such a run; this module finds one to show.
+//! The whole loop of a run that never terminates. `live` decides that there is such a run; this
+//! module finds one to show.
 //!
-//! A node of the search is an explored state together with the stage whose good phase is next. The search prefers a loop of good phases
-//! only. If there is none, it admits arbitrary phases between them.
+//! A node of the search is an explored state together with the stage whose good phase is next. The
+//! search prefers a loop of good phases only. If there is none, it admits arbitrary phases between
+//! them.
 //!
-//! Example: a process decides in the second of two consecutive good phases. Good phases alone have no loop, so the loop is one good phase
-//! and one arbitrary phase.
+//! Example: a process decides in the second of two consecutive good phases. Good phases alone have
+//! no loop, so the loop is one good phase and one arbitrary phase.
 
 use crate::explore::{Explored, Halt};
 use crate::hash::FastMap;
@@ -33,7 +35,8 @@ pub(super) struct Step {
 /// What happens in the loop.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Schedule {
-    /// One good phase of each stage leads to the loop, which has only good phases of the last stage.
+    /// One good phase of each stage leads to the loop, which has only good phases of the last
+    /// stage.
     Consecutive,
     /// The loop has a good phase of each stage, and arbitrary phases between them.
     Recurring,
@@ -60,13 +63,26 @@ struct Graph {
 }
 
 /// A run with infinitely many good phases in whose loop `termination` holds at no phase boundary.
-pub(super) fn lasso(stepper: &mut Stepper<'_>, phases: &Phases, explored: &Explored, termination: usize) -> Result<Option<Lasso>, Halt> {
+pub(super) fn lasso(
+    stepper: &mut Stepper<'_>,
+    phases: &Phases,
+    explored: &Explored,
+    termination: usize,
+) -> Result<Option<Lasso>, Halt> {
     let Some(last) = phases.good.len().checked_sub(1) else { return Ok(None) };
     let mut is_open = vec![];
     for row in (0..explored.states.len()).map(|state| explored.states.row(state)) {
         Halt::poll(stepper)?;
-        let has_terminated = || stepper.set.machine.holds(termination, Subject::State(&stepper.system(row, &explored.firsts)));
-        is_open.push(stepper.round(row).is_multiple_of(stepper.rounds) && !has_terminated().map_err(|why| Halt::Spec(termination, why))?);
+        let has_terminated = || {
+            stepper
+                .set
+                .machine
+                .holds(termination, Subject::State(&stepper.system(row, &explored.firsts)))
+        };
+        is_open.push(
+            stepper.round(row).is_multiple_of(stepper.rounds)
+                && !has_terminated().map_err(|why| Halt::Spec(termination, why))?,
+        );
     }
     for schedule in [Schedule::Consecutive, Schedule::Recurring] {
         if let Some(lasso) = Graph::of(stepper, phases, explored, &is_open, schedule)?.lasso(last) {
@@ -78,18 +94,31 @@ pub(super) fn lasso(stepper: &mut Stepper<'_>, phases: &Phases, explored: &Explo
 
 impl Graph {
     /// `is_open` tells for each state whether it is at a phase boundary and has not terminated.
-    fn of(stepper: &mut Stepper<'_>, phases: &Phases, explored: &Explored, is_open: &[bool], schedule: Schedule) -> Result<Graph, Halt> {
+    fn of(
+        stepper: &mut Stepper<'_>,
+        phases: &Phases,
+        explored: &Explored,
+        is_open: &[bool],
+        schedule: Schedule,
+    ) -> Result<Graph, Halt> {
         let (mut graph, stages) = (Graph::default(), phases.good.len());
         for state in (0..is_open.len()).filter(|state| is_open[*state]) {
             graph.number(Node { state, stage: 0, is_good: None }, None);
         }
         while let Some(node) = graph.nodes.get(graph.edges.len()).copied() {
-            let (from, row, mut edges) = (graph.edges.len(), explored.states.row(node.state), vec![]);
+            let (from, row, mut edges) =
+                (graph.edges.len(), explored.states.row(node.state), vec![]);
             let k = stepper.round(row) % stepper.rounds;
-            let is_allowed = |is_good: &bool| node.is_good.map_or(*is_good || schedule == Schedule::Recurring, |known| known == *is_good);
+            let is_allowed = |is_good: &bool| {
+                node.is_good
+                    .map_or(*is_good || schedule == Schedule::Recurring, |known| known == *is_good)
+            };
             for is_good in [true, false].into_iter().filter(is_allowed) {
                 let (rules, mut states) = (phases.rules(is_good.then_some(node.stage)), vec![]);
-                let result = stepper.successors(row, &explored.firsts, &rules[k], &mut |_, next| states.extend(explored.states.get(next)));
+                let result =
+                    stepper.successors(row, &explored.firsts, &rules[k], &mut |_, next| {
+                        states.extend(explored.states.get(next))
+                    });
                 Halt::poll(stepper)?;
                 result.err().map(Halt::unless_stuck).transpose()?;
                 let next_stage = match (is_good, schedule) {
@@ -122,11 +151,19 @@ impl Graph {
 
     /// The shortest loop from the first node at which a good phase of stage `last` begins a loop.
     fn lasso(&self, last: usize) -> Option<Lasso> {
-        let component = components(&self.edges.iter().map(|edges| edges.iter().map(|(to, _)| *to).collect()).collect());
-        let good = |from: usize| self.edges[from].iter().filter(|(_, stage)| *stage == Some(last)).map(|(to, _)| *to);
-        let begins_loop = |from: &usize| self.nodes[*from].is_good.is_none() && good(*from).any(|to| component[to] == component[*from]);
+        let component = components(
+            &self.edges.iter().map(|edges| edges.iter().map(|(to, _)| *to).collect()).collect(),
+        );
+        let good = |from: usize| {
+            self.edges[from].iter().filter(|(_, stage)| *stage == Some(last)).map(|(to, _)| *to)
+        };
+        let begins_loop = |from: &usize| {
+            self.nodes[*from].is_good.is_none()
+                && good(*from).any(|to| component[to] == component[*from])
+        };
         let entry = (0..self.nodes.len()).find(begins_loop)?;
-        let (mut parents, mut queue) = (vec![None; self.nodes.len()], good(entry).collect::<VecDeque<_>>());
+        let (mut parents, mut queue) =
+            (vec![None; self.nodes.len()], good(entry).collect::<VecDeque<_>>());
         queue.iter().for_each(|to| parents[*to] = Some((entry, Some(last))));
         while parents[entry].is_none() {
             let from = queue.pop_front()?;
@@ -138,11 +175,21 @@ impl Graph {
             }
         }
         let (start, stem) = self.path(&self.parents, entry, None);
-        Some(Lasso { start: self.nodes[start].state, stem, cycle: self.path(&parents, entry, Some(entry)).1 })
+        Some(Lasso {
+            start: self.nodes[start].state,
+            stem,
+            cycle: self.path(&parents, entry, Some(entry)).1,
+        })
     }
 
-    /// Follows `parents` back from `end`, to `start` or to a node without a parent. Returns that node and the steps from it.
-    fn path(&self, parents: &[Option<(usize, Option<usize>)>], end: usize, start: Option<usize>) -> (usize, Vec<Step>) {
+    /// Follows `parents` back from `end`, to `start` or to a node without a parent. Returns that
+    /// node and the steps from it.
+    fn path(
+        &self,
+        parents: &[Option<(usize, Option<usize>)>],
+        end: usize,
+        start: Option<usize>,
+    ) -> (usize, Vec<Step>) {
         let (mut node, mut steps) = (end, vec![]);
         while let Some((from, stage)) = parents[node] {
             steps.push(Step { state: self.nodes[node].state, stage });

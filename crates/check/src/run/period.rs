@@ -1,9 +1,11 @@
 //! How an algorithm depends on the round number.
 //!
-//! If it reads the round and the phase only as remainders of constants, and its coordinator is constant or rotates, then every run repeats
-//! its behaviour after a fixed number of phases. The checker can then store the round number modulo this period.
+//! If it reads the round and the phase only as remainders of constants, and its coordinator is
+//! constant or rotates, then every run repeats its behaviour after a fixed number of phases. The
+//! checker can then store the round number modulo this period.
 //!
-//! Example: `ctx.phase().number() % 2 == 0` with the rotating coordinator of three processes has a period of six phases.
+//! Example: `ctx.phase().number() % 2 == 0` with the rotating coordinator of three processes has a
+//! period of six phases.
 
 use crate::text::Facts;
 use heardof_core::ir::{Op, SpecKind};
@@ -15,9 +17,12 @@ const MAX_PERIOD: usize = 1024;
 /// The effects of reading the time.
 const TIME: Effects = Effects::ROUND.union(Effects::PHASE);
 
-/// The number of phases after which the algorithm and its specification behave as in phase 0 again, with `n` processes.
+/// The number of phases after which the algorithm and its specification behave as in phase 0 again,
+/// with `n` processes.
 pub(super) fn period(typed: &Typed, n: usize) -> Option<usize> {
-    let is_coordinator = |function| typed.coordinator.as_ref().is_some_and(|coordinator| std::ptr::eq(coordinator, function));
+    let is_coordinator = |function| {
+        typed.coordinator.as_ref().is_some_and(|coordinator| std::ptr::eq(coordinator, function))
+    };
     let (mut period, mut effects) = (1, Effects::NONE);
     for function in typed.all_functions().filter(|function| !is_coordinator(*function)) {
         period = common_multiple(period, period_of(function.body.as_ref().ok()?)?)?;
@@ -41,14 +46,19 @@ pub(super) fn folded_facts(facts: &Facts, period: usize) -> Facts {
     facts
 }
 
-/// Whether the communication predicates admit the same heard-of sets in every phase and state, up to the choice of the coordinator.
+/// Whether the communication predicates admit the same heard-of sets in every phase and state, up
+/// to the choice of the coordinator.
 pub(super) fn predicates_are_timeless(typed: &Typed) -> bool {
-    let mut predicates = typed.specs.iter().filter(|spec| matches!(spec.kind, SpecKind::Safety | SpecKind::Liveness { .. }));
+    let mut predicates = typed
+        .specs
+        .iter()
+        .filter(|spec| matches!(spec.kind, SpecKind::Safety | SpecKind::Liveness { .. }));
     // A process that the parameters name may become the coordinator later.
     let named_coordinator = Effects::COORDINATOR | Effects::PARAMETERS;
     predicates.all(|spec| {
         let effects = spec.function.effects();
-        !effects.intersects(TIME | Effects::STATE | Effects::OCCURRING_VALUES) && !effects.contains(named_coordinator)
+        !effects.intersects(TIME | Effects::STATE | Effects::OCCURRING_VALUES)
+            && !effects.contains(named_coordinator)
     })
 }
 
@@ -56,19 +66,26 @@ pub(super) fn predicates_are_timeless(typed: &Typed) -> bool {
 fn period_of(e: &Expr) -> Option<usize> {
     match &e.node {
         Node::Op(Op::Rem, counter, modulus) if is_counter(counter) => match modulus.node {
-            // The round number grows by a fixed amount in each phase, so its remainder repeats as well.
+            // The round number grows by a fixed amount in each phase, so its remainder repeats as
+            // well.
             Node::Nat(modulus @ 1..) => usize::try_from(modulus).ok(),
             _ => None,
         },
         Node::Builtin(op, _) if op.effects().intersects(TIME) => None,
-        _ => e.children().into_iter().try_fold(1, |period, child| common_multiple(period, period_of(child)?)),
+        _ => e
+            .children()
+            .into_iter()
+            .try_fold(1, |period, child| common_multiple(period, period_of(child)?)),
     }
 }
 
 /// Whether `e` is the number of the current round or phase.
 fn is_counter(e: &Expr) -> bool {
     let is_getter = |e: &Expr, effect: Effects| match &e.node {
-        Node::Builtin(op, args) => op.effects() == effect && matches!(args.as_slice(), [receiver] if receiver.variable().is_some()),
+        Node::Builtin(op, args) => {
+            op.effects() == effect
+                && matches!(args.as_slice(), [receiver] if receiver.variable().is_some())
+        }
         _ => false,
     };
     is_getter(e, Effects::ROUND)

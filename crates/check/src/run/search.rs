@@ -1,9 +1,11 @@
-//! A check that chooses its own bounds: it deepens phases and sizes within a budget of work, and walks at random beyond them.
+//! A check that chooses its own bounds: it deepens phases and sizes within a budget of work, and
+//! walks at random beyond them.
 //!
-//! The result depends on the budget, but not on the clock or the number of threads. It claims only what the exhaustive levels cover:
-//! walks can find a violation, and never establish anything.
+//! The result depends on the budget, but not on the clock or the number of threads. It claims only
+//! what the exhaustive levels cover: walks can find a violation, and never establish anything.
 //!
-//! Example: Raft with the bug of Figure 8 holds for two phases, and is violated with three processes in the fifth.
+//! Example: Raft with the bug of Figure 8 holds for two phases, and is violated with three
+//! processes in the fifth.
 
 mod ladder;
 mod level;
@@ -30,7 +32,8 @@ use std::time::Duration;
 /// The budget of a search if the caller has no preference.
 pub const DEFAULT_BUDGET: Duration = Duration::from_secs(20);
 
-/// The largest size that a search adds to the default ones, besides the size with the tightest thresholds.
+/// The largest size that a search adds to the default ones, besides the size with the tightest
+/// thresholds.
 const MAX_ADDED_N: usize = 7;
 
 /// The budget of a search, and a callback.
@@ -49,9 +52,11 @@ impl std::fmt::Debug for Search<'_> {
 }
 
 impl<'a> Search<'a> {
-    /// As much work as a release build does in about `budget` on one core. The search reads no clock.
+    /// As much work as a release build does in about `budget` on one core. The search reads no
+    /// clock.
     pub fn new(budget: Duration) -> Self {
-        let work = (budget.as_nanos() * u128::from(PER_SECOND) / 1_000_000_000).min(u128::from(u64::MAX >> 8)) as u64;
+        let work = (budget.as_nanos() * u128::from(PER_SECOND) / 1_000_000_000)
+            .min(u128::from(u64::MAX >> 8)) as u64;
         Search { work, on_event: &|_| {}, max_phases: None }
     }
     /// Calls `on_event` as the search proceeds.
@@ -142,31 +147,62 @@ pub enum End {
     Limit(Limit),
 }
 
-/// Searches for violations of `machine`. It chooses the phases itself, and the sizes unless [`Options::n`] names them. A named size is
-/// checked at least as far as by [`assess`](super::assess), even beyond the budget.
+/// Searches for violations of `machine`. It chooses the phases itself, and the sizes unless
+/// [`Options::n`] names them. A named size is checked at least as far as by
+/// [`assess`](super::assess), even beyond the budget.
 ///
 /// # Errors
 /// Those of [`assess`](super::assess), and if [`Options::phases`] is set.
-pub fn search(machine: &dyn Machine, options: &Options, search: Search<'_>, monitor: Monitor<'_>) -> Result<Searched, CheckError> {
+pub fn search(
+    machine: &dyn Machine,
+    options: &Options,
+    search: Search<'_>,
+    monitor: Monitor<'_>,
+) -> Result<Searched, CheckError> {
     if let Some(scheduled) = scheduled(machine.algorithm())? {
         return self::search(&scheduled, options, search, monitor);
     }
     options.validate()?;
     if options.phases.is_some() {
-        return Err(CheckError::Unsupported { what: "a search chooses the number of phases itself".into() });
+        return Err(CheckError::Unsupported {
+            what: "a search chooses the number of phases itself".into(),
+        });
     }
     let a = machine.algorithm();
     let (facts, text) = (facts(a, options), Interpreted::new(a.clone()));
     let options = &Options { hurry: false, ..options.clone() };
-    let batch = Batch::new(machine, &text, &facts, options, Signals { late: None, ..monitor.signals });
+    let batch =
+        Batch::new(machine, &text, &facts, options, Signals { late: None, ..monitor.signals });
     let (tracks, origin) = (tracks(batch, search)?, Origin::Bounds { phases: None });
-    let mut schedule = Schedule { batch, monitor, search, tracks, random: Random::new(0), violations: vec![], origin };
-    let end = schedule.run(&|schedule| !combined(schedule, &|track| track.is_default).report.violations.is_empty())?;
-    let walks = schedule.tracks.iter().map(|track| track.walked.clone()).filter(|walked| walked.runs > 0).collect();
-    Ok(Searched { assessment: conclusion(&schedule, end), walks, origin: schedule.origin, end, spent: duration(schedule.spent()) })
+    let mut schedule = Schedule {
+        batch,
+        monitor,
+        search,
+        tracks,
+        random: Random::new(0),
+        violations: vec![],
+        origin,
+    };
+    let end = schedule.run(&|schedule| {
+        !combined(schedule, &|track| track.is_default).report.violations.is_empty()
+    })?;
+    let walks = schedule
+        .tracks
+        .iter()
+        .map(|track| track.walked.clone())
+        .filter(|walked| walked.runs > 0)
+        .collect();
+    Ok(Searched {
+        assessment: conclusion(&schedule, end),
+        walks,
+        origin: schedule.origin,
+        end,
+        spent: duration(schedule.spent()),
+    })
 }
 
-/// Adds to a check that a limit has stopped what fewer phases show for the size at which it stopped. What was unknown stays unknown.
+/// Adds to a check that a limit has stopped what fewer phases show for the size at which it
+/// stopped. What was unknown stays unknown.
 ///
 /// # Errors
 /// Those of [`assess`](super::assess).
@@ -181,10 +217,12 @@ pub fn add_complete_part(
         return add_complete_part(&scheduled, options, stopped, monitor);
     }
     let a = machine.algorithm();
-    let max_phases = if facts(a, options).uses_round { options.phases(a, n) - 1 } else { MAX_PHASES };
+    let max_phases =
+        if facts(a, options).uses_round { options.phases(a, n) - 1 } else { MAX_PHASES };
     let options = Options { n: Some(n..=n), phases: None, liveness: false, ..options.clone() };
     let shallower = Search { max_phases: Some(max_phases), ..Search::new(DEFAULT_BUDGET) };
-    let Assessment { report, scope, requirements, .. } = search(machine, &options, shallower, monitor)?.assessment;
+    let Assessment { report, scope, requirements, .. } =
+        search(machine, &options, shallower, monitor)?.assessment;
     if !scope.is_empty() {
         stopped.scope.retain(|scope| scope.n != n);
         stopped.scope.extend(scope);
@@ -198,7 +236,8 @@ pub fn add_complete_part(
             requirement.status = Status::Violated;
         }
     }
-    stopped.report.violations = smallest_of_each(stopped.report.violations.drain(..).chain(report.violations).collect());
+    stopped.report.violations =
+        smallest_of_each(stopped.report.violations.drain(..).chain(report.violations).collect());
     Ok(())
 }
 
@@ -206,7 +245,8 @@ fn duration(work: u64) -> Duration {
     Duration::from_nanos((u128::from(work) * 1_000_000_000 / u128::from(PER_SECOND)) as u64)
 }
 
-/// One track for each size with admissible parameters. There is at least one, and the first has a plan.
+/// One track for each size with admissible parameters. There is at least one, and the first has a
+/// plan.
 fn tracks(batch: Batch<'_>, search: Search<'_>) -> Result<Vec<Track>, CheckError> {
     let Batch { machine, facts, options, .. } = batch;
     let (a, defaults) = (machine.algorithm(), default_sizes(batch)?);
@@ -232,9 +272,21 @@ fn tracks(batch: Batch<'_>, search: Search<'_>) -> Result<Vec<Track>, CheckError
             _ if Some(n) == tight => 8,
             _ => 3,
         };
-        let (ladder, walked) = (Ladder::new(base, search.max_phases.unwrap_or(MAX_PHASES)), Walked { n, runs: 0, phases: 0 });
+        let (ladder, walked) = (
+            Ladder::new(base, search.max_phases.unwrap_or(MAX_PHASES)),
+            Walked { n, runs: 0, phases: 0 },
+        );
         let is_default = defaults.contains(&n) || tracks.is_empty();
-        tracks.push(Track { n, is_default, walk_weight, ladder, best: None, too_large: None, walked, walk_work: 0 });
+        tracks.push(Track {
+            n,
+            is_default,
+            walk_weight,
+            ladder,
+            best: None,
+            too_large: None,
+            walked,
+            walk_work: 0,
+        });
     }
     let first = tracks.first_mut().ok_or(CheckError::NoParameters { n: *defaults.end() })?;
     first.ladder.offer(Plan { depth: first.ladder.base, estimate: 0 });
@@ -244,21 +296,24 @@ fn tracks(batch: Batch<'_>, search: Search<'_>) -> Result<Vec<Track>, CheckError
 /// The deepest levels of the `counted` tracks, and all violations.
 fn gathered(schedule: &Schedule<'_>, counted: &dyn Fn(&Track) -> bool) -> Sweep {
     let mut sweep = Sweep { violations: schedule.violations.clone(), ..Sweep::default() };
-    for best in schedule.tracks.iter().filter(|track| counted(track)).flat_map(|track| &track.best) {
+    for best in schedule.tracks.iter().filter(|track| counted(track)).flat_map(|track| &track.best)
+    {
         sweep.rows.extend(best.rows.iter().cloned());
         sweep.forged = best.forged.clone().or(sweep.forged);
     }
     sweep
 }
 
-/// What the `counted` tracks say, apart from `#[sometimes]`: its runs are built only once, for the conclusion.
+/// What the `counted` tracks say, apart from `#[sometimes]`: its runs are built only once, for the
+/// conclusion.
 fn combined(schedule: &Schedule<'_>, counted: &dyn Fn(&Track) -> bool) -> Assessment<Report> {
     let mut sweep = gathered(schedule, counted);
     sweep.rows.iter_mut().for_each(|row| row.sightings.0.clear());
     assessment(schedule.batch, sweep)
 }
 
-/// The verdict rests on the default sizes that have at least their default phases. Another level counts unless it leaves more undecided.
+/// The verdict rests on the default sizes that have at least their default phases. Another level
+/// counts unless it leaves more undecided.
 fn conclusion(schedule: &Schedule<'_>, end: End) -> Assessment<Report> {
     let Schedule { batch, tracks, violations, .. } = schedule;
     let is_core = |track: &Track| track.is_default && track.ladder.has_base();
@@ -267,14 +322,30 @@ fn conclusion(schedule: &Schedule<'_>, end: End) -> Assessment<Report> {
         (_, End::Limit(limit)) => Cause::Limit(limit),
         _ => Cause::Budget,
     };
-    let missing = tracks.iter().take(if batch.options.n.is_some() { tracks.len() } else { 1 }).find(|track| !is_core(track));
+    let missing = tracks
+        .iter()
+        .take(if batch.options.n.is_some() { tracks.len() } else { 1 })
+        .find(|track| !is_core(track));
     let (core, mut notes, mut uncounted) = (combined(schedule, &is_core), vec![], vec![]);
-    for track in tracks.iter().filter(|track| track.best.is_some() && !is_core(track) && missing.is_none() && violations.is_empty()) {
+    for track in tracks.iter().filter(|track| {
+        track.best.is_some() && !is_core(track) && missing.is_none() && violations.is_empty()
+    }) {
         let with = combined(schedule, &|other| is_core(other) || other.n == track.n);
-        let changes = with.requirements.iter().zip(&core.requirements).filter(|(new, old)| new.status != old.status);
-        let undecided: Vec<&str> = changes.filter(|(new, _)| new.status != Status::Holds).map(|(new, _)| new.name.as_str()).collect();
+        let changes = with
+            .requirements
+            .iter()
+            .zip(&core.requirements)
+            .filter(|(new, old)| new.status != old.status);
+        let undecided: Vec<&str> = changes
+            .filter(|(new, _)| new.status != Status::Holds)
+            .map(|(new, _)| new.name.as_str())
+            .collect();
         if !undecided.is_empty() {
-            let depth = if track.ladder.is_closed() { "any round".into() } else { counted(track.ladder.phases(), "phase") };
+            let depth = if track.ladder.is_closed() {
+                "any round".into()
+            } else {
+                counted(track.ladder.phases(), "phase")
+            };
             notes.push(format!(
                 "n = {}: no violation in {depth}; not counted, because it does not decide {}",
                 track.n,
@@ -286,14 +357,19 @@ fn conclusion(schedule: &Schedule<'_>, end: End) -> Assessment<Report> {
     let mut sweep = Sweep { notes, ..gathered(schedule, &|track| !uncounted.contains(&track.n)) };
     // A run of a size that is not counted still answers `#[sometimes]`.
     if let Some(first) = sweep.rows.first_mut() {
-        gathered(schedule, &|track| uncounted.contains(&track.n)).rows.iter().for_each(|row| first.sightings.merge(&row.sightings));
+        gathered(schedule, &|track| uncounted.contains(&track.n))
+            .rows
+            .iter()
+            .for_each(|row| first.sightings.merge(&row.sightings));
     }
     if end == End::Violation {
         sweep.ended_early = missing.is_some();
         return assessment(*batch, sweep);
     }
     sweep.incomplete = missing.map(|track| Incomplete { n: track.n, cause: cause(track) });
-    for track in tracks.iter().filter(|track| track.is_default && track.best.is_none() && missing.is_none()) {
+    for track in
+        tracks.iter().filter(|track| track.is_default && track.best.is_none() && missing.is_none())
+    {
         sweep.left_out.push(LeftOut { n: track.n, parameters: Datum::Unit, cause: cause(track) });
     }
     if let End::Limit(limit) = end {

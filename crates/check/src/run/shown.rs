@@ -34,8 +34,9 @@ fn walk(
 ) -> Result<(Counterexample, Vec<u32>), CheckError> {
     let n = stepper.set.n;
     let (mut row, _) = stepper.start(&explored.inputs).map_err(stuck)?;
-    let states =
-        |stepper: &Stepper<'_>, row: &[u32]| row[..n].iter().map(|p| stepper.locals.value(stepper.now(*p)).clone()).collect::<Vec<_>>();
+    let states = |stepper: &Stepper<'_>, row: &[u32]| {
+        row[..n].iter().map(|p| stepper.locals.value(stepper.now(*p)).clone()).collect::<Vec<_>>()
+    };
     let before = states(stepper, &row);
     let mut run = Counterexample {
         n,
@@ -53,7 +54,8 @@ fn walk(
     Ok((run, row))
 }
 
-/// Adds a round from `row` to a renaming of `target`, and returns that renaming. `rules` are those of its phase.
+/// Adds a round from `row` to a renaming of `target`, and returns that renaming. `rules` are those
+/// of its phase.
 fn extend(
     stepper: &mut Stepper<'_>,
     explored: &Explored,
@@ -64,7 +66,8 @@ fn extend(
     is_good: bool,
 ) -> Result<Vec<u32>, CheckError> {
     let rule = &rules[stepper.round(row) % stepper.rounds];
-    let concrete = stepper.concrete(row, &explored.firsts, rule, target, false, is_good).map_err(stuck)?;
+    let concrete =
+        stepper.concrete(row, &explored.firsts, rule, target, false, is_good).map_err(stuck)?;
     let concrete = concrete.ok_or_else(|| not_concrete(run))?;
     // Rounds that the text does not tell apart are numbered on.
     run.rounds.push(Round { number: next_number(stepper, run), ..concrete.round });
@@ -80,7 +83,9 @@ pub(super) fn show_path(
     path: &[Vec<u32>],
 ) -> Result<Counterexample, CheckError> {
     match path.split_last() {
-        Some((last, before)) if stepper.set.machine.algorithm().specs[spec].speaks == Speaks::Step => {
+        Some((last, before))
+            if stepper.set.machine.algorithm().specs[spec].speaks == Speaks::Step =>
+        {
             let (mut run, row) = walk(stepper, explored, before, phases)?;
             last_step(stepper, explored, phases, &mut run, &row, last, (spec, true))?;
             Ok(run)
@@ -89,8 +94,8 @@ pub(super) fn show_path(
     }
 }
 
-/// Adds a round from `row` of which the two-state function `spec` is `wanted`, and returns the row after it. A renaming of `row` has such
-/// a step to `target`.
+/// Adds a round from `row` of which the two-state function `spec` is `wanted`, and returns the row
+/// after it. A renaming of `row` has such a step to `target`.
 fn last_step(
     stepper: &mut Stepper<'_>,
     explored: &Explored,
@@ -101,7 +106,9 @@ fn last_step(
     (spec, wanted): (usize, bool),
 ) -> Result<Vec<u32>, CheckError> {
     let firsts = &explored.firsts;
-    let fits = |stepper: &Stepper<'_>, next: &[u32]| (evaluated(stepper, spec, (row, Some(next)), firsts) == Ok(true)) == wanted;
+    let fits = |stepper: &Stepper<'_>, next: &[u32]| {
+        (evaluated(stepper, spec, (row, Some(next)), firsts) == Ok(true)) == wanted
+    };
     let mut target = target.to_vec();
     stepper.canonical(&mut target).map_err(stuck)?;
     let next = extend(stepper, explored, &phases.any, run, row, &target, false)?;
@@ -112,15 +119,25 @@ fn last_step(
     run.rounds.pop();
     let (rule, mut steps) = (&phases.any[stepper.round(row) % stepper.rounds], vec![]);
     // If a step is stuck, the exploration has seen only those before it.
-    let _ = stepper.successors(row, firsts, rule, &mut |aligned, _| steps.extend_from_slice(aligned));
-    let exact = steps.chunks(row.len()).find(|next| fits(stepper, next)).ok_or_else(|| not_concrete(run))?;
-    let concrete = stepper.concrete(row, firsts, rule, exact, true, false).map_err(stuck)?.ok_or_else(|| not_concrete(run))?;
+    let _ =
+        stepper.successors(row, firsts, rule, &mut |aligned, _| steps.extend_from_slice(aligned));
+    let exact = steps
+        .chunks(row.len())
+        .find(|next| fits(stepper, next))
+        .ok_or_else(|| not_concrete(run))?;
+    let concrete = stepper
+        .concrete(row, firsts, rule, exact, true, false)
+        .map_err(stuck)?
+        .ok_or_else(|| not_concrete(run))?;
     run.rounds.push(Round { number: next_number(stepper, run), ..concrete.round });
     Ok(concrete.row)
 }
 
 fn not_concrete(run: &Counterexample) -> CheckError {
-    let what = format!("round {} of a run could not be made concrete; this is a defect of the checker", run.rounds.len());
+    let what = format!(
+        "round {} of a run could not be made concrete; this is a defect of the checker",
+        run.rounds.len()
+    );
     CheckError::Unsupported { what }
 }
 
@@ -133,9 +150,18 @@ fn show_lasso(
 ) -> Result<(Counterexample, usize), CheckError> {
     let (mut run, mut row) = walk(stepper, explored, &explored.path(lasso.start), phases)?;
     for step in &lasso.stem {
-        row = extend(stepper, explored, phases.rules(step.stage), &mut run, &row, explored.states.row(step.state), step.stage.is_some())?;
+        row = extend(
+            stepper,
+            explored,
+            phases.rules(step.stage),
+            &mut run,
+            &row,
+            explored.states.row(step.state),
+            step.stage.is_some(),
+        )?;
     }
-    // A lap may end in a renaming of its first state. There are finitely many, so further laps return to one of them.
+    // A lap may end in a renaming of its first state. There are finitely many, so further laps
+    // return to one of them.
     let mut laps: Vec<(Vec<u32>, usize)> = vec![];
     loop {
         if let Some((_, first)) = laps.iter().find(|(start, _)| *start == row) {
@@ -143,17 +169,26 @@ fn show_lasso(
         }
         laps.push((row.clone(), run.rounds.len()));
         for step in &lasso.cycle {
-            row =
-                extend(stepper, explored, phases.rules(step.stage), &mut run, &row, explored.states.row(step.state), step.stage.is_some())?;
+            row = extend(
+                stepper,
+                explored,
+                phases.rules(step.stage),
+                &mut run,
+                &row,
+                explored.states.row(step.state),
+                step.stage.is_some(),
+            )?;
         }
     }
 }
 
-/// What introduces the first round of a loop in [`Violation::explanation`]. `Violation` is frozen and has no field for it.
+/// What introduces the first round of a loop in [`Violation::explanation`]. `Violation` is frozen
+/// and has no field for it.
 const LOOP: &str = "; the run repeats for ever from round ";
 
 impl Violation {
-    /// The first round of the loop, if the run never terminates: the states after the last round are those before this one.
+    /// The first round of the loop, if the run never terminates: the states after the last round
+    /// are those before this one.
     pub fn loop_start(&self) -> Option<usize> {
         self.explanation.rsplit_once(LOOP)?.1.parse().ok()
     }
@@ -169,17 +204,24 @@ pub(super) fn show_found(
 ) -> Result<Violation, CheckError> {
     let (mut run, row) = walk(stepper, explored, &explored.path(found.state), phases)?;
     let next = match (&found.step_to, &found.what) {
-        (Some(to), Broken::Spec(spec)) => Some(last_step(stepper, explored, phases, &mut run, &row, to, (*spec, false))?),
+        (Some(to), Broken::Spec(spec)) => {
+            Some(last_step(stepper, explored, phases, &mut run, &row, to, (*spec, false))?)
+        }
         _ => None,
     };
     let (property, kind, explanation) = match &found.what {
-        Broken::Spec(spec) if let Err(why) = evaluated(stepper, *spec, (&row, next.as_deref()), &explored.firsts) => {
+        Broken::Spec(spec)
+            if let Err(why) =
+                evaluated(stepper, *spec, (&row, next.as_deref()), &explored.firsts) =>
+        {
             let function = a.specs[*spec].name.clone();
             if !is_panic(&why) {
                 return Err(CheckError::Stuck { function, why });
             }
-            let explanation =
-                format!("`{function}` has no result {}: {why}", if next.is_some() { "for the last step" } else { "at the end" });
+            let explanation = format!(
+                "`{function}` has no result {}: {why}",
+                if next.is_some() { "for the last step" } else { "at the end" }
+            );
             (function, "stuck", explanation)
         }
         Broken::Spec(spec) => {
@@ -192,24 +234,45 @@ pub(super) fn show_found(
             (
                 spec.name.clone(),
                 kind,
-                format!("`{}` does not hold{}", spec.name, if found.step_to.is_some() { " of the last step" } else { "" }),
+                format!(
+                    "`{}` does not hold{}",
+                    spec.name,
+                    if found.step_to.is_some() { " of the last step" } else { "" }
+                ),
             )
         }
         Broken::Stuck(_, _) => {
-            let (process, why) =
-                match stepper.successors(&row, &explored.firsts, &phases.any[stepper.round(&row) % stepper.rounds], &mut |_, _| {}) {
-                    Err(crate::joint::Trouble::Stuck(at)) => (at.process, at.why),
-                    _ => (Pid::new(0), Stuck::Sort("the step could not be repeated".into())),
-                };
+            let (process, why) = match stepper.successors(
+                &row,
+                &explored.firsts,
+                &phases.any[stepper.round(&row) % stepper.rounds],
+                &mut |_, _| {},
+            ) {
+                Err(crate::joint::Trouble::Stuck(at)) => (at.process, at.why),
+                _ => (Pid::new(0), Stuck::Sort("the step could not be repeated".into())),
+            };
             // The evaluator has failed, not the algorithm.
             if matches!(why, Stuck::Sort(_)) {
-                return Err(CheckError::Stuck { function: a.rounds[stepper.round(&row) % stepper.rounds].name.clone(), why });
+                return Err(CheckError::Stuck {
+                    function: a.rounds[stepper.round(&row) % stepper.rounds].name.clone(),
+                    why,
+                });
             }
             let rule = &phases.any[stepper.round(&row) % stepper.rounds];
-            let forged = stepper.stopping_forgeries(&row, &explored.firsts, rule, process).unwrap_or_default();
-            let forged: Vec<String> = forged.iter().map(|(sender, message)| format!("{message} from {sender}")).collect();
-            let cause = if forged.is_empty() { String::new() } else { format!(", after it received the forged {}", forged.join(", ")) };
-            let explanation = format!("{process} has no next state in round {}: {why}{cause}", next_number(stepper, &run));
+            let forged = stepper
+                .stopping_forgeries(&row, &explored.firsts, rule, process)
+                .unwrap_or_default();
+            let forged: Vec<String> =
+                forged.iter().map(|(sender, message)| format!("{message} from {sender}")).collect();
+            let cause = if forged.is_empty() {
+                String::new()
+            } else {
+                format!(", after it received the forged {}", forged.join(", "))
+            };
+            let explanation = format!(
+                "{process} has no next state in round {}: {why}{cause}",
+                next_number(stepper, &run)
+            );
             run.stuck = Some((process, why));
             ("stuck".into(), "stuck", explanation)
         }
@@ -217,22 +280,49 @@ pub(super) fn show_found(
     Ok(Violation { property, kind, explanation, run })
 }
 
-/// An explored state in which the one-state function `spec` is stuck for this reason; if possible, one between two phases.
-pub(super) fn panicking(stepper: &Stepper<'_>, explored: &Explored, spec: usize, why: &Stuck) -> Option<Found> {
-    let is_stuck = |state: &usize| evaluated(stepper, spec, (explored.states.row(*state), None), &explored.firsts).as_ref() == Err(why);
-    let is_boundary = |state: &usize| stepper.round(explored.states.row(*state)).is_multiple_of(stepper.rounds);
-    let state = (0..explored.states.len()).filter(is_boundary).chain(0..explored.states.len()).find(is_stuck)?;
+/// An explored state in which the one-state function `spec` is stuck for this reason; if possible,
+/// one between two phases.
+pub(super) fn panicking(
+    stepper: &Stepper<'_>,
+    explored: &Explored,
+    spec: usize,
+    why: &Stuck,
+) -> Option<Found> {
+    let is_stuck = |state: &usize| {
+        evaluated(stepper, spec, (explored.states.row(*state), None), &explored.firsts).as_ref()
+            == Err(why)
+    };
+    let is_boundary =
+        |state: &usize| stepper.round(explored.states.row(*state)).is_multiple_of(stepper.rounds);
+    let state = (0..explored.states.len())
+        .filter(is_boundary)
+        .chain(0..explored.states.len())
+        .find(is_stuck)?;
     Some(Found { what: Broken::Spec(spec), state, step_to: None })
 }
 
 /// The violation, if `init` panics for one of these inputs.
 pub(super) fn show_init(stepper: &mut Stepper<'_>, inputs: &[Datum]) -> Option<Violation> {
     let (n, parameters) = (stepper.set.n, stepper.set.parameters.clone());
-    let (p, why) = Pid::all(n).zip(inputs).find_map(|(p, input)| Some((p, stepper.init(p, input).err().filter(is_panic)?)))?;
+    let (p, why) = Pid::all(n)
+        .zip(inputs)
+        .find_map(|(p, input)| Some((p, stepper.init(p, input).err().filter(is_panic)?)))?;
     let with = if parameters == Datum::Unit { String::new() } else { format!(" and {parameters}") };
-    let explanation = format!("{p} has no first state for the input {}, with n = {n}{with}: {why}", inputs[p.index()]);
+    let explanation = format!(
+        "{p} has no first state for the input {}, with n = {n}{with}: {why}",
+        inputs[p.index()]
+    );
     let (byzantine, inputs) = (set_of(stepper.set.fault.byzantine), inputs.to_vec());
-    let run = Counterexample { n, parameters, inputs, initially: vec![], before: vec![], rounds: vec![], byzantine, stuck: None };
+    let run = Counterexample {
+        n,
+        parameters,
+        inputs,
+        initially: vec![],
+        before: vec![],
+        rounds: vec![],
+        byzantine,
+        stuck: None,
+    };
     Some(Violation { property: "init".into(), kind: "stuck", explanation, run })
 }
 
@@ -247,45 +337,81 @@ pub(super) fn show_failure(
     // If states store the round number, none repeats.
     if let Failed::Never(spec) = failure.what
         && !stepper.set.facts.uses_round
-        && let Some(lasso) = lasso(stepper, phases, explored, spec).map_err(|halt| too_large(a, stepper.set.n, halt))?
+        && let Some(lasso) = lasso(stepper, phases, explored, spec)
+            .map_err(|halt| too_large(a, stepper.set.n, halt))?
     {
         let (run, first) = show_lasso(stepper, phases, explored, &lasso)?;
         let property = a.specs[spec].name.clone();
-        let explanation = format!("after any number of good phases, `{property}` need not hold{LOOP}{first}");
+        let explanation =
+            format!("after any number of good phases, `{property}` need not hold{LOOP}{first}");
         return Ok(Violation { property, kind: "liveness", explanation, run });
     }
     let stage = failure.stage;
     let (mut run, mut row) = walk(stepper, explored, &explored.path(failure.state), phases)?;
     for target in &failure.rounds {
-        row = extend(stepper, explored, phases.rules(stage), &mut run, &row, target, stage.is_some())?;
+        row = extend(
+            stepper,
+            explored,
+            phases.rules(stage),
+            &mut run,
+            &row,
+            target,
+            stage.is_some(),
+        )?;
     }
     let name = |spec: usize| a.specs[spec].name.clone();
     let (property, explanation) = match &failure.what {
-        Failed::Step(spec) => {
-            (name(*spec), format!("a good phase does not lead to `{}` (stage {})", name(*spec), phases.stages[stage.unwrap_or(0)]))
+        Failed::Step(spec) => (
+            name(*spec),
+            format!(
+                "a good phase does not lead to `{}` (stage {})",
+                name(*spec),
+                phases.stages[stage.unwrap_or(0)]
+            ),
+        ),
+        Failed::Stable(spec) => (
+            name(*spec),
+            format!("`{}` was reached and is lost in a phase that need not be good", name(*spec)),
+        ),
+        Failed::Termination(spec) => {
+            (name(*spec), format!("the last stage of progress does not imply `{}`", name(*spec)))
         }
-        Failed::Stable(spec) => (name(*spec), format!("`{}` was reached and is lost in a phase that need not be good", name(*spec))),
-        Failed::Termination(spec) => (name(*spec), format!("the last stage of progress does not imply `{}`", name(*spec))),
         Failed::Never(spec) => {
-            let many = if failure.certain { "any number of good phases" } else { "the good phases that the stages promise to be enough" };
+            let many = if failure.certain {
+                "any number of good phases"
+            } else {
+                "the good phases that the stages promise to be enough"
+            };
             (name(*spec), format!("after {many}, `{}` need not hold", name(*spec)))
         }
         Failed::Left(spec) => {
             let name = name(*spec);
-            (name.clone(), format!("`{name}` does not hold, and too many processes have halted for another good phase"))
-        }
-        Failed::Blocked(spec) => {
-            let k = stepper.round(&row) % stepper.rounds;
-            let Ok(Some(Waiting { process, heard })) = stepper.waiting(&row, &explored.firsts, &phases.good[stage.unwrap_or(0)][k]) else {
-                let what = "a blocked round could not be made concrete; this is a defect of the checker".into();
-                return Err(CheckError::Unsupported { what });
-            };
-            let heard: Vec<String> = set_of(heard).iter().map(Pid::to_string).collect();
-            let (name, number, round, heard) = (name(*spec), run.rounds.len(), &a.rounds[k].name, heard.join(", "));
             (
                 name.clone(),
                 format!(
-                    "`{name}` does not hold, and in the good round {number} ({round}) `ready` blocks {process} when it hears {{{heard}}}"
+                    "`{name}` does not hold, and too many processes have halted for another good \
+                     phase"
+                ),
+            )
+        }
+        Failed::Blocked(spec) => {
+            let k = stepper.round(&row) % stepper.rounds;
+            let Ok(Some(Waiting { process, heard })) =
+                stepper.waiting(&row, &explored.firsts, &phases.good[stage.unwrap_or(0)][k])
+            else {
+                let what = "a blocked round could not be made concrete; this is a defect of the \
+                            checker"
+                    .into();
+                return Err(CheckError::Unsupported { what });
+            };
+            let heard: Vec<String> = set_of(heard).iter().map(Pid::to_string).collect();
+            let (name, number, round, heard) =
+                (name(*spec), run.rounds.len(), &a.rounds[k].name, heard.join(", "));
+            (
+                name.clone(),
+                format!(
+                    "`{name}` does not hold, and in the good round {number} ({round}) `ready` \
+                     blocks {process} when it hears {{{heard}}}"
                 ),
             )
         }

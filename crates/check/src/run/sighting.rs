@@ -1,7 +1,8 @@
 //! Finds the states and steps of an exploration that satisfy `#[sometimes]` functions.
 //!
-//! States are numbered breadth first, so the first one that satisfies a function ends a shortest run. Only its initial configuration and
-//! its length are kept. `witness` builds the run, once for the whole check.
+//! States are numbered breadth first, so the first one that satisfies a function ends a shortest
+//! run. Only its initial configuration and its length are kept. `witness` builds the run, once for
+//! the whole check.
 
 use super::cases::Size;
 use crate::explore::{Explored, Halt};
@@ -31,20 +32,37 @@ pub(super) struct Sightings(pub(super) BTreeMap<usize, Sighting>);
 
 impl Sightings {
     /// The sightings in one exploration, which ran under `rules`.
-    pub(super) fn of(size: &Size, stepper: &mut Stepper<'_>, rules: &[Numbered], explored: &Explored) -> Result<Sightings, Halt> {
+    pub(super) fn of(
+        size: &Size,
+        stepper: &mut Stepper<'_>,
+        rules: &[Numbered],
+        explored: &Explored,
+    ) -> Result<Sightings, Halt> {
         let mut found = BTreeMap::new();
         for (spec, _) in stepper.set.machine.algorithm().sometimes() {
             if let Some(path) = shortest_path(stepper, rules, explored, spec)? {
                 let (facts, period) = (stepper.set.facts.clone(), stepper.period);
-                found.insert(spec, Sighting { size: size.clone(), inputs: explored.inputs.clone(), facts, period, rounds: path.len() - 1 });
+                found.insert(
+                    spec,
+                    Sighting {
+                        size: size.clone(),
+                        inputs: explored.inputs.clone(),
+                        facts,
+                        period,
+                        rounds: path.len() - 1,
+                    },
+                );
             }
         }
         Ok(Sightings(found))
     }
 
-    /// Keeps the sightings with the fewest processes, then rounds, then Byzantine processes. Of equal ones the earlier stays.
+    /// Keeps the sightings with the fewest processes, then rounds, then Byzantine processes. Of
+    /// equal ones the earlier stays.
     pub(super) fn merge(&mut self, later: &Sightings) {
-        let cost = |sighting: &Sighting| (sighting.size.n, sighting.rounds, sighting.size.fault.byzantine.count_ones());
+        let cost = |sighting: &Sighting| {
+            (sighting.size.n, sighting.rounds, sighting.size.fault.byzantine.count_ones())
+        };
         for (spec, sighting) in &later.0 {
             if self.0.get(spec).is_none_or(|known| cost(sighting) < cost(known)) {
                 self.0.insert(*spec, sighting.clone());
@@ -53,8 +71,9 @@ impl Sightings {
     }
 }
 
-/// The rows of a shortest explored run whose last state or last step satisfies `spec`. The row after such a step has its processes in the
-/// order of the row before it; all other rows are canonical.
+/// The rows of a shortest explored run whose last state or last step satisfies `spec`. The row
+/// after such a step has its processes in the order of the row before it; all other rows are
+/// canonical.
 pub(super) fn shortest_path(
     stepper: &mut Stepper<'_>,
     rules: &[Numbered],
@@ -63,7 +82,8 @@ pub(super) fn shortest_path(
 ) -> Result<Option<Vec<Vec<u32>>>, Halt> {
     let machine = stepper.set.machine;
     let is_step = machine.algorithm().specs[spec].speaks == Speaks::Step;
-    let holds = |subject: Subject<'_>| machine.holds(spec, subject).map_err(|why| Halt::Spec(spec, why));
+    let holds =
+        |subject: Subject<'_>| machine.holds(spec, subject).map_err(|why| Halt::Spec(spec, why));
     for state in 0..explored.states.len() {
         Halt::poll(stepper)?;
         let row = explored.states.row(state);
@@ -83,17 +103,28 @@ pub(super) fn shortest_path(
     Ok(None)
 }
 
-/// The successors of `row` within the bounds of the exploration, one after the other, with their processes in the order of `row`.
-fn explored_steps(stepper: &mut Stepper<'_>, rules: &[Numbered], explored: &Explored, row: &[u32]) -> Result<Vec<u32>, Halt> {
+/// The successors of `row` within the bounds of the exploration, one after the other, with their
+/// processes in the order of `row`.
+fn explored_steps(
+    stepper: &mut Stepper<'_>,
+    rules: &[Numbered],
+    explored: &Explored,
+    row: &[u32],
+) -> Result<Vec<u32>, Halt> {
     let (round, mut steps) = (stepper.round(row), vec![]);
     if stepper.set.facts.uses_round && round >= explored.depth {
         return Ok(steps);
     }
-    let result = stepper.successors(row, &explored.firsts, &rules[round % rules.len()], &mut |aligned, canonical| {
-        if explored.states.get(canonical).is_some() {
-            steps.extend_from_slice(aligned);
-        }
-    });
+    let result = stepper.successors(
+        row,
+        &explored.firsts,
+        &rules[round % rules.len()],
+        &mut |aligned, canonical| {
+            if explored.states.get(canonical).is_some() {
+                steps.extend_from_slice(aligned);
+            }
+        },
+    );
     // The exploration has reported a stuck step as a violation.
     result.err().map(Halt::unless_stuck).transpose()?;
     Ok(steps)

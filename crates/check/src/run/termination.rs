@@ -1,11 +1,14 @@
-//! Liveness of one initial configuration, without letting the number of explored phases decide the result.
+//! Liveness of one initial configuration, without letting the number of explored phases decide the
+//! result.
 //!
-//! If states do not store the round number, the search is exact. Otherwise it ends at the last explored round, and a run that has not
-//! terminated by then may terminate later. Termination then holds if stages of progress imply it. Otherwise the checker tries to
-//! close the state space by folding the round number (see `period`), and reports "unknown" if it cannot.
+//! If states do not store the round number, the search is exact. Otherwise it ends at the last
+//! explored round, and a run that has not terminated by then may terminate later. Termination then
+//! holds if stages of progress imply it. Otherwise the checker tries to close the state space by
+//! folding the round number (see `period`), and reports "unknown" if it cannot.
 //!
-//! Example: a process that counts to ten in a `usize` has not terminated after two phases. No function reads the round number, so the
-//! folded system has eleven states, and ten good phases suffice from each of them.
+//! Example: a process that counts to ten in a `usize` has not terminated after two phases. No
+//! function reads the round number, so the folded system has eleven states, and ten good phases
+//! suffice from each of them.
 
 use super::batch::{Batch, Outcome, Worker};
 use super::cases::Size;
@@ -20,7 +23,8 @@ use crate::requirement::Reason;
 use heardof_core::ir::SpecKind;
 use heardof_core::{Datum, Phase};
 
-/// Phases after the explored ones in which processes that wait for halted ones may still get a good phase.
+/// Phases after the explored ones in which processes that wait for halted ones may still get a good
+/// phase.
 const EXTRA_PHASES: usize = 16;
 
 /// The most states of one folded system.
@@ -55,12 +59,22 @@ impl Batch<'_> {
         let is_termination = |kind: &SpecKind| *kind == SpecKind::Termination;
         // A mutant that needs more phases than the original is killed.
         let strict = self.options.goals_only || injected(Bug::OneGoodPhase);
-        let (failures, suspected): (Vec<_>, Vec<_>) = live.failures.drain(..).partition(|failure| failure.certain || strict);
+        let (failures, suspected): (Vec<_>, Vec<_>) =
+            live.failures.drain(..).partition(|failure| failure.certain || strict);
         for failure in &failures {
-            outcome.violations.push(show_failure(a, &mut worker.stepper, &worker.phases, explored, failure)?);
+            outcome.violations.push(show_failure(
+                a,
+                &mut worker.stepper,
+                &worker.phases,
+                explored,
+                failure,
+            )?);
         }
         let laddered = has_ladder(a) && !self.options.goals_only;
-        let mut broken_stage = laddered && failures.iter().any(|failure| matches!(failure.what, Failed::Step(_) | Failed::Stable(_)));
+        let mut broken_stage = laddered
+            && failures
+                .iter()
+                .any(|failure| matches!(failure.what, Failed::Step(_) | Failed::Stable(_)));
         let bounded = self.facts.uses_round && !strict && !marked(a, is_termination).is_empty();
         if bounded && (!laddered || !suspected.is_empty()) {
             let mut decided = false;
@@ -81,12 +95,22 @@ impl Batch<'_> {
                 }
             }
             if broken_stage {
-                // The stages promise termination after one good phase each, so the specification sets this bound, not the search.
-                for failure in suspected.iter().filter(|failure| matches!(failure.what, Failed::Never(_))) {
-                    outcome.violations.push(show_failure(a, &mut worker.stepper, &worker.phases, explored, failure)?);
+                // The stages promise termination after one good phase each, so the specification
+                // sets this bound, not the search.
+                for failure in
+                    suspected.iter().filter(|failure| matches!(failure.what, Failed::Never(_)))
+                {
+                    outcome.violations.push(show_failure(
+                        a,
+                        &mut worker.stepper,
+                        &worker.phases,
+                        explored,
+                        failure,
+                    )?);
                 }
             } else if !decided {
-                let only_waiting = suspected.iter().all(|failure| matches!(failure.what, Failed::Left(_)));
+                let only_waiting =
+                    suspected.iter().all(|failure| matches!(failure.what, Failed::Left(_)));
                 if !(laddered && only_waiting && self.waiting_ends(size, &explored.inputs)?) {
                     live.coverage.doubt_all(a, is_termination, Reason::Bounded);
                 }
@@ -105,7 +129,9 @@ impl Batch<'_> {
     /// Explores the system in which the round number starts again after each period.
     fn folded(&self, size: &Size, inputs: &[Datum]) -> Result<Folded, CheckError> {
         let a = self.machine.algorithm();
-        let Some(period) = self.text.program().ok().and_then(|program| period(program.typed(), size.n)) else {
+        let Some(period) =
+            self.text.program().ok().and_then(|program| period(program.typed(), size.n))
+        else {
             return Ok(Folded::NotPeriodic);
         };
         if self.unfoldable {
@@ -116,50 +142,92 @@ impl Batch<'_> {
         stepper.period = period;
         let halted = |halt: Halt| too_large(a, size.n, halt);
         let budget = Budget::new(MAX_FOLDED_SUCCESSORS);
-        let reach = Reach { rounds: 0, depth: None, states: MAX_FOLDED_STATES, hurry: true, goals_only: false, budget: Some(&budget) };
+        let reach = Reach {
+            rounds: 0,
+            depth: None,
+            states: MAX_FOLDED_STATES,
+            hurry: true,
+            goals_only: false,
+            budget: Some(&budget),
+        };
         let explored = match explore(&mut stepper, &mut judge, &phases.any, inputs, reach) {
             Ok(Some(explored)) => explored,
-            Ok(None) | Err(Halt::States(_) | Halt::Assignments(_) | Halt::Successors) => return Ok(Folded::TooLarge),
+            Ok(None) | Err(Halt::States(_) | Halt::Assignments(_) | Halt::Successors) => {
+                return Ok(Folded::TooLarge);
+            }
             Err(halt) => return Err(halted(halt)),
         };
         if !explored.found.is_empty() {
-            let shown = explored.found.iter().map(|found| show_found(a, &mut stepper, &phases, &explored, found));
+            let shown = explored
+                .found
+                .iter()
+                .map(|found| show_found(a, &mut stepper, &phases, &explored, found));
             return shown.collect::<Result<_, _>>().map(Folded::Unsafe);
         }
         let reach = live::Reach { rounds: 0, patience: 0, ladder: false, ready: true };
-        let live = Liveness::of(&mut stepper, &mut judge, &phases, &explored, reach).map_err(halted)?;
-        let shown = live.failures.iter().map(|failure| show_failure(a, &mut stepper, &phases, &explored, failure));
+        let live =
+            Liveness::of(&mut stepper, &mut judge, &phases, &explored, reach).map_err(halted)?;
+        let shown = live
+            .failures
+            .iter()
+            .map(|failure| show_failure(a, &mut stepper, &phases, &explored, failure));
         let violations = shown.collect::<Result<_, _>>()?;
         Ok(Folded::Closed(live, violations))
     }
 
-    /// Whether the initial configurations stand for all others in runs of any length. They were chosen up to renaming of the processes
-    /// that lead no explored phase, which is too coarse if two of these lead later.
+    /// Whether the initial configurations stand for all others in runs of any length. They were
+    /// chosen up to renaming of the processes that lead no explored phase, which is too coarse if
+    /// two of these lead later.
     fn covers_every_renaming(&self, size: &Size) -> Result<bool, CheckError> {
         let stuck = |why| CheckError::Stuck { function: "coordinator".into(), why };
-        let apart = self.facts.told_apart(self.machine, size.n, &size.parameters, 0, size.phases).map_err(stuck)?;
+        let apart = self
+            .facts
+            .told_apart(self.machine, size.n, &size.parameters, 0, size.phases)
+            .map_err(stuck)?;
         if !self.facts.uses_coordinator || apart.count_ones() as usize + 1 >= size.n {
             return Ok(true);
         }
         for phase in 0..size.n {
-            if apart >> self.machine.coordinator(Phase::new(phase), size.n, &size.parameters).map_err(stuck)?.index() & 1 == 0 {
+            if apart
+                >> self
+                    .machine
+                    .coordinator(Phase::new(phase), size.n, &size.parameters)
+                    .map_err(stuck)?
+                    .index()
+                & 1
+                == 0
+            {
                 return Ok(false);
             }
         }
         Ok(true)
     }
 
-    /// Whether every explored state in which a process waits for halted ones gets a good phase within [`EXTRA_PHASES`].
+    /// Whether every explored state in which a process waits for halted ones gets a good phase
+    /// within [`EXTRA_PHASES`].
     fn waiting_ends(&self, size: &Size, inputs: &[Datum]) -> Result<bool, CheckError> {
         let a = self.machine.algorithm();
         let halted = |halt: Halt| too_large(a, size.n, halt);
         let longer = Size { phases: size.phases + EXTRA_PHASES, ..size.clone() };
         let Worker { mut stepper, mut judge, phases } = self.worker(&longer, self.facts)?;
         let (rounds, states) = (size.phases * a.rounds.len(), self.options.limit_states);
-        let reach = Reach { rounds, depth: None, states, hurry: false, goals_only: true, budget: self.budget };
-        let Some(explored) = explore(&mut stepper, &mut judge, &phases.any, inputs, reach).map_err(halted)? else { return Ok(false) };
+        let reach = Reach {
+            rounds,
+            depth: None,
+            states,
+            hurry: false,
+            goals_only: true,
+            budget: self.budget,
+        };
+        let Some(explored) =
+            explore(&mut stepper, &mut judge, &phases.any, inputs, reach).map_err(halted)?
+        else {
+            return Ok(false);
+        };
         let reach = live::Reach { rounds, patience: EXTRA_PHASES, ladder: false, ready: false };
-        let live = Liveness::of(&mut stepper, &mut judge, &phases, &explored, reach).map_err(halted)?;
-        Ok(!live.coverage.has(Reason::Bounded) && !live.failures.iter().any(|failure| matches!(failure.what, Failed::Left(_))))
+        let live =
+            Liveness::of(&mut stepper, &mut judge, &phases, &explored, reach).map_err(halted)?;
+        Ok(!live.coverage.has(Reason::Bounded)
+            && !live.failures.iter().any(|failure| matches!(failure.what, Failed::Left(_))))
     }
 }

@@ -1,7 +1,8 @@
 //! The runs that answer `#[sometimes]`.
 //!
-//! The order of an exploration depends on what its thread explored before, and the run that is shown must not. So the initial
-//! configuration of the smallest sighting is explored again, by a new worker and only as deep as the run is long.
+//! The order of an exploration depends on what its thread explored before, and the run that is
+//! shown must not. So the initial configuration of the smallest sighting is explored again, by a
+//! new worker and only as deep as the run is long.
 
 use super::batch::{Batch, Outcome, Worker};
 use super::cases::Size;
@@ -16,18 +17,26 @@ use crate::requirement::{Reason, Requirement, Status};
 use heardof_core::ir::SpecKind;
 
 impl Batch<'_> {
-    /// Gives each `#[sometimes]` function that some row has reached its shortest run. Returns a note for each run that could not be built.
-    pub(super) fn add_witnesses(&self, rows: &[Outcome], requirements: &mut [Requirement]) -> Vec<String> {
+    /// Gives each `#[sometimes]` function that some row has reached its shortest run. Returns a
+    /// note for each run that could not be built.
+    pub(super) fn add_witnesses(
+        &self,
+        rows: &[Outcome],
+        requirements: &mut [Requirement],
+    ) -> Vec<String> {
         let mut sightings = Sightings::default();
         rows.iter().for_each(|row| sightings.merge(&row.sightings));
         // The exploration is part of one that was finished within the limits.
         let unlimited = Batch { signals: Signals::default(), ..*self };
-        let marked = requirements.iter_mut().filter(|requirement| requirement.kind == SpecKind::Helper);
+        let marked =
+            requirements.iter_mut().filter(|requirement| requirement.kind == SpecKind::Helper);
         let mut notes = vec![];
         for (requirement, (spec, _)) in marked.zip(self.machine.algorithm().sometimes()) {
             match sightings.0.get(&spec).map(|sighting| unlimited.witness(spec, sighting)) {
                 None => {}
-                Some(Ok(run)) => (requirement.status, requirement.witness) = (Status::Reached, Some(run)),
+                Some(Ok(run)) => {
+                    (requirement.status, requirement.witness) = (Status::Reached, Some(run))
+                }
                 Some(Err(error)) => {
                     requirement.status = Status::Unknown(Reason::Incomplete);
                     notes.push(format!("no run can be shown for `{}`: {error}", requirement.name));
@@ -37,16 +46,36 @@ impl Batch<'_> {
         notes
     }
 
-    fn witness(&self, spec: usize, Sighting { size, inputs, facts, period, rounds }: &Sighting) -> Result<Counterexample, CheckError> {
+    fn witness(
+        &self,
+        spec: usize,
+        Sighting { size, inputs, facts, period, rounds }: &Sighting,
+    ) -> Result<Counterexample, CheckError> {
         let halted = |halt| too_large(self.machine.algorithm(), size.n, halt);
-        let lost = || CheckError::Unsupported { what: "a second exploration did not find it; this is a defect of the checker".into() };
+        let lost = || CheckError::Unsupported {
+            what: "a second exploration did not find it; this is a defect of the checker".into(),
+        };
         // A search finds sightings at any depth if it stores the round number modulo a period.
-        let size = &Size { phases: size.phases.max(rounds.div_ceil(self.machine.algorithm().rounds.len())), ..size.clone() };
+        let size = &Size {
+            phases: size.phases.max(rounds.div_ceil(self.machine.algorithm().rounds.len())),
+            ..size.clone()
+        };
         let Worker { mut stepper, mut judge, phases } = self.worker(size, facts)?;
         stepper.period = *period;
-        let reach = Reach { rounds: *rounds, depth: Some(*rounds as u32), states: u64::MAX, hurry: false, goals_only: true, budget: None };
-        let explored = explore(&mut stepper, &mut judge, &phases.any, inputs, reach).map_err(halted)?.ok_or_else(lost)?;
-        let path = shortest_path(&mut stepper, &phases.any, &explored, spec).map_err(halted)?.ok_or_else(lost)?;
+        let reach = Reach {
+            rounds: *rounds,
+            depth: Some(*rounds as u32),
+            states: u64::MAX,
+            hurry: false,
+            goals_only: true,
+            budget: None,
+        };
+        let explored = explore(&mut stepper, &mut judge, &phases.any, inputs, reach)
+            .map_err(halted)?
+            .ok_or_else(lost)?;
+        let path = shortest_path(&mut stepper, &phases.any, &explored, spec)
+            .map_err(halted)?
+            .ok_or_else(lost)?;
         show_path(&mut stepper, &phases, &explored, spec, &path)
     }
 }

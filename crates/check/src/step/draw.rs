@@ -1,10 +1,13 @@
-//! What a process is given in a round besides messages: its coin, and perhaps a request of the application.
+//! What a process is given in a round besides messages: its coin, and perhaps a request of the
+//! application.
 //!
-//! `send` and `update` of one round see the same coin and the same request. Where what is sent depends on them, the state has one situation
-//! for each combination of what its processes may send, and `update` is run only with what leads to that.
+//! `send` and `update` of one round see the same coin and the same request. Where what is sent
+//! depends on them, the state has one situation for each combination of what its processes may
+//! send, and `update` is run only with what leads to that.
 //!
-//! Worked example: with `if ctx.coin() { broadcast(()) } else { silent() }` and two processes a state has four situations; in the one in which
-//! only process 0 sends, its coin is true in `update`, too.
+//! Worked example: with `if ctx.coin() { broadcast(()) } else { silent() }` and two processes a
+//! state has four situations; in the one in which only process 0 sends, its coin is true in
+//! `update`, too.
 
 use super::Stepper;
 use crate::options::MOST_REQUESTS;
@@ -18,7 +21,8 @@ use std::rc::Rc;
 pub struct Draw {
     /// The coin.
     pub coin: bool,
-    /// 0 for no request; else the number of the request in [`Setting::requests`](super::Setting::requests), from 1.
+    /// 0 for no request; else the number of the request in
+    /// [`Setting::requests`](super::Setting::requests), from 1.
     pub request: usize,
 }
 
@@ -50,14 +54,21 @@ impl Stepper<'_> {
     /// Everything that `p` may send in this local state.
     pub(super) fn sends(&mut self, p: Pid, round: usize, local: u32) -> Result<Vec<Sent>, Stuck> {
         let mut all: Vec<Sent> = vec![];
-        let (requests, reads_request) = (self.set.requests.len(), self.may_read_request(round, |round| &round.send));
+        let (requests, reads_request) =
+            (self.set.requests.len(), self.may_read_request(round, |round| &round.send));
         for request in 0..=if reads_request { requests } else { 0 } {
             for coin in [false, true] {
                 let draw = Draw { coin, request };
                 let moment = self.moment(p, round, draw)?;
-                let out = self.set.machine.send(round % self.rounds, self.locals.value(local), &moment)?;
+                let out = self.set.machine.send(
+                    round % self.rounds,
+                    self.locals.value(local),
+                    &moment,
+                )?;
                 let mut number = |m: &Datum| self.messages.number(m.clone()) + 1;
-                let sent: Rc<[u32]> = Pid::all(self.set.n).map(|q| out.message_to(q).map_or(0, &mut number)).collect();
+                let sent: Rc<[u32]> = Pid::all(self.set.n)
+                    .map(|q| out.message_to(q).map_or(0, &mut number))
+                    .collect();
                 let looked = moment.drew.get();
                 let known = all.iter().position(|(other, _)| *other == sent).unwrap_or_else(|| {
                     all.push((sent, Draws(0)));
@@ -88,7 +99,10 @@ mod tests {
     fn draws_are_a_set_of_pairs() {
         let mut draws = Draws(0);
         draws.insert(Draw { coin: true, request: MOST_REQUESTS });
-        assert!(draws.contains(Draw { coin: true, request: MOST_REQUESTS }) && !draws.contains(Draw { coin: true, request: 0 }));
+        assert!(
+            draws.contains(Draw { coin: true, request: MOST_REQUESTS })
+                && !draws.contains(Draw { coin: true, request: 0 })
+        );
         assert!(draws.tosses(true) && !draws.tosses(false) && Draws::ALL.tosses(false));
     }
 }

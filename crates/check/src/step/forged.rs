@@ -17,25 +17,34 @@ impl Stepper<'_> {
         if fault.alter == 0 {
             return vec![followers];
         }
-        let mut altered: Vec<u64> = subsets(followers).filter(|set| set.count_ones() as usize <= fault.alter).collect();
+        let mut altered: Vec<u64> =
+            subsets(followers).filter(|set| set.count_ones() as usize <= fault.alter).collect();
         altered.sort_by_key(|set| (set.count_ones(), *set));
         altered.into_iter().map(|set| followers & !set).collect()
     }
 
-    /// What `p` may find in its mailbox when it hears `mask`, of it `safe` as sent: one mailbox, or, where messages are forged, one for
-    /// each way to do so. None where something is forged and nothing differs from what was sent.
+    /// What `p` may find in its mailbox when it hears `mask`, of it `safe` as sent: one mailbox,
+    /// or, where messages are forged, one for each way to do so. None where something is forged and
+    /// nothing differs from what was sent.
     pub fn mailboxes(&mut self, p: usize, s: &Situation, mask: u64, safe: u64) -> Vec<Vec<Heard>> {
         let incoming = s.incoming[p].clone();
         let mut all: Vec<Vec<Heard>> = vec![Vec::with_capacity(self.set.n)];
         for q in (0..self.set.n).filter(|q| mask >> q & 1 == 1) {
             if safe >> q & 1 == 1 {
-                all.iter_mut().filter(|_| incoming[q] > 0).for_each(|mailbox| mailbox.push((q, incoming[q])));
+                all.iter_mut()
+                    .filter(|_| incoming[q] > 0)
+                    .for_each(|mailbox| mailbox.push((q, incoming[q])));
                 continue;
             }
             let forged = self.forged(s, &incoming, incoming[q]);
-            let with = |mailbox: &Vec<Heard>, m: &u32| mailbox.iter().copied().chain([(q, *m)]).collect();
+            let with =
+                |mailbox: &Vec<Heard>, m: &u32| mailbox.iter().copied().chain([(q, *m)]).collect();
             let going_on = |_: &&Vec<Heard>| !self.signals.stopped();
-            all = all.iter().take_while(going_on).flat_map(|mailbox| forged.iter().map(move |m| with(mailbox, m))).collect();
+            all = all
+                .iter()
+                .take_while(going_on)
+                .flat_map(|mailbox| forged.iter().map(move |m| with(mailbox, m)))
+                .collect();
         }
         all
     }
@@ -45,11 +54,15 @@ impl Stepper<'_> {
         let k = s.round % self.rounds;
         if self.forgeries.is_empty() {
             let messages = &mut self.messages;
-            let number = |values: &Vec<Datum>| values.iter().map(|m| messages.number(m.clone()) + 1).collect();
+            let number = |values: &Vec<Datum>| {
+                values.iter().map(|m| messages.number(m.clone()) + 1).collect()
+            };
             self.forgeries = self.set.fault.forgeries.iter().map(number).collect();
         }
-        let mut all =
-            s.signed_forgeries.map_or_else(|| self.forgeries[k].clone(), |list| self.situations.signed.lists.value(list).to_vec());
+        let mut all = s.signed_forgeries.map_or_else(
+            || self.forgeries[k].clone(),
+            |list| self.situations.signed.lists.value(list).to_vec(),
+        );
         for m in incoming {
             if *m > 0 && !all.contains(m) {
                 all.push(*m);
@@ -57,9 +70,16 @@ impl Stepper<'_> {
         }
         let sorts = self.set.facts.extreme_sorts(k);
         if !sorts.is_empty() && s.signed_forgeries.is_none() {
-            // Messages with a map or a string are in no enumeration. Another number would invalidate a signature.
-            let received = incoming.iter().filter(|m| **m > 0).map(|m| self.messages.value(m - 1).clone()).collect();
-            for message in extremes::added(received, &self.set.machine.algorithm().rounds[k].message, sorts) {
+            // Messages with a map or a string are in no enumeration. Another number would
+            // invalidate a signature.
+            let received = incoming
+                .iter()
+                .filter(|m| **m > 0)
+                .map(|m| self.messages.value(m - 1).clone())
+                .collect();
+            for message in
+                extremes::added(received, &self.set.machine.algorithm().rounds[k].message, sorts)
+            {
                 let m = self.messages.number(message) + 1;
                 all.extend((!all.contains(&m)).then_some(m));
             }
@@ -68,7 +88,8 @@ impl Stepper<'_> {
         all
     }
 
-    /// How many pairs of HO(p) and SHO(p) there are for a process in a situation, if nothing restricts them.
+    /// How many pairs of HO(p) and SHO(p) there are for a process in a situation, if nothing
+    /// restricts them.
     pub fn unrestricted_pairs(&mut self, p: usize, s: &Situation) -> u128 {
         let fault = self.set.fault;
         let incoming = s.incoming[p].clone();
@@ -77,7 +98,8 @@ impl Stepper<'_> {
         pairs[0] = 1;
         let speaking = self.speaking(s);
         for q in (0..self.set.n).filter(|q| speaking >> q & 1 == 1) {
-            let forgeable = !fault.is_benign() && !self.forged(s, &incoming, incoming[q]).is_empty();
+            let forgeable =
+                !fault.is_benign() && !self.forged(s, &incoming, incoming[q]).is_empty();
             let byzantine = fault.byzantine >> q & 1 == 1;
             for k in (0..pairs.len()).rev() {
                 let altered = if k > 0 && forgeable && !byzantine { pairs[k - 1] } else { 0 };

@@ -1,7 +1,8 @@
 //! The distinct outcomes of one process: its possible mailboxes, and the resulting states.
 //!
-//! Three tables, from coarse to fine: by inbox (a look-up for each process of each state), by the messages addressed to the process
-//! (states that differ elsewhere share it), and by what is actually heard (heard-of sets that the algorithm cannot distinguish share it).
+//! Three tables, from coarse to fine: by inbox (a look-up for each process of each state), by the
+//! messages addressed to the process (states that differ elsewhere share it), and by what is
+//! actually heard (heard-of sets that the algorithm cannot distinguish share it).
 
 use super::{Draw, Draws, NOBODY, Situation, Stepper, Viewed, subsets};
 use crate::fault::Heard;
@@ -21,10 +22,11 @@ pub struct Choice {
     pub safe: u64,
     /// The coin; `None` if the algorithm does not read it.
     pub coin: Option<bool>,
-    /// The numbers of the possible next local states, one for each way to forge, to break ties (and to toss, if the coin is `None`); or
-    /// [`STUCK`].
+    /// The numbers of the possible next local states, one for each way to forge, to break ties (and
+    /// to toss, if the coin is `None`); or [`STUCK`].
     pub outcomes: Vec<u32>,
-    /// Why there is no next state. That matters only where the others hear what makes this heard-of set admissible.
+    /// Why there is no next state. That matters only where the others hear what makes this heard-of
+    /// set admissible.
     pub stuck: Option<Stuck>,
 }
 
@@ -41,7 +43,8 @@ pub fn going_on(choices: &[Choice]) -> Result<(), Stuck> {
 pub struct Outcomes {
     /// Process numbers, in the order of their local states.
     pub procs: Vec<u32>,
-    /// How many heard-of sets are covered; with faults, pairs of these and of what is heard as sent.
+    /// How many heard-of sets are covered; with faults, pairs of these and of what is heard as
+    /// sent.
     pub assignments: u128,
 }
 
@@ -62,8 +65,9 @@ impl Stepper<'_> {
         if apart >> p.index() & 1 == 1 { p.index() as u32 } else { NOBODY }
     }
 
-    /// The next local states of `p` when it hears `mask`, of it `safe` as sent: one for each way to forge the others, each coin (if
-    /// `coin` is `None` and it asks) and each way to break ties. None at all: nothing can be heard instead of what was sent.
+    /// The next local states of `p` when it hears `mask`, of it `safe` as sent: one for each way to
+    /// forge the others, each coin (if `coin` is `None` and it asks) and each way to break ties.
+    /// None at all: nothing can be heard instead of what was sent.
     fn updates(
         &mut self,
         p: Pid,
@@ -85,8 +89,17 @@ impl Stepper<'_> {
         Ok((!mailboxes.is_empty()).then(|| Rc::new(distinct(results))))
     }
 
-    /// The next local states of `p` when it hears exactly these messages: one for each coin, each request and each way to break ties.
-    fn update(&mut self, p: Pid, s: &Situation, local: u32, heard: &[Heard], coin: Option<bool>, apart: u64) -> Result<Updated, Stuck> {
+    /// The next local states of `p` when it hears exactly these messages: one for each coin, each
+    /// request and each way to break ties.
+    fn update(
+        &mut self,
+        p: Pid,
+        s: &Situation,
+        local: u32,
+        heard: &[Heard],
+        coin: Option<bool>,
+        apart: u64,
+    ) -> Result<Updated, Stuck> {
         let key = self.mailbox_key(p, s, local, heard, coin, apart);
         if let Some(found) = self.updates.get(&key) {
             return Ok(found.clone());
@@ -95,12 +108,15 @@ impl Stepper<'_> {
         let draws = s.draws[p.index()];
         let reads_request = self.may_read_request(s.round, |round| &round.update);
         let mut ignores_mailbox = true;
-        // For each side of the coin: `update` has run with it, and another request cannot change the result.
+        // For each side of the coin: `update` has run with it, and another request cannot change
+        // the result.
         let mut is_covered = [false; 2];
         for request in 0..=self.set.requests.len() {
             for toss in [false, true] {
                 let draw = Draw { coin: toss, request };
-                if coin.is_some_and(|c| c != toss) || !draws.contains(draw) && !injected(Bug::TwoCoins) {
+                if coin.is_some_and(|c| c != toss)
+                    || !draws.contains(draw) && !injected(Bug::TwoCoins)
+                {
                     continue;
                 }
                 if is_covered[usize::from(toss)] {
@@ -123,29 +139,51 @@ impl Stepper<'_> {
         Ok(results)
     }
 
-    /// Every run of `update` with these messages, this coin and this request: the next local state and how ties were broken; and whether
-    /// the coin was looked at.
-    pub fn runs(&mut self, p: Pid, s: &Situation, local: u32, heard: &[Heard], draw: Draw) -> Result<(Runs, bool), Stuck> {
+    /// Every run of `update` with these messages, this coin and this request: the next local state
+    /// and how ties were broken; and whether the coin was looked at.
+    pub fn runs(
+        &mut self,
+        p: Pid,
+        s: &Situation,
+        local: u32,
+        heard: &[Heard],
+        draw: Draw,
+    ) -> Result<(Runs, bool), Stuck> {
         self.observed_runs(p, s, local, heard, draw).map(|(runs, drew, _)| (runs, drew))
     }
 
     /// The same, and what none of the runs has read.
-    fn observed_runs(&mut self, p: Pid, s: &Situation, local: u32, heard: &[Heard], draw: Draw) -> Result<(Runs, bool, Unread), Stuck> {
+    fn observed_runs(
+        &mut self,
+        p: Pid,
+        s: &Situation,
+        local: u32,
+        heard: &[Heard],
+        draw: Draw,
+    ) -> Result<(Runs, bool, Unread), Stuck> {
         let mut unread = Unread::default();
-        (unread.mailbox, unread.request) = (self.set.facts.shares_results, self.set.facts.shares_results);
-        let mut mailbox: Mailbox<Datum> = heard.iter().map(|(q, m)| (Pid::new(*q), self.messages.value(m - 1).clone())).collect();
+        (unread.mailbox, unread.request) =
+            (self.set.facts.shares_results, self.set.facts.shares_results);
+        let mut mailbox: Mailbox<Datum> =
+            heard.iter().map(|(q, m)| (Pid::new(*q), self.messages.value(m - 1).clone())).collect();
         let (mut results, mut drew, mut script) = (vec![], false, Some(vec![]));
         while let Some(next) = script {
             self.signals.poll()?;
             let tape = Tape::new(next);
             let moment = self.moment(p, s.round, draw)?;
             mailbox = mailbox.with_ties(tape.clone());
-            let state = self.set.machine.update(s.round % self.rounds, self.locals.value(local), &mailbox, &moment)?;
+            let state = self.set.machine.update(
+                s.round % self.rounds,
+                self.locals.value(local),
+                &mailbox,
+                &moment,
+            )?;
             drew |= moment.drew.get();
             unread.mailbox &= tape.unread().mailbox;
             unread.request &= tape.unread().request;
             // Most steps change nothing, and comparing is cheaper than hashing.
-            let next = if state == *self.locals.value(local) { local } else { self.locals.number(state) };
+            let next =
+                if state == *self.locals.value(local) { local } else { self.locals.number(state) };
             results.push((next, tape.script()));
             script = tape.next_script();
         }
@@ -153,7 +191,15 @@ impl Stepper<'_> {
     }
 
     /// Mailboxes that the text cannot tell apart have the same key.
-    pub(super) fn mailbox_key(&self, p: Pid, s: &Situation, local: u32, heard: &[Heard], coin: Option<bool>, apart: u64) -> Vec<u32> {
+    pub(super) fn mailbox_key(
+        &self,
+        p: Pid,
+        s: &Situation,
+        local: u32,
+        heard: &[Heard],
+        coin: Option<bool>,
+        apart: u64,
+    ) -> Vec<u32> {
         let toss = coin.map_or(2, u32::from);
         let mut key = Vec::with_capacity(heard.len() + 6);
         key.extend([s.round as u32, self.class(p, apart), local, toss]);
@@ -171,7 +217,8 @@ impl Stepper<'_> {
         key
     }
 
-    /// The distinct outcomes of `p` under every heard-of set that a rule on single processes admits.
+    /// The distinct outcomes of `p` under every heard-of set that a rule on single processes
+    /// admits.
     pub fn outcomes(
         &mut self,
         p: Pid,
@@ -190,11 +237,18 @@ impl Stepper<'_> {
         } else {
             let choices = self.choices(p, s, proc, rule, rule_number, view)?;
             going_on(&choices)?;
-            let locals = distinct(choices.iter().flat_map(|c| c.outcomes.iter().copied()).collect());
+            let locals =
+                distinct(choices.iter().flat_map(|c| c.outcomes.iter().copied()).collect());
             // Coins aside: the choices for one heard-of set follow each other.
-            (Rc::new(locals), choices.chunk_by(|a, b| (a.mask, a.safe) == (b.mask, b.safe)).count() as u128)
+            (
+                Rc::new(locals),
+                choices.chunk_by(|a, b| (a.mask, a.safe) == (b.mask, b.safe)).count() as u128,
+            )
         };
-        let outcomes = Rc::new(Outcomes { procs: locals.iter().map(|local| self.moved(proc, *local)).collect(), assignments });
+        let outcomes = Rc::new(Outcomes {
+            procs: locals.iter().map(|local| self.moved(proc, *local)).collect(),
+            assignments,
+        });
         if !rule.reads_state {
             self.by_inbox.insert(key, self.distinct_outcomes.number(outcomes.clone()));
         }
@@ -209,9 +263,14 @@ impl Stepper<'_> {
             return Ok(alone.locals);
         }
         // A message may be made up in the name of a silent process, but not of a halted one.
-        let is_silent = |q: &usize| !self.set.fault.is_benign() && self.speaking(s) >> q & 1 == 1 && s.incoming[p.index()][*q] == 0;
+        let is_silent = |q: &usize| {
+            !self.set.fault.is_benign()
+                && self.speaking(s) >> q & 1 == 1
+                && s.incoming[p.index()][*q] == 0
+        };
         let silent = (0..self.set.n).filter(is_silent).fold(0u64, |mask, q| mask | 1 << q);
-        let sent: Vec<Heard> = s.incoming[p.index()].iter().copied().enumerate().filter(|(_, m)| *m > 0).collect();
+        let sent: Vec<Heard> =
+            s.incoming[p.index()].iter().copied().enumerate().filter(|(_, m)| *m > 0).collect();
         let mut key = self.mailbox_key(p, s, local, &sent, None, apart);
         key.extend([silent.count_ones(), (silent & apart) as u32, s.signed_forgeries.unwrap_or(0)]);
         if let Some(found) = self.by_messages.get(&key) {
@@ -229,7 +288,8 @@ impl Stepper<'_> {
         Ok(locals)
     }
 
-    /// Heard-of sets that lead to every distinct mailbox: of interchangeable senders of the same message only how many are heard matters.
+    /// Heard-of sets that lead to every distinct mailbox: of interchangeable senders of the same
+    /// message only how many are heard matters.
     fn distinct_masks(&self, p: Pid, s: &Situation, apart: u64) -> Vec<u64> {
         let mut groups: Vec<(u64, u32, Vec<usize>)> = vec![];
         let fault = self.set.fault;
@@ -247,7 +307,8 @@ impl Stepper<'_> {
         }
         let mut masks = vec![0];
         for (_, _, members) in groups {
-            let prefixes: Vec<u64> = (0..=members.len()).map(|k| members[..k].iter().map(|q| 1 << q).sum()).collect();
+            let prefixes: Vec<u64> =
+                (0..=members.len()).map(|k| members[..k].iter().map(|q| 1 << q).sum()).collect();
             masks = masks.iter().flat_map(|m| prefixes.iter().map(move |p| m | p)).collect();
         }
         masks
@@ -277,14 +338,26 @@ impl Stepper<'_> {
         }
         let coins: &[Option<bool>] = if rule.coins { &[Some(false), Some(true)] } else { &[None] };
         let draws = s.draws[p.index()];
-        let coins: Vec<Option<bool>> =
-            coins.iter().copied().filter(|coin| coin.is_none_or(|coin| draws.tosses(coin) || injected(Bug::TwoCoins))).collect();
+        let coins: Vec<Option<bool>> = coins
+            .iter()
+            .copied()
+            .filter(|coin| coin.is_none_or(|coin| draws.tosses(coin) || injected(Bug::TwoCoins)))
+            .collect();
         let mut choices = vec![];
         for mask in subsets(self.speaking(s)) {
             self.signals.poll()?;
             for safe in self.safes(mask) {
                 for coin in coins.iter().copied() {
-                    choices.extend(self.choice(p, s, local, (mask, safe), coin, rule, rule_number, view)?);
+                    choices.extend(self.choice(
+                        p,
+                        s,
+                        local,
+                        (mask, safe),
+                        coin,
+                        rule,
+                        rule_number,
+                        view,
+                    )?);
                 }
             }
         }
@@ -293,9 +366,12 @@ impl Stepper<'_> {
         Ok(choices)
     }
 
-    /// One of the [`choices`](Self::choices) of `p` in the local state `local`; `None` if the rule or the fault model excludes it. Random
-    /// walks call this for single heard-of sets.
-    #[expect(clippy::too_many_arguments, reason = "a process, what it hears and its coin, in a situation and under a rule")]
+    /// One of the [`choices`](Self::choices) of `p` in the local state `local`; `None` if the rule
+    /// or the fault model excludes it. Random walks call this for single heard-of sets.
+    #[expect(
+        clippy::too_many_arguments,
+        reason = "a process, what it hears and its coin, in a situation and under a rule"
+    )]
     pub fn choice(
         &mut self,
         p: Pid,
@@ -312,12 +388,21 @@ impl Stepper<'_> {
         }
         let apart = self.told_apart(s.round)?;
         Ok(match self.updates(p, s, local, (mask, safe), coin, apart) {
-            Ok(found) => found.map(|found| Choice { mask, safe, coin, outcomes: found.to_vec(), stuck: None }),
+            Ok(found) => found.map(|found| Choice {
+                mask,
+                safe,
+                coin,
+                outcomes: found.to_vec(),
+                stuck: None,
+            }),
             Err(why) => Some(Choice { mask, safe, coin, outcomes: vec![STUCK], stuck: Some(why) }),
         })
     }
 
-    #[expect(clippy::too_many_arguments, reason = "a condition on a process, what it hears and its coin, in a situation")]
+    #[expect(
+        clippy::too_many_arguments,
+        reason = "a condition on a process, what it hears and its coin, in a situation"
+    )]
     fn admitted(
         &mut self,
         p: Pid,
@@ -328,7 +413,8 @@ impl Stepper<'_> {
         number: u32,
         view: &Viewed<'_>,
     ) -> Result<bool, Stuck> {
-        let (round, coin_word) = ((u64::from(number) << 32) | s.round as u64, coin.map_or(2, u64::from));
+        let (round, coin_word) =
+            ((u64::from(number) << 32) | s.round as u64, coin.map_or(2, u64::from));
         let words = [round, p.index() as u64, s.active, s.kernel, mask, safe, coin_word];
         let known = self.admitted.get(&words).copied();
         if known == Some(false) || (known == Some(true) && !rule.reads_state) {
@@ -340,7 +426,8 @@ impl Stepper<'_> {
             None => rule.admits_one(self.set.text, view.with(&heard), p, false)?,
         };
         self.admitted.insert(words, admitted);
-        Ok(admitted && (!rule.reads_state || rule.admits_one(self.set.text, view.with(&heard), p, true)?))
+        Ok(admitted
+            && (!rule.reads_state || rule.admits_one(self.set.text, view.with(&heard), p, true)?))
     }
 }
 

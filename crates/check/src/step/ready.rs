@@ -1,6 +1,7 @@
 //! The heard-of sets on which `ready` keeps one process in its round.
 //!
-//! Example: with three processes that broadcast, a `ready` that waits for a majority blocks on the empty set and on the three singletons.
+//! Example: with three processes that broadcast, a `ready` that waits for a majority blocks on the
+//! empty set and on the three singletons.
 
 use super::{Draw, Situation, Stepper, subsets};
 use crate::fault::Heard;
@@ -16,7 +17,8 @@ type Hearing = (u64, u64, bool);
 /// Results of `ready`.
 #[derive(Default)]
 pub(super) struct Cache {
-    /// For a process, its state and the messages addressed to it: the sorted hearings on which it blocks.
+    /// For a process, its state and the messages addressed to it: the sorted hearings on which it
+    /// blocks.
     by_process: FastMap<[u64; 4], Rc<Vec<Hearing>>>,
     /// For a mailbox and a draw: how many processes must be heard before the process may leave.
     by_mailbox: FastMap<Vec<u32>, usize>,
@@ -24,15 +26,26 @@ pub(super) struct Cache {
 
 impl Stepper<'_> {
     /// The hearings on which `p` blocks for some request or some forged messages.
-    pub(crate) fn blocking(&mut self, p: Pid, s: &Situation, local: u32) -> Result<Rc<Vec<Hearing>>, Stuck> {
+    pub(crate) fn blocking(
+        &mut self,
+        p: Pid,
+        s: &Situation,
+        local: u32,
+    ) -> Result<Rc<Vec<Hearing>>, Stuck> {
         self.signals.poll()?;
         let draws = s.draws[p.index()];
         let messages = u64::from(s.incoming_numbers[p.index()]);
-        let key = [(s.round as u64) << 32 | p.index() as u64, u64::from(local) << 32 | messages, s.active, draws.0];
+        let key = [
+            (s.round as u64) << 32 | p.index() as u64,
+            u64::from(local) << 32 | messages,
+            s.active,
+            draws.0,
+        ];
         if let Some(found) = self.waiting.by_process.get(&key) {
             return Ok(found.clone());
         }
-        let all = (0..=self.set.requests.len()).flat_map(|request| [false, true].map(|coin| Draw { coin, request }));
+        let all = (0..=self.set.requests.len())
+            .flat_map(|request| [false, true].map(|coin| Draw { coin, request }));
         let possible: Vec<Draw> = all.filter(|draw| draws.contains(*draw)).collect();
         let mut hearings = vec![];
         for mask in subsets(self.speaking(s)) {
@@ -53,17 +66,31 @@ impl Stepper<'_> {
         Ok(hearings)
     }
 
-    /// How many processes have to be in the round before `p` may leave it with these messages; `usize::MAX` if it blocks.
-    fn needed(&mut self, p: Pid, s: &Situation, local: u32, heard: &[Heard], draw: Draw) -> Result<usize, Stuck> {
+    /// How many processes have to be in the round before `p` may leave it with these messages;
+    /// `usize::MAX` if it blocks.
+    fn needed(
+        &mut self,
+        p: Pid,
+        s: &Situation,
+        local: u32,
+        heard: &[Heard],
+        draw: Draw,
+    ) -> Result<usize, Stuck> {
         let apart = self.told_apart(s.round)?;
         let mut key = self.mailbox_key(p, s, local, heard, Some(draw.coin), apart);
         key.push(draw.request as u32);
         if let Some(found) = self.waiting.by_mailbox.get(&key) {
             return Ok(*found);
         }
-        let mailbox: Mailbox<Datum> = heard.iter().map(|(q, m)| (Pid::new(*q), self.messages.value(m - 1).clone())).collect();
+        let mailbox: Mailbox<Datum> =
+            heard.iter().map(|(q, m)| (Pid::new(*q), self.messages.value(m - 1).clone())).collect();
         let moment = self.moment(p, s.round, draw)?;
-        let needed = match self.set.machine.ready(s.round % self.rounds, self.locals.value(local), &mailbox, &moment)? {
+        let needed = match self.set.machine.ready(
+            s.round % self.rounds,
+            self.locals.value(local),
+            &mailbox,
+            &moment,
+        )? {
             Progress::Block => usize::MAX,
             // A process that has all n messages leaves the round at once.
             Progress::Sync(processes) if heard.len() < self.set.n => processes,

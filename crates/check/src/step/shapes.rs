@@ -1,4 +1,5 @@
-//! The cache of the combinations of outcomes that rules admit. `joint/shapes.rs` explains and fills it.
+//! The cache of the combinations of outcomes that rules admit. `joint/shapes.rs` explains and fills
+//! it.
 
 use crate::hash::{FastMap, Interner, States};
 use std::rc::Rc;

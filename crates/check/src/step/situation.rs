@@ -1,11 +1,14 @@
-//! What the successors of a state depend on besides its local states: the active processes, the messages sent, the kernel.
+//! What the successors of a state depend on besides its local states: the active processes, the
+//! messages sent, the kernel.
 //!
-//! Many states send the same messages. Each situation is worked out once, and what it means for each process is numbered,
-//! so that outcomes can be looked up; a state finds its situation by a row of its own, one word for what each process sends. Where coins or requests decide what
-//! is sent, a state has several.
+//! Many states send the same messages. Each situation is worked out once, and what it means for
+//! each process is numbered, so that outcomes can be looked up; a state finds its situation by a
+//! row of its own, one word for what each process sends. Where coins or requests decide what is
+//! sent, a state has several.
 //!
-//! Worked example: in LastVoting's second round only the coordinator sends, so the thousands of states with the same vote are in one
-//! situation, whatever the estimates and timestamps of the others are.
+//! Worked example: in LastVoting's second round only the coordinator sends, so the thousands of
+//! states with the same vote are in one situation, whatever the estimates and timestamps of the
+//! others are.
 
 use super::draw::{Draws, Sent};
 use super::signed::SignedForgeries;
@@ -19,13 +22,14 @@ use heardof_core::machine::Stuck;
 use heardof_core::system::SystemData;
 use std::rc::Rc;
 
-/// Situations remembered at a time; when there are more, all are forgotten: they are worked out again as they come up.
+/// Situations remembered at a time; when there are more, all are forgotten: they are worked out
+/// again as they come up.
 const REMEMBERED: usize = 1 << 18;
 
 /// Everything about a row, but for its local states, that its successors depend on.
 pub struct Situation {
-    /// For each process the number of its *inbox*: all that its own outcomes depend on in this situation. It is valid until
-    /// [`Stepper::situation`] is called again.
+    /// For each process the number of its *inbox*: all that its own outcomes depend on in this
+    /// situation. It is valid until [`Stepper::situation`] is called again.
     pub inboxes: Vec<u32>,
     /// The round, from 0.
     pub round: usize,
@@ -68,7 +72,8 @@ pub(super) struct Situations {
     several: Vec<Rc<[u32]>>,
     incoming: Interner<Rc<[u32]>>,
     inboxes: Interner<[u64; 4]>,
-    /// A row for each situation: the words of the processes, the round, the kernel, and with signatures the list of forgeries.
+    /// A row for each situation: the words of the processes, the round, the kernel, and with
+    /// signatures the list of forgeries.
     keys: States,
     all: Vec<Rc<Situation>>,
     key: Vec<u32>,
@@ -76,7 +81,8 @@ pub(super) struct Situations {
     pub(super) signed: SignedForgeries,
 }
 
-/// The word of a process that sends nothing by the text: halted or Byzantine; what others send has the words from 2 on.
+/// The word of a process that sends nothing by the text: halted or Byzantine; what others send has
+/// the words from 2 on.
 const HALTED: u32 = 1;
 
 /// What is set in the word of a process that may send several things; the rest is their number.
@@ -129,15 +135,21 @@ impl Stepper<'_> {
         Ok(mask)
     }
 
-    /// What `p` sends in this local state, as a word: [`HALTED`], 2 + the number of what it sends to each, or [`SEVERAL`] of these.
+    /// What `p` sends in this local state, as a word: [`HALTED`], 2 + the number of what it sends
+    /// to each, or [`SEVERAL`] of these.
     fn word(&mut self, p: Pid, round: usize, local: u32, apart: u64) -> Result<u32, Stuck> {
-        // A message may be addressed to `ctx.id()`, so senders are not interchangeable if the algorithm reads the id.
+        // A message may be addressed to `ctx.id()`, so senders are not interchangeable if the
+        // algorithm reads the id.
         let named = self.set.facts.knows_itself() || apart >> p.index() & 1 == 1;
-        let (table, local) = (round * (self.set.n + 1) + if named { p.index() } else { self.set.n }, local as usize);
-        if let Some(word) = self.situations.words.get(table).and_then(|t| t.get(local)).filter(|word| **word > 0) {
+        let (table, local) =
+            (round * (self.set.n + 1) + if named { p.index() } else { self.set.n }, local as usize);
+        if let Some(word) =
+            self.situations.words.get(table).and_then(|t| t.get(local)).filter(|word| **word > 0)
+        {
             return Ok(*word);
         }
-        let word = if self.is_halted(local as u32)? { HALTED } else { self.send(p, round, local as u32)? };
+        let word =
+            if self.is_halted(local as u32)? { HALTED } else { self.send(p, round, local as u32)? };
         let words = &mut self.situations.words;
         if words.len() <= table {
             words.resize(table + 1, vec![]);
@@ -161,15 +173,21 @@ impl Stepper<'_> {
         Ok(SEVERAL | (several.len() - 1) as u32)
     }
 
-    /// What the successors of `row` depend on, and in how many ways its processes may send: `way` is below this number, and 0 is the only
-    /// one where nothing that is sent depends on coins or requests.
-    pub fn situation(&mut self, row: &[u32], way: usize) -> Result<(Rc<Situation>, usize), Obstacle> {
+    /// What the successors of `row` depend on, and in how many ways its processes may send: `way`
+    /// is below this number, and 0 is the only one where nothing that is sent depends on coins or
+    /// requests.
+    pub fn situation(
+        &mut self,
+        row: &[u32],
+        way: usize,
+    ) -> Result<(Rc<Situation>, usize), Obstacle> {
         let (round, n) = (self.round(row), self.set.n);
         let (mut ways, mut rest) = (1usize, way);
         let apart = self.told_apart(round).map_err(|why| StuckAt { process: Pid::new(0), why })?;
         for (p, proc) in Pid::all(n).zip(row) {
             let byzantine = self.set.fault.byzantine >> p.index() & 1 == 1;
-            let word = if byzantine { Ok(HALTED) } else { self.word(p, round, self.now(*proc), apart) };
+            let word =
+                if byzantine { Ok(HALTED) } else { self.word(p, round, self.now(*proc), apart) };
             let mut word = word.map_err(|why| StuckAt { process: p, why })?;
             if word & SEVERAL != 0 {
                 let words = &self.situations.several[(word & !SEVERAL) as usize];
@@ -182,7 +200,8 @@ impl Stepper<'_> {
         self.situations.key[n..n + 2].copy_from_slice(&[round as u32, kernel as u32]);
         let mut forgeries = None;
         if !self.situations.signed.rounds.is_empty() {
-            forgeries = self.signed_forgeries(row).map_err(|TooMany(count)| Obstacle::Forgeries(count))?;
+            forgeries =
+                self.signed_forgeries(row).map_err(|TooMany(count)| Obstacle::Forgeries(count))?;
             self.situations.key[n + 2] = forgeries.unwrap_or(0);
         }
         if self.situations.all.len() >= self.situations.limit {
@@ -201,18 +220,42 @@ impl Stepper<'_> {
         let n = self.set.n;
         let Situations { sent, incoming: lists, inboxes, key, .. } = &mut self.situations;
         let active: u64 = (0..n).filter(|p| key[*p] != HALTED).map(|p| 1 << p).sum();
-        let (mut incoming, mut incoming_numbers) = (Vec::with_capacity(n), Vec::<u32>::with_capacity(n));
-        let draws: Vec<Draws> = key[..n].iter().map(|word| if *word == HALTED { Draws::ALL } else { sent.value(word - 2).1 }).collect();
+        let (mut incoming, mut incoming_numbers) =
+            (Vec::with_capacity(n), Vec::<u32>::with_capacity(n));
+        let draws: Vec<Draws> = key[..n]
+            .iter()
+            .map(|word| if *word == HALTED { Draws::ALL } else { sent.value(word - 2).1 })
+            .collect();
         for p in 0..n {
-            let to_p: Vec<u32> = key[..n].iter().map(|word| if *word == HALTED { 0 } else { sent.value(word - 2).0[p] }).collect();
-            let with_forgeries = signed_forgeries.map(|forgeries| lists.number(to_p.iter().copied().chain([forgeries]).collect()));
+            let to_p: Vec<u32> = key[..n]
+                .iter()
+                .map(|word| if *word == HALTED { 0 } else { sent.value(word - 2).0[p] })
+                .collect();
+            let with_forgeries = signed_forgeries
+                .map(|forgeries| lists.number(to_p.iter().copied().chain([forgeries]).collect()));
             let number = lists.number(to_p.into());
             incoming.push(lists.value(number).clone());
             incoming_numbers.push(with_forgeries.unwrap_or(number));
         }
-        let inbox = |p: usize| [(round as u64) << 32 | p as u64, active << 32 | kernel, incoming_numbers[p].into(), draws[p].0];
+        let inbox = |p: usize| {
+            [
+                (round as u64) << 32 | p as u64,
+                active << 32 | kernel,
+                incoming_numbers[p].into(),
+                draws[p].0,
+            ]
+        };
         let inboxes = (0..n).map(|p| inboxes.number(inbox(p))).collect();
-        Situation { inboxes, round, active, kernel, incoming, incoming_numbers, signed_forgeries, draws }
+        Situation {
+            inboxes,
+            round,
+            active,
+            kernel,
+            incoming,
+            incoming_numbers,
+            signed_forgeries,
+            draws,
+        }
     }
 
     /// Forgets the situations and all that is remembered by their numbers.
@@ -280,7 +323,11 @@ mod tests {
     /// LastVoting with two processes and two phases, remembering so many situations.
     fn explored(machine: &Interpreted, limit: Option<usize>) -> Explored {
         let a = machine.algorithm();
-        let parameters = Datum::Struct("Leader", &["first", "shortcut"], vec![Datum::Pid(Pid::new(0)), Datum::Bool(false)].into());
+        let parameters = Datum::Struct(
+            "Leader",
+            &["first", "shortcut"],
+            vec![Datum::Pid(Pid::new(0)), Datum::Bool(false)].into(),
+        );
         let facts = Facts::of(a);
         let (fault, bounds) = (Fault::default(), &crate::Options::default().bounds(2, 2));
         let set = Setting {
@@ -297,15 +344,29 @@ mod tests {
         };
         let mut stepper = Stepper::new(set);
         stepper.situations.limit = limit.unwrap_or(stepper.situations.limit);
-        let reach = Reach { rounds: 2 * a.rounds.len(), depth: None, states: 10_000, hurry: false, goals_only: false, budget: None };
+        let reach = Reach {
+            rounds: 2 * a.rounds.len(),
+            depth: None,
+            states: 10_000,
+            hurry: false,
+            goals_only: false,
+            budget: None,
+        };
         let rules = phases(machine).expect("its predicates are over one round").any;
-        let explored = explore(&mut stepper, &mut Judge::new(machine), &rules, &[Datum::Nat(0), Datum::Nat(1)], reach);
+        let explored = explore(
+            &mut stepper,
+            &mut Judge::new(machine),
+            &rules,
+            &[Datum::Nat(0), Datum::Nat(1)],
+            reach,
+        );
         explored.expect("it ends").expect("the inputs are allowed")
     }
 
     #[test]
     fn forgetting_situations_changes_nothing() {
-        let machine = Interpreted::new(describe::<LastVoting<u64>>().expect("it has a description"));
+        let machine =
+            Interpreted::new(describe::<LastVoting<u64>>().expect("it has a description"));
         let (all, few) = (explored(&machine, None), explored(&machine, Some(1)));
         assert!(all.found.is_empty() && few.found.is_empty());
         let figures = |e: &Explored| (e.states.len(), e.successors, e.generated, e.assignments);

@@ -1,7 +1,8 @@
-//! Proposes the rounds and the inputs of random walks. It decides only what is likely: `round::take` decides what is admitted.
+//! Proposes the rounds and the inputs of random walks. It decides only what is likely:
+//! `round::take` decides what is admitted.
 //!
-//! Independent losses rarely break a quorum protocol. So the network keeps one behaviour for some rounds, and sets of processes have
-//! sizes at the thresholds of the algorithm.
+//! Independent losses rarely break a quorum protocol. So the network keeps one behaviour for some
+//! rounds, and sets of processes have sizes at the thresholds of the algorithm.
 //!
 //! Example: with five processes and majorities, a partition separates three processes from two.
 
@@ -11,7 +12,8 @@ use crate::joint::Numbered;
 use crate::step::{Situation, Stepper, Viewed};
 use heardof_core::{Datum, Pid};
 
-/// Proposals for one round before a walk ends. Later ones lose fewer messages, which most predicates prefer.
+/// Proposals for one round before a walk ends. Later ones lose fewer messages, which most
+/// predicates prefer.
 pub(super) const ATTEMPTS: usize = 6;
 
 /// The heard-of sets that are compared for a process that does not follow the network.
@@ -68,7 +70,8 @@ impl Adversary {
 
     /// A subset of `mask`: mostly one that is just a quorum or just not.
     fn set(&self, mask: u64, random: &mut Random) -> u64 {
-        let size = if random.one_in(3) { random.below(self.n + 1) } else { *random.pick(&self.quorums) };
+        let size =
+            if random.one_in(3) { random.below(self.n + 1) } else { *random.pick(&self.quorums) };
         random.subset(mask, size)
     }
 
@@ -86,14 +89,17 @@ impl Adversary {
         if attempt > 0 || random.one_in(if is_new_phase { 2 } else { self.stability }) {
             self.change(random);
         }
-        let mut chosen = Move { way: random.below(u32::MAX as usize), acts: vec![Act::default(); self.n] };
+        let mut chosen =
+            Move { way: random.below(u32::MAX as usize), acts: vec![Act::default(); self.n] };
         // `take` reports a `send` that is stuck.
         let Ok((s, _)) = stepper.situation(row, chosen.way) else { return Some(chosen) };
         let system = rule.rule.reads_state.then(|| stepper.system(row, firsts));
         let (speaking, byzantine) = (stepper.speaking(&s), stepper.set.fault.byzantine);
         let view = Viewed { system: system.as_ref() };
         // `take` reports a `ready` that is stuck even in a state that the guards exclude.
-        let Some(rule) = stepper.past_guards(&s, rule, &view) else { return Some(chosen).filter(|_| attempt == 0) };
+        let Some(rule) = stepper.past_guards(&s, rule, &view) else {
+            return Some(chosen).filter(|_| attempt == 0);
+        };
         let mut proposal = Proposal { stepper, s: &s, rule, view, row };
         let common = rule.rule.uniform.then(|| self.set(speaking, random));
         for p in (0..self.n).filter(|p| s.active >> p & 1 == 1) {
@@ -110,7 +116,9 @@ impl Adversary {
                 _ if random.one_in(2 * self.n) => None,
                 Network::Reliable => Some(speaking),
                 // A Byzantine process talks to both sides.
-                Network::Partition(side) => Some(if side >> p & 1 == 1 { side } else { !side } | byzantine),
+                Network::Partition(side) => {
+                    Some(if side >> p & 1 == 1 { side } else { !side } | byzantine)
+                }
                 Network::Senders(set) => Some(set),
                 Network::Receivers(set) => Some(if set >> p & 1 == 1 { speaking } else { 1 << p }),
                 Network::Arbitrary => None,
@@ -149,10 +157,20 @@ impl Proposal<'_, '_> {
         let toss = rule.rule.coins && random.one_in(2);
         let coin = if s.draws[p].tosses(toss) { toss } else { !toss };
         let (local, read_coin) = (stepper.now(row[p]), rule.rule.coins.then_some(coin));
-        match stepper.choice(Pid::new(p), s, local, (mask, safe), read_coin, &rule.rule, rule.number, view) {
-            Ok(choice) => {
-                choice.iter().flat_map(|c| &c.outcomes).for_each(|local| keep(acts, Act { mask, safe, coin, local: *local }, random))
-            }
+        match stepper.choice(
+            Pid::new(p),
+            s,
+            local,
+            (mask, safe),
+            read_coin,
+            &rule.rule,
+            rule.number,
+            view,
+        ) {
+            Ok(choice) => choice
+                .iter()
+                .flat_map(|c| &c.outcomes)
+                .for_each(|local| keep(acts, Act { mask, safe, coin, local: *local }, random)),
             // `take` reports a predicate that is stuck.
             Err(_) => acts.push(Act { mask, safe, coin, local }),
         }
@@ -161,10 +179,22 @@ impl Proposal<'_, '_> {
     /// Adds the outcomes of `p` under every heard-of set, for predicates that admit few of them.
     fn add_all(&mut self, p: usize, acts: &mut Vec<Act>, random: &mut Random) {
         let Proposal { stepper, s, rule, view, row } = self;
-        let Ok(choices) = stepper.choices(Pid::new(p), s, row[p], &rule.rule, rule.number, view) else { return };
+        let Ok(choices) = stepper.choices(Pid::new(p), s, row[p], &rule.rule, rule.number, view)
+        else {
+            return;
+        };
         for choice in choices.iter() {
             for local in &choice.outcomes {
-                keep(acts, Act { mask: choice.mask, safe: choice.safe, coin: choice.coin == Some(true), local: *local }, random);
+                keep(
+                    acts,
+                    Act {
+                        mask: choice.mask,
+                        safe: choice.safe,
+                        coin: choice.coin == Some(true),
+                        local: *local,
+                    },
+                    random,
+                );
             }
         }
     }
@@ -179,8 +209,15 @@ fn keep(acts: &mut Vec<Act>, act: Act, random: &mut Random) {
     }
 }
 
-/// Inputs for `n` processes: independent ones, equal ones, or two values that split the processes at a quorum.
-pub(crate) fn inputs(values: &[Datum], n: usize, byzantine: u64, quorums: &[usize], random: &mut Random) -> Vec<Datum> {
+/// Inputs for `n` processes: independent ones, equal ones, or two values that split the processes
+/// at a quorum.
+pub(crate) fn inputs(
+    values: &[Datum],
+    n: usize,
+    byzantine: u64,
+    quorums: &[usize],
+    random: &mut Random,
+) -> Vec<Datum> {
     let size = match random.below(6) {
         0 | 1 => None,
         2 => Some(n),

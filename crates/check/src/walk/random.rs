@@ -51,7 +51,12 @@ mod tests {
         let mut random = Random::new(0);
         for (size, count) in [(0, 1), (1, 4), (2, 6), (4, 1), (9, 1)] {
             let drawn: BTreeSet<u64> = (0..200).map(|_| random.subset(0b101101, size)).collect();
-            assert!(drawn.iter().all(|set| set & !0b101101 == 0 && set.count_ones() as usize == size.min(4)), "{drawn:?}");
+            assert!(
+                drawn
+                    .iter()
+                    .all(|set| set & !0b101101 == 0 && set.count_ones() as usize == size.min(4)),
+                "{drawn:?}"
+            );
             assert_eq!(drawn.len(), count);
         }
     }

@@ -6,7 +6,8 @@ use crate::joint::{Numbered, Trouble};
 use crate::step::{Situation, Stepper, StuckAt, Viewed};
 use heardof_core::Pid;
 
-/// What the adversary chooses in a round. A move can be tried in any state, so that a run can be replayed with rounds removed.
+/// What the adversary chooses in a round. A move can be tried in any state, so that a run can be
+/// replayed with rounds removed.
 #[derive(Clone, Default, Debug)]
 pub(super) struct Move {
     /// Selects what is sent, where that depends on coins or requests.
@@ -49,22 +50,42 @@ pub(super) fn take(
             stepper.blocking(Pid::new(p), &s, stepper.now(row[p])).map_err(at(p))?;
         }
     }
-    let Some(rule) = (if s.active == 0 { Some(rule) } else { stepper.past_guards(&s, rule, &view) }) else { return Ok(None) };
+    let Some(rule) =
+        (if s.active == 0 { Some(rule) } else { stepper.past_guards(&s, rule, &view) })
+    else {
+        return Ok(None);
+    };
     let speaking = stepper.speaking(&s);
-    let acts: Vec<Act> =
-        chosen.acts.iter().map(|act| Act { mask: act.mask & speaking, safe: act.safe & act.mask & s.active, ..*act }).collect();
+    let acts: Vec<Act> = chosen
+        .acts
+        .iter()
+        .map(|act| Act { mask: act.mask & speaking, safe: act.safe & act.mask & s.active, ..*act })
+        .collect();
     let (mut next, mut kernel, mut stuck) = (row.to_vec(), s.kernel, None);
     for p in active() {
         let Act { mask, safe, coin, local } = acts[p];
-        let is_altered_too_much = (mask & s.active & !safe).count_ones() as usize > stepper.set.fault.alter;
+        let is_altered_too_much =
+            (mask & s.active & !safe).count_ones() as usize > stepper.set.fault.alter;
         if is_altered_too_much || rule.rule.coins && !s.draws[p].tosses(coin) {
             return Ok(None);
         }
         let coin = rule.rule.coins.then_some(coin);
-        let choice = stepper.choice(Pid::new(p), &s, stepper.now(row[p]), (mask, safe), coin, &rule.rule, rule.number, &view);
+        let choice = stepper.choice(
+            Pid::new(p),
+            &s,
+            stepper.now(row[p]),
+            (mask, safe),
+            coin,
+            &rule.rule,
+            rule.number,
+            &view,
+        );
         let Some(choice) = choice.map_err(at(p))? else { return Ok(None) };
-        let Some(other) = choice.outcomes.get(local as usize % choice.outcomes.len().max(1)) else { return Ok(None) };
-        next[p] = stepper.moved(row[p], if choice.outcomes.contains(&local) { local } else { *other });
+        let Some(other) = choice.outcomes.get(local as usize % choice.outcomes.len().max(1)) else {
+            return Ok(None);
+        };
+        next[p] =
+            stepper.moved(row[p], if choice.outcomes.contains(&local) { local } else { *other });
         kernel &= mask;
         stuck = stuck.or(choice.stuck.map(at(p)));
     }
@@ -80,7 +101,13 @@ pub(super) fn take(
 }
 
 /// Whether the acts satisfy the parts of the rule that relate processes to each other.
-fn are_related(stepper: &Stepper<'_>, s: &Situation, rule: &Numbered, view: &Viewed<'_>, acts: &[Act]) -> Result<bool, Trouble> {
+fn are_related(
+    stepper: &Stepper<'_>,
+    s: &Situation,
+    rule: &Numbered,
+    view: &Viewed<'_>,
+    acts: &[Act],
+) -> Result<bool, Trouble> {
     let active: Vec<usize> = (0..stepper.set.n).filter(|p| s.active >> p & 1 == 1).collect();
     if rule.rule.uniform && active.iter().any(|p| acts[*p].mask != acts[active[0]].mask) {
         return Ok(false);
@@ -91,7 +118,11 @@ fn are_related(stepper: &Stepper<'_>, s: &Situation, rule: &Numbered, view: &Vie
     for (k, p) in active.iter().enumerate().filter(|_| !rule.rule.two.is_empty()) {
         for q in &active[k + 1..] {
             stepper.signals.poll().map_err(at(*p))?;
-            if !rule.rule.admits_two(stepper.set.text, view.with(&heard), Pid::new(*p), Pid::new(*q)).map_err(at(*p))? {
+            if !rule
+                .rule
+                .admits_two(stepper.set.text, view.with(&heard), Pid::new(*p), Pid::new(*q))
+                .map_err(at(*p))?
+            {
                 return Ok(false);
             }
         }

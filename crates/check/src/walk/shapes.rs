@@ -1,11 +1,14 @@
-//! Groups the visited states by shape, so that walks continue from rare kinds of states as often as from common ones.
+//! Groups the visited states by shape, so that walks continue from rare kinds of states as often as
+//! from common ones.
 //!
-//! A shape ignores names and numbers. It keeps the round of the phase and, for each field of each process, its flags, variants and
-//! lengths, and how many processes have the same value.
+//! A shape ignores names and numbers. It keeps the round of the phase and, for each field of each
+//! process, its flags, variants and lengths, and how many processes have the same value.
 //!
-//! Example: "one leader, whose log of two entries nobody shares" is one shape, whatever the terms of the entries are.
+//! Example: "one leader, whose log of two entries nobody shares" is one shape, whatever the terms
+//! of the entries are.
 //!
-//! Source: A. Ecoffet, J. Huizinga, J. Lehman, K. Stanley, J. Clune: First return, then explore. Nature 590, 2021.
+//! Source: A. Ecoffet, J. Huizinga, J. Lehman, K. Stanley, J. Clune: First return, then explore.
+//! Nature 590, 2021.
 
 use super::random::Random;
 use crate::hash::{Fast, FastMap};
@@ -36,7 +39,14 @@ struct Cell {
 
 impl Shapes {
     /// Records state number `state`, which is `depth` rounds from the start.
-    pub(super) fn add(&mut self, stepper: &mut Stepper<'_>, row: &[u32], state: usize, depth: usize, random: &mut Random) {
+    pub(super) fn add(
+        &mut self,
+        stepper: &mut Stepper<'_>,
+        row: &[u32],
+        state: usize,
+        depth: usize,
+        random: &mut Random,
+    ) {
         let shape = self.shape(stepper, row);
         let number = *self.numbers.entry(shape).or_insert(self.cells.len());
         match self.cells.get_mut(number) {
@@ -54,7 +64,8 @@ impl Shapes {
     /// A state of a shape with few visits.
     pub(super) fn rare(&mut self, random: &mut Random) -> Option<usize> {
         let count = Some(self.cells.len()).filter(|count| *count > 0)?;
-        let number = (0..3).map(|_| random.below(count)).min_by_key(|number| self.cells[*number].visits)?;
+        let number =
+            (0..3).map(|_| random.below(count)).min_by_key(|number| self.cells[*number].visits)?;
         let cell = &mut self.cells[number];
         cell.visits = cell.visits.saturating_add(1);
         Some(cell.state)
@@ -65,11 +76,21 @@ impl Shapes {
         for local in row[..n].iter().map(|proc| stepper.now(*proc)) {
             self.fields.entry(local).or_insert_with(|| fields(stepper.locals.value(local)));
         }
-        let coordinator = stepper.coordinator(round).ok().filter(|_| stepper.set.facts.uses_coordinator).map(|p| p.index());
-        let states: Vec<&Vec<(u64, u64)>> = row[..n].iter().map(|proc| &self.fields[&stepper.now(*proc)]).collect();
+        let coordinator = stepper
+            .coordinator(round)
+            .ok()
+            .filter(|_| stepper.set.facts.uses_coordinator)
+            .map(|p| p.index());
+        let states: Vec<&Vec<(u64, u64)>> =
+            row[..n].iter().map(|proc| &self.fields[&stepper.now(*proc)]).collect();
         let of_process = |p: usize| {
-            let sharing = |k: usize, value: u64| states.iter().filter(|other| other[k].0 == value).count() as u64;
-            let fields = states[p].iter().enumerate().map(|(k, (value, outline))| outline.wrapping_add(sharing(k, *value)));
+            let sharing = |k: usize, value: u64| {
+                states.iter().filter(|other| other[k].0 == value).count() as u64
+            };
+            let fields = states[p]
+                .iter()
+                .enumerate()
+                .map(|(k, (value, outline))| outline.wrapping_add(sharing(k, *value)));
             fields.fold(u64::from(coordinator == Some(p)), mix)
         };
         // A sum does not depend on the order of the processes.
@@ -78,7 +99,9 @@ impl Shapes {
 }
 
 fn fields(state: &Datum) -> Vec<(u64, u64)> {
-    let of = |value: &Datum| (BuildHasherDefault::<Fast>::default().hash_one(value), Coin::scramble(outline(value)));
+    let of = |value: &Datum| {
+        (BuildHasherDefault::<Fast>::default().hash_one(value), Coin::scramble(outline(value)))
+    };
     match state {
         Datum::Struct(_, _, fields) => fields.iter().map(of).collect(),
         other => vec![of(other)],
@@ -91,9 +114,13 @@ fn outline(value: &Datum) -> u64 {
         Datum::Bool(flag) => u64::from(*flag),
         Datum::Nat(number) => MAX_LENGTH.min(*number),
         Datum::Option(item) => item.as_ref().map_or(0, |item| mix(1, outline(item))),
-        Datum::Struct(_, _, items) if value.as_sequence().is_some() => MAX_LENGTH.min(items.len() as u64),
+        Datum::Struct(_, _, items) if value.as_sequence().is_some() => {
+            MAX_LENGTH.min(items.len() as u64)
+        }
         Datum::Tuple(items) | Datum::Struct(_, _, items) => items.iter().map(outline).fold(0, mix),
-        Datum::Variant(number, _, _, items) => items.iter().map(outline).fold(u64::from(*number), mix),
+        Datum::Variant(number, _, _, items) => {
+            items.iter().map(outline).fold(u64::from(*number), mix)
+        }
         Datum::Set(items) => MAX_LENGTH.min(items.len() as u64),
         Datum::Map(items) => MAX_LENGTH.min(items.len() as u64),
         _ => 0,

@@ -31,9 +31,13 @@ const SOURCES: [(&str, usize); 12] = [
 
 fn read(source: &str) -> Interpreted {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let (path, problems) =
-        (root.join(source), std::fs::read_to_string(root.join("crates/heardof/src/problems.rs")).expect("the file exists"));
-    let mut reading = heardof_reader::read(&path, &|path: &Path| std::fs::read(path), &problems).expect("the file exists");
+    let (path, problems) = (
+        root.join(source),
+        std::fs::read_to_string(root.join("crates/heardof/src/problems.rs"))
+            .expect("the file exists"),
+    );
+    let mut reading = heardof_reader::read(&path, &|path: &Path| std::fs::read(path), &problems)
+        .expect("the file exists");
     Interpreted::new(reading.algorithms.remove(0).algorithm)
 }
 
@@ -44,8 +48,10 @@ fn the_steps_of_walks_are_the_successors_of_the_exhaustive_search() {
         let text = read(source);
         let (facts, rules) = (facts(text.algorithm(), &options), phases(&text).expect(source).any);
         let parameters = admissible(&text, &facts, &options, n).expect(source).pop().expect(source);
-        let case = cases(&text, &facts, &options, n, &parameters).expect(source).pop().expect(source);
-        let (size, inputs) = (&case.size, case.inputs.iter().nth(case.inputs.len() / 3).expect(source));
+        let case =
+            cases(&text, &facts, &options, n, &parameters).expect(source).pop().expect(source);
+        let (size, inputs) =
+            (&case.size, case.inputs.iter().nth(case.inputs.len() / 3).expect(source));
         let (fault, requests) = (&size.fault, &size.requests);
         let set = Setting {
             machine: &text,
@@ -59,14 +65,29 @@ fn the_steps_of_walks_are_the_successors_of_the_exhaustive_search() {
             requests,
             origin: None,
         };
-        let (mut stepper, mut adversary) = (Stepper::new(set), Adversary::new(n, boundaries(&text, n)));
+        let (mut stepper, mut adversary) =
+            (Stepper::new(set), Adversary::new(n, boundaries(&text, n)));
         let rounds = size.phases * rules.len();
-        let reach = Reach { rounds, depth: Some(0), states: 1, hurry: false, goals_only: true, budget: None };
-        let first = explore(&mut stepper, &mut Judge::new(&text), &rules, &inputs, reach).expect(source).expect(source);
+        let reach = Reach {
+            rounds,
+            depth: Some(0),
+            states: 1,
+            hurry: false,
+            goals_only: true,
+            budget: None,
+        };
+        let first = explore(&mut stepper, &mut Judge::new(&text), &rules, &inputs, reach)
+            .expect(source)
+            .expect(source);
         let mut row = first.states.row(0).to_vec();
         for round in 0..rounds.min(4) {
-            let (rule, mut expected, mut taken) = (&rules[round % rules.len()], BTreeSet::new(), BTreeSet::new());
-            stepper.successors(&row, &first.firsts, rule, &mut |next, _| _ = expected.insert(next.to_vec())).expect(source);
+            let (rule, mut expected, mut taken) =
+                (&rules[round % rules.len()], BTreeSet::new(), BTreeSet::new());
+            stepper
+                .successors(&row, &first.firsts, rule, &mut |next, _| {
+                    _ = expected.insert(next.to_vec())
+                })
+                .expect(source);
             // Arbitrary moves are what shrinking tries, and most of them violate the predicates.
             for proposal in 0..PROPOSALS {
                 let arbitrary = |_| round::Act {
@@ -76,15 +97,24 @@ fn the_steps_of_walks_are_the_successors_of_the_exhaustive_search() {
                     local: 0,
                 };
                 let arbitrary = Move { acts: (0..n).map(arbitrary).collect(), way: proposal };
-                for chosen in adversary.propose(&mut stepper, &row, &first.firsts, rule, 0, &mut random).into_iter().chain([arbitrary]) {
-                    taken.extend(round::take(&mut stepper, &row, &first.firsts, rule, &chosen).expect(source));
+                for chosen in adversary
+                    .propose(&mut stepper, &row, &first.firsts, rule, 0, &mut random)
+                    .into_iter()
+                    .chain([arbitrary])
+                {
+                    taken.extend(
+                        round::take(&mut stepper, &row, &first.firsts, rule, &chosen)
+                            .expect(source),
+                    );
                 }
                 if proposal > 200 && taken.len() >= expected.len() {
                     break;
                 }
             }
             assert_eq!(taken, expected, "{source}, round {round}");
-            let Some(next) = expected.iter().nth(random.below(expected.len().max(1))) else { break };
+            let Some(next) = expected.iter().nth(random.below(expected.len().max(1))) else {
+                break;
+            };
             row.clone_from(next);
         }
     }

@@ -7,11 +7,14 @@ use std::path::Path;
 const PROBLEMS: &str = include_str!("../../../heardof/src/problems.rs");
 
 /// Every process hears all.
-pub const GOOD: &str = "#[liveness] pub fn good(ho: &HeardOf<Self>) -> bool { ho.min_len() == ho.n() }";
+pub const GOOD: &str =
+    "#[liveness] pub fn good(ho: &HeardOf<Self>) -> bool { ho.min_len() == ho.n() }";
 /// Every process is done.
-pub const ENDS: &str = "#[termination] pub fn ends(s: &System<Self>) -> bool { s.forall(|i| s[i].done) }";
+pub const ENDS: &str =
+    "#[termination] pub fn ends(s: &System<Self>) -> bool { s.forall(|i| s[i].done) }";
 /// No process is done.
-pub const NEVER: &str = "#[property] pub fn never(s: &System<Self>) -> bool { s.forall(|i| !s[i].done) }";
+pub const NEVER: &str =
+    "#[property] pub fn never(s: &System<Self>) -> bool { s.forall(|i| !s[i].done) }";
 
 /// An algorithm `P` with a field `done` and a round `A`.
 #[derive(Clone, Copy)]
@@ -28,15 +31,24 @@ pub struct Sketch<'a> {
     pub specs: &'a [&'a str],
 }
 
-pub const BASE: Sketch<'static> =
-    Sketch { fields: ("", ""), input: "()", process: "", send: "broadcast(true)", update: "", ready: "", specs: &[GOOD, ENDS] };
+pub const BASE: Sketch<'static> = Sketch {
+    fields: ("", ""),
+    input: "()",
+    process: "",
+    send: "broadcast(true)",
+    update: "",
+    ready: "",
+    specs: &[GOOD, ENDS],
+};
 
 impl Sketch<'_> {
     pub fn machine(&self) -> Interpreted {
         let Sketch { fields: (fields, initial), input, process, send, update, ready, specs } = self;
         let ready = match *ready {
             "" => String::new(),
-            body => format!("fn ready(p: &P, mailbox: &Mailbox<bool>, ctx: &Context) -> Progress {{ {body} }}"),
+            body => format!(
+                "fn ready(p: &P, mailbox: &Mailbox<bool>, ctx: &Context) -> Progress {{ {body} }}"
+            ),
         };
         let source = format!(
             "use heardof::prelude::*;
@@ -44,7 +56,8 @@ impl Sketch<'_> {
             #[process] impl Process for P {{
                 type Input = {input};
                 type Rounds = (A,);
-                fn init(input: {input}, ctx: &Context) -> Self {{ Self {{ done: false, {initial} }} }}
+                fn init(input: {input}, ctx: &Context) -> Self {{ Self {{ done: false, {initial} \
+             }} }}
                 {process}
             }}
             pub struct A;
@@ -58,7 +71,8 @@ impl Sketch<'_> {
             specs.join("\n")
         );
         let load = |_: &Path| Ok(source.clone().into_bytes());
-        let mut reading = heardof_reader::read(Path::new("sketch.rs"), &load, PROBLEMS).expect("the source is in memory");
+        let mut reading = heardof_reader::read(Path::new("sketch.rs"), &load, PROBLEMS)
+            .expect("the source is in memory");
         assert!(reading.errors.is_empty(), "{:?} in\n{source}", reading.errors);
         Interpreted::new(reading.algorithms.remove(0).algorithm)
     }
@@ -66,8 +80,13 @@ impl Sketch<'_> {
     /// The result of a check, whose counterexamples replay.
     pub fn assess(&self, options: &Options) -> Assessment<Report> {
         let machine = self.machine();
-        let assessment = assess(&machine, options, Monitor::default()).expect("the checker covers it");
-        assessment.report.violations.iter().for_each(|violation| violation.run.replay(&machine).expect("the run replays"));
+        let assessment =
+            assess(&machine, options, Monitor::default()).expect("the checker covers it");
+        assessment
+            .report
+            .violations
+            .iter()
+            .for_each(|violation| violation.run.replay(&machine).expect("the run replays"));
         assessment
     }
 }

@@ -1,4 +1,5 @@
-//! Induction by the book: every combination of local states, first states and kernels, through every round.
+//! Induction by the book: every combination of local states, first states and kernels, through
+//! every round.
 
 use super::{Twin, World, inputs};
 use heardof_core::datum::{Bounds, product};
@@ -7,13 +8,17 @@ use heardof_core::machine::Subject;
 use std::collections::BTreeSet;
 
 impl Twin<'_> {
-    /// The names of invariants and properties that some state satisfying the invariants, or the step after it, violates.
+    /// The names of invariants and properties that some state satisfying the invariants, or the
+    /// step after it, violates.
     pub fn induction(&self, values: usize) -> BTreeSet<String> {
         let a: &Algorithm = self.machine.algorithm();
         let mut failed = BTreeSet::new();
-        let locals = a.state.enumerate(&Bounds { n: self.n, values, phases: self.phases, nat: self.n });
-        let starts: Vec<World> = inputs(a, self.n, values).iter().filter_map(|x| self.start(x)).collect();
-        let kernels: Vec<Vec<bool>> = (0..1usize << self.n).map(|k| (0..self.n).map(|p| k >> p & 1 == 1).collect()).collect();
+        let locals =
+            a.state.enumerate(&Bounds { n: self.n, values, phases: self.phases, nat: self.n });
+        let starts: Vec<World> =
+            inputs(a, self.n, values).iter().filter_map(|x| self.start(x)).collect();
+        let kernels: Vec<Vec<bool>> =
+            (0..1usize << self.n).map(|k| (0..self.n).map(|p| k >> p & 1 == 1).collect()).collect();
         let kernels = if self.keeps_kernel { kernels } else { vec![vec![true; self.n]] };
         for start in &starts {
             self.require(&self.due(0), &BTreeSet::from([start.clone()]), &mut failed);
@@ -21,8 +26,15 @@ impl Twin<'_> {
         let phases = if self.counts_rounds { self.phases } else { 1 };
         for round in 0..phases * self.rounds() {
             for now in product((0..self.n).map(|_| locals.clone())) {
-                for (start, kernel) in starts.iter().flat_map(|s| kernels.iter().map(move |k| (s, k))) {
-                    let w = World { now: now.clone(), first: start.first.clone(), round, kernel: kernel.clone() };
+                for (start, kernel) in
+                    starts.iter().flat_map(|s| kernels.iter().map(move |k| (s, k)))
+                {
+                    let w = World {
+                        now: now.clone(),
+                        first: start.first.clone(),
+                        round,
+                        kernel: kernel.clone(),
+                    };
                     if self.due(round).iter().all(|k| self.holds(*k, &w)) {
                         self.through(&w, &mut failed);
                     }
@@ -38,7 +50,9 @@ impl Twin<'_> {
         self.require(&self.due(w.round + 1), &next, failed);
         for spec in self.properties(2) {
             let old = self.system(w);
-            if !next.iter().all(|new| self.machine.holds(spec, Subject::Step(&old, &self.system(new))) == Ok(true)) {
+            if !next.iter().all(|new| {
+                self.machine.holds(spec, Subject::Step(&old, &self.system(new))) == Ok(true)
+            }) {
                 failed.insert(self.machine.algorithm().specs[spec].name.clone());
             }
         }

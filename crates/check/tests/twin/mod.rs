@@ -1,8 +1,8 @@
 //! The brute-force twin of the checker: every heard-of assignment of every state, one by one.
 //!
-//! No memory of outcomes, no renaming, no predicate taken apart, no table: a state is a list of values, a predicate is evaluated on
-//! complete assignments by [`Machine::holds`], and everything reachable is a `BTreeSet`. It is only good for n ≤ 3, and only good
-//! for being compared with.
+//! No memory of outcomes, no renaming, no predicate taken apart, no table: a state is a list of
+//! values, a predicate is evaluated on complete assignments by [`Machine::holds`], and everything
+//! reachable is a `BTreeSet`. It is only good for n ≤ 3, and only good for being compared with.
 
 mod induct;
 mod live;
@@ -26,7 +26,8 @@ pub struct World {
     pub first: Vec<Datum>,
     /// The round, or the round of the phase where rounds are forgotten.
     pub round: usize,
-    /// The processes that all processes heard in every earlier round; all processes if the kernel is not tracked.
+    /// The processes that all processes heard in every earlier round; all processes if the kernel
+    /// is not tracked.
     pub kernel: Vec<bool>,
 }
 
@@ -68,7 +69,8 @@ enum Hearing {
     Forged(Datum),
 }
 
-/// How one process may act in a round: its heard-of set, its coin, and its next states over all forgeries and tie-breaks.
+/// How one process may act in a round: its heard-of set, its coin, and its next states over all
+/// forgeries and tie-breaks.
 struct Act {
     mask: usize,
     safe: usize,
@@ -83,7 +85,11 @@ pub fn parameters(machine: &dyn Machine, n: usize, values: usize, phases: usize)
         let specs = a.specs.iter().enumerate().filter(|(_, s)| s.kind == SpecKind::Resilience);
         specs.map(|(k, _)| k).all(|k| machine.holds(k, Subject::Size(n, d)) == Ok(true))
     };
-    a.parameters.enumerate(&Bounds { n, values, phases, nat: n }).into_iter().filter(admitted).collect()
+    a.parameters
+        .enumerate(&Bounds { n, values, phases, nat: n })
+        .into_iter()
+        .filter(admitted)
+        .collect()
 }
 
 /// Every vector of inputs.
@@ -105,18 +111,30 @@ impl Twin<'_> {
     fn system(&self, w: &World) -> SystemData {
         let kernel = (0..self.n).filter(|p| w.kernel[*p]).map(Pid::new).collect();
         let (now, first, parameters) = (w.now.clone(), w.first.clone(), self.parameters.clone());
-        SystemData { now, first, round: w.round, parameters, kernel, byzantine: self.nobody_follows() }
+        SystemData {
+            now,
+            first,
+            round: w.round,
+            parameters,
+            kernel,
+            byzantine: self.nobody_follows(),
+        }
     }
 
     /// Whether a function over one state holds.
     pub fn holds(&self, spec: usize, w: &World) -> bool {
         let result = self.machine.holds(spec, Subject::State(&self.system(w)));
-        result.unwrap_or_else(|stuck| panic!("{}: {stuck}", self.machine.algorithm().specs[spec].name))
+        result.unwrap_or_else(|stuck| {
+            panic!("{}: {stuck}", self.machine.algorithm().specs[spec].name)
+        })
     }
 
     fn moment(&self, p: usize, round: usize, coin: bool) -> Moment<'_> {
         let phase = Phase::new(round / self.rounds());
-        let coordinator = self.machine.coordinator(phase, self.n, self.parameters).expect("a coordinator for every phase");
+        let coordinator = self
+            .machine
+            .coordinator(phase, self.n, self.parameters)
+            .expect("a coordinator for every phase");
         Moment {
             id: Pid::new(p),
             n: self.n,
@@ -132,10 +150,17 @@ impl Twin<'_> {
 
     /// The first world; `None` if the inputs violate an `#[initial]`.
     pub fn start(&self, inputs: &[Datum]) -> Option<World> {
-        let init = |(p, input)| self.machine.init(input, &self.moment(p, 0, false)).expect("a first state for every input");
+        let init = |(p, input)| {
+            self.machine
+                .init(input, &self.moment(p, 0, false))
+                .expect("a first state for every input")
+        };
         let first: Vec<Datum> = inputs.iter().enumerate().map(init).collect();
         let w = World { now: first.clone(), first, round: 0, kernel: vec![true; self.n] };
-        specs(self.machine.algorithm(), |k| *k == SpecKind::Initial).iter().all(|k| self.holds(*k, &w)).then_some(w)
+        specs(self.machine.algorithm(), |k| *k == SpecKind::Initial)
+            .iter()
+            .all(|k| self.holds(*k, &w))
+            .then_some(w)
     }
 
     fn nobody_follows(&self) -> Set<Pid> {
@@ -150,11 +175,16 @@ impl Twin<'_> {
             _ => 0,
         };
         let sent = |q: usize| {
-            let send = || self.machine.send(k, &w.now[q], &self.moment(q, w.round, false)).expect("`send` has a result");
+            let send = || {
+                self.machine
+                    .send(k, &w.now[q], &self.moment(q, w.round, false))
+                    .expect("`send` has a result")
+            };
             if active[q] { send().message_to(Pid::new(p)).cloned() } else { None }
         };
         let bounds = Bounds { n: self.n, values: VALUES, phases: self.phases, nat: self.n };
-        let mut values: BTreeSet<Datum> = self.machine.algorithm().rounds[k].message.enumerate(&bounds).into_iter().collect();
+        let mut values: BTreeSet<Datum> =
+            self.machine.algorithm().rounds[k].message.enumerate(&bounds).into_iter().collect();
         values.extend((0..self.n).filter_map(sent));
         let mut all: Vec<Vec<Hearing>> = vec![vec![]];
         for (q, is_active) in active.iter().copied().enumerate() {
@@ -162,15 +192,26 @@ impl Twin<'_> {
             let mut ways = vec![Hearing::Nothing];
             ways.extend((is_active && !byzantine).then_some(Hearing::AsSent));
             if byzantine || (is_active && alter > 0) {
-                ways.extend(values.iter().filter(|v| Some((*v).clone()) != sent(q)).cloned().map(Hearing::Forged));
+                ways.extend(
+                    values
+                        .iter()
+                        .filter(|v| Some((*v).clone()) != sent(q))
+                        .cloned()
+                        .map(Hearing::Forged),
+                );
             }
             all = all
                 .iter()
-                .flat_map(|hearing| ways.iter().map(move |way| [hearing.as_slice(), std::slice::from_ref(way)].concat()))
+                .flat_map(|hearing| {
+                    ways.iter()
+                        .map(move |way| [hearing.as_slice(), std::slice::from_ref(way)].concat())
+                })
                 .collect();
         }
         let altered = |hearing: &Vec<Hearing>| {
-            let forged = |q: &usize| matches!(hearing[*q], Hearing::Forged(_)) && !self.byzantine.contains(q);
+            let forged = |q: &usize| {
+                matches!(hearing[*q], Hearing::Forged(_)) && !self.byzantine.contains(q)
+            };
             (0..self.n).filter(forged).count()
         };
         all.into_iter().filter(|hearing| altered(hearing) <= alter).collect()
@@ -180,18 +221,25 @@ impl Twin<'_> {
         let k = w.round % self.rounds();
         let mut acts = vec![];
         for hearing in self.hearings(w, p, active) {
-            let set = |test: &dyn Fn(&Hearing) -> bool| (0..self.n).filter(|q| test(&hearing[*q])).map(|q| 1 << q).sum::<usize>();
+            let set = |test: &dyn Fn(&Hearing) -> bool| {
+                (0..self.n).filter(|q| test(&hearing[*q])).map(|q| 1 << q).sum::<usize>()
+            };
             let mask = set(&|h| !matches!(h, Hearing::Nothing));
             let safe = set(&|h| matches!(h, Hearing::AsSent));
             for coin in [false, true] {
-                let same = acts.iter().position(|act: &Act| (act.mask, act.safe, act.coin) == (mask, safe, coin));
-                let mut act = same.map_or(Act { mask, safe, coin, next: Ok(BTreeSet::new()) }, |k| acts.swap_remove(k));
+                let same = acts
+                    .iter()
+                    .position(|act: &Act| (act.mask, act.safe, act.coin) == (mask, safe, coin));
+                let mut act = same
+                    .map_or(Act { mask, safe, coin, next: Ok(BTreeSet::new()) }, |k| {
+                        acts.swap_remove(k)
+                    });
                 let (mut drew, mut script) = (false, Some(vec![]));
                 while let Some(choices) = script {
                     let (tape, moment) = (Tape::new(choices), self.moment(p, w.round, coin));
-                    let step = self
-                        .mailbox(w, p, &hearing)
-                        .and_then(|mailbox| self.machine.update(k, &w.now[p], &mailbox.with_ties(tape.clone()), &moment));
+                    let step = self.mailbox(w, p, &hearing).and_then(|mailbox| {
+                        self.machine.update(k, &w.now[p], &mailbox.with_ties(tape.clone()), &moment)
+                    });
                     drew |= moment.drew.get();
                     script = tape.next_script();
                     match (step, &mut act.next) {
@@ -216,7 +264,11 @@ impl Twin<'_> {
                 Hearing::Nothing => None,
                 Hearing::Forged(m) => Some(m.clone()),
                 Hearing::AsSent => {
-                    let sent = self.machine.send(w.round % self.rounds(), &w.now[q], &self.moment(q, w.round, false))?;
+                    let sent = self.machine.send(
+                        w.round % self.rounds(),
+                        &w.now[q],
+                        &self.moment(q, w.round, false),
+                    )?;
                     sent.message_to(Pid::new(p)).cloned()
                 }
             };
@@ -227,17 +279,23 @@ impl Twin<'_> {
         Ok(mailbox)
     }
 
-    /// Every world one round later under assignments that satisfy `predicates`, and how many assignments (coins aside) these are.
+    /// Every world one round later under assignments that satisfy `predicates`, and how many
+    /// assignments (coins aside) these are.
     pub fn next(&self, w: &World, predicates: &[usize]) -> Result<(BTreeSet<World>, u128), Stuck> {
         let a = self.machine.algorithm();
-        let halted: Vec<bool> = w.now.iter().map(|s| self.machine.halted(s)).collect::<Result<_, _>>()?;
-        let active: Vec<bool> = halted.iter().enumerate().map(|(p, h)| !h && !self.byzantine.contains(&p)).collect();
+        let halted: Vec<bool> =
+            w.now.iter().map(|s| self.machine.halted(s)).collect::<Result<_, _>>()?;
+        let active: Vec<bool> =
+            halted.iter().enumerate().map(|(p, h)| !h && !self.byzantine.contains(&p)).collect();
         let reads_coin = |spec: &usize| {
             let body = &a.specs[*spec].function.body;
-            body.as_ref().is_ok_and(|b| b.any(&|e| matches!(&e.node, ExprNode::Method(m, ..) if m == "coin")))
+            body.as_ref().is_ok_and(|b| {
+                b.any(&|e| matches!(&e.node, ExprNode::Method(m, ..) if m == "coin"))
+            })
         };
         let coins = predicates.iter().any(reads_coin);
-        let acts: Vec<Vec<Act>> = (0..self.n).filter(|p| active[*p]).map(|p| self.acts(w, p, &active, coins)).collect();
+        let acts: Vec<Vec<Act>> =
+            (0..self.n).filter(|p| active[*p]).map(|p| self.acts(w, p, &active, coins)).collect();
         let actors: Vec<usize> = (0..self.n).filter(|p| active[*p]).collect();
         let system = self.system(w);
         let (mut worlds, mut masks) = (BTreeSet::new(), BTreeSet::new());
@@ -248,18 +306,35 @@ impl Twin<'_> {
                 number /= acts.len();
             }
             if predicates.is_empty() || self.admitted(&system, &active, &chosen, predicates)? {
-                masks.insert(chosen.iter().map(|c| c.map_or((0, 0), |c| (c.mask, c.safe))).collect::<Vec<_>>());
+                masks.insert(
+                    chosen
+                        .iter()
+                        .map(|c| c.map_or((0, 0), |c| (c.mask, c.safe)))
+                        .collect::<Vec<_>>(),
+                );
                 self.successors(w, &chosen, &mut worlds)?;
             }
         }
         Ok((worlds, masks.len() as u128))
     }
 
-    fn admitted(&self, system: &SystemData, active: &[bool], chosen: &[Option<&Act>], predicates: &[usize]) -> Result<bool, Stuck> {
-        let set = |test: &dyn Fn(usize) -> bool| (0..self.n).filter(|q| test(*q)).map(Pid::new).collect::<Set<Pid>>();
-        let heard: Vec<Set<Pid>> = chosen.iter().map(|c| set(&|q| c.is_some_and(|c| c.mask >> q & 1 == 1))).collect();
+    fn admitted(
+        &self,
+        system: &SystemData,
+        active: &[bool],
+        chosen: &[Option<&Act>],
+        predicates: &[usize],
+    ) -> Result<bool, Stuck> {
+        let set = |test: &dyn Fn(usize) -> bool| {
+            (0..self.n).filter(|q| test(*q)).map(Pid::new).collect::<Set<Pid>>()
+        };
+        let heard: Vec<Set<Pid>> =
+            chosen.iter().map(|c| set(&|q| c.is_some_and(|c| c.mask >> q & 1 == 1))).collect();
         let ho = HeardOfData {
-            safe: chosen.iter().map(|c| set(&|q| c.is_some_and(|c| c.safe >> q & 1 == 1))).collect(),
+            safe: chosen
+                .iter()
+                .map(|c| set(&|q| c.is_some_and(|c| c.safe >> q & 1 == 1)))
+                .collect(),
             heard,
             coins: chosen.iter().map(|c| c.is_some_and(|c| c.coin)).collect(),
             active: set(&|q| active[q]),
@@ -270,7 +345,8 @@ impl Twin<'_> {
         };
         for spec in predicates {
             let about_both = self.machine.algorithm().specs[*spec].function.params.len() == 2;
-            let subject = if about_both { Subject::StateHeard(system, &ho) } else { Subject::Heard(&ho) };
+            let subject =
+                if about_both { Subject::StateHeard(system, &ho) } else { Subject::Heard(&ho) };
             if !self.machine.holds(*spec, subject)? {
                 return Ok(false);
             }
@@ -278,14 +354,25 @@ impl Twin<'_> {
         Ok(true)
     }
 
-    fn successors(&self, w: &World, chosen: &[Option<&Act>], worlds: &mut BTreeSet<World>) -> Result<(), Stuck> {
+    fn successors(
+        &self,
+        w: &World,
+        chosen: &[Option<&Act>],
+        worlds: &mut BTreeSet<World>,
+    ) -> Result<(), Stuck> {
         let next = |(p, c): (usize, &Option<&Act>)| match c {
             None => Ok(vec![w.now[p].clone()]),
-            Some(act) => act.next.as_ref().map(|states| states.iter().cloned().collect()).map_err(Stuck::clone),
+            Some(act) => act
+                .next
+                .as_ref()
+                .map(|states| states.iter().cloned().collect())
+                .map_err(Stuck::clone),
         };
         let states = chosen.iter().enumerate().map(next).collect::<Result<Vec<_>, _>>()?;
-        let heard_by_all = |q: usize| w.kernel[q] && chosen.iter().flatten().all(|c| c.mask >> q & 1 == 1);
-        let kernel: Vec<bool> = (0..self.n).map(|q| !self.keeps_kernel || heard_by_all(q)).collect();
+        let heard_by_all =
+            |q: usize| w.kernel[q] && chosen.iter().flatten().all(|c| c.mask >> q & 1 == 1);
+        let kernel: Vec<bool> =
+            (0..self.n).map(|q| !self.keeps_kernel || heard_by_all(q)).collect();
         let round = if self.counts_rounds { w.round + 1 } else { (w.round + 1) % self.rounds() };
         for now in heardof_core::datum::product(states) {
             worlds.insert(World { now, first: w.first.clone(), round, kernel: kernel.clone() });
@@ -293,14 +380,16 @@ impl Twin<'_> {
         Ok(())
     }
 
-    /// The predicates in force in a round: those of every round, and of a good phase for `stage`; stage 0 is `eventually_always`.
+    /// The predicates in force in a round: those of every round, and of a good phase for `stage`;
+    /// stage 0 is `eventually_always`.
     pub fn predicates(&self, round: usize, stage: Option<usize>) -> Vec<usize> {
         let a = self.machine.algorithm();
         let name = &a.rounds[round % self.rounds()].name;
         specs(a, |k| match k {
             SpecKind::Safety => true,
             SpecKind::Liveness { rounds, stage: of } => {
-                (rounds.is_empty() || rounds.contains(name)) && stage.is_some_and(|s| of.map_or(s > 0, |of| of == s || of == 0))
+                (rounds.is_empty() || rounds.contains(name))
+                    && stage.is_some_and(|s| of.map_or(s > 0, |of| of == s || of == 0))
             }
             _ => false,
         })
@@ -320,7 +409,10 @@ impl Twin<'_> {
 
     fn properties(&self, params: usize) -> Vec<usize> {
         let a = self.machine.algorithm();
-        specs(a, |k| *k == SpecKind::Property).into_iter().filter(|k| a.specs[*k].function.params.len() == params).collect()
+        specs(a, |k| *k == SpecKind::Property)
+            .into_iter()
+            .filter(|k| a.specs[*k].function.params.len() == params)
+            .collect()
     }
 
     /// Whether the round may still be run.
@@ -352,7 +444,9 @@ impl Twin<'_> {
             reached.assignments += assignments;
             for spec in self.properties(2) {
                 let old = self.system(&w);
-                let kept = |new: &World| self.machine.holds(spec, Subject::Step(&old, &self.system(new))) == Ok(true);
+                let kept = |new: &World| {
+                    self.machine.holds(spec, Subject::Step(&old, &self.system(new))) == Ok(true)
+                };
                 if !next.iter().all(kept) {
                     reached.violated.insert(a.specs[spec].name.clone());
                 }

@@ -21,7 +21,8 @@ pub struct Explore {
     /// The algorithm: a name, a file, or `FILE:NAME` for one of several in a file
     #[arg(value_name = "ALGORITHM|FILE")]
     pub algorithm: String,
-    /// The run to open: a scenario (*.scenario), or the traces of all processes of one run [default: a new run]
+    /// The run to open: a scenario (*.scenario), or the traces of all processes of one run
+    /// [default: a new run]
     #[arg(value_name = "SCENARIO|TRACE", conflicts_with_all = ["n", "parameters"])]
     pub open: Vec<PathBuf>,
     /// Opens a counterexample of `check`; it prefers one to a property
@@ -33,22 +34,26 @@ pub struct Explore {
     /// Opens only a counterexample to a function or condition whose name contains this
     #[arg(long, value_name = "TEXT", requires = "counterexample")]
     pub only: Option<String>,
-    /// How many processes, 1 to 16 [default: the fewest from 3 on that tolerate a fault; with --check, its sizes]
+    /// How many processes, 1 to 16 [default: the fewest from 3 on that tolerate a fault; with
+    /// --check, its sizes]
     #[arg(short, value_parser = parse::count, value_name = "NUMBER")]
     pub n: Option<usize>,
     /// Fixes a parameter, such as `--param f=1`
     #[arg(long = "param", value_name = "NAME=VALUE")]
     pub parameters: Vec<String>,
-    /// How many rounds to open: of a new run, without faults [default: 1], or of traces [default: at most 500]
+    /// How many rounds to open: of a new run, without faults [default: 1], or of traces [default:
+    /// at most 500]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER", conflicts_with = "counterexample")]
     pub rounds: Option<usize>,
     /// How many phases --check explores [default: as many as its search reaches]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER", requires = "check")]
     pub phases: Option<usize>,
-    /// How many values an input, a request or a forged message can have in --check and in a search from the page
+    /// How many values an input, a request or a forged message can have in --check and in a search
+    /// from the page
     #[arg(long, value_parser = parse::count, default_value = "2", value_name = "NUMBER")]
     pub values: usize,
-    /// Time for a search from the page [default: 10s], for --check [default: 2m], and for each condition of --prove [default: 1m]
+    /// Time for a search from the page [default: 10s], for --check [default: 2m], and for each
+    /// condition of --prove [default: 1m]
     #[arg(long, value_parser = parse::duration, value_name = "TIME")]
     pub time_limit: Option<Duration>,
     /// The port on 127.0.0.1; 0 takes a free one [default: 7878, or a free one if that is taken]

@@ -17,7 +17,8 @@ pub fn values(text: &str) -> Result<Values, String> {
 
 /// `4`, `1..5`, `1..=5`: both ends included.
 pub fn range(text: &str) -> Result<RangeInclusive<usize>, String> {
-    let expected = || "expected a number such as 4, or a range such as 1..5 (both ends included)".to_string();
+    let expected =
+        || "expected a number such as 4, or a range such as 1..5 (both ends included)".to_string();
     let number = |text: &str| text.parse::<usize>().map_err(|_| expected());
     let (low, high) = match text.split_once("..") {
         Some((low, high)) => (number(low)?, number(high.strip_prefix('=').unwrap_or(high))?),
@@ -25,7 +26,9 @@ pub fn range(text: &str) -> Result<RangeInclusive<usize>, String> {
     };
     match (low, high) {
         (0, _) => Err("expected sizes from 1 on: a system has at least one process".into()),
-        (low, high) if low > high => Err(format!("expected the smaller number first: {high}..{low}")),
+        (low, high) if low > high => {
+            Err(format!("expected the smaller number first: {high}..{low}"))
+        }
         (low, high) => Ok(low..=high),
     }
 }
@@ -37,12 +40,18 @@ pub fn sizes(text: &str) -> Result<Sizes, String> {
 
 /// A number of at least 1.
 pub fn count(text: &str) -> Result<usize, String> {
-    text.parse().ok().filter(|count| *count > 0).ok_or_else(|| "expected a number of at least 1".into())
+    text.parse()
+        .ok()
+        .filter(|count| *count > 0)
+        .ok_or_else(|| "expected a number of at least 1".into())
 }
 
 /// The number of a process, with or without its `p`.
 pub fn process(text: &str) -> Result<usize, String> {
-    text.strip_prefix('p').unwrap_or(text).parse().map_err(|_| "expected the number of a process, such as 0".into())
+    text.strip_prefix('p')
+        .unwrap_or(text)
+        .parse()
+        .map_err(|_| "expected the number of a process, such as 0".into())
 }
 
 /// A seed.
@@ -53,7 +62,9 @@ pub fn seed(text: &str) -> Result<u64, String> {
 /// A probability below 1: at 1 nothing ever arrives.
 pub fn probability(text: &str) -> Result<f64, String> {
     let number = text.parse().ok().filter(|p| (0.0..1.0).contains(p));
-    number.ok_or_else(|| "expected a probability from 0 to below 1, such as 0.2 for a fifth of all messages".into())
+    number.ok_or_else(|| {
+        "expected a probability from 0 to below 1, such as 0.2 for a fifth of all messages".into()
+    })
 }
 
 /// `udp`, `tcp` or `tls`.
@@ -63,19 +74,27 @@ pub fn transport(text: &str) -> Result<TransportKind, String> {
 
 /// `50ms`, `2s`, `1m`; not 0.
 pub fn duration(text: &str) -> Result<Duration, String> {
-    time(text).filter(|d| !d.is_zero()).ok_or_else(|| "expected a time above 0 with its unit, such as 50ms, 2s or 1m".into())
+    time(text)
+        .filter(|d| !d.is_zero())
+        .ok_or_else(|| "expected a time above 0 with its unit, such as 50ms, 2s or 1m".into())
 }
 
-/// Commands pass times to their child processes in milliseconds, so a fraction of one is refused instead of rounded.
+/// Commands pass times to their child processes in milliseconds, so a fraction of one is refused
+/// instead of rounded.
 fn time(text: &str) -> Option<Duration> {
-    heardof_net::cluster::duration(text).filter(|time| time.subsec_nanos().is_multiple_of(1_000_000))
+    heardof_net::cluster::duration(text)
+        .filter(|time| time.subsec_nanos().is_multiple_of(1_000_000))
 }
 
 /// `500MB` or `8GB`, in bytes; not 0. A megabyte has 2^20 bytes.
 pub fn bytes(text: &str) -> Result<u64, String> {
-    let with_unit = |(unit, shift): (&str, u32)| text.strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(1 << shift);
+    let with_unit = |(unit, shift): (&str, u32)| {
+        text.strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(1 << shift)
+    };
     let bytes = [("MB", 20), ("GB", 30)].into_iter().find_map(with_unit);
-    bytes.filter(|bytes| *bytes > 0).ok_or_else(|| "expected a size above 0 with its unit, such as 500MB or 8GB".into())
+    bytes
+        .filter(|bytes| *bytes > 0)
+        .ok_or_else(|| "expected a size above 0 with its unit, such as 500MB or 8GB".into())
 }
 
 /// `2@50ms`: the process to kill, and how long after the start.
@@ -87,7 +106,9 @@ pub fn kill(text: &str) -> Result<(usize, Duration), String> {
 /// Reads the name of a lie that a member can tell.
 pub fn lie(name: &str) -> Result<Lie, String> {
     let all: Vec<&str> = Lie::OF_MEMBERS.iter().map(|lie| lie.name()).collect();
-    Lie::named(name).filter(|lie| Lie::OF_MEMBERS.contains(lie)).ok_or_else(|| format!("expected one of {}", all.join(", ")))
+    Lie::named(name)
+        .filter(|lie| Lie::OF_MEMBERS.contains(lie))
+        .ok_or_else(|| format!("expected one of {}", all.join(", ")))
 }
 
 #[cfg(test)]
@@ -109,10 +130,19 @@ mod tests {
         assert_eq!(sizes("3..5,30").map(|sizes| sizes.parts), Ok(vec![3..=5, 30..=30]));
         assert_eq!([values("n"), values("3")], [Ok(Values::N), Ok(Values::Fixed(3))]);
         assert_eq!([process("p2"), process("2")], [Ok(2), Ok(2)]);
-        assert_eq!([duration("50ms"), duration("1m")], [Ok(Duration::from_millis(50)), Ok(Duration::from_secs(60))]);
+        assert_eq!(
+            [duration("50ms"), duration("1m")],
+            [Ok(Duration::from_millis(50)), Ok(Duration::from_secs(60))]
+        );
         assert_eq!([bytes("3MB"), bytes("2GB")], [Ok(3 << 20), Ok(2 << 30)]);
-        assert_eq!([kill("p2@1s"), kill("0@0ms")], [Ok((2, Duration::from_secs(1))), Ok((0, Duration::ZERO))]);
-        assert_eq!((count("7"), seed("0"), probability("0.5"), transport("tcp")), (Ok(7), Ok(0), Ok(0.5), Ok(TransportKind::Tcp)));
+        assert_eq!(
+            [kill("p2@1s"), kill("0@0ms")],
+            [Ok((2, Duration::from_secs(1))), Ok((0, Duration::ZERO))]
+        );
+        assert_eq!(
+            (count("7"), seed("0"), probability("0.5"), transport("tcp")),
+            (Ok(7), Ok(0), Ok(0.5), Ok(TransportKind::Tcp))
+        );
     }
 
     #[test]

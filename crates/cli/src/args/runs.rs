@@ -9,15 +9,19 @@ use std::time::Duration;
 
 /// `run`
 #[derive(Arguments, Debug)]
-#[command(after_help = "Examples:\n  heardof run one_third_rule --cluster cluster.toml --id 0 --input 7 --trace p0.trace\n  \
-    heardof run paxos.rs --cluster cluster.toml --id 0\n  \
-    printf '7\\n8\\n' | heardof run raft --cluster cluster.toml --id 0 --time-limit 5s\n\n\
-    A long-lived algorithm reads requests from standard input and writes outputs to standard output, one JSON value per line.\n\n\
-    Exit codes: 0 decided or halted, or a long-lived process reached its limit; 1 stopped by an alarm, or an assumed predicate was \
-    violated; 2 usage or environment: wrong file, port in use, no peer answers, a log that cannot be trusted, \
-    a line that is not a request; 3 ended undecided")]
+#[command(after_help = "Examples:\n  heardof run one_third_rule --cluster cluster.toml --id 0 \
+                        --input 7 --trace p0.trace\n  heardof run paxos.rs --cluster \
+                        cluster.toml --id 0\n  printf '7\\n8\\n' | heardof run raft --cluster \
+                        cluster.toml --id 0 --time-limit 5s\n\nA long-lived algorithm reads \
+                        requests from standard input and writes outputs to standard output, one \
+                        JSON value per line.\n\nExit codes: 0 decided or halted, or a long-lived \
+                        process reached its limit; 1 stopped by an alarm, or an assumed \
+                        predicate was violated; 2 usage or environment: wrong file, port in use, \
+                        no peer answers, a log that cannot be trusted, a line that is not a \
+                        request; 3 ended undecided")]
 pub struct Run {
-    /// The algorithm: a name, which `heardof list` shows, a file, or `FILE:NAME` for one of several in a file
+    /// The algorithm: a name, which `heardof list` shows, a file, or `FILE:NAME` for one of several
+    /// in a file
     #[arg(value_name = "ALGORITHM|FILE")]
     pub algorithm: String,
     /// The cluster file (TOML): name, transport, and the address of every process
@@ -32,8 +36,9 @@ pub struct Run {
     /// Records the run here, for `replay`
     #[arg(long, value_name = "FILE")]
     pub trace: Option<PathBuf>,
-    /// Stores the state of the process in this folder. After a restart with the same folder, the process resumes from that state and
-    /// ignores its input. Requires recovery = "disk" in the cluster file
+    /// Stores the state of the process in this folder. After a restart with the same folder, the
+    /// process resumes from that state and ignores its input. Requires recovery = "disk" in the
+    /// cluster file
     #[arg(long, value_name = "FOLDER")]
     pub storage: Option<PathBuf>,
     /// How long to wait for the first message of another process before giving up
@@ -45,14 +50,15 @@ pub struct Run {
     /// Seed of coins and injected loss [default: random]
     #[arg(long, value_parser = parse::seed, value_name = "NUMBER")]
     pub seed: Option<u64>,
-    /// Exits with code 3 after this time without a decision, and reports which predicates the last rounds did not satisfy. A
-    /// long-lived process ends normally
+    /// Exits with code 3 after this time without a decision, and reports which predicates the last
+    /// rounds did not satisfy. A long-lived process ends normally
     #[arg(long, value_parser = parse::duration, value_name = "TIME")]
     pub time_limit: Option<Duration>,
     /// Ends a long-lived process when it has completed at least this number of rounds
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     pub rounds: Option<usize>,
-    /// Runs an algorithm that decides once as a long-lived one: it reads requests, and stays after its decision
+    /// Runs an algorithm that decides once as a long-lived one: it reads requests, and stays after
+    /// its decision
     #[arg(long)]
     pub long_lived: bool,
     /// A long-lived process begins each phase at once, also without a request
@@ -65,16 +71,20 @@ pub struct Run {
 
 /// `cluster`
 #[derive(Arguments, Debug)]
-#[command(after_help = "Examples:\n  heardof cluster one_third_rule -n 4 --loss 0.2 --kill 2@50ms\n  \
-    heardof cluster paxos.rs -n 3 --kill 0@0ms\n  \
-    heardof cluster last_voting -n 3 --transport tcp --kill 0@0ms --inputs 7,8,9\n  \
-    heardof cluster last_voting -n 5 --loss 0.2 --restarts 5\n  \
-    heardof cluster ben_or -n 5 --repeat 50\n  heardof cluster pbft_normal -n 4 --transport tls --faulty 3\n  heardof cluster last_voting -n 3 --html run.html\n  \
-    heardof cluster raft -n 3 --lasts 5s --restarts 10\n  heardof cluster abd -n 3 --rounds 300 --loss 0.1\n\n\
-    Exit codes: 0 the recorded run replays and satisfies the specification; 1 it does not, and the problem is shown; \
-    2 usage or environment; 3 inconclusive: the run tested nothing, ran out of time, or the network violated an assumption")]
+#[command(after_help = "Examples:\n  heardof cluster one_third_rule -n 4 --loss 0.2 --kill \
+                        2@50ms\n  heardof cluster paxos.rs -n 3 --kill 0@0ms\n  heardof cluster \
+                        last_voting -n 3 --transport tcp --kill 0@0ms --inputs 7,8,9\n  heardof \
+                        cluster last_voting -n 5 --loss 0.2 --restarts 5\n  heardof cluster \
+                        ben_or -n 5 --repeat 50\n  heardof cluster pbft_normal -n 4 --transport \
+                        tls --faulty 3\n  heardof cluster last_voting -n 3 --html run.html\n  \
+                        heardof cluster raft -n 3 --lasts 5s --restarts 10\n  heardof cluster \
+                        abd -n 3 --rounds 300 --loss 0.1\n\nExit codes: 0 the recorded run \
+                        replays and satisfies the specification; 1 it does not, and the problem \
+                        is shown; 2 usage or environment; 3 inconclusive: the run tested \
+                        nothing, ran out of time, or the network violated an assumption")]
 pub struct Cluster {
-    /// The algorithm: a name, which `heardof list` shows, a file, or `FILE:NAME` for one of several in a file
+    /// The algorithm: a name, which `heardof list` shows, a file, or `FILE:NAME` for one of several
+    /// in a file
     #[arg(value_name = "ALGORITHM|FILE")]
     pub algorithm: String,
     /// How many processes, 1 to 64
@@ -83,52 +93,63 @@ pub struct Cluster {
     /// The inputs, one per process [default: distinct values, if the type has enough]
     #[arg(long, value_delimiter = ',', value_name = "A,B,..")]
     pub inputs: Vec<String>,
-    /// The transport: `udp` (one datagram per message), `tcp`, or `tls` (with certificates created for this run)
+    /// The transport: `udp` (one datagram per message), `tcp`, or `tls` (with certificates created
+    /// for this run)
     #[arg(long, value_parser = parse::transport, default_value = "udp", value_name = "udp|tcp|tls")]
     pub transport: TransportKind,
-    /// The probability, from 0 to below 1, that a message is thrown away on arrival: 0.2 loses a fifth of all messages
+    /// The probability, from 0 to below 1, that a message is thrown away on arrival: 0.2 loses a
+    /// fifth of all messages
     #[arg(long, value_parser = parse::probability, default_value = "0", value_name = "PROBABILITY")]
     pub loss: f64,
-    /// Kills a process, as with `kill -9`, some time after the start: `2@50ms`; may be given several times
+    /// Kills a process, as with `kill -9`, some time after the start: `2@50ms`; may be given
+    /// several times
     #[arg(long = "kill", value_parser = parse::kill, value_name = "PROCESS@TIME")]
     pub kills: Vec<(usize, Duration)>,
-    /// Kills undecided or long-lived processes this many times in total, as with `kill -9`, at random moments. Each restarts at once or after a pause,
-    /// and recovers from its disk
+    /// Kills undecided or long-lived processes this many times in total, as with `kill -9`, at
+    /// random moments. Each restarts at once or after a pause, and recovers from its disk
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     pub restarts: Option<usize>,
-    /// Makes these processes faulty members, such as `3` or `0,5`. The algorithm must tolerate that many
+    /// Makes these processes faulty members, such as `3` or `0,5`. The algorithm must tolerate that
+    /// many
     #[arg(long, value_delimiter = ',', value_parser = parse::process, value_name = "PROCESSES")]
     pub faulty: Vec<usize>,
-    /// What faulty members do: `twins` (equivocate), `favour` (send selectively or late), `forge` (payloads), `claim` (false rounds and
-    /// decisions)
+    /// What faulty members do: `twins` (equivocate), `favour` (send selectively or late), `forge`
+    /// (payloads), `claim` (false rounds and decisions)
     #[arg(long, value_delimiter = ',', value_parser = parse::lie, default_value = "twins,forge", requires = "faulty", value_name = "KINDS")]
     pub lies: Vec<Lie>,
-    /// Stores the state of the processes in a new folder inside this one, removed after a successful run [default with --restarts: next to
-    /// the traces]
+    /// Stores the state of the processes in a new folder inside this one, removed after a
+    /// successful run [default with --restarts: next to the traces]
     #[arg(long, value_name = "FOLDER")]
     pub storage: Option<PathBuf>,
-    /// Fixes a parameter, such as `--param f=1` [default: the first admissible value that tolerates the most faulty members]
+    /// Fixes a parameter, such as `--param f=1` [default: the first admissible value that tolerates
+    /// the most faulty members]
     #[arg(long = "param", value_name = "NAME=VALUE")]
     pub parameters: Vec<String>,
-    /// The deadline of a round: a process that has not heard enough by then continues, unless the algorithm blocks
+    /// The deadline of a round: a process that has not heard enough by then continues, unless the
+    /// algorithm blocks
     #[arg(long, value_parser = parse::duration, default_value = "20ms", value_name = "TIME")]
     pub round_timeout: Duration,
-    /// How many rounds a long-lived algorithm runs [default: 1000, unless there is --lasts, --kill or --restarts]
+    /// How many rounds a long-lived algorithm runs [default: 1000, unless there is --lasts, --kill
+    /// or --restarts]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     pub rounds: Option<usize>,
-    /// How long a long-lived algorithm runs [default without --rounds: until 2s after the last --kill]
+    /// How long a long-lived algorithm runs [default without --rounds: until 2s after the last
+    /// --kill]
     #[arg(long, value_parser = parse::duration, value_name = "TIME")]
     pub lasts: Option<Duration>,
-    /// Time limit for one run of the whole cluster, on top of --lasts; processes that are still running then are killed
+    /// Time limit for one run of the whole cluster, on top of --lasts; processes that are still
+    /// running then are killed
     #[arg(long, value_parser = parse::duration, default_value = "30s", value_name = "TIME")]
     pub timeout: Duration,
-    /// Number of consecutive runs, with seeds S, S + 1, ..; prints one line per run, and details only for failed runs
+    /// Number of consecutive runs, with seeds S, S + 1, ..; prints one line per run, and details
+    /// only for failed runs
     #[arg(long, value_parser = parse::count, default_value = "1", value_name = "NUMBER")]
     pub repeat: usize,
     /// Seed of coins and injected loss [default: random, and printed]
     #[arg(long, value_parser = parse::seed, value_name = "NUMBER")]
     pub seed: Option<u64>,
-    /// Saves the cluster file and the traces in this folder [default: a temporary folder, removed after a successful run]
+    /// Saves the cluster file and the traces in this folder [default: a temporary folder, removed
+    /// after a successful run]
     #[arg(long, value_name = "FOLDER")]
     pub keep: Option<PathBuf>,
     /// Where to draw what was found
@@ -141,9 +162,9 @@ pub struct Cluster {
 
 /// `faulty-member`: a process that `cluster --faulty` starts.
 #[derive(Arguments, Debug)]
-#[command(after_help = "Example: heardof cluster pbft_normal --faulty 3\n\n\
-    That command starts this one, which runs until its standard input ends.\n\n\
-    Exit codes: 0 ended; 2 usage or environment")]
+#[command(after_help = "Example: heardof cluster pbft_normal --faulty 3\n\nThat command starts \
+                        this one, which runs until its standard input ends.\n\nExit codes: 0 \
+                        ended; 2 usage or environment")]
 pub struct FaultyMember {
     /// The algorithm
     pub algorithm: String,
@@ -175,10 +196,11 @@ pub struct FaultyMember {
 
 /// `certificates`
 #[derive(Arguments, Debug)]
-#[command(after_help = "Example: heardof certificates --cluster cluster.toml\n\n\
-    Creates a certificate authority, and a certificate, a key and a signing key for every process, in the folder that the cluster file names.\n\
-    The authority's key is discarded.\n\n\
-    Exit codes: 0 created; 2 usage or environment: wrong file, or certificates already exist")]
+#[command(after_help = "Example: heardof certificates --cluster cluster.toml\n\nCreates a \
+                        certificate authority, and a certificate, a key and a signing key for \
+                        every process, in the folder that the cluster file names.\nThe \
+                        authority's key is discarded.\n\nExit codes: 0 created; 2 usage or \
+                        environment: wrong file, or certificates already exist")]
 pub struct Certificates {
     /// The cluster file (TOML)
     #[arg(long, value_name = "FILE")]
@@ -187,19 +209,22 @@ pub struct Certificates {
 
 /// `replay`
 #[derive(Arguments, Debug)]
-#[command(
-    after_help = "Examples:\n  heardof replay traces/p0.trace traces/p1.trace traces/p2.trace\n  heardof replay traces/p0.trace --html run.html\n  heardof replay traces/p0.trace paxos.rs\n  \
-    heardof replay figure8.scenario raft.rs\n\n\
-    The replay of a long-lived algorithm also evaluates its properties and invariants. So does that of a scenario, which `heardof explore` saves.\n\n\
-    Exit codes: 0 every state agrees; 1 a mismatch or a violation, and it is shown; \
-    2 usage or environment: a trace is damaged, or belongs to another run or algorithm; \
-    3 a long-lived run has no round, or a scenario no longer applies or breaks an assumption"
-)]
+#[command(after_help = "Examples:\n  heardof replay traces/p0.trace traces/p1.trace \
+                        traces/p2.trace\n  heardof replay traces/p0.trace --html run.html\n  \
+                        heardof replay traces/p0.trace paxos.rs\n  heardof replay \
+                        figure8.scenario raft.rs\n\nThe replay of a long-lived algorithm also \
+                        evaluates its properties and invariants. So does that of a scenario, \
+                        which `heardof explore` saves.\n\nExit codes: 0 every state agrees; 1 a \
+                        mismatch or a violation, and it is shown; 2 usage or environment: a \
+                        trace is damaged, or belongs to another run or algorithm; 3 a long-lived \
+                        run has no round, or a scenario no longer applies or breaks an assumption")]
 pub struct Replay {
-    /// The traces of all processes of one run, or scenarios (*.scenario), and the source file (*.rs) of the algorithm unless it is built into this program
+    /// The traces of all processes of one run, or scenarios (*.scenario), and the source file
+    /// (*.rs) of the algorithm unless it is built into this program
     #[arg(required = true, value_name = "TRACE")]
     pub traces: Vec<PathBuf>,
-    /// Evaluates every property and invariant in every round, however long that takes [default: for about a second each]
+    /// Evaluates every property and invariant in every round, however long that takes [default: for
+    /// about a second each]
     #[arg(long)]
     pub all_rounds: bool,
     /// Where to draw what was found
@@ -220,18 +245,22 @@ impl Replay {
     }
     /// The files of algorithms among them.
     pub fn algorithms(&self) -> Vec<String> {
-        self.traces.iter().filter(|file| Self::is_text(file)).map(|file| file.display().to_string()).collect()
+        self.traces
+            .iter()
+            .filter(|file| Self::is_text(file))
+            .map(|file| file.display().to_string())
+            .collect()
     }
 }
 
 /// `bench`
 #[derive(Arguments, Debug)]
-#[command(
-    after_help = "Examples:\n  heardof bench last_voting --in-flight 1,1000 --html bench.html\n  heardof bench paxos.rs --in-flight 20\n  taskset -c 0 heardof bench slot_voting   # all processes on one core\n  \
-    heardof bench raft --lasts 5s\n\n\
-    Exit codes: 0 measured, and all processes decided the same; 1 they did not, or one failed; 2 usage or environment; \
-    3 a long-lived algorithm made no progress"
-)]
+#[command(after_help = "Examples:\n  heardof bench last_voting --in-flight 1,1000 --html \
+                        bench.html\n  heardof bench paxos.rs --in-flight 20\n  taskset -c 0 \
+                        heardof bench slot_voting   # all processes on one core\n  heardof bench \
+                        raft --lasts 5s\n\nExit codes: 0 measured, and all processes decided the \
+                        same; 1 they did not, or one failed; 2 usage or environment; 3 a \
+                        long-lived algorithm made no progress")]
 pub struct Bench {
     /// The algorithm: a name, a file, or `FILE:NAME` for one of several in a file
     #[arg(value_name = "ALGORITHM|FILE")]
@@ -239,7 +268,8 @@ pub struct Bench {
     /// How many processes, 1 to 64
     #[arg(short, value_parser = parse::count, default_value = "3", value_name = "NUMBER")]
     pub n: usize,
-    /// How many instances run at once: one measurement each. A long-lived algorithm has one instance, and ignores this
+    /// How many instances run at once: one measurement each. A long-lived algorithm has one
+    /// instance, and ignores this
     #[arg(long, value_delimiter = ',', default_value = "1,20,1000,10000", value_parser = clap::value_parser!(u64).range(1..=50_000), value_name = "A,B,..")]
     pub in_flight: Vec<u64>,
     /// How long each measurement proposes new values

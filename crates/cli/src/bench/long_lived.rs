@@ -1,4 +1,5 @@
-//! `bench` of a long-lived algorithm: every process has a generated request at all times, and counts rounds, requests and outputs.
+//! `bench` of a long-lived algorithm: every process has a generated request at all times, and
+//! counts rounds, requests and outputs.
 
 use super::{Row, Setup, measure};
 use crate::registry::Entry;
@@ -42,14 +43,25 @@ impl Application for Generator<'_> {
 fn process(entry: &Entry, args: &args::Bench, me: usize, file: &Path) -> Result<Verdict, Failure> {
     let (algorithm, cluster) = (entry.machine.algorithm(), Cluster::read(file)?);
     let input = default_input(&algorithm.input, me, cluster.n());
-    let input = input.ok_or_else(|| Failure::usage(format!("inputs of type {} cannot be generated", algorithm.input)))?;
+    let input = input.ok_or_else(|| {
+        Failure::usage(format!("inputs of type {} cannot be generated", algorithm.input))
+    })?;
     let mut options = Options::new(entry.fingerprint);
     (options.storage, options.time_limit) = (args.storage.clone(), Some(args.lasts));
     options.grace = (!assumed(entry).is_empty()).then_some(cluster.round_timeout);
-    let (sort, settings) = (reads_requests(algorithm).then_some(&algorithm.request), LongLived::of(algorithm));
-    let session = Session::new(options, if sort.is_some() { settings } else { settings.without_rest() });
-    let mut generator = Generator { sort, n: cluster.n(), chance: Chance::of(0, me as u64), requests: 0, outputs: 0 };
-    let summary = entry.typed.run_long_lived(&cluster, me, &input.to_string(), &session, &mut generator)?;
+    let (sort, settings) =
+        (reads_requests(algorithm).then_some(&algorithm.request), LongLived::of(algorithm));
+    let session =
+        Session::new(options, if sort.is_some() { settings } else { settings.without_rest() });
+    let mut generator = Generator {
+        sort,
+        n: cluster.n(),
+        chance: Chance::of(0, me as u64),
+        requests: 0,
+        outputs: 0,
+    };
+    let summary =
+        entry.typed.run_long_lived(&cluster, me, &input.to_string(), &session, &mut generator)?;
     if let Ending::Stopped(alarm) = &summary.outcome.ending {
         eprintln!("alarm: p{me}: {alarm}");
         return Ok(Verdict::Violated);
@@ -73,22 +85,44 @@ pub(super) fn bench(entry: &Entry, args: &args::Bench) -> Result<Verdict, Failur
         return process(entry, args, me, file);
     }
     if args.pictures.any() {
-        return Err(Failure::usage(format!("{} is long-lived: its one measurement has no curve to draw", entry.name)));
+        return Err(Failure::usage(format!(
+            "{} is long-lived: its one measurement has no curve to draw",
+            entry.name
+        )));
     }
     let (start, bar, algorithm) = (now(), spinner(args.json), entry.machine.algorithm());
     bar.set_message(format!("{}: under load", entry.name));
     let Row { processes, problems, .. } = measure(&Setup::of(entry, args)?, args, 1)?;
     bar.finish_and_clear();
     if processes.iter().any(|process| process["rejected"] == true) {
-        return Err(Failure::usage(format!("{}: requests cannot be generated: not every {} is a request", entry.name, algorithm.request)));
+        return Err(Failure::usage(format!(
+            "{}: requests cannot be generated: not every {} is a request",
+            entry.name, algorithm.request
+        )));
     }
-    let total = |key: &str| processes.iter().map(|process| rate(process, key)).sum::<Option<f64>>().filter(|_| !processes.is_empty());
-    let slowest = |key: &str| processes.iter().filter_map(|process| rate(process, key)).reduce(f64::min).unwrap_or(0.0);
-    let (rounds, requests, outputs, cores) =
-        (slowest("rounds"), total("requests").unwrap_or(0.0), slowest("outputs"), total("cpu_seconds"));
+    let total = |key: &str| {
+        processes
+            .iter()
+            .map(|process| rate(process, key))
+            .sum::<Option<f64>>()
+            .filter(|_| !processes.is_empty())
+    };
+    let slowest = |key: &str| {
+        processes.iter().filter_map(|process| rate(process, key)).reduce(f64::min).unwrap_or(0.0)
+    };
+    let (rounds, requests, outputs, cores) = (
+        slowest("rounds"),
+        total("requests").unwrap_or(0.0),
+        slowest("outputs"),
+        total("cpu_seconds"),
+    );
     let cpu_per = |rate: f64| cores.filter(|_| rate > 0.0).map(|cores| cores * 1e6 / rate);
     let is_idle = rounds == 0.0 || requests == 0.0 && reads_requests(algorithm);
-    let verdict = Verdict::of(problems.is_empty()).and(if is_idle { Verdict::Undecided } else { Verdict::Holds });
+    let verdict = Verdict::of(problems.is_empty()).and(if is_idle {
+        Verdict::Undecided
+    } else {
+        Verdict::Holds
+    });
     if args.json {
         let figures = json!({
             "algorithm": entry.heading(), "n": args.n, "rounds_per_second": rounds.round(), "requests_per_second": requests.round(),
@@ -99,11 +133,27 @@ pub(super) fn bench(entry: &Entry, args: &args::Bench) -> Result<Verdict, Failur
         return Ok(verdict);
     }
     let disk = if args.storage.is_some() { ", state synced to disk before sending" } else { "" };
-    println!("{}: {} processes over {}{disk}, one long-lived instance", entry.heading(), args.n, args.transport);
+    println!(
+        "{}: {} processes over {}{disk}, one long-lived instance",
+        entry.heading(),
+        args.n,
+        args.transport
+    );
     let micros = |rate: f64| cpu_per(rate).map_or("–".into(), |micros| format!("{micros:.1} µs"));
-    let heads = ["rounds per second", "requests read per second", "outputs per second", "CPU", "per round", "per request"];
+    let heads = [
+        "rounds per second",
+        "requests read per second",
+        "outputs per second",
+        "CPU",
+        "per round",
+        "per request",
+    ];
     let mut cells = [rounds, requests, outputs].map(|rate| grouped(rate.round() as u128)).to_vec();
-    cells.extend([cores.map_or("–".into(), |cores| format!("{cores:.2} cores")), micros(rounds), micros(requests)]);
+    cells.extend([
+        cores.map_or("–".into(), |cores| format!("{cores:.2} cores")),
+        micros(rounds),
+        micros(requests),
+    ]);
     print!("{}", table(&[heads.map(String::from).to_vec(), cells]));
     problems.iter().for_each(|problem| println!("{problem}"));
     if is_idle {

@@ -9,7 +9,11 @@ use heardof_check::scope::{Scope, counted, describe};
 use heardof_check::{Assessment, InductionReport, Report, Searched};
 use serde_json::{Value, json};
 
-pub fn summary(verdict: Verdict, assessment: &Assessment<Report>, searched: Option<&Searched>) -> String {
+pub fn summary(
+    verdict: Verdict,
+    assessment: &Assessment<Report>,
+    searched: Option<&Searched>,
+) -> String {
     let said = match verdict {
         Verdict::Holds => "holds",
         Verdict::Violated => "VIOLATED",
@@ -18,11 +22,28 @@ pub fn summary(verdict: Verdict, assessment: &Assessment<Report>, searched: Opti
     let is_walk = searched.is_some_and(|searched| searched.origin == Origin::Walk);
     let run = assessment.report.violations.first().map(|violation| &violation.run);
     // The bounds of a violation that the finished sizes do not contain.
-    let rounds = |n: usize| assessment.report.figures.iter().filter(move |row| row.n == n).map(|row| row.rounds.unwrap_or(usize::MAX));
-    let beyond = run.filter(|run| rounds(run.n).all(|rounds| searched.is_some() && rounds < run.rounds.len())).map(|run| {
-        format!(" with n = {} in {}{}", run.n, counted(run.rounds.len(), "round"), if is_walk { " of a random walk" } else { "" })
-    });
-    let walks = searched.filter(|_| run.is_none()).and_then(walks_text).map_or(String::new(), |walks| format!("; not exhaustive: {walks}"));
+    let rounds = |n: usize| {
+        assessment
+            .report
+            .figures
+            .iter()
+            .filter(move |row| row.n == n)
+            .map(|row| row.rounds.unwrap_or(usize::MAX))
+    };
+    let beyond = run
+        .filter(|run| rounds(run.n).all(|rounds| searched.is_some() && rounds < run.rounds.len()))
+        .map(|run| {
+            format!(
+                " with n = {} in {}{}",
+                run.n,
+                counted(run.rounds.len(), "round"),
+                if is_walk { " of a random walk" } else { "" }
+            )
+        });
+    let walks = searched
+        .filter(|_| run.is_none())
+        .and_then(walks_text)
+        .map_or(String::new(), |walks| format!("; not exhaustive: {walks}"));
     match beyond {
         Some(beyond) => format!("{said}{beyond}; before that, {}", checked(&assessment.scope)),
         None => format!("{said}, {}{walks}", checked(&assessment.scope)),
@@ -35,7 +56,11 @@ pub fn induction_summary(verdict: Verdict, assessment: &Assessment<InductionRepo
         Verdict::Violated => "NOT INDUCTIVE",
         Verdict::Undecided => "UNDECIDED",
     };
-    format!("{said}, {}{}", checked(&assessment.scope), if assessment.scope.is_empty() { "" } else { ", with counters up to n" })
+    format!(
+        "{said}, {}{}",
+        checked(&assessment.scope),
+        if assessment.scope.is_empty() { "" } else { ", with counters up to n" }
+    )
 }
 
 fn checked(scope: &[Scope]) -> String {

@@ -1,6 +1,8 @@
-//! The check that `prove` runs when it finds no invariants: a wrong algorithm has none, and a run shows why.
+//! The check that `prove` runs when it finds no invariants: a wrong algorithm has none, and a run
+//! shows why.
 //!
-//! Example: `prove paxos.rs` runs the search of `check paxos.rs --time-limit 10s --no-liveness`, and prints its violations.
+//! Example: `prove paxos.rs` runs the search of `check paxos.rs --time-limit 10s --no-liveness`,
+//! and prints its violations.
 
 use super::{command, options, search};
 use crate::args::{self, Args, Command};
@@ -22,31 +24,53 @@ pub struct Violations {
 }
 
 impl Violations {
-    /// `None` if there is none within the time, or if the checker does not cover the algorithm. Neither is a verdict.
-    pub fn search(entry: &Entry, time: Duration, threads: usize, bar: &ProgressBar) -> Option<Violations> {
-        let Command::Check(defaults) = Args::try_parse_from(["heardof", "check", "--no-liveness", "--json", "-"]).ok()?.command else {
+    /// `None` if there is none within the time, or if the checker does not cover the algorithm.
+    /// Neither is a verdict.
+    pub fn search(
+        entry: &Entry,
+        time: Duration,
+        threads: usize,
+        bar: &ProgressBar,
+    ) -> Option<Violations> {
+        let Command::Check(defaults) =
+            Args::try_parse_from(["heardof", "check", "--no-liveness", "--json", "-"])
+                .ok()?
+                .command
+        else {
             return None;
         };
         let args = args::Check { time_limit: Some(time), threads: Some(threads), ..defaults };
         let scheduled = entry.scheduled().ok().filter(|_| entry.missing_text().is_none())?;
         let explored = scheduled.as_ref().unwrap_or(entry);
-        let searched = search::run(&entry.name, &*explored.machine, &options(explored, &args).ok()?, &args, bar).ok()?;
+        let searched = search::run(
+            &entry.name,
+            &*explored.machine,
+            &options(explored, &args).ok()?,
+            &args,
+            bar,
+        )
+        .ok()?;
         let with_command = |violation: Violation| {
             let reproduce = command(entry.argument(), &args, violation.run.n, searched.origin);
             (violation, reproduce)
         };
-        let found: Vec<_> = searched.assessment.report.violations.iter().cloned().map(with_command).collect();
+        let found: Vec<_> =
+            searched.assessment.report.violations.iter().cloned().map(with_command).collect();
         (!found.is_empty()).then_some(Violations { scheduled, args, found })
     }
 
     pub fn print(&self, entry: &Entry) {
         let printer = Printer::new(self.scheduled.as_ref().unwrap_or(entry), &self.args);
-        self.found.iter().for_each(|(violation, reproduce)| printer.violation(violation, reproduce));
+        self.found
+            .iter()
+            .for_each(|(violation, reproduce)| printer.violation(violation, reproduce));
     }
     pub fn json(&self, entry: &Entry) -> Value {
         self.found
             .iter()
-            .map(|(violation, reproduce)| violation_json(self.scheduled.as_ref().unwrap_or(entry), violation, reproduce))
+            .map(|(violation, reproduce)| {
+                violation_json(self.scheduled.as_ref().unwrap_or(entry), violation, reproduce)
+            })
             .collect()
     }
 }

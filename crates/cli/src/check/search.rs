@@ -1,6 +1,7 @@
 //! `check` without bounds: runs the search, shows its progress, and describes its walks.
 //!
-//! Example: `heardof check raft.rs` and `heardof check raft.rs -n 3 --time-limit 5m` search; `heardof check raft.rs -n 3` does not.
+//! Example: `heardof check raft.rs` and `heardof check raft.rs -n 3 --time-limit 5m` search;
+//! `heardof check raft.rs -n 3` does not.
 
 use super::watchdog::Limits;
 use crate::args;
@@ -16,7 +17,8 @@ use std::time::Duration;
 /// Ends a search with the default budget on a machine that is very slow or busy.
 const DEFAULT_DEADLINE: Duration = Duration::from_secs(120);
 
-/// Results are printed as they come once the search has spent so much of its budget. A shorter search prints only its report.
+/// Results are printed as they come once the search has spent so much of its budget. A shorter
+/// search prints only its report.
 const QUIET: Duration = Duration::from_secs(1);
 
 /// Whether these arguments leave the phases to a search.
@@ -24,29 +26,55 @@ pub fn is_requested(args: &args::Check) -> bool {
     args.phases.is_none() && !args.all && (args.n.is_none() || args.time_limit.is_some())
 }
 
-pub fn run(name: &str, machine: &dyn Machine, options: &Options, args: &args::Check, bar: &ProgressBar) -> Result<Searched, CheckError> {
+pub fn run(
+    name: &str,
+    machine: &dyn Machine,
+    options: &Options,
+    args: &args::Check,
+    bar: &ProgressBar,
+) -> Result<Searched, CheckError> {
     let on_event = |event: Event| match event {
         Event::Finished { scope, states, spent, .. } if spent > QUIET && !args.json => {
             let depth = scope.phases.map_or("all rounds".into(), |phases| counted(phases, "phase"));
-            bar.suspend(|| eprintln!("{name}: no violation with n = {} in {depth} ({} states)", scope.n, grouped(states.into())));
+            bar.suspend(|| {
+                eprintln!(
+                    "{name}: no violation with n = {} in {depth} ({} states)",
+                    scope.n,
+                    grouped(states.into())
+                )
+            });
         }
-        Event::Walking { n, phases, .. } => bar.set_message(format!("{name}: n = {n}, random walks of up to {}", counted(phases, "phase"))),
+        Event::Walking { n, phases, .. } => bar.set_message(format!(
+            "{name}: n = {n}, random walks of up to {}",
+            counted(phases, "phase")
+        )),
         _ => {}
     };
     let on_progress = |news| bar.set_message(super::progress_text(name, news));
     // The budget leaves a margin, so that usually the work ends the search and not the clock.
-    let search = Search::new(args.time_limit.map_or(DEFAULT_BUDGET, |limit| limit / 4 * 3)).on_event(&on_event);
+    let search = Search::new(args.time_limit.map_or(DEFAULT_BUDGET, |limit| limit / 4 * 3))
+        .on_event(&on_event);
     let limits = Limits { time: args.time_limit.or(Some(DEFAULT_DEADLINE)), ..super::limits(args) };
     limits.enforce(|interrupt| {
-        heardof_check::search(machine, options, search, Monitor::default().on_progress(&on_progress).interrupted_by(interrupt))
+        heardof_check::search(
+            machine,
+            options,
+            search,
+            Monitor::default().on_progress(&on_progress).interrupted_by(interrupt),
+        )
     })
 }
 
 /// `12 000 random walks up to n = 7 and 16 phases`; `None` if there was none.
 pub fn walks_text(searched: &Searched) -> Option<String> {
-    let (n, phases) = (searched.walks.last()?.n, searched.walks.iter().map(|walked| walked.phases).max()?);
+    let (n, phases) =
+        (searched.walks.last()?.n, searched.walks.iter().map(|walked| walked.phases).max()?);
     let runs: u64 = searched.walks.iter().map(|walked| walked.runs).sum();
-    Some(format!("{} random walks up to n = {n} and {}", grouped(runs.into()), counted(phases, "phase")))
+    Some(format!(
+        "{} random walks up to n = {n} and {}",
+        grouped(runs.into()),
+        counted(phases, "phase")
+    ))
 }
 
 pub fn to_json(searched: &Searched) -> Value {
@@ -56,7 +84,10 @@ pub fn to_json(searched: &Searched) -> Value {
         End::Limit(limit) => limit.to_string(),
         _ => "budget".into(),
     };
-    let walks: Vec<Value> =
-        searched.walks.iter().map(|walked| json!({ "n": walked.n, "runs": walked.runs, "phases": walked.phases })).collect();
+    let walks: Vec<Value> = searched
+        .walks
+        .iter()
+        .map(|walked| json!({ "n": walked.n, "runs": walked.runs, "phases": walked.phases }))
+        .collect();
     json!({ "end": end, "work_seconds": searched.spent.as_secs_f64(), "walks": walks })
 }

@@ -1,6 +1,8 @@
-//! Enforces the time and memory limits of a check: a thread reads the clock and the memory of the process, and interrupts the checker.
+//! Enforces the time and memory limits of a check: a thread reads the clock and the memory of the
+//! process, and interrupts the checker.
 //!
-//! Example: under `ulimit -v 4194304` the default memory limit is 1 GB, so a check stops before an allocation fails.
+//! Example: under `ulimit -v 4194304` the default memory limit is 1 GB, so a check stops before an
+//! allocation fails.
 
 use crate::show::now;
 use heardof_check::{Interrupt, Limit};
@@ -23,9 +25,13 @@ pub struct Limits {
 }
 
 impl Limits {
-    /// The limits for more work after the memory limit was reached. The allocator keeps freed memory resident, and uses it again.
+    /// The limits for more work after the memory limit was reached. The allocator keeps freed
+    /// memory resident, and uses it again.
     pub fn reusing_memory(self) -> Limits {
-        Limits { memory: self.memory.map(|limit| limit.max(resident_bytes().unwrap_or(0) + SLACK_BYTES)), ..self }
+        Limits {
+            memory: self.memory.map(|limit| limit.max(resident_bytes().unwrap_or(0) + SLACK_BYTES)),
+            ..self
+        }
     }
 
     /// Runs `work`, and raises its interrupt when a limit is reached.
@@ -36,7 +42,10 @@ impl Limits {
             scope.spawn(move || {
                 // The loop ends when `running` is dropped.
                 while ended.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
-                    if self.memory.is_some_and(|limit| resident_bytes().is_some_and(|used| used > limit)) {
+                    if self
+                        .memory
+                        .is_some_and(|limit| resident_bytes().is_some_and(|used| used > limit))
+                    {
                         interrupt.raise(Limit::Memory);
                     } else if self.time.is_some_and(|limit| start.elapsed() >= limit) {
                         interrupt.raise(Limit::Time);
@@ -50,12 +59,14 @@ impl Limits {
     }
 }
 
-/// Half of the memory of the machine or its container, and a quarter of the address space: a growing table briefly needs three times its
-/// size. `None` where the operating system does not report memory through `/proc`.
+/// Half of the memory of the machine or its container, and a quarter of the address space: a
+/// growing table briefly needs three times its size. `None` where the operating system does not
+/// report memory through `/proc`.
 pub fn default_memory_limit() -> Option<u64> {
     let machine = number_after("/proc/meminfo", "MemTotal:").map(|kilobytes| kilobytes * 1024 / 2);
     let container = number_after("/sys/fs/cgroup/memory.max", "").map(|bytes| bytes / 2);
-    let address_space = number_after("/proc/self/limits", "Max address space").map(|bytes| bytes / 4);
+    let address_space =
+        number_after("/proc/self/limits", "Max address space").map(|bytes| bytes / 4);
     [machine, container, address_space].into_iter().flatten().min()
 }
 
@@ -64,7 +75,15 @@ pub fn resident_bytes() -> Option<u64> {
     number_after("/proc/self/status", "VmRSS:").map(|kilobytes| kilobytes * 1024)
 }
 
-/// The number after `label` at the start of a line of the file; `None` for a word such as `unlimited`.
+/// The number after `label` at the start of a line of the file; `None` for a word such as
+/// `unlimited`.
 fn number_after(path: &str, label: &str) -> Option<u64> {
-    read_to_string(path).ok()?.lines().find_map(|line| line.strip_prefix(label))?.split_whitespace().next()?.parse().ok()
+    read_to_string(path)
+        .ok()?
+        .lines()
+        .find_map(|line| line.strip_prefix(label))?
+        .split_whitespace()
+        .next()?
+        .parse()
+        .ok()
 }

@@ -1,4 +1,5 @@
-//! The faulty members of a local cluster: `--faulty 3 --lies twins,claim`. Each is an OS process of the hidden command `faulty-member`.
+//! The faulty members of a local cluster: `--faulty 3 --lies twins,claim`. Each is an OS process of
+//! the hidden command `faulty-member`.
 
 use super::Plan;
 use crate::registry::{Entry, Registry};
@@ -20,18 +21,29 @@ pub(super) fn names(lies: &[Lie]) -> String {
 }
 
 /// The members that `--faulty` names, if the algorithm tolerates them.
-pub(super) fn members(entry: &Entry, args: &args::Cluster, parameters: &Datum) -> Result<Set<Pid>, Failure> {
+pub(super) fn members(
+    entry: &Entry,
+    args: &args::Cluster,
+    parameters: &Datum,
+) -> Result<Set<Pid>, Failure> {
     if let Some(id) = args.faulty.iter().find(|id| **id >= args.n) {
-        return Err(Failure::usage(format!("--faulty {id}: expected a process of this cluster, 0 to {}", args.n - 1)));
+        return Err(Failure::usage(format!(
+            "--faulty {id}: expected a process of this cluster, 0 to {}",
+            args.n - 1
+        )));
     }
     if let Some((id, _)) = args.kills.iter().find(|(id, _)| args.faulty.contains(id)) {
-        return Err(Failure::usage(format!("--kill {id}: expected a correct process, found one of --faulty")));
+        return Err(Failure::usage(format!(
+            "--kill {id}: expected a correct process, found one of --faulty"
+        )));
     }
     let members: Set<Pid> = args.faulty.iter().map(|id| Pid::new(*id)).collect();
     let most = entry.machine.faults(parameters).map_or(0, tolerated).min(args.n - 1);
     if members.len() > most {
         let (name, n, found) = (&entry.name, args.n, members.len());
-        return Err(Failure::usage(format!("--faulty: with {n} processes {name} tolerates {most} faulty members, found {found}")));
+        return Err(Failure::usage(format!(
+            "--faulty: with {n} processes {name} tolerates {most} faulty members, found {found}"
+        )));
     }
     Ok(members)
 }
@@ -41,12 +53,18 @@ impl Plan<'_> {
         self.faulty.contains(&Pid::new(id))
     }
 
-    /// Adds the arguments that start a faulty member. Its second twin has the input of another process.
+    /// Adds the arguments that start a faulty member. Its second twin has the input of another
+    /// process.
     pub(super) fn faulty_arguments(&self, command: &mut Command, file: &Path, id: usize) {
         let own = &self.inputs[id];
         let other = self.inputs.iter().find(|input| *input != own).unwrap_or(own);
         command.args(["faulty-member", self.entry.argument(), "--cluster"]).arg(file);
-        command.args([format!("--id={id}"), format!("--input={own}"), format!("--input={other}"), format!("--seed={}", self.seed)]);
+        command.args([
+            format!("--id={id}"),
+            format!("--input={own}"),
+            format!("--input={other}"),
+            format!("--seed={}", self.seed),
+        ]);
         command.arg(format!("--lies={}", names(&self.args.lies)));
         command.args(self.faulty.iter().map(|p| format!("--accomplice={}", p.index())));
         if let Some(run) = self.long_lived {
@@ -62,13 +80,18 @@ pub fn run(registry: &Registry, args: &args::FaultyMember) -> Result<Verdict, Fa
     (options.seed, options.passes_on) = (args.seed, passes_on(entry.machine.algorithm()));
     options.grace = (!assumed(entry).is_empty()).then_some(cluster.round_timeout);
     let mut behaviour = Behaviour::new(&args.lies, args.seed);
-    behaviour.accomplices = args.accomplices.iter().map(|id| cluster.process(*id)).collect::<Result<_, _>>()?;
+    behaviour.accomplices =
+        args.accomplices.iter().map(|id| cluster.process(*id)).collect::<Result<_, _>>()?;
     let mut faulty = FaultyOptions::new(options, behaviour);
     let settings = args.long_lived.then(|| LongLived::of(entry.machine.algorithm()));
-    faulty.long_lived = settings.map(|settings| if args.no_rest { settings.without_rest() } else { settings });
+    faulty.long_lived =
+        settings.map(|settings| if args.no_rest { settings.without_rest() } else { settings });
     let reader = std::thread::spawn(|| std::io::copy(&mut std::io::stdin(), &mut std::io::sink()));
-    let told = entry.typed.run_faulty(&cluster, args.id, &args.inputs, &faulty, &|| reader.is_finished())?;
-    let lies: Map<_, _> = told.into_iter().map(|(lie, times)| (lie.to_string(), json!(times))).collect();
+    let told = entry
+        .typed
+        .run_faulty(&cluster, args.id, &args.inputs, &faulty, &|| reader.is_finished())?;
+    let lies: Map<_, _> =
+        told.into_iter().map(|(lie, times)| (lie.to_string(), json!(times))).collect();
     println!("{}", json!({ "event": "end", "lies": lies }));
     Ok(Verdict::Holds)
 }

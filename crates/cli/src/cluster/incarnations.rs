@@ -17,16 +17,19 @@ use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::time::{Duration, Instant};
 
-/// Before each kill of a process that comes back there are at most so many round time-outs: a phase takes longer.
+/// Before each kill of a process that comes back there are at most so many round time-outs: a phase
+/// takes longer.
 const LONGEST_CALM: u32 = 1;
-/// Half of the killed processes restart at once, the others after at most this many round time-outs.
+/// Half of the killed processes restart at once, the others after at most this many round
+/// time-outs.
 const LONGEST_PAUSE: u32 = 5;
 /// How long a process answers others after its decision, if no process crashes.
 const LINGER: &str = "500ms";
-/// The same where processes come back: they need the time to do so, seconds on a busy machine. Most end earlier, when all have finished.
+/// The same where processes come back: they need the time to do so, seconds on a busy machine. Most
+/// end earlier, when all have finished.
 const LONG_LINGER: &str = "5s";
-/// When a long-lived process has reached its limit, the others get this time and [`LONGEST_PAUSE`] round time-outs to reach theirs. They
-/// may need messages that no process sends any more.
+/// When a long-lived process has reached its limit, the others get this time and [`LONGEST_PAUSE`]
+/// round time-outs to reach theirs. They may need messages that no process sends any more.
 const GRACE: Duration = Duration::from_secs(1);
 /// One request in so many comes after a pause, so that there are rounds without one.
 const DELAYED_REQUESTS: u64 = 4;
@@ -130,7 +133,10 @@ impl<'a> Lives<'a> {
         let begun = (0..self.lives.len()).try_for_each(|id| self.begin(id));
         let lived = begun.and_then(|()| self.follow());
         if lived.is_err() {
-            self.lives.iter_mut().filter_map(|life| life.child.as_mut()).for_each(|child| drop(child.kill()));
+            self.lives
+                .iter_mut()
+                .filter_map(|life| life.child.as_mut())
+                .for_each(|child| drop(child.kill()));
         }
         lived.map(|()| self.lived)
     }
@@ -139,7 +145,9 @@ impl<'a> Lives<'a> {
         while self.lives.iter().any(|life| life.child.is_some() || life.again.is_some()) {
             let due = self.act()?;
             self.dismiss_faulty();
-            match self.news.recv_timeout(due.saturating_sub(self.start.elapsed()).max(Duration::from_micros(1))) {
+            match self.news.recv_timeout(
+                due.saturating_sub(self.start.elapsed()).max(Duration::from_micros(1)),
+            ) {
                 Ok(Event::Line(id, line)) => self.hear(id, &line),
                 Ok(Event::Error(id, line)) => self.lived.processes[id].errors.push(line),
                 Ok(Event::Closed(id)) => {
@@ -157,9 +165,14 @@ impl<'a> Lives<'a> {
 
     /// Faulty members end when their input does, which is after the last correct process.
     fn dismiss_faulty(&mut self) {
-        let is_done = |(id, life): (usize, &Life)| self.plan.is_faulty(id) || life.child.is_none() && life.again.is_none();
+        let is_done = |(id, life): (usize, &Life)| {
+            self.plan.is_faulty(id) || life.child.is_none() && life.again.is_none()
+        };
         if self.lives.iter().enumerate().all(is_done) {
-            self.lives.iter_mut().filter_map(|life| life.child.as_mut()).for_each(|child| child.stdin = None);
+            self.lives
+                .iter_mut()
+                .filter_map(|life| life.child.as_mut())
+                .for_each(|child| child.stdin = None);
         }
     }
 
@@ -169,7 +182,11 @@ impl<'a> Lives<'a> {
             let now = self.start.elapsed();
             self.begun.get_or_insert(now);
             let is_delayed = self.requests.below(DELAYED_REQUESTS) == 0;
-            let pause = if is_delayed { self.below(self.plan.args.round_timeout / 4) } else { Duration::ZERO };
+            let pause = if is_delayed {
+                self.below(self.plan.args.round_timeout / 4)
+            } else {
+                Duration::ZERO
+            };
             self.lives[id].request = run.has_requests.then_some(now + pause);
         }
     }
@@ -178,7 +195,9 @@ impl<'a> Lives<'a> {
     fn request(&mut self, id: usize) {
         let sort = &self.plan.entry.machine.algorithm().request;
         let request = sort.draw(self.lives.len(), &mut |bound| self.requests.below(bound));
-        if let (Some(request), Some(input)) = (request, self.lives[id].child.as_mut().and_then(|child| child.stdin.as_mut())) {
+        if let (Some(request), Some(input)) =
+            (request, self.lives[id].child.as_mut().and_then(|child| child.stdin.as_mut()))
+        {
             // The write fails only if the process has ended, which is noticed elsewhere.
             let _ = input.write_all(format!("{}\n", to_json(&request, sort)).as_bytes());
         }
@@ -211,22 +230,40 @@ impl<'a> Lives<'a> {
         }
         self.strike(now);
         let again = self.lives.iter().flat_map(|life| [life.again, life.request]).flatten();
-        Ok(self.doomed.iter().map(|(_, at)| *at).chain(again).chain(self.next).fold(timeout, Duration::min))
+        Ok(self
+            .doomed
+            .iter()
+            .map(|(_, at)| *at)
+            .chain(again)
+            .chain(self.next)
+            .fold(timeout, Duration::min))
     }
 
     /// If a kill is due, kills a process that has entered a round and is undecided or long-lived.
     fn strike(&mut self, now: Duration) {
-        let is_at_risk = |process: &Process| if self.plan.long_lived.is_some() { process.is_running } else { process.is_undecided() };
-        let hit =
-            |id: &usize| self.lives[*id].child.is_some() && self.lives[*id].struck.is_none() && is_at_risk(&self.lived.processes[*id]);
+        let is_at_risk = |process: &Process| {
+            if self.plan.long_lived.is_some() { process.is_running } else { process.is_undecided() }
+        };
+        let hit = |id: &usize| {
+            self.lives[*id].child.is_some()
+                && self.lives[*id].struck.is_none()
+                && is_at_risk(&self.lived.processes[*id])
+        };
         let victims: Vec<usize> = (0..self.lives.len()).filter(hit).collect();
         if victims.is_empty() || self.left == 0 || self.closing.is_some() {
             self.next = None;
         } else if self.next.is_none() {
             // In a run of a known length, the kills spread over about half of it.
             let share = |(lasts, restarts): (Duration, usize)| lasts.div_f64(restarts as f64 + 1.0);
-            let spread = self.plan.long_lived.and_then(|run| run.lasts).zip(self.plan.args.restarts).map(share);
-            self.next = Some(now + self.below(spread.unwrap_or(self.plan.args.round_timeout * LONGEST_CALM)));
+            let spread = self
+                .plan
+                .long_lived
+                .and_then(|run| run.lasts)
+                .zip(self.plan.args.restarts)
+                .map(share);
+            self.next = Some(
+                now + self.below(spread.unwrap_or(self.plan.args.round_timeout * LONGEST_CALM)),
+            );
         } else if self.next.is_some_and(|at| at <= now) {
             let id = victims[self.draw() as usize % victims.len()];
             self.left -= 1;
@@ -251,9 +288,18 @@ impl<'a> Lives<'a> {
     /// A process has ended, and all that it said is known.
     fn ended(&mut self, id: usize) {
         let (life, process) = (&mut self.lives[id], &mut self.lived.processes[id]);
-        process.code = life.child.take().and_then(|mut child| child.wait().ok()).and_then(|status| status.code());
-        if self.plan.long_lived.is_some() && process.end.as_ref().is_some_and(|end| end["ending"] != "Retired") && process.code == Some(0) {
-            self.closing.get_or_insert(self.start.elapsed() + GRACE + self.plan.args.round_timeout * LONGEST_PAUSE);
+        process.code = life
+            .child
+            .take()
+            .and_then(|mut child| child.wait().ok())
+            .and_then(|status| status.code());
+        if self.plan.long_lived.is_some()
+            && process.end.as_ref().is_some_and(|end| end["ending"] != "Retired")
+            && process.code == Some(0)
+        {
+            self.closing.get_or_insert(
+                self.start.elapsed() + GRACE + self.plan.args.round_timeout * LONGEST_PAUSE,
+            );
         }
         match life.struck.take() {
             // It was faster than the kill.
@@ -263,7 +309,11 @@ impl<'a> Lives<'a> {
                 self.lived.kills.undecided += u64::from(process.is_undecided());
                 process.crash();
                 let waits = self.draw().is_multiple_of(2);
-                let pause = if waits { self.below(self.plan.args.round_timeout * LONGEST_PAUSE) } else { Duration::ZERO };
+                let pause = if waits {
+                    self.below(self.plan.args.round_timeout * LONGEST_PAUSE)
+                } else {
+                    Duration::ZERO
+                };
                 self.lives[id].again = Some(self.start.elapsed() + pause);
             }
             Some(Struck::ForGood) => process.killed = process.code.is_none(),
@@ -287,7 +337,10 @@ impl<'a> Lives<'a> {
 
     /// Starts a process, for the first time or again.
     fn begin(&mut self, id: usize) -> Result<(), Failure> {
-        let mut child = self.command(id)?.spawn().map_err(|e| Failure::usage(format!("cannot start p{id}: {e}")))?;
+        let mut child = self
+            .command(id)?
+            .spawn()
+            .map_err(|e| Failure::usage(format!("cannot start p{id}: {e}")))?;
         let streams = [
             (child.stdout.take().map(|s| Box::new(s) as Box<dyn Read + Send>), false),
             (child.stderr.take().map(|s| Box::new(s) as _), true),
@@ -299,7 +352,11 @@ impl<'a> Lives<'a> {
             std::thread::spawn(move || {
                 for line in BufReader::new(stream).lines().map_while(Result::ok) {
                     // The receiver is gone only when the run is over.
-                    let _ = send.send(if is_error { Event::Error(id, line) } else { Event::Line(id, line) });
+                    let _ = send.send(if is_error {
+                        Event::Error(id, line)
+                    } else {
+                        Event::Line(id, line)
+                    });
                 }
                 let _ = send.send(Event::Closed(id));
             });
@@ -309,27 +366,45 @@ impl<'a> Lives<'a> {
 
     fn command(&self, id: usize) -> Result<Command, Failure> {
         let plan = self.plan;
-        let program = std::env::current_exe().map_err(|e| Failure::usage(format!("cannot find this executable: {e}")))?;
+        let program = std::env::current_exe()
+            .map_err(|e| Failure::usage(format!("cannot find this executable: {e}")))?;
         let mut command = Command::new(program);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         if plan.is_faulty(id) {
             plan.faulty_arguments(&mut command, self.file, id);
             return Ok(command);
         }
-        command.args(["run", plan.entry.argument(), "--json", "--cluster"]).arg(self.file).arg("--trace").arg(plan.trace(id));
+        command
+            .args(["run", plan.entry.argument(), "--json", "--cluster"])
+            .arg(self.file)
+            .arg("--trace")
+            .arg(plan.trace(id));
         // Another life has other luck.
         let seed = plan.seed.wrapping_add(self.lived.processes[id].restarts << 32);
         let linger = if plan.args.restarts.is_some() { LONG_LINGER } else { LINGER };
-        command.args(["--id", &id.to_string(), "--input", &plan.inputs[id].to_string(), "--seed", &seed.to_string(), "--linger", linger]);
+        command.args([
+            "--id",
+            &id.to_string(),
+            "--input",
+            &plan.inputs[id].to_string(),
+            "--seed",
+            &seed.to_string(),
+            "--linger",
+            linger,
+        ]);
         if let Some(storage) = plan.storage() {
             command.arg("--storage").arg(storage);
         }
         if let Some(run) = plan.long_lived {
             command.arg("--long-lived").args((!run.has_requests).then_some("--no-rest"));
-            command.args(run.rounds.iter().flat_map(|rounds| ["--rounds".into(), rounds.to_string()]));
-            let elapsed = self.begun.map_or(Duration::ZERO, |begun| self.start.elapsed().saturating_sub(begun));
+            command
+                .args(run.rounds.iter().flat_map(|rounds| ["--rounds".into(), rounds.to_string()]));
+            let elapsed = self
+                .begun
+                .map_or(Duration::ZERO, |begun| self.start.elapsed().saturating_sub(begun));
             let remaining = run.lasts.map(|lasts| lasts.saturating_sub(elapsed).as_millis().max(1));
-            command.args(remaining.iter().flat_map(|ms| ["--time-limit".into(), format!("{ms}ms")]));
+            command
+                .args(remaining.iter().flat_map(|ms| ["--time-limit".into(), format!("{ms}ms")]));
         }
         Ok(command)
     }

@@ -15,7 +15,12 @@ fn rejoined(pieces: &[String]) -> Vec<String> {
     let mut values: Vec<String> = vec![];
     for piece in pieces {
         match values.last_mut() {
-            Some(open) if open.matches(['[', '(', '{']).count() > open.matches([']', ')', '}']).count() => *open += &format!(",{piece}"),
+            Some(open)
+                if open.matches(['[', '(', '{']).count()
+                    > open.matches([']', ')', '}']).count() =>
+            {
+                *open += &format!(",{piece}")
+            }
             _ => values.push(piece.clone()),
         }
     }
@@ -23,9 +28,15 @@ fn rejoined(pieces: &[String]) -> Vec<String> {
 }
 
 /// One input per process. Default inputs differ, unless `#[initial]` allows only equal ones.
-pub fn inputs(entry: &Entry, args: &args::Cluster, parameters: &Datum, faulty: &Set<Pid>) -> Result<Vec<Datum>, Failure> {
+pub fn inputs(
+    entry: &Entry,
+    args: &args::Cluster,
+    parameters: &Datum,
+    faulty: &Set<Pid>,
+) -> Result<Vec<Datum>, Failure> {
     let sort = &entry.machine.algorithm().input;
-    let given = if args.inputs.len() == args.n { args.inputs.clone() } else { rejoined(&args.inputs) };
+    let given =
+        if args.inputs.len() == args.n { args.inputs.clone() } else { rejoined(&args.inputs) };
     if !given.is_empty() && given.len() != args.n {
         return Err(Failure::usage(format!(
             "--inputs {}: expected {} values, one per process, found {}",
@@ -35,11 +46,14 @@ pub fn inputs(entry: &Entry, args: &args::Cluster, parameters: &Datum, faulty: &
         )));
     }
     let one = |k: usize| match given.get(k) {
-        Some(text) => Datum::parse(text, sort).map_err(|e| Failure::usage(format!("--inputs {text}: expected a {sort}: {e}"))),
-        None => default_input(sort, k, args.n).ok_or_else(|| Failure::usage(format!("--inputs is required: values of type {sort}"))),
+        Some(text) => Datum::parse(text, sort)
+            .map_err(|e| Failure::usage(format!("--inputs {text}: expected a {sort}: {e}"))),
+        None => default_input(sort, k, args.n)
+            .ok_or_else(|| Failure::usage(format!("--inputs is required: values of type {sort}"))),
     };
     let inputs = (0..args.n).map(one).collect::<Result<Vec<Datum>, Failure>>()?;
-    let may_begin = |inputs: &Vec<Datum>| may_begin(&*entry.machine, inputs, parameters, faulty) == Ok(true);
+    let may_begin =
+        |inputs: &Vec<Datum>| may_begin(&*entry.machine, inputs, parameters, faulty) == Ok(true);
     if !given.is_empty() || may_begin(&inputs) {
         return Ok(inputs);
     }
@@ -47,15 +61,42 @@ pub fn inputs(entry: &Entry, args: &args::Cluster, parameters: &Datum, faulty: &
 }
 
 /// Whether the first states of the correct processes satisfy `#[initial]`.
-fn may_begin(machine: &dyn Machine, inputs: &[Datum], parameters: &Datum, faulty: &Set<Pid>) -> Result<bool, Stuck> {
+fn may_begin(
+    machine: &dyn Machine,
+    inputs: &[Datum],
+    parameters: &Datum,
+    faulty: &Set<Pid>,
+) -> Result<bool, Stuck> {
     let (n, phase) = (inputs.len(), Phase::new(0));
     let coordinator = machine.coordinator(phase, n, parameters)?;
-    let moment = |id| Moment { id, n, round: 0, phase, coordinator, parameters, coin: false, request: None, drew: Cell::new(false) };
-    let first = Pid::all(n).zip(inputs).map(|(id, input)| machine.init(input, &moment(id))).collect::<Result<Vec<_>, _>>()?;
+    let moment = |id| Moment {
+        id,
+        n,
+        round: 0,
+        phase,
+        coordinator,
+        parameters,
+        coin: false,
+        request: None,
+        drew: Cell::new(false),
+    };
+    let first = Pid::all(n)
+        .zip(inputs)
+        .map(|(id, input)| machine.init(input, &moment(id)))
+        .collect::<Result<Vec<_>, _>>()?;
     let (parameters, kernel) = (parameters.clone(), Pid::all(n).collect());
-    let byzantine = if matches!(machine.faults(&parameters)?, Faults::Byzantine { .. }) { faulty.clone() } else { Set::new() };
+    let byzantine = if matches!(machine.faults(&parameters)?, Faults::Byzantine { .. }) {
+        faulty.clone()
+    } else {
+        Set::new()
+    };
     let system = SystemData { now: first.clone(), first, round: 0, parameters, kernel, byzantine };
-    let mut initial = machine.algorithm().specs.iter().enumerate().filter(|(_, spec)| spec.kind == SpecKind::Initial);
+    let mut initial = machine
+        .algorithm()
+        .specs
+        .iter()
+        .enumerate()
+        .filter(|(_, spec)| spec.kind == SpecKind::Initial);
     initial.try_fold(true, |holds, (k, _)| Ok(holds && machine.holds(k, Subject::State(&system))?))
 }
 
@@ -65,8 +106,15 @@ mod tests {
 
     #[test]
     fn commas_inside_brackets_separate_no_inputs() {
-        for (list, values) in [("1,2", "1;2"), ("[1,2],[],[3]", "[1,2];[];[3]"), ("(1,{2,3}),(4,{})", "(1,{2,3});(4,{})")] {
-            assert_eq!(rejoined(&list.split(',').map(String::from).collect::<Vec<_>>()).join(";"), values);
+        for (list, values) in [
+            ("1,2", "1;2"),
+            ("[1,2],[],[3]", "[1,2];[];[3]"),
+            ("(1,{2,3}),(4,{})", "(1,{2,3});(4,{})"),
+        ] {
+            assert_eq!(
+                rejoined(&list.split(',').map(String::from).collect::<Vec<_>>()).join(";"),
+                values
+            );
         }
     }
 }

@@ -1,4 +1,5 @@
-//! What one process of a local cluster has said in all its lives: the lines of `run --json`, and its errors.
+//! What one process of a local cluster has said in all its lives: the lines of `run --json`, and
+//! its errors.
 
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -38,7 +39,8 @@ pub struct Process {
     pub requests_read: u64,
     /// It has refused a generated request.
     pub has_rejected: bool,
-    /// How many rounds it had completed at its last report of an output or of a request. A crash must not undo them.
+    /// How many rounds it had completed at its last report of an output or of a request. A crash
+    /// must not undo them.
     acknowledged: u64,
     /// A restart has undone acknowledged rounds: how many there were, and how many it recovered.
     pub lost: Option<(u64, u64)>,
@@ -66,7 +68,9 @@ impl Process {
             // The replay judges the predicates, and knows all heard-of sets.
             Some(1) if self.has_seen_violation && self.errors.is_empty() => None,
             Some(code) => Some(format!("ended with exit code {code}{why}")),
-            None => (!self.killed && !self.was_cut_off).then(|| format!("was ended by a signal{why}")),
+            None => {
+                (!self.killed && !self.was_cut_off).then(|| format!("was ended by a signal{why}"))
+            }
         }
     }
 
@@ -75,9 +79,12 @@ impl Process {
         self.end.as_ref().and_then(|end| end["counters"]["left_below_ready"].as_u64()).unwrap_or(0)
     }
 
-    /// What it had said before a crash, and what it says now of the same: two things, where there must be one.
+    /// What it had said before a crash, and what it says now of the same: two things, where there
+    /// must be one.
     pub fn contradiction(&self) -> Option<(String, String)> {
-        let differs = |(field, value): &&(String, String)| self.before.iter().any(|(f, v)| f == field && v != value);
+        let differs = |(field, value): &&(String, String)| {
+            self.before.iter().any(|(f, v)| f == field && v != value)
+        };
         let (field, now) = self.outputs.iter().chain(&self.before).find(differs)?;
         let (_, before) = self.before.iter().find(|(f, v)| f == field && v != now)?;
         Some((format!("{field} = {before}"), format!("{field} = {now}")))
@@ -87,19 +94,35 @@ impl Process {
     pub fn crash(&mut self) {
         let mut before = std::mem::take(&mut self.before);
         before.append(&mut self.outputs);
-        let Process { restarts, entered, requests_read, has_rejected, acknowledged, lost, .. } = *self;
-        *self = Process { before, restarts: restarts + 1, entered, requests_read, has_rejected, acknowledged, lost, ..Process::default() };
+        let Process { restarts, entered, requests_read, has_rejected, acknowledged, lost, .. } =
+            *self;
+        *self = Process {
+            before,
+            restarts: restarts + 1,
+            entered,
+            requests_read,
+            has_rejected,
+            acknowledged,
+            lost,
+            ..Process::default()
+        };
     }
 
     /// A line that `run --json` prints for a long-lived process.
     pub fn hear_long_lived(&mut self, line: &str) -> Reaction {
         let mut event = serde_json::from_str::<Value>(line).unwrap_or_default();
-        let (field, round) = (event["field"].as_str().unwrap_or_default().to_string(), event["round"].as_u64());
-        let (value, completed) = (event.get_mut("value").map(Value::take).unwrap_or_default(), round.map_or(0, |round| round + 1));
+        let (field, round) =
+            (event["field"].as_str().unwrap_or_default().to_string(), event["round"].as_u64());
+        let (value, completed) = (
+            event.get_mut("value").map(Value::take).unwrap_or_default(),
+            round.map_or(0, |round| round + 1),
+        );
         match event["event"].as_str() {
             Some("entered") => {
                 self.is_running = true;
-                self.lost = self.lost.or(round.filter(|round| *round < self.acknowledged).map(|round| (self.acknowledged, round)));
+                self.lost = self.lost.or(round
+                    .filter(|round| *round < self.acknowledged)
+                    .map(|round| (self.acknowledged, round)));
                 return Reaction::SendRequest;
             }
             Some("read") => {
@@ -136,10 +159,20 @@ impl Process {
             }
             Some("forwarded") => {
                 self.told = true;
-                event["outputs"].as_array().into_iter().flatten().for_each(|output| self.set(output));
+                event["outputs"]
+                    .as_array()
+                    .into_iter()
+                    .flatten()
+                    .for_each(|output| self.set(output));
             }
-            Some("remembered") => event["outputs"].as_array().into_iter().flatten().for_each(|output| self.set(output)),
-            Some("refused") => self.errors.push(event["why"].as_str().unwrap_or_default().to_string()),
+            Some("remembered") => event["outputs"]
+                .as_array()
+                .into_iter()
+                .flatten()
+                .for_each(|output| self.set(output)),
+            Some("refused") => {
+                self.errors.push(event["why"].as_str().unwrap_or_default().to_string())
+            }
             Some("broken") => self.has_seen_violation = true,
             Some("recovered" | "disk_full" | "disk_has_room") => {}
             Some("end") => self.end = Some(event),
@@ -167,7 +200,9 @@ mod tests {
 
     fn after(lines: &[&str]) -> Process {
         let mut process = Process::default();
-        lines.iter().for_each(|line| if *line == "crash" { process.crash() } else { process.hear(line) });
+        lines
+            .iter()
+            .for_each(|line| if *line == "crash" { process.crash() } else { process.hear(line) });
         process
     }
 
@@ -180,7 +215,14 @@ mod tests {
             (&[ENTERED, "crash"], true),
             (&[ENTERED, &seven], false),
             (&[ENTERED, &seven, "crash"], false),
-            (&[ENTERED, "crash", r#"{"event":"forwarded","from":1,"outputs":[{"field":"decision","value":"Some(7)"}]}"#], false),
+            (
+                &[
+                    ENTERED,
+                    "crash",
+                    r#"{"event":"forwarded","from":1,"outputs":[{"field":"decision","value":"Some(7)"}]}"#,
+                ],
+                false,
+            ),
         ];
         for (lines, undecided) in cases {
             assert_eq!(after(lines).is_undecided(), undecided, "{lines:?}");
@@ -199,8 +241,12 @@ mod tests {
     #[test]
     fn whoever_refuses_is_named_with_exit_code_and_reason() {
         let mut process = after(&[ENTERED, "crash"]);
-        (process.code, process.errors) = (Some(2), vec!["error: p0.log: damaged at byte 27".into()]);
-        assert_eq!(process.failure().as_deref(), Some("ended with exit code 2: error: p0.log: damaged at byte 27"));
+        (process.code, process.errors) =
+            (Some(2), vec!["error: p0.log: damaged at byte 27".into()]);
+        assert_eq!(
+            process.failure().as_deref(),
+            Some("ended with exit code 2: error: p0.log: damaged at byte 27")
+        );
         (process.code, process.errors) = (Some(0), vec![]);
         assert_eq!(process.failure(), None);
         process.code = None;
@@ -211,9 +257,14 @@ mod tests {
     fn a_restart_that_undoes_a_reported_round_is_caught() {
         for (resumes_in, lost) in [(0, Some((8, 0))), (7, Some((8, 7))), (8, None)] {
             let mut process = Process::default();
-            process.hear_long_lived(r#"{"event":"output","field":"applied","index":0,"round":7,"value":1}"#);
+            process.hear_long_lived(
+                r#"{"event":"output","field":"applied","index":0,"round":7,"value":1}"#,
+            );
             process.crash();
-            assert_eq!(process.hear_long_lived(&format!(r#"{{"event":"entered","round":{resumes_in}}}"#)), Reaction::SendRequest);
+            assert_eq!(
+                process.hear_long_lived(&format!(r#"{{"event":"entered","round":{resumes_in}}}"#)),
+                Reaction::SendRequest
+            );
             assert_eq!(process.lost, lost);
         }
     }

@@ -36,7 +36,8 @@ pub struct Brief<'a> {
     pub causes: &'a [RoundCauses],
     /// The index of the first round that repeats for ever.
     pub loop_start: Option<usize>,
-    /// The phase that begins after the run and its coordinator, if the function that the run belongs to reads the coordinator.
+    /// The phase that begins after the run and its coordinator, if the function that the run
+    /// belongs to reads the coordinator.
     pub last_coordinator: Option<(usize, Pid)>,
 }
 
@@ -64,19 +65,35 @@ impl Text {
 impl Brief<'_> {
     pub fn text(self, shared: Option<Shared<'_>>) -> String {
         let Brief { a, run, loop_start, .. } = self;
-        let mut rows = vec![Row { phase: "phase".into(), round: "round".into(), who: "who".into(), text: Text::of("change ← cause") }];
+        let mut rows = vec![Row {
+            phase: "phase".into(),
+            round: "round".into(),
+            who: "who".into(),
+            text: Text::of("change ← cause"),
+        }];
         if let Some(Shared { name, rounds }) = shared {
-            rows.push(Row { round: self.numbers(0, rounds), text: Text::of(format!("as in the run of `{name}`")), ..Row::default() });
+            rows.push(Row {
+                round: self.numbers(0, rounds),
+                text: Text::of(format!("as in the run of `{name}`")),
+                ..Row::default()
+            });
         } else {
             if run.inputs.is_empty() && run.initially != run.before {
                 rows.extend(self.states("initially", &run.initially));
             }
-            rows.extend(self.states(if run.inputs.is_empty() { "before" } else { "start" }, &run.before));
+            rows.extend(
+                self.states(if run.inputs.is_empty() { "before" } else { "start" }, &run.before),
+            );
             if !run.byzantine.is_empty() {
-                rows.push(Row { who: listed(run.byzantine.iter().copied()), text: Text::of("Byzantine"), ..Row::default() });
+                rows.push(Row {
+                    who: listed(run.byzantine.iter().copied()),
+                    text: Text::of("Byzantine"),
+                    ..Row::default()
+                });
             }
         }
-        let has_coordinator = Typed::new(a).is_ok_and(|typed| typed.visibly_has(typed.all_functions(), Effects::COORDINATOR));
+        let has_coordinator = Typed::new(a)
+            .is_ok_and(|typed| typed.visibly_has(typed.all_functions(), Effects::COORDINATOR));
         let (mut k, mut previous_phase) = (shared.map_or(0, |shared| shared.rounds), String::new());
         while k < run.rounds.len() {
             if loop_start == Some(k) {
@@ -85,8 +102,11 @@ impl Brief<'_> {
             }
             let (mut steps, mut end) = (self.steps(k), k + 1);
             if steps.is_empty() {
-                let is_folded =
-                    |j: &usize| loop_start != Some(*j) && run.rounds[*j].good == run.rounds[k].good && self.steps(*j).is_empty();
+                let is_folded = |j: &usize| {
+                    loop_start != Some(*j)
+                        && run.rounds[*j].good == run.rounds[k].good
+                        && self.steps(*j).is_empty()
+                };
                 end += (end..run.rounds.len()).take_while(is_folded).count();
                 steps.push(Row { text: Text::of("no change"), ..Row::default() });
             }
@@ -94,13 +114,19 @@ impl Brief<'_> {
             if phase != previous_phase {
                 steps[0].phase.clone_from(&phase);
             }
-            steps[0].round = if end == k + 1 { format!("{} {}", run.rounds[k].number, run.rounds[k].name) } else { self.numbers(k, end) };
+            steps[0].round = if end == k + 1 {
+                format!("{} {}", run.rounds[k].number, run.rounds[k].name)
+            } else {
+                self.numbers(k, end)
+            };
             rows.extend(steps);
             (k, previous_phase) = (end, phase);
         }
         if !run.rounds.is_empty() {
             let mut end = self.states("end", run.states_before(run.rounds.len()));
-            if let (Some(first), Some((phase, coordinator))) = (end.first_mut(), self.last_coordinator) {
+            if let (Some(first), Some((phase, coordinator))) =
+                (end.first_mut(), self.last_coordinator)
+            {
                 first.phase = format!("φ{phase} by {coordinator}");
             }
             rows.extend(end);
@@ -128,15 +154,33 @@ impl Brief<'_> {
         Pid::all(self.run.n).filter(move |p| !self.run.byzantine.contains(p))
     }
 
-    /// The states of all correct processes. If they are long, the fields that are equal in all of them are shown once.
+    /// The states of all correct processes. If they are long, the fields that are equal in all of
+    /// them are shown once.
     fn states(self, label: &str, states: &[Datum]) -> Vec<Row> {
-        let all: Vec<(Pid, Vec<String>)> = self.correct().map(|p| (p, fields(&states[p.index()]))).collect();
+        let all: Vec<(Pid, Vec<String>)> =
+            self.correct().map(|p| (p, fields(&states[p.index()]))).collect();
         let is_long = all.iter().any(|(_, fields)| width(&fields.join(", ")) > WIDTH * 2 / 3);
-        let is_common = |field: &String| is_long && all.iter().all(|(_, fields)| fields.contains(field));
-        let common: Vec<String> = all.iter().take(1).flat_map(|(_, fields)| fields).filter(|field| is_common(field)).cloned().collect();
-        let own = |fields: &[String]| fields.iter().filter(|field| !is_common(field)).cloned().collect::<Vec<_>>();
-        let texts = all.iter().map(|(p, _)| (*p, common.clone())).chain(all.iter().map(|(p, fields)| (*p, own(fields))));
-        let mut rows = self.grouped(texts.filter(|(_, fields)| !fields.is_empty()).map(|(p, fields)| (p, Text { fields, causes: vec![] })));
+        let is_common =
+            |field: &String| is_long && all.iter().all(|(_, fields)| fields.contains(field));
+        let common: Vec<String> = all
+            .iter()
+            .take(1)
+            .flat_map(|(_, fields)| fields)
+            .filter(|field| is_common(field))
+            .cloned()
+            .collect();
+        let own = |fields: &[String]| {
+            fields.iter().filter(|field| !is_common(field)).cloned().collect::<Vec<_>>()
+        };
+        let texts = all
+            .iter()
+            .map(|(p, _)| (*p, common.clone()))
+            .chain(all.iter().map(|(p, fields)| (*p, own(fields))));
+        let mut rows = self.grouped(
+            texts
+                .filter(|(_, fields)| !fields.is_empty())
+                .map(|(p, fields)| (p, Text { fields, causes: vec![] })),
+        );
         rows.iter_mut().take(1).for_each(|row| row.round = label.into());
         rows
     }
@@ -144,7 +188,10 @@ impl Brief<'_> {
     /// The rows of the round with index `k`; none if it is idle.
     fn steps(self, k: usize) -> Vec<Row> {
         let step = |p: Pid| {
-            let mut fields = changes(&self.run.states_before(k)[p.index()], &self.run.rounds[k].after[p.index()]);
+            let mut fields = changes(
+                &self.run.states_before(k)[p.index()],
+                &self.run.rounds[k].after[p.index()],
+            );
             let step = &self.causes[k].processes[p.index()];
             fields.extend(step.halts.then(|| "halts".into()));
             let causes = self.causes_text(step);
@@ -161,26 +208,44 @@ impl Brief<'_> {
     fn grouped(self, texts: impl Iterator<Item = (Pid, Text)>) -> Vec<Row> {
         let row = |(text, processes): (Text, Vec<Pid>)| {
             let is_all = processes.len() == self.run.n && self.run.n > 1;
-            Row { who: if is_all { "all".into() } else { listed(processes) }, text, ..Row::default() }
+            Row {
+                who: if is_all { "all".into() } else { listed(processes) },
+                text,
+                ..Row::default()
+            }
         };
         groups(texts).into_iter().map(row).collect()
     }
 
     fn causes_text(self, causes: &Causes) -> Vec<String> {
         let texts = |messages: &[Message], prefix: &str| {
-            let label = |message: &Message| match (message.is_forged, self.run.byzantine.contains(&message.from)) {
+            let label = |message: &Message| match (
+                message.is_forged,
+                self.run.byzantine.contains(&message.from),
+            ) {
                 (false, _) => format!("{prefix}{} from", message.value),
                 (true, false) => format!("altered {} from", message.value),
                 (true, true) => format!("{} from Byzantine", message.value),
             };
             let groups = groups(messages.iter().map(|message| (message.from, label(message))));
-            groups.into_iter().map(|(label, senders)| format!("{label} {}", listed(senders))).collect::<Vec<_>>()
+            groups
+                .into_iter()
+                .map(|(label, senders)| format!("{label} {}", listed(senders)))
+                .collect::<Vec<_>>()
         };
         let mut all = [texts(&causes.messages, ""), texts(&causes.lost, "lost ")].concat();
         all.extend(causes.coin.map(|coin| format!("coin {coin}")));
         all.extend(causes.request.as_ref().map(|request| format!("request {request}")));
-        let chosen: Vec<String> = causes.chosen.iter().map(|(position, size)| format!("{} of {size}", position + 1)).collect();
-        let choice = if chosen.is_empty() { "one of several choices".into() } else { format!("chose element {}", chosen.join(", ")) };
+        let chosen: Vec<String> = causes
+            .chosen
+            .iter()
+            .map(|(position, size)| format!("{} of {size}", position + 1))
+            .collect();
+        let choice = if chosen.is_empty() {
+            "one of several choices".into()
+        } else {
+            format!("chose element {}", chosen.join(", "))
+        };
         all.extend(causes.has_choice.then_some(choice));
         all
     }
@@ -213,8 +278,10 @@ fn width(text: &str) -> usize {
 }
 
 fn layout(rows: &[Row]) -> String {
-    let widest = |cell: fn(&Row) -> &str| rows.iter().map(|row| width(cell(row))).max().unwrap_or(0);
-    let (phase, round, who) = (widest(|row| &row.phase), widest(|row| &row.round), widest(|row| &row.who));
+    let widest =
+        |cell: fn(&Row) -> &str| rows.iter().map(|row| width(cell(row))).max().unwrap_or(0);
+    let (phase, round, who) =
+        (widest(|row| &row.phase), widest(|row| &row.round), widest(|row| &row.who));
     let mut out = String::new();
     for row in rows {
         let mut cells = format!("  {:phase$}  {:round$}  {:who$}  ", row.phase, row.round, row.who);
@@ -227,18 +294,30 @@ fn layout(rows: &[Row]) -> String {
 }
 
 impl Text {
-    /// Lines of at most `columns`, unless a single word is longer. Those after the first are indented.
+    /// Lines of at most `columns`, unless a single word is longer. Those after the first are
+    /// indented.
     fn lines(&self, columns: usize) -> Vec<String> {
         let separated = |items: &[String], first: &str, separator: &str| -> Vec<String> {
-            let item = |(k, item)| format!("{}{item}{}", if k == 0 { first } else { "" }, if k + 1 < items.len() { separator } else { "" });
+            let item = |(k, item)| {
+                format!(
+                    "{}{item}{}",
+                    if k == 0 { first } else { "" },
+                    if k + 1 < items.len() { separator } else { "" }
+                )
+            };
             items.iter().enumerate().map(item).collect()
         };
         let mut lines: Vec<String> = vec![];
-        for item in separated(&self.fields, "", ",").into_iter().chain(separated(&self.causes, "← ", ";")) {
-            let pieces: Vec<&str> = if width(&item) + 2 <= columns { vec![&item] } else { item.split(' ').collect() };
+        for item in
+            separated(&self.fields, "", ",").into_iter().chain(separated(&self.causes, "← ", ";"))
+        {
+            let pieces: Vec<&str> =
+                if width(&item) + 2 <= columns { vec![&item] } else { item.split(' ').collect() };
             for piece in pieces {
                 match lines.last_mut() {
-                    Some(line) if width(line) + 1 + width(piece) <= columns => *line += &format!(" {piece}"),
+                    Some(line) if width(line) + 1 + width(piece) <= columns => {
+                        *line += &format!(" {piece}")
+                    }
                     Some(_) => lines.push(format!("  {piece}")),
                     None => lines.push(piece.into()),
                 }
@@ -255,10 +334,19 @@ mod tests {
     #[test]
     fn lines_break_between_items_and_lose_nothing() {
         let items = |text: &str| text.split('|').map(String::from).collect();
-        let text = Text { fields: items("x: 1|log: {0: 1, 1: 2, 2: 3}"), causes: items("1 from p0, p1|coin true") };
+        let text = Text {
+            fields: items("x: 1|log: {0: 1, 1: 2, 2: 3}"),
+            causes: items("1 from p0, p1|coin true"),
+        };
         assert_eq!(text.lines(80), ["x: 1, log: {0: 1, 1: 2, 2: 3} ← 1 from p0, p1; coin true"]);
-        assert_eq!(text.lines(30), ["x: 1, log: {0: 1, 1: 2, 2: 3}", "  ← 1 from p0, p1; coin true"]);
-        assert_eq!(text.lines(18), ["x: 1, log: {0: 1,", "  1: 2, 2: 3}", "  ← 1 from p0, p1;", "  coin true"]);
+        assert_eq!(
+            text.lines(30),
+            ["x: 1, log: {0: 1, 1: 2, 2: 3}", "  ← 1 from p0, p1; coin true"]
+        );
+        assert_eq!(
+            text.lines(18),
+            ["x: 1, log: {0: 1,", "  1: 2, 2: 3}", "  ← 1 from p0, p1;", "  coin true"]
+        );
     }
 
     #[test]

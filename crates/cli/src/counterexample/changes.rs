@@ -10,7 +10,11 @@ const MAX_WHOLE_VALUE: usize = 32;
 /// The fields of a state as `name: value`.
 pub fn fields(state: &Datum) -> Vec<String> {
     match state {
-        Datum::Struct(_, names, values) => names.iter().zip(values.iter()).map(|(name, value)| format!("{name}: {value}")).collect(),
+        Datum::Struct(_, names, values) => names
+            .iter()
+            .zip(values.iter())
+            .map(|(name, value)| format!("{name}: {value}"))
+            .collect(),
         other => vec![other.to_string()],
     }
 }
@@ -19,8 +23,13 @@ pub fn fields(state: &Datum) -> Vec<String> {
 pub fn changes(before: &Datum, after: &Datum) -> Vec<String> {
     let mut found = vec![];
     match (before, after) {
-        (Datum::Struct(_, names, old), Datum::Struct(_, _, new)) if after.as_sequence().is_none() && after.as_btree().is_none() => {
-            names.iter().zip(old.iter().zip(new.iter())).for_each(|(name, (old, new))| change(name, old, new, &mut found));
+        (Datum::Struct(_, names, old), Datum::Struct(_, _, new))
+            if after.as_sequence().is_none() && after.as_btree().is_none() =>
+        {
+            names
+                .iter()
+                .zip(old.iter().zip(new.iter()))
+                .for_each(|(name, (old, new))| change(name, old, new, &mut found));
         }
         _ => change("state", before, after, &mut found),
     }
@@ -33,7 +42,11 @@ fn change(path: &str, before: &Datum, after: &Datum, found: &mut Vec<String>) {
     }
     let whole = vec![format!("{path}: {after}")];
     let length = |items: &[String]| items.iter().map(|item| item.chars().count()).sum::<usize>();
-    let parts = if after.to_string().chars().count() > MAX_WHOLE_VALUE { changed_parts(path, before, after) } else { vec![] };
+    let parts = if after.to_string().chars().count() > MAX_WHOLE_VALUE {
+        changed_parts(path, before, after)
+    } else {
+        vec![]
+    };
     found.extend(if !parts.is_empty() && length(&parts) < length(&whole) { parts } else { whole });
 }
 
@@ -41,7 +54,10 @@ fn change(path: &str, before: &Datum, after: &Datum, found: &mut Vec<String>) {
 fn changed_elements(path: &str, old: &[Datum], new: &[Datum]) -> Vec<String> {
     let mut found = vec![];
     if old.len() == new.len() {
-        old.iter().zip(new).enumerate().for_each(|(k, (old, new))| change(&format!("{path}[{k}]"), old, new, &mut found));
+        old.iter()
+            .zip(new)
+            .enumerate()
+            .for_each(|(k, (old, new))| change(&format!("{path}[{k}]"), old, new, &mut found));
     } else {
         let common = old.iter().zip(new).take_while(|(old, new)| old == new).count();
         found.push(format!("{path}[{common}..]: {}", Datum::sequence(new[common..].to_vec())));
@@ -59,28 +75,45 @@ fn changed_parts(path: &str, before: &Datum, after: &Datum) -> Vec<String> {
     match (before, after) {
         (Datum::Struct(_, names, old), Datum::Struct(_, _, new)) => {
             for (name, (old, new)) in names.iter().zip(old.iter().zip(new.iter())) {
-                change(&format!("{path}.{}", heardof_core::datum::shown_field(name)), old, new, &mut found);
+                change(
+                    &format!("{path}.{}", heardof_core::datum::shown_field(name)),
+                    old,
+                    new,
+                    &mut found,
+                );
             }
         }
         (Datum::Tuple(old), Datum::Tuple(new)) => {
-            old.iter().zip(new.iter()).enumerate().for_each(|(k, (old, new))| change(&format!("{path}.{k}"), old, new, &mut found));
+            old.iter()
+                .zip(new.iter())
+                .enumerate()
+                .for_each(|(k, (old, new))| change(&format!("{path}.{k}"), old, new, &mut found));
         }
         (Datum::Set(old), Datum::Set(new)) => {
             added.extend(new.iter().filter(|element| !old.contains(element)).map(Datum::to_string));
-            removed.extend(old.iter().filter(|element| !new.contains(element)).map(Datum::to_string));
+            removed
+                .extend(old.iter().filter(|element| !new.contains(element)).map(Datum::to_string));
         }
         (Datum::Map(old), Datum::Map(new)) => {
             for (key, value) in new.iter() {
                 match old.get(key) {
-                    Some(previous) => change(&format!("{path}[{key}]"), previous, value, &mut found),
+                    Some(previous) => {
+                        change(&format!("{path}[{key}]"), previous, value, &mut found)
+                    }
                     None => added.push(format!("{key}: {value}")),
                 }
             }
-            removed.extend(old.iter().filter(|(key, _)| new.get(key).is_none()).map(|(key, value)| format!("{key}: {value}")));
+            removed.extend(
+                old.iter()
+                    .filter(|(key, _)| new.get(key).is_none())
+                    .map(|(key, value)| format!("{key}: {value}")),
+            );
         }
         _ => {}
     }
-    for (sign, items) in [('+', added), ('-', removed)].into_iter().filter(|(_, items)| !items.is_empty()) {
+    for (sign, items) in
+        [('+', added), ('-', removed)].into_iter().filter(|(_, items)| !items.is_empty())
+    {
         found.push(format!("{path}: {sign}{{{}}}", items.join(", ")));
     }
     found
@@ -106,12 +139,20 @@ mod tests {
             (&set, "{1}", "{1, 2}", "state: {1, 2}"),
             (&set, "{1, L}", "{2, L}", "state: +{2}; state: -{1}"),
             (&set, "{1}", "{L}", "state: {L}"),
-            (&map, "{0: {L}, 1: {}}", "{0: {1, L}, 2: {3}}", "state[0]: +{1}; state: +{2: {3}}; state: -{1: {}}"),
+            (
+                &map,
+                "{0: {L}, 1: {}}",
+                "{0: {1, L}, 2: {3}}",
+                "state[0]: +{1}; state: +{2: {3}}; state: -{1: {}}",
+            ),
             (&pair, "(false, {L})", "(true, {L})", "state.0: true"),
         ];
-        let long = |text: &str| text.replace('L', "1000000000, 2000000000, 3000000000, 4000000000, 5000000000");
+        let long = |text: &str| {
+            text.replace('L', "1000000000, 2000000000, 3000000000, 4000000000, 5000000000")
+        };
         for (sort, before, after, expected) in table {
-            let [before, after] = [before, after].map(|text| Datum::parse(&long(text), sort).expect("it has this sort"));
+            let [before, after] = [before, after]
+                .map(|text| Datum::parse(&long(text), sort).expect("it has this sort"));
             assert_eq!(changes(&before, &after).join("; "), long(expected));
         }
     }

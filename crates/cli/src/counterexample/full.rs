@@ -5,12 +5,18 @@ use heardof_check::Counterexample;
 use heardof_core::ir::Algorithm;
 use heardof_core::{Datum, Pid};
 
-/// A run: the states at the start, and a table for each round with heard-of sets and states after it.
+/// A run: the states at the start, and a table for each round with heard-of sets and states after
+/// it.
 pub fn text(a: &Algorithm, run: &Counterexample) -> String {
     let mut states = run.before.clone();
-    let mut rows = vec![vec!["process".to_string(), if run.inputs.is_empty() { "before".into() } else { "at the start".into() }]];
+    let mut rows = vec![vec![
+        "process".to_string(),
+        if run.inputs.is_empty() { "before".into() } else { "at the start".into() },
+    ]];
     let byzantine = |p: Pid| run.byzantine.contains(&p);
-    let at_start = |(p, s): (Pid, &Datum)| vec![p.to_string(), if byzantine(p) { "Byzantine".into() } else { state_text(s, None) }];
+    let at_start = |(p, s): (Pid, &Datum)| {
+        vec![p.to_string(), if byzantine(p) { "Byzantine".into() } else { state_text(s, None) }]
+    };
     rows.extend(Pid::all(run.n).zip(&states).map(at_start));
     if run.inputs.is_empty() && run.initially != run.before {
         rows[0].push("initially".into());
@@ -25,10 +31,19 @@ pub fn text(a: &Algorithm, run: &Counterexample) -> String {
         let mut rows = vec![vec!["process".to_string(), "hears".into(), "afterwards".into()]];
         for p in Pid::all(run.n).filter(|p| !byzantine(*p)) {
             let i = p.index();
-            let heard: Vec<String> = round.heard[i].iter().map(|q| heard_text(*q, round.forged[i].get(q), byzantine(*q))).collect();
+            let heard: Vec<String> = round.heard[i]
+                .iter()
+                .map(|q| heard_text(*q, round.forged[i].get(q), byzantine(*q)))
+                .collect();
             let coin = round.coins[i].map_or(String::new(), |c| format!("  coin {c}"));
-            let asked = round.requests[i].as_ref().map_or(String::new(), |request| format!("  asked for {request}"));
-            let ties = if round.ties[i].iter().any(|t| *t > 0) { format!("  ties {:?}", round.ties[i]) } else { String::new() };
+            let asked = round.requests[i]
+                .as_ref()
+                .map_or(String::new(), |request| format!("  asked for {request}"));
+            let ties = if round.ties[i].iter().any(|t| *t > 0) {
+                format!("  ties {:?}", round.ties[i])
+            } else {
+                String::new()
+            };
             rows.push(vec![
                 p.to_string(),
                 format!("{{{}}}{coin}{asked}{ties}", heard.join(", ")),

@@ -1,17 +1,20 @@
 //! What the page asks of the session, and what it gets back, as JSON.
 //!
-//! Example: a click on a message sends `{"url": "run=..&at=3", "action": {"do": "toggle", "from": 0, "to": 1}}`.
+//! Example: a click on a message sends
+//! `{"url": "run=..&at=3", "action": {"do": "toggle", "from": 0, "to": 1}}`.
 
 use serde::{Deserialize, Serialize};
 
 #[derive(Deserialize, Debug)]
 pub struct Request {
-    /// The fragment of the page's URL. If it is empty, it means the run that the command has opened.
+    /// The fragment of the page's URL. If it is empty, it means the run that the command has
+    /// opened.
     pub url: String,
     pub action: Action,
 }
 
-/// The script adds the `value` of a form field. An action on a round applies to the one that is shown.
+/// The script adds the `value` of a form field. An action on a round applies to the one that is
+/// shown.
 #[derive(Serialize, Deserialize, Clone, Debug)]
 #[serde(tag = "do", rename_all = "snake_case")]
 pub enum Action {

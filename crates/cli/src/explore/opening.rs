@@ -1,6 +1,8 @@
-//! The run with which `explore` starts: a new one, a scenario, a recording, or a counterexample of checker or prover.
+//! The run with which `explore` starts: a new one, a scenario, a recording, or a counterexample of
+//! checker or prover.
 //!
-//! Example: `--check -n 3 --phases 5` runs the same check as `heardof check`, and opens its violation at the last round.
+//! Example: `--check -n 3 --phases 5` runs the same check as `heardof check`, and opens its
+//! violation at the last round.
 
 use crate::check::watchdog::{Limits, default_memory_limit};
 use crate::check::{no_parameters, parameters, threads};
@@ -23,7 +25,8 @@ use heardof_prove::refutation::witness;
 use heardof_prove::solver::{self, Choice};
 use std::time::Duration;
 
-/// The rounds of a recording that are opened unless `--rounds` is given. Every claim is evaluated in each of them.
+/// The rounds of a recording that are opened unless `--rounds` is given. Every claim is evaluated
+/// in each of them.
 const RECORDED_ROUNDS: usize = 500;
 
 const CHECK_TIME: Duration = Duration::from_secs(120);
@@ -36,7 +39,12 @@ pub struct Opened {
     pub is_counterexample: bool,
 }
 
-pub fn open(entry: &Entry, model: &Model<'_>, subject: &Subject, args: &args::Explore) -> Result<Opened, Failure> {
+pub fn open(
+    entry: &Entry,
+    model: &Model<'_>,
+    subject: &Subject,
+    args: &args::Explore,
+) -> Result<Opened, Failure> {
     if let Some(n) = args.n.filter(|n| *n > MAX_PROCESSES) {
         return Err(Failure::usage(format!("-n {n}: expected at most {MAX_PROCESSES} processes")));
     } else if let Some(rounds) = args.rounds.filter(|rounds| *rounds > MAX_ROUNDS) {
@@ -44,7 +52,13 @@ pub fn open(entry: &Entry, model: &Model<'_>, subject: &Subject, args: &args::Ex
     }
     let bar = spinner(false);
     bar.set_message(format!("{}: opening the run", entry.name));
-    let opening = Opening { entry, model, subject, args, progress: &|text| bar.set_message(format!("{}: {text}", entry.name)) };
+    let opening = Opening {
+        entry,
+        model,
+        subject,
+        args,
+        progress: &|text| bar.set_message(format!("{}: {text}", entry.name)),
+    };
     let opened = match args.open.as_slice() {
         [] if args.check => opening.check(),
         [] if args.prove => opening.prove(),
@@ -71,7 +85,8 @@ impl Opening<'_> {
     fn new_run(&self) -> Result<Opened, Failure> {
         let Opening { entry, model, args, .. } = *self;
         let setup = suggested(model, args.n, &parameters(model.plain(), &args.parameters)?);
-        let setup = setup.ok_or_else(|| no_parameters(entry, args.n.unwrap_or(3), &args.parameters))?;
+        let setup =
+            setup.ok_or_else(|| no_parameters(entry, args.n.unwrap_or(3), &args.parameters))?;
         let mut run = import::begin(model, self.subject, setup)?;
         (0..args.rounds.unwrap_or(1)).for_each(|index| run.set(model, index, Choices::default()));
         Ok(Opened { run, remarks: vec![], is_counterexample: false })
@@ -79,25 +94,42 @@ impl Opening<'_> {
 
     fn scenario(&self, path: &std::path::Path) -> Result<Opened, Failure> {
         let mut run = command::open(self.model, path, &command::read(path)?)?;
-        let written_for = run.rename(self.subject).map(|other| format!("The scenario was written for `{other}`."));
+        let written_for = run
+            .rename(self.subject)
+            .map(|other| format!("The scenario was written for `{other}`."));
         Ok(Opened { run, remarks: written_for.into_iter().collect(), is_counterexample: false })
     }
 
     fn recording(&self) -> Result<Opened, Failure> {
         let (traces, forgeries) = replay::read(&self.args.open)?;
-        if replay::replay_traces(self.entry, &traces, &forgeries, Judging::Never)?.replay.mismatch_count > 0 {
-            return Err(Failure::usage(format!("the recording is not a run of the model; `{} replay` shows where", program())));
+        if replay::replay_traces(self.entry, &traces, &forgeries, Judging::Never)?
+            .replay
+            .mismatch_count
+            > 0
+        {
+            return Err(Failure::usage(format!(
+                "the recording is not a run of the model; `{} replay` shows where",
+                program()
+            )));
         }
         let recorded = Recorded { traces: &traces, forgeries: &forgeries };
-        let (all, rounds) = (recorded.rounds(), recorded.rounds().min(self.args.rounds.unwrap_or(RECORDED_ROUNDS)));
+        let (all, rounds) =
+            (recorded.rounds(), recorded.rounds().min(self.args.rounds.unwrap_or(RECORDED_ROUNDS)));
         let mut remarks = vec![];
-        remarks.extend((rounds < all).then(|| format!("These are the first {rounds} of {all} recorded rounds; `--rounds` opens more.")));
+        remarks.extend((rounds < all).then(|| {
+            format!("These are the first {rounds} of {all} recorded rounds; `--rounds` opens more.")
+        }));
         for (p, end) in recorded.ends().filter(|(_, end)| *end < rounds) {
             remarks.push(format!(
-                "{p} has recorded nothing from round {end} on: unless it has halted, it continues here without being heard."
+                "{p} has recorded nothing from round {end} on: unless it has halted, it continues \
+                 here without being heard."
             ));
         }
-        Ok(Opened { run: recorded.run(self.model, self.subject, rounds)?, remarks, is_counterexample: false })
+        Ok(Opened {
+            run: recorded.run(self.model, self.subject, rounds)?,
+            remarks,
+            is_counterexample: false,
+        })
     }
 
     fn is_wanted(&self, name: &str) -> bool {
@@ -114,14 +146,20 @@ impl Opening<'_> {
             threads: threads(None),
             ..Options::default()
         };
-        let on_progress = |Progress { n, done, total }| progress(format!("n = {n}, {done} of {total} initial configurations"));
-        let limits = Limits { time: Some(args.time_limit.unwrap_or(CHECK_TIME)), memory: default_memory_limit() };
+        let on_progress = |Progress { n, done, total }| {
+            progress(format!("n = {n}, {done} of {total} initial configurations"))
+        };
+        let limits = Limits {
+            time: Some(args.time_limit.unwrap_or(CHECK_TIME)),
+            memory: default_memory_limit(),
+        };
         let assessment = limits.enforce(|interrupt| {
             let monitor = Monitor::default().on_progress(&on_progress).interrupted_by(interrupt);
             let budget = Search::new(args.time_limit.map_or(DEFAULT_BUDGET, |limit| limit / 4 * 3));
             match args.phases {
                 Some(_) => assess(model.plain(), &options, monitor),
-                None => search(model.plain(), &options, budget, monitor).map(|searched| searched.assessment),
+                None => search(model.plain(), &options, budget, monitor)
+                    .map(|searched| searched.assessment),
             }
         });
         let assessment = assessment.map_err(|error| match error {
@@ -129,12 +167,27 @@ impl Opening<'_> {
             other => Failure::usage(format!("{}: {other}", entry.name)),
         })?;
         let violations = &assessment.report.violations;
-        let wanted = violations.iter().filter(|found| self.is_wanted(&found.property) && found.kind != "vacuous");
-        let Some(found) = wanted.min_by_key(|found| (found.kind != "property", found.kind == "liveness")) else {
-            let names: Vec<String> = violations.iter().map(|found| format!("{} `{}`", found.kind, found.property)).collect();
-            let bounds = describe(&assessment.scope).map_or("no size was finished".into(), |bounds| format!("checked for {bounds}"));
-            let instead = if names.is_empty() { bounds } else { format!("it found only {}", names.join(", ")) };
-            return Err(Failure::usage(format!("{}: the check found no counterexample to open; {instead}", entry.name)));
+        let wanted = violations
+            .iter()
+            .filter(|found| self.is_wanted(&found.property) && found.kind != "vacuous");
+        let Some(found) =
+            wanted.min_by_key(|found| (found.kind != "property", found.kind == "liveness"))
+        else {
+            let names: Vec<String> = violations
+                .iter()
+                .map(|found| format!("{} `{}`", found.kind, found.property))
+                .collect();
+            let bounds = describe(&assessment.scope)
+                .map_or("no size was finished".into(), |bounds| format!("checked for {bounds}"));
+            let instead = if names.is_empty() {
+                bounds
+            } else {
+                format!("it found only {}", names.join(", "))
+            };
+            return Err(Failure::usage(format!(
+                "{}: the check found no counterexample to open; {instead}",
+                entry.name
+            )));
         };
         let run = import::counterexample(model, self.subject, &found.run)?;
         Ok(self.counterexample(run, format!("A counterexample of `check`: {}.", found.explanation)))
@@ -142,36 +195,75 @@ impl Opening<'_> {
 
     fn counterexample(&self, run: Run, origin: String) -> Opened {
         let is_shown = run.report(self.model).verdict == Verdict::Violated;
-        let caveat = (!is_shown).then(|| "No property or invariant fails in these rounds, so the run does not fail as a scenario.".into());
-        Opened { run, remarks: [origin].into_iter().chain(caveat).collect(), is_counterexample: true }
+        let caveat = (!is_shown).then(|| {
+            "No property or invariant fails in these rounds, so the run does not fail as a \
+             scenario."
+                .into()
+        });
+        Opened {
+            run,
+            remarks: [origin].into_iter().chain(caveat).collect(),
+            is_counterexample: true,
+        }
     }
 
     fn prove(&self) -> Result<Opened, Failure> {
         let Opening { entry, model, args, progress, .. } = *self;
-        let (failed, timeout) = (|error: solver::SolverError| Failure::usage(error.to_string()), args.time_limit.unwrap_or(CONDITION_TIME));
-        let settings = Settings { solver: solver::locate(&Choice::Z3).map_err(failed)?, seed: 0, timeout, threads: threads(None) };
+        let (failed, timeout) = (
+            |error: solver::SolverError| Failure::usage(error.to_string()),
+            args.time_limit.unwrap_or(CONDITION_TIME),
+        );
+        let settings = Settings {
+            solver: solver::locate(&Choice::Z3).map_err(failed)?,
+            seed: 0,
+            timeout,
+            threads: threads(None),
+        };
         let mut problem = lower_within(model.algorithm(), timeout).problem;
-        // A helper's contract and `ready` are about no state of the system. Liveness is opened only on request.
+        // A helper's contract and `ready` are about no state of the system. Liveness is opened only
+        // on request.
         let has_run = |kind| match kind {
             ConditionKind::Helper | ConditionKind::Enforced => false,
             ConditionKind::Liveness => args.only.is_some(),
             _ => true,
         };
-        problem.conditions.retain(|condition| has_run(condition.kind) && self.is_wanted(&condition.name));
+        problem
+            .conditions
+            .retain(|condition| has_run(condition.kind) && self.is_wanted(&condition.name));
         let (mut shortcuts, mut proofs) = (Shortcuts::default(), vec![]);
         (shortcuts.stop_at_refutation, shortcuts.early_quantifiers) = (true, true);
         let done = |_, proof: &prove::Proof| progress(proof.name.clone());
-        prove::prove_each_with(std::slice::from_ref(&problem), &settings, shortcuts, &done, &mut |_, all| proofs = all).map_err(failed)?;
-        let mut obstacle = format!("none of {} conditions is refuted; `{} prove` reports each", proofs.len(), program());
+        prove::prove_each_with(
+            std::slice::from_ref(&problem),
+            &settings,
+            shortcuts,
+            &done,
+            &mut |_, all| proofs = all,
+        )
+        .map_err(failed)?;
+        let mut obstacle = format!(
+            "none of {} conditions is refuted; `{} prove` reports each",
+            proofs.len(),
+            program()
+        );
         for (condition, proof) in problem.conditions.iter().zip(&proofs) {
             let prove::Verdict::Refuted(refutation) = &proof.verdict else { continue };
             let (name, is_initial) = (&condition.name, condition.kind == ConditionKind::Initial);
-            let found = witness(&problem, model.plain(), condition, refutation).map_err(Failure::usage);
+            let found =
+                witness(&problem, model.plain(), condition, refutation).map_err(Failure::usage);
             match found.and_then(|found| import::witness(model, self.subject, &found, is_initial)) {
-                Ok(run) => return Ok(self.counterexample(run, format!("A counterexample to induction: `{name}` is refuted."))),
+                Ok(run) => {
+                    return Ok(self.counterexample(
+                        run,
+                        format!("A counterexample to induction: `{name}` is refuted."),
+                    ));
+                }
                 Err(why) => obstacle = format!("{name} is refuted, but {why}"),
             }
         }
-        Err(Failure::usage(format!("{}: there is no counterexample to induction to open: {obstacle}", entry.name)))
+        Err(Failure::usage(format!(
+            "{}: there is no counterexample to induction to open: {obstacle}",
+            entry.name
+        )))
     }
 }

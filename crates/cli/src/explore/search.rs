@@ -1,7 +1,8 @@
 //! "Find a violation from here": the checker, started in a state of the run.
 //!
-//! Half of the time goes to exhaustive searches of ever more phases, and the rest to random walks. Example: from the start of Raft, it may
-//! cover three phases completely, and walk through twenty-four.
+//! Half of the time goes to exhaustive searches of ever more phases, and the rest to random walks.
+//! Example: from the start of Raft, it may cover three phases completely, and walk through
+//! twenty-four.
 
 use crate::args;
 use crate::check::watchdog::{Limits, default_memory_limit};
@@ -39,22 +40,42 @@ pub enum Found {
     Nothing(String),
 }
 
-pub fn search(machine: &dyn Machine, state: &SystemData, bounds: Bounds) -> Result<Found, CheckError> {
+pub fn search(
+    machine: &dyn Machine,
+    state: &SystemData,
+    bounds: Bounds,
+) -> Result<Found, CheckError> {
     let options = Options { values: Values::Fixed(bounds.values), ..Options::default() };
     // The result is `None` if the time or the memory ran out.
     let attempt = |how: (Method, usize), time: Duration| {
-        Limits { time: Some(time), memory: default_memory_limit() }.reusing_memory().enforce(|interrupt| {
-            let result = search_from(machine, state, how, &options, Monitor::default().interrupted_by(interrupt));
-            if result.is_err() && interrupt.raised().is_some() { Ok(None) } else { result.map(Some) }
-        })
+        Limits { time: Some(time), memory: default_memory_limit() }.reusing_memory().enforce(
+            |interrupt| {
+                let result = search_from(
+                    machine,
+                    state,
+                    how,
+                    &options,
+                    Monitor::default().interrupted_by(interrupt),
+                );
+                if result.is_err() && interrupt.raised().is_some() {
+                    Ok(None)
+                } else {
+                    result.map(Some)
+                }
+            },
+        )
     };
     let (start, mut covered, mut walked) = (now(), 0, 0);
     let within = format!(
-        "The inputs and the faulty members stay those of this run; requests and forged messages take {}.",
+        "The inputs and the faulty members stay those of this run; requests and forged messages \
+         take {}.",
         counted(bounds.values, "value")
     );
     for phases in 1..=MAX_PHASES {
-        let onward = match attempt((Method::Exhaustive, phases), (bounds.time / 2).saturating_sub(start.elapsed())) {
+        let onward = match attempt(
+            (Method::Exhaustive, phases),
+            (bounds.time / 2).saturating_sub(start.elapsed()),
+        ) {
             Ok(Some(onward)) => onward,
             Ok(None) | Err(CheckError::TooLarge { .. }) => break,
             Err(error) => return Err(error),
@@ -62,14 +83,19 @@ pub fn search(machine: &dyn Machine, state: &SystemData, bounds: Bounds) -> Resu
         match onward.violation {
             Some(violation) => return Ok(Found::Violation(Box::new(violation))),
             None if onward.is_complete => {
-                return Ok(Found::Nothing(format!("No run from here violates a property or an invariant. {within}")));
+                return Ok(Found::Nothing(format!(
+                    "No run from here violates a property or an invariant. {within}"
+                )));
             }
             None => covered = phases,
         }
     }
     for phases in WALK_PHASES.into_iter().filter(|phases| *phases > covered) {
         match attempt((Method::Walks, phases), bounds.time / 2 / WALK_PHASES.len() as u32) {
-            Ok(onward) if let Some(violation) = onward.as_ref().and_then(|onward| onward.violation.clone()) => {
+            Ok(onward)
+                if let Some(violation) =
+                    onward.as_ref().and_then(|onward| onward.violation.clone()) =>
+            {
                 return Ok(Found::Violation(Box::new(violation)));
             }
             Ok(_) => walked = phases,
@@ -78,8 +104,15 @@ pub fn search(machine: &dyn Machine, state: &SystemData, bounds: Bounds) -> Resu
         }
     }
     let last = (state.round / machine.algorithm().rounds.len() + covered).saturating_sub(1);
-    let exhaustive =
-        if covered == 0 { "No phase was searched completely".into() } else { format!("All runs to the end of phase {last} were searched") };
-    let walks = if walked == 0 { String::new() } else { format!(", and random walks of up to {walked} phases were tried") };
+    let exhaustive = if covered == 0 {
+        "No phase was searched completely".into()
+    } else {
+        format!("All runs to the end of phase {last} were searched")
+    };
+    let walks = if walked == 0 {
+        String::new()
+    } else {
+        format!(", and random walks of up to {walked} phases were tried")
+    };
     Ok(Found::Nothing(format!("No violation was found. {exhaustive}{walks}. {within}")))
 }

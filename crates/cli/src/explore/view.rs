@@ -1,6 +1,8 @@
-//! The HTML of the page for one point of a run. Its size does not grow with the run: it shows the rounds near that point.
+//! The HTML of the page for one point of a run. Its size does not grow with the run: it shows the
+//! rounds near that point.
 //!
-//! A control carries its action as JSON. Example: `<button data-act='{"do":"next"}' data-key="ArrowRight">`.
+//! A control carries its action as JSON. Example:
+//! `<button data-act='{"do":"next"}' data-key="ArrowRight">`.
 
 mod grid;
 mod markup;
@@ -43,16 +45,30 @@ pub fn page(model: &Model<'_>, run: &Run, at: usize, notices: &[Notice]) -> Stri
         button(&Action::New, "New run", "", "Start again with another setup"),
         button(&Action::Text, "Edit as text", "t", "Show the scenario, edit it, or open a file"),
         button(&Action::SaveScenario, "Save scenario", "s", "Save the run as a regression test"),
-        button(&Action::SaveItf, "Export ITF", "", "Save the run in the trace format of Apalache and Quint"),
+        button(
+            &Action::SaveItf,
+            "Export ITF",
+            "",
+            "Save the run in the trace format of Apalache and Quint",
+        ),
     ];
     let notices = notices.iter().map(|notice| match notice {
         Notice::Remark(text) => format!("<p class=\"notice\" role=\"status\">{}</p>", prose(text)),
-        Notice::Refusal(text) => format!("<p class=\"notice refusal\" role=\"alert\">Nothing was changed: {}</p>", prose(text)),
+        Notice::Refusal(text) => format!(
+            "<p class=\"notice refusal\" role=\"alert\">Nothing was changed: {}</p>",
+            prose(text)
+        ),
     });
     let frame = run.frames().get(at);
     let main = if at == 0 { setup::form(model, run) } else { grid::round(model, run, at) };
-    let rest =
-        frame.map(|frame| [tables::specification(model, frame), diagram(model, run, &report, at), tables::states(model, run, at)].concat());
+    let rest = frame.map(|frame| {
+        [
+            tables::specification(model, frame),
+            diagram(model, run, &report, at),
+            tables::states(model, run, at),
+        ]
+        .concat()
+    });
     format!(
         "{}<div class=\"controls\">{}{}</div>{}{}<div class=\"panels\">{main}{}</div>",
         header(&scenario.subject, &facts.join(", "), &files.concat()),
@@ -66,9 +82,11 @@ pub fn page(model: &Model<'_>, run: &Run, at: usize, notices: &[Notice]) -> Stri
 
 /// The page while the source of the algorithm cannot be read.
 pub fn source_errors(subject: &Subject, errors: &str) -> String {
-    let says = "The source has errors. Your choices are kept, and are replayed when you save it again.";
+    let says =
+        "The source has errors. Your choices are kept, and are replayed when you save it again.";
     format!(
-        "{}<div id=\"verdict\" class=\"verdict undecided\" role=\"alert\">{says}</div><pre>{}</pre>",
+        "{}<div id=\"verdict\" class=\"verdict undecided\" \
+         role=\"alert\">{says}</div><pre>{}</pre>",
         header(subject, "", ""),
         escaped(errors)
     )
@@ -77,9 +95,10 @@ pub fn source_errors(subject: &Subject, errors: &str) -> String {
 /// The page for a run that cannot be read, with its text to repair.
 pub fn unreadable(subject: &Subject, problem: &str, text: &str) -> String {
     format!(
-        "{}<div id=\"verdict\" class=\"verdict undecided\" role=\"alert\">{}</div>\
-         <textarea id=\"repair\" rows=\"18\" spellcheck=\"false\" aria-label=\"Scenario\">{}</textarea>\
-         <p><button {} data-field=\"repair\">Open this text</button></p>",
+        "{}<div id=\"verdict\" class=\"verdict undecided\" role=\"alert\">{}</div><textarea \
+         id=\"repair\" rows=\"18\" spellcheck=\"false\" \
+         aria-label=\"Scenario\">{}</textarea><p><button {} data-field=\"repair\">Open this \
+         text</button></p>",
         header(subject, "", &button(&Action::New, "New run", "", "Start again")),
         prose(problem),
         escaped(text),
@@ -88,9 +107,16 @@ pub fn unreadable(subject: &Subject, problem: &str, text: &str) -> String {
 }
 
 fn header(subject: &Subject, facts: &str, buttons: &str) -> String {
-    let facts: Vec<&str> = subject.file.as_deref().into_iter().chain([facts]).filter(|fact| !fact.is_empty()).collect();
+    let facts: Vec<&str> = subject
+        .file
+        .as_deref()
+        .into_iter()
+        .chain([facts])
+        .filter(|fact| !fact.is_empty())
+        .collect();
     format!(
-        "<header><h1>{}</h1><span class=\"facts\">{}</span><span class=\"group\">{buttons}<button data-local=\"help\" data-key=\"?\">Help</button></span></header>",
+        "<header><h1>{}</h1><span class=\"facts\">{}</span><span class=\"group\">{buttons}<button \
+         data-local=\"help\" data-key=\"?\">Help</button></span></header>",
         escaped(&subject.algorithm),
         escaped(&facts.join(" · "))
     )
@@ -100,21 +126,58 @@ fn toolbar(run: &Run, at: usize) -> String {
     let is_last = at >= run.scenario().rounds.len();
     let has_state = run.frames().get(at).is_some_and(|frame| !frame.is_stuck());
     let only_if = |is_enabled: bool, button: String| {
-        if is_enabled { button } else { button.replacen("<button", "<button aria-disabled=\"true\"", 1) }
+        if is_enabled {
+            button
+        } else {
+            button.replacen("<button", "<button aria-disabled=\"true\"", 1)
+        }
     };
     let moves = [
         only_if(at > 0, button(&Action::Back, "← Back", "ArrowLeft", "Show the previous round")),
-        only_if(has_state, button(&Action::Next, if is_last { "Next round →" } else { "Forward →" }, "ArrowRight", "Show the next round")),
-        only_if(has_state && at > 0, button(&Action::Repeat, "Repeat losses →", "r", "Take the next round with the losses of this one")),
+        only_if(
+            has_state,
+            button(
+                &Action::Next,
+                if is_last { "Next round →" } else { "Forward →" },
+                "ArrowRight",
+                "Show the next round",
+            ),
+        ),
+        only_if(
+            has_state && at > 0,
+            button(
+                &Action::Repeat,
+                "Repeat losses →",
+                "r",
+                "Take the next round with the losses of this one",
+            ),
+        ),
     ];
     let branches = [
-        only_if(!is_last, button(&Action::Branch, "Branch here", "b", "Drop the later rounds, and keep a link to them")),
-        only_if(has_state, button(&Action::Search, "Find a violation from here", "f", "Let the checker continue this run")),
+        only_if(
+            !is_last,
+            button(
+                &Action::Branch,
+                "Branch here",
+                "b",
+                "Drop the later rounds, and keep a link to them",
+            ),
+        ),
+        only_if(
+            has_state,
+            button(
+                &Action::Search,
+                "Find a violation from here",
+                "f",
+                "Let the checker continue this run",
+            ),
+        ),
     ];
     format!(
-        "<nav class=\"toolbar\" aria-label=\"Run\"><span class=\"group steps\">{}</span><span class=\"group\">\
-         <button data-local=\"undo\" data-key=\"u\" title=\"Undo the last change (u)\">Undo</button>\
-         <button data-local=\"redo\" data-key=\"U\" title=\"Redo it (Shift+U)\">Redo</button></span><span class=\"group\">{}</span></nav>",
+        "<nav class=\"toolbar\" aria-label=\"Run\"><span class=\"group steps\">{}</span><span \
+         class=\"group\"><button data-local=\"undo\" data-key=\"u\" title=\"Undo the last change \
+         (u)\">Undo</button><button data-local=\"redo\" data-key=\"U\" title=\"Redo it \
+         (Shift+U)\">Redo</button></span><span class=\"group\">{}</span></nav>",
         moves.concat(),
         branches.concat()
     )
@@ -123,37 +186,74 @@ fn toolbar(run: &Run, at: usize) -> String {
 /// A button for each round near the current one, grouped by phase.
 fn timeline(model: &Model<'_>, run: &Run, report: &Report, at: usize) -> String {
     let (scenario, last) = (run.scenario(), run.frames().len().saturating_sub(1));
-    let (shown, length) = (at.saturating_sub(TIMELINE_ROUNDS).max(1)..=last.min(at + TIMELINE_ROUNDS), model.algorithm().rounds.len());
+    let (shown, length) = (
+        at.saturating_sub(TIMELINE_ROUNDS).max(1)..=last.min(at + TIMELINE_ROUNDS),
+        model.algorithm().rounds.len(),
+    );
     let number = |frame: usize| scenario.setup.first_round() + frame - 1;
     let chip = |frame: usize, label: &str, title: &str| {
-        let worst = report.findings.iter().filter(|(place, _)| *place == Some(frame)).map(|(_, found)| found.kind.verdict());
+        let worst = report
+            .findings
+            .iter()
+            .filter(|(place, _)| *place == Some(frame))
+            .map(|(_, found)| found.kind.verdict());
         let class = worst.fold(Verdict::Holds, Verdict::and).word();
-        let chosen = if frame > 0 && scenario.rounds[frame - 1] != Choices::default() { " chosen" } else { "" };
-        let (current, key) =
-            (if frame == at { " aria-current=\"step\"" } else { " tabindex=\"-1\"" }, if frame == 0 { " data-key=\"Home\"" } else { "" });
+        let chosen = if frame > 0 && scenario.rounds[frame - 1] != Choices::default() {
+            " chosen"
+        } else {
+            ""
+        };
+        let (current, key) = (
+            if frame == at { " aria-current=\"step\"" } else { " tabindex=\"-1\"" },
+            if frame == 0 { " data-key=\"Home\"" } else { "" },
+        );
         format!(
             "<button class=\"{class}{chosen}\"{current}{key} {} title=\"{}\">{label}</button>",
             act(&Action::Go { at: frame }),
             escaped(title)
         )
     };
-    let mut out = format!("<span class=\"phase\"><small>&nbsp;</small>{}</span>", chip(0, "Setup", "Processes, parameters and inputs"));
+    let mut out = format!(
+        "<span class=\"phase\"><small>&nbsp;</small>{}</span>",
+        chip(0, "Setup", "Processes, parameters and inputs")
+    );
     out += if *shown.start() > 1 { "<span class=\"gap\">…</span>" } else { "" };
-    for phase in shown.clone().collect::<Vec<_>>().chunk_by(|a, b| length == 1 || number(*a) / length == number(*b) / length) {
-        let chips: String =
-            phase.iter().map(|frame| chip(*frame, &number(*frame).to_string(), &model.round(number(*frame)).name)).collect();
-        let label = if length == 1 { "rounds".into() } else { format!("phase {}", number(phase[0]) / length) };
+    for phase in shown
+        .clone()
+        .collect::<Vec<_>>()
+        .chunk_by(|a, b| length == 1 || number(*a) / length == number(*b) / length)
+    {
+        let chips: String = phase
+            .iter()
+            .map(|frame| {
+                chip(*frame, &number(*frame).to_string(), &model.round(number(*frame)).name)
+            })
+            .collect();
+        let label = if length == 1 {
+            "rounds".into()
+        } else {
+            format!("phase {}", number(phase[0]) / length)
+        };
         out += &format!("<span class=\"phase\"><small>{label}</small>{chips}</span>");
     }
-    let end = if *shown.end() < last { format!(">… {}", number(last)) } else { " hidden>".into() };
-    format!("<nav class=\"timeline\" aria-label=\"Rounds\">{out}<button {} data-key=\"End\"{end}</button></nav>", act(&Action::Last))
+    let end =
+        if *shown.end() < last { format!(">… {}", number(last)) } else { " hidden>".into() };
+    format!(
+        "<nav class=\"timeline\" aria-label=\"Rounds\">{out}<button {} \
+         data-key=\"End\"{end}</button></nav>",
+        act(&Action::Last)
+    )
 }
 
 /// The verdict on the whole run, and its other findings.
 fn verdict(model: &Model<'_>, run: &Run, report: &Report) -> String {
     let line = |(frame, finding): &Placed| {
         let link = |frame: usize| {
-            format!(" <button class=\"link\" {}>{}</button>", act(&Action::Go { at: frame }), escaped(&run.place(model, frame)))
+            format!(
+                " <button class=\"link\" {}>{}</button>",
+                act(&Action::Go { at: frame }),
+                escaped(&run.place(model, frame))
+            )
         };
         format!("{}{}", prose(&finding.text), frame.map(link).unwrap_or_default())
     };
@@ -163,14 +263,28 @@ fn verdict(model: &Model<'_>, run: &Run, report: &Report) -> String {
         (Some(cause), Verdict::Violated) => format!("✗ {}", line(cause)),
         (Some(cause), _) => format!("No verdict: {}", line(cause)),
     };
-    let others: Vec<&Placed> = report.findings.iter().filter(|found| Some(*found) != report.cause()).collect();
-    let item = |found: &&Placed| format!("<li class=\"{}\">{}</li>", found.1.kind.verdict().word(), line(found));
-    let noun = if others.iter().all(|(_, found)| found.kind == Kind::Note) { "note" } else { "more finding" };
+    let others: Vec<&Placed> =
+        report.findings.iter().filter(|found| Some(*found) != report.cause()).collect();
+    let item = |found: &&Placed| {
+        format!("<li class=\"{}\">{}</li>", found.1.kind.verdict().word(), line(found))
+    };
+    let noun = if others.iter().all(|(_, found)| found.kind == Kind::Note) {
+        "note"
+    } else {
+        "more finding"
+    };
     let items: String = others.iter().take(MAX_FINDINGS).map(item).collect();
     let rest = if others.len() > MAX_FINDINGS { "<li>…</li>" } else { "" };
-    let details = format!("<details id=\"findings\"><summary>{}</summary><ul>{items}{rest}</ul></details>", counted(others.len(), noun));
+    let details = format!(
+        "<details id=\"findings\"><summary>{}</summary><ul>{items}{rest}</ul></details>",
+        counted(others.len(), noun)
+    );
     let details = if others.is_empty() { "" } else { &details };
-    format!("<div id=\"verdict\" class=\"verdict {}\" role=\"status\"><span>{headline}</span>{details}</div>", report.verdict.word())
+    format!(
+        "<div id=\"verdict\" class=\"verdict {}\" \
+         role=\"status\"><span>{headline}</span>{details}</div>",
+        report.verdict.word()
+    )
 }
 
 fn diagram(model: &Model<'_>, run: &Run, report: &Report, at: usize) -> String {
@@ -179,7 +293,8 @@ fn diagram(model: &Model<'_>, run: &Run, report: &Report, at: usize) -> String {
     let picture = drawn(model, run, report, before..run.frames().len().min(at + DIAGRAM_ROUNDS));
     let drawing = playable(&picture, (before > 0).then_some(first + before));
     format!(
-        "<section class=\"diagram\"><h2>Run</h2><div class=\"scroll\" id=\"diagram\" data-first=\"{first}\" data-at=\"{at}\">{}</div></section>",
+        "<section class=\"diagram\"><h2>Run</h2><div class=\"scroll\" id=\"diagram\" \
+         data-first=\"{first}\" data-at=\"{at}\">{}</div></section>",
         drawing.inline("The messages and changes of the rounds near the current one")
     )
 }

@@ -1,11 +1,13 @@
 //! The prover as a judge of mutants: is a mutant right for every n?
 //!
-//! The conditions of a mutant are worked on one after the other, each for a short time, until one is refuted or too many are open. What
-//! was found of a condition holds of the same condition of another mutant (`heardof_prove::canonical`), and most mutants share most
-//! conditions with the original; so the original goes first.
+//! The conditions of a mutant are worked on one after the other, each for a short time, until one
+//! is refuted or too many are open. What was found of a condition holds of the same condition of
+//! another mutant (`heardof_prove::canonical`), and most mutants share most conditions with the
+//! original; so the original goes first.
 //!
-//! A refuted condition does not make a mutant wrong: the invariants were written for the original, and another correct algorithm may need
-//! different ones. Only a proof of all conditions is a verdict on the mutant itself.
+//! A refuted condition does not make a mutant wrong: the invariants were written for the original,
+//! and another correct algorithm may need different ones. Only a proof of all conditions is a
+//! verdict on the mutant itself.
 
 use crate::prove::cross_check;
 use heardof_check::mutants::Mutant;
@@ -62,38 +64,56 @@ pub struct Prover<'a> {
 }
 
 impl<'a> Prover<'a> {
-    /// Begins with the original, as far as it is proved; also tells how many of how many conditions are.
+    /// Begins with the original, as far as it is proved; also tells how many of how many conditions
+    /// are.
     ///
     /// # Errors
     /// When the solver cannot be started or dies.
-    pub fn new(original: &Algorithm, settings: &'a Settings) -> Result<(Prover<'a>, usize, usize), SolverError> {
+    pub fn new(
+        original: &Algorithm,
+        settings: &'a Settings,
+    ) -> Result<(Prover<'a>, usize, usize), SolverError> {
         let problem = lower(original);
         let proofs = prove(&problem, settings, &|_| {})?;
-        let known: BTreeMap<String, Known> =
-            problem.conditions.iter().zip(&proofs).map(|(c, p)| (canonical::text(&problem.terms, c), known(&p.verdict))).collect();
+        let known: BTreeMap<String, Known> = problem
+            .conditions
+            .iter()
+            .zip(&proofs)
+            .map(|(c, p)| (canonical::text(&problem.terms, c), known(&p.verdict)))
+            .collect();
         let proved = proofs.iter().filter(|p| matches!(p.verdict, Verdict::Proved(_))).count();
         Ok((Prover { settings, known: Mutex::new(known) }, proved, proofs.len()))
     }
 
-    /// Judges mutants, one on each thread; the answers in their order. `done` hears how many are judged.
+    /// Judges mutants, one on each thread; the answers in their order. `done` hears how many are
+    /// judged.
     ///
     /// # Errors
     /// When the solver cannot be started or dies.
-    pub fn judge(&self, mutants: &[Mutant], done: &(dyn Fn(usize) + Sync)) -> Result<Vec<Proved>, SolverError> {
+    pub fn judge(
+        &self,
+        mutants: &[Mutant],
+        done: &(dyn Fn(usize) + Sync),
+    ) -> Result<Vec<Proved>, SolverError> {
         let finished = AtomicUsize::new(0);
-        let work =
-            |(): &mut (), mutant: &Mutant| self.mutant(&mutant.algorithm).inspect(|_| done(finished.fetch_add(1, Ordering::Relaxed) + 1));
+        let work = |(): &mut (), mutant: &Mutant| {
+            self.mutant(&mutant.algorithm)
+                .inspect(|_| done(finished.fetch_add(1, Ordering::Relaxed) + 1))
+        };
         heardof_parallel::map(self.settings.threads, mutants, || Ok(()), work)
     }
 
     fn mutant(&self, mutant: &Algorithm) -> Result<Proved, SolverError> {
         let lowering = lower_within(mutant, Duration::MAX);
         let problem = &lowering.problem;
-        let texts: Vec<String> = problem.conditions.iter().map(|c| canonical::text(&problem.terms, c)).collect();
-        let known_open = || texts.iter().position(|text| matches!(self.find(text), Some(Known::Open)));
+        let texts: Vec<String> =
+            problem.conditions.iter().map(|c| canonical::text(&problem.terms, c)).collect();
+        let known_open =
+            || texts.iter().position(|text| matches!(self.find(text), Some(Known::Open)));
         let nothing = || problem.conditions.is_empty().then(|| "no condition".to_string());
         let uncovered = problem.uncovered.first().cloned().or_else(nothing);
-        let mut unknown = uncovered.or_else(|| known_open().map(|k| problem.conditions[k].name.clone()));
+        let mut unknown =
+            uncovered.or_else(|| known_open().map(|k| problem.conditions[k].name.clone()));
         let mut open = 0;
         for (condition, text) in problem.conditions.iter().zip(texts) {
             let (found, is_new) = match self.find(&text) {
@@ -102,7 +122,9 @@ impl<'a> Prover<'a> {
             };
             match found {
                 Known::Proved => {}
-                Known::Refuted(n) => return Ok(Proved::Refuted { condition: condition.name.clone(), n }),
+                Known::Refuted(n) => {
+                    return Ok(Proved::Refuted { condition: condition.name.clone(), n });
+                }
                 Known::Open => {
                     open += usize::from(is_new);
                     unknown = unknown.or_else(|| Some(condition.name.clone()));
@@ -112,12 +134,17 @@ impl<'a> Prover<'a> {
                 break;
             }
         }
-        Ok(unknown.map_or_else(|| self.confirmed(mutant, &lowering), |what| Proved::Unknown { what }))
+        Ok(unknown
+            .map_or_else(|| self.confirmed(mutant, &lowering), |what| Proved::Unknown { what }))
     }
 
     /// The verdict on a mutant whose conditions are all proved.
     fn confirmed(&self, mutant: &Algorithm, lowering: &Lowering) -> Proved {
-        match cross_check::run(&heardof_core::Interpreted::new(mutant.clone()), lowering, self.settings.timeout) {
+        match cross_check::run(
+            &heardof_core::Interpreted::new(mutant.clone()),
+            lowering,
+            self.settings.timeout,
+        ) {
             Ok(report) if report.confirms_a_step() => Proved::InFull,
             Ok(report) => Proved::Unknown { what: format!("cross-check: {report}") },
             Err(disagreement) => Proved::Defect(disagreement),
@@ -128,8 +155,15 @@ impl<'a> Prover<'a> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner).get(text).cloned()
     }
 
-    /// One condition. Where another is open already it can only be refuted, and that takes little time or does not happen.
-    fn condition(&self, problem: &Problem, condition: &Condition, text: String, hurry: bool) -> Result<Known, SolverError> {
+    /// One condition. Where another is open already it can only be refuted, and that takes little
+    /// time or does not happen.
+    fn condition(
+        &self,
+        problem: &Problem,
+        condition: &Condition,
+        text: String,
+        hurry: bool,
+    ) -> Result<Known, SolverError> {
         let one = Problem {
             terms: problem.terms.clone(),
             conditions: vec![condition.clone()],
@@ -138,7 +172,8 @@ impl<'a> Prover<'a> {
             ways: Default::default(),
         };
         let timeout = self.settings.timeout / if hurry { HURRY } else { 1 };
-        let proofs = prove(&one, &Settings { threads: 1, timeout, ..self.settings.clone() }, &|_| {})?;
+        let proofs =
+            prove(&one, &Settings { threads: 1, timeout, ..self.settings.clone() }, &|_| {})?;
         let found = proofs.first().map_or(Known::Open, |p| known(&p.verdict));
         if !(hurry && matches!(found, Known::Open)) {
             self.known.lock().unwrap_or_else(PoisonError::into_inner).insert(text, found.clone());

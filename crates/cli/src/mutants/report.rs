@@ -24,27 +24,46 @@ fn by_prover(proved: &Proved) -> String {
         Proved::InFull => "proved".into(),
         Proved::Refuted { condition, n } => format!("refuted: {condition} (n = {n})"),
         Proved::Unknown { what } => format!("unknown: {what}"),
-        Proved::Defect(disagreement) => format!("unknown: the cross-check rejects `{}`", disagreement.formula),
+        Proved::Defect(disagreement) => {
+            format!("unknown: the cross-check rejects `{}`", disagreement.formula)
+        }
     }
 }
 
 /// The table, the sums, and the mutants that need a word.
 pub fn print(results: &Results<'_>) {
-    let range = results.matrix.as_ref().map_or(String::new(), |m| format!(", n = {}..{}", m.n.start(), m.n.end()));
+    let range = results
+        .matrix
+        .as_ref()
+        .map_or(String::new(), |m| format!(", n = {}..{}", m.n.start(), m.n.end()));
     println!("{}: {} mutants{range}", results.name, results.mutants.len());
     print!("{}", table(&rows(results)));
     println!();
     let mut sums = vec![];
     if let Some(matrix) = &results.matrix {
-        let undecided = matrix.rows.iter().filter(|r| r.kills.is_empty() && !r.undecided.is_empty()).count();
-        sums.push(format!("{} killed, {} survive, {undecided} undecided", matrix.killed(), matrix.survivors().count()));
+        let undecided =
+            matrix.rows.iter().filter(|r| r.kills.is_empty() && !r.undecided.is_empty()).count();
+        sums.push(format!(
+            "{} killed, {} survive, {undecided} undecided",
+            matrix.killed(),
+            matrix.survivors().count()
+        ));
     }
     if let Some(prover) = &results.prover {
-        let count = |wanted: &dyn Fn(&Proved) -> bool| prover.mutants.iter().filter(|p| wanted(p)).count();
-        let (proved, refuted) = (count(&|p| *p == Proved::InFull), count(&|p| matches!(p, Proved::Refuted { .. })));
+        let count =
+            |wanted: &dyn Fn(&Proved) -> bool| prover.mutants.iter().filter(|p| wanted(p)).count();
+        let (proved, refuted) =
+            (count(&|p| *p == Proved::InFull), count(&|p| matches!(p, Proved::Refuted { .. })));
         let unknown = prover.mutants.len() - proved - refuted;
-        let original = format!("{} of {} conditions of the original are", prover.original.0, prover.original.1);
-        sums.push(format!("prover: {proved} proved, {refuted} refuted, {unknown} unknown; {original} proved ({:.2} s)", prover.seconds));
+        let original = format!(
+            "{} of {} conditions of the original are",
+            prover.original.0, prover.original.1
+        );
+        sums.push(format!(
+            "prover: {proved} proved, {refuted} refuted, {unknown} unknown; {original} proved \
+             ({:.2} s)",
+            prover.seconds
+        ));
     }
     sums.iter().for_each(|line| println!("{line}"));
     outcome(&results.outcome, results.partial);
@@ -67,14 +86,24 @@ fn rows(results: &Results<'_>) -> Vec<Vec<String>> {
 
 fn outcome(found: &Outcome, partial: bool) {
     for (id, by) in &found.contradictions {
-        println!("  KILLED AND PROVED: {id}: violates {by}, and all conditions are proved: the checker or prover has a bug");
+        println!(
+            "  KILLED AND PROVED: {id}: violates {by}, and all conditions are proved: the checker \
+             or prover has a bug"
+        );
     }
     for (id, reason) in &found.proved {
-        println!("  meets the specification for every n: {id}{}", reason.as_ref().map_or(String::new(), |reason| format!(": {reason}")));
+        println!(
+            "  meets the specification for every n: {id}{}",
+            reason.as_ref().map_or(String::new(), |reason| format!(": {reason}"))
+        );
     }
     found.explained.iter().for_each(|(id, reason)| println!("  survives: {id}: {reason}"));
     found.unexplained.iter().for_each(|id| println!("  survives WITHOUT A REASON: {id}"));
-    found.stale.iter().filter(|_| !partial).for_each(|id| println!("  reason without a survivor: {id}"));
+    found
+        .stale
+        .iter()
+        .filter(|_| !partial)
+        .for_each(|id| println!("  reason without a survivor: {id}"));
 }
 
 /// The same for machines.
@@ -108,7 +137,11 @@ pub fn to_json(results: &Results<'_>) -> Value {
     let found = &results.outcome;
     let mut out = json!({ "algorithm": results.name, "mutants": rows.len(), "rows": rows });
     if let Some(matrix) = &results.matrix {
-        let explained: Vec<Value> = found.explained.iter().map(|(id, reason)| json!({ "id": id, "reason": reason })).collect();
+        let explained: Vec<Value> = found
+            .explained
+            .iter()
+            .map(|(id, reason)| json!({ "id": id, "reason": reason }))
+            .collect();
         out["n"] = json!([matrix.n.start(), matrix.n.end()]);
         out["killed"] = json!(matrix.killed());
         out["explained"] = json!(explained);
@@ -117,8 +150,10 @@ pub fn to_json(results: &Results<'_>) -> Value {
     }
     if let Some(prover) = &results.prover {
         out["prover"] = json!({ "seconds": prover.seconds, "original": { "proved": prover.original.0, "conditions": prover.original.1 } });
-        out["proved"] = found.proved.iter().map(|(id, reason)| json!({ "id": id, "reason": reason })).collect();
-        out["contradictions"] = found.contradictions.iter().map(|(id, by)| json!({ "id": id, "by": by })).collect();
+        out["proved"] =
+            found.proved.iter().map(|(id, reason)| json!({ "id": id, "reason": reason })).collect();
+        out["contradictions"] =
+            found.contradictions.iter().map(|(id, by)| json!({ "id": id, "by": by })).collect();
     }
     out
 }

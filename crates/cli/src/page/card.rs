@@ -51,15 +51,27 @@ impl Card {
         let word = if self.decides { "decides" } else { "decided" };
         let colour = self.decided.map_or(String::new(), |d| format!(" {word} d{}", d % DECISIONS));
         if self.lines.is_empty() {
-            out.add(format_args!("<circle class=\"dot{colour}\" data-to=\"{p}\" cx=\"{:.0}\" cy=\"{y:.0}\" r=\"5\"/>", x + 6.0));
+            out.add(format_args!(
+                "<circle class=\"dot{colour}\" data-to=\"{p}\" cx=\"{:.0}\" cy=\"{y:.0}\" \
+                 r=\"5\"/>",
+                x + 6.0
+            ));
             return;
         }
         let (top, ending) = (y - self.height() / 2.0, if self.last { " last" } else { "" });
         out.add(format_args!("<g class=\"card{colour}{ending}\" data-to=\"{p}\">"));
-        out.add(format_args!("<rect x=\"{x:.0}\" y=\"{top:.1}\" width=\"{:.0}\" height=\"{:.0}\" rx=\"5\"/>", self.width(), self.height()));
+        out.add(format_args!(
+            "<rect x=\"{x:.0}\" y=\"{top:.1}\" width=\"{:.0}\" height=\"{:.0}\" rx=\"5\"/>",
+            self.width(),
+            self.height()
+        ));
         for (k, line) in self.lines.iter().enumerate() {
             let y = top + LINE * (k as f64 + 1.0) + 0.5;
-            out.add(format_args!("<text x=\"{:.0}\" y=\"{y:.1}\">{}</text>", x + 7.0, escaped(line)));
+            out.add(format_args!(
+                "<text x=\"{:.0}\" y=\"{y:.1}\">{}</text>",
+                x + 7.0,
+                escaped(line)
+            ));
         }
         out.add(format_args!("</g>"));
     }
@@ -88,21 +100,36 @@ impl<'a> Cards<'a> {
 
     /// The number of what process `p` had decided by its rounds in the end.
     pub fn last(&self, p: usize) -> Option<usize> {
-        let state = self.run.rounds.last().map_or(&self.run.processes[p].start, |round| &round.steps[p].after);
+        let state = self
+            .run
+            .rounds
+            .last()
+            .map_or(&self.run.processes[p].start, |round| &round.steps[p].after);
         self.decided(p, state)
     }
 
     /// `x = 3`
     fn field(&self, f: usize, value: &str) -> String {
-        self.run.fields.get(f).map_or_else(|| value.to_string(), |field| format!("{} = {}", field.name, brief(value)))
+        self.run
+            .fields
+            .get(f)
+            .map_or_else(|| value.to_string(), |field| format!("{} = {}", field.name, brief(value)))
     }
 
     /// Of the first state what tells processes apart; if nothing does, what is not empty.
     pub fn start(&self, p: usize) -> Option<Card> {
         let state = &self.run.processes[p].start;
-        let known = || self.run.processes.iter().map(|process| &process.start).filter(|start| !start.is_empty());
+        let known = || {
+            self.run
+                .processes
+                .iter()
+                .map(|process| &process.start)
+                .filter(|start| !start.is_empty())
+        };
         let differs = |f: &usize| known().any(|other| other.get(*f) != state.get(*f));
-        let is_blank = |f: &usize| ["None", "false", "0", "φ0", "{}", "()", "[]"].contains(&state[*f].as_str());
+        let is_blank = |f: &usize| {
+            ["None", "false", "0", "φ0", "{}", "()", "[]"].contains(&state[*f].as_str())
+        };
         let fields = || 0..state.len();
         let mut shown: Vec<usize> = fields().filter(differs).collect();
         if shown.is_empty() {
@@ -115,27 +142,46 @@ impl<'a> Cards<'a> {
         (!lines.is_empty()).then(|| Card::new(lines, self.decided(p, state), true))
     }
 
-    /// What the `k`-th round shown changes at process `p`, or how the process ends in it. `None`: it has no part in it.
+    /// What the `k`-th round shown changes at process `p`, or how the process ends in it. `None`:
+    /// it has no part in it.
     pub fn round(&self, k: usize, p: usize) -> Option<Card> {
         let (round, process) = (&self.run.rounds[k], &self.run.processes[p]);
         let step = &round.steps[p];
         if !step.acts {
-            return process.end.as_ref().filter(|(ends, _)| *ends == round.number).map(|(_, end)| self.ended(end));
+            return process
+                .end
+                .as_ref()
+                .filter(|(ends, _)| *ends == round.number)
+                .map(|(_, end)| self.ended(end));
         }
         let changed = self.run.changed(k, p);
-        let mut lines: Vec<String> = (0..changed.len()).filter(|f| changed[*f]).map(|f| self.field(f, &step.after[f])).collect();
+        let mut lines: Vec<String> = (0..changed.len())
+            .filter(|f| changed[*f])
+            .map(|f| self.field(f, &step.after[f]))
+            .collect();
         lines.extend(step.coin.map(|coin| format!("coin: {coin}")));
         lines.extend(step.request.as_ref().map(|request| format!("request: {request}")));
-        let (before, after) = (self.decided(p, self.run.before(k, p)), self.decided(p, &step.after));
+        let (before, after) =
+            (self.decided(p, self.run.before(k, p)), self.decided(p, &step.after));
         Some(Card::new(lines, after, before != after))
     }
 
-    /// What became of process `p` by round `next`, after the last one shown. `None`: there is nothing to say.
+    /// What became of process `p` by round `next`, after the last one shown. `None`: there is
+    /// nothing to say.
     pub fn end(&self, p: usize, next: usize) -> Option<Card> {
-        let state = self.run.rounds.last().map_or(&self.run.processes[p].start, |round| &round.steps[p].after);
-        let decision = self.run.decided(p, state).map(|decision| Card::new(vec![decision.to_string()], self.number(decision), true));
+        let state = self
+            .run
+            .rounds
+            .last()
+            .map_or(&self.run.processes[p].start, |round| &round.steps[p].after);
+        let decision = self
+            .run
+            .decided(p, state)
+            .map(|decision| Card::new(vec![decision.to_string()], self.number(decision), true));
         match &self.run.processes[p].end {
-            Some((ends, end @ (End::Crashed | End::Stopped | End::Told(_)))) if *ends >= next => Some(self.ended(end)),
+            Some((ends, end @ (End::Crashed | End::Stopped | End::Told(_)))) if *ends >= next => {
+                Some(self.ended(end))
+            }
             Some((_, end @ End::Told(_))) => Some(self.ended(end)),
             _ => decision,
         }
@@ -148,7 +194,10 @@ impl<'a> Cards<'a> {
             End::Retired => (vec!["done".into()], None),
             End::Stopped => (vec!["✕ stopped".into()], None),
             End::Told(outputs) => {
-                let lines = outputs.iter().map(|(field, value)| format!("learned: {field} = {}", brief(value))).collect();
+                let lines = outputs
+                    .iter()
+                    .map(|(field, value)| format!("learned: {field} = {}", brief(value)))
+                    .collect();
                 (lines, outputs.first().and_then(|(_, value)| self.number(brief(value))))
             }
         };

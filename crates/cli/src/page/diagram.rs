@@ -1,4 +1,5 @@
-//! The space-time diagram of a run: a line for each process, a column for each round, and below it the heard-of sets.
+//! The space-time diagram of a run: a line for each process, a column for each round, and below it
+//! the heard-of sets.
 //!
 //! ```text
 //!         round 0          round 1
@@ -77,11 +78,18 @@ pub fn draw(run: &Run) -> Vec<Drawing> {
     let columns = artist.columns();
     let widest = rows(&columns, WIDTH);
     // As many rows as it takes, and all about as long.
-    let even = (WIDTH as usize / 2..WIDTH as usize).step_by(20).map(|width| rows(&columns, width as f64));
-    even.into_iter().find(|rows| rows.len() == widest.len()).unwrap_or(widest).into_iter().map(|row| artist.row(row)).collect()
+    let even =
+        (WIDTH as usize / 2..WIDTH as usize).step_by(20).map(|width| rows(&columns, width as f64));
+    even.into_iter()
+        .find(|rows| rows.len() == widest.len())
+        .unwrap_or(widest)
+        .into_iter()
+        .map(|row| artist.row(row))
+        .collect()
 }
 
-/// Draws one row for `explore`: from the round `first` on, or from the start. Each message has a target for the pointer.
+/// Draws one row for `explore`: from the round `first` on, or from the start. Each message has a
+/// target for the pointer.
 pub fn playable(run: &Run, first: Option<usize>) -> Drawing {
     let artist = Artist { run, cards: Cards::new(run), purpose: Purpose::Playing };
     let mut columns = artist.columns();
@@ -93,14 +101,18 @@ pub fn playable(run: &Run, first: Option<usize>) -> Drawing {
     artist.row(&columns)
 }
 
-/// As many columns in a row as fit; neither the start nor the end stands alone, and a phase stays together where it can.
+/// As many columns in a row as fit; neither the start nor the end stands alone, and a phase stays
+/// together where it can.
 fn rows(columns: &[Column], width: f64) -> Vec<&[Column]> {
     let has_round = |columns: &[Column]| columns.iter().any(|column| column.what != What::Start);
     let (mut rows, mut first) = (vec![], 0);
     for (k, column) in columns.iter().enumerate() {
         let used = LEFT + columns[first..=k].iter().map(|column| column.width).sum::<f64>();
         if used > width && column.what != What::End && has_round(&columns[first..k]) {
-            let opens = (first + 1..=k).rev().find(|at| columns[*at].opens && has_round(&columns[first..*at])).unwrap_or(k);
+            let opens = (first + 1..=k)
+                .rev()
+                .find(|at| columns[*at].opens && has_round(&columns[first..*at]))
+                .unwrap_or(k);
             rows.push(&columns[first..opens]);
             first = opens;
         }
@@ -144,19 +156,34 @@ impl Artist<'_> {
     }
 
     fn columns(&self) -> Vec<Column> {
-        let each = |card: &dyn Fn(usize) -> Option<Card>| (0..self.n()).map(card).collect::<Vec<_>>();
+        let each =
+            |card: &dyn Fn(usize) -> Option<Card>| (0..self.n()).map(card).collect::<Vec<_>>();
         let mut columns = vec![self.column(What::Start, 0.0, 90.0, each(&|p| self.cards.start(p)))];
         let mut next = self.run.rounds.first().map_or(0, |round| round.number);
         for (k, round) in self.run.rounds.iter().enumerate() {
             if round.number > next {
-                columns.push(self.column(What::Gap(next, round.number), 0.0, 80.0, each(&|_| None)));
+                columns.push(self.column(
+                    What::Gap(next, round.number),
+                    0.0,
+                    80.0,
+                    each(&|_| None),
+                ));
             }
             next = round.number + 1;
-            let heading = (round.name.chars().count() + if round.good { 6 } else { 0 }).max(14) as f64 * NOTE_CHAR + 16.0;
+            let heading = (round.name.chars().count() + if round.good { 6 } else { 0 }).max(14)
+                as f64
+                * NOTE_CHAR
+                + 16.0;
             let squares = if self.has_lines() { 0.0 } else { 8.0 * self.n() as f64 + 30.0 };
-            let is_quiet = round.steps.iter().all(|step| step.heard.is_empty() && step.missed.is_empty());
+            let is_quiet =
+                round.steps.iter().all(|step| step.heard.is_empty() && step.missed.is_empty());
             let arrows = if is_quiet { 26.0 } else { (56.0 + 13.0 * self.n() as f64).min(170.0) };
-            columns.push(self.column(What::Round(k), arrows, heading.max(squares), each(&|p| self.cards.round(k, p))));
+            columns.push(self.column(
+                What::Round(k),
+                arrows,
+                heading.max(squares),
+                each(&|p| self.cards.round(k, p)),
+            ));
         }
         let ends = each(&|p| self.cards.end(p, next));
         if ends.iter().any(Option::is_some) {
@@ -179,21 +206,30 @@ impl Artist<'_> {
 
     /// Columns beside each other.
     fn row(&self, columns: &[Column]) -> Drawing {
-        let highest = columns.iter().flat_map(|column| column.cards.iter().flatten()).map(Card::height).fold(0.0, f64::max);
+        let highest = columns
+            .iter()
+            .flat_map(|column| column.cards.iter().flatten())
+            .map(Card::height)
+            .fold(0.0, f64::max);
         let high = if self.has_lines() { (highest + 16.0).max(46.0) } else { 0.0 };
         let marks = self.marks(columns);
         let lines = HEAD + high * self.n() as f64;
         let squares = lines + if marks.is_empty() { 0.0 } else { FLAGS } + DIGITS;
         let frame = Frame { high, squares, cell: if self.has_lines() { 14.0 } else { 8.0 } };
         let width = LEFT + columns.iter().map(|column| column.width).sum::<f64>() + 12.0;
-        let height = if self.purpose == Purpose::Playing { lines + FLAGS } else { squares + frame.cell * self.n() as f64 + 8.0 };
+        let height = if self.purpose == Purpose::Playing {
+            lines + FLAGS
+        } else {
+            squares + frame.cell * self.n() as f64 + 8.0
+        };
         let mut out = Drawing { width, height, body: String::new() };
         let mut x = LEFT;
         let mut phase = None;
         for column in columns {
             match column.what {
                 What::Round(k) => {
-                    let opens = phase.replace(self.run.rounds[k].phase) != Some(self.run.rounds[k].phase);
+                    let opens =
+                        phase.replace(self.run.rounds[k].phase) != Some(self.run.rounds[k].phase);
                     self.round(&mut out, &frame, (k, opens), x, column);
                 }
                 _ => self.edge(&mut out, &frame, x, column),
@@ -206,15 +242,21 @@ impl Artist<'_> {
 
         for (at, says) in marks {
             let x = LEFT + columns[..=at].iter().map(|column| column.width).sum::<f64>() - 3.0;
-            out.add(format_args!("<g class=\"after\" data-after=\"{}\">", self.done(columns[at].what).1));
+            out.add(format_args!(
+                "<g class=\"after\" data-after=\"{}\">",
+                self.done(columns[at].what).1
+            ));
             out.line("flag", (x, HEAD - 4.0), (x, lines + 20.0));
-            let (class, x) = if x > width / 2.0 { ("says end", x - 7.0) } else { ("says", x + 7.0) };
+            let (class, x) =
+                if x > width / 2.0 { ("says end", x - 7.0) } else { ("says", x + 7.0) };
             out.text(class, x, lines + 17.0, &says);
             out.add(format_args!("</g>"));
         }
         if self.purpose == Purpose::Playing {
             // The page keeps this group in view while the row scrolls.
-            out.add(format_args!("<g id=\"names\"><rect class=\"paper\" width=\"28\" height=\"{height:.0}\"/>"));
+            out.add(format_args!(
+                "<g id=\"names\"><rect class=\"paper\" width=\"28\" height=\"{height:.0}\"/>"
+            ));
             self.names(&mut out, &frame);
             out.add(format_args!("</g>"));
         }
@@ -230,7 +272,10 @@ impl Artist<'_> {
     /// How many rounds of the algorithm there have been where a column begins, and where it ends.
     fn done(&self, what: What) -> (usize, usize) {
         let rounds = &self.run.rounds;
-        let (first, last) = (rounds.first().map_or(0, |round| round.number), rounds.last().map_or(0, |round| round.number + 1));
+        let (first, last) = (
+            rounds.first().map_or(0, |round| round.number),
+            rounds.last().map_or(0, |round| round.number + 1),
+        );
         match what {
             What::Start => (first, first),
             What::Round(k) => (rounds[k].number, rounds[k].number + 1),
@@ -239,7 +284,8 @@ impl Artist<'_> {
         }
     }
 
-    /// What is wrong after which of these columns. What is said of a place several times is said once.
+    /// What is wrong after which of these columns. What is said of a place several times is said
+    /// once.
     fn marks(&self, columns: &[Column]) -> Vec<(usize, String)> {
         let shows = |column: &Column, after: usize| match (column.what, self.done(column.what)) {
             (What::End, _) => false,
@@ -248,7 +294,9 @@ impl Artist<'_> {
         };
         let mut found: Vec<(usize, String)> = vec![];
         for mark in &self.run.marks {
-            let Some(at) = columns.iter().position(|column| shows(column, mark.after)) else { continue };
+            let Some(at) = columns.iter().position(|column| shows(column, mark.after)) else {
+                continue;
+            };
             match found.iter_mut().find(|(place, _)| *place == at) {
                 Some((_, said)) if said.contains(&mark.says) => {}
                 Some((_, said)) => *said += &format!("; {}", mark.says),
@@ -294,20 +342,31 @@ impl Artist<'_> {
     }
 
     /// The `k`-th round shown; `opens`: the first here of its phase.
-    fn round(&self, out: &mut Drawing, frame: &Frame, (k, opens): (usize, bool), x: f64, column: &Column) {
+    fn round(
+        &self,
+        out: &mut Drawing,
+        frame: &Frame,
+        (k, opens): (usize, bool),
+        x: f64,
+        column: &Column,
+    ) {
         let round = &self.run.rounds[k];
         out.add(format_args!("<g class=\"round\" data-round=\"{}\">", round.number));
         let ground = if round.phase.is_multiple_of(2) { "ground" } else { "ground band" };
         let (width, height) = (column.width, out.height);
-        out.add(format_args!("<rect class=\"{ground}\" x=\"{x:.0}\" width=\"{width:.0}\" height=\"{height:.0}\"/>"));
-        let good = |text: String| if round.good { ("note good", text + ", good") } else { ("note", text) };
+        out.add(format_args!(
+            "<rect class=\"{ground}\" x=\"{x:.0}\" width=\"{width:.0}\" height=\"{height:.0}\"/>"
+        ));
+        let good =
+            |text: String| if round.good { ("note good", text + ", good") } else { ("note", text) };
         let has_phases = self.run.rounds.iter().any(|round| round.phase != round.number);
         if has_phases && opens {
             let (class, text) = good(format!("phase {}", round.phase));
             out.text(class, x + 8.0, 14.0, &text);
         }
         out.text("label", x + 8.0, 32.0, &format!("round {}", round.number));
-        let (class, text) = if has_phases { ("note", round.name.clone()) } else { good(round.name.clone()) };
+        let (class, text) =
+            if has_phases { ("note", round.name.clone()) } else { good(round.name.clone()) };
         out.text(class, x + 8.0, 47.0, &text);
         if self.has_lines() {
             let (from, to) = (x + 8.0, x + column.arrows);
@@ -315,15 +374,20 @@ impl Artist<'_> {
                 self.life(out, frame.y(p), x, (k, p, step), column);
             }
             for (p, step) in round.steps.iter().enumerate() {
-                step.missed.iter().for_each(|m| missed(out, (from, frame.y(m.from)), (to, frame.y(p)), p, m));
+                step.missed
+                    .iter()
+                    .for_each(|m| missed(out, (from, frame.y(m.from)), (to, frame.y(p)), p, m));
             }
             for (p, step) in round.steps.iter().enumerate() {
-                step.heard.iter().for_each(|m| heard(out, (from, frame.y(m.from)), (to, frame.y(p)), p, m));
+                step.heard
+                    .iter()
+                    .for_each(|m| heard(out, (from, frame.y(m.from)), (to, frame.y(p)), p, m));
             }
             if let Some(p) = round.coordinator {
                 let y = frame.y(p);
                 out.add(format_args!(
-                    "<path class=\"lead\" d=\"M{from:.0} {:.0}l6 6l-6 6l-6 -6z\"><title>p{p} coordinates phase {}</title></path>",
+                    "<path class=\"lead\" d=\"M{from:.0} {:.0}l6 6l-6 6l-6 -6z\"><title>p{p} \
+                     coordinates phase {}</title></path>",
                     y - 6.0,
                     round.phase
                 ));
@@ -343,7 +407,14 @@ impl Artist<'_> {
     }
 
     /// The line of a process through a round, in the colour of its decision.
-    fn life(&self, out: &mut Drawing, y: f64, x: f64, (k, p, step): (usize, usize, &Step), column: &Column) {
+    fn life(
+        &self,
+        out: &mut Drawing,
+        y: f64,
+        x: f64,
+        (k, p, step): (usize, usize, &Step),
+        column: &Column,
+    ) {
         let (middle, to) = (x + column.arrows, x + column.width);
         let process = &self.run.processes[p];
         let before = self.cards.decided(p, self.run.before(k, p));
@@ -363,17 +434,25 @@ impl Artist<'_> {
     /// The heard-of sets: a row for each process that executes the round, a column for each sender.
     fn squares(&self, out: &mut Drawing, frame: &Frame, x: f64, steps: &[Step]) {
         let (top, cell) = (frame.squares, frame.cell);
-        let mut kinds = [("cell", String::new()), ("cell h", String::new()), ("cell f", String::new()), ("cell x", String::new())];
+        let mut kinds = [
+            ("cell", String::new()),
+            ("cell h", String::new()),
+            ("cell f", String::new()),
+            ("cell x", String::new()),
+        ];
         for (p, step) in steps.iter().enumerate().filter(|(_, step)| step.acts) {
             for q in 0..self.n() {
-                let of = |messages: &[Message]| messages.iter().find(|m| m.from == q).map(|m| m.forged);
+                let of =
+                    |messages: &[Message]| messages.iter().find(|m| m.from == q).map(|m| m.forged);
                 let kind = match (of(&step.heard), of(&step.missed)) {
                     (Some(forged), _) => 1 + usize::from(forged),
                     (None, Some(_)) => 3,
                     (None, None) => 0,
                 };
-                let (left, top, size) = (x + q as f64 * cell + 1.0, top + p as f64 * cell + 1.0, cell - 2.0);
-                write!(kinds[kind].1, "M{left:.0} {top:.0}h{size:.0}v{size:.0}h-{size:.0}z").expect("a string takes all text");
+                let (left, top, size) =
+                    (x + q as f64 * cell + 1.0, top + p as f64 * cell + 1.0, cell - 2.0);
+                write!(kinds[kind].1, "M{left:.0} {top:.0}h{size:.0}v{size:.0}h-{size:.0}z")
+                    .expect("a string takes all text");
             }
         }
         for (class, path) in kinds.iter().filter(|(_, path)| !path.is_empty()) {
@@ -387,13 +466,24 @@ impl Artist<'_> {
     }
 }
 
-/// An invisible wide line over each message. It leaves out the ends, where the messages of a process meet.
+/// An invisible wide line over each message. It leaves out the ends, where the messages of a
+/// process meet.
 fn targets(out: &mut Drawing, frame: &Frame, (left, right): (f64, f64), steps: &[Step]) {
     for (p, step) in steps.iter().enumerate() {
         for message in step.heard.iter().chain(&step.missed) {
             let (q, title) = (message.from, title(p, message, ""));
-            let at = |share: f64| format!("{:.0} {:.0}", left + share * (right - left), frame.y(q) + share * (frame.y(p) - frame.y(q)));
-            out.add(format_args!("<path class=\"target\" data-link=\"{q} {p}\" d=\"M{}L{}\">{title}</path>", at(0.1), at(0.9)));
+            let at = |share: f64| {
+                format!(
+                    "{:.0} {:.0}",
+                    left + share * (right - left),
+                    frame.y(q) + share * (frame.y(p) - frame.y(q))
+                )
+            };
+            out.add(format_args!(
+                "<path class=\"target\" data-link=\"{q} {p}\" d=\"M{}L{}\">{title}</path>",
+                at(0.1),
+                at(0.9)
+            ));
         }
     }
 }
@@ -414,9 +504,11 @@ fn heard(out: &mut Drawing, from: (f64, f64), to: (f64, f64), p: usize, message:
     let (ux, uy) = (dx / length, dy / length);
     let side = |turn: f64| (to.0 - 8.0 * ux - turn * 3.5 * uy, to.1 - 8.0 * uy + turn * 3.5 * ux);
     let ((ax, ay), (bx, by)) = (side(1.0), side(-1.0));
-    let (class, what) = if message.forged { ("f", ", which is not what was sent") } else { ("h", "") };
+    let (class, what) =
+        if message.forged { ("f", ", which is not what was sent") } else { ("h", "") };
     out.add(format_args!(
-        "<path class=\"{class} to{p}\" d=\"M{:.1} {:.1}L{:.1} {:.1}M{ax:.1} {ay:.1}L{:.1} {:.1}L{bx:.1} {by:.1}\">{}</path>",
+        "<path class=\"{class} to{p}\" d=\"M{:.1} {:.1}L{:.1} {:.1}M{ax:.1} {ay:.1}L{:.1} \
+         {:.1}L{bx:.1} {by:.1}\">{}</path>",
         from.0,
         from.1,
         to.0,
@@ -441,5 +533,8 @@ fn missed(out: &mut Drawing, from: (f64, f64), to: (f64, f64), p: usize, message
         title(p, message, ", not heard")
     ));
     let (a, b, c, d) = (x - 4.0, y - 4.0, x + 4.0, y + 4.0);
-    out.add(format_args!("<path class=\"cross to{p}\" d=\"M{a:.1} {b:.1}L{c:.1} {d:.1}M{a:.1} {d:.1}L{c:.1} {b:.1}\"/>"));
+    out.add(format_args!(
+        "<path class=\"cross to{p}\" d=\"M{a:.1} {b:.1}L{c:.1} {d:.1}M{a:.1} {d:.1}L{c:.1} \
+         {b:.1}\"/>"
+    ));
 }

@@ -30,7 +30,8 @@ pub struct Start {
     pub inputs: Vec<Datum>,
 }
 
-/// The adversary's choices for a round: the heard-of set of each process, and the forged messages that it receives.
+/// The adversary's choices for a round: the heard-of set of each process, and the forged messages
+/// that it receives.
 struct Heard {
     heard: Vec<Set<Pid>>,
     forged: Vec<Map<Pid, Datum>>,
@@ -54,8 +55,8 @@ pub fn terminates(a: &Algorithm) -> bool {
     a.specs.iter().any(|spec| spec.kind == SpecKind::Termination)
 }
 
-/// A run that begins with `bad` rounds with as many faults as the predicates of every round allow; later rounds have none. It ends when all
-/// processes have decided.
+/// A run that begins with `bad` rounds with as many faults as the predicates of every round allow;
+/// later rounds have none. It ends when all processes have decided.
 pub fn played(machine: &dyn Machine, start: &Start, bad: usize, seed: u64) -> Result<Run, Stuck> {
     let (n, parameters) = (start.inputs.len(), &start.parameters);
     let mut teller = Teller::new(machine, n, parameters, vec![None; n]);
@@ -66,8 +67,17 @@ pub fn played(machine: &dyn Machine, start: &Start, bad: usize, seed: u64) -> Re
     let faults = if bad > 0 { machine.faults(parameters)? } else { Faults::Benign };
     let liar = matches!(faults, Faults::Byzantine { at_most: 1.. }).then(|| Pid::new(n - 1));
     let corrupted = if let Faults::Value { at_most } = faults { at_most } else { 0 };
-    let mut play =
-        Play { machine, n, parameters, first, liar, corrupted, kernel: Pid::all(n).collect(), earlier: None, chance: Chance::of(seed, 0) };
+    let mut play = Play {
+        machine,
+        n,
+        parameters,
+        first,
+        liar,
+        corrupted,
+        kernel: Pid::all(n).collect(),
+        earlier: None,
+        chance: Chance::of(seed, 0),
+    };
     for p in Pid::all(n) {
         let follows = (Some(p) != liar).then(|| play.first[p.index()].clone());
         teller.run.processes[p.index()].start = texts(follows.as_ref());
@@ -79,8 +89,12 @@ pub fn played(machine: &dyn Machine, start: &Start, bad: usize, seed: u64) -> Re
     let most = if ends { MOST } else { ENOUGH + bad };
     for number in 0..most {
         let active = play.active(&teller.states)?;
-        let decided = |p: &Pid| teller.run.decided(p.index(), &texts(teller.states[p.index()].as_ref())).is_some();
-        if active.is_empty() || ends && number > bad && Pid::all(n).filter(|p| Some(*p) != liar).all(|p| decided(&p)) {
+        let decided = |p: &Pid| {
+            teller.run.decided(p.index(), &texts(teller.states[p.index()].as_ref())).is_some()
+        };
+        if active.is_empty()
+            || ends && number > bad && Pid::all(n).filter(|p| Some(*p) != liar).all(|p| decided(&p))
+        {
             break;
         }
         let round = play.round(number, number < bad, &active, &teller.states)?;
@@ -91,7 +105,8 @@ pub fn played(machine: &dyn Machine, start: &Start, bad: usize, seed: u64) -> Re
             coin: play.earlier.as_ref().filter(|_| tosses).map(|round| round.coins[p.index()]),
             ..Given::default()
         };
-        let given: Vec<Given> = Pid::all(n).zip(round.heard.into_iter().zip(round.forged)).map(given).collect();
+        let given: Vec<Given> =
+            Pid::all(n).zip(round.heard.into_iter().zip(round.forged)).map(given).collect();
         teller.round(number, &given)?;
     }
     Ok(teller.run)
@@ -111,10 +126,20 @@ impl Play<'_> {
         Ok(active)
     }
 
-    fn round(&mut self, number: usize, is_bad: bool, active: &Set<Pid>, states: &[Option<Datum>]) -> Result<Heard, Stuck> {
+    fn round(
+        &mut self,
+        number: usize,
+        is_bad: bool,
+        active: &Set<Pid>,
+        states: &[Option<Datum>],
+    ) -> Result<Heard, Stuck> {
         let lies = self.lies(number)?;
         let coins: Vec<bool> = (0..self.n).map(|_| self.chance.permille(500)).collect();
-        let now = states.iter().zip(&self.first).map(|(state, first)| state.as_ref().unwrap_or(first).clone()).collect();
+        let now = states
+            .iter()
+            .zip(&self.first)
+            .map(|(state, first)| state.as_ref().unwrap_or(first).clone())
+            .collect();
         let byzantine: Set<Pid> = self.liar.into_iter().collect();
         let system = SystemData {
             now,
@@ -124,16 +149,16 @@ impl Play<'_> {
             kernel: self.kernel.clone(),
             byzantine: byzantine.clone(),
         };
-        // The last draws let every process hear all processes, or all those that no process has missed.
+        // The last draws let every process hear all processes, or all those that no process has
+        // missed.
         let draws = if is_bad { DRAWS } else { 0 };
         for draw in 0..draws + 2 {
-            let (loss, crashed) = if draw < draws { (300, draw % 2 == 1) } else { (0, draw > draws) };
+            let (loss, crashed) =
+                if draw < draws { (300, draw % 2 == 1) } else { (0, draw > draws) };
             let round = self.drawn(active, loss, crashed, if draw < draws { &lies } else { &[] });
-            let safe = round
-                .heard
-                .iter()
-                .zip(&round.forged)
-                .map(|(heard, forged)| heard.filter(|q| forged.get(q).is_none() && Some(*q) != self.liar));
+            let safe = round.heard.iter().zip(&round.forged).map(|(heard, forged)| {
+                heard.filter(|q| forged.get(q).is_none() && Some(*q) != self.liar)
+            });
             let heard = HeardOfData {
                 safe: safe.collect(),
                 heard: round.heard.clone(),
@@ -145,7 +170,9 @@ impl Play<'_> {
                 parameters: self.parameters.clone(),
             };
             if draw > draws || self.allowed(&system, &heard)? {
-                active.iter().for_each(|p| self.kernel = self.kernel.intersection(&heard.heard[p.index()]));
+                active
+                    .iter()
+                    .for_each(|p| self.kernel = self.kernel.intersection(&heard.heard[p.index()]));
                 self.earlier = Some(heard);
                 return Ok(round);
             }
@@ -159,17 +186,23 @@ impl Play<'_> {
         let bounds = Bounds { n: self.n, values: self.n, phases: 2, nat: self.n };
         let message = &rounds[number % rounds.len()].message;
         let wanted = self.liar.is_some() || self.corrupted > 0;
-        Ok(if wanted && size(message, &bounds) <= LIES { message.enumerate(&bounds) } else { vec![] })
+        Ok(if wanted && size(message, &bounds) <= LIES {
+            message.enumerate(&bounds)
+        } else {
+            vec![]
+        })
     }
 
-    /// A round in which `loss` of 1 000 messages are lost. `crashed`: it is whole processes that are not heard, at once or from now on.
+    /// A round in which `loss` of 1 000 messages are lost. `crashed`: it is whole processes that
+    /// are not heard, at once or from now on.
     fn drawn(&mut self, active: &Set<Pid>, loss: u32, crashed: bool, lies: &[Datum]) -> Heard {
         let victim = Pid::new(self.chance.below(self.n as u64) as usize);
         let (mut heard, mut forged) = (vec![Set::new(); self.n], vec![Map::new(); self.n]);
         for p in active.iter().copied() {
             for q in active.iter().copied() {
                 let is_lost = if crashed {
-                    !self.kernel.contains(&q) || loss > 0 && q == victim && self.chance.permille(500)
+                    !self.kernel.contains(&q)
+                        || loss > 0 && q == victim && self.chance.permille(500)
                 } else {
                     self.chance.permille(loss)
                 };
@@ -179,7 +212,9 @@ impl Play<'_> {
             }
             let liars: Vec<Pid> = match self.liar {
                 Some(liar) => vec![liar],
-                None => (0..self.corrupted).map(|_| Pid::new(self.chance.below(self.n as u64) as usize)).collect(),
+                None => (0..self.corrupted)
+                    .map(|_| Pid::new(self.chance.below(self.n as u64) as usize))
+                    .collect(),
             };
             for q in liars {
                 if lies.is_empty() || self.liar.is_none() && !heard[p.index()].contains(&q) {
@@ -194,8 +229,19 @@ impl Play<'_> {
 
     /// Whether the predicates of every round allow this one.
     fn allowed(&self, system: &SystemData, heard: &HeardOfData) -> Result<bool, Stuck> {
-        for (k, spec) in self.machine.algorithm().specs.iter().enumerate().filter(|(_, spec)| spec.kind == SpecKind::Safety) {
-            let Some(of) = Subject::of_round(spec.speaks, Some(system), self.earlier.as_ref(), heard) else { continue };
+        for (k, spec) in self
+            .machine
+            .algorithm()
+            .specs
+            .iter()
+            .enumerate()
+            .filter(|(_, spec)| spec.kind == SpecKind::Safety)
+        {
+            let Some(of) =
+                Subject::of_round(spec.speaks, Some(system), self.earlier.as_ref(), heard)
+            else {
+                continue;
+            };
             if !self.machine.holds(k, of)? {
                 return Ok(false);
             }

@@ -28,7 +28,8 @@ pub struct Plot {
 pub struct Axis {
     /// What it shows, with its unit.
     pub says: String,
-    /// Equal distances are equal ratios; what is not positive is left out. Otherwise it begins at 0.
+    /// Equal distances are equal ratios; what is not positive is left out. Otherwise it begins
+    /// at 0.
     pub log: bool,
 }
 
@@ -61,7 +62,10 @@ struct Scale {
 impl Scale {
     /// Has room for all values. `own`: a tick for each value, if these are few.
     fn new(axis: &Axis, values: &[f64], own: bool) -> Scale {
-        let (least, most) = (values.iter().copied().fold(f64::MAX, f64::min), values.iter().copied().fold(f64::MIN, f64::max));
+        let (least, most) = (
+            values.iter().copied().fold(f64::MAX, f64::min),
+            values.iter().copied().fold(f64::MIN, f64::max),
+        );
         let mut ticks = if axis.log { ratios(least, most) } else { steps(most) };
         let (from, to) = (ticks[0], ticks[ticks.len() - 1]);
         let mut each = values.to_vec();
@@ -82,7 +86,11 @@ impl Scale {
 fn steps(most: f64) -> Vec<f64> {
     let most = if most > 0.0 { most } else { 1.0 };
     let ten = 10f64.powf((most / 5.0).log10().floor());
-    let step = [1.0, 2.0, 5.0, 10.0].map(|k| k * ten).into_iter().find(|step| most / step <= 5.0).unwrap_or(10.0 * ten);
+    let step = [1.0, 2.0, 5.0, 10.0]
+        .map(|k| k * ten)
+        .into_iter()
+        .find(|step| most / step <= 5.0)
+        .unwrap_or(10.0 * ten);
     (0..=(most / step).ceil() as u32).map(|k| f64::from(k) * step).collect()
 }
 
@@ -90,10 +98,14 @@ fn steps(most: f64) -> Vec<f64> {
 fn ratios(least: f64, most: f64) -> Vec<f64> {
     let powers = least.log10().floor() as i32 - 1..=most.log10().ceil() as i32 + 1;
     let of = |digits: &[f64]| {
-        let all: Vec<f64> = powers.clone().flat_map(|power| digits.iter().map(move |d| d * 10f64.powi(power))).collect();
+        let all: Vec<f64> = powers
+            .clone()
+            .flat_map(|power| digits.iter().map(move |d| d * 10f64.powi(power)))
+            .collect();
         // A little room for what a power of ten loses.
         let first = all.iter().rposition(|tick| *tick <= least * (1.0 + 1e-9)).unwrap_or(0);
-        let last = all.iter().position(|tick| *tick >= most * (1.0 - 1e-9)).unwrap_or(all.len() - 1);
+        let last =
+            all.iter().position(|tick| *tick >= most * (1.0 - 1e-9)).unwrap_or(all.len() - 1);
         all[first..=last.max(first + 1)].to_vec()
     };
     let fine = of(&[1.0, 2.0, 5.0]);
@@ -114,11 +126,18 @@ impl Plot {
     /// Draws it.
     pub fn draw(&self) -> Drawing {
         let shown = |(x, y): &(f64, f64)| (!self.x.log || *x > 0.0) && (!self.y.log || *y > 0.0);
-        let series: Vec<(&str, Vec<(f64, f64)>)> =
-            self.series.iter().map(|s| (s.name.as_str(), s.points.iter().copied().filter(shown).collect())).collect();
+        let series: Vec<(&str, Vec<(f64, f64)>)> = self
+            .series
+            .iter()
+            .map(|s| (s.name.as_str(), s.points.iter().copied().filter(shown).collect()))
+            .collect();
         let points = || series.iter().flat_map(|(_, points)| points);
         let longest = series.iter().map(|(name, _)| name.chars().count()).max().unwrap_or(0) as f64;
-        let mut out = Drawing { width: LEFT + WIDE + longest * 7.3 + 30.0, height: TOP + HIGH + 56.0, body: String::new() };
+        let mut out = Drawing {
+            width: LEFT + WIDE + longest * 7.3 + 30.0,
+            height: TOP + HIGH + 56.0,
+            body: String::new(),
+        };
         out.text("label", 4.0, 18.0, &self.title);
         out.text("note", 4.0, TOP - 16.0, &self.y.says);
         out.text("note mid", LEFT + WIDE / 2.0, TOP + HIGH + 42.0, &self.x.says);
@@ -144,15 +163,28 @@ impl Plot {
         out
     }
 
-    fn curves(&self, out: &mut Drawing, series: &[(&str, Vec<(f64, f64)>)], place: &dyn Fn((f64, f64)) -> (f64, f64)) {
+    fn curves(
+        &self,
+        out: &mut Drawing,
+        series: &[(&str, Vec<(f64, f64)>)],
+        place: &dyn Fn((f64, f64)) -> (f64, f64),
+    ) {
         let mut names: Vec<(f64, f64, usize)> = vec![];
-        for (k, (name, points)) in series.iter().enumerate().filter(|(_, (_, points))| !points.is_empty()) {
+        for (k, (name, points)) in
+            series.iter().enumerate().filter(|(_, (_, points))| !points.is_empty())
+        {
             let places: Vec<(f64, f64)> = points.iter().map(|p| place(*p)).collect();
             let path: Vec<String> = places.iter().map(|(x, y)| format!("{x:.1} {y:.1}")).collect();
-            out.add(format_args!("<g class=\"curve d{}\"><path d=\"M{}\"/>", k % DECISIONS, path.join("L")));
+            out.add(format_args!(
+                "<g class=\"curve d{}\"><path d=\"M{}\"/>",
+                k % DECISIONS,
+                path.join("L")
+            ));
             for ((x, y), (px, py)) in places.iter().zip(points) {
                 let says = escaped(&format!("{name}: {} at {}", number(*py), number(*px)));
-                out.add(format_args!("<circle cx=\"{x:.1}\" cy=\"{y:.1}\" r=\"3.5\"><title>{says}</title></circle>"));
+                out.add(format_args!(
+                    "<circle cx=\"{x:.1}\" cy=\"{y:.1}\" r=\"3.5\"><title>{says}</title></circle>"
+                ));
             }
             out.add(format_args!("</g>"));
             let (x, y) = places[places.len() - 1];
@@ -185,7 +217,10 @@ mod tests {
 
     fn plot(log: bool) -> Plot {
         let axis = |says: &str| Axis { says: says.into(), log };
-        let series = |name: &str, points: &[(f64, f64)]| Series { name: name.into(), points: points.to_vec() };
+        let series = |name: &str, points: &[(f64, f64)]| Series {
+            name: name.into(),
+            points: points.to_vec(),
+        };
         Plot {
             title: "a < b".into(),
             x: axis("processes"),
@@ -201,14 +236,24 @@ mod tests {
     #[test]
     fn curves_go_from_corner_to_corner_and_names_stay_apart() {
         let drawn = plot(true).draw().body;
-        assert!(drawn.contains("a &lt; b") && drawn.contains("<title>one: 100 at 10</title>"), "{drawn}");
+        assert!(
+            drawn.contains("a &lt; b") && drawn.contains("<title>one: 100 at 10</title>"),
+            "{drawn}"
+        );
         let corner = format!("M{LEFT:.1} {:.1}L{:.1} {TOP:.1}", TOP + HIGH, LEFT + WIDE);
         assert!(drawn.contains(&corner), "{corner} is missing in {drawn}");
-        // What has no logarithm is left out, and a series without points has neither curve nor name.
-        assert_eq!((drawn.matches("<circle").count(), drawn.matches("class=\"name").count()), (4, 2));
+        // What has no logarithm is left out, and a series without points has neither curve nor
+        // name.
+        assert_eq!(
+            (drawn.matches("<circle").count(), drawn.matches("class=\"name").count()),
+            (4, 2)
+        );
         let y = |name: &str| {
             let before = drawn.split(&format!(">{name}</text>")).next().expect("its text");
-            let y = before.rsplit("y=\"").next().and_then(|rest| rest.trim_end_matches('"').parse::<f64>().ok());
+            let y = before
+                .rsplit("y=\"")
+                .next()
+                .and_then(|rest| rest.trim_end_matches('"').parse::<f64>().ok());
             y.unwrap_or_else(|| panic!("no y before {name}"))
         };
         assert!((y("one") - y("two")).abs() >= APART - 1.0, "{drawn}");

@@ -1,4 +1,5 @@
-//! Every state of a run as a table: a row for each round, a column for each process, and what a round changed.
+//! Every state of a run as a table: a row for each round, a column for each process, and what a
+//! round changed.
 
 use super::story::{End, Message, Run, State, Step};
 use super::svg::escaped;
@@ -8,14 +9,21 @@ const MANY_FIELDS: usize = 3;
 
 /// The table of a run.
 pub fn table(run: &Run) -> String {
-    let processes: String = (0..run.processes.len()).map(|p| format!("<th scope=col>p{p}</th>")).collect();
+    let processes: String =
+        (0..run.processes.len()).map(|p| format!("<th scope=col>p{p}</th>")).collect();
     let checked = if run.fields.len() > MANY_FIELDS { " checked" } else { "" };
     let mut out = format!(
-        "<h3>States</h3>\n<p><label><input type=checkbox class=brief{checked}> only what changes</label></p>\n<div class=wide><table>\n\
-         <thead><tr><th scope=col>round</th>{processes}</tr></thead>\n<tbody>\n<tr><th scope=row>at the start</th>"
+        "<h3>States</h3>\n<p><label><input type=checkbox class=brief{checked}> only what \
+         changes</label></p>\n<div class=wide><table>\n<thead><tr><th \
+         scope=col>round</th>{processes}</tr></thead>\n<tbody>\n<tr><th scope=row>at the \
+         start</th>"
     );
     for process in &run.processes {
-        let state = if process.byzantine { "<i>Byzantine</i>".into() } else { fields(run, &process.start, None) };
+        let state = if process.byzantine {
+            "<i>Byzantine</i>".into()
+        } else {
+            fields(run, &process.start, None)
+        };
         out += &format!("<td>{state}</td>");
     }
     out += "</tr>\n";
@@ -46,7 +54,8 @@ fn cell(run: &Run, k: usize, p: usize, step: &Step) -> String {
         (true, false) => format!("p{}", message.from),
         (true, true) => format!("p{} <b>({})</b>", message.from, escaped(&message.text)),
     };
-    let mut sent: Vec<(usize, String)> = step.heard.iter().map(|m| (m.from, one(m, true))).collect();
+    let mut sent: Vec<(usize, String)> =
+        step.heard.iter().map(|m| (m.from, one(m, true))).collect();
     sent.extend(step.missed.iter().map(|m| (m.from, one(m, false))));
     sent.sort();
     let heard: Vec<String> = sent.into_iter().map(|(_, text)| text).collect();
@@ -68,8 +77,15 @@ fn cell(run: &Run, k: usize, p: usize, step: &Step) -> String {
 fn fields(run: &Run, state: &State, before: Option<&State>) -> String {
     let name = |f: usize| run.fields.get(f).map_or("", |field| field.name.as_str());
     let one = |(f, value): (usize, &String)| match before.map(|before| before.get(f)) {
-        Some(Some(old)) if old == value => format!("<div class=same>{} {}</div>", name(f), escaped(value)),
-        Some(Some(old)) => format!("<div class=new>{} <del>{}</del> → <b>{}</b></div>", name(f), escaped(old), escaped(value)),
+        Some(Some(old)) if old == value => {
+            format!("<div class=same>{} {}</div>", name(f), escaped(value))
+        }
+        Some(Some(old)) => format!(
+            "<div class=new>{} <del>{}</del> → <b>{}</b></div>",
+            name(f),
+            escaped(old),
+            escaped(value)
+        ),
         Some(None) => format!("<div class=new>{} <b>{}</b></div>", name(f), escaped(value)),
         None => format!("<div>{} {}</div>", name(f), escaped(value)),
     };
@@ -85,13 +101,15 @@ fn ends(run: &Run) -> String {
         Some((round, End::Retired)) => format!("left before round {round}, decided"),
         Some((round, End::Stopped)) => format!("stopped in round {round}"),
         Some((round, End::Told(outputs))) => {
-            let outputs: Vec<String> = outputs.iter().map(|(field, value)| format!("{field} = {value}")).collect();
+            let outputs: Vec<String> =
+                outputs.iter().map(|(field, value)| format!("{field} = {value}")).collect();
             format!("learned in round {round}: {}", escaped(&outputs.join(", ")))
         }
     };
     if run.processes.iter().all(|process| process.end.is_none()) {
         return String::new();
     }
-    let cells: String = run.processes.iter().map(|process| format!("<td>{}</td>", one(&process.end))).collect();
+    let cells: String =
+        run.processes.iter().map(|process| format!("<td>{}</td>", one(&process.end))).collect();
     format!("<tr class=ends><th scope=row>in the end</th>{cells}</tr>\n")
 }

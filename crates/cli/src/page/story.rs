@@ -106,7 +106,8 @@ pub struct Step {
     pub missed: Vec<Message>,
     /// The coin, if it looked at it.
     pub coin: Option<bool>,
-    /// How it chose among several messages that were equally good; 0 everywhere is the smallest process id.
+    /// How it chose among several messages that were equally good; 0 everywhere is the smallest
+    /// process id.
     pub ties: Vec<usize>,
     /// What the application asked for.
     pub request: Option<String>,
@@ -151,15 +152,28 @@ impl Run {
     /// What process `p` has decided in this state.
     pub fn decided<'a>(&self, p: usize, state: &'a State) -> Option<&'a str> {
         let start = &self.processes[p].start;
-        let is_there = |f: usize, value: &str| value.starts_with("Some(") || value != "None" && start.get(f).is_some_and(|s| s != value);
-        let outputs = state.iter().enumerate().filter(|(f, _)| self.fields.get(*f).is_some_and(|field| field.output));
-        outputs.map(|(f, value)| (f, value.as_str())).find(|(f, value)| is_there(*f, value)).map(|(_, value)| brief(value))
+        let is_there = |f: usize, value: &str| {
+            value.starts_with("Some(")
+                || value != "None" && start.get(f).is_some_and(|s| s != value)
+        };
+        let outputs = state
+            .iter()
+            .enumerate()
+            .filter(|(f, _)| self.fields.get(*f).is_some_and(|field| field.output));
+        outputs
+            .map(|(f, value)| (f, value.as_str()))
+            .find(|(f, value)| is_there(*f, value))
+            .map(|(_, value)| brief(value))
     }
 
-    /// Every value that a process decides or learns from a peer, in order of appearance: each has a colour.
+    /// Every value that a process decides or learns from a peer, in order of appearance: each has a
+    /// colour.
     pub fn decisions(&self) -> Vec<&str> {
         let starts = self.processes.iter().map(|process| &process.start).enumerate();
-        let steps = self.rounds.iter().flat_map(|round| round.steps.iter().map(|step| &step.after).enumerate());
+        let steps = self
+            .rounds
+            .iter()
+            .flat_map(|round| round.steps.iter().map(|step| &step.after).enumerate());
         let own = starts.chain(steps).filter_map(|(p, state)| self.decided(p, state));
         let told = self.processes.iter().filter_map(|process| match &process.end {
             Some((_, End::Told(outputs))) => outputs.first().map(|(_, value)| brief(value)),
@@ -180,7 +194,8 @@ impl Run {
         self.rounds.iter().flat_map(|round| &round.steps).map(|step| step.heard.len()).sum()
     }
 
-    /// Leaves out rounds in the middle of a long run, so that at most `most` stay: how it begins, and twice as many of how it ends.
+    /// Leaves out rounds in the middle of a long run, so that at most `most` stay: how it begins,
+    /// and twice as many of how it ends.
     #[must_use]
     pub fn shortened(mut self, most: usize) -> Run {
         if self.rounds.len() > most {

@@ -5,8 +5,9 @@ use std::fmt::{Arguments, Write};
 /// A colour: its name in style sheets, and what it is on white and on black.
 pub type Colour = (&'static str, &'static str, &'static str);
 
-/// The palette. What is written or drawn in `ink`, `dim` and the colours after them can be read on `paper` and on `band`, and `on` on every
-/// `d..`: these are the colours of decisions, which colour-blind readers can distinguish, too.
+/// The palette. What is written or drawn in `ink`, `dim` and the colours after them can be read on
+/// `paper` and on `band`, and `on` on every `d..`: these are the colours of decisions, which
+/// colour-blind readers can distinguish, too.
 pub const PALETTE: [Colour; 17] = [
     ("paper", "#ffffff", "#12161b"),
     ("band", "#f2f5f8", "#1b2128"),
@@ -40,7 +41,11 @@ pub fn escaped(text: &str) -> String {
 
 /// Text of at most `most` characters; the end is left out.
 pub fn cut(text: &str, most: usize) -> String {
-    if text.chars().count() <= most { text.to_string() } else { text.chars().take(most - 1).chain(['…']).collect() }
+    if text.chars().count() <= most {
+        text.to_string()
+    } else {
+        text.chars().take(most - 1).chain(['…']).collect()
+    }
 }
 
 /// A drawing as far as it is done.
@@ -60,9 +65,13 @@ impl Drawing {
         self.body.write_fmt(markup).expect("a string takes all text");
     }
 
-    /// Adds a text whose base line begins at a point, or ends or is centred there if the class says so.
+    /// Adds a text whose base line begins at a point, or ends or is centred there if the class says
+    /// so.
     pub fn text(&mut self, class: &str, x: f64, y: f64, text: &str) {
-        self.add(format_args!("<text class=\"{class}\" x=\"{x:.0}\" y=\"{y:.0}\">{}</text>", escaped(text)));
+        self.add(format_args!(
+            "<text class=\"{class}\" x=\"{x:.0}\" y=\"{y:.0}\">{}</text>",
+            escaped(text)
+        ));
     }
 
     /// Adds a straight line.
@@ -75,22 +84,26 @@ impl Drawing {
     pub fn inline(&self, title: &str) -> String {
         let Drawing { width, height, body } = self;
         format!(
-            "<svg class=picture viewBox=\"0 0 {width:.0} {height:.0}\" width=\"{width:.0}\" height=\"{height:.0}\" role=img \
-             aria-label=\"{}\">{body}</svg>\n",
+            "<svg class=picture viewBox=\"0 0 {width:.0} {height:.0}\" width=\"{width:.0}\" \
+             height=\"{height:.0}\" role=img aria-label=\"{}\">{body}</svg>\n",
             escaped(title)
         )
     }
 
-    /// The picture as a file of its own: light, and in a style that programs for papers and slides understand, too.
+    /// The picture as a file of its own: light, and in a style that programs for papers and slides
+    /// understand, too.
     pub fn file(&self, title: &str) -> String {
         let Drawing { width, height, body } = self;
-        let style = PALETTE.iter().fold(STYLE.to_string(), |style, (name, light, _)| style.replace(&format!("var(--{name})"), light));
+        let style = PALETTE.iter().fold(STYLE.to_string(), |style, (name, light, _)| {
+            style.replace(&format!("var(--{name})"), light)
+        });
         // A line for each element, so that a change can be read.
         let body = body.replace("><", ">\n<").replace(">\n</", "></");
         format!(
-            "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width:.0} {height:.0}\" width=\"{width:.0}\" height=\"{height:.0}\" \
-             role=\"img\" class=\"picture\">\n<title>{}</title>\n<style>\n{style}</style>\n<rect class=\"paper\" width=\"{width:.0}\" \
-             height=\"{height:.0}\"/>\n{body}\n</svg>\n",
+            "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width:.0} {height:.0}\" \
+             width=\"{width:.0}\" height=\"{height:.0}\" role=\"img\" \
+             class=\"picture\">\n<title>{}</title>\n<style>\n{style}</style>\n<rect \
+             class=\"paper\" width=\"{width:.0}\" height=\"{height:.0}\"/>\n{body}\n</svg>\n",
             escaped(title)
         )
     }
@@ -103,7 +116,9 @@ mod tests {
     /// The relative luminance of `#rrggbb`, as WCAG 2 defines it.
     fn luminance(colour: &str) -> f64 {
         let channel = |k: usize| {
-            let c = f64::from(u8::from_str_radix(&colour[k..k + 2], 16).expect("two hexadecimal digits")) / 255.0;
+            let c = f64::from(
+                u8::from_str_radix(&colour[k..k + 2], 16).expect("two hexadecimal digits"),
+            ) / 255.0;
             if c <= 0.04045 { c / 12.92 } else { ((c + 0.055) / 1.055).powf(2.4) }
         };
         0.2126 * channel(1) + 0.7152 * channel(3) + 0.0722 * channel(5)
@@ -125,7 +140,10 @@ mod tests {
             let found = contrast(light, on.1).min(contrast(dark, on.2));
             assert!(!name.starts_with('d') || found >= 4.5, "on {name}: {found:.2}");
         }
-        assert_eq!(PALETTE.iter().filter(|(name, ..)| name.len() == 2 && name.starts_with('d')).count(), DECISIONS);
+        assert_eq!(
+            PALETTE.iter().filter(|(name, ..)| name.len() == 2 && name.starts_with('d')).count(),
+            DECISIONS
+        );
         assert!((contrast("#ffffff", "#000000") - 21.0).abs() < 0.01);
     }
 
@@ -134,7 +152,11 @@ mod tests {
         let mut drawing = Drawing { width: 10.0, height: 20.0, ..Drawing::default() };
         drawing.text("note", 1.0, 2.0, "a < b & \"c\"");
         let file = drawing.file("<title>");
-        assert!(file.contains(">a &lt; b &amp; &quot;c&quot;</text>") && file.contains("<title>&lt;title&gt;</title>"), "{file}");
+        assert!(
+            file.contains(">a &lt; b &amp; &quot;c&quot;</text>")
+                && file.contains("<title>&lt;title&gt;</title>"),
+            "{file}"
+        );
         assert!(!file.contains("var("), "{file}");
         assert_eq!(cut("abcd", 3), "ab…");
         assert_eq!(cut("äöü", 3), "äöü");

@@ -1,7 +1,7 @@
 //! Turns a recorded run into the data of a page: the compiled algorithm replays it round by round.
 //!
-//! Counterexamples of the checker and traces of real or simulated processes contain the heard-of sets. The messages sent, the messages
-//! lost, and every state follow from them.
+//! Counterexamples of the checker and traces of real or simulated processes contain the heard-of
+//! sets. The messages sent, the messages lost, and every state follow from them.
 
 use super::story::{End, Field, Mark, Message, Process, Round, Run, State, Step};
 use heardof_check::Violation;
@@ -44,7 +44,9 @@ pub(super) struct Given {
 /// The run that shows a violation.
 pub fn violation(machine: &dyn Machine, violation: &Violation) -> Result<Run, Stuck> {
     let found = &violation.run;
-    let states = Pid::all(found.n).zip(&found.before).map(|(p, state)| (!found.byzantine.contains(&p)).then(|| state.clone()));
+    let states = Pid::all(found.n)
+        .zip(&found.before)
+        .map(|(p, state)| (!found.byzantine.contains(&p)).then(|| state.clone()));
     let mut teller = Teller::new(machine, found.n, &found.parameters, states.collect());
     for (p, process) in teller.run.processes.iter_mut().enumerate() {
         process.byzantine = found.byzantine.contains(&Pid::new(p));
@@ -65,28 +67,45 @@ pub fn violation(machine: &dyn Machine, violation: &Violation) -> Result<Run, St
     }
     let after = found.rounds.last().map_or(0, |round| round.number + 1);
     teller.run.marks.push(match &found.stuck {
-        Some((p, why)) => Mark { after, process: Some(p.index()), says: format!("✗ {p} has no next state: {why}") },
+        Some((p, why)) => Mark {
+            after,
+            process: Some(p.index()),
+            says: format!("✗ {p} has no next state: {why}"),
+        },
         None => Mark { after, process: None, says: format!("✗ {}", violation.property) },
     });
     Ok(teller.run)
 }
 
-/// The run of these traces, which can be replayed. A process without a trace is faulty or took no step; `alive` are those that were not killed.
-pub fn traces(machine: &dyn Compiled, traces: &[Trace], forgeries: &Forgeries, alive: &dyn Fn(usize) -> bool) -> Result<Run, Stuck> {
+/// The run of these traces, which can be replayed. A process without a trace is faulty or took no
+/// step; `alive` are those that were not killed.
+pub fn traces(
+    machine: &dyn Compiled,
+    traces: &[Trace],
+    forgeries: &Forgeries,
+    alive: &dyn Fn(usize) -> bool,
+) -> Result<Run, Stuck> {
     let Some(first) = traces.first() else { return Ok(Run::default()) };
     let (a, n) = (machine.algorithm(), first.header.n);
     let parameters = read(&first.header.parameters, &a.parameters)?;
     let of = |p: usize| traces.iter().find(|trace| trace.header.id.index() == p);
-    let mut teller = Teller { compiled: Some(machine), ..Teller::new(machine, n, &parameters, vec![None; n]) };
+    let mut teller =
+        Teller { compiled: Some(machine), ..Teller::new(machine, n, &parameters, vec![None; n]) };
     for trace in traces {
         let p = trace.header.id;
-        let coin = trace.rounds.first().map_or(trace.sending.as_ref().and_then(|sending| sending.coin), |record| record.coin);
-        let state = machine.init(&read(&trace.header.input, &a.input)?, &teller.moment(p, 0, coin, None)?)?;
+        let coin = trace
+            .rounds
+            .first()
+            .map_or(trace.sending.as_ref().and_then(|sending| sending.coin), |record| record.coin);
+        let state = machine
+            .init(&read(&trace.header.input, &a.input)?, &teller.moment(p, 0, coin, None)?)?;
         teller.run.processes[p.index()].start = texts(Some(&state));
         teller.states[p.index()] = Some(state);
     }
     for round in 0..traces.iter().map(|trace| trace.rounds.len()).max().unwrap_or(0) {
-        let one = |p: usize| of(p).map_or(Ok(Given::default()), |trace| given(trace, round, a, forgeries));
+        let one = |p: usize| {
+            of(p).map_or(Ok(Given::default()), |trace| given(trace, round, a, forgeries))
+        };
         teller.round(round, &(0..n).map(one).collect::<Result<Vec<_>, _>>()?)?;
     }
     for p in 0..n {
@@ -97,11 +116,19 @@ pub fn traces(machine: &dyn Compiled, traces: &[Trace], forgeries: &Forgeries, a
     Ok(teller.run)
 }
 
-fn given(trace: &Trace, round: usize, a: &Algorithm, forgeries: &Forgeries) -> Result<Given, Stuck> {
+fn given(
+    trace: &Trace,
+    round: usize,
+    a: &Algorithm,
+    forgeries: &Forgeries,
+) -> Result<Given, Stuck> {
     let message = &a.rounds[round % a.rounds.len()].message;
-    let forged = |(q, _): &(Pid, u64)| Some(read(forgeries.get(round, trace.header.id, *q)?, message).map(|message| (*q, message)));
+    let forged = |(q, _): &(Pid, u64)| {
+        Some(read(forgeries.get(round, trace.header.id, *q)?, message).map(|message| (*q, message)))
+    };
     let came_back = trace.recovered.contains(&round);
-    let asked = |text: &Option<String>| text.as_ref().map(|text| read(text, &a.request)).transpose();
+    let asked =
+        |text: &Option<String>| text.as_ref().map(|text| read(text, &a.request)).transpose();
     Ok(match (trace.rounds.get(round), &trace.sending) {
         (Some(record), _) => Given {
             part: Part::Acts,
@@ -116,7 +143,13 @@ fn given(trace: &Trace, round: usize, a: &Algorithm, forgeries: &Forgeries) -> R
         (None, sending) if round == trace.rounds.len() => {
             let sending = sending.as_ref().filter(|sending| sending.round == round);
             let request = sending.map_or(Ok(None), |sending| asked(&sending.request))?;
-            Given { part: Part::Sends, came_back, coin: sending.and_then(|sending| sending.coin), request, ..Given::default() }
+            Given {
+                part: Part::Sends,
+                came_back,
+                coin: sending.and_then(|sending| sending.coin),
+                request,
+                ..Given::default()
+            }
         }
         _ => Given::default(),
     })
@@ -135,7 +168,8 @@ fn end(trace: Option<&Trace>, alive: bool) -> Option<(usize, End)> {
 }
 
 fn read(text: &str, sort: &Sort) -> Result<Datum, Stuck> {
-    Datum::parse(text, sort).map_err(|error| Stuck::Sort(format!("`{text}` is not a {sort}: {error}")))
+    Datum::parse(text, sort)
+        .map_err(|error| Stuck::Sort(format!("`{text}` is not a {sort}: {error}")))
 }
 
 /// The fields of a state as texts.
@@ -165,22 +199,58 @@ pub(super) struct Teller<'a> {
 }
 
 impl<'a> Teller<'a> {
-    pub(super) fn new(machine: &'a dyn Machine, n: usize, parameters: &'a Datum, states: Vec<Option<Datum>>) -> Teller<'a> {
+    pub(super) fn new(
+        machine: &'a dyn Machine,
+        n: usize,
+        parameters: &'a Datum,
+        states: Vec<Option<Datum>>,
+    ) -> Teller<'a> {
         let a = machine.algorithm();
-        let fields = a.fields.iter().map(|field| Field { name: field.name.into(), output: field.output }).collect();
-        let processes = states.iter().map(|state| Process { start: texts(state.as_ref()), ..Process::default() }).collect();
+        let fields = a
+            .fields
+            .iter()
+            .map(|field| Field { name: field.name.into(), output: field.output })
+            .collect();
+        let processes = states
+            .iter()
+            .map(|state| Process { start: texts(state.as_ref()), ..Process::default() })
+            .collect();
         let run = Run { fields, processes, ..Run::default() };
-        Teller { machine, compiled: None, n, parameters, led: rounds_read(a, Effects::COORDINATOR), states, run }
+        Teller {
+            machine,
+            compiled: None,
+            n,
+            parameters,
+            led: rounds_read(a, Effects::COORDINATOR),
+            states,
+            run,
+        }
     }
 
-    pub(super) fn moment<'m>(&self, id: Pid, round: usize, coin: Option<bool>, request: Option<&'m Datum>) -> Result<Moment<'m>, Stuck>
+    pub(super) fn moment<'m>(
+        &self,
+        id: Pid,
+        round: usize,
+        coin: Option<bool>,
+        request: Option<&'m Datum>,
+    ) -> Result<Moment<'m>, Stuck>
     where
         'a: 'm,
     {
         let phase = Phase::new(round / self.machine.algorithm().rounds.len());
         let coordinator = self.machine.coordinator(phase, self.n, self.parameters)?;
         let (n, parameters, coin) = (self.n, self.parameters, coin.unwrap_or(false));
-        Ok(Moment { id, n, round, phase, coordinator, parameters, coin, request, drew: Cell::new(false) })
+        Ok(Moment {
+            id,
+            n,
+            round,
+            phase,
+            coordinator,
+            parameters,
+            coin,
+            request,
+            drew: Cell::new(false),
+        })
     }
 
     /// What each process sends in a round; `None`: nothing is known of it, or it has halted.
@@ -190,9 +260,15 @@ impl<'a> Teller<'a> {
         let one = |q: Pid| {
             let mine = &given[q.index()];
             match &self.states[q.index()] {
-                // A process that did not finish the round is known to have sent only the messages that were heard.
-                Some(state) if (mine.part == Part::Acts || heard.contains(&q)) && !self.machine.halted(state)? => {
-                    self.machine.send(k, state, &self.moment(q, number, mine.coin, mine.request.as_ref())?).map(Some)
+                // A process that did not finish the round is known to have sent only the messages
+                // that were heard.
+                Some(state)
+                    if (mine.part == Part::Acts || heard.contains(&q))
+                        && !self.machine.halted(state)? =>
+                {
+                    self.machine
+                        .send(k, state, &self.moment(q, number, mine.coin, mine.request.as_ref())?)
+                        .map(Some)
                 }
                 _ => Ok(None),
             }
@@ -211,14 +287,22 @@ impl<'a> Teller<'a> {
             if let (Part::Acts, Some(_), true) = (mine.part, state, halted) {
                 self.run.processes[p.index()].end.get_or_insert((number, End::Halted));
             }
-            let mut step = Step { came_back: mine.came_back, after: texts(state), ..Step::default() };
+            let mut step =
+                Step { came_back: mine.came_back, after: texts(state), ..Step::default() };
             if let (Part::Acts, Some(state), false) = (mine.part, state, halted) {
                 let mut mailbox = Mailbox::default();
                 for q in Pid::all(self.n) {
-                    let (as_sent, instead) = (sent[q.index()].as_ref().and_then(|outbox| outbox.message_to(p)), mine.forged.get(&q));
+                    let (as_sent, instead) = (
+                        sent[q.index()].as_ref().and_then(|outbox| outbox.message_to(p)),
+                        mine.forged.get(&q),
+                    );
                     let heard = mine.heard.contains(&q);
                     let Some(message) = instead.filter(|_| heard).or(as_sent) else { continue };
-                    let said = Message { from: q.index(), text: message.to_string(), forged: heard && instead.is_some() };
+                    let said = Message {
+                        from: q.index(),
+                        text: message.to_string(),
+                        forged: heard && instead.is_some(),
+                    };
                     if heard {
                         mailbox.deliver(q, message.clone());
                         step.heard.push(said);
@@ -226,10 +310,16 @@ impl<'a> Teller<'a> {
                         step.missed.push(said);
                     }
                 }
-                let mailbox = if mine.ties.is_empty() { mailbox } else { mailbox.with_ties(Tape::new(mine.ties.clone())) };
+                let mailbox = if mine.ties.is_empty() {
+                    mailbox
+                } else {
+                    mailbox.with_ties(Tape::new(mine.ties.clone()))
+                };
                 let now = self.moment(p, number, mine.coin, mine.request.as_ref())?;
                 let after = match self.compiled.zip(mine.digest) {
-                    Some((machine, digest)) => trace::recorded_update(machine, k, state, &mailbox, &now, digest)?,
+                    Some((machine, digest)) => {
+                        trace::recorded_update(machine, k, state, &mailbox, &now, digest)?
+                    }
                     None => self.machine.update(k, state, &mailbox, &now)?,
                 };
                 (step.acts, step.coin, step.ties) = (true, mine.coin, mine.ties.clone());
@@ -239,8 +329,19 @@ impl<'a> Teller<'a> {
             }
             steps.push(step);
         }
-        let coordinator = if self.led { Some(self.machine.coordinator(Phase::new(phase), self.n, self.parameters)?.index()) } else { None };
-        self.run.rounds.push(Round { number, name: a.rounds[k].name.clone(), phase, coordinator, good: false, steps });
+        let coordinator = if self.led {
+            Some(self.machine.coordinator(Phase::new(phase), self.n, self.parameters)?.index())
+        } else {
+            None
+        };
+        self.run.rounds.push(Round {
+            number,
+            name: a.rounds[k].name.clone(),
+            phase,
+            coordinator,
+            good: false,
+            steps,
+        });
         self.states = states;
         Ok(())
     }

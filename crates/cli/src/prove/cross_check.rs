@@ -8,12 +8,22 @@ use serde_json::{Value, json};
 use std::time::Duration;
 
 /// Compares the formulas of `lowering` with `machine`.
-pub fn run(machine: &dyn Machine, lowering: &Lowering, timeout: Duration) -> Result<Report, Box<Disagreement>> {
+pub fn run(
+    machine: &dyn Machine,
+    lowering: &Lowering,
+    timeout: Duration,
+) -> Result<Report, Box<Disagreement>> {
     cross_check(lowering, machine, &Options::default().timeout(timeout))
 }
 
-/// The same with the code that runs in a node. Code that is compiled without overflow checks has no defined result to compare with.
-pub fn of_entry(registry: &Registry, entry: &Entry, lowering: &Lowering, timeout: Duration) -> Result<Report, Box<Disagreement>> {
+/// The same with the code that runs in a node. Code that is compiled without overflow checks has no
+/// defined result to compare with.
+pub fn of_entry(
+    registry: &Registry,
+    entry: &Entry,
+    lowering: &Lowering,
+    timeout: Duration,
+) -> Result<Report, Box<Disagreement>> {
     if registry.wraps() {
         return run(&Interpreted::new(entry.machine.algorithm().clone()), lowering, timeout);
     }
@@ -30,7 +40,9 @@ pub fn lines(report: &Report) -> Vec<String> {
             None => groups.push((obstacle, vec![name])),
         }
     }
-    let not_compared = groups.into_iter().map(|(obstacle, names)| format!("not cross-checked ({obstacle}): {}", names.join(", ")));
+    let not_compared = groups
+        .into_iter()
+        .map(|(obstacle, names)| format!("not cross-checked ({obstacle}): {}", names.join(", ")));
     let consequence = if report.confirms_a_step() { "" } else { ", so nothing counts as proved" };
     std::iter::once(format!("cross-check: {report}{consequence}")).chain(not_compared).collect()
 }
@@ -38,14 +50,18 @@ pub fn lines(report: &Report) -> Vec<String> {
 /// The message for a disagreement.
 pub fn defect(disagreement: &Disagreement) -> String {
     format!(
-        "DEFECT OF HEARDOF: the cross-check found that {disagreement}\n\
-         The translation to formulas is wrong, so nothing is proved or refuted. Please report this with the algorithm's source."
+        "DEFECT OF HEARDOF: the cross-check found that {disagreement}\nThe translation to \
+         formulas is wrong, so nothing is proved or refuted. Please report this with the \
+         algorithm's source."
     )
 }
 
 /// The field `cross_check` of `--json`.
 pub fn report_json(report: &Report) -> Value {
-    let not_compared: Vec<Value> = report.not_compared().map(|(name, why)| json!({ "formula": name, "why": why.to_string() })).collect();
+    let not_compared: Vec<Value> = report
+        .not_compared()
+        .map(|(name, why)| json!({ "formula": name, "why": why.to_string() }))
+        .collect();
     json!({
         "runs": report.runs, "rounds": report.rounds, "max_n": report.max_n,
         "formulas": report.formulas.len(), "comparisons": report.comparisons(), "skipped": report.skipped(),

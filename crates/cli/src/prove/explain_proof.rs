@@ -4,18 +4,22 @@ use super::judgement::Judged;
 use heardof_prove::explain::Explanation;
 use heardof_prove::prove::{Method, Verdict};
 
-/// Prints the proofs, each with its explanations; from hypotheses that contradict each other there is none.
+/// Prints the proofs, each with its explanations; from hypotheses that contradict each other there
+/// is none.
 pub fn print(judged: &[Judged<'_>], explanations: &[Vec<Explanation>]) {
     for (j, found) in judged.iter().zip(explanations).filter(|(j, _)| j.is_proved()) {
         match &j.proof.verdict {
-            Verdict::Proved(Method::Quantified) => println!("{}\n  {BY_QUANTIFIERS}\n", j.proof.name),
+            Verdict::Proved(Method::Quantified) => {
+                println!("{}\n  {BY_QUANTIFIERS}\n", j.proof.name)
+            }
             _ => found.iter().for_each(|explanation| print!("{}", text(explanation))),
         }
     }
 }
 
 /// Where there is nothing to explain.
-pub const BY_QUANTIFIERS: &str = "The solver proved this with its own quantifier reasoning and reports no steps.";
+pub const BY_QUANTIFIERS: &str =
+    "The solver proved this with its own quantifier reasoning and reports no steps.";
 /// What a proof begins with.
 pub const SUPPOSE: &str = "Suppose the hypotheses hold and the goal does not. With";
 /// What stands before the steps.

@@ -1,4 +1,5 @@
-//! `prove --html`: one self-contained page of all conditions with their formulas, verdicts and proofs in words.
+//! `prove --html`: one self-contained page of all conditions with their formulas, verdicts and
+//! proofs in words.
 
 use super::explain_proof::{BY_QUANTIFIERS, CONTRADICTION, FOLLOW, SUPPOSE};
 use super::judgement::{Judged, Judgement};
@@ -15,15 +16,25 @@ pub struct ProofPage {
     sections: String,
 }
 
-const STYLE: &str = "code,.f{font-family:monospace;white-space:pre-wrap}summary{cursor:pointer;padding:.3em 0}\
-details{border-bottom:1px solid var(--faint);padding:0 .5em}details>:not(summary){margin-left:1.5em}\
-.proved{color:var(--good)}.refuted,.vacuous{color:var(--bad)}.unknown{color:var(--d1)}.why{color:var(--dim)}li{margin:.4em 0}";
+const STYLE: &str = "code,.f{font-family:monospace;white-space:pre-wrap}summary{cursor:pointer;\
+                     padding:.3em 0}details{border-bottom:1px solid var(--faint);padding:0 \
+                     .5em}details>:not(summary){margin-left:1.5em}.proved{color:var(--good)}.\
+                     refuted,.vacuous{color:var(--bad)}.unknown{color:var(--d1)}.why{color:\
+                     var(--dim)}li{margin:.4em 0}";
 
 impl ProofPage {
     /// Adds an algorithm. `explanations` go with the proofs.
-    pub fn algorithm(&mut self, name: &str, problem: &Problem, judged: &[Judged<'_>], explanations: &[Vec<Explanation>], seconds: f64) {
+    pub fn algorithm(
+        &mut self,
+        name: &str,
+        problem: &Problem,
+        judged: &[Judged<'_>],
+        explanations: &[Vec<Explanation>],
+        seconds: f64,
+    ) {
         let proved = judged.iter().filter(|j| j.is_proved()).count();
-        let head = format!("{} conditions, {proved} proved for every n ({seconds:.2} s)", judged.len());
+        let head =
+            format!("{} conditions, {proved} proved for every n ({seconds:.2} s)", judged.len());
         self.add(format_args!("<h2>{}</h2>\n<p>{head}</p>\n", escaped(name)));
         for p in &problem.assumed {
             self.add(format_args!("<p>assumed of the network: {}</p>\n", escaped(p)));
@@ -31,7 +42,8 @@ impl ProofPage {
         for u in &problem.uncovered {
             self.add(format_args!("<p class=unknown>not covered: {}</p>\n", escaped(u)));
         }
-        for ((condition, judged), found) in problem.conditions.iter().zip(judged).zip(explanations) {
+        for ((condition, judged), found) in problem.conditions.iter().zip(judged).zip(explanations)
+        {
             self.condition(problem, condition, judged, found);
         }
     }
@@ -41,11 +53,17 @@ impl ProofPage {
         self.add(format_args!("<h3>Requirements</h3>\n<ul>\n"));
         for (requirement, status) in &judgement.requirements {
             let (name, verdict) = (escaped(&requirement.name), escaped(&status_text(status)));
-            self.add(format_args!("<li>{} <code>{name}</code>: {verdict}</li>\n", requirement.mark()));
+            self.add(format_args!(
+                "<li>{} <code>{name}</code>: {verdict}</li>\n",
+                requirement.mark()
+            ));
         }
         self.add(format_args!("</ul>\n"));
         if !judgement.has_claim {
-            self.add(format_args!("<p class=unknown>nothing to prove: {}</p>\n", escaped(NO_CLAIM)));
+            self.add(format_args!(
+                "<p class=unknown>nothing to prove: {}</p>\n",
+                escaped(NO_CLAIM)
+            ));
         }
         for line in super::cross_check::lines(judgement.cross_check) {
             self.add(format_args!("<p>{}</p>\n", escaped(&line)));
@@ -58,41 +76,62 @@ impl ProofPage {
         self.add(format_args!("<h2>{name}</h2>\n<pre>{text}</pre>\n"));
     }
 
-    fn condition(&mut self, problem: &Problem, condition: &Condition, judged: &Judged<'_>, explanations: &[Explanation]) {
+    fn condition(
+        &mut self,
+        problem: &Problem,
+        condition: &Condition,
+        judged: &Judged<'_>,
+        explanations: &[Explanation],
+    ) {
         let verdict = judged.word.to_lowercase();
         // What was not proved is what the reader looks for.
         let open = if judged.is_proved() { "" } else { " open" };
         self.add(format_args!(
-            "<details{open}><summary><code>{}</code> <b class={verdict}>{verdict}</b> <span class=why>{:.2} s, {}</span></summary>\n",
+            "<details{open}><summary><code>{}</code> <b class={verdict}>{verdict}</b> <span \
+             class=why>{:.2} s, {}</span></summary>\n",
             escaped(&condition.name),
             judged.proof.time.as_secs_f64(),
             escaped(&judged.means),
         ));
         self.add(format_args!("<details><summary>hypotheses and goal</summary>\n<ul>\n"));
         for hypothesis in &condition.hypotheses {
-            let (label, formula) = (escaped(&hypothesis.label), escaped(&problem.terms.show(hypothesis.formula)));
-            self.add(format_args!("<li><span class=why>{label}:</span> <span class=f>{formula}</span></li>\n"));
+            let (label, formula) =
+                (escaped(&hypothesis.label), escaped(&problem.terms.show(hypothesis.formula)));
+            self.add(format_args!(
+                "<li><span class=why>{label}:</span> <span class=f>{formula}</span></li>\n"
+            ));
         }
         let goal = escaped(&problem.terms.show(condition.goal));
-        self.add(format_args!("</ul>\n<p><b>goal:</b> <span class=f>{goal}</span></p>\n</details>\n"));
+        self.add(format_args!(
+            "</ul>\n<p><b>goal:</b> <span class=f>{goal}</span></p>\n</details>\n"
+        ));
         match (&judged.proof.verdict, &judged.refuted) {
-            (_, Some(refuted)) => self.add(format_args!("<pre>{}</pre>\n", escaped(&refuted.text()))),
+            (_, Some(refuted)) => {
+                self.add(format_args!("<pre>{}</pre>\n", escaped(&refuted.text())))
+            }
             _ if judged.is_vacuous() => {}
-            (Verdict::Proved(Method::Quantified), _) => self.add(format_args!("<p>{BY_QUANTIFIERS}</p>\n")),
+            (Verdict::Proved(Method::Quantified), _) => {
+                self.add(format_args!("<p>{BY_QUANTIFIERS}</p>\n"))
+            }
             _ => explanations.iter().for_each(|explanation| self.explanation(explanation)),
         }
         self.add(format_args!("</details>\n"));
     }
 
     fn explanation(&mut self, explanation: &Explanation) {
-        self.add(format_args!("<h4>{}</h4>\n<p>{SUPPOSE}</p>\n<ul>\n", escaped(&explanation.condition)));
+        self.add(format_args!(
+            "<h4>{}</h4>\n<p>{SUPPOSE}</p>\n<ul>\n",
+            escaped(&explanation.condition)
+        ));
         for name in &explanation.names {
             self.add(format_args!("<li class=f>{}</li>\n", escaped(name)));
         }
         self.add(format_args!("</ul>\n<p>{FOLLOW}</p>\n<ol>\n"));
         for step in &explanation.steps {
             let (says, why) = (escaped(&step.says), escaped(&step.why));
-            self.add(format_args!("<li><span class=f>{says}</span><br><span class=why>{why}</span></li>\n"));
+            self.add(format_args!(
+                "<li><span class=f>{says}</span><br><span class=why>{why}</span></li>\n"
+            ));
         }
         self.add(format_args!("</ol>\n<p>{CONTRADICTION}</p>\n"));
     }
@@ -129,17 +168,40 @@ mod tests {
             steps: vec![],
             missing: vec![],
         };
-        let conditions = ["one", "two", "three", "four"].map(|name| condition(&format!("property/{name}"))).to_vec();
+        let conditions = ["one", "two", "three", "four"]
+            .map(|name| condition(&format!("property/{name}")))
+            .to_vec();
         let uncovered = vec!["a <thing>".into()];
-        let problem = Problem { terms, conditions, assumed: vec!["majority".into()], uncovered, ways: Default::default() };
+        let problem = Problem {
+            terms,
+            conditions,
+            assumed: vec!["majority".into()],
+            uncovered,
+            ways: Default::default(),
+        };
         let rounds = Verdict::Proved(Method::Rounds(vec![]));
-        let verdicts = [rounds.clone(), Verdict::Unknown("out of time".into()), Verdict::Proved(Method::Quantified), rounds];
+        let verdicts = [
+            rounds.clone(),
+            Verdict::Unknown("out of time".into()),
+            Verdict::Proved(Method::Quantified),
+            rounds,
+        ];
         let (time, way) = (Duration::from_millis(1500), None);
-        let proofs =
-            problem.conditions.iter().zip(verdicts).map(|(c, verdict)| Proof { name: c.name.clone(), kind: c.kind, verdict, way, time });
+        let proofs = problem.conditions.iter().zip(verdicts).map(|(c, verdict)| Proof {
+            name: c.name.clone(),
+            kind: c.kind,
+            verdict,
+            way,
+            time,
+        });
         let proofs: Vec<Proof> = proofs.collect();
         let step = Step { why: "invariant a & b".into(), says: "n ≤ 0".into() };
-        let words = [("proved", "by rounds"), ("UNKNOWN", "out of time"), ("proved", "quantifiers"), ("VACUOUS", "of nothing")];
+        let words = [
+            ("proved", "by rounds"),
+            ("UNKNOWN", "out of time"),
+            ("proved", "quantifiers"),
+            ("VACUOUS", "of nothing"),
+        ];
         let judged = |(proof, (word, means)): (_, (&'static str, &str))| Judged {
             proof,
             verdict: crate::Verdict::Holds,
@@ -149,15 +211,28 @@ mod tests {
             second: None,
         };
         let judged: Vec<Judged<'_>> = proofs.iter().zip(words).map(judged).collect();
-        let explanation = Explanation { condition: "property/one".into(), names: vec!["p1: some process".into()], steps: vec![step] };
+        let explanation = Explanation {
+            condition: "property/one".into(),
+            names: vec!["p1: some process".into()],
+            steps: vec![step],
+        };
         let mut page = ProofPage::default();
-        page.algorithm("mine", &problem, &judged, &[vec![explanation.clone()], vec![], vec![], vec![explanation]], 2.0);
+        page.algorithm(
+            "mine",
+            &problem,
+            &judged,
+            &[vec![explanation.clone()], vec![], vec![], vec![explanation]],
+            2.0,
+        );
         let text = page.text();
         for part in [
             "<h2>mine</h2>\n<p>4 conditions, 2 proved for every n (2.00 s)</p>",
-            "<details><summary><code>property/one</code> <b class=proved>proved</b> <span class=why>1.50 s, ",
-            "<details open><summary><code>property/two</code> <b class=unknown>unknown</b> <span class=why>1.50 s, out of time</span>",
-            "<details open><summary><code>property/four</code> <b class=vacuous>vacuous</b> <span class=why>1.50 s, of nothing</span>",
+            "<details><summary><code>property/one</code> <b class=proved>proved</b> <span \
+             class=why>1.50 s, ",
+            "<details open><summary><code>property/two</code> <b class=unknown>unknown</b> <span \
+             class=why>1.50 s, out of time</span>",
+            "<details open><summary><code>property/four</code> <b class=vacuous>vacuous</b> <span \
+             class=why>1.50 s, of nothing</span>",
             "<li><span class=why>invariant a &amp; b:</span> <span class=f>n ≤ 0</span></li>",
             "<b>goal:</b> <span class=f>0 &lt; n</span>",
             "<li class=f>p1: some process</li>",
@@ -168,7 +243,10 @@ mod tests {
         ] {
             assert!(text.contains(part), "{part} is missing in\n{text}");
         }
-        assert!(!text.contains("http") && !text.contains("<script") && !text.contains("src="), "{text}");
+        assert!(
+            !text.contains("http") && !text.contains("<script") && !text.contains("src="),
+            "{text}"
+        );
         // What is vacuous has no proof.
         assert_eq!(text.matches(CONTRADICTION).count(), 1);
         assert_eq!(text.matches("<details").count(), text.matches("</details>").count());

@@ -1,6 +1,7 @@
 //! Inference for `prove`: runs the search, and the checker if the search fails, and reports both.
 //!
-//! The verdict comes from the ordinary proof of the algorithm with the inferred functions added. A run of the checker can only lower it.
+//! The verdict comes from the ordinary proof of the algorithm with the inferred functions added. A
+//! run of the checker can only lower it.
 
 use super::judgement::Judgement;
 use super::{cross_check, write};
@@ -20,7 +21,8 @@ use serde_json::{Value, json};
 use std::cell::RefCell;
 use std::time::Duration;
 
-/// The work for one condition during the search. Most conditions that are proved at all take a fraction of this.
+/// The work for one condition during the search. Most conditions that are proved at all take a
+/// fraction of this.
 const CONDITION: Duration = Duration::from_secs(3);
 /// The time for the checker beside a slow search, and after one that has failed.
 const CHECKS: [Duration; 2] = [Duration::from_secs(3), Duration::from_secs(15)];
@@ -44,17 +46,27 @@ enum Storage {
 }
 
 /// Infers invariants if the arguments ask for it, or if the algorithm has none.
-pub fn of(registry: &Registry, entry: &Entry, args: &args::Prove, prover: &prove::Settings) -> Result<Option<Inferred>, Failure> {
+pub fn of(
+    registry: &Registry,
+    entry: &Entry,
+    args: &args::Prove,
+    prover: &prove::Settings,
+) -> Result<Option<Inferred>, Failure> {
     let (start, algorithm) = (now(), entry.machine.algorithm());
-    let is_default =
-        !args.inference.no_infer && args.only.is_none() && !algorithm.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Invariant(_)));
+    let is_default = !args.inference.no_infer
+        && args.only.is_none()
+        && !algorithm.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Invariant(_)));
     let file = args.inference.write.then(|| write::file(entry)).transpose()?;
     if !(args.inference.infer || args.inference.write || is_default) {
         return Ok(None);
     }
-    // The proof with inferred functions runs on the interpreter, so compiled code is compared with the formulas here.
+    // The proof with inferred functions runs on the interpreter, so compiled code is compared with
+    // the formulas here.
     let lowering = lower_within(algorithm, args.timeout);
-    if !lowering.requirements.has_claim() || entry.is_compiled && cross_check::of_entry(registry, entry, &lowering, args.timeout).is_err() {
+    if !lowering.requirements.has_claim()
+        || entry.is_compiled
+            && cross_check::of_entry(registry, entry, &lowering, args.timeout).is_err()
+    {
         return Ok(None);
     }
     let prove::Settings { solver, seed, timeout, threads } = prover.clone();
@@ -64,7 +76,9 @@ pub fn of(registry: &Registry, entry: &Entry, args: &args::Prove, prover: &prove
     let interpreted = entry.extended(algorithm.clone());
     let check = |time: Duration| {
         let mut violations = violations.borrow_mut();
-        *violations = violations.take().or_else(|| Violations::search(&interpreted, time.min(budget), threads, &bar));
+        *violations = violations
+            .take()
+            .or_else(|| Violations::search(&interpreted, time.min(budget), threads, &bar));
         violations.is_some()
     };
     let settings = Settings { solver, seed, threads, condition: timeout.min(CONDITION), budget };
@@ -73,12 +87,17 @@ pub fn of(registry: &Registry, entry: &Entry, args: &args::Prove, prover: &prove
         check(CHECKS[1]);
     }
     bar.finish_and_clear();
-    let (mut found, violations) = (found.map_err(|e| Failure::usage(e.to_string()))?, violations.into_inner());
+    let (mut found, violations) =
+        (found.map_err(|e| Failure::usage(e.to_string()))?, violations.into_inner());
     // The invariants of a wrong algorithm only distract from its run.
     if violations.is_some() {
         found.functions.clear();
     }
-    let mut storage = if write::file(entry).is_ok() && entry.fixed().is_empty() { Storage::Writable } else { Storage::PrintedOnly };
+    let mut storage = if write::file(entry).is_ok() && entry.fixed().is_empty() {
+        Storage::Writable
+    } else {
+        Storage::PrintedOnly
+    };
     if let Some(file) = file.filter(|_| !found.functions.is_empty()) {
         found.algorithm = write::add(registry, entry, &joined(&found.functions))?;
         storage = Storage::Written(file.into());
@@ -100,7 +119,11 @@ impl Inferred {
     }
     /// The source of the inferred functions, unless they are in the file.
     pub fn unwritten(&self) -> String {
-        if let Storage::Written(_) = self.storage { String::new() } else { joined(&self.found.functions) }
+        if let Storage::Written(_) = self.storage {
+            String::new()
+        } else {
+            joined(&self.found.functions)
+        }
     }
     /// The best verdict that the checker leaves possible.
     pub fn verdict(&self) -> Verdict {
@@ -109,10 +132,20 @@ impl Inferred {
 
     /// `4 invariants and 1 lemma`
     fn amount(&self) -> String {
-        let is_lemma = |name: &str| self.found.algorithm.spec(name).is_some_and(|spec| matches!(spec.kind, SpecKind::Lemma { .. }));
-        let lemmas = self.found.functions.iter().filter(|function| is_lemma(&function.name)).count();
+        let is_lemma = |name: &str| {
+            self.found
+                .algorithm
+                .spec(name)
+                .is_some_and(|spec| matches!(spec.kind, SpecKind::Lemma { .. }))
+        };
+        let lemmas =
+            self.found.functions.iter().filter(|function| is_lemma(&function.name)).count();
         let invariants = counted(self.found.functions.len() - lemmas, "inferred invariant");
-        if lemmas == 0 { invariants } else { format!("{invariants} and {}", counted(lemmas, "lemma")) }
+        if lemmas == 0 {
+            invariants
+        } else {
+            format!("{invariants} and {}", counted(lemmas, "lemma"))
+        }
     }
     /// What the last line of the proof ends with.
     pub fn summary(&self) -> String {
@@ -133,21 +166,32 @@ impl Inferred {
     /// Says why the inference has not completed the proof.
     pub fn print_failure(&self, entry: &Entry) {
         if let Some(violations) = &self.violations {
-            println!("the algorithm is wrong, so no invariant can help; the checker has found a run:");
+            println!(
+                "the algorithm is wrong, so no invariant can help; the checker has found a run:"
+            );
             violations.print(entry);
             return println!();
         }
-        let list = |names: &[String]| names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ");
-        let help = "write an invariant that excludes the counterexample to induction, and let --infer complete the proof";
+        let list = |names: &[String]| {
+            names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
+        };
+        let help = "write an invariant that excludes the counterexample to induction, and let \
+                    --infer complete the proof";
         match &self.found.end {
-            End::Lacking(names) => println!("no invariants were inferred for {}\nhelp: {help}", list(names)),
-            End::OutOfTime(names) => println!("no invariants were inferred for {} in time\nhelp: raise --budget, or {help}", list(names)),
+            End::Lacking(names) => {
+                println!("no invariants were inferred for {}\nhelp: {help}", list(names))
+            }
+            End::OutOfTime(names) => println!(
+                "no invariants were inferred for {} in time\nhelp: raise --budget, or {help}",
+                list(names)
+            ),
             _ => {}
         }
         if !self.found.conjectured.is_empty() {
             let (largest, source) = (self.found.left.searched, joined(&self.found.conjectured));
             println!(
-                "these invariants suffice in small systems of up to {largest} processes, but are NOT PROVED; a lemma may help:\n\n{source}"
+                "these invariants suffice in small systems of up to {largest} processes, but are \
+                 NOT PROVED; a lemma may help:\n\n{source}"
             );
         }
     }
@@ -157,12 +201,22 @@ impl Inferred {
         let Found { functions, conjectured, left, end, .. } = &self.found;
         let function = |function: &heardof_infer::Function| json!({ "name": function.name, "source": function.source });
         let property = |(requirement, status): &(&Requirement, Status)| {
-            let is_open = |name: &&String| judgement.conditions.iter().any(|judged| judged.proof.name == **name && !judged.is_proved());
-            let open: Vec<&str> = requirement.conditions.iter().filter(is_open).map(String::as_str).collect();
-            let missing = if open.is_empty() { status.reason().into_iter().collect() } else { open };
+            let is_open = |name: &&String| {
+                judgement
+                    .conditions
+                    .iter()
+                    .any(|judged| judged.proof.name == **name && !judged.is_proved())
+            };
+            let open: Vec<&str> =
+                requirement.conditions.iter().filter(is_open).map(String::as_str).collect();
+            let missing =
+                if open.is_empty() { status.reason().into_iter().collect() } else { open };
             json!({ "property": requirement.name, "verdict": if status.is_established() { "proved" } else { "unproved" }, "missing": missing })
         };
-        let properties = judgement.requirements.iter().filter(|(requirement, _)| requirement.kind == SpecKind::Property);
+        let properties = judgement
+            .requirements
+            .iter()
+            .filter(|(requirement, _)| requirement.kind == SpecKind::Property);
         let end = match end {
             End::Complete => "complete",
             End::OutOfTime(_) => "budget",
@@ -173,7 +227,10 @@ impl Inferred {
             ("inference", json!(end)),
             ("invariants", functions.iter().map(function).collect()),
             ("conjectured", conjectured.iter().map(function).collect()),
-            ("violations", self.violations.as_ref().map_or(json!([]), |violations| violations.json(entry))),
+            (
+                "violations",
+                self.violations.as_ref().map_or(json!([]), |violations| violations.json(entry)),
+            ),
             ("properties", properties.map(property).collect()),
             ("candidates", json!(left.drawn)),
             ("reachable", json!(left.reachable)),

@@ -1,4 +1,5 @@
-//! From the solver's answers to the verdict on an algorithm. Every "proved" of `prove` comes from [`judge`].
+//! From the solver's answers to the verdict on an algorithm. Every "proved" of `prove` comes from
+//! [`judge`].
 
 use super::second::{self, Opinion};
 use super::words::{means, word};
@@ -40,46 +41,97 @@ pub struct Judgement<'a> {
 }
 
 /// Judges each condition, then each requirement, then the algorithm.
-pub fn judge<'a>(attempted: Attempted<'a>, args: &args::Prove, settings: &Settings) -> Result<Judgement<'a>, Failure> {
+pub fn judge<'a>(
+    attempted: Attempted<'a>,
+    args: &args::Prove,
+    settings: &Settings,
+) -> Result<Judgement<'a>, Failure> {
     let Attempted { entry, problem, requirements, cross_check, proofs } = attempted;
     let consistency = consistency(problem, proofs, settings)?;
-    let mut conditions: Vec<Judged<'_>> = proofs.iter().zip(consistency).map(|(proof, c)| Judged::new(proof, c, args.vacuity)).collect();
+    let mut conditions: Vec<Judged<'_>> = proofs
+        .iter()
+        .zip(consistency)
+        .map(|(proof, c)| Judged::new(proof, c, args.vacuity))
+        .collect();
     if args.solver == args::SolverChoice::Both {
-        conditions.iter_mut().zip(opinions(attempted, args, settings)?).for_each(|(judged, opinion)| judged.add_opinion(opinion));
+        conditions
+            .iter_mut()
+            .zip(opinions(attempted, args, settings)?)
+            .for_each(|(judged, opinion)| judged.add_opinion(opinion));
     }
     for refuted in refuted::refuted(entry, problem, proofs, settings.timeout) {
-        if let Some(judged) = conditions.iter_mut().find(|judged| judged.proof.name == refuted.name()) {
+        if let Some(judged) =
+            conditions.iter_mut().find(|judged| judged.proof.name == refuted.name())
+        {
             judged.refuted = Some(refuted);
         }
     }
-    let outcomes: BTreeMap<&str, Outcome> = conditions.iter().map(|judged| (judged.proof.name.as_str(), judged.outcome())).collect();
+    let outcomes: BTreeMap<&str, Outcome> =
+        conditions.iter().map(|judged| (judged.proof.name.as_str(), judged.outcome())).collect();
     let has_claim = requirements.has_claim();
     let mut requirements = requirements.judge(&|name| outcomes.get(name).copied());
     withhold_unfounded(&mut requirements, entry, cross_check);
     // With `--only` the verdict is about the selected conditions.
-    let established = args.only.is_some() || requirements.iter().all(|(_, status)| status.is_settled());
-    let complete = has_claim && established && problem.uncovered.is_empty() && cross_check.confirms_a_step();
-    let verdict = conditions.iter().fold(if complete { Verdict::Holds } else { Verdict::Undecided }, |all, judged| all.and(judged.verdict));
+    let established =
+        args.only.is_some() || requirements.iter().all(|(_, status)| status.is_settled());
+    let complete =
+        has_claim && established && problem.uncovered.is_empty() && cross_check.confirms_a_step();
+    let verdict = conditions
+        .iter()
+        .fold(if complete { Verdict::Holds } else { Verdict::Undecided }, |all, judged| {
+            all.and(judged.verdict)
+        });
     Ok(Judgement { conditions, requirements, has_claim, cross_check, verdict })
 }
 
-/// What is known of the hypotheses of each condition. Those of a refuted or abandoned one are not searched: its verdict stays.
-fn consistency(problem: &Problem, proofs: &[Proof], settings: &Settings) -> Result<Vec<Consistency>, Failure> {
-    let matters = |proof: &Proof| !proof.is_abandoned() && !matches!(proof.verdict, prove::Verdict::Refuted(_));
-    let conditions = problem.conditions.iter().zip(proofs).filter(|(_, proof)| matters(proof)).map(|(c, _)| c.clone()).collect();
-    let found = vacuity::consistency(&Problem { conditions, ..problem.clone() }, settings).map_err(|e| Failure::usage(e.to_string()))?;
+/// What is known of the hypotheses of each condition. Those of a refuted or abandoned one are not
+/// searched: its verdict stays.
+fn consistency(
+    problem: &Problem,
+    proofs: &[Proof],
+    settings: &Settings,
+) -> Result<Vec<Consistency>, Failure> {
+    let matters = |proof: &Proof| {
+        !proof.is_abandoned() && !matches!(proof.verdict, prove::Verdict::Refuted(_))
+    };
+    let conditions = problem
+        .conditions
+        .iter()
+        .zip(proofs)
+        .filter(|(_, proof)| matters(proof))
+        .map(|(c, _)| c.clone())
+        .collect();
+    let found = vacuity::consistency(&Problem { conditions, ..problem.clone() }, settings)
+        .map_err(|e| Failure::usage(e.to_string()))?;
     let mut found = found.into_iter();
-    let of = |proof| matters(proof).then(|| found.next()).flatten().unwrap_or_else(|| Consistency::Unknown("not searched".into()));
+    let of = |proof| {
+        matters(proof)
+            .then(|| found.next())
+            .flatten()
+            .unwrap_or_else(|| Consistency::Unknown("not searched".into()))
+    };
     Ok(proofs.iter().map(of).collect())
 }
 
-/// Turns "proved" into "unknown" if valid conditions are no evidence: no step was cross-checked, or the assumptions end every run.
-pub fn withhold_unfounded(requirements: &mut [(&Requirement, Status)], entry: &Entry, cross_check: &Report) {
-    let mut proved = requirements.iter_mut().map(|(_, status)| status).filter(|status| **status == Status::Proved).peekable();
+/// Turns "proved" into "unknown" if valid conditions are no evidence: no step was cross-checked, or
+/// the assumptions end every run.
+pub fn withhold_unfounded(
+    requirements: &mut [(&Requirement, Status)],
+    entry: &Entry,
+    cross_check: &Report,
+) {
+    let mut proved = requirements
+        .iter_mut()
+        .map(|(_, status)| status)
+        .filter(|status| **status == Status::Proved)
+        .peekable();
     let reason = match proved.peek() {
         None => None,
-        Some(_) if !cross_check.confirms_a_step() => Some("no step of the algorithm was cross-checked".to_string()),
-        Some(_) => heardof_check::runs_end(&*entry.machine).map(|n| format!("with n = {n}, {}", Reason::RunsEnd)),
+        Some(_) if !cross_check.confirms_a_step() => {
+            Some("no step of the algorithm was cross-checked".to_string())
+        }
+        Some(_) => heardof_check::runs_end(&*entry.machine)
+            .map(|n| format!("with n = {n}, {}", Reason::RunsEnd)),
     };
     if let Some(reason) = reason {
         proved.for_each(|status| *status = Status::Unknown(reason.clone()));
@@ -114,7 +166,8 @@ pub struct Judged<'a> {
 }
 
 impl<'a> Judged<'a> {
-    /// With `needs_model`, hypotheses that were not shown to be satisfiable leave the condition undecided.
+    /// With `needs_model`, hypotheses that were not shown to be satisfiable leave the condition
+    /// undecided.
     fn new(proof: &'a Proof, consistency: Consistency, needs_model: bool) -> Judged<'a> {
         let own = match proof.verdict {
             prove::Verdict::Proved(_) => Verdict::Holds,
@@ -124,10 +177,16 @@ impl<'a> Judged<'a> {
         let (verdict, word, means) = match consistency {
             // A counterexample satisfies the hypotheses.
             _ if own == Verdict::Violated => (own, word(proof), means(proof)),
-            Consistency::Contradictory => (Verdict::Violated, VACUOUS, "its hypotheses contradict each other, for every n".into()),
-            Consistency::Unknown(why) if needs_model => {
-                (Verdict::Undecided, word(proof), format!("{}; hypotheses not shown satisfiable: {why}", means(proof)))
-            }
+            Consistency::Contradictory => (
+                Verdict::Violated,
+                VACUOUS,
+                "its hypotheses contradict each other, for every n".into(),
+            ),
+            Consistency::Unknown(why) if needs_model => (
+                Verdict::Undecided,
+                word(proof),
+                format!("{}; hypotheses not shown satisfiable: {why}", means(proof)),
+            ),
             Consistency::Unknown(_) | Consistency::Satisfied(_) => (own, word(proof), means(proof)),
         };
         Judged { proof, verdict, word, means, refuted: None, second: None }
@@ -151,7 +210,9 @@ impl<'a> Judged<'a> {
     }
     /// Whether it was proved, and from hypotheses that are not known to contradict each other.
     pub fn is_proved(&self) -> bool {
-        matches!(self.proof.verdict, prove::Verdict::Proved(_)) && !self.is_vacuous() && self.word != UNCONFIRMED
+        matches!(self.proof.verdict, prove::Verdict::Proved(_))
+            && !self.is_vacuous()
+            && self.word != UNCONFIRMED
     }
     pub fn is_vacuous(&self) -> bool {
         self.word == VACUOUS

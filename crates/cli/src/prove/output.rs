@@ -14,26 +14,41 @@ use heardof_prove::requirement::{Requirement, Status};
 use serde_json::{Value, json};
 
 /// Why valid conditions are no proof of an algorithm whose specification claims nothing.
-pub const NO_CLAIM: &str = "the specification has no property, invariant or termination; name a problem, as in `#[spec(Consensus)]`, \
-                            or add a `#[property]`";
+pub const NO_CLAIM: &str = "the specification has no property, invariant or termination; name a \
+                            problem, as in `#[spec(Consensus)]`, or add a `#[property]`";
 
 /// Prints a table of the conditions, then what is assumed or not covered, then the counterexamples.
-pub fn print_conditions<'a>(problem: &Problem, conditions: impl Iterator<Item = &'a Judged<'a>> + Clone) {
+pub fn print_conditions<'a>(
+    problem: &Problem,
+    conditions: impl Iterator<Item = &'a Judged<'a>> + Clone,
+) {
     let mut rows = vec![["condition", "verdict", "seconds", "by"].map(String::from).to_vec()];
-    let (abandoned, others): (Vec<_>, Vec<_>) = conditions.clone().partition(|j| j.proof.is_abandoned());
+    let (abandoned, others): (Vec<_>, Vec<_>) =
+        conditions.clone().partition(|j| j.proof.is_abandoned());
     for j in others {
-        rows.push(vec![j.proof.name.clone(), j.word.into(), format!("{:.2}", j.proof.time.as_secs_f64()), j.means.clone()]);
+        rows.push(vec![
+            j.proof.name.clone(),
+            j.word.into(),
+            format!("{:.2}", j.proof.time.as_secs_f64()),
+            j.means.clone(),
+        ]);
     }
     if rows.len() > 1 {
         print!("{}", table(&rows));
     }
     if let [first, more @ ..] = &abandoned[..] {
-        let more = if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
+        let more =
+            if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
         println!("unknown: {}{more}: {}", first.proof.name, first.means);
     }
-    problem.assumed.iter().for_each(|p| println!("assumed of the network: {p} (no `ready` blocks)"));
+    problem
+        .assumed
+        .iter()
+        .for_each(|p| println!("assumed of the network: {p} (no `ready` blocks)"));
     problem.uncovered.iter().for_each(|u| println!("not covered: {u}"));
-    conditions.filter_map(|j| j.refuted.as_ref()).for_each(|refuted| print!("\n{}", refuted.text()));
+    conditions
+        .filter_map(|j| j.refuted.as_ref())
+        .for_each(|refuted| print!("\n{}", refuted.text()));
 }
 
 /// Prints a table of the requirements, after an empty line.
@@ -47,17 +62,27 @@ pub fn print_requirements(judgement: &Judgement<'_>) {
     }
     print!("\n{}", table(&rows));
     if judgement.requirements.iter().any(|(_, status)| *status == Status::NotClaimed) {
-        println!("note: the specification has no `#[liveness]` predicate, so the verdict is only about safety");
+        println!(
+            "note: the specification has no `#[liveness]` predicate, so the verdict is only about \
+             safety"
+        );
     }
-    let is_goal = |(requirement, _): &(&Requirement, _)| matches!(requirement.kind, SpecKind::Property | SpecKind::Termination);
+    let is_goal = |(requirement, _): &(&Requirement, _)| {
+        matches!(requirement.kind, SpecKind::Property | SpecKind::Termination)
+    };
     if judgement.has_claim && !judgement.requirements.iter().any(is_goal) {
-        println!("note: the specification has no property and no termination; the verdict is only about the requirements above");
+        println!(
+            "note: the specification has no property and no termination; the verdict is only \
+             about the requirements above"
+        );
     }
 }
 
 /// `proved`, or `REFUTED: inductive/Exchange/locked`.
 pub fn status_text(status: &Status) -> String {
-    status.reason().map_or(status.word().into(), |reason| format!("{}: {reason}", status.word().to_uppercase()))
+    status.reason().map_or(status.word().into(), |reason| {
+        format!("{}: {reason}", status.word().to_uppercase())
+    })
 }
 
 /// The last lines, without the time.
@@ -68,11 +93,16 @@ pub fn summary(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>) -> S
     let said = if judgement.verdict == Verdict::Holds {
         format!("all proved, for every n{}", entry.restriction())
     } else {
-        let (proved, refuted, unknown) = (count(Verdict::Holds), count(Verdict::Violated) - vacuous, count(Verdict::Undecided));
+        let (proved, refuted, unknown) =
+            (count(Verdict::Holds), count(Verdict::Violated) - vacuous, count(Verdict::Undecided));
         let vacuous = if vacuous > 0 { format!("{vacuous} vacuous, ") } else { String::new() };
         let is_unfounded = proved > 0 && proved == judged.len() && problem.uncovered.is_empty();
         let unfounded = if is_unfounded { "; the algorithm is NOT PROVED" } else { "" };
-        format!("{proved} proved, {refuted} refuted, {vacuous}{unknown} unknown, {} not covered{unfounded}", problem.uncovered.len())
+        format!(
+            "{proved} proved, {refuted} refuted, {vacuous}{unknown} unknown, {} not \
+             covered{unfounded}",
+            problem.uncovered.len()
+        )
     };
     let confirmed = judged.iter().filter(|j| j.second == Some(Opinion::Confirmed)).count();
     let second = match judged.iter().any(|j| j.second.is_some()) {
@@ -80,8 +110,13 @@ pub fn summary(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>) -> S
         true => format!(", {confirmed} confirmed by {}", second::NAME),
         false => String::new(),
     };
-    let no_claim = if judgement.has_claim { String::new() } else { format!("NOTHING TO PROVE: {NO_CLAIM}\n") };
-    let compared = if judged.is_empty() { String::new() } else { cross_check::lines(judgement.cross_check).join("\n") + "\n" };
+    let no_claim =
+        if judgement.has_claim { String::new() } else { format!("NOTHING TO PROVE: {NO_CLAIM}\n") };
+    let compared = if judged.is_empty() {
+        String::new()
+    } else {
+        cross_check::lines(judgement.cross_check).join("\n") + "\n"
+    };
     format!("{compared}{no_claim}{} conditions: {said}{second}", judged.len())
 }
 
@@ -96,7 +131,8 @@ pub fn result(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>, secon
     })
 }
 
-/// The same object for an algorithm whose formulas have failed the cross-check. No condition was attempted.
+/// The same object for an algorithm whose formulas have failed the cross-check. No condition was
+/// attempted.
 pub fn defect(name: &str, problem: &Problem, disagreement: &Disagreement) -> Value {
     json!({
         "algorithm": name, "verdict": Verdict::Undecided.word(), "seconds": 0.0, "conditions": [],

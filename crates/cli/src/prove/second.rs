@@ -1,9 +1,10 @@
 //! `prove --solver both`: a second solver confirms the proofs found with z3.
 //!
-//! A search takes hundreds of queries, and another solver may be too slow for one of them without disputing any answer. So it checks only
-//! the result: the independent checker derives every step of each proof again from the condition, and cvc5 confirms each counting lemma,
-//! and that the ground formulas have no model. Where z3 used its own quantifiers there are no steps to check, and cvc5 has to prove the
-//! condition by itself. Reasons: docs/reasons/prover.md.
+//! A search takes hundreds of queries, and another solver may be too slow for one of them without
+//! disputing any answer. So it checks only the result: the independent checker derives every step
+//! of each proof again from the condition, and cvc5 confirms each counting lemma, and that the
+//! ground formulas have no model. Where z3 used its own quantifiers there are no steps to check,
+//! and cvc5 has to prove the condition by itself. Reasons: docs/reasons/prover.md.
 
 use super::words::{means, word};
 use crate::Failure;
@@ -28,7 +29,12 @@ pub enum Opinion {
 }
 
 /// Its opinions of the proofs, in their order. `done` hears how many conditions it has seen.
-pub fn opinions(problem: &Problem, proofs: &[Proof], settings: &Settings, done: &(dyn Fn(usize) + Sync)) -> Result<Vec<Opinion>, Failure> {
+pub fn opinions(
+    problem: &Problem,
+    proofs: &[Proof],
+    settings: &Settings,
+    done: &(dyn Fn(usize) + Sync),
+) -> Result<Vec<Opinion>, Failure> {
     let start = || Ok(SolverProgram::cvc5(NAME, settings.timeout.as_secs().max(1)));
     let jobs = problem.conditions.iter().zip(proofs).enumerate();
     heardof_parallel::map(settings.threads, jobs, start, |program, (k, (condition, proof))| {
@@ -58,23 +64,35 @@ fn opinion(
         Verdict::Proved(Method::Ground { .. }) => {
             let expected = certificate::condition(&problem.terms, condition);
             let mut certificates = proof.certificates(condition).into_iter();
-            Ok(match certificates.next().map(|(_, text)| check_condition(&text, &expected, program)) {
-                Some(Ok(_)) => Opinion::Confirmed,
-                Some(Err(why)) => Opinion::Doubted(why.to_string()),
-                None => Opinion::Doubted("the proof has no certificate".into()),
-            })
+            Ok(
+                match certificates
+                    .next()
+                    .map(|(_, text)| check_condition(&text, &expected, program))
+                {
+                    Some(Ok(_)) => Opinion::Confirmed,
+                    Some(Err(why)) => Opinion::Doubted(why.to_string()),
+                    None => Opinion::Doubted("the proof has no certificate".into()),
+                },
+            )
         }
     }
 }
 
 /// The second solver proves the condition.
-fn by_itself(problem: &Problem, condition: &Condition, settings: &Settings) -> Result<Opinion, Failure> {
+fn by_itself(
+    problem: &Problem,
+    condition: &Condition,
+    settings: &Settings,
+) -> Result<Opinion, Failure> {
     let alone = Problem { conditions: vec![condition.clone()], ..problem.clone() };
     let settings = Settings { solver: Choice::Cvc5, threads: 1, ..settings.clone() };
-    let proofs = prove::prove(&alone, &settings, &|_| ()).map_err(|e| Failure::usage(e.to_string()))?;
+    let proofs =
+        prove::prove(&alone, &settings, &|_| ()).map_err(|e| Failure::usage(e.to_string()))?;
     Ok(match proofs.as_slice() {
         [Proof { verdict: Verdict::Proved(_), .. }] => Opinion::Confirmed,
-        [proof] => Opinion::Doubted(format!("its own verdict is {}: {}", word(proof), means(proof))),
+        [proof] => {
+            Opinion::Doubted(format!("its own verdict is {}: {}", word(proof), means(proof)))
+        }
         _ => Opinion::Doubted("no verdict".into()),
     })
 }
@@ -87,16 +105,24 @@ mod tests {
     use heardof_test_support::{Tool, not_tested, require};
     use std::time::Duration;
 
-    /// A proof is confirmed as one of its condition, and of no other; by ground formulas, by rounds, and by the solver alone.
+    /// A proof is confirmed as one of its condition, and of no other; by ground formulas, by
+    /// rounds, and by the solver alone.
     #[test]
     fn a_proof_is_confirmed_of_its_own_condition_only() {
-        let mut problem = lower(&describe::<heardof_algorithms::UniformVoting<u64>>().expect("it has a text"));
+        let mut problem =
+            lower(&describe::<heardof_algorithms::UniformVoting<u64>>().expect("it has a text"));
         problem.conditions.retain(|c| c.name.starts_with("inductive/"));
-        let settings = Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(30), threads: 2 };
+        let settings =
+            Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(30), threads: 2 };
         let Some(_) = require(Tool::Cvc5) else { return };
-        let Ok(proofs) = prove::prove(&problem, &settings, &|_| ()) else { return not_tested("there is no z3") };
+        let Ok(proofs) = prove::prove(&problem, &settings, &|_| ()) else {
+            return not_tested("there is no z3");
+        };
         let found = opinions(&problem, &proofs, &settings, &|_| ()).expect("it answers");
-        assert!(found.len() > 5 && found.iter().all(|opinion| *opinion == Opinion::Confirmed), "{found:?}");
+        assert!(
+            found.len() > 5 && found.iter().all(|opinion| *opinion == Opinion::Confirmed),
+            "{found:?}"
+        );
         // Each proof with the condition after its own.
         problem.conditions.rotate_left(1);
         let found = opinions(&problem, &proofs, &settings, &|_| ()).expect("it answers");
@@ -105,7 +131,8 @@ mod tests {
         problem.conditions.rotate_right(1);
         let mut alone = proofs[0].clone();
         alone.verdict = Verdict::Proved(Method::Quantified);
-        let found = opinions(&problem, std::slice::from_ref(&alone), &settings, &|_| ()).expect("it answers");
+        let found = opinions(&problem, std::slice::from_ref(&alone), &settings, &|_| ())
+            .expect("it answers");
         assert_eq!(found, [Opinion::Confirmed]);
     }
 }

@@ -13,19 +13,31 @@ pub fn word(proof: &Proof) -> &'static str {
 pub fn means(proof: &Proof) -> String {
     match &proof.verdict {
         prove::Verdict::Proved(Method::Quantified) => "the solver's quantifiers".into(),
-        prove::Verdict::Proved(Method::Rounds(proofs)) => format!("round by round, {} conditions", proofs.len()),
+        prove::Verdict::Proved(Method::Rounds(proofs)) => {
+            format!("round by round, {} conditions", proofs.len())
+        }
         prove::Verdict::Proved(Method::Ground { figures: f, .. }) => {
             let part = |count: usize, what: &str| match count {
                 0 => None,
                 1 => Some(format!("1 {what}")),
                 k => Some(format!("{k} {what}s")),
             };
-            let parts = [part(f.instances, "instance"), part(f.cuts, "counting lemma"), part(f.witnesses, "witness")];
+            let parts = [
+                part(f.instances, "instance"),
+                part(f.cuts, "counting lemma"),
+                part(f.witnesses, "witness"),
+            ];
             let parts: Vec<String> = parts.into_iter().flatten().collect();
-            if parts.is_empty() { "propositional".into() } else { parts.join(", ").replace("witnesss", "witnesses") }
+            if parts.is_empty() {
+                "propositional".into()
+            } else {
+                parts.join(", ").replace("witnesss", "witnesses")
+            }
         }
         prove::Verdict::Refuted(model) => format!("a counterexample with n = {}, below", model.n),
-        prove::Verdict::Unknown(why) if proof.is_abandoned() => format!("{why}; --keep-going tries longer"),
+        prove::Verdict::Unknown(why) if proof.is_abandoned() => {
+            format!("{why}; --keep-going tries longer")
+        }
         prove::Verdict::Unknown(why) => why.clone(),
     }
 }

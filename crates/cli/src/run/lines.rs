@@ -1,4 +1,5 @@
-//! Reads requests from lines of JSON, on a thread of its own. It stays a few lines ahead of the algorithm, so a fast writer is slowed down.
+//! Reads requests from lines of JSON, on a thread of its own. It stays a few lines ahead of the
+//! algorithm, so a fast writer is slowed down.
 
 use crate::json_values::Reader;
 use heardof_core::{Datum, Sort};
@@ -24,25 +25,35 @@ pub struct Line {
 pub fn spawn(sort: Sort, reader: Reader, waker: Waker) -> Receiver<Line> {
     let (send, lines) = sync_channel(READ_AHEAD);
     std::thread::spawn(move || {
-        read(&mut std::io::stdin().lock(), &sort, reader, LONGEST_LINE, &mut |line| send.send(line).inspect(|()| waker.wake()).is_ok());
+        read(&mut std::io::stdin().lock(), &sort, reader, LONGEST_LINE, &mut |line| {
+            send.send(line).inspect(|()| waker.wake()).is_ok()
+        });
     });
     lines
 }
 
 /// Passes each line to `take` until the input ends or fails, or `take` returns false.
-fn read(input: &mut dyn BufRead, sort: &Sort, reader: Reader, longest: u64, take: &mut dyn FnMut(Line) -> bool) {
+fn read(
+    input: &mut dyn BufRead,
+    sort: &Sort,
+    reader: Reader,
+    longest: u64,
+    take: &mut dyn FnMut(Line) -> bool,
+) {
     for number in 1.. {
         let mut bytes = vec![];
         let request = match input.take(longest).read_until(b'\n', &mut bytes) {
             Ok(0) => return,
-            Ok(length) if length as u64 == longest && !bytes.ends_with(b"\n") => {
-                input.skip_until(b'\n').map(|_| Err(format!("expected at most {longest} bytes, found more")))
-            }
+            Ok(length) if length as u64 == longest && !bytes.ends_with(b"\n") => input
+                .skip_until(b'\n')
+                .map(|_| Err(format!("expected at most {longest} bytes, found more"))),
             Ok(_) if bytes.trim_ascii().is_empty() => continue,
             result => result.map(|_| parse(bytes.trim_ascii_end(), sort, reader)),
         };
         let has_failed = request.is_err();
-        if !take(Line { number, request: request.unwrap_or_else(|error| Err(error.to_string())) }) || has_failed {
+        if !take(Line { number, request: request.unwrap_or_else(|error| Err(error.to_string())) })
+            || has_failed
+        {
             return;
         }
     }
@@ -53,7 +64,8 @@ fn parse(line: &[u8], sort: &Sort, reader: Reader) -> Result<Datum, String> {
         return Err("expected UTF-8, found UTF-16".into());
     }
     let line = line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(line);
-    let json = serde_json::from_slice(line).map_err(|error| format!("invalid JSON: {}", error.to_string().replace(" line 1 ", " ")))?;
+    let json = serde_json::from_slice(line)
+        .map_err(|error| format!("invalid JSON: {}", error.to_string().replace(" line 1 ", " ")))?;
     reader.read(&json, sort).map_err(|error| error.to_string())
 }
 
@@ -66,7 +78,11 @@ mod tests {
         let mut input = &b"\xef\xbb\xbf7\r\n\n{x\n\xff\n1234567890\n-1\n\xff\xfe7\0\n8"[..];
         let mut found = vec![];
         read(&mut input, &Sort::Nat, Reader { n: 1 }, 8, &mut |line| {
-            found.push(format!("{}: {}", line.number, line.request.map_or_else(|why| why, |request| request.to_string())));
+            found.push(format!(
+                "{}: {}",
+                line.number,
+                line.request.map_or_else(|why| why, |request| request.to_string())
+            ));
             true
         });
         let expected = [

@@ -1,6 +1,8 @@
-//! `run` of a long-lived algorithm: a request for each line of standard input, and a line of standard output for each output.
+//! `run` of a long-lived algorithm: a request for each line of standard input, and a line of
+//! standard output for each output.
 //!
-//! For Raft, the line `7` leads to `{"event":"output","field":"applied","value":{"term":0,"command":7},"round":4,"index":0}`.
+//! For Raft, the line `7` leads to
+//! `{"event":"output","field":"applied","value":{"term":0,"command":7},"round":4,"index":0}`.
 
 use super::lines::{self, Line};
 use super::{Process, end_event, say};
@@ -32,10 +34,13 @@ struct Terminal<'a> {
     unwritten: String,
 }
 
-pub(super) fn run(Process { entry, args, cluster, input, options, banner }: Process<'_>) -> Result<Verdict, Failure> {
+pub(super) fn run(
+    Process { entry, args, cluster, input, options, banner }: Process<'_>,
+) -> Result<Verdict, Failure> {
     let (algorithm, n) = (entry.machine.algorithm(), cluster.n());
     let settings = LongLived::of(algorithm);
-    let mut session = Session::new(options, if args.no_rest { settings.without_rest() } else { settings });
+    let mut session =
+        Session::new(options, if args.no_rest { settings.without_rest() } else { settings });
     session.rounds = args.rounds.map(|rounds| rounds as u64);
     let mut terminal = Terminal {
         algorithm,
@@ -48,10 +53,13 @@ pub(super) fn run(Process { entry, args, cluster, input, options, banner }: Proc
         broken: vec![],
         unwritten: String::new(),
     };
-    let outcome = entry.typed.run_long_lived(&cluster, args.id, &input, &session, &mut terminal)?.outcome;
+    let outcome =
+        entry.typed.run_long_lived(&cluster, args.id, &input, &session, &mut terminal)?.outcome;
     if args.json {
         let mut event = end_event(&outcome);
-        if outcome.ending == Ending::TimeLimit && session.rounds.is_some_and(|limit| outcome.rounds >= limit) {
+        if outcome.ending == Ending::TimeLimit
+            && session.rounds.is_some_and(|limit| outcome.rounds >= limit)
+        {
             event["ending"] = "RoundLimit".into();
         }
         println!("{event}");
@@ -60,7 +68,9 @@ pub(super) fn run(Process { entry, args, cluster, input, options, banner }: Proc
         (Ending::Stopped(_), _) => Ok(Verdict::Violated),
         _ if !terminal.broken.is_empty() => Ok(Verdict::Violated),
         (_, 0) => Ok(Verdict::Holds),
-        (_, count) => Err(Failure::usage(format!("standard input: lines that were not requests: {count}"))),
+        (_, count) => {
+            Err(Failure::usage(format!("standard input: lines that were not requests: {count}")))
+        }
     }
 }
 
@@ -84,14 +94,17 @@ impl Terminal<'_> {
             _ => {}
         }
         self.flush();
-        self.banner.take_if(|_| !matches!(event, Event::Refused(_))).inspect(|banner| eprintln!("{banner}"));
+        self.banner
+            .take_if(|_| !matches!(event, Event::Refused(_)))
+            .inspect(|banner| eprintln!("{banner}"));
         say(event, self.is_json);
     }
 }
 
 impl Application for Terminal<'_> {
     fn begin(&mut self, waker: Waker) {
-        self.lines = reads_requests(self.algorithm).then(|| lines::spawn(self.algorithm.request.clone(), Reader { n: self.n }, waker));
+        self.lines = reads_requests(self.algorithm)
+            .then(|| lines::spawn(self.algorithm.request.clone(), Reader { n: self.n }, waker));
     }
 
     fn request(&mut self) -> Option<Datum> {
@@ -110,11 +123,22 @@ impl Application for Terminal<'_> {
     fn report(&mut self, report: Report<'_>) {
         match report {
             Report::Event(event) => self.event(event),
-            Report::Read { round } if self.is_json => self.print(&json!({ "event": "read", "line": self.offered, "round": round })),
-            Report::Rejected => self.reject(&format!("the algorithm's type of requests has no such {}", self.algorithm.request)),
+            Report::Read { round } if self.is_json => {
+                self.print(&json!({ "event": "read", "line": self.offered, "round": round }))
+            }
+            Report::Rejected => self.reject(&format!(
+                "the algorithm's type of requests has no such {}",
+                self.algorithm.request
+            )),
             Report::Cleared { field } => self.print(&json!({ "event": "cleared", "field": field })),
             Report::Output { field, index, value, rounds } => {
-                let sort = &self.algorithm.fields.iter().find(|known| known.name == field).expect("an output is a field").sort;
+                let sort = &self
+                    .algorithm
+                    .fields
+                    .iter()
+                    .find(|known| known.name == field)
+                    .expect("an output is a field")
+                    .sort;
                 let value = to_json(value, index.and(sort.as_sequence()).unwrap_or(sort));
                 let mut event = json!({ "event": "output", "field": field, "value": value, "round": rounds.checked_sub(1) });
                 index.inspect(|index| event["index"] = json!(index));

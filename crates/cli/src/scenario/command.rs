@@ -1,6 +1,7 @@
 //! Replays scenarios: `replay` with `*.scenario` files, and [`assert_scenario`] for tests.
 //!
-//! Example: `heardof replay figure8.scenario raft.rs` ends with `figure8.scenario: passes` once the commit rule is fixed.
+//! Example: `heardof replay figure8.scenario raft.rs` ends with `figure8.scenario: passes` once the
+//! commit rule is fixed.
 
 use super::drawn::drawn;
 use super::findings::Kind;
@@ -27,8 +28,9 @@ use std::path::Path;
 /// A choice that has no effect is reported on standard error, past the capture of the test harness.
 ///
 /// # Panics
-/// Unless `heardof replay` would exit with 0: if the file is malformed, a property, an invariant or an expectation fails, the run breaks an
-/// assumption, or a choice or an expectation no longer applies. The message names each of them.
+/// Unless `heardof replay` would exit with 0: if the file is malformed, a property, an invariant or
+/// an expectation fails, the run breaks an assumption, or a choice or an expectation no longer
+/// applies. The message names each of them.
 #[track_caller]
 pub fn assert_scenario<P: Described>(path: impl AsRef<Path>) {
     match Native::<P>::new() {
@@ -68,7 +70,10 @@ pub fn read(path: &Path) -> Result<String, Failure> {
 
 /// The run of the file at `path`, which has this text.
 pub fn open(model: &Model<'_>, path: &Path, text: &str) -> Result<Run, Failure> {
-    Ok(Run::new(model, text::parse(text, model.algorithm()).map_err(|error| malformed(path, &error))?))
+    Ok(Run::new(
+        model,
+        text::parse(text, model.algorithm()).map_err(|error| malformed(path, &error))?,
+    ))
 }
 
 /// The model of an algorithm of the registry.
@@ -77,22 +82,38 @@ pub fn model<'a>(registry: &Registry, entry: &'a Entry) -> Result<Model<'a>, Fai
         return Err(Failure::usage(why));
     }
     // Compiled functions without overflow checks would wrap around unnoticed.
-    Ok(if entry.is_compiled && registry.wraps() { Model::interpreting(entry.machine.algorithm()) } else { Model::of(&*entry.machine) })
+    Ok(if entry.is_compiled && registry.wraps() {
+        Model::interpreting(entry.machine.algorithm())
+    } else {
+        Model::of(&*entry.machine)
+    })
 }
 
-/// The algorithm on which a scenario for `subject` is replayed: one that the command line names, or else the built-in one.
-fn entry<'a>(registry: &'a Registry, args: &args::Replay, path: &Path, subject: &Subject) -> Result<&'a Entry, Failure> {
-    let (given, name, path) = (registry.named(&args.algorithms())?, &subject.algorithm, path.display());
+/// The algorithm on which a scenario for `subject` is replayed: one that the command line names, or
+/// else the built-in one.
+fn entry<'a>(
+    registry: &'a Registry,
+    args: &args::Replay,
+    path: &Path,
+    subject: &Subject,
+) -> Result<&'a Entry, Failure> {
+    let (given, name, path) =
+        (registry.named(&args.algorithms())?, &subject.algorithm, path.display());
     match (given.as_slice(), &subject.file) {
         ([only], _) => Ok(only),
-        // A built-in algorithm of the same name is not the user's, and might pass where that one fails.
-        ([], Some(file)) if !registry.find(name).is_ok_and(|entry| entry.is_compiled) => {
-            Err(Failure::usage(format!("{path} is a scenario of the file {file}: give that file too")))
-        }
+        // A built-in algorithm of the same name is not the user's, and might pass where that one
+        // fails.
+        ([], Some(file)) if !registry.find(name).is_ok_and(|entry| entry.is_compiled) => Err(
+            Failure::usage(format!("{path} is a scenario of the file {file}: give that file too")),
+        ),
         ([], _) => registry.find(name),
         (several, _) => {
             let entry = several.iter().find(|entry| entry.name == *name);
-            entry.copied().ok_or_else(|| Failure::usage(format!("{path} is a scenario of `{name}`, which the given files do not define")))
+            entry.copied().ok_or_else(|| {
+                Failure::usage(format!(
+                    "{path} is a scenario of `{name}`, which the given files do not define"
+                ))
+            })
         }
     }
 }
@@ -101,12 +122,21 @@ fn entry<'a>(registry: &'a Registry, args: &args::Replay, path: &Path, subject: 
 pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failure> {
     let (start, files) = (now(), args.recordings());
     if let Some(other) = files.iter().find(|file| !is_scenario(file)) {
-        return Err(Failure::usage(format!("{}: expected a scenario (*.scenario); replay recordings separately", other.display())));
+        return Err(Failure::usage(format!(
+            "{}: expected a scenario (*.scenario); replay recordings separately",
+            other.display()
+        )));
     }
-    let (mut verdict, mut results, mut page) = (Verdict::Holds, vec![], Page::new(&format!("{} replay", program())));
+    let (mut verdict, mut results, mut page) =
+        (Verdict::Holds, vec![], Page::new(&format!("{} replay", program())));
     for path in &files {
         let (text, name) = (read(path)?, path.display().to_string());
-        let entry = entry(registry, args, path, &text::subject(&text).map_err(|error| malformed(path, &error))?)?;
+        let entry = entry(
+            registry,
+            args,
+            path,
+            &text::subject(&text).map_err(|error| malformed(path, &error))?,
+        )?;
         let (model, bar) = (model(registry, entry)?, spinner(args.json));
         bar.set_message(name.clone());
         let run = open(&model, path, &text);
@@ -123,15 +153,26 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
                 of: format!("{}, {name}", entry.name),
                 verdict: summary(&model, &run, &report),
                 holds: report.verdict == Verdict::Holds,
-                remarks: report.findings.iter().map(|placed| run.sentence(&model, placed)).collect(),
-                reproduce: [format!("{} replay {name}", program())].into_iter().chain(args.algorithms()).collect::<Vec<_>>().join(" "),
+                remarks: report
+                    .findings
+                    .iter()
+                    .map(|placed| run.sentence(&model, placed))
+                    .collect(),
+                reproduce: [format!("{} replay {name}", program())]
+                    .into_iter()
+                    .chain(args.algorithms())
+                    .collect::<Vec<_>>()
+                    .join(" "),
                 run: drawn(&model, &run, &report, 0..run.frames().len()),
             });
         }
     }
     page.write(&args.pictures, args.json)?;
     if args.json {
-        println!("{}", json(verdict, start.elapsed().as_secs_f64(), json!({ "scenarios": results })));
+        println!(
+            "{}",
+            json(verdict, start.elapsed().as_secs_f64(), json!({ "scenarios": results }))
+        );
     }
     Ok(verdict)
 }
@@ -154,17 +195,31 @@ fn summary(model: &Model<'_>, run: &Run, report: &Report) -> String {
         Verdict::Violated => "FAILS",
         Verdict::Undecided => "UNDECIDED",
     };
-    let (rounds, name, n) = (counted(run.frames().len().saturating_sub(1), "round"), &model.algorithm().name, run.scenario().setup.n);
-    format!("{word}: {rounds} of {name} with n = {n}, {}, {}", counted(report.claims, "claim"), counted(report.expectations, "expectation"))
+    let (rounds, name, n) = (
+        counted(run.frames().len().saturating_sub(1), "round"),
+        &model.algorithm().name,
+        run.scenario().setup.n,
+    );
+    format!(
+        "{word}: {rounds} of {name} with n = {n}, {}, {}",
+        counted(report.claims, "claim"),
+        counted(report.expectations, "expectation")
+    )
 }
 
 /// A line for each finding, then the verdict on the run called `name`.
 pub fn described(model: &Model<'_>, run: &Run, report: &Report, name: &str) -> String {
     let line = |placed: &Placed| match placed {
-        (Some(_), finding) => format!("{} {}\n", labels(finding.kind).0, run.sentence(model, placed)),
+        (Some(_), finding) => {
+            format!("{} {}\n", labels(finding.kind).0, run.sentence(model, placed))
+        }
         (None, finding) => format!("{}: {}\n", labels(finding.kind).0, finding.text),
     };
-    format!("{}{name} {}\n", report.findings.iter().map(line).collect::<String>(), summary(model, run, report))
+    format!(
+        "{}{name} {}\n",
+        report.findings.iter().map(line).collect::<String>(),
+        summary(model, run, report)
+    )
 }
 
 fn to_json(model: &Model<'_>, run: &Run, report: &Report, file: &str) -> Value {

@@ -1,6 +1,7 @@
 //! A run as the data of a picture.
 //!
-//! Example: `drawn(model, run, 10..20)` has the rounds that lead to the frames 10 to 19, and the violations in them.
+//! Example: `drawn(model, run, 10..20)` has the rounds that lead to the frames 10 to 19, and the
+//! violations in them.
 
 use super::findings::Kind;
 use super::model::Model;
@@ -13,13 +14,19 @@ use std::ops::Range;
 
 /// The rounds that lead to these frames.
 pub fn drawn(model: &Model<'_>, run: &Run, report: &Report, frames: Range<usize>) -> story::Run {
-    let (algorithm, Some(first)) = (model.algorithm(), run.frames().first()) else { return story::Run::default() };
+    let (algorithm, Some(first)) = (model.algorithm(), run.frames().first()) else {
+        return story::Run::default();
+    };
     let (n, shown) = (first.state.now.len(), &run.frames()[frames]);
     let rounds = || shown.iter().filter_map(|frame| Some((frame, frame.round.as_ref()?)));
     let process = |p: Pid| {
         let byzantine = first.state.byzantine.contains(&p);
         let halted = rounds().find(|(_, round)| !byzantine && !round.sets.active.contains(&p));
-        Process { start: state(first, p), byzantine, end: halted.map(|(_, round)| (round.sets.round, End::Halted)) }
+        Process {
+            start: state(first, p),
+            byzantine,
+            end: halted.map(|(_, round)| (round.sets.round, End::Halted)),
+        }
     };
     let round = |(frame, round): (&Frame, &Round)| story::Round {
         number: round.sets.round,
@@ -31,13 +38,29 @@ pub fn drawn(model: &Model<'_>, run: &Run, report: &Report, frames: Range<usize>
     };
     // One mark for each round: the labels of several would overlap.
     let mut marks: Vec<Mark> = vec![];
-    for (frame, finding) in report.findings.iter().filter(|(_, finding)| matches!(finding.kind, Kind::Violation | Kind::Outside)) {
+    for (frame, finding) in report
+        .findings
+        .iter()
+        .filter(|(_, finding)| matches!(finding.kind, Kind::Violation | Kind::Outside))
+    {
         let Some(after) = frame.map(|frame| first.state.round + frame) else { continue };
-        let name = finding.function.as_deref().unwrap_or(if finding.kind == Kind::Outside { "too many faults" } else { "no result" });
-        marks.extend(marks.last().is_none_or(|last| last.after < after).then(|| Mark { after, process: None, says: format!("✗ {name}") }));
+        let name = finding.function.as_deref().unwrap_or(if finding.kind == Kind::Outside {
+            "too many faults"
+        } else {
+            "no result"
+        });
+        marks.extend(marks.last().is_none_or(|last| last.after < after).then(|| Mark {
+            after,
+            process: None,
+            says: format!("✗ {name}"),
+        }));
     }
     story::Run {
-        fields: algorithm.fields.iter().map(|field| Field { name: field.name.into(), output: field.output }).collect(),
+        fields: algorithm
+            .fields
+            .iter()
+            .map(|field| Field { name: field.name.into(), output: field.output })
+            .collect(),
         processes: Pid::all(n).map(process).collect(),
         rounds: rounds().map(round).collect(),
         marks,
@@ -50,10 +73,15 @@ fn state(frame: &Frame, p: Pid) -> State {
 
 fn step(frame: &Frame, round: &Round, to: Pid) -> Step {
     let (mailbox, acts) = (&round.mailboxes[to.index()], round.sets.active.contains(&to));
-    let heard =
-        mailbox.iter().map(|(from, message)| Message { from: from.index(), text: message.to_string(), forged: round.is_forged(from, to) });
+    let heard = mailbox.iter().map(|(from, message)| Message {
+        from: from.index(),
+        text: message.to_string(),
+        forged: round.is_forged(from, to),
+    });
     let unheard = Pid::all(frame.state.now.len()).filter(|from| acts && !mailbox.has_heard(*from));
-    let missed = unheard.filter_map(|from| Some(Message { from: from.index(), text: round.sent(from, to)?.to_string(), forged: false }));
+    let missed = unheard.filter_map(|from| {
+        Some(Message { from: from.index(), text: round.sent(from, to)?.to_string(), forged: false })
+    });
     Step {
         acts,
         came_back: false,

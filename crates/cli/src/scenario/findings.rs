@@ -1,6 +1,7 @@
 //! Evaluates the specification and the expectations at one point of a run.
 //!
-//! Example: after round 4, `agreement` is false. That is a violation, unless a `#[safety]` predicate was false in round 4 or before.
+//! Example: after round 4, `agreement` is false. That is a violation, unless a `#[safety]`
+//! predicate was false in round 4 or before.
 
 use super::Expectation;
 use super::model::value;
@@ -21,7 +22,8 @@ pub struct Finding {
 /// Findings of one point are reported in this order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Kind {
-    /// The run breaks an assumption of the algorithm, so later violations say nothing about the algorithm.
+    /// The run breaks an assumption of the algorithm, so later violations say nothing about the
+    /// algorithm.
     Outside,
     /// A choice or an expectation does not fit the algorithm, or a function cannot be evaluated.
     Inapplicable,
@@ -46,7 +48,9 @@ impl Finding {
     /// `what` has no result. That is a defect of the algorithm, unless the evaluation has failed.
     pub fn stuck(what: impl std::fmt::Display, why: &Stuck) -> Finding {
         match why {
-            Stuck::Native(_) | Stuck::Sort(_) => Finding::new(Kind::Inapplicable, format!("{what} cannot be evaluated: {why}")),
+            Stuck::Native(_) | Stuck::Sort(_) => {
+                Finding::new(Kind::Inapplicable, format!("{what} cannot be evaluated: {why}"))
+            }
             _ => Finding::new(Kind::Violation, format!("{what} has no result: {why}")),
         }
     }
@@ -68,7 +72,9 @@ pub fn role(spec: &SpecText) -> Option<Role> {
     match spec.kind {
         SpecKind::Property | SpecKind::Invariant(_) | SpecKind::Lemma { .. } => Some(Role::Claim),
         SpecKind::Initial | SpecKind::Resilience | SpecKind::Safety => Some(Role::Assumption),
-        SpecKind::Liveness { .. } | SpecKind::Progress { .. } | SpecKind::Termination => Some(Role::Observation),
+        SpecKind::Liveness { .. } | SpecKind::Progress { .. } | SpecKind::Termination => {
+            Some(Role::Observation)
+        }
         SpecKind::Helper => spec.is_sometimes().then_some(Role::Observation),
     }
 }
@@ -99,23 +105,34 @@ impl<'a> Point<'a> {
     /// The arguments of `spec`, if it applies here.
     fn subject(self, algorithm: &Algorithm, spec: &SpecText) -> Option<Subject<'a>> {
         let place = |round: usize| round % algorithm.rounds.len();
-        let is_among = |names: &[String], round: usize| names.contains(&algorithm.rounds[place(round)].name);
-        let last = if let Reached::Round { heard, .. } = self.reached { Some(heard.round) } else { None };
+        let is_among =
+            |names: &[String], round: usize| names.contains(&algorithm.rounds[place(round)].name);
+        let last =
+            if let Reached::Round { heard, .. } = self.reached { Some(heard.round) } else { None };
         let applies = match &spec.kind {
             SpecKind::Initial => matches!(self.reached, Reached::Initially),
             SpecKind::Resilience => last.is_none(),
             SpecKind::Invariant(Boundary::Phase) => place(self.state?.round) == 0,
             SpecKind::Progress { before, .. } if before.is_empty() => place(self.state?.round) == 0,
-            SpecKind::Invariant(Boundary::Before(names)) | SpecKind::Progress { before: names, .. } => is_among(names, self.state?.round),
-            SpecKind::Lemma { rounds } | SpecKind::Liveness { rounds, .. } => rounds.is_empty() || is_among(rounds, last?),
+            SpecKind::Invariant(Boundary::Before(names))
+            | SpecKind::Progress { before: names, .. } => is_among(names, self.state?.round),
+            SpecKind::Lemma { rounds } | SpecKind::Liveness { rounds, .. } => {
+                rounds.is_empty() || is_among(rounds, last?)
+            }
             _ => role(spec).is_some(),
         };
         match (spec.speaks, self.reached) {
             _ if !applies => None,
             (Speaks::State, _) => self.state.map(Subject::State),
-            (Speaks::Size, _) => self.state.map(|state| Subject::Size(state.now.len(), &state.parameters)),
-            (Speaks::Step, Reached::Round { before, .. }) => Some(Subject::Step(before, self.state?)),
-            (speaks, Reached::Round { before, heard, earlier }) => Subject::of_round(speaks, Some(before), earlier, heard),
+            (Speaks::Size, _) => {
+                self.state.map(|state| Subject::Size(state.now.len(), &state.parameters))
+            }
+            (Speaks::Step, Reached::Round { before, .. }) => {
+                Some(Subject::Step(before, self.state?))
+            }
+            (speaks, Reached::Round { before, heard, earlier }) => {
+                Subject::of_round(speaks, Some(before), earlier, heard)
+            }
             _ => None,
         }
     }
@@ -124,10 +141,20 @@ impl<'a> Point<'a> {
     pub fn judge(self, machine: &dyn Machine, expected: &[Expectation]) -> (Values, Vec<Finding>) {
         let algorithm = machine.algorithm();
         let specs = algorithm.specs.iter().enumerate();
-        let values: Values = specs.map(|(k, spec)| self.subject(algorithm, spec).map(|of| machine.holds(k, of))).collect();
-        let mut findings: Vec<Finding> =
-            algorithm.specs.iter().zip(&values).filter_map(|(spec, is)| self.failure(spec, is.as_ref()?)).collect();
-        findings.extend(expected.iter().filter_map(|expectation| self.compare(algorithm, &values, expectation).err()));
+        let values: Values = specs
+            .map(|(k, spec)| self.subject(algorithm, spec).map(|of| machine.holds(k, of)))
+            .collect();
+        let mut findings: Vec<Finding> = algorithm
+            .specs
+            .iter()
+            .zip(&values)
+            .filter_map(|(spec, is)| self.failure(spec, is.as_ref()?))
+            .collect();
+        findings.extend(
+            expected
+                .iter()
+                .filter_map(|expectation| self.compare(algorithm, &values, expectation).err()),
+        );
         (values, findings)
     }
 
@@ -135,39 +162,80 @@ impl<'a> Point<'a> {
         let name = &spec.name;
         let finding = match (role(spec)?, value) {
             (Role::Observation, _) | (_, Ok(true)) => return None,
-            (Role::Assumption, Ok(false)) => Finding::new(Kind::Outside, format!("the assumption `{name}` does not hold")),
-            (Role::Assumption, Err(why)) => Finding::new(Kind::Outside, format!("the assumption `{name}` has no result: {why}")),
-            (Role::Claim, Ok(false)) if matches!((&spec.kind, self.reached), (SpecKind::Invariant(_), Reached::Assumed)) => {
-                Finding::new(Kind::Outside, format!("the invariant `{name}` excludes the given state"))
+            (Role::Assumption, Ok(false)) => {
+                Finding::new(Kind::Outside, format!("the assumption `{name}` does not hold"))
             }
-            (Role::Claim, Ok(false)) => Finding::new(Kind::Violation, format!("`{name}` is violated")),
+            (Role::Assumption, Err(why)) => {
+                Finding::new(Kind::Outside, format!("the assumption `{name}` has no result: {why}"))
+            }
+            (Role::Claim, Ok(false))
+                if matches!(
+                    (&spec.kind, self.reached),
+                    (SpecKind::Invariant(_), Reached::Assumed)
+                ) =>
+            {
+                Finding::new(
+                    Kind::Outside,
+                    format!("the invariant `{name}` excludes the given state"),
+                )
+            }
+            (Role::Claim, Ok(false)) => {
+                Finding::new(Kind::Violation, format!("`{name}` is violated"))
+            }
             (Role::Claim, Err(why)) => Finding::stuck(format_args!("`{name}`"), why),
         };
         Some(Finding { function: Some(name.clone()), ..finding })
     }
 
-    fn compare(self, algorithm: &Algorithm, values: &Values, expectation: &Expectation) -> Result<(), Finding> {
+    fn compare(
+        self,
+        algorithm: &Algorithm,
+        values: &Values,
+        expectation: &Expectation,
+    ) -> Result<(), Finding> {
         let inapplicable = |why: String| Finding::inapplicable(expectation, why);
         let (expected, found) = match expectation {
             Expectation::Holds(name) | Expectation::Violated(name) => {
                 let found = match &values[function(algorithm, name).map_err(inapplicable)?] {
                     Some(Ok(found)) => *found,
-                    Some(Err(why)) => return Err(inapplicable(format!("`{name}` has no result: {why}"))),
-                    None => return Err(inapplicable(format!("`{name}` is not evaluated at this point"))),
+                    Some(Err(why)) => {
+                        return Err(inapplicable(format!("`{name}` has no result: {why}")));
+                    }
+                    None => {
+                        return Err(inapplicable(format!(
+                            "`{name}` is not evaluated at this point"
+                        )));
+                    }
                 };
                 (found == matches!(expectation, Expectation::Holds(_)), found.to_string())
             }
             Expectation::Field { process, field, value: text } => {
-                let state = self.state.ok_or_else(|| inapplicable("the round has no result".into()))?;
-                let known = algorithm.fields.iter().find(|known| known.name == field).zip(state.now[process.index()].field(field));
-                let (known, found) = known.ok_or_else(|| inapplicable(format!("the state has no field `{field}`")))?;
+                let state =
+                    self.state.ok_or_else(|| inapplicable("the round has no result".into()))?;
+                let known = algorithm
+                    .fields
+                    .iter()
+                    .find(|known| known.name == field)
+                    .zip(state.now[process.index()].field(field));
+                let (known, found) = known
+                    .ok_or_else(|| inapplicable(format!("the state has no field `{field}`")))?;
                 if state.byzantine.contains(process) {
                     return Err(inapplicable(format!("{process} is faulty, and has no state")));
                 }
-                (value(text, &known.sort, state.now.len()).map_err(inapplicable)? == *found, found.to_string())
+                (
+                    value(text, &known.sort, state.now.len()).map_err(inapplicable)? == *found,
+                    found.to_string(),
+                )
             }
         };
-        if expected { Ok(()) } else { Err(Finding::new(Kind::Unmet, format!("`{expectation}` is not met: the value is {found}"))) }
+        if expected {
+            Ok(())
+        } else {
+            Err(Finding::new(
+                Kind::Unmet,
+                format!("`{expectation}` is not met: the value is {found}"),
+            ))
+        }
     }
 }
 

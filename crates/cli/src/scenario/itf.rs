@@ -1,7 +1,9 @@
-//! A run in the Informal Trace Format (ITF) of Apalache and Quint: <https://apalache-mc.org/docs/adr/015adr-trace.html>.
+//! A run in the Informal Trace Format (ITF) of Apalache and Quint:
+//! <https://apalache-mc.org/docs/adr/015adr-trace.html>.
 //!
-//! Each field of the state is a variable, a map from the numbers of the correct processes to values. The variables with the prefix `ho::`
-//! describe the round that led to a state. Example: `decision: Some(7)` at p0 is the entry
+//! Each field of the state is a variable, a map from the numbers of the correct processes to
+//! values. The variables with the prefix `ho::` describe the round that led to a state. Example:
+//! `decision: Some(7)` at p0 is the entry
 //! `[{"#bigint": "0"}, {"tag": "Some", "value": {"#bigint": "7"}}]` of the variable `decision`.
 
 use super::model::Model;
@@ -15,8 +17,12 @@ use serde_json::{Map, Value, json};
 /// The trace: the first state, and the state after each round that has a result.
 pub fn trace(model: &Model<'_>, run: &Run) -> String {
     let (algorithm, subject) = (model.algorithm(), &run.scenario().subject);
-    let states: Vec<Map<String, Value>> =
-        run.frames().iter().filter(|frame| !frame.is_stuck()).map(|frame| state(algorithm, frame)).collect();
+    let states: Vec<Map<String, Value>> = run
+        .frames()
+        .iter()
+        .filter(|frame| !frame.is_stuck())
+        .map(|frame| state(algorithm, frame))
+        .collect();
     let variables: Vec<&String> = states.iter().take(1).flat_map(Map::keys).collect();
     let indexed = |(index, state): (usize, &Map<String, Value>)| {
         let meta = ("#meta".to_string(), json!({ "index": index }));
@@ -27,26 +33,50 @@ pub fn trace(model: &Model<'_>, run: &Run) -> String {
         "source": subject.file.as_ref().unwrap_or(&subject.algorithm), "description": format!("A run of {}, exported by Heardof", algorithm.name),
     });
     let states: Vec<String> = states.iter().enumerate().map(indexed).collect();
-    format!("{{\n\"#meta\": {meta},\n\"vars\": {},\n\"states\": [\n{}\n]\n}}\n", json!(variables), states.join(",\n"))
+    format!(
+        "{{\n\"#meta\": {meta},\n\"vars\": {},\n\"states\": [\n{}\n]\n}}\n",
+        json!(variables),
+        states.join(",\n")
+    )
 }
 
 fn state(algorithm: &Algorithm, Frame { state, round, .. }: &Frame) -> Map<String, Value> {
     let correct = || Pid::all(state.now.len()).filter(|p| !state.byzantine.contains(p));
-    let of_field = |name: &str| map(correct().filter_map(|p| Some((process(p), value(state.now[p.index()].field(name)?)))));
-    let mut variables: Map<String, Value> = algorithm.fields.iter().map(|field| (field.name.into(), of_field(field.name))).collect();
-    let each = |entry: &dyn Fn(&super::step::Round, Pid) -> Option<Value>| {
-        map(round.iter().flat_map(|round| round.sets.active.iter().filter_map(|p| Some((process(*p), entry(round, *p)?)))))
+    let of_field = |name: &str| {
+        map(correct().filter_map(|p| Some((process(p), value(state.now[p.index()].field(name)?)))))
     };
-    let name = round.as_ref().map_or("init", |round| &algorithm.rounds[round.sets.round % algorithm.rounds.len()].name);
+    let mut variables: Map<String, Value> =
+        algorithm.fields.iter().map(|field| (field.name.into(), of_field(field.name))).collect();
+    let each = |entry: &dyn Fn(&super::step::Round, Pid) -> Option<Value>| {
+        map(round.iter().flat_map(|round| {
+            round.sets.active.iter().filter_map(|p| Some((process(*p), entry(round, *p)?)))
+        }))
+    };
+    let name = round
+        .as_ref()
+        .map_or("init", |round| &algorithm.rounds[round.sets.round % algorithm.rounds.len()].name);
     let others = [
         ("action", json!(name)),
         ("rounds", integer(state.round)),
         ("parameters", value(schedule::given(&state.parameters))),
         ("faulty", set(state.byzantine.iter().copied().map(process))),
         ("coordinator", option(round.as_ref().map(|round| process(round.coordinator)))),
-        ("heard", each(&|round, p| Some(set(round.sets.heard[p.index()].iter().copied().map(process))))),
-        ("mailbox", each(&|round, p| Some(map(round.mailboxes[p.index()].iter().map(|(q, message)| (process(q), value(message))))))),
-        ("coin", each(&|round, p| round.tossed[p.index()].then(|| json!(round.sets.coins[p.index()])))),
+        (
+            "heard",
+            each(&|round, p| Some(set(round.sets.heard[p.index()].iter().copied().map(process)))),
+        ),
+        (
+            "mailbox",
+            each(&|round, p| {
+                Some(map(round.mailboxes[p.index()]
+                    .iter()
+                    .map(|(q, message)| (process(q), value(message)))))
+            }),
+        ),
+        (
+            "coin",
+            each(&|round, p| round.tossed[p.index()].then(|| json!(round.sets.coins[p.index()]))),
+        ),
         ("request", each(&|round, p| round.requests[p.index()].as_ref().map(value))),
         ("picks", each(&|round, p| Some(round.scripts[p.index()].iter().map(integer).collect()))),
     ];
@@ -87,7 +117,11 @@ fn contents(names: &[&str], values: &[Datum]) -> Value {
     match (names, values) {
         (["0"], [only]) => value(only),
         ([] | ["0", ..], _) => tuple(values),
-        _ => names.iter().zip(values).map(|(name, field)| (shown_field(name), value(field))).collect(),
+        _ => names
+            .iter()
+            .zip(values)
+            .map(|(name, field)| (shown_field(name), value(field)))
+            .collect(),
     }
 }
 

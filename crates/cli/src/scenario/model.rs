@@ -1,6 +1,7 @@
 //! An algorithm as a scenario needs it: its machine, and what each round reads.
 //!
-//! Example: only Raft's round `RequestVote` reads a request, so a scenario that gives one in `Vote` does not apply.
+//! Example: only Raft's round `RequestVote` reads a request, so a scenario that gives one in `Vote`
+//! does not apply.
 
 use super::Setup;
 use heardof_core::ir::{Algorithm, SpecKind, schedule};
@@ -44,18 +45,28 @@ impl<'a> Model<'a> {
     fn new(algorithm: &Algorithm, evaluator: Evaluator<'a>) -> Model<'a> {
         let typed = Typed::new(algorithm).ok();
         let of_round = |k: usize| {
-            let Some(round) = typed.as_ref().map(|typed| &typed.rounds[k]) else { return Effects::ALL };
-            [&round.send, &round.update].into_iter().chain(&round.ready).map(|function| function.effects()).collect()
+            let Some(round) = typed.as_ref().map(|typed| &typed.rounds[k]) else {
+                return Effects::ALL;
+            };
+            [&round.send, &round.update]
+                .into_iter()
+                .chain(&round.ready)
+                .map(|function| function.effects())
+                .collect()
         };
         let specs = || typed.iter().flat_map(|typed| &typed.specs);
-        let mut predicates = specs().filter(|spec| matches!(spec.kind, SpecKind::Safety | SpecKind::Liveness { .. }));
+        let mut predicates = specs()
+            .filter(|spec| matches!(spec.kind, SpecKind::Safety | SpecKind::Liveness { .. }));
         Model {
             evaluator,
             scheduled: OnceLock::new(),
             evaluated: Cell::new(0),
             effects: (0..algorithm.rounds.len()).map(of_round).collect(),
-            predicates_read_coins: predicates.any(|spec| spec.function.effects().contains(Effects::COIN)),
-            has_coordinator: typed.as_ref().is_some_and(|typed| typed.visibly_has(typed.round_functions(), Effects::COORDINATOR)),
+            predicates_read_coins: predicates
+                .any(|spec| spec.function.effects().contains(Effects::COIN)),
+            has_coordinator: typed.as_ref().is_some_and(|typed| {
+                typed.visibly_has(typed.round_functions(), Effects::COORDINATOR)
+            }),
             has_arbitrary_coordinator: typed.as_ref().is_some_and(Typed::has_arbitrary_coordinator),
         }
     }
@@ -72,9 +83,11 @@ impl<'a> Model<'a> {
         self.plain().algorithm()
     }
 
-    /// The machine of a run. Its parameters have a schedule if the adversary chooses coordinators, and no function is native.
+    /// The machine of a run. Its parameters have a schedule if the adversary chooses coordinators,
+    /// and no function is native.
     pub fn machine(&self, setup: &Setup) -> &dyn Machine {
-        let is_chosen = self.has_arbitrary_coordinator || setup.origin.is_some() && !setup.coordinators.is_empty();
+        let is_chosen = self.has_arbitrary_coordinator
+            || setup.origin.is_some() && !setup.coordinators.is_empty();
         let schedule = || {
             let has_text = self.algorithm().all_functions().all(|function| function.body.is_ok());
             schedule::scheduled(self.algorithm()).ok().filter(|_| has_text).map(Interpreted::new)
@@ -86,7 +99,8 @@ impl<'a> Model<'a> {
     }
 
     pub fn reads_coin(&self, round: usize) -> bool {
-        self.predicates_read_coins || self.effects[round % self.effects.len()].contains(Effects::COIN)
+        self.predicates_read_coins
+            || self.effects[round % self.effects.len()].contains(Effects::COIN)
     }
 
     pub fn reads_request(&self, round: usize) -> bool {
@@ -109,7 +123,8 @@ impl<'a> Model<'a> {
 
 /// Reads a value for a system of `n` processes.
 pub fn value(text: &str, sort: &Sort, n: usize) -> Result<Datum, String> {
-    let value = Datum::parse(text, sort).map_err(|error| format!("the value is not a {sort}: {error}"))?;
+    let value =
+        Datum::parse(text, sort).map_err(|error| format!("the value is not a {sort}: {error}"))?;
     let mut outside: Option<Pid> = None;
     value.occurrences(sort, &Sort::Pid, &mut |id| match id {
         Datum::Pid(p) if p.index() >= n => outside = Some(*p),
@@ -119,6 +134,9 @@ pub fn value(text: &str, sort: &Sort, n: usize) -> Result<Datum, String> {
 }
 
 /// The fields of a state, with their names.
-pub fn fields<'a>(algorithm: &'a Algorithm, state: &'a Datum) -> impl Iterator<Item = (&'static str, &'a Datum)> {
+pub fn fields<'a>(
+    algorithm: &'a Algorithm,
+    state: &'a Datum,
+) -> impl Iterator<Item = (&'static str, &'a Datum)> {
     algorithm.fields.iter().filter_map(|field| Some((field.name, state.field(field.name)?)))
 }

@@ -1,6 +1,7 @@
 //! A scenario with the frames that an algorithm computes from it, and its verdict.
 //!
-//! An edit evaluates only the rounds from the first changed one on. Example: appending round 200 evaluates one round.
+//! An edit evaluates only the rounds from the first changed one on. Example: appending round 200
+//! evaluates one round.
 
 use super::findings::{Finding, Kind, Role, function, role};
 use super::model::{Model, fields};
@@ -16,7 +17,8 @@ use std::collections::BTreeSet;
 
 pub struct Run {
     scenario: Scenario,
-    /// The start, then one for each round up to the first that is stuck. Without a first state, the reason.
+    /// The start, then one for each round up to the first that is stuck. Without a first state, the
+    /// reason.
     frames: Result<Vec<Frame>, Finding>,
 }
 
@@ -35,7 +37,8 @@ pub struct Report {
 
 impl Run {
     pub fn new(model: &Model<'_>, scenario: Scenario) -> Run {
-        let mut run = Run { frames: start(model, &scenario.setup).map(|first| vec![first]), scenario };
+        let mut run =
+            Run { frames: start(model, &scenario.setup).map(|first| vec![first]), scenario };
         run.evaluate(model, 0);
         run
     }
@@ -53,9 +56,11 @@ impl Run {
         model.machine(&self.scenario.setup)
     }
 
-    /// Makes it a run of `subject`. Returns the name of the algorithm that it was written for, if that is another.
+    /// Makes it a run of `subject`. Returns the name of the algorithm that it was written for, if
+    /// that is another.
     pub fn rename(&mut self, subject: &Subject) -> Option<String> {
-        Some(std::mem::replace(&mut self.scenario.subject, subject.clone()).algorithm).filter(|other| *other != subject.algorithm)
+        Some(std::mem::replace(&mut self.scenario.subject, subject.clone()).algorithm)
+            .filter(|other| *other != subject.algorithm)
     }
 
     /// Changes to another scenario of the same model.
@@ -64,12 +69,19 @@ impl Run {
             *self = Run::new(model, scenario);
             return;
         }
-        let common = self.scenario.rounds.iter().zip(&scenario.rounds).take_while(|(old, new)| old == new).count();
+        let common = self
+            .scenario
+            .rounds
+            .iter()
+            .zip(&scenario.rounds)
+            .take_while(|(old, new)| old == new)
+            .count();
         self.scenario = scenario;
         self.evaluate(model, common);
     }
 
-    /// Replaces the choices of the round with this index, or appends a round. Later rounds keep their choices.
+    /// Replaces the choices of the round with this index, or appends a round. Later rounds keep
+    /// their choices.
     pub fn set(&mut self, model: &Model<'_>, index: usize, choices: Choices) {
         match self.scenario.rounds.get_mut(index) {
             Some(known) => *known = choices,
@@ -102,25 +114,42 @@ impl Run {
     }
 
     fn expected(&self, frame: usize) -> &[Expectation] {
-        frame.checked_sub(1).map_or(&self.scenario.setup.expected, |round| &self.scenario.rounds[round].expected)
+        frame
+            .checked_sub(1)
+            .map_or(&self.scenario.setup.expected, |round| &self.scenario.rounds[round].expected)
     }
 
     fn is_evaluated(&self, spec: usize) -> bool {
         self.frames().iter().any(|frame| frame.values[spec].is_some())
     }
 
-    /// The findings of the frames, without expected violations and without those after a broken assumption.
+    /// The findings of the frames, without expected violations and without those after a broken
+    /// assumption.
     fn findings(&self) -> Vec<Placed> {
-        let mut all: Vec<Placed> = self.frames.as_ref().err().map(|obstacle| (Some(0), obstacle.clone())).into_iter().collect();
+        let mut all: Vec<Placed> = self
+            .frames
+            .as_ref()
+            .err()
+            .map(|obstacle| (Some(0), obstacle.clone()))
+            .into_iter()
+            .collect();
         let (mut reported, mut is_outside) = (BTreeSet::<&String>::new(), false);
         for (index, frame) in self.frames().iter().enumerate() {
-            let is_expected = |name: &String| self.expected(index).iter().any(|e| matches!(e, Expectation::Violated(is) if is == name));
+            let is_expected = |name: &String| {
+                self.expected(index)
+                    .iter()
+                    .any(|e| matches!(e, Expectation::Violated(is) if is == name))
+            };
             for finding in &frame.findings {
-                let is_new = finding.function.as_ref().is_none_or(|name| reported.insert(name) && !is_expected(name));
+                let is_new = finding
+                    .function
+                    .as_ref()
+                    .is_none_or(|name| reported.insert(name) && !is_expected(name));
                 if is_new && !(is_outside && finding.kind == Kind::Violation) {
                     all.push((Some(index), finding.clone()));
                 }
-                // A scenario that expects a broken assumption shows what happens without it, so its violations count.
+                // A scenario that expects a broken assumption shows what happens without it, so its
+                // violations count.
                 is_outside |= is_new && finding.kind == Kind::Outside;
             }
         }
@@ -129,61 +158,109 @@ impl Run {
 
     /// Whether `expect always name` applies and is met.
     fn always(&self, model: &Model<'_>, name: &str) -> Option<Placed> {
-        let inapplicable = |why: String| Some((None, Finding::inapplicable(format_args!("expect always {name}"), why)));
+        let inapplicable = |why: String| {
+            Some((None, Finding::inapplicable(format_args!("expect always {name}"), why)))
+        };
         let spec = match function(model.algorithm(), name) {
             Ok(spec) if self.is_evaluated(spec) => spec,
             Ok(_) => return inapplicable(format!("`{name}` is not evaluated in this run")),
             Err(why) => return inapplicable(why),
         };
-        let index = self.frames().iter().position(|frame| frame.values[spec].as_ref().is_some_and(|value| *value != Ok(true)))?;
-        let has_finding = self.frames()[index].findings.iter().any(|finding| finding.function.as_deref() == Some(name));
+        let index = self.frames().iter().position(|frame| {
+            frame.values[spec].as_ref().is_some_and(|value| *value != Ok(true))
+        })?;
+        let has_finding = self.frames()[index]
+            .findings
+            .iter()
+            .any(|finding| finding.function.as_deref() == Some(name));
         let is_excused = self.expected(index).contains(&Expectation::Violated(name.into()));
-        (!has_finding || is_excused).then(|| (Some(index), Finding::new(Kind::Unmet, format!("`expect always {name}` is not met"))))
+        (!has_finding || is_excused).then(|| {
+            (Some(index), Finding::new(Kind::Unmet, format!("`expect always {name}` is not met")))
+        })
     }
 
     pub fn report(&self, model: &Model<'_>) -> Report {
         let mut findings = self.findings();
-        findings.extend(self.scenario.always.iter().filter(|_| self.frames.is_ok()).filter_map(|name| self.always(model, name)));
+        findings.extend(
+            self.scenario
+                .always
+                .iter()
+                .filter(|_| self.frames.is_ok())
+                .filter_map(|name| self.always(model, name)),
+        );
         let specs = model.algorithm().specs.iter().enumerate();
-        let claims = specs.filter(|(k, spec)| role(spec) == Some(Role::Claim) && self.is_evaluated(*k)).count();
-        let expectations = self.scenario.always.len() + (0..self.frames().len()).map(|index| self.expected(index).len()).sum::<usize>();
+        let claims = specs
+            .filter(|(k, spec)| role(spec) == Some(Role::Claim) && self.is_evaluated(*k))
+            .count();
+        let expectations = self.scenario.always.len()
+            + (0..self.frames().len()).map(|index| self.expected(index).len()).sum::<usize>();
         if claims + expectations == 0 && self.frames.is_ok() {
-            let text = "nothing is tested: the run evaluates no property or invariant, and has no expectation";
+            let text = "nothing is tested: the run evaluates no property or invariant, and has no \
+                        expectation";
             findings.push((None, Finding::new(Kind::Inapplicable, text)));
         }
-        let verdict = findings.iter().fold(Verdict::Holds, |verdict, (_, finding)| verdict.and(finding.kind.verdict()));
+        let verdict = findings
+            .iter()
+            .fold(Verdict::Holds, |verdict, (_, finding)| verdict.and(finding.kind.verdict()));
         Report { verdict, findings, claims, expectations }
     }
 
     /// `in round 7 (phase 1 Append)`
     pub fn place(&self, model: &Model<'_>, frame: usize) -> String {
-        let Some(round) = frame.checked_sub(1).map(|index| self.scenario.setup.first_round() + index) else { return "at the start".into() };
+        let Some(round) =
+            frame.checked_sub(1).map(|index| self.scenario.setup.first_round() + index)
+        else {
+            return "at the start".into();
+        };
         format!("in round {round} ({})", address(model.algorithm(), round))
     }
 
     /// A finding with its place.
     pub fn sentence(&self, model: &Model<'_>, (frame, finding): &Placed) -> String {
-        frame.map_or_else(|| finding.text.clone(), |frame| format!("{}: {}", self.place(model, frame), finding.text))
+        frame.map_or_else(
+            || finding.text.clone(),
+            |frame| format!("{}: {}", self.place(model, frame), finding.text),
+        )
     }
 
-    /// The scenario as a regression test. It expects the properties and the violated claims to hold. If nothing is violated, it also expects
-    /// the outputs at the end.
+    /// The scenario as a regression test. It expects the properties and the violated claims to
+    /// hold. If nothing is violated, it also expects the outputs at the end.
     pub fn as_test(&self, model: &Model<'_>) -> Scenario {
-        let (mut scenario, report, algorithm) = (self.scenario.clone(), self.report(model), model.algorithm());
-        let is_violated =
-            |name: &String| report.findings.iter().any(|(_, found)| found.kind == Kind::Violation && found.function.as_ref() == Some(name));
-        let is_excused = |name: &String| (0..self.frames().len()).any(|k| self.expected(k).contains(&Expectation::Violated(name.clone())));
+        let (mut scenario, report, algorithm) =
+            (self.scenario.clone(), self.report(model), model.algorithm());
+        let is_violated = |name: &String| {
+            report.findings.iter().any(|(_, found)| {
+                found.kind == Kind::Violation && found.function.as_ref() == Some(name)
+            })
+        };
+        let is_excused = |name: &String| {
+            (0..self.frames().len())
+                .any(|k| self.expected(k).contains(&Expectation::Violated(name.clone())))
+        };
         for (k, spec) in algorithm.specs.iter().enumerate() {
             let is_wanted = spec.kind == SpecKind::Property || is_violated(&spec.name);
-            if is_wanted && self.is_evaluated(k) && !is_excused(&spec.name) && !scenario.always.contains(&spec.name) {
+            if is_wanted
+                && self.is_evaluated(k)
+                && !is_excused(&spec.name)
+                && !scenario.always.contains(&spec.name)
+            {
                 scenario.always.push(spec.name.clone());
             }
         }
-        let last = scenario.rounds.last_mut().filter(|last| last.expected.is_empty()).zip(self.frames().last());
-        if let Some((choices, Frame { state, .. })) = last.filter(|_| report.verdict != Verdict::Violated) {
-            let is_output = |name: &str| algorithm.fields.iter().any(|field| field.output && field.name == name);
+        let last = scenario
+            .rounds
+            .last_mut()
+            .filter(|last| last.expected.is_empty())
+            .zip(self.frames().last());
+        if let Some((choices, Frame { state, .. })) =
+            last.filter(|_| report.verdict != Verdict::Violated)
+        {
+            let is_output = |name: &str| {
+                algorithm.fields.iter().any(|field| field.output && field.name == name)
+            };
             for process in Pid::all(state.now.len()).filter(|p| !state.byzantine.contains(p)) {
-                let outputs = fields(algorithm, &state.now[process.index()]).filter(|(name, _)| is_output(name));
+                let outputs = fields(algorithm, &state.now[process.index()])
+                    .filter(|(name, _)| is_output(name));
                 choices.expected.extend(outputs.map(|(name, is)| Expectation::Field {
                     process,
                     field: name.into(),
@@ -208,6 +285,8 @@ impl Kind {
 impl Report {
     /// The first finding that causes the verdict.
     pub fn cause(&self) -> Option<&Placed> {
-        self.findings.iter().find(|(_, finding)| self.verdict != Verdict::Holds && finding.kind.verdict() == self.verdict)
+        self.findings.iter().find(|(_, finding)| {
+            self.verdict != Verdict::Holds && finding.kind.verdict() == self.verdict
+        })
     }
 }

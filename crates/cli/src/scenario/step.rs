@@ -1,7 +1,8 @@
 //! Executes one round of a scenario on a machine.
 //!
-//! The heard-of sets are those of the checker: a correct process that sends nothing counts as heard unless its link is cut, and a faulty
-//! process is heard only where a message is forged. Example: with `lose p1 to p0`, HO(p0) is every running process but p1.
+//! The heard-of sets are those of the checker: a correct process that sends nothing counts as heard
+//! unless its link is cut, and a faulty process is heard only where a message is forged. Example:
+//! with `lose p1 to p0`, HO(p0) is every running process but p1.
 
 use super::findings::{Finding, Kind, Point, Reached, Values};
 use super::model::{Model, value};
@@ -73,26 +74,52 @@ impl Round {
 
     fn moment(&self, machine: &dyn Machine, id: Pid) -> Moment<'_> {
         let HeardOfData { round, parameters, coins, .. } = &self.sets;
-        let (phase, request) = (Phase::new(round / machine.algorithm().rounds.len()), self.requests[id.index()].as_ref());
+        let (phase, request) = (
+            Phase::new(round / machine.algorithm().rounds.len()),
+            self.requests[id.index()].as_ref(),
+        );
         let (n, coordinator, coin) = (coins.len(), self.coordinator, coins[id.index()]);
-        Moment { id, n, round: *round, phase, coordinator, parameters, coin, request, drew: Cell::new(false) }
+        Moment {
+            id,
+            n,
+            round: *round,
+            phase,
+            coordinator,
+            parameters,
+            coin,
+            request,
+            drew: Cell::new(false),
+        }
     }
 
-    /// The results of `update` at `p` for every way to resolve ties and choices, in the order of their scripts.
-    pub fn outcomes<'a>(&'a self, machine: &'a dyn Machine, before: &'a SystemData, p: Pid) -> impl Iterator<Item = Outcome> + 'a {
+    /// The results of `update` at `p` for every way to resolve ties and choices, in the order of
+    /// their scripts.
+    pub fn outcomes<'a>(
+        &'a self,
+        machine: &'a dyn Machine,
+        before: &'a SystemData,
+        p: Pid,
+    ) -> impl Iterator<Item = Outcome> + 'a {
         let (place, mut next) = (self.sets.round % machine.algorithm().rounds.len(), Some(vec![]));
         std::iter::from_fn(move || {
             let tape = Tape::new(next.take()?);
             let mailbox = self.mailboxes[p.index()].clone().with_ties(tape.clone());
-            let state = machine.update(place, &before.now[p.index()], &mailbox, &self.moment(machine, p));
+            let state =
+                machine.update(place, &before.now[p.index()], &mailbox, &self.moment(machine, p));
             next = tape.next_script();
             Some(Outcome { script: tape.script(), state })
         })
     }
 }
 
-/// The frame after one more round. A choice that does not apply is reported and left out, so the result is always a step of the machine.
-pub fn step(model: &Model<'_>, machine: &dyn Machine, previous: &Frame, choices: &Choices) -> Frame {
+/// The frame after one more round. A choice that does not apply is reported and left out, so the
+/// result is always a step of the machine.
+pub fn step(
+    model: &Model<'_>,
+    machine: &dyn Machine,
+    previous: &Frame,
+    choices: &Choices,
+) -> Frame {
     let (before, n) = (&previous.state, previous.state.now.len());
     model.evaluated.update(|rounds| rounds + 1);
     let sets = HeardOfData {
@@ -105,16 +132,33 @@ pub fn step(model: &Model<'_>, machine: &dyn Machine, previous: &Frame, choices:
         kernel_before: before.kernel.clone(),
         parameters: before.parameters.clone(),
     };
-    let (requests, outboxes, mailboxes) = (vec![None; n], vec![None; n], vec![Mailbox::default(); n]);
+    let (requests, outboxes, mailboxes) =
+        (vec![None; n], vec![None; n], vec![Mailbox::default(); n]);
     let (tossed, scripts) = (vec![false; n], vec![vec![]; n]);
-    let round = Round { coordinator: Pid::new(0), sets, requests, outboxes, mailboxes, tossed, scripts, is_stuck: false };
+    let round = Round {
+        coordinator: Pid::new(0),
+        sets,
+        requests,
+        outboxes,
+        mailboxes,
+        tossed,
+        scripts,
+        is_stuck: false,
+    };
     let mut step = Step { model, machine, before, choices, round, findings: vec![] };
     let now = step.execute();
     let Step { round, mut findings, .. } = step;
-    let kernel = before.kernel.filter(|q| round.sets.active.all(|p| round.sets.heard[p.index()].contains(q)));
+    let kernel = before
+        .kernel
+        .filter(|q| round.sets.active.all(|p| round.sets.heard[p.index()].contains(q)));
     let state = SystemData { now, round: before.round + 1, kernel, ..before.clone() };
-    let reached = Reached::Round { before, heard: &round.sets, earlier: previous.round.as_ref().map(|earlier| &earlier.sets) };
-    let (values, judged) = Point { state: (!round.is_stuck).then_some(&state), reached }.judge(machine, &choices.expected);
+    let reached = Reached::Round {
+        before,
+        heard: &round.sets,
+        earlier: previous.round.as_ref().map(|earlier| &earlier.sets),
+    };
+    let (values, judged) = Point { state: (!round.is_stuck).then_some(&state), reached }
+        .judge(machine, &choices.expected);
     findings.extend(judged);
     findings.sort_by_key(|finding| finding.kind);
     Frame { state, round: Some(round), values, findings }
@@ -139,7 +183,11 @@ impl Step<'_> {
     }
 
     /// The result of a function of the algorithm. Without one, the round is stuck.
-    fn unless_stuck<T>(&mut self, what: std::fmt::Arguments<'_>, result: Result<T, Stuck>) -> Option<T> {
+    fn unless_stuck<T>(
+        &mut self,
+        what: std::fmt::Arguments<'_>,
+        result: Result<T, Stuck>,
+    ) -> Option<T> {
         self.round.is_stuck |= result.is_err();
         result.map_err(|why| self.findings.push(Finding::stuck(what, &why))).ok()
     }
@@ -151,11 +199,22 @@ impl Step<'_> {
     /// Returns the next states.
     fn execute(&mut self) -> Vec<Datum> {
         let (machine, before) = (self.machine, self.before);
-        let coordinator = machine.coordinator(Phase::new(before.round / machine.algorithm().rounds.len()), self.n(), &before.parameters);
-        self.round.coordinator = self.unless_stuck(format_args!("`coordinator`"), coordinator).unwrap_or(Pid::new(0));
-        let faults = self.unless_stuck(format_args!("`faults`"), machine.faults(&before.parameters)).unwrap_or(Faults::Benign);
+        let coordinator = machine.coordinator(
+            Phase::new(before.round / machine.algorithm().rounds.len()),
+            self.n(),
+            &before.parameters,
+        );
+        self.round.coordinator =
+            self.unless_stuck(format_args!("`coordinator`"), coordinator).unwrap_or(Pid::new(0));
+        let faults = self
+            .unless_stuck(format_args!("`faults`"), machine.faults(&before.parameters))
+            .unwrap_or(Faults::Benign);
         for p in Pid::all(self.n()).filter(|p| !before.byzantine.contains(p)) {
-            if self.unless_stuck(format_args!("`halted` of {p}"), machine.halted(&before.now[p.index()])) == Some(false) {
+            if self.unless_stuck(
+                format_args!("`halted` of {p}"),
+                machine.halted(&before.now[p.index()]),
+            ) == Some(false)
+            {
                 self.round.sets.active.insert(p);
             }
         }
@@ -177,18 +236,24 @@ impl Step<'_> {
     fn read_requests(&mut self) {
         for (p, text) in &self.choices.requests {
             let is_read = self.model.reads_request(self.before.round);
-            let request =
-                if is_read { value(text, &self.model.algorithm().request, self.n()) } else { Err("the round reads no request".into()) };
+            let request = if is_read {
+                value(text, &self.model.algorithm().request, self.n())
+            } else {
+                Err("the round reads no request".into())
+            };
             match request {
                 Ok(request) => self.round.requests[p.index()] = Some(request),
-                Err(why) => self.findings.push(Finding::inapplicable(format_args!("request {p} = {text}"), why)),
+                Err(why) => self
+                    .findings
+                    .push(Finding::inapplicable(format_args!("request {p} = {text}"), why)),
             }
         }
     }
 
     fn send(&mut self, p: Pid) {
         let at = self.round.moment(self.machine, p);
-        let (outbox, tossed) = (self.machine.send(self.place(), &self.before.now[p.index()], &at), at.drew.get());
+        let (outbox, tossed) =
+            (self.machine.send(self.place(), &self.before.now[p.index()], &at), at.drew.get());
         self.round.tossed[p.index()] = tossed;
         self.round.outboxes[p.index()] = self.unless_stuck(format_args!("`send` of {p}"), outbox);
     }
@@ -199,13 +264,17 @@ impl Step<'_> {
             let forged = match self.choices.links.get(&(from, to)) {
                 Some(Link::Lost | Link::Cut) => continue,
                 Some(link @ Link::Forged(text)) => {
-                    let inapplicable = |why| Finding::inapplicable(link_statement(from, &[to], link), why);
-                    self.forgery(from, text, faults).map_err(|why| self.findings.push(inapplicable(why))).ok()
+                    let inapplicable =
+                        |why| Finding::inapplicable(link_statement(from, &[to], link), why);
+                    self.forgery(from, text, faults)
+                        .map_err(|why| self.findings.push(inapplicable(why)))
+                        .ok()
                 }
                 None => None,
             };
             let sent = self.round.sent(from, to).cloned();
-            let is_safe = self.round.sets.active.contains(&from) && (forged.is_none() || forged == sent);
+            let is_safe =
+                self.round.sets.active.contains(&from) && (forged.is_none() || forged == sent);
             if is_safe {
                 self.round.sets.safe[to.index()].insert(from);
             }
@@ -220,7 +289,9 @@ impl Step<'_> {
         if let Faults::Value { at_most } = faults
             && altered > at_most
         {
-            let text = format!("{to} receives {altered} altered messages, and the algorithm tolerates {at_most}");
+            let text = format!(
+                "{to} receives {altered} altered messages, and the algorithm tolerates {at_most}"
+            );
             self.findings.push(Finding::new(Kind::Outside, text));
         }
     }
@@ -237,17 +308,27 @@ impl Step<'_> {
         };
         let sort = &algorithm.rounds[self.place()].message;
         let message = value(text, sort, self.n())?;
-        let refusal = inadmissible(&message, sort, self.n(), &Knowledge::new(&algorithm.state, &before.now, &before.byzantine, f));
+        let refusal = inadmissible(
+            &message,
+            sort,
+            self.n(),
+            &Knowledge::new(&algorithm.state, &before.now, &before.byzantine, f),
+        );
         refusal.map_or(Ok(message), |expected| Err(format!("the model expects {expected}")))
     }
 
     fn update(&mut self, p: Pid) -> Option<Datum> {
-        let (machine, state, at) = (self.machine, &self.before.now[p.index()], self.round.moment(self.machine, p));
+        let (machine, state, at) =
+            (self.machine, &self.before.now[p.index()], self.round.moment(self.machine, p));
         let tape = Tape::clamped(self.choices.picks.get(&p).cloned().unwrap_or_default());
         let mailbox = &self.round.mailboxes[p.index()];
         // A file may have a native `ready`, which no state depends on.
-        let ready = machine.ready(self.place(), state, mailbox, &at).err().filter(|why| !matches!(why, Stuck::Native(_)));
-        let after = machine.update(self.place(), state, &mailbox.clone().with_ties(tape.clone()), &at);
+        let ready = machine
+            .ready(self.place(), state, mailbox, &at)
+            .err()
+            .filter(|why| !matches!(why, Stuck::Native(_)));
+        let after =
+            machine.update(self.place(), state, &mailbox.clone().with_ties(tape.clone()), &at);
         let tossed = at.drew.get();
         self.round.tossed[p.index()] |= tossed;
         self.round.scripts[p.index()] = tape.script();
@@ -261,26 +342,45 @@ impl Step<'_> {
         for ((from, to), link) in &choices.links {
             match link {
                 Link::Lost if self.round.sent(*from, *to).is_none() => {
-                    self.note(link_statement(*from, &[*to], link), format_args!("{from} sends {to} nothing"));
+                    self.note(
+                        link_statement(*from, &[*to], link),
+                        format_args!("{from} sends {to} nothing"),
+                    );
                 }
                 Link::Lost | Link::Forged(_) if !active.contains(to) => {
-                    self.note(link_statement(*from, &[*to], link), format_args!("{to} takes no step"));
+                    self.note(
+                        link_statement(*from, &[*to], link),
+                        format_args!("{to} takes no step"),
+                    );
                 }
                 _ => {}
             }
         }
         for p in &choices.coins {
             if !self.model.reads_coin(self.before.round) {
-                self.findings.push(Finding::inapplicable(format_args!("coin {p} = true"), "the round reads no coin"));
+                self.findings.push(Finding::inapplicable(
+                    format_args!("coin {p} = true"),
+                    "the round reads no coin",
+                ));
             } else if !self.round.tossed[p.index()] && !self.model.predicates_read_coins {
-                self.note(format_args!("coin {p} = true"), format_args!("{p} does not read its coin"));
+                self.note(
+                    format_args!("coin {p} = true"),
+                    format_args!("{p} does not read its coin"),
+                );
             }
         }
         for (p, text) in choices.requests.iter().filter(|(p, _)| !active.contains(p)) {
             self.note(format_args!("request {p} = {text}"), format_args!("{p} takes no step"));
         }
-        for (p, script) in choices.picks.iter().filter(|(p, script)| !self.round.scripts[p.index()].starts_with(script)) {
-            self.findings.push(Finding::inapplicable(pick_statement(*p, script), format_args!("{p} has no such choice")));
+        for (p, script) in choices
+            .picks
+            .iter()
+            .filter(|(p, script)| !self.round.scripts[p.index()].starts_with(script))
+        {
+            self.findings.push(Finding::inapplicable(
+                pick_statement(*p, script),
+                format_args!("{p} has no such choice"),
+            ));
         }
     }
 }

@@ -1,6 +1,8 @@
-//! What `simulate` does for algorithms that tolerate lies: which lies and sizes it draws from, and how it reports them.
+//! What `simulate` does for algorithms that tolerate lies: which lies and sizes it draws from, and
+//! how it reports them.
 //!
-//! Example: `pbft_normal` tolerates a faulty member from n = 4 on, so most of its runs have four processes.
+//! Example: `pbft_normal` tolerates a faulty member from n = 4 on, so most of its runs have four
+//! processes.
 
 use crate::check::admissible;
 use crate::registry::Entry;
@@ -16,39 +18,59 @@ use std::cmp::Reverse;
 /// The default sizes are searched up to this number of processes.
 const LARGEST_DEFAULT: usize = 11;
 
-/// The default parameters for `n` processes: the first admissible ones that tolerate the most Byzantine processes.
+/// The default parameters for `n` processes: the first admissible ones that tolerate the most
+/// Byzantine processes.
 pub fn default_parameters(entry: &Entry, n: usize, given: &[(String, Datum)]) -> Option<Datum> {
     most_tolerant(entry, n, given, byzantine).map(|(parameters, _)| parameters)
 }
 
 /// The first admissible parameters for `n` processes whose faults have the greatest `bound`.
-pub fn most_tolerant(entry: &Entry, n: usize, given: &[(String, Datum)], bound: impl Fn(Faults) -> usize) -> Option<(Datum, Faults)> {
+pub fn most_tolerant(
+    entry: &Entry,
+    n: usize,
+    given: &[(String, Datum)],
+    bound: impl Fn(Faults) -> usize,
+) -> Option<(Datum, Faults)> {
     // Without `faults` all parameters are equal in that respect, and the first one is soon found.
     let candidates = if entry.machine.algorithm().faults.is_some() { usize::MAX } else { 1 };
     let with_faults = |parameters| {
         let faults = entry.machine.faults(&parameters).unwrap_or(Faults::Benign);
         (parameters, faults)
     };
-    admissible(&*entry.machine, n, given).take(candidates).map(with_faults).min_by_key(|(_, faults)| Reverse(bound(*faults)))
+    admissible(&*entry.machine, n, given)
+        .take(candidates)
+        .map(with_faults)
+        .min_by_key(|(_, faults)| Reverse(bound(*faults)))
 }
 
 /// The faults of the algorithm in the smallest cluster in which they are not benign.
 pub fn fault_model(entry: &Entry) -> Faults {
     let sizes = (1..=LARGEST_DEFAULT).filter(|_| entry.machine.algorithm().faults.is_some());
-    let mut models = sizes.filter_map(|n| most_tolerant(entry, n, entry.fixed(), tolerated)).map(|(_, faults)| faults);
+    let mut models = sizes
+        .filter_map(|n| most_tolerant(entry, n, entry.fixed(), tolerated))
+        .map(|(_, faults)| faults);
     models.find(|faults| *faults != Faults::Benign).unwrap_or(Faults::Benign)
 }
 
-/// The sizes that runs are drawn from, if the algorithm tolerates lies. With Byzantine faults it is mostly the smallest size that does.
+/// The sizes that runs are drawn from, if the algorithm tolerates lies. With Byzantine faults it is
+/// mostly the smallest size that does.
 pub fn sizes(entry: &Entry) -> Option<Vec<usize>> {
     let model = Some(fault_model(entry)).filter(|model| *model != Faults::Benign)?;
-    let bound = |n: usize| most_tolerant(entry, n, entry.fixed(), tolerated).map_or(0, |(_, faults)| tolerated(faults));
+    let bound = |n: usize| {
+        most_tolerant(entry, n, entry.fixed(), tolerated).map_or(0, |(_, faults)| tolerated(faults))
+    };
     let least = (2..=LARGEST_DEFAULT).find(|n| bound(*n) > 0)?;
     let often = match model {
         Faults::Value { .. } => [(3, 6), (4, 4), (least, 4), (least + 1, 2), (least.max(6), 6)],
         _ => {
             let larger = (least + 1..=LARGEST_DEFAULT).find(|n| bound(*n) > bound(least));
-            [(least - 1, 1), (least, 24), (least + 1, 5), (least + 2, 1), (larger.unwrap_or(least), 1)]
+            [
+                (least - 1, 1),
+                (least, 24),
+                (least + 1, 5),
+                (least + 2, 1),
+                (larger.unwrap_or(least), 1),
+            ]
         }
     };
     Some(often.into_iter().flat_map(|(n, times)| std::iter::repeat_n(n, times)).collect())
@@ -71,7 +93,9 @@ fn counts(coverage: &Coverage, lie: Lie) -> [u64; 2] {
 
 /// The row of a lie in the table of faults.
 pub fn row(coverage: &Coverage, lie: Lie) -> Vec<String> {
-    std::iter::once(lie.to_string()).chain(counts(coverage, lie).map(|count| grouped(count.into()))).collect()
+    std::iter::once(lie.to_string())
+        .chain(counts(coverage, lie).map(|count| grouped(count.into())))
+        .collect()
 }
 
 /// The same for `--json`.

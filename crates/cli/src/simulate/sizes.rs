@@ -1,4 +1,5 @@
-//! Results for each number of processes: whether all processes decide, and how the cost of a round grows.
+//! Results for each number of processes: whether all processes decide, and how the cost of a round
+//! grows.
 
 use super::subject::{Runs, Subject};
 use crate::Failure;
@@ -31,13 +32,20 @@ impl OfSize {
 }
 
 /// Runs all seeds with each part of the list by itself; the sum of all, and the parts.
-pub fn each(subject: &Subject<'_>, campaign: &Campaign<'_>, sizes: &Sizes) -> Result<(Runs, Vec<OfSize>), Failure> {
+pub fn each(
+    subject: &Subject<'_>,
+    campaign: &Campaign<'_>,
+    sizes: &Sizes,
+) -> Result<(Runs, Vec<OfSize>), Failure> {
     let (mut total, mut parts) = (Runs::default(), vec![]);
     for (part, text) in sizes.parts.iter().zip(sizes.text.split(',')) {
         let (begun, cpu) = (now(), cpu_seconds());
         let swarm = Swarm { sizes: part.clone().collect(), ..campaign.swarm.clone() };
-        let runs = subject.simulate(&Campaign { swarm, seeds: campaign.seeds.clone(), ..*campaign })?;
-        let seconds = cpu_seconds().zip(cpu).map_or_else(|| begun.elapsed().as_secs_f64(), |(now, then)| now - then);
+        let runs =
+            subject.simulate(&Campaign { swarm, seeds: campaign.seeds.clone(), ..*campaign })?;
+        let seconds = cpu_seconds()
+            .zip(cpu)
+            .map_or_else(|| begun.elapsed().as_secs_f64(), |(now, then)| now - then);
         total.add(&runs);
         parts.push(OfSize { processes: text.to_string(), tally: runs.tally, seconds });
     }
@@ -49,7 +57,11 @@ pub fn print(sizes: &[OfSize]) {
     if sizes.is_empty() {
         return;
     }
-    let mut rows = vec![["processes", "process-rounds", "µs each", "decisions", "excused"].map(String::from).to_vec()];
+    let mut rows = vec![
+        ["processes", "process-rounds", "µs each", "decisions", "excused"]
+            .map(String::from)
+            .to_vec(),
+    ];
     rows.extend(sizes.iter().map(|size| {
         let Tally { process_rounds, pairs, excused, .. } = size.tally;
         vec![

@@ -1,6 +1,8 @@
-//! What `simulate` needs to know of an algorithm: how its runs are described, and whether they have tested anything.
+//! What `simulate` needs to know of an algorithm: how its runs are described, and whether they have
+//! tested anything.
 //!
-//! Example: if Raft never reads a request, its log stays empty. No run fails then, but the verdict is `UNDECIDED`.
+//! Example: if Raft never reads a request, its log stays empty. No run fails then, but the verdict
+//! is `UNDECIDED`.
 
 use super::lies;
 use crate::registry::Entry;
@@ -33,7 +35,8 @@ pub struct Subject<'a> {
     promises_outputs: bool,
     /// Whether `#[progress]` bounds the good phases until termination.
     has_bound: bool,
-    /// The claims that a simulation cannot refute: `#[sometimes]` functions, and a termination property that has no bound.
+    /// The claims that a simulation cannot refute: `#[sometimes]` functions, and a termination
+    /// property that has no bound.
     left_to_check: Vec<String>,
 }
 
@@ -55,10 +58,21 @@ impl Runs {
 
     /// Prints the assumptions that runs violated.
     pub fn print_assumptions(&self) {
-        let Some(coverage) = self.coverage.as_ref().filter(|coverage| !coverage.violated.is_empty()) else { return };
-        let each: Vec<String> =
-            coverage.violated.iter().map(|(name, runs)| format!("`{name}` in {} runs", grouped((*runs).into()))).collect();
-        println!("assumptions violated: {}; {} process-rounds were within them", each.join(", "), grouped(coverage.judged_rounds.into()));
+        let Some(coverage) =
+            self.coverage.as_ref().filter(|coverage| !coverage.violated.is_empty())
+        else {
+            return;
+        };
+        let each: Vec<String> = coverage
+            .violated
+            .iter()
+            .map(|(name, runs)| format!("`{name}` in {} runs", grouped((*runs).into())))
+            .collect();
+        println!(
+            "assumptions violated: {}; {} process-rounds were within them",
+            each.join(", "),
+            grouped(coverage.judged_rounds.into())
+        );
     }
 }
 
@@ -77,27 +91,47 @@ impl fmt::Display for Untested {
         match self {
             Untested::NoRound => f.write_str("no process completed a round, so nothing was tested"),
             Untested::NoClaim => f.write_str(
-                "there is no `#[property]` or `#[invariant]`, and no run reached a `#[termination]`, so only the replay was tested",
+                "there is no `#[property]` or `#[invariant]`, and no run reached a \
+                 `#[termination]`, so only the replay was tested",
             ),
             Untested::Discarded(names) => {
-                write!(f, "every run violated an assumption (`{}`), so only the replay was tested", names.join("`, `"))
+                write!(
+                    f,
+                    "every run violated an assumption (`{}`), so only the replay was tested",
+                    names.join("`, `")
+                )
             }
-            Untested::NoRequest => f.write_str("the algorithm never read a request, so its handling of requests was not tested"),
+            Untested::NoRequest => f.write_str(
+                "the algorithm never read a request, so its handling of requests was not tested",
+            ),
         }
     }
 }
 
 impl<'a> Subject<'a> {
-    pub fn new(entry: &'a Entry, rounds: Option<u32>, allowed: &[Lie]) -> Result<Subject<'a>, Failure> {
+    pub fn new(
+        entry: &'a Entry,
+        rounds: Option<u32>,
+        allowed: &[Lie],
+    ) -> Result<Subject<'a>, Failure> {
         let rounds = rounds.map(|rounds| rounds as usize);
-        let refused = || Failure::usage(format!("{} cannot be simulated with --rounds", entry.name));
-        let with_rounds = rounds.map(|rounds| entry.typed.with_rounds(rounds).ok_or_else(refused)).transpose()?;
-        let adjusted = with_rounds.as_deref().unwrap_or(&*entry.typed).with_lies(allowed).or(with_rounds);
+        let refused =
+            || Failure::usage(format!("{} cannot be simulated with --rounds", entry.name));
+        let with_rounds =
+            rounds.map(|rounds| entry.typed.with_rounds(rounds).ok_or_else(refused)).transpose()?;
+        let adjusted =
+            with_rounds.as_deref().unwrap_or(&*entry.typed).with_lies(allowed).or(with_rounds);
         let a = entry.machine.algorithm();
-        let (lifetime, has) = (Lifetime::of(a), |wanted: &dyn Fn(&SpecKind) -> bool| a.specs.iter().any(|spec| wanted(&spec.kind)));
+        let (lifetime, has) = (Lifetime::of(a), |wanted: &dyn Fn(&SpecKind) -> bool| {
+            a.specs.iter().any(|spec| wanted(&spec.kind))
+        });
         let promises_outputs = !lifetime.is_long_lived() && promises_outputs(a);
-        let has_bound = has(&|kind| matches!(kind, SpecKind::Progress { .. })) && has(&|kind| *kind == SpecKind::Termination);
-        let unjudged = a.specs.iter().filter(|spec| spec.kind == SpecKind::Termination && !promises_outputs && !has_bound);
+        let has_bound = has(&|kind| matches!(kind, SpecKind::Progress { .. }))
+            && has(&|kind| *kind == SpecKind::Termination);
+        let unjudged = a
+            .specs
+            .iter()
+            .filter(|spec| spec.kind == SpecKind::Termination && !promises_outputs && !has_bound);
         Ok(Subject {
             entry,
             lifetime,
@@ -105,11 +139,18 @@ impl<'a> Subject<'a> {
             lies: lies::of_model(entry, allowed),
             adjusted,
             reads_requests: reads_requests(a),
-            has_properties: has(&|kind| matches!(kind, SpecKind::Property | SpecKind::Invariant(_))),
+            has_properties: has(&|kind| {
+                matches!(kind, SpecKind::Property | SpecKind::Invariant(_))
+            }),
             has_termination: has(&|kind| *kind == SpecKind::Termination),
             promises_outputs,
             has_bound,
-            left_to_check: a.sometimes().map(|(_, spec)| spec).chain(unjudged).map(|spec| spec.name.clone()).collect(),
+            left_to_check: a
+                .sometimes()
+                .map(|(_, spec)| spec)
+                .chain(unjudged)
+                .map(|spec| spec.name.clone())
+                .collect(),
         })
     }
 
@@ -119,18 +160,25 @@ impl<'a> Subject<'a> {
     }
 
     pub fn simulate(&self, campaign: &Campaign<'_>) -> Result<Runs, Failure> {
-        self.typed().simulate_with_coverage(campaign).map(|(tally, coverage)| Runs { tally, coverage })
+        self.typed()
+            .simulate_with_coverage(campaign)
+            .map(|(tally, coverage)| Runs { tally, coverage })
     }
 
     /// Why runs with this result have tested nothing, if so.
     pub fn untested(&self, Runs { tally, coverage }: &Runs) -> Option<Untested> {
-        let judged_termination = tally.bounded > 0 || (self.promises_outputs && tally.pairs > tally.excused);
+        let judged_termination =
+            tally.bounded > 0 || (self.promises_outputs && tally.pairs > tally.excused);
         match coverage {
             _ if tally.failed_runs > 0 => None,
             _ if tally.process_rounds == 0 => Some(Untested::NoRound),
-            Some(coverage) if coverage.judged_rounds == 0 => Some(Untested::Discarded(coverage.violated.keys().copied().collect())),
+            Some(coverage) if coverage.judged_rounds == 0 => {
+                Some(Untested::Discarded(coverage.violated.keys().copied().collect()))
+            }
             _ if !self.has_properties && !judged_termination => Some(Untested::NoClaim),
-            Some(coverage) if self.reads_requests && coverage.requests_read == 0 => Some(Untested::NoRequest),
+            Some(coverage) if self.reads_requests && coverage.requests_read == 0 => {
+                Some(Untested::NoRequest)
+            }
             _ => None,
         }
     }
@@ -138,41 +186,69 @@ impl<'a> Subject<'a> {
     /// A plan in words.
     pub fn describe(&self, plan: &Plan) -> String {
         let who = if plan.hostile { "all processes" } else { "one process" };
-        let requests = if self.reads_requests { format!("bursts of {} requests to {who}, ", plan.burst) } else { String::new() };
-        let liars = if self.lies.is_empty() { String::new() } else { format!("; {}", self.typed().liars(plan)) };
+        let requests = if self.reads_requests {
+            format!("bursts of {} requests to {who}, ", plan.burst)
+        } else {
+            String::new()
+        };
+        let liars = if self.lies.is_empty() {
+            String::new()
+        } else {
+            format!("; {}", self.typed().liars(plan))
+        };
         if !self.lifetime.is_long_lived() {
             return format!("{requests}{plan}{liars}");
         }
         let disks = if plan.durable { "with disks" } else { "without disks" };
-        format!("n = {}, {} instances, {requests}{disks}, faults: {}{liars}", plan.n, plan.slots, plan.weather)
+        format!(
+            "n = {}, {} instances, {requests}{disks}, faults: {}{liars}",
+            plan.n, plan.slots, plan.weather
+        )
     }
 
     /// What each run executes.
     pub fn each_run(&self, instances: u64) -> String {
         match self.lifetime.is_long_lived() {
-            true => format!("{instances} long-lived instances (the first for {} rounds)", grouped(self.rounds as u128)),
+            true => format!(
+                "{instances} long-lived instances (the first for {} rounds)",
+                grouped(self.rounds as u128)
+            ),
             false => format!("{instances} instances"),
         }
     }
 
     /// Prints how often the termination property was judged against its proved bound.
     pub fn print_bound(&self, tally: &Tally) {
-        let (runs, good) = (grouped(tally.bounded.into()), "had as many good phases as the proof requires");
+        let (runs, good) =
+            (grouped(tally.bounded.into()), "had as many good phases as the proof requires");
         if self.promises_outputs {
-            println!("in {runs} runs the first instance {good}, and all processes had decided by then");
+            println!(
+                "in {runs} runs the first instance {good}, and all processes had decided by then"
+            );
         } else if self.has_bound {
-            println!("in {runs} runs the first instance {good}, and the termination property held by then");
+            println!(
+                "in {runs} runs the first instance {good}, and the termination property held by \
+                 then"
+            );
         } else if self.has_termination {
-            println!("in {runs} runs the termination property held in the first instance; it has no `#[progress]` that bounds the phases");
+            println!(
+                "in {runs} runs the termination property held in the first instance; it has no \
+                 `#[progress]` that bounds the phases"
+            );
         }
     }
 
     pub fn print_lies(&self, runs: &Runs) {
-        let Some(coverage) = runs.coverage.as_ref().filter(|_| !self.lies.is_empty()) else { return };
+        let Some(coverage) = runs.coverage.as_ref().filter(|_| !self.lies.is_empty()) else {
+            return;
+        };
         let delivered = grouped(coverage.forged_delivered.into());
         match self.lies[..] {
             [Lie::Alter] => println!("{delivered} altered messages were delivered"),
-            _ => println!("{} runs had faulty members; {delivered} of their messages were delivered", grouped(coverage.faulty_runs.into())),
+            _ => println!(
+                "{} runs had faulty members; {delivered} of their messages were delivered",
+                grouped(coverage.faulty_runs.into())
+            ),
         }
     }
 
@@ -189,7 +265,10 @@ impl<'a> Subject<'a> {
         result["requests_read"] = json!(coverage.map(|coverage| coverage.requests_read));
         result["judged_process_rounds"] = json!(coverage.map(|coverage| coverage.judged_rounds));
         result["violated_assumptions"] = json!(coverage.map(|coverage| &coverage.violated));
-        result["lies"] = coverage.iter().flat_map(|coverage| self.lies.iter().map(|lie| lies::json(coverage, *lie))).collect();
+        result["lies"] = coverage
+            .iter()
+            .flat_map(|coverage| self.lies.iter().map(|lie| lies::json(coverage, *lie)))
+            .collect();
         result["faulty_runs"] = json!(coverage.map(|coverage| coverage.faulty_runs));
         result["forged_delivered"] = json!(coverage.map(|coverage| coverage.forged_delivered));
         result["untested"] = json!(self.untested(runs).map(|why| why.to_string()));
@@ -199,7 +278,11 @@ impl<'a> Subject<'a> {
 
     /// The verdict on runs with this result.
     pub fn verdict(&self, runs: &Runs) -> Verdict {
-        if self.untested(runs).is_some() { Verdict::Undecided } else { Verdict::of(runs.tally.failed_runs == 0) }
+        if self.untested(runs).is_some() {
+            Verdict::Undecided
+        } else {
+            Verdict::of(runs.tally.failed_runs == 0)
+        }
     }
 
     pub fn print_left_to_check(&self) {

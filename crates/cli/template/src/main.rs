@@ -1,4 +1,5 @@
-//! A key-value service on the replicated log of `algorithm.rs`. A client sends one line, `set KEY VALUE` or `get KEY`, and gets one back.
+//! A key-value service on the replicated log of `algorithm.rs`. A client sends one line,
+//! `set KEY VALUE` or `get KEY`, and gets one back.
 
 mod algorithm;
 
@@ -12,14 +13,16 @@ use std::sync::{Arc, Mutex};
 use std::thread;
 
 const USAGE: &str = "expected one of these commands:
-  starter serve ID ADDRESS            runs process ID of cluster.toml, with its state in data/ID, for clients on ADDRESS
+  starter serve ID ADDRESS            runs process ID of cluster.toml, with its state in data/ID, \
+                     for clients on ADDRESS
   starter send ADDRESS set KEY VALUE
   starter send ADDRESS get KEY";
 
 /// The longest request, in bytes.
 const MAX_REQUEST: u64 = 64 * 1024;
 
-/// A key, and its new value or `None` for a read. Any type with serde's `Serialize` and `Deserialize` can be a command.
+/// A key, and its new value or `None` for a read. Any type with serde's `Serialize` and
+/// `Deserialize` can be a command.
 type Command = (String, Option<String>);
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
@@ -28,14 +31,16 @@ struct Service {
     store: Mutex<Store>,
 }
 
-/// The values after the commands that were read so far. A restarted process reads the log from its start.
+/// The values after the commands that were read so far. A restarted process reads the log from its
+/// start.
 struct Store {
     commands: Commands<Command>,
     values: BTreeMap<String, String>,
 }
 
 impl Service {
-    /// Commits a command, and returns the value of its key. Reads also go through the log, so no process returns a stale value.
+    /// Commits a command, and returns the value of its key. Reads also go through the log, so no
+    /// process returns a stale value.
     fn execute(&self, key: &str, value: Option<&str>) -> Result<Option<String>> {
         self.log.submit((key.into(), value.map(String::from))).wait()?;
         let mut store = self.store.lock().expect("no thread panics while it applies commands");
@@ -53,16 +58,20 @@ impl Service {
         let line = request.strip_suffix('\n').ok_or("the request is incomplete or too long")?;
         match line.trim().splitn(3, ' ').collect::<Vec<_>>()[..] {
             ["set", key, value] => self.execute(key, Some(value)).map(|_| "ok".into()),
-            ["get", key] => Ok(self.execute(key, None)?.map_or("not found".into(), |value| format!("value: {value}"))),
+            ["get", key] => Ok(self
+                .execute(key, None)?
+                .map_or("not found".into(), |value| format!("value: {value}"))),
             _ => Err("expected `set KEY VALUE` or `get KEY`".into()),
         }
     }
 }
 
 fn serve(id: &str, address: &str) -> Result<()> {
-    let id: usize = id.parse().map_err(|_| format!("expected the id of a process, found `{id}`"))?;
+    let id: usize =
+        id.parse().map_err(|_| format!("expected the id of a process, found `{id}`"))?;
     let cluster = Cluster::read(Path::new("cluster.toml"))?;
-    let listener = TcpListener::bind(address).map_err(|error| format!("cannot listen on {address}: {error}"))?;
+    let listener = TcpListener::bind(address)
+        .map_err(|error| format!("cannot listen on {address}: {error}"))?;
     let log = Runtime::builder(cluster, id).storage(format!("data/{id}")).start(()).wait()?;
     println!("p{id} serves clients on {}", listener.local_addr()?);
     let store = Mutex::new(Store { commands: log.commands(), values: BTreeMap::new() });
@@ -71,7 +80,8 @@ fn serve(id: &str, address: &str) -> Result<()> {
         for mut client in listener.incoming().flatten() {
             let service = service.clone();
             thread::spawn(move || {
-                let answer = service.answer(&client).unwrap_or_else(|error| format!("error: {error}"));
+                let answer =
+                    service.answer(&client).unwrap_or_else(|error| format!("error: {error}"));
                 writeln!(client, "{answer}")
             });
         }
@@ -80,9 +90,11 @@ fn serve(id: &str, address: &str) -> Result<()> {
 }
 
 fn send(address: &str, request: &[&str]) -> Result<()> {
-    let mut server = TcpStream::connect(address).map_err(|error| format!("cannot connect to {address}: {error}"))?;
+    let mut server = TcpStream::connect(address)
+        .map_err(|error| format!("cannot connect to {address}: {error}"))?;
     writeln!(server, "{}", request.join(" "))?;
-    let answer = BufReader::new(server).lines().next().ok_or("the server closed the connection")??;
+    let answer =
+        BufReader::new(server).lines().next().ok_or("the server closed the connection")??;
     if let Some(error) = answer.strip_prefix("error: ") {
         return Err(error.into());
     }
@@ -97,5 +109,7 @@ fn main() -> ExitCode {
         ["send", address, ref request @ ..] => send(address, request),
         _ => Err(USAGE.into()),
     };
-    result.inspect_err(|error| eprintln!("error: {error}")).map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS)
+    result
+        .inspect_err(|error| eprintln!("error: {error}"))
+        .map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS)
 }

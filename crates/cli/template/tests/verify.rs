@@ -1,4 +1,5 @@
-//! Checks the algorithm for three processes, and proves it for every number of processes. `cargo test -- --nocapture` shows the reports.
+//! Checks the algorithm for three processes, and proves it for every number of processes.
+//! `cargo test -- --nocapture` shows the reports.
 
 #[path = "../src/algorithm.rs"]
 mod algorithm;
@@ -9,7 +10,9 @@ use heardof::cli::{Registry, Verdict};
 fn assert_holds(command: &[&str]) {
     let registry = Registry::new().with::<algorithm::ReplicatedLog<u8>>();
     match heardof::cli::execute(&registry, command) {
-        Ok(verdict) => assert_eq!(verdict, Verdict::Holds, "see the report of `{}`", command.join(" ")),
+        Ok(verdict) => {
+            assert_eq!(verdict, Verdict::Holds, "see the report of `{}`", command.join(" "))
+        }
         Err(failure) => panic!("{failure}"),
     }
 }

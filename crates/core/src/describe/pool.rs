@@ -39,16 +39,29 @@ impl TextReader {
         parse_functions(text).map_err(|error| DescribeError::Text { of: self.of.clone(), error })
     }
 
-    /// Puts functions into the common pool, each once. A call names a function and nothing else, so one name has one meaning.
+    /// Puts functions into the common pool, each once. A call names a function and nothing else, so
+    /// one name has one meaning.
     pub fn add(&mut self, functions: Vec<Function>) -> Result<(), DescribeError> {
         for f in functions {
             match self.functions.iter().find(|known| known.name == f.name) {
                 None if self.functions.len() == MAX_FUNCTIONS => {
-                    return Err(names::error(&f, format!("the algorithm has more than {MAX_FUNCTIONS} helpers; merge some of them")));
+                    return Err(names::error(
+                        &f,
+                        format!(
+                            "the algorithm has more than {MAX_FUNCTIONS} helpers; merge some of \
+                             them"
+                        ),
+                    ));
                 }
                 None => self.functions.push(f),
                 Some(known) if anywhere(known) == anywhere(&f) => {}
-                Some(known) => return Err(DescribeError::Ambiguous { function: f.name.clone(), first: place(known), second: place(&f) }),
+                Some(known) => {
+                    return Err(DescribeError::Ambiguous {
+                        function: f.name.clone(),
+                        first: place(known),
+                        second: place(&f),
+                    });
+                }
             }
         }
         Ok(())
@@ -58,9 +71,13 @@ impl TextReader {
 /// The names of the functions that an expression itself calls.
 pub type Calls<'c> = &'c dyn Fn(&Expr) -> Vec<String>;
 
-/// What an expression calls, as far as its text shows: the name of a method may be that of a built-in operation.
+/// What an expression calls, as far as its text shows: the name of a method may be that of a
+/// built-in operation.
 pub fn by_name(e: &Expr) -> Vec<String> {
-    let is_built_in = |name: &str| Builtin::ALL.iter().any(|op| op.name() == name) || Derived::ALL.iter().any(|op| op.name() == name);
+    let is_built_in = |name: &str| {
+        Builtin::ALL.iter().any(|op| op.name() == name)
+            || Derived::ALL.iter().any(|op| op.name() == name)
+    };
     match &e.node {
         ExprNode::Call(name, _) => vec![name.clone()],
         ExprNode::Method(name, ..) if !is_built_in(name) => vec![name.clone()],
@@ -77,10 +94,11 @@ pub fn callees<'a>(f: &Function, pool: &'a [Function], calls: Calls<'_>) -> Vec<
     pool.iter().filter(|g| names.contains(&g.name)).collect()
 }
 
-/// Refuses recursion: the interpreter would not return, and the logic has no meaning for it. The attributes see one item at a time and
-/// so only the recursion within it.
+/// Refuses recursion: the interpreter would not return, and the logic has no meaning for it. The
+/// attributes see one item at a time and so only the recursion within it.
 pub fn no_cycles(pool: &[Function], calls: Calls<'_>) -> Result<(), DescribeError> {
-    /// The length of the longest chain of calls from `f`, which the functions of `path` lead to. `done` has the lengths known so far.
+    /// The length of the longest chain of calls from `f`, which the functions of `path` lead to.
+    /// `done` has the lengths known so far.
     fn follow<'a>(
         f: &'a Function,
         path: &mut Vec<&'a Function>,
@@ -88,11 +106,20 @@ pub fn no_cycles(pool: &[Function], calls: Calls<'_>) -> Result<(), DescribeErro
         done: &mut BTreeMap<&'a str, usize>,
     ) -> Result<usize, DescribeError> {
         if let Some(start) = path.iter().position(|caller| caller.name == f.name) {
-            return Err(DescribeError::Cycle { functions: path[start..].iter().map(|f| f.name.clone()).collect(), at: place(f) });
+            return Err(DescribeError::Cycle {
+                functions: path[start..].iter().map(|f| f.name.clone()).collect(),
+                at: place(f),
+            });
         }
         let known = done.get(f.name.as_str()).copied();
         if path.len() + known.unwrap_or(1) > MAX_CALL_DEPTH {
-            return Err(names::error(f, format!("calls of helpers are nested more than {MAX_CALL_DEPTH} deep; merge some of them")));
+            return Err(names::error(
+                f,
+                format!(
+                    "calls of helpers are nested more than {MAX_CALL_DEPTH} deep; merge some of \
+                     them"
+                ),
+            ));
         }
         if let Some(length) = known {
             return Ok(length);
@@ -133,29 +160,58 @@ mod tests {
     #[test]
     fn one_name_has_one_text() {
         let half = "(fn half (n) (op@3:5 / n 2))";
-        assert_eq!(pool(&[half, "(fn half (n) (op@9:1 / n 2))", "(fn third (n) (op / n 3))"]), Ok(vec!["half".into(), "third".into()]));
+        assert_eq!(
+            pool(&[half, "(fn half (n) (op@9:1 / n 2))", "(fn third (n) (op / n 3))"]),
+            Ok(vec!["half".into(), "third".into()])
+        );
         let error = pool(&[half, "(fn half (n) (op@9:1 / n 3))"]).unwrap_err();
-        assert_eq!(error, DescribeError::Ambiguous { function: "half".into(), first: at(3, 5), second: at(9, 1) });
-        let shown = "two functions are called `half`, line 3, column 5 and line 9, column 1: give one of them another name";
+        assert_eq!(
+            error,
+            DescribeError::Ambiguous { function: "half".into(), first: at(3, 5), second: at(9, 1) }
+        );
+        let shown = "two functions are called `half`, line 3, column 5 and line 9, column 1: give \
+                     one of them another name";
         assert_eq!(error.to_string(), shown);
         assert!(pool(&[half, "(native half (n) \"a table\")"]).is_err());
     }
 
     #[test]
     fn helpers_do_not_recur() {
-        let twice = ["(fn a (n) (op + (call b n) (call c n)))", "(fn b (n) (call c n))", "(fn c (n) n)"];
+        let twice =
+            ["(fn a (n) (op + (call b n) (call c n)))", "(fn b (n) (call c n))", "(fn c (n) n)"];
         assert!(pool(&twice).is_ok(), "a helper that is reached by two ways is no cycle");
         let table: [(&[&'static str], &[&str], Pos); 4] = [
             (&["(fn a (n) (call@2:1 a n))"], &["a"], at(2, 1)),
-            (&["(fn a (n) (call@2:1 b n))", "(fn b (n) (not@5:1 (call a n)))"], &["a", "b"], at(2, 1)),
-            (&["(fn first (n) (call@1:1 a n))", "(fn a (n) (call@2:1 b n))", "(fn b (n) (call@3:1 a n))"], &["a", "b"], at(2, 1)),
-            (&["(fn own (self) (method@4:2 other self))", "(fn other (self) (method own self))"], &["own", "other"], at(4, 2)),
+            (
+                &["(fn a (n) (call@2:1 b n))", "(fn b (n) (not@5:1 (call a n)))"],
+                &["a", "b"],
+                at(2, 1),
+            ),
+            (
+                &[
+                    "(fn first (n) (call@1:1 a n))",
+                    "(fn a (n) (call@2:1 b n))",
+                    "(fn b (n) (call@3:1 a n))",
+                ],
+                &["a", "b"],
+                at(2, 1),
+            ),
+            (
+                &["(fn own (self) (method@4:2 other self))", "(fn other (self) (method own self))"],
+                &["own", "other"],
+                at(4, 2),
+            ),
         ];
         for (texts, functions, at) in table {
             let functions = functions.iter().map(|f| f.to_string()).collect();
             assert_eq!(pool(texts), Err(DescribeError::Cycle { functions, at }), "{texts:?}");
         }
         let error = pool(table[1].0).unwrap_err();
-        assert!(error.to_string().starts_with("recursion, line 2, column 1: `a` calls `b` calls `a`; write"), "{error}");
+        assert!(
+            error
+                .to_string()
+                .starts_with("recursion, line 2, column 1: `a` calls `b` calls `a`; write"),
+            "{error}"
+        );
     }
 }

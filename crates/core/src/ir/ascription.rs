@@ -1,7 +1,8 @@
 //! Written types in the IR.
 //!
-//! [`ExprNode`] is frozen, so a written type is a call with a reserved name, whose only argument is also its value. Rust identifiers
-//! contain no spaces, so no user's function has such a name. Inference reads these calls; the typed program does not contain them.
+//! [`ExprNode`] is frozen, so a written type is a call with a reserved name, whose only argument is
+//! also its value. Rust identifiers contain no spaces, so no user's function has such a name.
+//! Inference reads these calls; the typed program does not contain them.
 //!
 //! | text | name of the call | meaning |
 //! |---|---|---|
@@ -46,12 +47,14 @@ impl<'a> Ascription<'a> {
     }
 }
 
-/// An operation of the source that has no effect in the IR: `.clone`, `.*`. It is present only until the algorithm is assembled.
+/// An operation of the source that has no effect in the IR: `.clone`, `.*`. It is present only
+/// until the algorithm is assembled.
 #[derive(Clone, Copy)]
 pub(crate) struct Erased<'a> {
     /// The name of the method, or `*`.
     pub(crate) operation: &'a str,
-    /// Whether only the user's code can define it for a struct or an enum. The text then ends in `!`.
+    /// Whether only the user's code can define it for a struct or an enum. The text then ends in
+    /// `!`.
     pub(crate) is_never_standard: bool,
 }
 
@@ -60,7 +63,13 @@ impl<'a> Erased<'a> {
     pub(crate) fn of(node: &'a ExprNode) -> Option<(Self, &'a Expr)> {
         let (ascription, receiver) = Ascription::of(node)?;
         let text = ascription.written.strip_prefix('.')?;
-        Some((Erased { operation: text.trim_end_matches('!'), is_never_standard: text.ends_with('!') }, receiver))
+        Some((
+            Erased {
+                operation: text.trim_end_matches('!'),
+                is_never_standard: text.ends_with('!'),
+            },
+            receiver,
+        ))
     }
 
     pub(crate) fn drops_value(self) -> bool {
@@ -83,9 +92,12 @@ pub(crate) fn is_changeable(operand: &Expr) -> bool {
     around(operand).any(|(mark, _)| mark.written == ".&mut")
 }
 
-/// Whether the helper with this body could receive a mutable reference at `position` without coercing it to a shared one.
+/// Whether the helper with this body could receive a mutable reference at `position` without
+/// coercing it to a shared one.
 pub(crate) fn has_opaque_parameter(body: &Expr, position: usize) -> bool {
-    around(body).any(|(mark, _)| mark.written == ".opaque" && mark.variable.and_then(|k| k.parse().ok()) == Some(position))
+    around(body).any(|(mark, _)| {
+        mark.written == ".opaque" && mark.variable.and_then(|k| k.parse().ok()) == Some(position)
+    })
 }
 
 /// The expression before the semicolon, if `e` is marked as `e;`.
@@ -93,7 +105,8 @@ pub(crate) fn dropped(e: &Expr) -> Option<&Expr> {
     Erased::of(&e.node).filter(|(erased, _)| erased.drops_value()).map(|(_, inner)| inner)
 }
 
-/// Replaces each erased operation by its receiver. `have_values` says of each [`dropped`] expression, in order, whether it has a value.
+/// Replaces each erased operation by its receiver. `have_values` says of each [`dropped`]
+/// expression, in order, whether it has a value.
 pub(crate) fn remove_erased_operations(algorithm: &mut Algorithm, have_values: &[bool]) {
     let mut have_values = have_values.iter();
     for body in algorithm.all_functions_mut().filter_map(|f| f.body.as_mut().ok()) {
@@ -101,7 +114,11 @@ pub(crate) fn remove_erased_operations(algorithm: &mut Algorithm, have_values: &
             while let Some((erased, receiver)) = Erased::of(&e.node) {
                 let has_value = erased.drops_value() && have_values.next() == Some(&true);
                 let unit = Expr { node: ExprNode::Unit, at: e.at };
-                *e = if has_value { Expr { node: ExprNode::Block(vec![receiver.clone(), unit]), at: e.at } } else { receiver.clone() };
+                *e = if has_value {
+                    Expr { node: ExprNode::Block(vec![receiver.clone(), unit]), at: e.at }
+                } else {
+                    receiver.clone()
+                };
             }
         });
     }

@@ -5,13 +5,16 @@ use super::{Algorithm, Function, Pos, ascription};
 use crate::value::digest_bytes;
 
 impl Algorithm {
-    /// The text without comments and places. An algorithm with one more comment is the same algorithm.
+    /// The text without comments and places. An algorithm with one more comment is the same
+    /// algorithm.
     #[must_use]
     pub fn bare(&self) -> Algorithm {
         let mut bare = self.clone();
-        let Algorithm { doc, init, halted, coordinator, faults, rounds, functions, specs, .. } = &mut bare;
+        let Algorithm { doc, init, halted, coordinator, faults, rounds, functions, specs, .. } =
+            &mut bare;
         doc.clear();
-        let of_process = std::iter::once(init).chain(halted).chain(coordinator).chain(faults).chain(functions);
+        let of_process =
+            std::iter::once(init).chain(halted).chain(coordinator).chain(faults).chain(functions);
         let of_rounds = rounds.iter_mut().flat_map(|round| {
             round.doc.clear();
             [&mut round.send, &mut round.update].into_iter().chain(&mut round.ready)
@@ -28,15 +31,18 @@ impl Algorithm {
         bare
     }
 
-    /// A digest of what runs: two processes with different ones must not talk to each other. What is claimed of the algorithm is not in it, for
-    /// a cluster goes on when there is one more invariant.
+    /// A digest of what runs: two processes with different ones must not talk to each other. What
+    /// is claimed of the algorithm is not in it, for a cluster goes on when there is one more
+    /// invariant.
     pub fn fingerprint(&self) -> u64 {
         let running = Algorithm { specs: vec![], problems: vec![], ..self.bare() };
-        // Written types are left out, because stored recordings and running clusters know the fingerprint without them.
+        // Written types are left out, because stored recordings and running clusters know the
+        // fingerprint without them.
         digest_bytes(canonical(&ascription::erased(&running).unwrap_or(running)).as_bytes())
     }
 
-    /// A digest of the algorithm and of what is claimed of it: what was found out about one holds of all that have the same.
+    /// A digest of the algorithm and of what is claimed of it: what was found out about one holds
+    /// of all that have the same.
     pub fn digest(&self) -> u64 {
         digest_bytes(canonical(&self.bare()).as_bytes())
     }
@@ -63,7 +69,8 @@ mod tests {
     #[test]
     fn comments_and_places_make_no_other_algorithm() {
         let one = with("(fn update (p mailbox ctx) (if@7:9 true (op@7:12 + 1 2) 2))", "One.");
-        let moved = with("(fn update (p mailbox ctx) (if@8:1 true (op@8:5 + 1 2) 2))", "Another comment.");
+        let moved =
+            with("(fn update (p mailbox ctx) (if@8:1 true (op@8:5 + 1 2) 2))", "Another comment.");
         let other = with("(fn update (p mailbox ctx) (if@7:9 true (op@7:12 + 1 3) 2))", "One.");
         assert_ne!(one, moved);
         assert_eq!((one.fingerprint(), one.digest()), (moved.fingerprint(), moved.digest()));
@@ -84,7 +91,14 @@ mod tests {
     fn what_is_claimed_does_not_run() {
         let plain = algorithm();
         let (doc, function) = (String::new(), function("(fn fine (s) true)"));
-        let fine = SpecText { name: "fine".into(), kind: SpecKind::Property, speaks: Speaks::State, problem: None, doc, function };
+        let fine = SpecText {
+            name: "fine".into(),
+            kind: SpecKind::Property,
+            speaks: Speaks::State,
+            problem: None,
+            doc,
+            function,
+        };
         let claims = Algorithm { specs: vec![fine], ..plain.clone() };
         assert_eq!(plain.fingerprint(), claims.fingerprint());
         assert_ne!(plain.digest(), claims.digest());

@@ -1,8 +1,13 @@
-//! The bytes that fingerprints and digests hash. Recordings, node logs and frames contain those hashes, so this format is frozen.
+//! The bytes that fingerprints and digests hash. Recordings, node logs and frames contain those
+//! hashes, so this format is frozen.
 //!
-//! It looks like Rust's `Debug` output, but every name and field is spelled out here: renaming a type or adding a field changes nothing.
+//! It looks like Rust's `Debug` output, but every name and field is spelled out here: renaming a
+//! type or adding a field changes nothing.
 
-use super::{Algorithm, Arm, Boundary, Expr, ExprNode, Field, Function, Lambda, Op, Pat, Pos, Round, Sort, Speaks, SpecKind, SpecText};
+use super::{
+    Algorithm, Arm, Boundary, Expr, ExprNode, Field, Function, Lambda, Op, Pat, Pos, Round, Sort,
+    Speaks, SpecKind, SpecText,
+};
 
 /// The encoding of `value`.
 pub(crate) fn canonical(value: &dyn Encode) -> String {
@@ -15,7 +20,12 @@ pub(crate) trait Encode {
     fn encode(&self, out: &mut String);
 }
 
-fn list<'a>(out: &mut String, open: &str, items: impl IntoIterator<Item = &'a dyn Encode>, close: &str) {
+fn list<'a>(
+    out: &mut String,
+    open: &str,
+    items: impl IntoIterator<Item = &'a dyn Encode>,
+    close: &str,
+) {
     out.push_str(open);
     for (k, item) in items.into_iter().enumerate() {
         out.push_str(if k == 0 { "" } else { ", " });

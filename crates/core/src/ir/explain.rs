@@ -1,9 +1,11 @@
 //! The printer in the papers' notation: what a reader of Charron-Bost & Schiper (2009) recognises.
 //!
-//! [`explain`] prints a whole algorithm from its text: state, initialization, `S_p^r` and `T_p^r` of every round, communication
-//! predicates, properties, invariants and the ladder of progress. [`explain_expr`] prints one formula, for reports.
+//! [`explain`] prints a whole algorithm from its text: state, initialization, `S_p^r` and `T_p^r`
+//! of every round, communication predicates, properties, invariants and the ladder of progress.
+//! [`explain_expr`] prints one formula, for reports.
 //!
-//! `formula`, `calls`, `sequences` and `chains` print expressions, `steps` functions of the process, `sections` the specification, `layout` breaks lines.
+//! `formula`, `calls`, `sequences` and `chains` print expressions, `steps` functions of the
+//! process, `sections` the specification, `layout` breaks lines.
 //!
 //! Worked example: the update of One-Third Rule is printed as
 //!
@@ -38,11 +40,17 @@ const WIDTH: usize = 110;
 /// Columns of one step of indentation.
 const INDENT: usize = 4;
 
-/// The algorithm and its specification in the papers' notation, or the type error if it is ill-typed.
+/// The algorithm and its specification in the papers' notation, or the type error if it is
+/// ill-typed.
 pub fn explain(algorithm: &Algorithm) -> String {
     let typed = &match Typed::new(algorithm) {
         Ok(typed) => typed,
-        Err(error) => return format!("Algorithm {} ({}) has a type error: {error}\n", algorithm.type_name, algorithm.name),
+        Err(error) => {
+            return format!(
+                "Algorithm {} ({}) has a type error: {error}\n",
+                algorithm.type_name, algorithm.name
+            );
+        }
     };
     let mut listing = Listing::default();
     header(&mut listing, typed);
@@ -68,8 +76,8 @@ pub enum Place<'a> {
     Anywhere,
 }
 
-/// One expression of the text in the papers' notation, on one line. It may have free variables. If one of its calls cannot be resolved,
-/// it is printed in the form of [`text`](super::text).
+/// One expression of the text in the papers' notation, on one line. It may have free variables. If
+/// one of its calls cannot be resolved, it is printed in the form of [`text`](super::text).
 pub fn explain_expr(algorithm: &Algorithm, place: Place<'_>, e: &Expr) -> String {
     fragment(algorithm, place, e).unwrap_or_else(|_| super::text::print(e))
 }
@@ -77,23 +85,34 @@ pub fn explain_expr(algorithm: &Algorithm, place: Place<'_>, e: &Expr) -> String
 fn fragment(algorithm: &Algorithm, place: Place<'_>, e: &Expr) -> Result<String, SortError> {
     let (names, types) = match place {
         Place::Spec(spec) => (spec.function.params.as_slice(), parameter_types(algorithm, spec)?),
-        Place::Round(round) => {
-            (round.update.params.as_slice(), vec![Ty::of(&algorithm.state), Ty::Mailbox(Box::new(Ty::of(&round.message))), Ty::Context])
-        }
+        Place::Round(round) => (
+            round.update.params.as_slice(),
+            vec![
+                Ty::of(&algorithm.state),
+                Ty::Mailbox(Box::new(Ty::of(&round.message))),
+                Ty::Context,
+            ],
+        ),
         Place::Anywhere => ([].as_slice(), vec![]),
     };
     let (mut params, types): (Vec<String>, Vec<Ty>) = names.iter().cloned().zip(types).unzip();
-    // Every other variable becomes a further parameter, which a binding inside the expression shadows.
+    // Every other variable becomes a further parameter, which a binding inside the expression
+    // shadows.
     e.walk(&mut |e| match &e.node {
         ExprNode::Var(name) if !params.contains(name) => params.push(name.clone()),
         _ => {}
     });
-    let typed = &Typed::with_fragment(algorithm, &super::Function { name: String::new(), params, body: Ok(e.clone()) }, types)?;
+    let typed = &Typed::with_fragment(
+        algorithm,
+        &super::Function { name: String::new(), params, body: Ok(e.clone()) },
+        types,
+    )?;
     let function = typed.helpers.last().expect("the fragment is the last helper");
     let notation = match place {
         Place::Spec(spec) => of_spec(typed, spec, function),
         Place::Round(round) => match typed.rounds.iter().find(|known| known.name == round.name) {
-            Some(round) => of_update(typed, round, &round.update).with(function.params.iter().cloned().zip([process(), Meaning::Mailbox])),
+            Some(round) => of_update(typed, round, &round.update)
+                .with(function.params.iter().cloned().zip([process(), Meaning::Mailbox])),
             None => Notation::inside(typed, function, [process(), Meaning::Mailbox]),
         },
         Place::Anywhere => Notation::inside(typed, function, []),
@@ -108,7 +127,12 @@ fn parameter_types(algorithm: &Algorithm, spec: &SpecText) -> Result<Vec<Ty>, So
     };
     let resolution = Resolution::of(algorithm)?;
     // An unknown belongs to one run of inference.
-    Ok(helper.function.params.iter().map_while(|name| resolution.bound(name).filter(|ty| !ty.has_unknowns()).cloned()).collect())
+    Ok(helper
+        .function
+        .params
+        .iter()
+        .map_while(|name| resolution.bound(name).filter(|ty| !ty.has_unknowns()).cloned())
+        .collect())
 }
 
 /// Round `k` of the phase as a number of the papers: `4φ + 1`.
@@ -162,19 +186,29 @@ fn components(round: &typed::Round) -> Vec<String> {
 fn of_spec<'a>(typed: &'a Typed, spec: &SpecText, f: &Function) -> Notation<'a> {
     match (&spec.kind, spec.speaks) {
         (SpecKind::Helper, _) if spec.is_callable() => of_helper(typed, f),
-        (_, Speaks::Size) => Notation::inside(typed, f, [Meaning::Term("n".into()), Meaning::Parameters]),
-        (_, Speaks::Step | Speaks::HeardTwice) => Notation::inside(typed, f, [Meaning::Round(""), Meaning::Round("′")]),
+        (_, Speaks::Size) => {
+            Notation::inside(typed, f, [Meaning::Term("n".into()), Meaning::Parameters])
+        }
+        (_, Speaks::Step | Speaks::HeardTwice) => {
+            Notation::inside(typed, f, [Meaning::Round(""), Meaning::Round("′")])
+        }
         (_, Speaks::State | Speaks::Heard | Speaks::StateHeard) => Notation::inside(typed, f, []),
     }
 }
 
-/// The notation inside a helper. Of several systems, or several heard-of sets, each after the first has one more prime.
+/// The notation inside a helper. Of several systems, or several heard-of sets, each after the first
+/// has one more prime.
 fn of_helper<'a>(typed: &'a Typed, f: &Function) -> Notation<'a> {
     let mut notation = Notation::inside(typed, f, calls::is_of_state(typed, f).then(process));
     for ty in [Ty::System, Ty::HeardOf] {
-        let has_type =
-            |param: &&typed::Variable| f.body.as_ref().is_ok_and(|body| body.any(&|e| e.variable() == Some(param) && e.ty == ty));
-        notation.scope.extend(f.params.iter().filter(has_type).cloned().zip(["", "′", "″", "‴"].map(Meaning::Round)));
+        let has_type = |param: &&typed::Variable| {
+            f.body
+                .as_ref()
+                .is_ok_and(|body| body.any(&|e| e.variable() == Some(param) && e.ty == ty))
+        };
+        notation.scope.extend(
+            f.params.iter().filter(has_type).cloned().zip(["", "′", "″", "‴"].map(Meaning::Round)),
+        );
     }
     notation
 }
@@ -190,35 +224,59 @@ fn header(listing: &mut Listing, typed: &Typed) {
         1 => "one round a phase".to_string(),
         k => format!("{k} rounds a phase"),
     };
-    listing.line(0, text(format!("Processes: Π = {{0, .., n − 1}}; rounds r = 1, 2, ..; {per_phase}, phases φ = 0, 1, ..")));
+    listing.line(
+        0,
+        text(format!(
+            "Processes: Π = {{0, .., n − 1}}; rounds r = 1, 2, ..; {per_phase}, phases φ = 0, 1, \
+             .."
+        )),
+    );
     for (name, bounds, _) in &algorithm.generics {
         let order = if bounds.contains("Ord") { ", totally ordered" } else { "" };
         listing.line(0, text(format!("Values: {name}{order}")));
     }
     if let Sort::Struct(_, fields) = &algorithm.parameters {
-        let each: Vec<String> = fields.iter().map(|(name, s)| format!("{} ∈ {}", symbol(name), sort(algorithm, s))).collect();
+        let each: Vec<String> = fields
+            .iter()
+            .map(|(name, s)| format!("{} ∈ {}", symbol(name), sort(algorithm, s)))
+            .collect();
         listing.line(0, text(format!("Parameters: {}", each.join(", "))));
     }
     for spec in algorithm.specs.iter().filter(|s| s.kind == SpecKind::Resilience) {
         let body = sections::body(typed, spec);
         listing.line(0, cat([text("Resilience: "), body, text(format!("   ({})", spec.name))]));
     }
-    if typed.coordinator.is_some() || typed.visibly_has(typed.all_functions(), Effects::COORDINATOR) {
+    if typed.coordinator.is_some() || typed.visibly_has(typed.all_functions(), Effects::COORDINATOR)
+    {
         listing.line(0, cat([text("Coordinator: Coord(φ) = "), coordinator(typed)]));
     }
     listing.line(0, cat([text("Faults: "), faults(typed)]));
     if algorithm.request != Sort::Unit {
-        listing.line(0, text(format!("Requests: request_p ∈ {} ∪ {{⊥}}", sort(algorithm, &algorithm.request))));
+        listing.line(
+            0,
+            text(format!("Requests: request_p ∈ {} ∪ {{⊥}}", sort(algorithm, &algorithm.request))),
+        );
     }
     if algorithm.rounds.iter().any(|r| r.ready.is_none()) {
-        listing.prose(0, "By default a process leaves a round when it has heard all processes, or at the deadline.");
+        listing.prose(
+            0,
+            "By default a process leaves a round when it has heard all processes, or at the \
+             deadline.",
+        );
     }
     listing.blank();
 }
 
 fn coordinator(typed: &Typed) -> layout::Doc {
     let Some(f) = &typed.coordinator else { return text("φ mod n") };
-    sections::function_body(&Notation::inside(typed, f, [Meaning::Term("φ".into()), Meaning::Term("n".into()), Meaning::Parameters]), f)
+    sections::function_body(
+        &Notation::inside(
+            typed,
+            f,
+            [Meaning::Term("φ".into()), Meaning::Term("n".into()), Meaning::Parameters],
+        ),
+        f,
+    )
 }
 
 fn faults(typed: &Typed) -> layout::Doc {
@@ -230,10 +288,14 @@ fn faults(typed: &Typed) -> layout::Doc {
     };
     match (model, fields.as_slice()) {
         (Constructor::Benign, _) => text(BENIGN),
-        (Constructor::ValueFaults, [(_, at_most)]) => cat([text("values; |HO(p) ∖ SHO(p)| ≤ "), notation.at(at_most, Level::Any)]),
-        (Constructor::Byzantine, [(_, at_most)]) => {
-            cat([text("Byzantine; at most "), notation.at(at_most, Level::Any), text(" processes send arbitrary messages")])
+        (Constructor::ValueFaults, [(_, at_most)]) => {
+            cat([text("values; |HO(p) ∖ SHO(p)| ≤ "), notation.at(at_most, Level::Any)])
         }
+        (Constructor::Byzantine, [(_, at_most)]) => cat([
+            text("Byzantine; at most "),
+            notation.at(at_most, Level::Any),
+            text(" processes send arbitrary messages"),
+        ]),
         _ => sections::function_body(&notation, f),
     }
 }
@@ -241,10 +303,15 @@ fn faults(typed: &Typed) -> layout::Doc {
 /// A sort as a set.
 fn sort(algorithm: &Algorithm, s: &Sort) -> String {
     let inner = |s: &Sort| match s {
-        Sort::Option(_) | Sort::Tuple(_) | Sort::Map(..) if s.as_sequence().is_none() => format!("({})", sort(algorithm, s)),
+        Sort::Option(_) | Sort::Tuple(_) | Sort::Map(..) if s.as_sequence().is_none() => {
+            format!("({})", sort(algorithm, s))
+        }
         s => sort(algorithm, s),
     };
-    let generic = algorithm.generics.iter().find(|(_, _, of)| of == s && !matches!(s, Sort::Unit | Sort::Bool | Sort::Nat));
+    let generic = algorithm
+        .generics
+        .iter()
+        .find(|(_, _, of)| of == s && !matches!(s, Sort::Unit | Sort::Bool | Sort::Nat));
     if let Some((name, _, _)) = generic {
         return name.clone();
     }
@@ -258,8 +325,12 @@ fn sort(algorithm: &Algorithm, s: &Sort) -> String {
         Sort::Tuple(sorts) => sorts.iter().map(inner).collect::<Vec<_>>().join(" × "),
         Sort::Option(s) => format!("{} ∪ {{⊥}}", inner(s)),
         Sort::Set(s) => format!("2^{}", inner(s)),
-        Sort::Map(_, element) if let Some(len) = s.array_len() => format!("{}^{len}", inner(element)),
-        Sort::Map(_, element) if s.as_sequence().is_some() => format!("Seq({})", sort(algorithm, element)),
+        Sort::Map(_, element) if let Some(len) = s.array_len() => {
+            format!("{}^{len}", inner(element))
+        }
+        Sort::Map(_, element) if s.as_sequence().is_some() => {
+            format!("Seq({})", sort(algorithm, element))
+        }
         Sort::Struct(..) if let Some(contents) = s.as_btree() => sort(algorithm, contents),
         Sort::Map(k, v) => format!("{} ⇀ {}", inner(k), inner(v)),
         Sort::Struct(name, _) | Sort::Enum(name, _) => (*name).into(),
@@ -271,9 +342,14 @@ fn state(listing: &mut Listing, typed: &Typed) {
     listing.line(0, text("State of p:"));
     for field in &algorithm.fields {
         let marks = [(field.output, "output"), (field.ghost, "ghost")];
-        let marks: Vec<&str> = marks.iter().filter(|(set, _)| *set).map(|(_, mark)| *mark).collect();
-        let marks = if marks.is_empty() { String::new() } else { format!("   ({})", marks.join(", ")) };
-        listing.line(1, text(format!("{}_p ∈ {}{marks}", symbol(field.name), sort(algorithm, &field.sort))));
+        let marks: Vec<&str> =
+            marks.iter().filter(|(set, _)| *set).map(|(_, mark)| *mark).collect();
+        let marks =
+            if marks.is_empty() { String::new() } else { format!("   ({})", marks.join(", ")) };
+        listing.line(
+            1,
+            text(format!("{}_p ∈ {}{marks}", symbol(field.name), sort(algorithm, &field.sort))),
+        );
     }
     if let Some(f) = &typed.halted {
         let body = sections::function_body(&Notation::inside(typed, f, [process()]), f);
@@ -284,20 +360,28 @@ fn state(listing: &mut Listing, typed: &Typed) {
 
 fn initialization(listing: &mut Listing, typed: &Typed) {
     let algorithm = &typed.source;
-    listing.line(0, text(format!("Initialization, from input_p ∈ {}:", sort(algorithm, &algorithm.input))));
+    listing.line(
+        0,
+        text(format!("Initialization, from input_p ∈ {}:", sort(algorithm, &algorithm.input))),
+    );
     match &typed.init.body {
-        Ok(body) => Notation::inside(typed, &typed.init, [Meaning::Term("input_p".into())]).statement(listing, 1, body),
+        Ok(body) => Notation::inside(typed, &typed.init, [Meaning::Term("input_p".into())])
+            .statement(listing, 1, body),
         Err(reason) => listing.prose(1, &format!("native code: {reason}")),
     }
     for spec in algorithm.specs.iter().filter(|s| s.kind == SpecKind::Initial) {
-        listing.line(1, cat([text("where "), sections::body(typed, spec), text(format!("   ({})", spec.name))]));
+        listing.line(
+            1,
+            cat([text("where "), sections::body(typed, spec), text(format!("   ({})", spec.name))]),
+        );
     }
     listing.blank();
 }
 
 fn round(listing: &mut Listing, typed: &Typed, k: usize) {
     let (round, doc) = (&typed.rounds[k], &typed.source.rounds[k].doc);
-    listing.line(0, text(format!("Round r = {} ({}):", round_number(&typed.source, k), round.name)));
+    listing
+        .line(0, text(format!("Round r = {} ({}):", round_number(&typed.source, k), round.name)));
     if !doc.is_empty() {
         listing.prose(1, doc);
     }

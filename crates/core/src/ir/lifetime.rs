@@ -1,7 +1,8 @@
-//! Whether an algorithm finishes or is long-lived, and whether it reads requests. Every command that runs an algorithm asks here.
+//! Whether an algorithm finishes or is long-lived, and whether it reads requests. Every command
+//! that runs an algorithm asks here.
 //!
-//! Example: One-Third Rule has the output `decision: Option<V>` and a termination property, so it decides once. Raft has the output
-//! `commit: usize`, which is never final, so it is long-lived.
+//! Example: One-Third Rule has the output `decision: Option<V>` and a termination property, so it
+//! decides once. Raft has the output `commit: usize`, which is never final, so it is long-lived.
 
 use super::transfer::{Transfer, transfers};
 use super::typed::{Builtin, Effects, Expr, Node, OptionOp, SystemOp, Typed};
@@ -31,16 +32,19 @@ impl Lifetime {
     pub fn of(algorithm: &Algorithm) -> Lifetime {
         let has_requests = reads_requests(algorithm);
         let outputs: Vec<_> = algorithm.fields.iter().filter(|field| field.output).collect();
-        let can_settle = !outputs.is_empty() && outputs.iter().all(|field| matches!(field.sort, Sort::Option(_)));
+        let can_settle = !outputs.is_empty()
+            && outputs.iter().all(|field| matches!(field.sort, Sort::Option(_)));
         let terminates = algorithm.specs.iter().any(|spec| spec.kind == SpecKind::Termination);
         let has_final_outputs = || {
             let claims = transfers(algorithm);
-            let is_final =
-                |name: &str| claims.iter().any(|(_, transfer)| matches!(transfer, Transfer::Outputs { once } if once.contains_key(name)));
+            let is_final = |name: &str| {
+                claims.iter().any(|(_, transfer)| matches!(transfer, Transfer::Outputs { once } if once.contains_key(name)))
+            };
             outputs.iter().all(|field| is_final(field.name))
         };
         let halts = algorithm.halted.is_some() && !has_requests;
-        let decides = can_settle && ((!has_requests && (terminates || algorithm.transferable)) || has_final_outputs());
+        let decides = can_settle
+            && ((!has_requests && (terminates || algorithm.transferable)) || has_final_outputs());
         if halts || decides { Lifetime::DecidesOnce } else { Lifetime::LongLived }
     }
 
@@ -50,26 +54,32 @@ impl Lifetime {
     }
 }
 
-/// Whether some round of `algorithm` calls `ctx.request()`. Where the source does not tell, because a function is `#[native]` or has a type
-/// error, it does if it declares a type of requests other than `()`.
+/// Whether some round of `algorithm` calls `ctx.request()`. Where the source does not tell, because
+/// a function is `#[native]` or has a type error, it does if it declares a type of requests other
+/// than `()`.
 pub fn reads_requests(algorithm: &Algorithm) -> bool {
     let declares = algorithm.request != Sort::Unit;
     let Ok(typed) = Typed::new(algorithm) else { return declares };
-    let may_read = typed.round_functions().any(|function| function.effects().contains(Effects::REQUEST));
+    let may_read =
+        typed.round_functions().any(|function| function.effects().contains(Effects::REQUEST));
     typed.visibly_has(typed.round_functions(), Effects::REQUEST) || (declares && may_read)
 }
 
-/// Whether `#[termination]` states that every process sets every output, as `s.forall(|i| s[i].decision.is_some())` does. If not, a process
-/// that ends without outputs has not violated the specification.
+/// Whether `#[termination]` states that every process sets every output, as
+/// `s.forall(|i| s[i].decision.is_some())` does. If not, a process that ends without outputs has
+/// not violated the specification.
 pub fn promises_outputs(algorithm: &Algorithm) -> bool {
     let Ok(typed) = Typed::new(algorithm) else { return false };
     let terminations = typed.specs.iter().filter(|spec| spec.kind == SpecKind::Termination);
-    let bodies: Vec<&Expr> = terminations.filter_map(|spec| spec.function.body.as_ref().ok()).collect();
+    let bodies: Vec<&Expr> =
+        terminations.filter_map(|spec| spec.function.body.as_ref().ok()).collect();
     let mut outputs = algorithm.fields.iter().filter(|field| field.output).peekable();
-    outputs.peek().is_some() && outputs.all(|field| bodies.iter().any(|body| requires_set(&typed, body, field.name)))
+    outputs.peek().is_some()
+        && outputs.all(|field| bodies.iter().any(|body| requires_set(&typed, body, field.name)))
 }
 
-/// Whether `claim` is true only if the field `output` is `Some` at the processes that it quantifies over.
+/// Whether `claim` is true only if the field `output` is `Some` at the processes that it quantifies
+/// over.
 fn requires_set(typed: &Typed, claim: &Expr, output: &str) -> bool {
     let requires = |part: &Expr| requires_set(typed, part, output);
     let is_output = |value: &Expr| is_field(typed, value, output);
@@ -77,8 +87,12 @@ fn requires_set(typed: &Typed, claim: &Expr, output: &str) -> bool {
         (_, Some(inner)) => requires(inner),
         (Node::Op(Op::And, a, b), _) => requires(a) || requires(b),
         (Node::Op(Op::Or, a, b), _) => requires(a) && requires(b),
-        (Node::Not(negated), _) => negated.call_of(OptionOp::IsNone).is_some_and(|args| is_output(&args[0])),
-        (Node::Builtin(Builtin::Option(OptionOp::IsSome | OptionOp::IsSomeAnd), args), _) => is_output(&args[0]),
+        (Node::Not(negated), _) => {
+            negated.call_of(OptionOp::IsNone).is_some_and(|args| is_output(&args[0]))
+        }
+        (Node::Builtin(Builtin::Option(OptionOp::IsSome | OptionOp::IsSomeAnd), args), _) => {
+            is_output(&args[0])
+        }
         (Node::Builtin(Builtin::System(SystemOp::Forall | SystemOp::ForallPairs), args), _) => {
             args.last().and_then(Expr::closure).is_some_and(|closure| requires(&closure.body))
         }
@@ -90,7 +104,9 @@ fn requires_set(typed: &Typed, claim: &Expr, output: &str) -> bool {
 fn is_field(typed: &Typed, value: &Expr, name: &str) -> bool {
     match (&value.node, result(typed, value)) {
         (_, Some(inner)) => is_field(typed, inner, name),
-        (Node::Field(of, member), _) => member.name == name && typed.sort(&of.ty).as_ref() == Some(&typed.source.state),
+        (Node::Field(of, member), _) => {
+            member.name == name && typed.sort(&of.ty).as_ref() == Some(&typed.source.state)
+        }
         (Node::Builtin(Builtin::Option(OptionOp::Map), args), _) => is_field(typed, &args[0], name),
         _ => false,
     }
@@ -117,24 +133,48 @@ mod tests {
         let function = |text: &str| parse_functions(text).expect("a function").remove(0);
         let spec = |kind, speaks, text: &str| {
             let function = function(text);
-            SpecText { name: function.name.clone(), kind, speaks, problem: None, doc: String::new(), function }
+            SpecText {
+                name: function.name.clone(),
+                kind,
+                speaks,
+                problem: None,
+                doc: String::new(),
+                function,
+            }
         };
-        let stays = "(fn stays (old new) (method forall new (lam (i) (call implies (method is_some (field (index old i) vote)) \
-            (op == (field (index new i) vote) (field (index old i) vote))))))";
-        let agree = "(fn agree (s) (method forall_pairs s (lam (i j) (call implies \
-            (op && (method is_some (field (index s i) vote)) (method is_some (field (index s j) vote))) \
-            (op == (field (index s i) vote) (field (index s j) vote))))))";
-        let reads = "(fn update (p mailbox ctx) \
-            (if (method is_some (method request ctx)) (set (field p vote) (variant Some ((0 (field p x))))) (unit)))";
+        let stays = "(fn stays (old new) (method forall new (lam (i) (call implies (method \
+                     is_some (field (index old i) vote)) (op == (field (index new i) vote) (field \
+                     (index old i) vote))))))";
+        let agree = "(fn agree (s) (method forall_pairs s (lam (i j) (call implies (op && (method \
+                     is_some (field (index s i) vote)) (method is_some (field (index s j) vote))) \
+                     (op == (field (index s i) vote) (field (index s j) vote))))))";
+        let reads = "(fn update (p mailbox ctx) (if (method is_some (method request ctx)) (set \
+                     (field p vote) (variant Some ((0 (field p x))))) (unit)))";
         let mut a = sample::algorithm();
         for word in words.split_whitespace() {
             match word {
-                "halts" => a.halted = Some(function("(fn halted (self) (method is_some (field self vote)))")),
+                "halts" => {
+                    a.halted =
+                        Some(function("(fn halted (self) (method is_some (field self vote)))"))
+                }
                 "requests" => a.rounds[0].update = function(reads),
                 "local" => a.transferable = false,
-                "terminates" => a.specs.push(spec(SpecKind::Termination, Speaks::State, "(fn ends (s) (op > (method n s) 0))")),
-                "final" => a.specs.extend([spec(SpecKind::Property, Speaks::Step, stays), spec(SpecKind::Property, Speaks::State, agree)]),
-                output => a.fields.iter_mut().find(|field| field.name == output).expect("a field").output = true,
+                "terminates" => a.specs.push(spec(
+                    SpecKind::Termination,
+                    Speaks::State,
+                    "(fn ends (s) (op > (method n s) 0))",
+                )),
+                "final" => a.specs.extend([
+                    spec(SpecKind::Property, Speaks::Step, stays),
+                    spec(SpecKind::Property, Speaks::State, agree),
+                ]),
+                output => {
+                    a.fields
+                        .iter_mut()
+                        .find(|field| field.name == output)
+                        .expect("a field")
+                        .output = true
+                }
             }
         }
         Typed::new(&a).expect("a well-typed algorithm");
@@ -145,14 +185,23 @@ mod tests {
     fn termination_promises_outputs_only_if_it_requires_them_of_every_process() {
         let table = [
             ("(method forall s (lam (i) (method is_some (method vote_of (index s i)))))", true),
-            ("(method forall s (lam (i) (op && (op > (field (index s i) x) 0) (method is_some (field (index s i) vote)))))", true),
-            ("(method forall s (lam (i) (op || (op > (field (index s i) x) 0) (method is_some (field (index s i) vote)))))", false),
+            (
+                "(method forall s (lam (i) (op && (op > (field (index s i) x) 0) (method is_some \
+                 (field (index s i) vote)))))",
+                true,
+            ),
+            (
+                "(method forall s (lam (i) (op || (op > (field (index s i) x) 0) (method is_some \
+                 (field (index s i) vote)))))",
+                false,
+            ),
             ("(method exists s (lam (i) (method is_some (field (index s i) vote))))", false),
             ("(method forall s (lam (i) (op > (field (index s i) x) 0)))", false),
         ];
         for (claim, expected) in table {
             let mut a = algorithm("vote terminates");
-            a.specs[0].function = parse_functions(&format!("(fn ends (s) {claim})")).expect("a function").remove(0);
+            a.specs[0].function =
+                parse_functions(&format!("(fn ends (s) {claim})")).expect("a function").remove(0);
             Typed::new(&a).expect("a well-typed algorithm");
             assert_eq!(promises_outputs(&a), expected, "{claim}");
         }
@@ -174,7 +223,11 @@ mod tests {
         ];
         for (words, expected) in table {
             let a = algorithm(words);
-            assert_eq!((Lifetime::of(&a), reads_requests(&a)), (expected, words.contains("requests")), "{words}");
+            assert_eq!(
+                (Lifetime::of(&a), reads_requests(&a)),
+                (expected, words.contains("requests")),
+                "{words}"
+            );
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Syntax that the frozen [`ExprNode`] carries as calls with reserved names. The operations of the table have such names, too.
+//! Syntax that the frozen [`ExprNode`] carries as calls with reserved names. The operations of the
+//! table have such names, too.
 //!
 //! | text | meaning |
 //! |---|---|
@@ -35,12 +36,23 @@ pub(crate) fn changing_body(node: &ExprNode) -> Option<&[Expr]> {
 
 /// The positions of the `&mut` parameters of a function.
 pub(crate) fn changed_parameters(function: &Function) -> Vec<usize> {
-    let operands = function.body.as_ref().ok().and_then(|body| changing_body(&body.unascribed().node)).unwrap_or_default();
-    let position = |e: &Expr| function.params.iter().position(|name| matches!(&e.unascribed().node, ExprNode::Var(used) if used == name));
+    let operands = function
+        .body
+        .as_ref()
+        .ok()
+        .and_then(|body| changing_body(&body.unascribed().node))
+        .unwrap_or_default();
+    let position = |e: &Expr| {
+        function
+            .params
+            .iter()
+            .position(|name| matches!(&e.unascribed().node, ExprNode::Var(used) if used == name))
+    };
     operands.split_last().map_or(vec![], |(_, named)| named.iter().filter_map(position).collect())
 }
 
-/// The last name of the variant or struct and the name of its field, if `name` is written `Variant.field`.
+/// The last name of the variant or struct and the name of its field, if `name` is written
+/// `Variant.field`.
 pub(crate) fn variant_field(name: &str) -> Option<(&str, &str)> {
     let (path, field) = name.rsplit_once('.')?;
     Some((path.rsplit("::").next().unwrap_or(path), field))

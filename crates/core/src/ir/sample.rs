@@ -3,15 +3,23 @@
 use super::text::parse_functions;
 use super::{Algorithm, Field, Round, Sort};
 
-/// State `P { x: V, vote: Option<V>, seen: Set<Pid>, log: Map<Phase, V>, kind: Kind }` with `V = u64`, messages `(V, Option<Phase>)`,
-/// parameters `Q { f: usize, first: Pid }`, requests `bool`; a method `vote_of(self)` and a helper `half(n)`.
+/// State `P { x: V, vote: Option<V>, seen: Set<Pid>, log: Map<Phase, V>, kind: Kind }` with
+/// `V = u64`, messages `(V, Option<Phase>)`, parameters `Q { f: usize, first: Pid }`, requests
+/// `bool`; a method `vote_of(self)` and a helper `half(n)`.
 pub(crate) fn algorithm() -> Algorithm {
     of_values(Sort::Word("u64"))
 }
 
 /// The same with another `V`.
 pub(super) fn of_values(v: Sort) -> Algorithm {
-    let kind = Sort::Enum("Kind", vec![("Idle", vec![]), ("Busy", vec![("0", v.clone())]), ("Late", vec![("since", Sort::Phase)])]);
+    let kind = Sort::Enum(
+        "Kind",
+        vec![
+            ("Idle", vec![]),
+            ("Busy", vec![("0", v.clone())]),
+            ("Late", vec![("since", Sort::Phase)]),
+        ],
+    );
     let fields = [
         ("x", v.clone()),
         ("vote", Sort::Option(Box::new(v.clone()))),
@@ -33,7 +41,10 @@ pub(super) fn of_values(v: Sort) -> Algorithm {
         type_name: "P".into(),
         doc: String::new(),
         generics: vec![("V".into(), "Value + Ord".into(), v.clone())],
-        fields: fields.iter().map(|(name, sort)| Field { name, sort: sort.clone(), output: false, ghost: false }).collect(),
+        fields: fields
+            .iter()
+            .map(|(name, sort)| Field { name, sort: sort.clone(), output: false, ghost: false })
+            .collect(),
         state: Sort::Struct("P", fields.to_vec()),
         parameters: Sort::Struct("Q", vec![("f", Sort::Nat), ("first", Sort::Pid)]),
         request: Sort::Bool,
@@ -44,8 +55,10 @@ pub(super) fn of_values(v: Sort) -> Algorithm {
         coordinator: None,
         faults: None,
         rounds: vec![round],
-        functions: parse_functions("(fn vote_of (self) (field self vote)) (fn half (n) (ascribe \"usize\" (op / n 2)))")
-            .expect("functions"),
+        functions: parse_functions(
+            "(fn vote_of (self) (field self vote)) (fn half (n) (ascribe \"usize\" (op / n 2)))",
+        )
+        .expect("functions"),
         specs: vec![],
         problems: vec![],
     }

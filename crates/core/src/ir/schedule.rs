@@ -1,7 +1,9 @@
-//! Turns an arbitrary coordinator into a parameter, which the checker enumerates and a counterexample shows. **No stable API.**
+//! Turns an arbitrary coordinator into a parameter, which the checker enumerates and a
+//! counterexample shows. **No stable API.**
 //!
-//! The parameters `Q` become a struct of `Q` and a *schedule*, a map from phases to their coordinators. `coordinator` looks its phase up
-//! there, and rotates beyond the schedule. Every other function sees `Q` as before.
+//! The parameters `Q` become a struct of `Q` and a *schedule*, a map from phases to their
+//! coordinators. `coordinator` looks its phase up there, and rotates beyond the schedule. Every
+//! other function sees `Q` as before.
 //!
 //! Example: `ctx.parameters().f` becomes `ctx.parameters().parameters.f`.
 
@@ -29,15 +31,25 @@ pub fn scheduled(algorithm: &Algorithm) -> Result<Algorithm, SortError> {
             project_reads(body, original, &resolution);
         }
     }
-    let of_sizes = result.specs.iter_mut().filter(|spec| spec.speaks == Speaks::Size).map(|spec| &mut spec.function);
+    let of_sizes = result
+        .specs
+        .iter_mut()
+        .filter(|spec| spec.speaks == Speaks::Size)
+        .map(|spec| &mut spec.function);
     result.faults.iter_mut().chain(of_sizes).for_each(project_last_parameter);
     let params = ["phase", "n", "all"];
     let [phase, n, all] = params.map(|name| Expr::new(ExprNode::Var(name.into())));
     let listed = Expr::new(call(MapOp::Get, [field(all, COORDINATORS), phase.clone()]));
-    let body = Expr::new(call(OptionOp::UnwrapOr, [listed, Expr::new(call(PhaseOp::Rotate, [phase, n]))]));
-    result.coordinator = Some(Function { name: "coordinator".into(), params: params.map(String::from).to_vec(), body: Ok(body) });
+    let body =
+        Expr::new(call(OptionOp::UnwrapOr, [listed, Expr::new(call(PhaseOp::Rotate, [phase, n]))]));
+    result.coordinator = Some(Function {
+        name: "coordinator".into(),
+        params: params.map(String::from).to_vec(),
+        body: Ok(body),
+    });
     let schedule = Sort::Map(Box::new(Sort::Phase), Box::new(Sort::Pid));
-    result.parameters = Sort::Struct(NAME, vec![(GIVEN, algorithm.parameters.clone()), (COORDINATORS, schedule)]);
+    result.parameters =
+        Sort::Struct(NAME, vec![(GIVEN, algorithm.parameters.clone()), (COORDINATORS, schedule)]);
     Ok(result)
 }
 
@@ -64,8 +76,15 @@ pub fn given(parameters: &Datum) -> &Datum {
 
 /// The parameters of a scheduled algorithm in which `coordinators` lead the first phases.
 pub fn with_schedule(given: &Datum, coordinators: &[Pid]) -> Datum {
-    let entries = coordinators.iter().enumerate().map(|(phase, p)| (Datum::Phase(Phase::new(phase)), Datum::Pid(*p)));
-    Datum::Struct(NAME, &[GIVEN, COORDINATORS], vec![given.clone(), Datum::map(entries.collect())].into())
+    let entries = coordinators
+        .iter()
+        .enumerate()
+        .map(|(phase, p)| (Datum::Phase(Phase::new(phase)), Datum::Pid(*p)));
+    Datum::Struct(
+        NAME,
+        &[GIVEN, COORDINATORS],
+        vec![given.clone(), Datum::map(entries.collect())].into(),
+    )
 }
 
 fn field(of: Expr, name: &str) -> Expr {
@@ -77,7 +96,9 @@ fn project_reads(e: &mut Expr, original: &Expr, resolution: &Resolution<'_>) {
     for (child, original) in e.children_mut().into_iter().zip(original.children()) {
         project_reads(child, original, resolution);
     }
-    if resolution.builtin(original).is_some_and(|op| op.effects().contains(Effects::PARAMETERS) && op != ContextOp::IsQuorum.into()) {
+    if resolution.builtin(original).is_some_and(|op| {
+        op.effects().contains(Effects::PARAMETERS) && op != ContextOp::IsQuorum.into()
+    }) {
         *e = field(e.clone(), GIVEN);
     }
 }
@@ -88,11 +109,16 @@ fn project_last_parameter(function: &mut Function) {
     let (Ok(body), Some(last)) = (&mut function.body, function.params.last_mut()) else { return };
     // A written type that names the parameter by its position would now apply to the struct.
     body.walk_mut(&mut |e| {
-        while let Some((_, inner)) = Ascription::of(&e.node).filter(|(ascription, _)| ascription.variable == Some(&position)) {
+        while let Some((_, inner)) =
+            Ascription::of(&e.node).filter(|(ascription, _)| ascription.variable == Some(&position))
+        {
             *e = inner.clone();
         }
     });
     let pattern = Pat::Bind(std::mem::replace(last, NAME.into()));
-    let binding = Expr::new(ExprNode::Let(pattern, Box::new(field(Expr::new(ExprNode::Var(NAME.into())), GIVEN))));
+    let binding = Expr::new(ExprNode::Let(
+        pattern,
+        Box::new(field(Expr::new(ExprNode::Var(NAME.into())), GIVEN)),
+    ));
     *body = Expr { at: body.at, node: ExprNode::Block(vec![binding, body.clone()]) };
 }

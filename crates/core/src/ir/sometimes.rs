@@ -1,8 +1,9 @@
 //! `#[sometimes]` in the IR.
 //!
-//! [`SpecKind`] is frozen, so such a function has the kind [`SpecKind::Helper`] and a reserved name: the [`SpecText`] `commits` contains
-//! the function `sometimes:commits`. No Rust function has such a name, so nothing calls it. A tool that does not know the mark neither
-//! assumes the function nor claims it.
+//! [`SpecKind`] is frozen, so such a function has the kind [`SpecKind::Helper`] and a reserved
+//! name: the [`SpecText`] `commits` contains the function `sometimes:commits`. No Rust function has
+//! such a name, so nothing calls it. A tool that does not know the mark neither assumes the
+//! function nor claims it.
 
 use super::{Algorithm, SpecKind, SpecText};
 
@@ -19,7 +20,8 @@ impl SpecText {
         self.kind == SpecKind::Helper && !self.is_sometimes()
     }
 
-    /// The IR of a marked function. Of the marks, only `#[sometimes]` is registered with the kind [`SpecKind::Helper`].
+    /// The IR of a marked function. Of the marks, only `#[sometimes]` is registered with the kind
+    /// [`SpecKind::Helper`].
     pub(crate) fn marked(mut self) -> SpecText {
         if self.kind == SpecKind::Helper {
             self.function.name.insert_str(0, PREFIX);

@@ -1,12 +1,14 @@
 //! Sort inference: which sort every variable has.
 //!
-//! The attributes see tokens, not types, so the text they write is untyped. rustc has type-checked the native copy; this module
-//! finds the sorts again, by unification, from the sorts of fields, messages, parameters and inputs. All functions of an algorithm
-//! are solved together. A method call whose receiver is not known yet waits until it is.
+//! The attributes see tokens, not types, so the text they write is untyped. rustc has type-checked
+//! the native copy; this module finds the sorts again, by unification, from the sorts of fields,
+//! messages, parameters and inputs. All functions of an algorithm are solved together. A method
+//! call whose receiver is not known yet waits until it is.
 //!
-//! Worked example: in `s.exists_value(|v| s.count(|i| s[i].x == *v) > 0)` the closure's `v` starts as an unknown ?1; `s[i]` is the
-//! state, `s[i].x` has the sort of the field, and `==` makes ?1 the same. That sort is what `exists_value` ranges over, so it is
-//! written into the closure ([`Lambda::sorts`](super::Lambda::sorts)).
+//! Worked example: in `s.exists_value(|v| s.count(|i| s[i].x == *v) > 0)` the closure's `v` starts
+//! as an unknown ?1; `s[i]` is the state, `s[i].x` has the sort of the field, and `==` makes ?1 the
+//! same. That sort is what `exists_value` ranges over, so it is written into the closure
+//! ([`Lambda::sorts`](super::Lambda::sorts)).
 
 mod collections;
 mod data;
@@ -65,21 +67,28 @@ impl fmt::Display for SortError {
 
 impl std::error::Error for SortError {}
 
-/// Infers every sort of `algorithm` and writes the sorts of closure parameters into the closures. If the written types of `let`
-/// statements, literals and helpers decide nothing, they are removed.
+/// Infers every sort of `algorithm` and writes the sorts of closure parameters into the closures.
+/// If the written types of `let` statements, literals and helpers decide nothing, they are removed.
 pub fn infer(algorithm: &mut Algorithm) -> Result<(), SortError> {
     let inference = solve(algorithm)?;
     inference.check_operands()?;
     let mut sorts = vec![];
     visit(algorithm, &mut |e| {
         if let ExprNode::Lambda(closure) = &e.node {
-            // These sorts are part of the fingerprint, in which an unconstrained integer is `usize`.
-            let sort = |ty| inference.solver.sort(&inference.solver.settled_with(ty, &Ty::Nat), &inference.structs).unwrap_or(Sort::Unit);
+            // These sorts are part of the fingerprint, in which an unconstrained integer is
+            // `usize`.
+            let sort = |ty| {
+                inference
+                    .solver
+                    .sort(&inference.solver.settled_with(ty, &Ty::Nat), &inference.structs)
+                    .unwrap_or(Sort::Unit)
+            };
             sorts.push(inference.resolution.parameters(closure).iter().map(sort).collect());
         }
     });
     if let Some(erased) = ascription::erased(algorithm)
-        && resolve(&erased).is_ok_and(|without| types(&erased, &without) == types(algorithm, &inference.finish()))
+        && resolve(&erased)
+            .is_ok_and(|without| types(&erased, &without) == types(algorithm, &inference.finish()))
     {
         *algorithm = erased;
     }
@@ -87,27 +96,36 @@ pub fn infer(algorithm: &mut Algorithm) -> Result<(), SortError> {
     for body in algorithm.all_functions_mut().filter_map(|f| f.body.as_mut().ok()) {
         body.walk_mut(&mut |e| {
             if let ExprNode::Lambda(closure) = &mut e.node {
-                closure.sorts = sorts.next().expect("both walks meet the closures in the same order");
+                closure.sorts =
+                    sorts.next().expect("both walks meet the closures in the same order");
             }
         });
     }
     Ok(())
 }
 
-/// As [`infer`], for IR that was lowered from Rust. Refuses what rustc gives another meaning than inference does.
-pub(crate) fn infer_lowered(algorithm: &mut Algorithm, declarations: &Declarations) -> Result<(), SortError> {
+/// As [`infer`], for IR that was lowered from Rust. Refuses what rustc gives another meaning than
+/// inference does.
+pub(crate) fn infer_lowered(
+    algorithm: &mut Algorithm,
+    declarations: &Declarations,
+) -> Result<(), SortError> {
     let inference = solve(algorithm)?;
     inference.check_own_operations(algorithm, declarations)?;
     let resolution = inference.finish();
     overridden::check_changed_places(algorithm, &resolution)?;
     instances::check(algorithm, &resolution, declarations)?;
     let mut have_values = vec![];
-    visit(algorithm, &mut |e| have_values.extend(ascription::dropped(e).map(|inner| resolution.ty(inner) != Some(&Ty::Unit))));
+    visit(algorithm, &mut |e| {
+        have_values
+            .extend(ascription::dropped(e).map(|inner| resolution.ty(inner) != Some(&Ty::Unit)))
+    });
     ascription::remove_erased_operations(algorithm, &have_values);
     infer(algorithm)
 }
 
-/// The sorts that some part of the text compares by order (`<`, `min`, `most_often`, `max_by_key`, ..), equality aside.
+/// The sorts that some part of the text compares by order (`<`, `min`, `most_often`, `max_by_key`,
+/// ..), equality aside.
 pub fn ordered(algorithm: &Algorithm) -> Result<Vec<Sort>, SortError> {
     Ok(resolve(algorithm)?.ordered)
 }
@@ -119,7 +137,10 @@ pub(crate) fn resolve(algorithm: &Algorithm) -> Result<Resolution<'_>, SortError
 
 /// The functions that an algorithm can call.
 pub(crate) fn callable(algorithm: &Algorithm) -> impl Iterator<Item = &Function> {
-    algorithm.functions.iter().chain(algorithm.specs.iter().filter(|s| s.is_callable()).map(|s| &s.function))
+    algorithm
+        .functions
+        .iter()
+        .chain(algorithm.specs.iter().filter(|s| s.is_callable()).map(|s| &s.function))
 }
 
 /// The types of the parameters of a marked function, in an algorithm with these parameters.
@@ -135,13 +156,21 @@ pub(super) fn spec_parameters(speaks: Speaks, parameters: &Ty) -> Vec<Ty> {
 }
 
 fn visit<'a>(algorithm: &'a Algorithm, visit: &mut dyn FnMut(&'a Expr)) {
-    algorithm.all_functions().filter_map(|f| f.body.as_ref().ok()).for_each(|body| body.walk(visit));
+    algorithm
+        .all_functions()
+        .filter_map(|f| f.body.as_ref().ok())
+        .for_each(|body| body.walk(visit));
 }
 
-/// The types of all expressions but the ascriptions, in order. As text, in which all unknowns are equal.
+/// The types of all expressions but the ascriptions, in order. As text, in which all unknowns are
+/// equal.
 fn types(algorithm: &Algorithm, resolution: &Resolution<'_>) -> Vec<String> {
     let mut types = vec![];
-    visit(algorithm, &mut |e| types.extend(resolution.ty(e).filter(|_| Ascription::of(&e.node).is_none()).map(Ty::to_string)));
+    visit(algorithm, &mut |e| {
+        types.extend(
+            resolution.ty(e).filter(|_| Ascription::of(&e.node).is_none()).map(Ty::to_string),
+        )
+    });
     types
 }
 
@@ -155,7 +184,9 @@ fn solve(algorithm: &Algorithm) -> Inferred<Inference<'_>> {
     inference.check_defaults()?;
     for (param, function, at) in &inference.ranged {
         if inference.solver.sort(param, &inference.structs).is_none() {
-            let message = "the sort of the values quantified over is not known; write it on the closure: `|v: &V|`".to_string();
+            let message = "the sort of the values quantified over is not known; write it on the \
+                           closure: `|v: &V|`"
+                .to_string();
             return Err(SortError { function: function.clone(), at: *at, message });
         }
     }
@@ -254,7 +285,12 @@ fn collect(sort: &Sort, structs: &mut BTreeMap<String, Sort>) {
 }
 
 /// The type of a parameter, if it is `self`: `T` in a function `T::name`, otherwise the state.
-fn parameter(function: &Function, name: &str, state: &Sort, structs: &BTreeMap<String, Sort>) -> Option<Ty> {
+fn parameter(
+    function: &Function,
+    name: &str,
+    state: &Sort,
+    structs: &BTreeMap<String, Sort>,
+) -> Option<Ty> {
     let owner = function.name.split_once("::").map_or(Some(state), |(owner, _)| structs.get(owner));
     owner.filter(|_| name == "self").map(Ty::of)
 }
@@ -263,21 +299,47 @@ impl<'a> Inference<'a> {
     fn new(algorithm: &'a Algorithm) -> Self {
         let mut structs = BTreeMap::new();
         let sorts = [&algorithm.state, &algorithm.parameters, &algorithm.input, &algorithm.request];
-        sorts.into_iter().chain(algorithm.rounds.iter().map(|r| &r.message)).for_each(|s| collect(s, &mut structs));
+        sorts
+            .into_iter()
+            .chain(algorithm.rounds.iter().map(|r| &r.message))
+            .for_each(|s| collect(s, &mut structs));
         let mut solver = Solver::default();
         let mut signatures = BTreeMap::new();
         for f in callable(algorithm) {
-            let params = f.params.iter().map(|p| parameter(f, p, &algorithm.state, &structs).unwrap_or_else(|| solver.fresh())).collect();
-            signatures.insert(f.name.clone(), Signature { generics: vec![], params, result: solver.fresh() });
+            let params = f
+                .params
+                .iter()
+                .map(|p| {
+                    parameter(f, p, &algorithm.state, &structs).unwrap_or_else(|| solver.fresh())
+                })
+                .collect();
+            signatures.insert(
+                f.name.clone(),
+                Signature { generics: vec![], params, result: solver.fresh() },
+            );
         }
         let mut inference = Inference {
-            generics: algorithm.generics.iter().map(|(name, _, sort)| (name.clone(), sort.clone())).collect(),
-            methods: callable(algorithm).filter(|f| f.params.first().is_some_and(|p| p == "self")).map(|f| f.name.clone()).collect(),
-            ..Self::around([&algorithm.state, &algorithm.parameters, &algorithm.request], solver, structs, signatures)
+            generics: algorithm
+                .generics
+                .iter()
+                .map(|(name, _, sort)| (name.clone(), sort.clone()))
+                .collect(),
+            methods: callable(algorithm)
+                .filter(|f| f.params.first().is_some_and(|p| p == "self"))
+                .map(|f| f.name.clone())
+                .collect(),
+            ..Self::around(
+                [&algorithm.state, &algorithm.parameters, &algorithm.request],
+                solver,
+                structs,
+                signatures,
+            )
         };
         let sorts = sorts.into_iter().chain(algorithm.rounds.iter().map(|r| &r.message));
         inference.array_elements = sorts.flat_map(collections::array_elements).collect();
-        inference.resolution.changing = callable(algorithm).map(|f| (f.name.as_str(), reserved::changed_parameters(f))).collect();
+        inference.resolution.changing = callable(algorithm)
+            .map(|f| (f.name.as_str(), reserved::changed_parameters(f)))
+            .collect();
         inference
     }
 
@@ -293,7 +355,11 @@ impl<'a> Inference<'a> {
             solver,
             structs,
             generics: BTreeMap::new(),
-            own: OwnTypes { state: Ty::of(state), parameters: Ty::of(parameters), request: Ty::of(request) },
+            own: OwnTypes {
+                state: Ty::of(state),
+                parameters: Ty::of(parameters),
+                request: Ty::of(request),
+            },
             methods: signatures.keys().cloned().collect(),
             signatures,
             vars: vec![],
@@ -315,8 +381,13 @@ impl<'a> Inference<'a> {
     fn finish(self) -> Resolution<'a> {
         let Inference { solver, structs, demands, literals, mut resolution, .. } = self;
         let types = resolution.types.values_mut().chain(resolution.binders.values_mut());
-        types.chain(resolution.closures.values_mut().flatten()).for_each(|ty| *ty = solver.settled(ty));
-        let ordered = demands.iter().filter(|d| d.is == Demand::Order).filter_map(|d| solver.sort(&d.of, &structs));
+        types
+            .chain(resolution.closures.values_mut().flatten())
+            .for_each(|ty| *ty = solver.settled(ty));
+        let ordered = demands
+            .iter()
+            .filter(|d| d.is == Demand::Order)
+            .filter_map(|d| solver.sort(&d.of, &structs));
         resolution.ordered = ordered.collect::<BTreeSet<Sort>>().into_iter().collect();
         resolution.literals = literals.iter().map(|(_, ty, ..)| solver.settled(ty)).collect();
         Resolution { structs, ..resolution }
@@ -337,7 +408,11 @@ impl<'a> Inference<'a> {
         }
         for round in &a.rounds {
             let message = Ty::of(&round.message);
-            self.one(&round.send, vec![state.clone(), Ty::Context], Ty::Outbox(Box::new(message.clone())))?;
+            self.one(
+                &round.send,
+                vec![state.clone(), Ty::Context],
+                Ty::Outbox(Box::new(message.clone())),
+            )?;
             let mailbox = Ty::Mailbox(Box::new(message));
             self.one(&round.update, vec![state.clone(), mailbox.clone(), Ty::Context], Ty::Unit)?;
             if let Some(f) = &round.ready {
@@ -355,7 +430,8 @@ impl<'a> Inference<'a> {
             let params = match (spec.is_callable(), spec.speaks) {
                 (true, _) if self.is_instantiated(&spec.function) => continue,
                 (true, _) => {
-                    let Signature { params, result, .. } = self.signatures[&spec.function.name].clone();
+                    let Signature { params, result, .. } =
+                        self.signatures[&spec.function.name].clone();
                     self.unify(&result, &Ty::Bool)?;
                     params
                 }
@@ -371,7 +447,11 @@ impl<'a> Inference<'a> {
         self.at = Pos::default();
         let Ok(body) = &f.body else { return Ok(()) };
         if f.params.len() != params.len() {
-            return self.fail(format!("{} parameters expected, found {}", params.len(), f.params.len()));
+            return self.fail(format!(
+                "{} parameters expected, found {}",
+                params.len(),
+                f.params.len()
+            ));
         }
         self.vars.clear();
         f.params.iter().zip(params).for_each(|(name, ty)| self.bind(name, ty));
@@ -386,7 +466,12 @@ impl<'a> Inference<'a> {
 
     /// The innermost variable with this name: the name at its binder, and its type.
     fn variable(&self, name: &str) -> Inferred<(&'a str, Ty)> {
-        self.vars.iter().rev().find(|(n, _)| *n == name).cloned().map_or_else(|| self.fail(format!("`{name}` is not bound")), Ok)
+        self.vars
+            .iter()
+            .rev()
+            .find(|(n, _)| *n == name)
+            .cloned()
+            .map_or_else(|| self.fail(format!("`{name}` is not bound")), Ok)
     }
 
     fn fail<T>(&self, message: impl Into<String>) -> Inferred<T> {
@@ -402,7 +487,12 @@ impl<'a> Inference<'a> {
     }
 
     fn demand(&mut self, is: Demand, of: &Ty) {
-        self.demands.push(Demanded { is, of: of.clone(), function: self.function.clone(), at: self.at });
+        self.demands.push(Demanded {
+            is,
+            of: of.clone(),
+            function: self.function.clone(),
+            at: self.at,
+        });
     }
 
     fn expr(&mut self, e: &'a Expr) -> Inferred<Ty> {
@@ -423,7 +513,11 @@ impl<'a> Inference<'a> {
     }
 
     fn check_size(&self, ty: &Ty) -> Inferred<()> {
-        if self.solver.fits(ty, &mut { MAX_TYPE_SIZE }) { Ok(()) } else { self.fail(format!("a type has more than {MAX_TYPE_SIZE} parts")) }
+        if self.solver.fits(ty, &mut { MAX_TYPE_SIZE }) {
+            Ok(())
+        } else {
+            self.fail(format!("a type has more than {MAX_TYPE_SIZE} parts"))
+        }
     }
 
     fn node(&mut self, e: &'a Expr) -> Inferred<Ty> {
@@ -451,7 +545,9 @@ impl<'a> Inference<'a> {
                 self.used(&of, Use::Index(index))?
             }
             node if let Some(repeated) = LoopSyntax::of(node) => self.repetition(repeated)?,
-            node if let Some(operands) = reserved::changing_body(node) => self.changing_body(operands)?,
+            node if let Some(operands) = reserved::changing_body(node) => {
+                self.changing_body(operands)?
+            }
             ExprNode::Call(name, args) => {
                 let args = self.args(args)?;
                 self.call(e, name, &args)?
@@ -472,7 +568,9 @@ impl<'a> Inference<'a> {
                 ty
             }
             ExprNode::Lambda(_) => return self.fail("expected a value, found a closure"),
-            ExprNode::Struct(name, fields, base) => self.structure(name, fields, base.as_deref())?,
+            ExprNode::Struct(name, fields, base) => {
+                self.structure(name, fields, base.as_deref())?
+            }
             ExprNode::Variant(name, fields) => self.variant(name, fields)?,
             ExprNode::Tuple(es) => {
                 let items: Vec<Ty> = es.iter().map(|e| self.expr(e)).collect::<Inferred<_>>()?;
@@ -549,7 +647,8 @@ impl<'a> Inference<'a> {
     fn closure(&mut self, l: &'a Lambda) -> Inferred<Arg> {
         let scope = self.vars.len();
         let mut params = vec![];
-        let generics = if self.is_in_instance() { Generics::Unknown } else { Generics::Instantiated };
+        let generics =
+            if self.is_in_instance() { Generics::Unknown } else { Generics::Instantiated };
         for (pat, written) in &l.params {
             let ty = self.written(written.as_deref().unwrap_or("_"), generics)?;
             self.pattern(pat, &ty)?;

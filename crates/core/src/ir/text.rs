@@ -1,6 +1,8 @@
-//! The text form of the IR: what the attributes write and [`parse_functions`] reads, and what [`print()`] writes back.
+//! The text form of the IR: what the attributes write and [`parse_functions`] reads, and what
+//! [`print()`] writes back.
 //!
-//! Grammar (a list may carry its place, `(op@12:5 > a b)`, right behind its head; strings are in double quotes):
+//! Grammar (a list may carry its place, `(op@12:5 > a b)`, right behind its head; strings are in
+//! double quotes):
 //!
 //! ```text
 //! function := (fn NAME (NAME*) EXPR) | (native NAME (NAME*) STRING)
@@ -113,7 +115,11 @@ impl Reader<'_> {
 
     fn word(&mut self) -> &str {
         let start = self.at;
-        while self.bytes.get(self.at).is_some_and(|b| !b.is_ascii_whitespace() && !b"()\"".contains(b)) {
+        while self
+            .bytes
+            .get(self.at)
+            .is_some_and(|b| !b.is_ascii_whitespace() && !b"()\"".contains(b))
+        {
             self.at += 1;
         }
         &self.text[start..self.at]
@@ -147,8 +153,12 @@ impl Reader<'_> {
                 && let Form::Atom { text, at } = &mut item
                 && let Some((name, place)) = text.split_once('@')
             {
-                let numbers = place.split_once(':').and_then(|(l, c)| Some((l.parse().ok()?, c.parse().ok()?)));
-                let Some((line, column)) = numbers else { return fail(*at, "a place `@line:column`") };
+                let numbers = place
+                    .split_once(':')
+                    .and_then(|(l, c)| Some((l.parse().ok()?, c.parse().ok()?)));
+                let Some((line, column)) = numbers else {
+                    return fail(*at, "a place `@line:column`");
+                };
                 head = Pos { line, column };
                 *text = name.to_string();
             }
@@ -179,8 +189,11 @@ impl Reader<'_> {
 }
 
 fn function(form: &Form) -> Result<Function, TextError> {
-    let [head, name, params, body] = form.list()? else { return fail(form.at(), "(fn NAME (PARAM*) BODY)") };
-    let params = params.list()?.iter().map(|p| p.atom().map(str::to_string)).collect::<Result<_, _>>()?;
+    let [head, name, params, body] = form.list()? else {
+        return fail(form.at(), "(fn NAME (PARAM*) BODY)");
+    };
+    let params =
+        params.list()?.iter().map(|p| p.atom().map(str::to_string)).collect::<Result<_, _>>()?;
     let body = match (head.atom()?, body) {
         ("fn", body) => Ok(expr(body)?),
         ("native", Form::Str { text, .. }) => Err(text.clone()),
@@ -201,7 +214,10 @@ fn exprs(forms: &[Form]) -> Result<Vec<Expr>, TextError> {
     forms.iter().map(expr).collect()
 }
 
-fn named<T>(form: &Form, read: fn(&Form) -> Result<T, TextError>) -> Result<Vec<(String, T)>, TextError> {
+fn named<T>(
+    form: &Form,
+    read: fn(&Form) -> Result<T, TextError>,
+) -> Result<Vec<(String, T)>, TextError> {
     let one = |item: &Form| match item.list()? {
         [name, value] => Ok((name.atom()?.to_string(), read(value)?)),
         _ => fail(item.at(), "(FIELD VALUE)"),
@@ -226,11 +242,15 @@ fn expr(form: &Form) -> Result<Expr, TextError> {
         ("field", [e, name]) => ExprNode::Field(boxed(e)?, name.atom()?.to_string()),
         ("index", [s, i]) => ExprNode::Index(boxed(s)?, boxed(i)?),
         ("call", [name, args @ ..]) => ExprNode::Call(name.atom()?.to_string(), exprs(args)?),
-        ("ascribe", [Form::Str { text, .. }, e]) => Ascription { variable: None, written: text }.around(expr(e)?),
+        ("ascribe", [Form::Str { text, .. }, e]) => {
+            Ascription { variable: None, written: text }.around(expr(e)?)
+        }
         ("ascribe-variable", [name, Form::Str { text, .. }, e]) => {
             Ascription { variable: Some(name.atom()?), written: text }.around(expr(e)?)
         }
-        ("method", [name, e, args @ ..]) => ExprNode::Method(name.atom()?.to_string(), boxed(e)?, exprs(args)?),
+        ("method", [name, e, args @ ..]) => {
+            ExprNode::Method(name.atom()?.to_string(), boxed(e)?, exprs(args)?)
+        }
         ("op", [symbol, a, b]) => match Op::from_symbol(symbol.atom()?) {
             Some(op) => ExprNode::Op(op, boxed(a)?, boxed(b)?),
             None => return fail(symbol.at(), "an operator"),
@@ -240,25 +260,42 @@ fn expr(form: &Form) -> Result<Expr, TextError> {
             let params = params.list()?.iter().map(param).collect::<Result<_, _>>()?;
             ExprNode::Lambda(Lambda { params, body: boxed(body)?, sorts: vec![] })
         }
-        ("struct", [name, fields]) => ExprNode::Struct(name.atom()?.to_string(), named(fields, expr)?, None),
-        ("struct", [name, fields, base]) => ExprNode::Struct(name.atom()?.to_string(), named(fields, expr)?, Some(boxed(base)?)),
-        ("variant", [name, fields]) => ExprNode::Variant(name.atom()?.to_string(), named(fields, expr)?),
+        ("struct", [name, fields]) => {
+            ExprNode::Struct(name.atom()?.to_string(), named(fields, expr)?, None)
+        }
+        ("struct", [name, fields, base]) => {
+            ExprNode::Struct(name.atom()?.to_string(), named(fields, expr)?, Some(boxed(base)?))
+        }
+        ("variant", [name, fields]) => {
+            ExprNode::Variant(name.atom()?.to_string(), named(fields, expr)?)
+        }
         ("tuple", es) => ExprNode::Tuple(exprs(es)?),
         ("if", [c, a, b]) => ExprNode::If(boxed(c)?, boxed(a)?, boxed(b)?),
         ("letc", [p, e]) => ExprNode::LetCond(pat(p)?, boxed(e)?),
-        ("match", [e, arms @ ..]) => ExprNode::Match(boxed(e)?, arms.iter().map(arm).collect::<Result<_, _>>()?),
+        ("match", [e, arms @ ..]) => {
+            ExprNode::Match(boxed(e)?, arms.iter().map(arm).collect::<Result<_, _>>()?)
+        }
         ("block", es) => ExprNode::Block(exprs(es)?),
         ("let", [p, e]) => ExprNode::Let(pat(p)?, boxed(e)?),
         ("set", [p, e]) => ExprNode::Set(boxed(p)?, boxed(e)?),
-        (other, _) => return fail(*at, format!("a known form with its parts, not `{other}` with {} parts", rest.len())),
+        (other, _) => {
+            return fail(
+                *at,
+                format!("a known form with its parts, not `{other}` with {} parts", rest.len()),
+            );
+        }
     };
     Ok(Expr { node, at: *head })
 }
 
 fn arm(form: &Form) -> Result<Arm, TextError> {
     match form.list()? {
-        [head, p, body] if head.atom()? == "arm" => Ok(Arm { pat: pat(p)?, guard: None, body: expr(body)? }),
-        [head, p, guard, body] if head.atom()? == "arm" => Ok(Arm { pat: pat(p)?, guard: Some(expr(guard)?), body: expr(body)? }),
+        [head, p, body] if head.atom()? == "arm" => {
+            Ok(Arm { pat: pat(p)?, guard: None, body: expr(body)? })
+        }
+        [head, p, guard, body] if head.atom()? == "arm" => {
+            Ok(Arm { pat: pat(p)?, guard: Some(expr(guard)?), body: expr(body)? })
+        }
         _ => fail(form.at(), "(arm PATTERN BODY) or (arm PATTERN GUARD BODY)"),
     }
 }
@@ -292,7 +329,9 @@ fn pat(form: &Form) -> Result<Pat, TextError> {
         ("pv", [name, fields]) => Pat::Variant(name.atom()?.to_string(), named(fields, pat)?),
         ("ps", [name, fields]) => Pat::Struct(name.atom()?.to_string(), named(fields, pat)?),
         ("or", ps) => Pat::Or(many(ps)?),
-        (other, _) => return fail(*at, format!("a pattern, not `{other}` with {} parts", rest.len())),
+        (other, _) => {
+            return fail(*at, format!("a pattern, not `{other}` with {} parts", rest.len()));
+        }
     })
 }
 
@@ -317,7 +356,11 @@ fn quote(text: &str) -> String {
 }
 
 fn write_expr(out: &mut String, e: &Expr) {
-    let place = if e.at == Pos::default() { String::new() } else { format!("@{}:{}", e.at.line, e.at.column) };
+    let place = if e.at == Pos::default() {
+        String::new()
+    } else {
+        format!("@{}:{}", e.at.line, e.at.column)
+    };
     let mut list = |head: &str, words: &[&str], children: &[&Expr]| {
         let _ = write!(out, "({head}{place}");
         for word in words {
@@ -345,8 +388,12 @@ fn write_expr(out: &mut String, e: &Expr) {
         }
         ExprNode::Index(a, b) => list("index", &[], &[a, b]),
         ExprNode::Call(name, _) => match Ascription::of(&e.node) {
-            Some((Ascription { variable: None, written }, inner)) => list("ascribe", &[&quote(written)], &[inner]),
-            Some((Ascription { variable: Some(name), written }, inner)) => list("ascribe-variable", &[name, &quote(written)], &[inner]),
+            Some((Ascription { variable: None, written }, inner)) => {
+                list("ascribe", &[&quote(written)], &[inner])
+            }
+            Some((Ascription { variable: Some(name), written }, inner)) => {
+                list("ascribe-variable", &[name, &quote(written)], &[inner])
+            }
             None => list("call", &[name], &e.children()),
         },
         ExprNode::Method(name, ..) => list("method", &[name], &e.children()),
@@ -360,7 +407,9 @@ fn write_expr(out: &mut String, e: &Expr) {
             let base: Vec<&Expr> = base.as_deref().into_iter().collect();
             list("struct", &[name, &print_named(fields, print)], &base);
         }
-        ExprNode::Variant(name, fields) => list("variant", &[name, &print_named(fields, print)], &[]),
+        ExprNode::Variant(name, fields) => {
+            list("variant", &[name, &print_named(fields, print)], &[])
+        }
         ExprNode::Tuple(es) => list("tuple", &[], &es.iter().collect::<Vec<_>>()),
         ExprNode::If(c, a, b) => list("if", &[], &[c, a, b]),
         ExprNode::LetCond(p, e) => list("letc", &[&print_pat(p)], &[e]),
@@ -391,7 +440,8 @@ fn print_param((p, ty): &(Pat, Option<String>)) -> String {
 }
 
 fn print_named<T>(fields: &[(String, T)], print: impl Fn(&T) -> String) -> String {
-    let fields: Vec<String> = fields.iter().map(|(name, value)| format!("({name} {})", print(value))).collect();
+    let fields: Vec<String> =
+        fields.iter().map(|(name, value)| format!("({name} {})", print(value))).collect();
     format!("({})", fields.join(" "))
 }
 
@@ -423,26 +473,38 @@ mod tests {
             "x",
             "17",
             "(unit)",
-            "(if@7:9 (op > (op * 2 (method len mailbox)) (method n ctx)) (set (field p vote) (variant Some ((0 v)))) (unit))",
-            "(match (field p vote) (arm (pv Some ((0 v))) (field p ready) (call broadcast v)) (arm _ (call silent)))",
+            "(if@7:9 (op > (op * 2 (method len mailbox)) (method n ctx)) (set (field p vote) \
+             (variant Some ((0 v)))) (unit))",
+            "(match (field p vote) (arm (pv Some ((0 v))) (field p ready) (call broadcast v)) \
+             (arm _ (call silent)))",
             "(lam ((typed v \"&V\") (tp _ (at k 3))) (index s v))",
             "(struct Self ((x input) (decision (variant None ()))))",
             "(struct Leader ((first q)) (method parameters ctx))",
-            "(block (let (ps Thresholds ((t t) (e _))) (method parameters ctx)) (letc (or 1 2) (tuple)))",
+            "(block (let (ps Thresholds ((t t) (e _))) (method parameters ctx)) (letc (or 1 2) \
+             (tuple)))",
         ];
         for text in texts {
             let tree = parse_expr(text).unwrap();
             assert_eq!(print(&tree), text);
             assert_eq!(parse_expr(&print(&tree)).unwrap(), tree);
         }
-        let f = "(fn init (input _) (struct Self ((x input)))) (native send (p ctx) \"a \\\"reason\\\"\")";
+        let f = "(fn init (input _) (struct Self ((x input)))) (native send (p ctx) \"a \
+                 \\\"reason\\\"\")";
         let functions = parse_functions(f).unwrap();
         assert_eq!(functions.iter().map(print_function).collect::<Vec<_>>().join(" "), f);
     }
 
     #[test]
     fn damaged_text_is_refused_with_a_place() {
-        for (text, at) in [("(op ? a b)", 4), ("(if a b)", 0), ("(", 1), (")", 0), ("(lam x y)", 5), ("\"abc", 0), ("(op@x > 1 2)", 1)] {
+        for (text, at) in [
+            ("(op ? a b)", 4),
+            ("(if a b)", 0),
+            ("(", 1),
+            (")", 0),
+            ("(lam x y)", 5),
+            ("\"abc", 0),
+            ("(op@x > 1 2)", 1),
+        ] {
             let error = parse_expr(text).unwrap_err();
             assert_eq!(error.at, at, "{text}: {error}");
         }

@@ -1,19 +1,26 @@
-//! The resolved, typed program that the evaluator, the checker, the prover and the printers read. **No stable API.**
+//! The resolved, typed program that the evaluator, the checker, the prover and the printers read.
+//! **No stable API.**
 //!
-//! [`ir::Algorithm`] is the frozen input format: names without meanings, and no types. [`Typed::new`] runs inference once and builds a
-//! tree in which
+//! [`ir::Algorithm`] is the frozen input format: names without meanings, and no types.
+//! [`Typed::new`] runs inference once and builds a tree in which
 //!
-//! * a call is a [`Builtin`] of the table or a [`Callee`] of the algorithm, and a constructor is a [`Constructor`];
-//! * a [`Derived`] operation is replaced by its expansion, and a `&mut` parameter by a further result that the caller assigns;
-//! * an iterator is always a chain from a [`SourceOp`] to a [`ConsumerOp`] or a [`Loop`], never the value of a variable;
+//! * a call is a [`Builtin`] of the table or a [`Callee`] of the algorithm, and a constructor is a
+//!   [`Constructor`];
+//! * a [`Derived`] operation is replaced by its expansion, and a `&mut` parameter by a further
+//!   result that the caller assigns;
+//! * an iterator is always a chain from a [`SourceOp`] to a [`ConsumerOp`] or a [`Loop`], never the
+//!   value of a variable;
 //! * each variable has a unique id, so no analysis deals with shadowing;
 //! * parameters are constant, except for the state in `update`;
 //! * `let t = s` of a system, context, mailbox or heard-of sets is replaced by `s`;
-//! * each expression has its type and its [`Effects`], which include those of the functions that it calls.
+//! * each expression has its type and its [`Effects`], which include those of the functions that it
+//!   calls.
 //!
-//! For example, `helper(ho)` has the effect [`Effects::COIN`] if the body of `helper` contains `ho.coin(p)`.
+//! For example, `helper(ho)` has the effect [`Effects::COIN`] if the body of `helper` contains
+//! `ho.coin(p)`.
 //!
-//! Tools that edit the source form, such as the mutation generator, query a [`Resolution`] instead, and build calls with [`source`].
+//! Tools that edit the source form, such as the mutation generator, query a [`Resolution`] instead,
+//! and build calls with [`source`].
 
 mod expand;
 pub mod forged;
@@ -43,11 +50,17 @@ fn names_field(pattern: &Pattern, ty: &Ty, test: &dyn Fn(&str) -> bool) -> bool 
     match pattern {
         Pattern::Wild | Pattern::Bind(_) | Pattern::Nat(_) | Pattern::Bool(_) => false,
         Pattern::At(_, inner) => names_field(inner, ty, test),
-        Pattern::Tuple(parts) | Pattern::Or(parts) => parts.iter().any(|part| names_field(part, ty, test)),
+        Pattern::Tuple(parts) | Pattern::Or(parts) => {
+            parts.iter().any(|part| names_field(part, ty, test))
+        }
         Pattern::Construct(constructor, fields) => {
             let is_struct = matches!((constructor, ty), (Constructor::Struct(found), Ty::Named(name)) if found == name);
-            let is_named = |member: &Member, part: &Pattern| is_struct && !matches!(part, Pattern::Wild) && test(&member.name);
-            fields.iter().any(|(member, part)| is_named(member, part) || names_field(part, ty, test))
+            let is_named = |member: &Member, part: &Pattern| {
+                is_struct && !matches!(part, Pattern::Wild) && test(&member.name)
+            };
+            fields
+                .iter()
+                .any(|(member, part)| is_named(member, part) || names_field(part, ty, test))
         }
     }
 }
@@ -123,7 +136,8 @@ impl Typed {
     /// Resolves the names of `algorithm` and infers its types.
     ///
     /// # Errors
-    /// If a name is unknown, the types do not fit, helpers are recursive, or a nondeterministic operation or a signature is misplaced.
+    /// If a name is unknown, the types do not fit, helpers are recursive, or a nondeterministic
+    /// operation or a signature is misplaced.
     pub fn new(algorithm: &ir::Algorithm) -> Result<Typed, SortError> {
         let resolution = resolve(algorithm)?;
         let typed = lower::algorithm(algorithm, &resolution)?;
@@ -132,8 +146,13 @@ impl Typed {
         Ok(typed)
     }
 
-    /// The same with `fragment` as the last helper, for printing only. `params` are the types of its first parameters.
-    pub(super) fn with_fragment(algorithm: &ir::Algorithm, fragment: &ir::Function, params: Vec<Ty>) -> Result<Typed, SortError> {
+    /// The same with `fragment` as the last helper, for printing only. `params` are the types of
+    /// its first parameters.
+    pub(super) fn with_fragment(
+        algorithm: &ir::Algorithm,
+        fragment: &ir::Function,
+        params: Vec<Ty>,
+    ) -> Result<Typed, SortError> {
         lower::algorithm(algorithm, &fragment::resolve(algorithm, fragment, params)?)
     }
 
@@ -160,43 +179,72 @@ impl Typed {
 
     /// `send`, `update` and `ready` of every round.
     pub fn round_functions(&self) -> impl Iterator<Item = &Function> {
-        self.rounds.iter().flat_map(|round| [&round.send, &round.update].into_iter().chain(&round.ready))
+        self.rounds
+            .iter()
+            .flat_map(|round| [&round.send, &round.update].into_iter().chain(&round.ready))
     }
 
-    /// Whether the source of these functions, or of their callees, has one of `effects`. Unlike [`Function::effects`], this ignores
-    /// what `#[native]` functions may do, so it suits descriptions and heuristics but not verdicts.
-    pub fn visibly_has<'a>(&'a self, roots: impl IntoIterator<Item = &'a Function>, effects: Effects) -> bool {
-        let has = |e: &Expr| !matches!(e.node, Node::Call(..)) && e.node.own_effects().intersects(effects);
+    /// Whether the source of these functions, or of their callees, has one of `effects`. Unlike
+    /// [`Function::effects`], this ignores what `#[native]` functions may do, so it suits
+    /// descriptions and heuristics but not verdicts.
+    pub fn visibly_has<'a>(
+        &'a self,
+        roots: impl IntoIterator<Item = &'a Function>,
+        effects: Effects,
+    ) -> bool {
+        let has = |e: &Expr| {
+            !matches!(e.node, Node::Call(..)) && e.node.own_effects().intersects(effects)
+        };
         self.reachable(roots).into_iter().any(|body| body.any(&has))
     }
 
-    /// Whether the source of these functions, or of their callees, builds a value with `constructor`.
-    pub fn constructs<'a>(&'a self, roots: impl IntoIterator<Item = &'a Function>, constructor: Constructor) -> bool {
-        self.reachable(roots).into_iter().any(|body| body.any(&|e| matches!(e.node, Node::Construct(found, ..) if found == constructor)))
+    /// Whether the source of these functions, or of their callees, builds a value with
+    /// `constructor`.
+    pub fn constructs<'a>(
+        &'a self,
+        roots: impl IntoIterator<Item = &'a Function>,
+        constructor: Constructor,
+    ) -> bool {
+        self.reachable(roots).into_iter().any(|body| {
+            body.any(&|e| matches!(e.node, Node::Construct(found, ..) if found == constructor))
+        })
     }
 
-    /// Whether a process that adopts the outputs of another has terminated: `#[termination]` reads no other field of the state,
-    /// and uses a process only to look it up in the system.
+    /// Whether a process that adopts the outputs of another has terminated: `#[termination]` reads
+    /// no other field of the state, and uses a process only to look it up in the system.
     pub(super) fn outputs_decide_termination(&self) -> bool {
-        let is_output = |name: &str| self.source.fields.iter().any(|field| field.output && field.name == name);
+        let is_output =
+            |name: &str| self.source.fields.iter().any(|field| field.output && field.name == name);
         let is_state = |ty: &Ty| self.sort(ty).as_ref() == Some(&self.source.state);
-        let names_other_field = |pattern: &Pattern| names_field(pattern, &Ty::of(&self.source.state), &|name| !is_output(name));
+        let names_other_field = |pattern: &Pattern| {
+            names_field(pattern, &Ty::of(&self.source.state), &|name| !is_output(name))
+        };
         let is_process = |e: &Expr| e.ty == Ty::Pid && e.variable().is_some();
         let uses_process = |e: &Expr| {
             let operands = e.children();
-            !operands.first().is_some_and(|first| first.ty == Ty::System) && operands.into_iter().any(is_process)
+            !operands.first().is_some_and(|first| first.ty == Ty::System)
+                && operands.into_iter().any(is_process)
         };
         let is_other_field = |e: &Expr| match &e.node {
             Node::Field(of, member) => !is_output(&member.name) && is_state(&of.ty),
             Node::Let(pattern, _) | Node::LetCond(pattern, _) => names_other_field(pattern),
             Node::For(repeated) => names_other_field(&repeated.pattern),
             Node::Match(_, arms) => arms.iter().any(|arm| names_other_field(&arm.pat)),
-            Node::Lambda(closure) => closure.params.iter().any(|(pattern, _)| names_other_field(pattern)),
-            Node::Op(_, left, _) if is_state(&left.ty) => self.source.fields.iter().any(|field| !field.output),
+            Node::Lambda(closure) => {
+                closure.params.iter().any(|(pattern, _)| names_other_field(pattern))
+            }
+            Node::Op(_, left, _) if is_state(&left.ty) => {
+                self.source.fields.iter().any(|field| !field.output)
+            }
             _ => false,
         };
-        let terminations = self.specs.iter().filter(|spec| spec.kind == SpecKind::Termination).map(|spec| &spec.function);
-        let needs_more = |e: &Expr| is_other_field(e) || (!matches!(e.node, Node::Call(..)) && uses_process(e));
+        let terminations = self
+            .specs
+            .iter()
+            .filter(|spec| spec.kind == SpecKind::Termination)
+            .map(|spec| &spec.function);
+        let needs_more =
+            |e: &Expr| is_other_field(e) || (!matches!(e.node, Node::Call(..)) && uses_process(e));
         !terminations.clone().any(|function| function.effects().contains(Effects::NATIVE))
             && !self.reachable(terminations).into_iter().any(|body| body.any(&needs_more))
     }
@@ -211,9 +259,11 @@ impl Typed {
         self.rounds.iter().all(|round| self.constructs(&round.ready, Constructor::Block))
     }
 
-    /// The bodies of these functions and of all that they call, directly or not. Each callee's occurs once.
+    /// The bodies of these functions and of all that they call, directly or not. Each callee's
+    /// occurs once.
     pub fn reachable<'a>(&'a self, roots: impl IntoIterator<Item = &'a Function>) -> Vec<&'a Expr> {
-        let mut bodies: Vec<&Expr> = roots.into_iter().filter_map(|f| f.body.as_ref().ok()).collect();
+        let mut bodies: Vec<&Expr> =
+            roots.into_iter().filter_map(|f| f.body.as_ref().ok()).collect();
         let mut seen = vec![false; self.helpers.len()];
         let mut next = 0;
         while let Some(body) = bodies.get(next).copied() {

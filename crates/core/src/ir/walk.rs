@@ -7,15 +7,24 @@ impl Expr {
     pub fn children(&self) -> Vec<&Expr> {
         match &self.node {
             ExprNode::Nat(_) | ExprNode::Bool(_) | ExprNode::Unit | ExprNode::Var(_) => vec![],
-            ExprNode::Field(e, _) | ExprNode::Not(e) | ExprNode::LetCond(_, e) | ExprNode::Let(_, e) => vec![e],
+            ExprNode::Field(e, _)
+            | ExprNode::Not(e)
+            | ExprNode::LetCond(_, e)
+            | ExprNode::Let(_, e) => vec![e],
             ExprNode::Index(a, b) | ExprNode::Op(_, a, b) | ExprNode::Set(a, b) => vec![a, b],
-            ExprNode::Call(_, es) | ExprNode::Tuple(es) | ExprNode::Block(es) => es.iter().collect(),
+            ExprNode::Call(_, es) | ExprNode::Tuple(es) | ExprNode::Block(es) => {
+                es.iter().collect()
+            }
             ExprNode::Method(_, e, es) => std::iter::once(&**e).chain(es).collect(),
             ExprNode::Lambda(l) => vec![&l.body],
-            ExprNode::Struct(_, fs, base) => fs.iter().map(|(_, e)| e).chain(base.as_deref()).collect(),
+            ExprNode::Struct(_, fs, base) => {
+                fs.iter().map(|(_, e)| e).chain(base.as_deref()).collect()
+            }
             ExprNode::Variant(_, fs) => fs.iter().map(|(_, e)| e).collect(),
             ExprNode::If(c, a, b) => vec![c, a, b],
-            ExprNode::Match(e, arms) => std::iter::once(&**e).chain(arms.iter().flat_map(|a| a.guard.iter().chain([&a.body]))).collect(),
+            ExprNode::Match(e, arms) => std::iter::once(&**e)
+                .chain(arms.iter().flat_map(|a| a.guard.iter().chain([&a.body])))
+                .collect(),
         }
     }
 
@@ -23,17 +32,24 @@ impl Expr {
     pub fn children_mut(&mut self) -> Vec<&mut Expr> {
         match &mut self.node {
             ExprNode::Nat(_) | ExprNode::Bool(_) | ExprNode::Unit | ExprNode::Var(_) => vec![],
-            ExprNode::Field(e, _) | ExprNode::Not(e) | ExprNode::LetCond(_, e) | ExprNode::Let(_, e) => vec![e],
+            ExprNode::Field(e, _)
+            | ExprNode::Not(e)
+            | ExprNode::LetCond(_, e)
+            | ExprNode::Let(_, e) => vec![e],
             ExprNode::Index(a, b) | ExprNode::Op(_, a, b) | ExprNode::Set(a, b) => vec![a, b],
-            ExprNode::Call(_, es) | ExprNode::Tuple(es) | ExprNode::Block(es) => es.iter_mut().collect(),
+            ExprNode::Call(_, es) | ExprNode::Tuple(es) | ExprNode::Block(es) => {
+                es.iter_mut().collect()
+            }
             ExprNode::Method(_, e, es) => std::iter::once(&mut **e).chain(es).collect(),
             ExprNode::Lambda(l) => vec![&mut l.body],
-            ExprNode::Struct(_, fs, base) => fs.iter_mut().map(|(_, e)| e).chain(base.as_deref_mut()).collect(),
+            ExprNode::Struct(_, fs, base) => {
+                fs.iter_mut().map(|(_, e)| e).chain(base.as_deref_mut()).collect()
+            }
             ExprNode::Variant(_, fs) => fs.iter_mut().map(|(_, e)| e).collect(),
             ExprNode::If(c, a, b) => vec![c, a, b],
-            ExprNode::Match(e, arms) => {
-                std::iter::once(&mut **e).chain(arms.iter_mut().flat_map(|a| a.guard.iter_mut().chain([&mut a.body]))).collect()
-            }
+            ExprNode::Match(e, arms) => std::iter::once(&mut **e)
+                .chain(arms.iter_mut().flat_map(|a| a.guard.iter_mut().chain([&mut a.body])))
+                .collect(),
         }
     }
 

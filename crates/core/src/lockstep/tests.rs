@@ -1,4 +1,5 @@
-//! Lock-step execution against a deliberately dumb twin, on two algorithms written without the attributes.
+//! Lock-step execution against a deliberately dumb twin, on two algorithms written without the
+//! attributes.
 
 use super::*;
 use crate::datum::{Datum, Sort};
@@ -75,7 +76,8 @@ impl Round<OneThirdRule> for Exchange {
     }
 }
 
-// Two rounds, a coin, a request, a point-to-point message and halting: nothing sensible, everything used.
+// Two rounds, a coin, a request, a point-to-point message and halting: nothing sensible, everything
+// used.
 state!(Walk { steps: u64; arrived: Option<bool> });
 
 impl Process for Walk {
@@ -93,10 +95,15 @@ pub(crate) struct Forth;
 impl Round<Walk> for Forth {
     type Message = u64;
     fn send(p: &Walk, ctx: &Context<(), u8>) -> Outbox<u64> {
-        if p.steps.is_multiple_of(3) { silent() } else { crate::to(ctx.id().successor(ctx.n()), p.steps) }
+        if p.steps.is_multiple_of(3) {
+            silent()
+        } else {
+            crate::to(ctx.id().successor(ctx.n()), p.steps)
+        }
     }
     fn update(p: &mut Walk, mailbox: &Mailbox<u64>, ctx: &Context<(), u8>) {
-        p.steps += mailbox.max().copied().unwrap_or(0) + ctx.request().copied().map_or(0, u64::from);
+        p.steps +=
+            mailbox.max().copied().unwrap_or(0) + ctx.request().copied().map_or(0, u64::from);
     }
 }
 
@@ -117,7 +124,8 @@ impl Round<Walk> for Back {
     }
 }
 
-/// The naive reference: a matrix of the messages between all pairs of processes, with those that are not heard erased.
+/// The naive reference: a matrix of the messages between all pairs of processes, with those that
+/// are not heard erased.
 fn dumb_step<P: Process>(system: &System<P>, choice: &Choice<P>) -> Vec<P> {
     struct Dumb<'a, P: Process>(&'a System<P>, &'a Choice<P>);
     impl<P: Process> RoundVisitor<P> for Dumb<'_, P> {
@@ -146,7 +154,11 @@ fn dumb_step<P: Process>(system: &System<P>, choice: &Choice<P>) -> Vec<P> {
             after
         }
     }
-    P::Rounds::visit(system.round() % P::Rounds::len(), &mut Default::default(), Dumb(system, choice))
+    P::Rounds::visit(
+        system.round() % P::Rounds::len(),
+        &mut Default::default(),
+        Dumb(system, choice),
+    )
 }
 
 /// A pseudo-random sequence (SplitMix64).
@@ -164,10 +176,16 @@ fn subset(n: usize, bits: u64) -> Set<Pid> {
 fn agrees_with_the_twin<P: Process<Input = u64> + State<Parameters = (), Request = u8>>(seed: u64) {
     let mut bits = seed;
     let n = 1 + random(&mut bits) as usize % 5;
-    let first = Pid::all(n).map(|p| P::init(random(&mut bits) % 4, &Context::new(p, n, 0, crate::Phase::new(0), Pid::new(0), ())));
+    let first = Pid::all(n).map(|p| {
+        P::init(
+            random(&mut bits) % 4,
+            &Context::new(p, n, 0, crate::Phase::new(0), Pid::new(0), ()),
+        )
+    });
     let mut system: System<P> = System::start(first.collect(), ());
     for round in 0..8 {
-        let heard: Vec<Set<Pid>> = (0..n).map(|_| subset(n, random(&mut bits) | random(&mut bits))).collect();
+        let heard: Vec<Set<Pid>> =
+            (0..n).map(|_| subset(n, random(&mut bits) | random(&mut bits))).collect();
         let choice = Choice::new(heard.clone())
             .with_coins((0..n).map(|_| random(&mut bits) & 1 == 1).collect())
             .with_requests((0..n).map(|_| (random(&mut bits) & 1 == 1).then_some(2)).collect())
@@ -178,12 +196,22 @@ fn agrees_with_the_twin<P: Process<Input = u64> + State<Parameters = (), Request
         assert_eq!((next.round(), next.first_states()), (round + 1, system.first_states()));
         for p in Pid::all(n) {
             let active = !system[p].halted() && choice.acting.contains(&p);
-            assert!(active || observed[p.index()] == Observed::default(), "seed {seed}: who does not act observes nothing");
+            assert!(
+                active || observed[p.index()] == Observed::default(),
+                "seed {seed}: who does not act observes nothing"
+            );
             let heard_all = Pid::all(n).filter(|q| {
-                Pid::all(n)
-                    .all(|r| system[r].halted() || !choice.acting.contains(&r) || !system[*q].halted() && heard[r.index()].contains(q))
+                Pid::all(n).all(|r| {
+                    system[r].halted()
+                        || !choice.acting.contains(&r)
+                        || !system[*q].halted() && heard[r.index()].contains(q)
+                })
             });
-            assert_eq!(*next.kernel(), heard_all.filter(|q| system.kernel().contains(q)).collect(), "seed {seed}: kernel");
+            assert_eq!(
+                *next.kernel(),
+                heard_all.filter(|q| system.kernel().contains(q)).collect(),
+                "seed {seed}: kernel"
+            );
         }
         system = next;
     }
@@ -201,8 +229,12 @@ fn a_step_is_what_the_dumb_twin_says() {
 fn one_third_rule_decides_in_a_uniform_round_of_all() {
     let first = [0, 1, 1].map(|x| OneThirdRule { x, decision: None }).to_vec();
     let all: Set<Pid> = Pid::all(3).collect();
-    let once = step(&System::start(first, ()), &Choice::new(vec![all.clone(), all.clone(), Set::new()]));
-    assert_eq!(once.states().iter().map(|p| (p.x, p.decision)).collect::<Vec<_>>(), [(1, None), (1, None), (1, None)]);
+    let once =
+        step(&System::start(first, ()), &Choice::new(vec![all.clone(), all.clone(), Set::new()]));
+    assert_eq!(
+        once.states().iter().map(|p| (p.x, p.decision)).collect::<Vec<_>>(),
+        [(1, None), (1, None), (1, None)]
+    );
     assert!(once.kernel().is_empty(), "the third heard nobody");
     let twice = step(&once, &Choice::new(vec![all.clone(), all.clone(), all]));
     assert!(twice.forall(|p| twice[p].decision == Some(1)));

@@ -37,16 +37,24 @@ pub(crate) fn typed<T: Value>(datum: &Datum) -> Result<T, Stuck> {
     T::from_datum(datum).ok_or_else(|| Stuck::Sort(format!("{datum} is not a {}", T::sort())))
 }
 
-pub(crate) fn context<P: Process>(at: &Moment<'_>) -> Result<Context<P::Parameters, P::Request>, Stuck> {
+pub(crate) fn context<P: Process>(
+    at: &Moment<'_>,
+) -> Result<Context<P::Parameters, P::Request>, Stuck> {
     let request = at.request.map(typed::<P::Request>).transpose()?;
-    let context = Context::new(at.id, at.n, at.round, at.phase, at.coordinator, typed(at.parameters)?);
+    let context =
+        Context::new(at.id, at.n, at.round, at.phase, at.coordinator, typed(at.parameters)?);
     let faults = caught(|| P::faults(context.parameters()))?;
     Ok(context.with_faults(faults).with_coin(at.coin).with_request(request))
 }
 
-/// No tool explores the choices of any function but `update`. Only a `#[native]` function gets this far with one.
+/// No tool explores the choices of any function but `update`. Only a `#[native]` function gets this
+/// far with one.
 pub(crate) fn without_choice<T, Q, C>(result: T, context: &Context<Q, C>) -> Result<T, Stuck> {
-    if context.has_chosen() { Err(Stuck::Sort("only `update` may call `choose_from`".into())) } else { Ok(result) }
+    if context.has_chosen() {
+        Err(Stuck::Sort("only `update` may call `choose_from`".into()))
+    } else {
+        Ok(result)
+    }
 }
 
 struct Sending<'a, P: Process>(&'a P, &'a Context<P::Parameters, P::Request>);
@@ -58,7 +66,8 @@ impl<P: Process> RoundVisitor<P> for Sending<'_, P> {
 }
 
 fn typed_mailbox<M: Value>(mailbox: &Mailbox<Datum>) -> Result<Mailbox<M>, Stuck> {
-    let messages = mailbox.iter().map(|(q, m)| Ok((q, typed::<M>(m)?))).collect::<Result<Vec<_>, Stuck>>()?;
+    let messages =
+        mailbox.iter().map(|(q, m)| Ok((q, typed::<M>(m)?))).collect::<Result<Vec<_>, Stuck>>()?;
     let typed: Mailbox<M> = messages.into_iter().collect();
     Ok(match mailbox.tape() {
         Some(tape) => typed.with_ties(tape.clone()),
@@ -66,7 +75,11 @@ fn typed_mailbox<M: Value>(mailbox: &Mailbox<Datum>) -> Result<Mailbox<M>, Stuck
     })
 }
 
-struct Updating<'a, P: Process>(&'a mut P, &'a Mailbox<Datum>, &'a Context<P::Parameters, P::Request>);
+struct Updating<'a, P: Process>(
+    &'a mut P,
+    &'a Mailbox<Datum>,
+    &'a Context<P::Parameters, P::Request>,
+);
 impl<P: Process> RoundVisitor<P> for Updating<'_, P> {
     type Output = Result<(), Stuck>;
     fn visit<R: Round<P>>(self, _: &mut Mailbox<R::Message>) -> Self::Output {
@@ -124,25 +137,47 @@ impl<P: Process> Machine for Native<P> {
     }
     fn send(&self, k: usize, state: &Datum, at: &Moment<'_>) -> Result<Outbox<Datum>, Stuck> {
         let (state, context) = (typed::<P>(state)?, context::<P>(at)?);
-        let outbox = caught(|| P::Rounds::visit(k, &mut Default::default(), Sending(&state, &context)))?;
+        let outbox =
+            caught(|| P::Rounds::visit(k, &mut Default::default(), Sending(&state, &context)))?;
         at.drew.set(at.drew.get() || context.drew_coin());
         without_choice(outbox, &context)
     }
-    fn update(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Datum, Stuck> {
-        let (mut state, context) = (typed::<P>(state)?, context::<P>(at)?.with_choices(mailbox.tape().cloned()));
-        caught(|| P::Rounds::visit(k, &mut Default::default(), Updating(&mut state, mailbox, &context)))??;
+    fn update(
+        &self,
+        k: usize,
+        state: &Datum,
+        mailbox: &Mailbox<Datum>,
+        at: &Moment<'_>,
+    ) -> Result<Datum, Stuck> {
+        let (mut state, context) =
+            (typed::<P>(state)?, context::<P>(at)?.with_choices(mailbox.tape().cloned()));
+        caught(|| {
+            P::Rounds::visit(k, &mut Default::default(), Updating(&mut state, mailbox, &context))
+        })??;
         at.drew.set(at.drew.get() || context.drew_coin());
         Ok(state.to_datum())
     }
-    fn ready(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Progress, Stuck> {
+    fn ready(
+        &self,
+        k: usize,
+        state: &Datum,
+        mailbox: &Mailbox<Datum>,
+        at: &Moment<'_>,
+    ) -> Result<Progress, Stuck> {
         let (state, context) = (typed::<P>(state)?, context::<P>(at)?);
-        let progress = caught(|| P::Rounds::visit(k, &mut Default::default(), Asking(&state, mailbox, &context)))??;
+        let progress = caught(|| {
+            P::Rounds::visit(k, &mut Default::default(), Asking(&state, mailbox, &context))
+        })??;
         without_choice(progress, &context)
     }
     fn holds(&self, spec: usize, of: Subject<'_>) -> Result<bool, Stuck> {
-        let system = |data| System::<P>::from_data(data).ok_or_else(|| Stuck::Sort("a system of another algorithm".into()));
+        let system = |data| {
+            System::<P>::from_data(data)
+                .ok_or_else(|| Stuck::Sort("a system of another algorithm".into()))
+        };
         let heard = |data: &HeardOfData| {
-            HeardOf::<P>::from_data(data.clone()).ok_or_else(|| Stuck::Sort("heard-of sets of another algorithm".into()))
+            HeardOf::<P>::from_data(data.clone())
+                .ok_or_else(|| Stuck::Sort("heard-of sets of another algorithm".into()))
         };
         match (&self.specs[spec].run, of) {
             (SpecFn::State(f), Subject::State(s)) => system(s).and_then(|s| caught(|| f(&s))),
@@ -163,7 +198,10 @@ impl<P: Process> Machine for Native<P> {
                 let parameters = typed(parameters)?;
                 caught(|| f(n, &parameters))
             }
-            (_, of) => Err(Stuck::Sort(format!("`{}` cannot be evaluated on {of:?}", self.specs[spec].name))),
+            (_, of) => Err(Stuck::Sort(format!(
+                "`{}` cannot be evaluated on {of:?}",
+                self.specs[spec].name
+            ))),
         }
     }
 }

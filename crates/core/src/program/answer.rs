@@ -32,7 +32,11 @@ pub(super) fn progress(answer: &AnyValue) -> Option<Progress> {
 
 pub(super) fn faults(answer: &AnyValue) -> Option<Faults> {
     let Bare::Fields(parts) = &answer.bare else { return None };
-    let [AnyValue { bare: Bare::Nat(kind), .. }, AnyValue { bare: Bare::Nat(at_most), .. }] = &**parts else { return None };
+    let [AnyValue { bare: Bare::Nat(kind), .. }, AnyValue { bare: Bare::Nat(at_most), .. }] =
+        &**parts
+    else {
+        return None;
+    };
     let at_most = *at_most as usize;
     match *kind {
         BENIGN => Some(Faults::Benign),

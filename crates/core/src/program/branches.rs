@@ -1,12 +1,15 @@
 //! Records which branches of `send`, `update` and their helpers a program takes. **No stable API.**
 //!
-//! [`Program::recording`] compiles a mark into each branch of an `if` or a `match`. For example, after calls in which `p.leader` was
-//! always false, [`Branches::untaken`] has the [`Way::Then`] of `if p.leader { .. }`, and none of the branches nested in it.
+//! [`Program::recording`] compiles a mark into each branch of an `if` or a `match`. For example,
+//! after calls in which `p.leader` was always false, [`Branches::untaken`] has the [`Way::Then`] of
+//! `if p.leader { .. }`, and none of the branches nested in it.
 
 use super::Program;
 use crate::ir::sorts::SortError;
 use crate::ir::{Algorithm, Pos};
-use crate::typed::{self, Builtin, ConsumerOp, Effects, Expr, Function, MailboxOp, Node, PanicOp, SetOp, Typed};
+use crate::typed::{
+    self, Builtin, ConsumerOp, Effects, Expr, Function, MailboxOp, Node, PanicOp, SetOp, Typed,
+};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -85,7 +88,10 @@ impl Program {
 impl Branches {
     /// The branches that no call has taken, without those nested in such a branch.
     pub fn untaken(&self) -> impl Iterator<Item = &Branch> {
-        self.all.iter().filter(|branch| !branch.mark.is_set() && branch.parent.is_none_or(|parent| self.all[parent].mark.is_set()))
+        self.all.iter().filter(|branch| {
+            !branch.mark.is_set()
+                && branch.parent.is_none_or(|parent| self.all[parent].mark.is_set())
+        })
     }
 
     /// Whether a call of `send` in round `k` of the phase may take a new branch.
@@ -98,7 +104,8 @@ impl Branches {
         !self.of_rounds[k][1].iter().all(Mark::is_set)
     }
 
-    /// Whether a `send` or `update` is native or calls native code. Then its branches and those of all helpers are not recorded.
+    /// Whether a `send` or `update` is native or calls native code. Then its branches and those of
+    /// all helpers are not recorded.
     pub fn has_native(&self) -> bool {
         self.has_native
     }
@@ -109,7 +116,9 @@ impl Branches {
         self.has_native = steps().any(is_native);
         let mut collector = Collector { typed, branches: vec![], marks: Marks::new() };
         for round in &typed.rounds {
-            for function in [&round.send, &round.update].into_iter().filter(|function| !is_native(function)) {
+            for function in
+                [&round.send, &round.update].into_iter().filter(|function| !is_native(function))
+            {
                 collector.function(function, Some(round));
             }
         }
@@ -123,11 +132,17 @@ impl Branches {
         let marks_of = |function: &Function| {
             let mut found = vec![];
             for body in typed.reachable([function]).into_iter().filter(|_| !is_native(function)) {
-                body.walk(&mut |e| found.extend(collector.marks.get(&std::ptr::from_ref(e)).cloned()));
+                body.walk(&mut |e| {
+                    found.extend(collector.marks.get(&std::ptr::from_ref(e)).cloned())
+                });
             }
             found
         };
-        self.of_rounds = typed.rounds.iter().map(|round| [marks_of(&round.send), marks_of(&round.update)]).collect();
+        self.of_rounds = typed
+            .rounds
+            .iter()
+            .map(|round| [marks_of(&round.send), marks_of(&round.update)])
+            .collect();
         self.all = collector.branches;
         collector.marks
     }
@@ -146,24 +161,42 @@ impl Collector<'_> {
         }
     }
 
-    /// Collects the branches in `e`, which is part of the branch `parent` of a function and a round.
+    /// Collects the branches in `e`, which is part of the branch `parent` of a function and a
+    /// round.
     fn expr(&mut self, e: &Expr, owner: (&str, Option<&str>), parent: Option<usize>) {
         let ways = ways(e);
         for child in e.children() {
             if applied_in_order(self.typed, e).iter().any(|part| std::ptr::eq(part, child)) {
                 continue;
             }
-            let way = ways.iter().find(|(_, body)| std::ptr::eq(*body, child) && !only_panics(body));
+            let way =
+                ways.iter().find(|(_, body)| std::ptr::eq(*body, child) && !only_panics(body));
             let inner = way.map(|(way, _)| self.branch(child, owner, e.at, *way, parent));
             self.expr(child, owner, inner.or(parent));
         }
     }
 
     /// The index of a branch. A round that occurs twice in a phase has its branches once.
-    fn branch(&mut self, body: &Expr, (function, round): (&str, Option<&str>), at: Pos, way: Way, parent: Option<usize>) -> usize {
-        let is_same = |b: &Branch| (b.at, b.way, b.function.as_str(), b.round.as_deref()) == (at, way, function, round);
+    fn branch(
+        &mut self,
+        body: &Expr,
+        (function, round): (&str, Option<&str>),
+        at: Pos,
+        way: Way,
+        parent: Option<usize>,
+    ) -> usize {
+        let is_same = |b: &Branch| {
+            (b.at, b.way, b.function.as_str(), b.round.as_deref()) == (at, way, function, round)
+        };
         let index = self.branches.iter().position(is_same).unwrap_or_else(|| {
-            self.branches.push(Branch { function: function.into(), round: round.map(Into::into), at, way, parent, mark: Mark::default() });
+            self.branches.push(Branch {
+                function: function.into(),
+                round: round.map(Into::into),
+                at,
+                way,
+                parent,
+                mark: Mark::default(),
+            });
             self.branches.len() - 1
         });
         self.marks.insert(body, self.branches[index].mark.clone());
@@ -175,14 +208,30 @@ impl Collector<'_> {
 fn ways(e: &Expr) -> Vec<(Way, &Expr)> {
     let is_literal = |e: &Expr| matches!(e.node, Node::Bool(_));
     match &e.node {
-        // An expansion has no position. `assert!`, `matches!` and `unreachable!()` have no branches that a run should take.
+        // An expansion has no position. `assert!`, `matches!` and `unreachable!()` have no branches
+        // that a run should take.
         _ if e.at == Pos::default() => vec![],
         Node::If(_, _, other) if other.call_of(PanicOp::Assertion).is_some() => vec![],
-        Node::Match(_, arms) if arms.iter().all(|arm| is_literal(&arm.body) && [e.at, Pos::default()].contains(&arm.body.at)) => vec![],
+        Node::Match(_, arms)
+            if arms.iter().all(|arm| {
+                is_literal(&arm.body) && [e.at, Pos::default()].contains(&arm.body.at)
+            }) =>
+        {
+            vec![]
+        }
         Node::If(_, then, other) => vec![(Way::Then, then), (Way::Else, other)],
-        // `broadcast_some` is translated to a `match` whose calls have its own position. The source has no such arms.
-        Node::Match(_, arms) if arms.iter().all(|arm| matches!(arm.body.node, Node::Builtin(..)) && arm.body.at == e.at) => vec![],
-        Node::Match(_, arms) => arms.iter().enumerate().map(|(k, arm)| (Way::Arm(k), &arm.body)).collect(),
+        // `broadcast_some` is translated to a `match` whose calls have its own position. The source
+        // has no such arms.
+        Node::Match(_, arms)
+            if arms
+                .iter()
+                .all(|arm| matches!(arm.body.node, Node::Builtin(..)) && arm.body.at == e.at) =>
+        {
+            vec![]
+        }
+        Node::Match(_, arms) => {
+            arms.iter().enumerate().map(|(k, arm)| (Way::Arm(k), &arm.body)).collect()
+        }
         _ => vec![],
     }
 }
@@ -194,13 +243,22 @@ fn only_panics(e: &Expr) -> bool {
     }
 }
 
-/// The closure or the iterator of `e`, if `e` applies it in the order of process ids and stops at the first result that decides. A run
-/// with renamed processes may then take other branches in it, so they are not recorded.
+/// The closure or the iterator of `e`, if `e` applies it in the order of process ids and stops at
+/// the first result that decides. A run with renamed processes may then take other branches in it,
+/// so they are not recorded.
 fn applied_in_order<'a>(typed: &Typed, e: &'a Expr) -> &'a [Expr] {
     match &e.node {
         Node::Builtin(Builtin::Mailbox(MailboxOp::Any | MailboxOp::All), args) => &args[1..],
-        Node::Builtin(Builtin::Set(SetOp::Any | SetOp::All), args) if typed.may_hold_pid(&args[0].ty) => &args[1..],
-        Node::Builtin(Builtin::Consumer(ConsumerOp::Any | ConsumerOp::All), args) if typed.follows_pids(&args[0]) => args,
+        Node::Builtin(Builtin::Set(SetOp::Any | SetOp::All), args)
+            if typed.may_hold_pid(&args[0].ty) =>
+        {
+            &args[1..]
+        }
+        Node::Builtin(Builtin::Consumer(ConsumerOp::Any | ConsumerOp::All), args)
+            if typed.follows_pids(&args[0]) =>
+        {
+            args
+        }
         _ => &[],
     }
 }
@@ -212,5 +270,7 @@ fn contains_body(bodies: &[&Expr], function: &Function) -> bool {
 /// Whether a part that is [`applied_in_order`] in one of `bodies` calls `helper`, directly or not.
 fn is_called_in_order(typed: &Typed, bodies: &[&Expr], helper: &Function) -> bool {
     let calls = |e: &Expr| matches!(e.node, Node::Call(callee, _) if contains_body(&typed.reachable([typed.function(callee)]), helper));
-    bodies.iter().any(|body| body.any(&|e| applied_in_order(typed, e).iter().any(|part| part.any(&calls))))
+    bodies
+        .iter()
+        .any(|body| body.any(&|e| applied_in_order(typed, e).iter().any(|part| part.any(&calls))))
 }

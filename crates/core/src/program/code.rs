@@ -1,5 +1,6 @@
-//! A text with its names resolved: variables are places on a stack, fields and variants are numbers, and what a method means is known from the
-//! types. [`super::resolve`] makes it, [`super::run`] runs it.
+//! A text with its names resolved: variables are places on a stack, fields and variants are
+//! numbers, and what a method means is known from the types. [`super::resolve`] makes it,
+//! [`super::run`] runs it.
 //!
 //! Worked example. The text `(op > (op * 2 (method len mailbox)) (method n ctx))` becomes
 //!
@@ -7,7 +8,8 @@
 //! Test::Numbers(Op::Gt, Count::Calculate(Op::Mul, Count::Number(2), Count::Heard(Messages::Own)), Count::N)
 //! ```
 //!
-//! Conditions and unsigned numbers are trees of their own, [`Test`] and [`Count`], so that they are computed without making values of them.
+//! Conditions and unsigned numbers are trees of their own, [`Test`] and [`Count`], so that they are
+//! computed without making values of them.
 
 mod chain;
 
@@ -44,7 +46,8 @@ pub(super) type Keyed = fn(&Mailbox<(AnyValue, AnyValue)>) -> Step<AnyValue>;
 /// The number of a variable on the stack of a function.
 pub(super) type Local = u32;
 
-/// The number of a variable that is bound by going through processes or messages: it only says which one it is, so no value is made for it.
+/// The number of a variable that is bound by going through processes or messages: it only says
+/// which one it is, so no value is made for it.
 pub(super) type Register = u32;
 
 /// Where a value is that is there already: it is read without a copy.
@@ -55,7 +58,8 @@ pub(super) struct Place {
     pub(super) fields: Box<[u32]>,
 }
 
-/// Where a [`Place`] begins. Systems and heard-of sets are known by their number among the arguments of a specification function.
+/// Where a [`Place`] begins. Systems and heard-of sets are known by their number among the
+/// arguments of a specification function.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Root {
     Local(Local),

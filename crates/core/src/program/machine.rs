@@ -22,18 +22,28 @@ fn plain<T>(step: Step<T>) -> Result<T, Stuck> {
 
 impl Program {
     fn given(&self, format: &Format, datum: &Datum, what: &str) -> Result<AnyValue, Stuck> {
-        converted::value(self.number, format, datum).ok_or_else(|| Stuck::Sort(format!("{datum} is not a {what} of this algorithm")))
+        converted::value(self.number, format, datum)
+            .ok_or_else(|| Stuck::Sort(format!("{datum} is not a {what} of this algorithm")))
     }
-    /// The state `new` for tools. It shares the fields that have not changed with `before`, which is the untyped form of `old`.
+    /// The state `new` for tools. It shares the fields that have not changed with `before`, which
+    /// is the untyped form of `old`.
     fn changed_state(&self, (before, old): (&Datum, &AnyValue), new: &AnyValue) -> Datum {
         let (Format::Struct(name, names, formats), Datum::Struct(_, _, data), Ok(old), Ok(new)) =
             (&self.state, before, parts::fields(old), parts::fields(new))
         else {
             return self.state.datum(new);
         };
-        let Some(first_change) = old.iter().zip(new).position(|(old, new)| old != new) else { return before.clone() };
+        let Some(first_change) = old.iter().zip(new).position(|(old, new)| old != new) else {
+            return before.clone();
+        };
         let is_unchanged = |k: usize| k < first_change || k > first_change && old[k] == new[k];
-        let field = |k: usize| if is_unchanged(k) { data[k].clone() } else { converted::datum(self.number, &formats[k], &new[k]) };
+        let field = |k: usize| {
+            if is_unchanged(k) {
+                data[k].clone()
+            } else {
+                converted::datum(self.number, &formats[k], &new[k])
+            }
+        };
         Datum::Struct(name, names, Arc::new((0..new.len()).map(field).collect()))
     }
     fn state_of(&self, datum: &Datum) -> Result<AnyValue, Stuck> {
@@ -43,8 +53,18 @@ impl Program {
         self.given(&self.parameters, datum, "parameter")
     }
     fn surroundings(&self, at: &Moment<'_>) -> Result<Surroundings, Stuck> {
-        let request = at.request.map(|request| self.given(&self.request, request, "request").map(Given)).transpose()?;
-        let ctx = Context::new(at.id, at.n, at.round, at.phase, at.coordinator, Given(self.parameters_of(at.parameters)?));
+        let request = at
+            .request
+            .map(|request| self.given(&self.request, request, "request").map(Given))
+            .transpose()?;
+        let ctx = Context::new(
+            at.id,
+            at.n,
+            at.round,
+            at.phase,
+            at.coordinator,
+            Given(self.parameters_of(at.parameters)?),
+        );
         Ok(ctx.with_coin(at.coin).with_request(request))
     }
     fn mailbox(&self, k: usize, mailbox: &Mailbox<Datum>) -> Result<Mailbox<AnyValue>, Stuck> {
@@ -60,25 +80,50 @@ impl Program {
     }
     /// The states that a specification function looks at: now, and at the start.
     fn states(&self, routine: &Routine, data: &SystemData) -> Result<[Vec<TextProcess>; 2], Stuck> {
-        let states = |states: &[Datum]| states.iter().map(|state| self.state_of(state).map(TextProcess)).collect::<Result<Vec<_>, Stuck>>();
+        let states = |states: &[Datum]| {
+            states
+                .iter()
+                .map(|state| self.state_of(state).map(TextProcess))
+                .collect::<Result<Vec<_>, Stuck>>()
+        };
         Ok([states(&data.now)?, if routine.looks_back { states(&data.first)? } else { vec![] }])
     }
-    /// Converts what a specification function speaks of, as far as `routine` reads it, and gives it to `step`.
-    pub(super) fn with_subject<T>(&self, of: Subject<'_>, routine: &Routine, step: impl FnOnce(Sight<'_>) -> Step<T>) -> Result<T, Stuck> {
+    /// Converts what a specification function speaks of, as far as `routine` reads it, and gives it
+    /// to `step`.
+    pub(super) fn with_subject<T>(
+        &self,
+        of: Subject<'_>,
+        routine: &Routine,
+        step: impl FnOnce(Sight<'_>) -> Step<T>,
+    ) -> Result<T, Stuck> {
         let (systems, heard, parameters) = match of {
             Subject::State(s) => ([Some(s), None], [None, None], &s.parameters),
             Subject::Step(old, new) => ([Some(old), Some(new)], [None, None], &old.parameters),
             Subject::Heard(ho) => ([None, None], [Some(ho), None], &ho.parameters),
             Subject::StateHeard(s, ho) => ([Some(s), None], [Some(ho), None], &s.parameters),
-            Subject::HeardTwice(before, now) => ([None, None], [Some(before), Some(now)], &before.parameters),
+            Subject::HeardTwice(before, now) => {
+                ([None, None], [Some(before), Some(now)], &before.parameters)
+            }
             Subject::Size(_, parameters) => ([None, None], [None, None], parameters),
         };
         let parameters = &self.parameters_of(parameters)?;
-        let states = |k: usize| systems[k].map_or_else(|| Ok([vec![], vec![]]), |data: &SystemData| self.states(routine, data));
+        let states = |k: usize| {
+            systems[k].map_or_else(
+                || Ok([vec![], vec![]]),
+                |data: &SystemData| self.states(routine, data),
+            )
+        };
         let states = [states(0)?, states(1)?];
         let snapshot = |k: usize| {
             let (data, [now, first]) = (systems[k]?, &states[k]);
-            Some(Snapshot { now, first, round: data.round, parameters, kernel: &data.kernel, byzantine: &data.byzantine })
+            Some(Snapshot {
+                now,
+                first,
+                round: data.round,
+                parameters,
+                kernel: &data.kernel,
+                byzantine: &data.byzantine,
+            })
         };
         let heard = heard.map(|sets| sets.map(|sets| HeardIn { sets, parameters }));
         let subjects = Subjects { systems: [snapshot(0), snapshot(1)], heard };
@@ -113,7 +158,11 @@ impl Machine for Program {
     }
     fn halted(&self, state: &Datum) -> Result<bool, Stuck> {
         // Most never halt, and need no look at the state.
-        if self.halted.is_none() { Ok(false) } else { plain(self.is_halted(&self.state_of(state)?)) }
+        if self.halted.is_none() {
+            Ok(false)
+        } else {
+            plain(self.is_halted(&self.state_of(state)?))
+        }
     }
     fn coordinator(&self, phase: Phase, n: usize, parameters: &Datum) -> Result<Pid, Stuck> {
         plain(self.coordinator_of(phase, n, &self.parameters_of(parameters)?))
@@ -127,19 +176,39 @@ impl Machine for Program {
         at.drew.set(at.drew.get() || ctx.drew_coin());
         Ok(outbox.map(|message| converted::datum(self.number, &self.rounds[k].message, message)))
     }
-    fn update(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Datum, Stuck> {
-        let (old, ctx) = (self.state_of(state)?, self.surroundings(at)?.with_choices(mailbox.tape().cloned()));
+    fn update(
+        &self,
+        k: usize,
+        state: &Datum,
+        mailbox: &Mailbox<Datum>,
+        at: &Moment<'_>,
+    ) -> Result<Datum, Stuck> {
+        let (old, ctx) =
+            (self.state_of(state)?, self.surroundings(at)?.with_choices(mailbox.tape().cloned()));
         let mut new = old.clone();
         plain(self.update_in(k, &mut new, &self.mailbox(k, mailbox)?, &ctx))?;
         at.drew.set(at.drew.get() || ctx.drew_coin());
         Ok(self.changed_state((state, &old), &new))
     }
-    fn ready(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Progress, Stuck> {
-        plain(self.ready_in(k, &self.state_of(state)?, &self.mailbox(k, mailbox)?, &self.surroundings(at)?))
+    fn ready(
+        &self,
+        k: usize,
+        state: &Datum,
+        mailbox: &Mailbox<Datum>,
+        at: &Moment<'_>,
+    ) -> Result<Progress, Stuck> {
+        plain(self.ready_in(
+            k,
+            &self.state_of(state)?,
+            &self.mailbox(k, mailbox)?,
+            &self.surroundings(at)?,
+        ))
     }
     fn holds(&self, spec: usize, of: Subject<'_>) -> Result<bool, Stuck> {
         let routine = &self.specs[spec];
         let size = if let Subject::Size(n, _) = of { Some(AnyValue::nat(n as u64)) } else { None };
-        self.with_subject(of, routine, |sight| Frame::run(self, sight, |frame| frame.decide(routine, size)))
+        self.with_subject(of, routine, |sight| {
+            Frame::run(self, sight, |frame| frame.decide(routine, size))
+        })
     }
 }

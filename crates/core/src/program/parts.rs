@@ -20,7 +20,11 @@ pub(super) fn usize(value: &AnyValue) -> Step<usize> {
 
 #[inline]
 pub(super) fn fields(value: &AnyValue) -> Step<&[AnyValue]> {
-    if let Bare::Fields(fields) = &value.bare { Ok(fields) } else { wrong("only structs and tuples have fields") }
+    if let Bare::Fields(fields) = &value.bare {
+        Ok(fields)
+    } else {
+        wrong("only structs and tuples have fields")
+    }
 }
 
 pub(super) fn elements(value: &AnyValue) -> Step<&[AnyValue]> {
@@ -54,7 +58,11 @@ const MAX_SEQUENCE_LEN: usize = 1 << 20;
 
 /// `len`, if a sequence may be so long.
 pub(super) fn sequence_len(len: usize) -> Step<usize> {
-    if len <= MAX_SEQUENCE_LEN { Ok(len) } else { wrong("a `Vec` has more than 2^20 elements; keep it shorter") }
+    if len <= MAX_SEQUENCE_LEN {
+        Ok(len)
+    } else {
+        wrong("a `Vec` has more than 2^20 elements; keep it shorter")
+    }
 }
 
 /// The union of two sets.

@@ -1,10 +1,11 @@
 //! One process type for all texts: node, simulator and drivers are compiled for it once.
 //!
-//! A process type provides much without a value: the sort of its messages, the coordinator, the number of rounds. For [`TextProcess`] these
-//! come from the [`Program`] that is *in force* in this thread: [`Program::in_force`]. Several programs run side by side in threads of
-//! their own, or one after the other. A thread that is started inside gets the program by [`InForce`]. Without a program the first query
-//! panics and names the cause. The associated constants of compiled types have no value here, so code that reads one for an interpreted
-//! algorithm does not compile.
+//! A process type provides much without a value: the sort of its messages, the coordinator, the
+//! number of rounds. For [`TextProcess`] these come from the [`Program`] that is *in force* in this
+//! thread: [`Program::in_force`]. Several programs run side by side in threads of their own, or one
+//! after the other. A thread that is started inside gets the program by [`InForce`]. Without a
+//! program the first query panics and names the cause. The associated constants of compiled types
+//! have no value here, so code that reads one for an interpreted algorithm does not compile.
 
 use super::step::{Given, Step, Surroundings, TextInput, TextParameters, TextProcess, TextRequest};
 use super::subject::{HeardIn, Snapshot, Subjects};
@@ -12,7 +13,9 @@ use super::{AnyValue, Program};
 use crate::datum::{Datum, Sort, interned};
 use crate::describe::{ProcessText, RoundSource, RoundTexts, Source};
 use crate::ir::{Algorithm, Field, Speaks};
-use crate::process::{Faults, PooledVisitor, Process, Progress, Round, RoundVisitor, Rounds, State};
+use crate::process::{
+    Faults, PooledVisitor, Process, Progress, Round, RoundVisitor, Rounds, State,
+};
 use crate::semantics::Stuck;
 use crate::spec::{Spec, SpecFn, Specified};
 use crate::value::{DecodeError, Value};
@@ -42,7 +45,9 @@ impl Drop for Restore {
 
 #[inline]
 fn program() -> &'static Program {
-    CURRENT.get().program.expect("no text is in force in this thread: start it by `Program::in_force` or `InForce::during`")
+    CURRENT.get().program.expect(
+        "no text is in force in this thread: start it by `Program::in_force` or `InForce::during`",
+    )
 }
 
 #[inline]
@@ -70,7 +75,8 @@ impl Program {
     }
 }
 
-/// The program that is in force in a thread, to be handed on to one that it starts. For compiled algorithms there is none, and nothing happens.
+/// The program that is in force in a thread, to be handed on to one that it starts. For compiled
+/// algorithms there is none, and nothing happens.
 #[derive(Clone, Copy, Debug)]
 pub struct InForce(Option<&'static Program>);
 
@@ -129,7 +135,8 @@ impl Value for AnyValue {
 }
 
 impl TextInput {
-    /// An input for a number, for load: different ones for different numbers, as far as the type has enough.
+    /// An input for a number, for load: different ones for different numbers, as far as the type
+    /// has enough.
     pub fn drawn(number: u64) -> TextInput {
         Given(program().input.drawn(number))
     }
@@ -280,11 +287,20 @@ impl Rounds<TextProcess> for TextRounds {
         program().typed.source.rounds.iter().map(|round| round.message.clone()).collect()
     }
     #[inline]
-    fn visit<W: RoundVisitor<TextProcess>>(k: usize, boxes: &mut Self::Boxes, visitor: W) -> W::Output {
+    fn visit<W: RoundVisitor<TextProcess>>(
+        k: usize,
+        boxes: &mut Self::Boxes,
+        visitor: W,
+    ) -> W::Output {
         in_round(k, || visitor.visit::<TextRound>(&mut boxes[k]))
     }
     #[inline]
-    fn visit_pooled<W: PooledVisitor<TextProcess>>(k: usize, boxes: &mut Self::Boxes, pool: &mut Self::Pools, visitor: W) -> W::Output {
+    fn visit_pooled<W: PooledVisitor<TextProcess>>(
+        k: usize,
+        boxes: &mut Self::Boxes,
+        pool: &mut Self::Pools,
+        visitor: W,
+    ) -> W::Output {
         in_round(k, || visitor.visit::<TextRound>(&mut boxes[k], pool))
     }
 }
@@ -300,18 +316,33 @@ impl Specified for TextProcess {
             let none = Subjects::default;
             let holds = move |subjects: Subjects<'_>| sure(program.holds_of(k, subjects));
             match speaks {
-                Speaks::State => SpecFn::State(Box::new(move |s| holds(Subjects { systems: [Some(Snapshot::of(s)), None], ..none() }))),
-                Speaks::Step => SpecFn::Step(Box::new(move |old, new| {
-                    holds(Subjects { systems: [Some(Snapshot::of(old)), Some(Snapshot::of(new))], ..none() })
+                Speaks::State => SpecFn::State(Box::new(move |s| {
+                    holds(Subjects { systems: [Some(Snapshot::of(s)), None], ..none() })
                 })),
-                Speaks::Heard => SpecFn::Heard(Box::new(move |ho| holds(Subjects { heard: [Some(HeardIn::of(ho)), None], ..none() }))),
+                Speaks::Step => SpecFn::Step(Box::new(move |old, new| {
+                    holds(Subjects {
+                        systems: [Some(Snapshot::of(old)), Some(Snapshot::of(new))],
+                        ..none()
+                    })
+                })),
+                Speaks::Heard => SpecFn::Heard(Box::new(move |ho| {
+                    holds(Subjects { heard: [Some(HeardIn::of(ho)), None], ..none() })
+                })),
                 Speaks::StateHeard => SpecFn::StateHeard(Box::new(move |s, ho| {
-                    holds(Subjects { systems: [Some(Snapshot::of(s)), None], heard: [Some(HeardIn::of(ho)), None] })
+                    holds(Subjects {
+                        systems: [Some(Snapshot::of(s)), None],
+                        heard: [Some(HeardIn::of(ho)), None],
+                    })
                 })),
                 Speaks::HeardTwice => SpecFn::HeardTwice(Box::new(move |before, now| {
-                    holds(Subjects { heard: [Some(HeardIn::of(before)), Some(HeardIn::of(now))], ..none() })
+                    holds(Subjects {
+                        heard: [Some(HeardIn::of(before)), Some(HeardIn::of(now))],
+                        ..none()
+                    })
                 })),
-                Speaks::Size => SpecFn::Size(Box::new(move |n, parameters: &TextParameters| sure(program.admits(k, n, &parameters.0)))),
+                Speaks::Size => SpecFn::Size(Box::new(move |n, parameters: &TextParameters| {
+                    sure(program.admits(k, n, &parameters.0))
+                })),
             }
         };
         let spec = |(k, spec): (usize, &'static crate::ir::SpecText)| Spec {

@@ -1,4 +1,5 @@
-//! Compiles the typed program to [`Code`]: variables become stack slots and registers, and operations become their evaluation.
+//! Compiles the typed program to [`Code`]: variables become stack slots and registers, and
+//! operations become their evaluation.
 
 mod builtins;
 mod chains;
@@ -7,12 +8,17 @@ mod sequences;
 mod total;
 
 use super::branches::Marks;
-use super::code::{Code, Count, Each, Filter, Lambda, Local, Make, Messages, Place, Register, Root, Routine, Target, Test, Who};
+use super::code::{
+    Code, Count, Each, Filter, Lambda, Local, Make, Messages, Place, Register, Root, Routine,
+    Target, Test, Who,
+};
 use super::value::{AnyValue, Bare};
 use crate::datum::Sort;
 use crate::ir::Op;
 use crate::semantics::Stuck;
-use crate::typed::{self, Callee, Constructor, Effects, Expr, Function, Member, Node, Ty, Typed, Variable};
+use crate::typed::{
+    self, Callee, Constructor, Effects, Expr, Function, Member, Node, Ty, Typed, Variable,
+};
 use std::collections::BTreeMap;
 use total::Total;
 
@@ -60,7 +66,9 @@ impl Term {
         match self {
             Term::Test(Test::Always(b)) => Code::Value(AnyValue::bool(b)),
             Term::Count(Count::Number(k)) => Code::Value(AnyValue::nat(k)),
-            Term::Test(Test::Code(code)) | Term::Count(Count::Code(code)) | Term::Code(code) => code,
+            Term::Test(Test::Code(code)) | Term::Count(Count::Code(code)) | Term::Code(code) => {
+                code
+            }
             Term::Test(test) => Code::Test(Box::new(test)),
             Term::Count(count) => Code::Count(Box::new(count)),
         }
@@ -86,13 +94,15 @@ impl Term {
 pub(super) struct Resolver<'a> {
     typed: &'a Typed,
     scope: Vec<(&'a Variable, Binding)>,
-    /// Computed systems and heard-of sets, each with the subject that the current branch assumes it to be.
+    /// Computed systems and heard-of sets, each with the subject that the current branch assumes it
+    /// to be.
     assumed: Vec<(&'a Expr, usize)>,
     /// How many variables and registers are in use, and how many were at most.
     next: (Local, Register),
     most: (Local, Register),
     total: Total,
-    /// The index in `helpers` of each helper, for each combination of arguments known at compile time.
+    /// The index in `helpers` of each helper, for each combination of arguments known at compile
+    /// time.
     instances: BTreeMap<(usize, Vec<Param>), usize>,
     /// The branches that the current function records.
     marks: Option<&'a Marks>,
@@ -100,10 +110,21 @@ pub(super) struct Resolver<'a> {
 }
 
 impl<'a> Resolver<'a> {
-    /// A resolver, and the code of `coordinator`. That comes first, so its helpers have the same indices in every resolver.
+    /// A resolver, and the code of `coordinator`. That comes first, so its helpers have the same
+    /// indices in every resolver.
     pub(super) fn new(typed: &'a Typed) -> (Self, Option<Routine>) {
         let (next, most, total, instances) = Default::default();
-        let mut this = Resolver { typed, scope: vec![], assumed: vec![], next, most, total, instances, marks: None, helpers: vec![] };
+        let mut this = Resolver {
+            typed,
+            scope: vec![],
+            assumed: vec![],
+            next,
+            most,
+            total,
+            instances,
+            marks: None,
+            helpers: vec![],
+        };
         let params = [Param::Value, Param::Value, Param::Known(Binding::Parameters)];
         let coordinator = typed.coordinator.as_ref().map(|f| this.function(f, &params));
         this.total = Total::with(coordinator.as_ref().map(|routine| &routine.body));
@@ -114,8 +135,14 @@ impl<'a> Resolver<'a> {
         self.routine(function.params.iter().zip(params.iter().cloned()), function.body.as_ref())
     }
 
-    /// A function that records its branches. It gets its own copies of its helpers, so that other callers record nothing.
-    pub(super) fn marked(&mut self, marks: &'a Marks, function: &'a Function, params: &[Param]) -> Routine {
+    /// A function that records its branches. It gets its own copies of its helpers, so that other
+    /// callers record nothing.
+    pub(super) fn marked(
+        &mut self,
+        marks: &'a Marks,
+        function: &'a Function,
+        params: &[Param],
+    ) -> Routine {
         if marks.is_empty() {
             return self.function(function, params);
         }
@@ -126,8 +153,17 @@ impl<'a> Resolver<'a> {
         routine
     }
 
-    pub(super) fn routine(&mut self, params: impl Iterator<Item = (&'a Variable, Param)>, body: Result<&'a Expr, &String>) -> Routine {
-        let outer = (std::mem::take(&mut self.scope), std::mem::take(&mut self.assumed), self.next, self.most);
+    pub(super) fn routine(
+        &mut self,
+        params: impl Iterator<Item = (&'a Variable, Param)>,
+        body: Result<&'a Expr, &String>,
+    ) -> Routine {
+        let outer = (
+            std::mem::take(&mut self.scope),
+            std::mem::take(&mut self.assumed),
+            self.next,
+            self.most,
+        );
         (self.next, self.most) = Default::default();
         for (variable, param) in params {
             let binding = match param {
@@ -136,8 +172,13 @@ impl<'a> Resolver<'a> {
             };
             self.scope.push((variable, binding));
         }
-        let looks_back = body.is_ok_and(|body| body.effects().intersects(Effects::INITIAL_STATE | Effects::OCCURRING_VALUES));
-        let body = body.map_or_else(|reason| Code::Stuck(Box::new(Stuck::Native(reason.clone()))), |body| self.code(body));
+        let looks_back = body.is_ok_and(|body| {
+            body.effects().intersects(Effects::INITIAL_STATE | Effects::OCCURRING_VALUES)
+        });
+        let body = body.map_or_else(
+            |reason| Code::Stuck(Box::new(Stuck::Native(reason.clone()))),
+            |body| self.code(body),
+        );
         let (locals, registers) = self.most;
         (self.scope, self.assumed, self.next, self.most) = outer;
         Routine { locals: locals as usize, registers: registers as usize, looks_back, body }
@@ -173,7 +214,8 @@ impl<'a> Resolver<'a> {
         self.term(e).count()
     }
     fn term(&mut self, e: &'a Expr) -> Term {
-        let term = self.resolved(e).unwrap_or_else(|stuck| Term::Code(Code::Stuck(Box::new(stuck))));
+        let term =
+            self.resolved(e).unwrap_or_else(|stuck| Term::Code(Code::Stuck(Box::new(stuck))));
         match self.marks.and_then(|marks| marks.get(&std::ptr::from_ref(e))) {
             Some(mark) => Term::Code(Code::Block([Code::Mark(mark.clone()), term.code()].into())),
             None => term,
@@ -186,7 +228,9 @@ impl<'a> Resolver<'a> {
         }
         Ok(match &e.node {
             Node::Nat(k) => match i64::try_from(*k) {
-                Ok(k) if signed(&e.ty).is_some() => Term::Code(Code::Value(AnyValue::bare(Bare::Int(k)))),
+                Ok(k) if signed(&e.ty).is_some() => {
+                    Term::Code(Code::Value(AnyValue::bare(Bare::Int(k))))
+                }
                 _ => Term::Count(Count::Number(*k)),
             },
             Node::Bool(b) => Term::Test(Test::Always(*b)),
@@ -196,21 +240,27 @@ impl<'a> Resolver<'a> {
                 Some(Binding::Process) => read(Root::Process),
                 Some(Binding::Parameters) => read(Root::Parameters),
                 Some(Binding::Pid(register)) => Code::Pid(register),
-                Some(Binding::Message(register, fields)) => Code::Read(Place { root: Root::Message(register), fields: fields.into() }),
+                Some(Binding::Message(register, fields)) => {
+                    Code::Read(Place { root: Root::Message(register), fields: fields.into() })
+                }
                 Some(Binding::Mailbox) => Code::Value(AnyValue::bare(Bare::Made(0))),
                 Some(Binding::Subject(k)) => Code::Value(AnyValue::nat(k as u64)),
                 Some(Binding::Context) => Code::Value(AnyValue::UNIT),
                 None => return wrong(&format!("`{}` is not bound", variable.name)),
             }),
             Node::Field(of, member) => Term::Code(project(self.code(of), member)),
-            Node::Index(system, process) => Term::Code(state(self.subject(system)?, false, self.code(process))),
+            Node::Index(system, process) => {
+                Term::Code(state(self.subject(system)?, false, self.code(process)))
+            }
             Node::Call(callee, args) => Term::Code(self.call(*callee, args)),
             Node::Builtin(op, args) => self.builtin(e, *op, args)?,
             Node::Op(op, a, b) => self.operation(*op, a, b),
             Node::Not(e) => Term::Test(Test::Not(Box::new(self.test(e)))),
             Node::For(repeated) => self.repetition(repeated)?,
             Node::Lambda(_) => return wrong("expected a value, found a closure"),
-            Node::Construct(constructor, fields, base) => Term::Code(self.construct(e, *constructor, fields, base.as_deref())),
+            Node::Construct(constructor, fields, base) => {
+                Term::Code(self.construct(e, *constructor, fields, base.as_deref()))
+            }
             Node::Tuple(es) => Term::Code(Code::Tuple(es.iter().map(|e| self.code(e)).collect())),
             Node::If(c, a, b) => {
                 let (c, a) = self.scoped(|this| (this.test(c), this.term(a)));
@@ -227,12 +277,17 @@ impl<'a> Resolver<'a> {
             }
             Node::Match(of, arms) => {
                 let of = self.code(of);
-                let arms = arms.iter().map(|arm| self.scoped(|this| this.arm(arm))).collect::<Resolved<_>>()?;
+                let arms = arms
+                    .iter()
+                    .map(|arm| self.scoped(|this| this.arm(arm)))
+                    .collect::<Resolved<_>>()?;
                 Term::Code(Code::Match(Box::new((of, arms))))
             }
             Node::Block(es) => match es.as_slice() {
                 [e] => self.scoped(|this| this.term(e)),
-                es => Term::Code(Code::Block(self.scoped(|this| es.iter().map(|e| this.code(e)).collect()))),
+                es => Term::Code(Code::Block(
+                    self.scoped(|this| es.iter().map(|e| this.code(e)).collect()),
+                )),
             },
             Node::Let(pattern, value) => {
                 let value = self.code(value);
@@ -246,7 +301,11 @@ impl<'a> Resolver<'a> {
     }
 
     fn lookup(&self, variable: &Variable) -> Option<Binding> {
-        self.scope.iter().rev().find(|(bound, _)| bound.id == variable.id).map(|(_, binding)| binding.clone())
+        self.scope
+            .iter()
+            .rev()
+            .find(|(bound, _)| bound.id == variable.id)
+            .map(|(_, binding)| binding.clone())
     }
 
     /// The context, subject or mailbox that `e` is known to be at compile time.
@@ -254,24 +313,41 @@ impl<'a> Resolver<'a> {
         if let Some((_, k)) = self.assumed.iter().find(|(assumed, _)| std::ptr::eq(*assumed, e)) {
             return Some(Binding::Subject(*k));
         }
-        self.lookup(e.variable()?).filter(|binding| matches!(binding, Binding::Context | Binding::Subject(_) | Binding::Mailbox))
+        self.lookup(e.variable()?).filter(|binding| {
+            matches!(binding, Binding::Context | Binding::Subject(_) | Binding::Mailbox)
+        })
     }
     fn subject(&self, e: &Expr) -> Resolved<usize> {
-        if let Some(Binding::Subject(k)) = self.known(e) { Ok(k) } else { wrong("expected a system or heard-of sets") }
+        if let Some(Binding::Subject(k)) = self.known(e) {
+            Ok(k)
+        } else {
+            wrong("expected a system or heard-of sets")
+        }
     }
     fn messages(&mut self, e: &'a Expr) -> Messages {
-        if self.known(e) == Some(Binding::Mailbox) { Messages::Own } else { Messages::Of(self.code(e)) }
+        if self.known(e) == Some(Binding::Mailbox) {
+            Messages::Own
+        } else {
+            Messages::Of(self.code(e))
+        }
     }
 
-    /// An operand of `e` like `if c { old } else { new }`: a system or heard-of sets that only the run determines.
+    /// An operand of `e` like `if c { old } else { new }`: a system or heard-of sets that only the
+    /// run determines.
     fn computed_subject(&self, e: &'a Expr) -> Option<&'a Expr> {
         let operands = match &e.node {
             Node::Index(system, _) => std::slice::from_ref(&**system),
             Node::Call(_, args) => args,
-            Node::Builtin(op, args) if matches!(op.owner(), typed::Owner::System | typed::Owner::HeardOf) => &args[..1],
+            Node::Builtin(op, args)
+                if matches!(op.owner(), typed::Owner::System | typed::Owner::HeardOf) =>
+            {
+                &args[..1]
+            }
             _ => return None,
         };
-        operands.iter().find(|operand| matches!(operand.ty, Ty::System | Ty::HeardOf) && self.known(operand).is_none())
+        operands.iter().find(|operand| {
+            matches!(operand.ty, Ty::System | Ty::HeardOf) && self.known(operand).is_none()
+        })
     }
 
     /// Compiles `e` once for each of the two subjects that `computed` can be.
@@ -291,7 +367,10 @@ impl<'a> Resolver<'a> {
             (_, Some(Binding::Local(local))) => Ok(Target { local, fields: [].into() }),
             (Node::Field(of, member), _) => {
                 let Target { local, fields } = self.target(of)?;
-                Ok(Target { local, fields: fields.iter().copied().chain([member.index as u32]).collect() })
+                Ok(Target {
+                    local,
+                    fields: fields.iter().copied().chain([member.index as u32]).collect(),
+                })
             }
             _ => wrong("cannot assign to this expression"),
         }
@@ -300,7 +379,10 @@ impl<'a> Resolver<'a> {
     /// Two operands. The left one is copied first if the right one assigns.
     fn pair(&mut self, a: &'a Expr, b: &'a Expr) -> (Code, Code) {
         let left = self.code(a);
-        (if b.effects().contains(Effects::ASSIGNS) { Code::Block([left].into()) } else { left }, self.code(b))
+        (
+            if b.effects().contains(Effects::ASSIGNS) { Code::Block([left].into()) } else { left },
+            self.code(b),
+        )
     }
 
     fn operation(&mut self, op: Op, a: &'a Expr, b: &'a Expr) -> Term {
@@ -308,24 +390,40 @@ impl<'a> Resolver<'a> {
             Op::And => Term::Test(Test::And(Box::new((self.test(a), self.test(b))))),
             Op::Or => Term::Test(Test::Or(Box::new((self.test(a), self.test(b))))),
             Op::Add | Op::Sub | Op::Mul | Op::Div | Op::Rem => match signed(&a.ty) {
-                Some(sort) => Term::Code(Code::Signed(Box::new((sort, op, self.code(a), self.code(b))))),
-                None => Term::Count(Count::Calculate { op, most: most(&a.ty), of: Box::new((self.count(a), self.count(b))) }),
+                Some(sort) => {
+                    Term::Code(Code::Signed(Box::new((sort, op, self.code(a), self.code(b)))))
+                }
+                None => Term::Count(Count::Calculate {
+                    op,
+                    most: most(&a.ty),
+                    of: Box::new((self.count(a), self.count(b))),
+                }),
             },
             _ if matches!(a.ty, Ty::Nat | Ty::Word(_)) && signed(&a.ty).is_none() => {
                 Term::Test(Test::Numbers(op, Box::new((self.count(a), self.count(b)))))
             }
             Op::Eq | Op::Ne => {
                 let both = Box::new(self.pair(a, b));
-                let equal = if a.ty == Ty::Pid { Test::SameProcess(both) } else { Test::Equal(both) };
+                let equal =
+                    if a.ty == Ty::Pid { Test::SameProcess(both) } else { Test::Equal(both) };
                 Term::Test(if op == Op::Eq { equal } else { Test::Not(Box::new(equal)) })
             }
-            Op::Lt | Op::Le | Op::Gt | Op::Ge => Term::Test(Test::Ordered(op, Box::new(self.pair(a, b)))),
+            Op::Lt | Op::Le | Op::Gt | Op::Ge => {
+                Term::Test(Test::Ordered(op, Box::new(self.pair(a, b))))
+            }
         }
     }
 
-    fn construct(&mut self, e: &Expr, constructor: Constructor, fields: &'a [(Member, Expr)], base: Option<&'a Expr>) -> Code {
+    fn construct(
+        &mut self,
+        e: &Expr,
+        constructor: Constructor,
+        fields: &'a [(Member, Expr)],
+        base: Option<&'a Expr>,
+    ) -> Code {
         let answer = |answer| Code::Value(super::answer::of_progress(answer));
-        let faults = |kind, at_most| Code::Tuple([Code::Value(AnyValue::nat(kind)), at_most].into());
+        let faults =
+            |kind, at_most| Code::Tuple([Code::Value(AnyValue::nat(kind)), at_most].into());
         let variant = match constructor {
             Constructor::None => return Code::Value(AnyValue::NONE),
             Constructor::Some => {
@@ -338,14 +436,25 @@ impl<'a> Resolver<'a> {
             Constructor::Deadline => return answer(crate::Progress::Deadline),
             Constructor::Block => return answer(crate::Progress::Block),
             Constructor::Sync => return Code::Sync(Box::new(self.count(&fields[0].1))),
-            Constructor::Benign => return faults(super::answer::BENIGN, Code::Value(AnyValue::nat(0))),
-            Constructor::ValueFaults => return faults(super::answer::VALUE, self.code(&fields[0].1)),
-            Constructor::Byzantine => return faults(super::answer::BYZANTINE, self.code(&fields[0].1)),
+            Constructor::Benign => {
+                return faults(super::answer::BENIGN, Code::Value(AnyValue::nat(0)));
+            }
+            Constructor::ValueFaults => {
+                return faults(super::answer::VALUE, self.code(&fields[0].1));
+            }
+            Constructor::Byzantine => {
+                return faults(super::answer::BYZANTINE, self.code(&fields[0].1));
+            }
             Constructor::Struct(_) => None,
             Constructor::Variant { index, .. } => Some(index as u32),
         };
-        let len = if let Some(Sort::Struct(_, all)) = self.typed.sort(&e.ty) { all.len() } else { fields.len() };
-        let fields = fields.iter().map(|(member, value)| (member.index as u32, self.code(value))).collect();
+        let len = if let Some(Sort::Struct(_, all)) = self.typed.sort(&e.ty) {
+            all.len()
+        } else {
+            fields.len()
+        };
+        let fields =
+            fields.iter().map(|(member, value)| (member.index as u32, self.code(value))).collect();
         Code::Make(Box::new(Make { variant, fields, len, base: base.map(|base| self.code(base)) }))
     }
 
@@ -355,8 +464,14 @@ impl<'a> Resolver<'a> {
         if let (Some(path), [only]) = (field_path(function), args) {
             return path.into_iter().rev().fold(self.code(only), project);
         }
-        let params: Vec<Param> = args.iter().map(|e| self.known(e).map_or(Param::Value, Param::Known)).collect();
-        let values = args.iter().zip(&params).filter(|(_, param)| **param == Param::Value).map(|(e, _)| self.code(e)).collect();
+        let params: Vec<Param> =
+            args.iter().map(|e| self.known(e).map_or(Param::Value, Param::Known)).collect();
+        let values = args
+            .iter()
+            .zip(&params)
+            .filter(|(_, param)| **param == Param::Value)
+            .map(|(e, _)| self.code(e))
+            .collect();
         let key = (callee.index, params);
         if !self.instances.contains_key(&key) {
             let routine = self.function(function, &key.1);
@@ -366,10 +481,18 @@ impl<'a> Resolver<'a> {
         Code::Call(self.instances[&key], values)
     }
 
-    fn of_values<T>(&mut self, e: &'a Expr, body: fn(&mut Self, &'a Expr) -> T) -> Resolved<(Box<[super::code::Pattern]>, T)> {
+    fn of_values<T>(
+        &mut self,
+        e: &'a Expr,
+        body: fn(&mut Self, &'a Expr) -> T,
+    ) -> Resolved<(Box<[super::code::Pattern]>, T)> {
         let closure = closure(e)?;
         self.scoped(|this| {
-            let params = closure.params.iter().map(|(pattern, _)| this.pattern(pattern)).collect::<Resolved<_>>()?;
+            let params = closure
+                .params
+                .iter()
+                .map(|(pattern, _)| this.pattern(pattern))
+                .collect::<Resolved<_>>()?;
             Ok((params, body(this, &closure.body)))
         })
     }
@@ -380,8 +503,14 @@ impl<'a> Resolver<'a> {
         self.of_values(e, Self::test).map(|(params, body)| Filter { params, body })
     }
 
-    /// A closure whose arguments are in consecutive registers; `binding` says whether they are processes or messages.
-    fn each<T>(&mut self, e: &'a Expr, binding: fn(Register) -> Binding, finish: fn(Term) -> T) -> Resolved<Each<T>> {
+    /// A closure whose arguments are in consecutive registers; `binding` says whether they are
+    /// processes or messages.
+    fn each<T>(
+        &mut self,
+        e: &'a Expr,
+        binding: fn(Register) -> Binding,
+        finish: fn(Term) -> T,
+    ) -> Resolved<Each<T>> {
         let closure = closure(e)?;
         self.scoped(|this| {
             let (register, mut statements) = (this.next.1, vec![]);
@@ -416,7 +545,9 @@ fn read(root: Root) -> Code {
 fn project(value: Code, member: &Member) -> Code {
     let index = member.index as u32;
     match value {
-        Code::Read(Place { root, fields }) => Code::Read(Place { root, fields: fields.iter().copied().chain([index]).collect() }),
+        Code::Read(Place { root, fields }) => {
+            Code::Read(Place { root, fields: fields.iter().copied().chain([index]).collect() })
+        }
         other => Code::Field(Box::new(other), index),
     }
 }
@@ -425,13 +556,16 @@ fn project(value: Code, member: &Member) -> Code {
 fn state(system: usize, first: bool, process: Code) -> Code {
     let who = match &process {
         Code::Pid(register) => Who::Register(*register),
-        Code::Read(Place { root: Root::Local(local), fields }) if fields.is_empty() => Who::Local(*local),
+        Code::Read(Place { root: Root::Local(local), fields }) if fields.is_empty() => {
+            Who::Local(*local)
+        }
         _ => return Code::State { system, first, process: Box::new(process) },
     };
     read(if first { Root::First(system, who) } else { Root::Now(system, who) })
 }
 
-/// The fields that a function reads of its only argument, innermost first; `None` if it does anything else.
+/// The fields that a function reads of its only argument, innermost first; `None` if it does
+/// anything else.
 fn field_path(function: &Function) -> Option<Vec<&Member>> {
     let (mut e, mut path) = (function.body.as_ref().ok()?, vec![]);
     loop {

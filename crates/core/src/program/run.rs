@@ -29,7 +29,8 @@ use std::sync::Arc;
 struct Memory {
     /// The variables of all functions that are running, the innermost last.
     stack: Vec<AnyValue>,
-    /// Which processes and messages are gone through: the index of a process; the place of a message, above 32 bits for its mailbox.
+    /// Which processes and messages are gone through: the index of a process; the place of a
+    /// message, above 32 bits for its mailbox.
     registers: Vec<u64>,
     /// What the text has made and may send.
     outboxes: Vec<Outbox<AnyValue>>,
@@ -55,12 +56,23 @@ pub(super) struct Sight<'a> {
 impl<'a> Sight<'a> {
     /// What a process sees.
     #[inline]
-    pub(super) fn of(process: Option<&'a AnyValue>, mailbox: Option<&'a Mailbox<AnyValue>>, ctx: &'a Surroundings) -> Self {
-        Sight { process, mailbox, ctx: Some(ctx), parameters: Some(&ctx.parameters().0), ..Sight::default() }
+    pub(super) fn of(
+        process: Option<&'a AnyValue>,
+        mailbox: Option<&'a Mailbox<AnyValue>>,
+        ctx: &'a Surroundings,
+    ) -> Self {
+        Sight {
+            process,
+            mailbox,
+            ctx: Some(ctx),
+            parameters: Some(&ctx.parameters().0),
+            ..Sight::default()
+        }
     }
 }
 
-/// The most bodies of closures and helpers that one call evaluates. Time limits are polled only between calls.
+/// The most bodies of closures and helpers that one call evaluates. Time limits are polled only
+/// between calls.
 const MAX_INSTANCES: u32 = 1 << 24;
 
 /// A step that is being taken.
@@ -81,15 +93,26 @@ pub(super) struct Frame<'a> {
 impl<'a> Frame<'a> {
     /// Takes a step, and keeps the memory for the next one.
     #[inline]
-    pub(super) fn run<T>(program: &'a Program, sight: Sight<'a>, step: impl FnOnce(&mut Self) -> T) -> T {
+    pub(super) fn run<T>(
+        program: &'a Program,
+        sight: Sight<'a>,
+        step: impl FnOnce(&mut Self) -> T,
+    ) -> T {
         Self::run_with(program, &program.helpers, sight, step)
     }
 
     /// The same for code that was compiled apart from the program, with helpers of its own.
     #[inline]
-    pub(super) fn run_with<T>(program: &'a Program, helpers: &'a [Routine], sight: Sight<'a>, step: impl FnOnce(&mut Self) -> T) -> T {
-        let (memory, unread) = (MEMORY.take().unwrap_or_default(), Cell::new(Unread { mailbox: true, request: true }));
-        let mut frame = Frame { program, helpers, sight, memory, base: 0, registers: 0, instances: 0, unread };
+    pub(super) fn run_with<T>(
+        program: &'a Program,
+        helpers: &'a [Routine],
+        sight: Sight<'a>,
+        step: impl FnOnce(&mut Self) -> T,
+    ) -> T {
+        let (memory, unread) =
+            (MEMORY.take().unwrap_or_default(), Cell::new(Unread { mailbox: true, request: true }));
+        let mut frame =
+            Frame { program, helpers, sight, memory, base: 0, registers: 0, instances: 0, unread };
         let result = step(&mut frame);
         let mut memory = frame.memory;
         memory.stack.clear();
@@ -102,7 +125,11 @@ impl<'a> Frame<'a> {
 
     /// Runs a function of the algorithm with these values as its first variables.
     #[inline]
-    pub(super) fn start(&mut self, routine: &'a Routine, args: impl IntoIterator<Item = AnyValue>) -> Step<AnyValue> {
+    pub(super) fn start(
+        &mut self,
+        routine: &'a Routine,
+        args: impl IntoIterator<Item = AnyValue>,
+    ) -> Step<AnyValue> {
         self.memory.stack.extend(args);
         self.memory.stack.resize(routine.locals, AnyValue::UNIT);
         self.memory.registers.resize(routine.registers, 0);
@@ -110,7 +137,11 @@ impl<'a> Frame<'a> {
     }
 
     /// The same for a condition.
-    pub(super) fn decide(&mut self, routine: &'a Routine, args: impl IntoIterator<Item = AnyValue>) -> Step<bool> {
+    pub(super) fn decide(
+        &mut self,
+        routine: &'a Routine,
+        args: impl IntoIterator<Item = AnyValue>,
+    ) -> Step<bool> {
         self.memory.stack.extend(args);
         self.memory.stack.resize(routine.locals, AnyValue::UNIT);
         self.memory.registers.resize(routine.registers, 0);
@@ -131,7 +162,11 @@ impl<'a> Frame<'a> {
     #[inline]
     fn count_instance(&mut self) -> Step<()> {
         self.instances += 1;
-        if self.instances > MAX_INSTANCES { wrong("no value after 2^24 closures and helpers; nest fewer of them") } else { Ok(()) }
+        if self.instances > MAX_INSTANCES {
+            wrong("no value after 2^24 closures and helpers; nest fewer of them")
+        } else {
+            Ok(())
+        }
     }
 
     /// The first variable, as the function has left it.
@@ -141,7 +176,9 @@ impl<'a> Frame<'a> {
 
     pub(super) fn outbox(&mut self, value: &AnyValue) -> Step<Outbox<AnyValue>> {
         match value.bare {
-            Bare::Made(k) => Ok(std::mem::replace(&mut self.memory.outboxes[k as usize], Outbox::Silent)),
+            Bare::Made(k) => {
+                Ok(std::mem::replace(&mut self.memory.outboxes[k as usize], Outbox::Silent))
+            }
             _ => wrong("`send` gives no outbox"),
         }
     }
@@ -150,7 +187,8 @@ impl<'a> Frame<'a> {
         self.unread.get()
     }
 
-    /// The mailbox of the round. Every read has to go through here: the checker skips all other mailboxes if a step reads none.
+    /// The mailbox of the round. Every read has to go through here: the checker skips all other
+    /// mailboxes if a step reads none.
     #[inline]
     fn own_mailbox(&self) -> Option<&'a Mailbox<AnyValue>> {
         self.unread.update(|unread| Unread { mailbox: false, ..unread });
@@ -206,7 +244,9 @@ impl<'a> Frame<'a> {
         let mut value = match place.root {
             Root::Local(local) => self.var(local),
             Root::Process => self.sight.process.map_or_else(|| wrong("no process here"), Ok)?,
-            Root::Parameters => self.sight.parameters.map_or_else(|| wrong("no parameters here"), Ok)?,
+            Root::Parameters => {
+                self.sight.parameters.map_or_else(|| wrong("no parameters here"), Ok)?
+            }
             Root::ParametersOfSystem(k) => self.sight.subjects.system(k)?.parameters,
             Root::ParametersOfHeard(k) => self.sight.subjects.heard(k)?.parameters,
             Root::Now(k, who) => self.sight.subjects.system(k)?.state(false, self.who(who)?)?,
@@ -231,7 +271,12 @@ impl<'a> Frame<'a> {
 
     /// The same of two.
     #[inline]
-    fn with_both<T>(&mut self, a: &'a Code, b: &'a Code, look: impl FnOnce(&AnyValue, &AnyValue) -> T) -> Step<T> {
+    fn with_both<T>(
+        &mut self,
+        a: &'a Code,
+        b: &'a Code,
+        look: impl FnOnce(&AnyValue, &AnyValue) -> T,
+    ) -> Step<T> {
         match (a, b) {
             (Code::Read(a), Code::Read(b)) => Ok(look(self.place(a)?, self.place(b)?)),
             // Nothing that is read here is changed by the other side: see `pair` in the resolver.
@@ -252,7 +297,12 @@ impl<'a> Frame<'a> {
         self.with(code, look)?
     }
     #[inline]
-    fn look_at_both<T>(&mut self, a: &'a Code, b: &'a Code, look: impl FnOnce(&AnyValue, &AnyValue) -> Step<T>) -> Step<T> {
+    fn look_at_both<T>(
+        &mut self,
+        a: &'a Code,
+        b: &'a Code,
+        look: impl FnOnce(&AnyValue, &AnyValue) -> Step<T>,
+    ) -> Step<T> {
         self.with_both(a, b, look)?
     }
 
@@ -278,7 +328,9 @@ impl<'a> Frame<'a> {
                 let (a, b) = (self.int(a)?, self.int(b)?);
                 number(sort.saturating_sub(a.into(), b.into()).unwrap_or(Datum::Unit))
             }
-            Code::Tuple(parts) => AnyValue::bare(Bare::Fields(parts.iter().map(|part| self.eval(part)).collect::<Step<Arc<[_]>>>()?)),
+            Code::Tuple(parts) => AnyValue::bare(Bare::Fields(
+                parts.iter().map(|part| self.eval(part)).collect::<Step<Arc<[_]>>>()?,
+            )),
             Code::Make(make) => {
                 let mut fields = vec![AnyValue::UNIT; make.len];
                 for (place, code) in &make.fields {
@@ -304,14 +356,18 @@ impl<'a> Frame<'a> {
             Code::Match(of) => {
                 let value = self.eval(&of.0)?;
                 for arm in &of.1 {
-                    if self.fits(&arm.pattern, &value)? && arm.guard.as_ref().map_or(Ok(true), |guard| self.test(guard))? {
+                    if self.fits(&arm.pattern, &value)?
+                        && arm.guard.as_ref().map_or(Ok(true), |guard| self.test(guard))?
+                    {
                         return self.eval(&arm.body);
                     }
                 }
                 return Err(Box::new(Stuck::NoArm));
             }
             Code::Block(statements) => {
-                let Some((last, first)) = statements.split_last() else { return Ok(AnyValue::UNIT) };
+                let Some((last, first)) = statements.split_last() else {
+                    return Ok(AnyValue::UNIT);
+                };
                 for statement in first {
                     self.eval(statement)?;
                 }
@@ -350,7 +406,8 @@ impl<'a> Frame<'a> {
         self.count_instance()?;
         let start = self.memory.stack.len();
         for arg in args {
-            // The variables of the caller are found from its own base as long as its arguments are computed.
+            // The variables of the caller are found from its own base as long as its arguments are
+            // computed.
             let value = self.eval(arg)?;
             self.memory.stack.push(value);
         }
@@ -362,7 +419,10 @@ impl<'a> Frame<'a> {
         self.memory.stack.resize(start + routine.locals, AnyValue::UNIT);
         let start_of_registers = self.memory.registers.len();
         self.memory.registers.resize(start_of_registers + routine.registers, 0);
-        let outer = (std::mem::replace(&mut self.base, start), std::mem::replace(&mut self.registers, start_of_registers));
+        let outer = (
+            std::mem::replace(&mut self.base, start),
+            std::mem::replace(&mut self.registers, start_of_registers),
+        );
         let result = self.eval(&routine.body);
         (self.base, self.registers) = outer;
         self.memory.stack.truncate(start);
@@ -373,7 +433,9 @@ impl<'a> Frame<'a> {
     fn target(&mut self, target: &Target) -> Step<&mut AnyValue> {
         let mut value = &mut self.memory.stack[self.base + target.local as usize];
         for field in &target.fields {
-            let Bare::Fields(fields) = &mut value.bare else { return wrong("only structs and tuples have fields") };
+            let Bare::Fields(fields) = &mut value.bare else {
+                return wrong("only structs and tuples have fields");
+            };
             value = &mut Arc::make_mut(fields)[*field as usize];
         }
         Ok(value)
@@ -432,12 +494,18 @@ impl<'a> Frame<'a> {
                 (Ok(place), false) => *elements = changed(elements, place, 1, None),
                 _ => {}
             },
-            (Bare::Map(entries), value) => match (entries.binary_search_by(|(k, _)| k.cmp(&key)), value) {
-                (Err(place), Some(value)) => *entries = changed(entries, place, 0, Some((key, value))),
-                (Ok(place), Some(value)) => *entries = changed(entries, place, 1, Some((key, value))),
-                (Ok(place), None) => *entries = changed(entries, place, 1, None),
-                (Err(_), None) => {}
-            },
+            (Bare::Map(entries), value) => {
+                match (entries.binary_search_by(|(k, _)| k.cmp(&key)), value) {
+                    (Err(place), Some(value)) => {
+                        *entries = changed(entries, place, 0, Some((key, value)))
+                    }
+                    (Ok(place), Some(value)) => {
+                        *entries = changed(entries, place, 1, Some((key, value)))
+                    }
+                    (Ok(place), None) => *entries = changed(entries, place, 1, None),
+                    (Err(_), None) => {}
+                }
+            }
             _ => return wrong("only sets and maps are changed in place"),
         }
         Ok(())
@@ -446,7 +514,13 @@ impl<'a> Frame<'a> {
 
 /// A list in which `gone` items at `place` are replaced.
 fn changed<T: Clone>(items: &[T], place: usize, gone: usize, new: Option<T>) -> Arc<[T]> {
-    items[..place].iter().cloned().chain(new).chain(items[place + gone..].iter().cloned()).collect::<Vec<T>>().into()
+    items[..place]
+        .iter()
+        .cloned()
+        .chain(new)
+        .chain(items[place + gone..].iter().cloned())
+        .collect::<Vec<T>>()
+        .into()
 }
 
 #[inline]

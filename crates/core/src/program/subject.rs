@@ -76,11 +76,23 @@ impl<'a> Subjects<'a> {
             Domain::System(k) => {
                 let system = self.system(k)?;
                 let Snapshot { round, parameters, .. } = *system;
-                Processes { n: system.now.len(), round, parameters, left_out: Some(system.byzantine), active: None }
+                Processes {
+                    n: system.now.len(),
+                    round,
+                    parameters,
+                    left_out: Some(system.byzantine),
+                    active: None,
+                }
             }
             Domain::Heard(k) => {
                 let HeardIn { sets, parameters } = self.heard(k)?;
-                Processes { n: sets.heard.len(), round: sets.round, parameters, left_out: None, active: Some(&sets.active) }
+                Processes {
+                    n: sets.heard.len(),
+                    round: sets.round,
+                    parameters,
+                    left_out: None,
+                    active: Some(&sets.active),
+                }
             }
         })
     }
@@ -101,7 +113,9 @@ impl<'a> Processes<'a> {
     #[inline]
     pub(super) fn iter(&self) -> impl Iterator<Item = Pid> + use<'a> {
         let (left_out, active) = (self.left_out.filter(|set| !set.is_empty()), self.active);
-        Pid::all(self.n).filter(move |p| left_out.is_none_or(|set| !set.contains(p)) && active.is_none_or(|set| set.contains(p)))
+        Pid::all(self.n).filter(move |p| {
+            left_out.is_none_or(|set| !set.contains(p)) && active.is_none_or(|set| set.contains(p))
+        })
     }
     pub(super) fn phase(&self, rounds: usize) -> Phase {
         Phase::new(self.round / rounds)

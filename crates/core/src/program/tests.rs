@@ -1,5 +1,6 @@
-//! One line an expression: its value, or why the step is stuck. The variables are those of a round (`p`, `mailbox`, `ctx`) and those of
-//! a specification (`s`, `ho`), with the values given in [`value_of`].
+//! One line an expression: its value, or why the step is stuck. The variables are those of a round
+//! (`p`, `mailbox`, `ctx`) and those of a specification (`s`, `ho`), with the values given in
+//! [`value_of`].
 
 use super::subject::HeardIn;
 use super::*;
@@ -23,7 +24,9 @@ fn pids(of: &[usize]) -> Set<Pid> {
 
 /// A state of the sample with this estimate and vote.
 fn state(x: u64, vote: &str) -> Datum {
-    let text = format!("P {{ x: {x}, vote: {vote}, seen: {{p0, p2}}, log: {{φ0: 7, φ2: 9}}, kind: Busy(4) }}");
+    let text = format!(
+        "P {{ x: {x}, vote: {vote}, seen: {{p0, p2}}, log: {{φ0: 7, φ2: 9}}, kind: Busy(4) }}"
+    );
     datum(&text, &algorithm().state)
 }
 
@@ -44,45 +47,98 @@ fn heard() -> HeardOfData {
     let safe = vec![pids(&[0, 1]), pids(&[1]), pids(&[0, 1, 2]), pids(&[])];
     let coins = vec![true, false, true, false];
     let (active, byzantine) = (pids(&[0, 1, 2]), Set::new());
-    HeardOfData { heard, safe, coins, active, byzantine, round: 3, kernel_before: pids(&[0, 3]), parameters: system().parameters }
+    HeardOfData {
+        heard,
+        safe,
+        coins,
+        active,
+        byzantine,
+        round: 3,
+        kernel_before: pids(&[0, 3]),
+        parameters: system().parameters,
+    }
 }
 
-/// Evaluates at process p1 of 4, in round 5 (one round a phase), coordinator p2, coin `true`, request `true`.
+/// Evaluates at process p1 of 4, in round 5 (one round a phase), coordinator p2, coin `true`,
+/// request `true`.
 fn value_of(text: &str) -> Result<String, Stuck> {
-    let types =
-        [("p", "P"), ("mailbox", "Mailbox<(u64, Option<Phase>)>"), ("ctx", "Context"), ("s", "System"), ("ho", "HeardOf"), ("max", "u64")];
-    let body = format!("(block (let nobody (method map mailbox (lam (m) (method filter (variant Some ((0 m))) (lam (_) false))))) {text})");
-    let body = types.iter().fold(body, |body, (name, ty)| format!("(ascribe-variable {name} {ty:?} {body})"));
+    let types = [
+        ("p", "P"),
+        ("mailbox", "Mailbox<(u64, Option<Phase>)>"),
+        ("ctx", "Context"),
+        ("s", "System"),
+        ("ho", "HeardOf"),
+        ("max", "u64"),
+    ];
+    let body = format!(
+        "(block (let nobody (method map mailbox (lam (m) (method filter (variant Some ((0 m))) \
+         (lam (_) false))))) {text})"
+    );
+    let body = types
+        .iter()
+        .fold(body, |body, (name, ty)| format!("(ascribe-variable {name} {ty:?} {body})"));
     let mut algorithm = algorithm();
-    algorithm.functions.extend(parse_functions(&format!("(fn tested (p mailbox ctx s ho max) {body})")).expect(text));
+    algorithm.functions.extend(
+        parse_functions(&format!("(fn tested (p mailbox ctx s ho max) {body})")).expect(text),
+    );
     let program = Program::new(&algorithm).map_err(|error| Stuck::Sort(error.message))?;
     let function = program.typed.helpers.last().expect("it was added");
     let (mut resolver, _) = Resolver::new(&program.typed);
-    let known = [Binding::Mailbox, Binding::Context, Binding::Subject(0), Binding::Subject(0)].map(Param::Known);
-    let routine = resolver.function(function, &[&[Param::Value][..], &known, &[Param::Value]].concat());
+    let known = [Binding::Mailbox, Binding::Context, Binding::Subject(0), Binding::Subject(0)]
+        .map(Param::Known);
+    let routine =
+        resolver.function(function, &[&[Param::Value][..], &known, &[Param::Value]].concat());
 
     let (system, ho, message) = (system(), heard(), &algorithm.rounds[0].message);
-    let value = |sort: &Sort, datum: &Datum| Format::of(sort).value(datum).expect("it has the sort");
+    let value =
+        |sort: &Sort, datum: &Datum| Format::of(sort).value(datum).expect("it has the sort");
     let parameters = value(&algorithm.parameters, &system.parameters);
-    let ctx = Context::new(Pid::new(1), 4, 5, Phase::new(5), Pid::new(2), Given(parameters.clone()));
+    let ctx =
+        Context::new(Pid::new(1), 4, 5, Phase::new(5), Pid::new(2), Given(parameters.clone()));
     let ctx = ctx.with_coin(true).with_request(Some(Given(AnyValue::bool(true))));
     let messages = ["(1, None)", "(2, Some(φ1))", "(4, Some(φ1))", "(1, Some(φ0))"];
-    let mailbox = messages.iter().enumerate().map(|(q, m)| (Pid::new(q), value(message, &datum(m, message)))).collect();
-    let states = |all: &[Datum]| all.iter().map(|state| TextProcess(value(&algorithm.state, state))).collect::<Vec<_>>();
-    let (now, first, SystemData { round, kernel, byzantine, .. }) = (states(&system.now), states(&system.first), &system);
-    let snapshot = subject::Snapshot { now: &now, first: &first, round: *round, parameters: &parameters, kernel, byzantine };
-    let subjects = Subjects { systems: [Some(snapshot), None], heard: [Some(HeardIn { sets: &ho, parameters: &parameters }), None] };
+    let mailbox = messages
+        .iter()
+        .enumerate()
+        .map(|(q, m)| (Pid::new(q), value(message, &datum(m, message))))
+        .collect();
+    let states = |all: &[Datum]| {
+        all.iter().map(|state| TextProcess(value(&algorithm.state, state))).collect::<Vec<_>>()
+    };
+    let (now, first, SystemData { round, kernel, byzantine, .. }) =
+        (states(&system.now), states(&system.first), &system);
+    let snapshot = subject::Snapshot {
+        now: &now,
+        first: &first,
+        round: *round,
+        parameters: &parameters,
+        kernel,
+        byzantine,
+    };
+    let subjects = Subjects {
+        systems: [Some(snapshot), None],
+        heard: [Some(HeardIn { sets: &ho, parameters: &parameters }), None],
+    };
     let args = [value(&algorithm.state, &state(3, "Some(5)")), AnyValue::nat(u64::MAX)];
-    let shown = Frame::run_with(&program, &resolver.helpers, Sight { subjects, ..Sight::of(None, Some(&mailbox), &ctx) }, |frame| {
-        let result = frame.start(&routine, args)?;
-        let datum = |ty: &Ty, value: &AnyValue| Format::of(&program.typed.sort(ty).expect("a type of values")).datum(value);
-        Step::Ok(match &function.body.as_ref().expect("it has a body").ty {
-            Ty::Outbox(message) => format!("{:?}", frame.outbox(&result)?.map(|m| datum(message, m))),
-            Ty::Progress => format!("{:?}", answer::progress(&result).expect("an answer")),
-            Ty::Faults => format!("{:?}", answer::faults(&result).expect("a fault model")),
-            ty => datum(ty, &result).to_string(),
-        })
-    });
+    let shown = Frame::run_with(
+        &program,
+        &resolver.helpers,
+        Sight { subjects, ..Sight::of(None, Some(&mailbox), &ctx) },
+        |frame| {
+            let result = frame.start(&routine, args)?;
+            let datum = |ty: &Ty, value: &AnyValue| {
+                Format::of(&program.typed.sort(ty).expect("a type of values")).datum(value)
+            };
+            Step::Ok(match &function.body.as_ref().expect("it has a body").ty {
+                Ty::Outbox(message) => {
+                    format!("{:?}", frame.outbox(&result)?.map(|m| datum(message, m)))
+                }
+                Ty::Progress => format!("{:?}", answer::progress(&result).expect("an answer")),
+                Ty::Faults => format!("{:?}", answer::faults(&result).expect("a fault model")),
+                ty => datum(ty, &result).to_string(),
+            })
+        },
+    );
     shown.map_err(|stuck| *stuck)
 }
 
@@ -130,7 +186,8 @@ fn plain_values() {
         (variant Progress::Sync ((0 3))) = Sync(3)
         (variant Faults::Byzantine ((at_most 1))) = Byzantine { at_most: 1 }
         (call half 7) = 3
-        (method most_often_largest (method map mailbox (lam ((tp _ t)) (variant Some ((0 (op == t (variant Some ((0 (call Phase::new 1))))))))))) = Some(true)
+        (method most_often_largest (method map mailbox (lam ((tp _ t)) (variant Some ((0 (op == t \
+         (variant Some ((0 (call Phase::new 1))))))))))) = Some(true)
         (method min_by_key mailbox (lam ((tp v _)) (method abs_diff v 5))) = Some((4, Some(φ1)))
         (method count mailbox (lam ((or (tp v (pv None ())) (tp v _))) (op == v 1))) = 2
         (method vote_of p) = Some(5)
@@ -145,8 +202,10 @@ fn control() {
         (if (op > 2 1) 10 20) = 10
         (if (letc (pv Some ((0 v))) (field p vote)) v 0) = 5
         (if (op && (letc (pv Some ((0 v))) (field p vote)) (op > v 9)) v 0) = 0
-        (if (op && (letc (pv Some ((0 v))) (field p vote)) (letc (pv Kind::Busy ((0 w))) (field p kind))) (op + v w) 0) = 9
-        (match (field p kind) (arm (pv Kind::Idle ()) 0) (arm (pv Kind::Busy ((0 v))) (op > v 4) 1) (arm (pv Kind::Busy ((0 v))) v) (arm _ 2)) = 4
+        (if (op && (letc (pv Some ((0 v))) (field p vote)) (letc (pv Kind::Busy ((0 w))) (field p \
+         kind))) (op + v w) 0) = 9
+        (match (field p kind) (arm (pv Kind::Idle ()) 0) (arm (pv Kind::Busy ((0 v))) (op > v 4) \
+         1) (arm (pv Kind::Busy ((0 v))) v) (arm _ 2)) = 4
         (match 3 (arm (or 1 2) 10) (arm (at k 3) (op + k 1)) (arm _ 0)) = 4
         (match (tuple true false) (arm (tp true true) 1) (arm (tp _ false) 2) (arm _ 3)) = 2
         (match p (arm (ps Self ((x 4))) 1) (arm (ps Self ((x v) (vote _))) v)) = 3
@@ -183,7 +242,8 @@ fn collections() {
         (method keys (field p log)) = {φ0, φ2}
         (method values (field p log)) = {7, 9}
         (method max_key (field p log)) = Some(φ2)
-        (method merge (call Map::on (call Set::of (call Phase::new 2)) (lam (k) 1)) (field p log)) = {φ0: 7, φ2: 1}
+        (method merge (call Map::on (call Set::of (call Phase::new 2)) (lam (k) 1)) (field p log)) \
+         = {φ0: 7, φ2: 1}
         (call Map::on (call Set::of 1 2) (lam (k) (op * k k))) = {1: 1, 2: 4}
         (method is (field p vote) 5) = true
         (method is_none_or (field p vote) (lam (v) (op > v 5))) = false
@@ -221,7 +281,8 @@ fn rounds() {
         (method all nobody (lam (_) false)) = true
         (method any mailbox (lam ((tp v _)) (op == (op / 1 (op - 2 v)) 1))) = true
         (method join mailbox (lam ((tp v _)) (call Set::of v))) = Some({1, 2, 4})
-        (method merge mailbox (lam ((tp v ts)) (call Map::on (call Set::of v) (lam (_) ts)))) = {1: None, 2: Some(φ1), 4: Some(φ1)}
+        (method merge mailbox (lam ((tp v ts)) (call Map::on (call Set::of v) (lam (_) ts)))) = \
+         {1: None, 2: Some(φ1), 4: Some(φ1)}
         (method id ctx) = p1
         (method n ctx) = 4
         (method round ctx) = 5
@@ -236,7 +297,8 @@ fn rounds() {
         (call broadcast 1) = Broadcast(Int(1))
         (call to (method coordinator ctx) 1) = To(p2, Int(1))
         (call to_all (field p seen) 1) = Each({p0: Int(1), p2: Int(1)})
-        (call each (field p seen) (lam (q) (if (op == q (method coordinator ctx)) (variant Some ((0 1))) (variant None ())))) = Each({p2: Int(1)})
+        (call each (field p seen) (lam (q) (if (op == q (method coordinator ctx)) (variant Some \
+         ((0 1))) (variant None ())))) = Each({p2: Int(1)})
         (call silent) = Silent
         ",
     );
@@ -250,7 +312,8 @@ fn specifications() {
         (method forall s (lam (i) (op >= (field (index s i) x) 3))) = true
         (method exists s (lam (i) (op == (field (index s i) x) 6))) = false
         (method count s (lam (i) (op == (field (index s i) x) 3))) = 2
-        (method set s (lam (i) (op != (field (index s i) x) (field (method initially s i) x)))) = {p1, p3}
+        (method set s (lam (i) (op != (field (index s i) x) (field (method initially s i) x)))) = \
+         {p1, p3}
         (method image s (lam (i) (field (index s i) vote))) = {3}
         (method forall_pairs s (lam (i j) (op == i j))) = false
         (method exists_phase s (lam (t) (op == t (method phase s)))) = true
@@ -264,7 +327,8 @@ fn specifications() {
         (method min_len ho) = 2
         (method forall ho (lam (q) (op > (method len (method of ho q)) 1))) = true
         (method count ho (lam (q) (method coin ho q))) = 2
-        (method difference (method of ho (method coordinator ho)) (method safe ho (method coordinator ho))) = {}
+        (method difference (method of ho (method coordinator ho)) (method safe ho (method \
+         coordinator ho))) = {}
         (method coordinator ho) = p3
         (method phase ho) = φ3
         ",
@@ -282,10 +346,17 @@ fn stuck_steps() {
         ("(method rotate (method phase ctx) 0)", Stuck::DivisionByZero),
         ("(method successor (method id ctx) 0)", Stuck::DivisionByZero),
         ("(match 3 (arm 1 0) (arm 2 0))", Stuck::NoArm),
-        ("(match (field p vote) (arm (pv None ()) 0) (arm (pv Some ((0 v))) (op > v 5) 1))", Stuck::NoArm),
+        (
+            "(match (field p vote) (arm (pv None ()) 0) (arm (pv Some ((0 v))) (op > v 5) 1))",
+            Stuck::NoArm,
+        ),
         ("(block (let (pv None ()) (field p vote)) 1)", Stuck::NoArm),
-        // Every message is looked at, also where none of the rest could change the result: as natively.
-        ("(method count mailbox (lam ((tp v _)) (op == (op / 1 (op - 4 v)) 1)))", Stuck::DivisionByZero),
+        // Every message is looked at, also where none of the rest could change the result: as
+        // natively.
+        (
+            "(method count mailbox (lam ((tp v _)) (op == (op / 1 (op - 4 v)) 1)))",
+            Stuck::DivisionByZero,
+        ),
         ("(method pick mailbox (lam ((tp v _)) (op == (op - 2 v) 7)))", Stuck::Underflow),
         ("(method map (field p vote) (lam (v) (op - 1 v)))", Stuck::Underflow),
     ];
@@ -313,7 +384,9 @@ fn what_has_not_the_sort_is_stuck_and_says_so() {
 #[test]
 fn a_text_whose_sorts_do_not_fit_is_not_run() {
     let mut algorithm = algorithm();
-    algorithm.functions.extend(parse_functions("(fn broken (n) (op + 1 true))").expect("a function"));
+    algorithm
+        .functions
+        .extend(parse_functions("(fn broken (n) (op + 1 true))").expect("a function"));
     let machine = Interpreted::new(algorithm);
     let result = machine.halted(&state(3, "None"));
     assert!(matches!(&result, Err(Stuck::Sort(why)) if why.contains("`broken`")), "{result:?}");
@@ -323,7 +396,14 @@ fn a_text_whose_sorts_do_not_fit_is_not_run() {
 fn with_spec(speaks: Speaks, text: &str) -> Interpreted {
     let mut algorithm = algorithm();
     let function = parse_functions(text).expect(text).remove(0);
-    algorithm.specs.push(SpecText { name: "f".into(), kind: SpecKind::Property, speaks, problem: None, doc: String::new(), function });
+    algorithm.specs.push(SpecText {
+        name: "f".into(),
+        kind: SpecKind::Property,
+        speaks,
+        problem: None,
+        doc: String::new(),
+        function,
+    });
     crate::ir::sorts::infer(&mut algorithm).expect(text);
     Interpreted::new(algorithm)
 }
@@ -346,29 +426,48 @@ fn values_quantified_over_are_those_that_occur() {
 
 #[test]
 fn predicates_over_two_rounds() {
-    let machine = with_spec(Speaks::HeardTwice, "(fn f (before now) (method is_subset (method kernel now) (method kernel before)))");
+    let machine = with_spec(
+        Speaks::HeardTwice,
+        "(fn f (before now) (method is_subset (method kernel now) (method kernel before)))",
+    );
     let (all, some) = (HeardOfData { heard: vec![pids(&[0, 1, 2]); 4], ..heard() }, heard());
     assert_eq!(machine.holds(0, Subject::HeardTwice(&all, &some)), Ok(true));
     assert_eq!(machine.holds(0, Subject::HeardTwice(&some, &all)), Ok(false));
     assert!(matches!(machine.holds(0, Subject::Heard(&some)), Err(Stuck::Sort(_))));
 }
 
-/// p3, which alone holds 5 now and 6 at the start, follows no text: what is said of all is said of the others, and its state is not there.
+/// p3, which alone holds 5 now and 6 at the start, follows no text: what is said of all is said of
+/// the others, and its state is not there.
 #[test]
 fn specifications_speak_of_processes_that_follow_the_text() {
     let system = SystemData { byzantine: pids(&[3]), ..system() };
     for (body, wanted) in [
         ("(method forall s (lam (i) (op <= (field (index s i) x) 4)))", true),
         ("(op == (method count s (lam (i) (op >= (method n s) 4))) 3)", true),
-        ("(method contains (method set s (lam (i) (op >= (method n s) 4))) (method coordinator s))", true),
+        (
+            "(method contains (method set s (lam (i) (op >= (method n s) 4))) (method coordinator \
+             s))",
+            true,
+        ),
         ("(method exists s (lam (i) (op >= (field (method initially s i) x) 5)))", false),
     ] {
         let machine = with_spec(Speaks::State, &format!("(fn f (s) {body})"));
         assert_eq!(machine.holds(0, Subject::State(&system)), Ok(wanted), "{body}");
     }
-    let one = with_spec(Speaks::State, "(fn f (s) (op == (field (index s (method successor (method coordinator s) (method n s))) x) 5))");
-    assert!(matches!(one.holds(0, Subject::State(&system)), Err(Stuck::Panic(why)) if why.contains("p3 is Byzantine")));
-    let heard = HeardOfData { active: pids(&[0, 1, 2]), byzantine: pids(&[3]), heard: vec![pids(&[0, 3]); 4], ..heard() };
+    let one = with_spec(
+        Speaks::State,
+        "(fn f (s) (op == (field (index s (method successor (method coordinator s) (method n s))) \
+         x) 5))",
+    );
+    assert!(
+        matches!(one.holds(0, Subject::State(&system)), Err(Stuck::Panic(why)) if why.contains("p3 is Byzantine"))
+    );
+    let heard = HeardOfData {
+        active: pids(&[0, 1, 2]),
+        byzantine: pids(&[3]),
+        heard: vec![pids(&[0, 3]); 4],
+        ..heard()
+    };
     assert_eq!((heard.kernel(), heard.min_len()), (pids(&[0, 3]), 2));
 }
 
@@ -376,8 +475,15 @@ fn specifications_speak_of_processes_that_follow_the_text() {
 fn a_system_can_be_chosen_at_run_time() {
     let (old, new) = (system(), SystemData { round: 3, ..system() });
     for (choice, round) in [("true", 2), ("false", 3)] {
-        let text = format!("(fn f (old new) (block (let t (if {choice} old new)) (op == (method round t) {round})))");
-        assert_eq!(with_spec(Speaks::Step, &text).holds(0, Subject::Step(&old, &new)), Ok(true), "{choice}");
+        let text = format!(
+            "(fn f (old new) (block (let t (if {choice} old new)) (op == (method round t) \
+             {round})))"
+        );
+        assert_eq!(
+            with_spec(Speaks::Step, &text).holds(0, Subject::Step(&old, &new)),
+            Ok(true),
+            "{choice}"
+        );
     }
 }
 
@@ -385,10 +491,15 @@ fn a_system_can_be_chosen_at_run_time() {
 fn a_part_of_a_formula_is_evaluated_with_given_variables() {
     let (machine, system) = (Interpreted::new(algorithm()), system());
     let values = [("i", Datum::Pid(Pid::new(2))), ("k", Datum::Nat(1))];
-    let value = |text| evaluate(&machine, &parse_expr(text).expect(text), Subject::State(&system), &["s"], &values);
+    let value = |text| {
+        evaluate(&machine, &parse_expr(text).expect(text), Subject::State(&system), &["s"], &values)
+    };
     assert_eq!(value("(op + (field (index s i) x) k)"), Ok(Datum::Nat(5)));
     assert_eq!(value("(op - k 2)"), Err(Stuck::Underflow));
     assert_eq!(value("(ascribe \"u8\" (op + k 255))"), Err(Stuck::Overflow));
     let size = Subject::Size(4, &system.parameters);
-    assert_eq!(evaluate(&machine, &parse_expr("(op - n (field q f))").unwrap(), size, &["n", "q"], &[]), Ok(Datum::Nat(3)));
+    assert_eq!(
+        evaluate(&machine, &parse_expr("(op - n (field q f))").unwrap(), size, &["n", "q"], &[]),
+        Ok(Datum::Nat(3))
+    );
 }

@@ -1,9 +1,11 @@
 //! Values of a running text.
 //!
-//! The layers of `Some` around a value are counted, not built, so that an option of a number is as cheap as the number.
+//! The layers of `Some` around a value are counted, not built, so that an option of a number is as
+//! cheap as the number.
 //!
-//! Worked example: `Some(Some(3))` is the number 3 below two layers, `Some(None)` is `None` below one, and `None` is `None` below none. The order
-//! of two values of one sort is the derived order of the Rust type: fewer layers come first, for where they end there is `None`.
+//! Worked example: `Some(Some(3))` is the number 3 below two layers, `Some(None)` is `None` below
+//! one, and `None` is `None` below none. The order of two values of one sort is the derived order
+//! of the Rust type: fewer layers come first, for where they end there is `None`.
 
 use crate::{Phase, Pid, Set};
 use std::cmp::Ordering;
@@ -53,7 +55,11 @@ impl PartialEq for AnyValue {
                 (Bare::Phase(a), Bare::Phase(b)) => a == b,
                 (Bare::Bool(a), Bare::Bool(b)) => a == b,
                 // Equal values mostly share their parts, and `Arc` does not use that for slices.
-                (Bare::Fields(a), Bare::Fields(b)) | (Bare::Set(a), Bare::Set(b)) if Arc::ptr_eq(a, b) => true,
+                (Bare::Fields(a), Bare::Fields(b)) | (Bare::Set(a), Bare::Set(b))
+                    if Arc::ptr_eq(a, b) =>
+                {
+                    true
+                }
                 (Bare::Map(a), Bare::Map(b)) if Arc::ptr_eq(a, b) => true,
                 (a, b) => a == b,
             }

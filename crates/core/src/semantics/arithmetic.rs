@@ -1,7 +1,7 @@
 //! Arithmetic that gets stuck where compiled code panics.
 //!
-//! Worked example: of `u8` the numbers are 0..=255, so 200 + 100 is [`Stuck::Overflow`] and 100 - 200 [`Stuck::Underflow`]; of `i32`
-//! the second is -100.
+//! Worked example: of `u8` the numbers are 0..=255, so 200 + 100 is [`Stuck::Overflow`] and 100 -
+//! 200 [`Stuck::Underflow`]; of `i32` the second is -100.
 
 use super::Stuck;
 use crate::datum::{Datum, Sort};
@@ -13,7 +13,8 @@ impl Sort {
     pub(crate) fn calculate(&self, op: Op, a: i128, b: i128) -> Result<Datum, Stuck> {
         let too_large = if op == Op::Sub { Stuck::Underflow } else { Stuck::Overflow };
         let result = match op {
-            // The numbers have at most 64 bits: only of two of them the product may have more than 127.
+            // The numbers have at most 64 bits: only of two of them the product may have more
+            // than 127.
             Op::Add => a + b,
             Op::Sub => a - b,
             Op::Mul => match a.checked_mul(b) {
@@ -25,20 +26,35 @@ impl Sort {
             // `MIN % -1` is 0, and stuck all the same: the processor divides.
             Op::Rem if self.number(a / b).is_none() => return Err(too_large),
             Op::Rem => a % b,
-            _ => return Err(Stuck::Sort(format!("`{}` is not an arithmetic operator", op.symbol()))),
+            _ => {
+                return Err(Stuck::Sort(format!(
+                    "`{}` is not an arithmetic operator",
+                    op.symbol()
+                )));
+            }
         };
         self.number(result).ok_or(too_large)
     }
 
     /// `a.op(b)` for an `a` of this sort. `result` is the sort of the number that it returns.
-    pub(crate) fn word_operation(&self, op: WordOp, a: i128, b: i128, result: &Sort) -> Result<Datum, Stuck> {
+    pub(crate) fn word_operation(
+        &self,
+        op: WordOp,
+        a: i128,
+        b: i128,
+        result: &Sort,
+    ) -> Result<Datum, Stuck> {
         let range = result.range().zip(self.range());
-        let Some((range, own)) = range else { return Err(Stuck::Sort("not an integer type".into())) };
+        let Some((range, own)) = range else {
+            return Err(Stuck::Sort("not an integer type".into()));
+        };
         let (least, most, own_size) = (*range.start(), *range.end(), own.end() - own.start() + 1);
-        let checked = |k: Option<i128>| Ok(Datum::Option(k.and_then(|k| result.number(k)).map(Into::into)));
+        let checked =
+            |k: Option<i128>| Ok(Datum::Option(k.and_then(|k| result.number(k)).map(Into::into)));
         // The number of values is a power of two, so the low bits of a wrapped `i128` are right.
         let wrapped = |k: i128| (k.wrapping_sub(least) & (most - least)) + least;
-        let shift = || u32::try_from(b).ok().filter(|bits| *bits < own_size.ilog2()).ok_or(Stuck::Overflow);
+        let shift =
+            || u32::try_from(b).ok().filter(|bits| *bits < own_size.ilog2()).ok_or(Stuck::Overflow);
         let k = match op {
             WordOp::And => a & b,
             WordOp::Or => a | b,
@@ -47,7 +63,10 @@ impl Sort {
             WordOp::ShiftLeft => wrapped(a << shift()?),
             WordOp::ShiftRight => a >> shift()?,
             WordOp::Cast => wrapped(a),
-            WordOp::Pow => u32::try_from(b).ok().and_then(|exponent| a.checked_pow(exponent)).ok_or(Stuck::Overflow)?,
+            WordOp::Pow => u32::try_from(b)
+                .ok()
+                .and_then(|exponent| a.checked_pow(exponent))
+                .ok_or(Stuck::Overflow)?,
             WordOp::CountOnes => (a & (own_size - 1)).count_ones().into(),
             WordOp::CheckedAdd => return checked(a.checked_add(b)),
             WordOp::CheckedSub => return checked(a.checked_sub(b)),

@@ -1,7 +1,8 @@
-//! Evaluates properties and invariants on the lock-step states of a replay, within a budget of time.
+//! Evaluates properties and invariants on the lock-step states of a replay, within a budget of
+//! time.
 //!
-//! Example: Raft's Log Matching takes time quadratic in the log. It is evaluated in every round of a short run, and ever more rarely as the
-//! log grows. [`Claim::evaluated`] says how often.
+//! Example: Raft's Log Matching takes time quadratic in the log. It is evaluated in every round of
+//! a short run, and ever more rarely as the log grows. [`Claim::evaluated`] says how often.
 
 use super::model::Model;
 use super::report::Claim;
@@ -20,8 +21,8 @@ impl<'a> Budget<'a> {
     pub fn unlimited() -> Budget<'static> {
         Budget { per_claim: u64::MAX, clock: &|| 0 }
     }
-    /// Each claim takes about `per_claim` at most, by the monotonic `clock`, both in nanoseconds. Its evaluations are spread over
-    /// the whole run.
+    /// Each claim takes about `per_claim` at most, by the monotonic `clock`, both in nanoseconds.
+    /// Its evaluations are spread over the whole run.
     pub fn timed(per_claim: u64, clock: &'a dyn Fn() -> u64) -> Budget<'a> {
         Budget { per_claim, clock }
     }
@@ -36,8 +37,8 @@ impl fmt::Debug for Budget<'_> {
 /// The part of its budget that a claim may spend at once. The rest is released round by round.
 const ADVANCE: f64 = 0.25;
 
-/// An evaluation may have been interrupted by the scheduler. So predictions take it for at most `OUTLIER` times as long as was expected, or
-/// for `SHORT_EVALUATION` nanoseconds if that is more.
+/// An evaluation may have been interrupted by the scheduler. So predictions take it for at most
+/// `OUTLIER` times as long as was expected, or for `SHORT_EVALUATION` nanoseconds if that is more.
 const OUTLIER: f64 = 4.0;
 const SHORT_EVALUATION: f64 = 1e6;
 
@@ -66,7 +67,10 @@ pub(super) struct Claims<'a> {
 
 impl<'a> Claims<'a> {
     pub(super) fn new(algorithm: &Algorithm, budget: Budget<'a>, rounds: usize) -> Claims<'a> {
-        let specs = algorithm.specs.iter().enumerate().filter(|(_, text)| matches!(text.kind, SpecKind::Property | SpecKind::Invariant(_)));
+        let specs =
+            algorithm.specs.iter().enumerate().filter(|(_, text)| {
+                matches!(text.kind, SpecKind::Property | SpecKind::Invariant(_))
+            });
         let accounts = specs.map(|(spec, text)| {
             let applies = |(k, round): (usize, &crate::ir::Round)| match &text.kind {
                 SpecKind::Invariant(Boundary::Phase) => k == 0,
@@ -74,7 +78,13 @@ impl<'a> Claims<'a> {
                 _ => true,
             };
             Account {
-                claim: Claim { name: text.name.clone(), applicable: 0, evaluated: 0, violated: None, stuck: None },
+                claim: Claim {
+                    name: text.name.clone(),
+                    applicable: 0,
+                    evaluated: 0,
+                    violated: None,
+                    stuck: None,
+                },
                 spec,
                 is_step: text.speaks == Speaks::Step,
                 applies_before: algorithm.rounds.iter().enumerate().map(applies).collect(),
@@ -86,15 +96,18 @@ impl<'a> Claims<'a> {
         Claims { accounts: accounts.collect(), budget, rounds, copying: 0 }
     }
 
-    /// Selects the claims for the state after `round` rounds, while `model` is still in the state before.
+    /// Selects the claims for the state after `round` rounds, while `model` is still in the state
+    /// before.
     pub(super) fn select(&mut self, model: &mut dyn Model, round: usize) {
         let released = ADVANCE + (1.0 - ADVANCE) * round as f64 / self.rounds.max(1) as f64;
         let budget = self.budget.per_claim as f64;
         for account in &mut self.accounts {
             let (expected, spent) = (account.expected(round), account.spent as f64);
-            // A claim that has used its advance early is still evaluated each time the run has doubled, while one evaluation is affordable.
+            // A claim that has used its advance early is still evaluated each time the run has
+            // doubled, while one evaluation is affordable.
             let is_overdue = round >= 2 * account.last.0 && expected <= budget * ADVANCE;
-            account.is_due = account.applies(round) && (spent + expected <= budget * released || is_overdue);
+            account.is_due =
+                account.applies(round) && (spent + expected <= budget * released || is_overdue);
         }
         if self.accounts.iter().any(|account| account.is_due && account.is_step) {
             let start = (self.budget.clock)();
@@ -114,7 +127,10 @@ impl<'a> Claims<'a> {
             let holds = model.holds(account.spec);
             let copying = if account.is_step { self.copying } else { 0 };
             let duration = (self.budget.clock)().saturating_sub(start) + copying;
-            account.last = (round, (duration as f64).min((account.expected(round) * OUTLIER).max(SHORT_EVALUATION)));
+            account.last = (
+                round,
+                (duration as f64).min((account.expected(round) * OUTLIER).max(SHORT_EVALUATION)),
+            );
             account.spent += duration;
             account.claim.evaluated += 1;
             if holds != Ok(true) {
@@ -129,12 +145,15 @@ impl<'a> Claims<'a> {
 }
 
 impl Account {
-    /// The nanoseconds of an evaluation after `round` rounds. States grow with the rounds at most, and few claims are worse than quadratic.
+    /// The nanoseconds of an evaluation after `round` rounds. States grow with the rounds at most,
+    /// and few claims are worse than quadratic.
     fn expected(&self, round: usize) -> f64 {
         self.last.1 * ((round + 1) as f64 / (self.last.0 + 1) as f64).powi(2)
     }
 
     fn applies(&self, round: usize) -> bool {
-        self.claim.violated.is_none() && (round > 0 || !self.is_step) && self.applies_before[round % self.applies_before.len()]
+        self.claim.violated.is_none()
+            && (round > 0 || !self.is_step)
+            && self.applies_before[round % self.applies_before.len()]
     }
 }

@@ -1,7 +1,8 @@
 //! The lock-step states of a replay, and the calls into the algorithm that change them.
 //!
-//! [`InPlace`] keeps typed states and updates them without a copy, so a round costs what it cost the node. [`Untyped`] serves a machine
-//! whose types are erased, and converts a whole state for each call.
+//! [`InPlace`] keeps typed states and updates them without a copy, so a round costs what it cost
+//! the node. [`Untyped`] serves a machine whose types are erased, and converts a whole state for
+//! each call.
 
 use super::NO_DIGEST;
 use super::choices::{recorded_choice, recorded_update};
@@ -18,21 +19,29 @@ use crate::value::{Value, digest_bytes};
 use crate::{Mailbox, Outbox, Pid, Set};
 
 /// Runs `init` for each process, with its input.
-pub(super) type Start = for<'m> fn(&'m dyn Compiled, &[(&Datum, &Moment<'_>)]) -> Result<Box<dyn Model + 'm>, Stuck>;
+pub(super) type Start =
+    for<'m> fn(&'m dyn Compiled, &[(&Datum, &Moment<'_>)]) -> Result<Box<dyn Model + 'm>, Stuck>;
 
-/// The states of all processes. Specification functions are named by their position in the algorithm.
+/// The states of all processes. Specification functions are named by their position in the
+/// algorithm.
 pub(super) trait Model {
     fn halted(&self, p: Pid) -> Result<bool, Stuck>;
     fn state(&self, p: Pid) -> Datum;
     fn output(&self, p: Pid, field: &str) -> Option<Datum>;
-    /// Runs `send` for round `k` of the phase, and delivers the messages for `receivers`. Returns the digest of each.
-    fn send(&mut self, k: usize, at: &Moment<'_>, receivers: &[Pid]) -> Result<Vec<(Pid, u64)>, Stuck>;
+    /// Runs `send` for round `k` of the phase, and delivers the messages for `receivers`. Returns
+    /// the digest of each.
+    fn send(
+        &mut self,
+        k: usize,
+        at: &Moment<'_>,
+        receivers: &[Pid],
+    ) -> Result<Vec<(Pid, u64)>, Stuck>;
     /// Delivers a message that `send` did not compute. Returns its digest.
     fn deliver(&mut self, k: usize, from: Pid, to: Pid, message: &Datum) -> Result<u64, Stuck>;
     /// From now on the specification does not cover these processes, and they have no state.
     fn exclude(&mut self, byzantine: &Set<Pid>);
-    /// Runs `update` on what was delivered, with the choices that lead to the digest `recorded`. Returns the digest of the new state, or
-    /// [`NO_DIGEST`] if none was recorded.
+    /// Runs `update` on what was delivered, with the choices that lead to the digest `recorded`.
+    /// Returns the digest of the new state, or [`NO_DIGEST`] if none was recorded.
     fn update(&mut self, k: usize, at: &Moment<'_>, recorded: u64) -> Result<u64, Stuck>;
     /// Ends the round.
     fn advance(&mut self, kernel: &Set<Pid>);
@@ -53,7 +62,10 @@ fn deliver<M: Clone>(
 ) -> Result<Vec<(Pid, u64)>, Stuck> {
     let mut digests: Vec<(Pid, u64)> = vec![];
     for (p, message) in receivers.iter().filter_map(|p| Some((*p, outbox.message_to(*p)?))) {
-        let known = digests.last().filter(|_| matches!(outbox, Outbox::Broadcast(_))).map(|(_, digest)| *digest);
+        let known = digests
+            .last()
+            .filter(|_| matches!(outbox, Outbox::Broadcast(_)))
+            .map(|(_, digest)| *digest);
         digests.push((p, known.map_or_else(|| digest(message), Ok)?));
         put(p, message.clone());
     }
@@ -72,10 +84,23 @@ pub(super) struct Untyped<'m> {
 }
 
 impl Untyped<'_> {
-    pub(super) fn start<'m>(machine: &'m dyn Compiled, processes: &[(&Datum, &Moment<'_>)]) -> Result<Box<dyn Model + 'm>, Stuck> {
-        let first = processes.iter().map(|(input, at)| machine.init(input, at)).collect::<Result<Vec<_>, _>>()?;
+    pub(super) fn start<'m>(
+        machine: &'m dyn Compiled,
+        processes: &[(&Datum, &Moment<'_>)],
+    ) -> Result<Box<dyn Model + 'm>, Stuck> {
+        let first = processes
+            .iter()
+            .map(|(input, at)| machine.init(input, at))
+            .collect::<Result<Vec<_>, _>>()?;
         let (n, parameters) = (first.len(), processes[0].1.parameters.clone());
-        let system = SystemData { now: first.clone(), first, round: 0, parameters, kernel: Pid::all(n).collect(), byzantine: Set::new() };
+        let system = SystemData {
+            now: first.clone(),
+            first,
+            round: 0,
+            parameters,
+            kernel: Pid::all(n).collect(),
+            byzantine: Set::new(),
+        };
         Ok(Box::new(Untyped { machine, system, old: None, mailboxes: vec![Mailbox::default(); n] }))
     }
 }
@@ -90,7 +115,12 @@ impl Model for Untyped<'_> {
     fn output(&self, p: Pid, field: &str) -> Option<Datum> {
         self.system.now[p.index()].field(field).cloned()
     }
-    fn send(&mut self, k: usize, at: &Moment<'_>, receivers: &[Pid]) -> Result<Vec<(Pid, u64)>, Stuck> {
+    fn send(
+        &mut self,
+        k: usize,
+        at: &Moment<'_>,
+        receivers: &[Pid],
+    ) -> Result<Vec<(Pid, u64)>, Stuck> {
         let outbox = self.machine.send(k, &self.system.now[at.id.index()], at)?;
         let put = |p: Pid, message| _ = self.mailboxes[p.index()].deliver(at.id, message);
         deliver(&outbox, receivers, |message| self.machine.digest_message(k, message), put)
@@ -103,7 +133,10 @@ impl Model for Untyped<'_> {
         self.system.byzantine = byzantine.clone();
     }
     fn update(&mut self, k: usize, at: &Moment<'_>, recorded: u64) -> Result<u64, Stuck> {
-        let (state, mailbox) = (&mut self.system.now[at.id.index()], std::mem::take(&mut self.mailboxes[at.id.index()]));
+        let (state, mailbox) = (
+            &mut self.system.now[at.id.index()],
+            std::mem::take(&mut self.mailboxes[at.id.index()]),
+        );
         *state = recorded_update(self.machine, k, state, &mailbox, at, recorded)?;
         if recorded == NO_DIGEST { Ok(NO_DIGEST) } else { self.machine.digest_state(state) }
     }
@@ -116,7 +149,9 @@ impl Model for Untyped<'_> {
     }
     fn holds(&self, spec: usize) -> Result<bool, Stuck> {
         let subject = match self.machine.algorithm().specs[spec].speaks {
-            crate::ir::Speaks::Step => Subject::Step(self.old.as_ref().ok_or_else(wrong_signature)?, &self.system),
+            crate::ir::Speaks::Step => {
+                Subject::Step(self.old.as_ref().ok_or_else(wrong_signature)?, &self.system)
+            }
             _ => Subject::State(&self.system),
         };
         self.machine.holds(spec, subject)
@@ -137,7 +172,10 @@ pub(super) struct InPlace<P: Process> {
 }
 
 impl<P: Specified> InPlace<P> {
-    pub(super) fn start<'m>(_: &'m dyn Compiled, processes: &[(&Datum, &Moment<'_>)]) -> Result<Box<dyn Model + 'm>, Stuck> {
+    pub(super) fn start<'m>(
+        _: &'m dyn Compiled,
+        processes: &[(&Datum, &Moment<'_>)],
+    ) -> Result<Box<dyn Model + 'm>, Stuck> {
         let mut first = vec![];
         for (input, at) in processes {
             let (input, context) = (typed(input)?, context::<P>(at)?);
@@ -146,7 +184,13 @@ impl<P: Specified> InPlace<P> {
         }
         let mailboxes = first.iter().map(|_| Default::default()).collect();
         let system = System::start(first, typed(processes[0].1.parameters)?);
-        Ok(Box::new(InPlace::<P> { specs: P::specs(), system, old: None, mailboxes, bytes: vec![] }))
+        Ok(Box::new(InPlace::<P> {
+            specs: P::specs(),
+            system,
+            old: None,
+            mailboxes,
+            bytes: vec![],
+        }))
     }
 }
 
@@ -160,7 +204,12 @@ impl<P: Process> Model for InPlace<P> {
     fn output(&self, p: Pid, field: &str) -> Option<Datum> {
         self.system[p].heardof_output(field, 0)
     }
-    fn send(&mut self, k: usize, at: &Moment<'_>, receivers: &[Pid]) -> Result<Vec<(Pid, u64)>, Stuck> {
+    fn send(
+        &mut self,
+        k: usize,
+        at: &Moment<'_>,
+        receivers: &[Pid],
+    ) -> Result<Vec<(Pid, u64)>, Stuck> {
         P::Rounds::visit(k, &mut Default::default(), Sending { model: self, k, at, receivers })
     }
     fn deliver(&mut self, k: usize, from: Pid, to: Pid, message: &Datum) -> Result<u64, Stuck> {
@@ -171,7 +220,11 @@ impl<P: Process> Model for InPlace<P> {
     }
     fn update(&mut self, k: usize, at: &Moment<'_>, recorded: u64) -> Result<u64, Stuck> {
         let state = &mut self.system.parts_mut().0[at.id.index()];
-        P::Rounds::visit(k, &mut self.mailboxes[at.id.index()], Updating { state, at, recorded, bytes: &mut self.bytes })
+        P::Rounds::visit(
+            k,
+            &mut self.mailboxes[at.id.index()],
+            Updating { state, at, recorded, bytes: &mut self.bytes },
+        )
     }
     fn advance(&mut self, kernel: &Set<Pid>) {
         let (_, round, own) = self.system.parts_mut();
@@ -182,11 +235,13 @@ impl<P: Process> Model for InPlace<P> {
         self.old = Some(self.system.clone());
     }
     fn holds(&self, spec: usize) -> Result<bool, Stuck> {
-        caught(|| self.specs[spec].run.of_state(self.old.as_ref(), &self.system))?.ok_or_else(wrong_signature)
+        caught(|| self.specs[spec].run.of_state(self.old.as_ref(), &self.system))?
+            .ok_or_else(wrong_signature)
     }
     fn allows(&self, spec: usize, heard: &HeardOfData) -> Result<bool, Stuck> {
         let heard = HeardOf::<P>::from_data(heard.clone()).ok_or_else(wrong_signature)?;
-        caught(|| self.specs[spec].run.of_round(Some(&self.system), None, &heard))?.ok_or_else(wrong_signature)
+        caught(|| self.specs[spec].run.of_round(Some(&self.system), None, &heard))?
+            .ok_or_else(wrong_signature)
     }
 }
 
@@ -210,7 +265,9 @@ impl<P: Process> RoundVisitor<P> for Sending<'_, P> {
         let context = context::<P>(at)?;
         let outbox = without_choice(caught(|| R::send(&system[at.id], &context))?, &context)?;
         at.drew.set(at.drew.get() || context.drew_coin());
-        let put = |p: Pid, message| P::Rounds::visit(k, &mut mailboxes[p.index()], Delivering(at.id, &mut Some(message)));
+        let put = |p: Pid, message| {
+            P::Rounds::visit(k, &mut mailboxes[p.index()], Delivering(at.id, &mut Some(message)))
+        };
         deliver(&outbox, receivers, |message| Ok(digest_in(bytes, message)), put)
     }
 }
@@ -257,11 +314,15 @@ impl<P: Process> RoundVisitor<P> for Updating<'_, P> {
         let mut drew = caught(|| R::update(state, mailbox, &first)).map(|()| first.drew_coin());
         if let Some(before) = before.filter(|_| first.has_chosen()) {
             let attempt = |seed: u8| {
-                let (mut after, context) = (before.clone(), context::<P>(at)?.with_choices(Some(Tape::seeded(seed))));
-                caught(|| R::update(&mut after, mailbox, &context)).map(|()| (after, context.drew_coin()))
+                let (mut after, context) =
+                    (before.clone(), context::<P>(at)?.with_choices(Some(Tape::seeded(seed))));
+                caught(|| R::update(&mut after, mailbox, &context))
+                    .map(|()| (after, context.drew_coin()))
             };
             let found =
-                recorded_choice(drew.map(|drew| (state.clone(), drew)), attempt, |(after, _)| crate::value::digest(after) == recorded)?;
+                recorded_choice(drew.map(|drew| (state.clone(), drew)), attempt, |(after, _)| {
+                    crate::value::digest(after) == recorded
+                })?;
             (*state, drew) = (found.0, Ok(found.1));
         }
         mailbox.clear();

@@ -1,4 +1,5 @@
-//! The messages in a recording. The model cannot compute what a faulty process sent, so format 4 has every message before its round:
+//! The messages in a recording. The model cannot compute what a faulty process sent, so format 4
+//! has every message before its round:
 //!
 //! ```text
 //! message 2 p3 Some(7) #..
@@ -35,11 +36,16 @@ impl Received {
 
     pub(super) fn parse(line: &str) -> Option<Received> {
         let mut parts = line.strip_prefix("message ")?.splitn(3, ' ');
-        Some(Received { round: parts.next()?.parse().ok()?, from: pid(parts.next()?)?, text: parts.next()?.to_string() })
+        Some(Received {
+            round: parts.next()?.parse().ok()?,
+            from: pid(parts.next()?)?,
+            text: parts.next()?.to_string(),
+        })
     }
 }
 
-/// The messages of a run that the model cannot compute, and the processes that have no recording because they are faulty.
+/// The messages of a run that the model cannot compute, and the processes that have no recording
+/// because they are faulty.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Forgeries {
     faulty: Set<Pid>,
@@ -53,18 +59,27 @@ impl Forgeries {
         Forgeries { faulty, messages: BTreeMap::new() }
     }
 
-    /// Reads the recordings of a run, each as source and text. If they have messages, a process that was heard and has no recording
-    /// counts as faulty.
+    /// Reads the recordings of a run, each as source and text. If they have messages, a process
+    /// that was heard and has no recording counts as faulty.
     ///
     /// # Errors
     /// Those of [`Trace::parse`].
     pub fn parse(recordings: &[(String, String)]) -> Result<(Vec<Trace>, Forgeries), TraceError> {
-        let traces = recordings.iter().map(|(source, text)| Trace::parse(source, text)).collect::<Result<Vec<_>, _>>()?;
-        let (recorded, mut forgeries): (Set<Pid>, _) = (traces.iter().map(|trace| trace.header.id).collect(), Forgeries::default());
+        let traces = recordings
+            .iter()
+            .map(|(source, text)| Trace::parse(source, text))
+            .collect::<Result<Vec<_>, _>>()?;
+        let (recorded, mut forgeries): (Set<Pid>, _) =
+            (traces.iter().map(|trace| trace.header.id).collect(), Forgeries::default());
         for (trace, (_, text)) in traces.iter().zip(recordings) {
-            let messages = text.lines().skip(HEADER_LINES).filter(|line| line.starts_with("message "));
+            let messages =
+                text.lines().skip(HEADER_LINES).filter(|line| line.starts_with("message "));
             // After a recovery a round is recorded again, and its last lines count.
-            for received in messages.filter_map(unsealed).filter_map(Received::parse).filter(|one| !recorded.contains(&one.from)) {
+            for received in messages
+                .filter_map(unsealed)
+                .filter_map(Received::parse)
+                .filter(|one| !recorded.contains(&one.from))
+            {
                 forgeries.faulty.insert(received.from);
                 forgeries.insert(trace.header.id, received);
             }
@@ -77,7 +92,8 @@ impl Forgeries {
         self.faulty.insert(process);
     }
 
-    /// Adds a message that `to` has received from a faulty process, or in altered form from a correct one.
+    /// Adds a message that `to` has received from a faulty process, or in altered form from a
+    /// correct one.
     pub fn insert(&mut self, to: Pid, received: Received) {
         self.messages.insert((received.round, to, received.from), received.text);
     }
@@ -93,16 +109,29 @@ impl Forgeries {
     }
 }
 
-/// For tools: what the model expects instead, if no faulty one of `n` processes can send `message`. `knowledge` is that before the round,
-/// and is needed only if the sort has signatures.
-pub fn inadmissible(message: &Datum, sort: &Sort, n: usize, knowledge: &Knowledge<'_>) -> Option<String> {
+/// For tools: what the model expects instead, if no faulty one of `n` processes can send `message`.
+/// `knowledge` is that before the round, and is needed only if the sort has signatures.
+pub fn inadmissible(
+    message: &Datum,
+    sort: &Sort,
+    n: usize,
+    knowledge: &Knowledge<'_>,
+) -> Option<String> {
     let mut is_outside = false;
-    message.occurrences(sort, &Sort::Pid, &mut |id| is_outside |= matches!(id, Datum::Pid(p) if p.index() >= n));
+    message.occurrences(sort, &Sort::Pid, &mut |id| {
+        is_outside |= matches!(id, Datum::Pid(p) if p.index() >= n)
+    });
     if is_outside {
         return Some(format!("a message with process ids below {n}"));
     }
-    Claim::all_in(message).into_iter().find(|claim| !knowledge.supports(*claim)).map(|claim| match claim {
-        Claim::Signed(signer, statement) => format!("nothing, because {signer} has not signed {statement}"),
-        Claim::Certified(statement) => format!("nothing, because no quorum has signed {statement}"),
+    Claim::all_in(message).into_iter().find(|claim| !knowledge.supports(*claim)).map(|claim| {
+        match claim {
+            Claim::Signed(signer, statement) => {
+                format!("nothing, because {signer} has not signed {statement}")
+            }
+            Claim::Certified(statement) => {
+                format!("nothing, because no quorum has signed {statement}")
+            }
+        }
     })
 }

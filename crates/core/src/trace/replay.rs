@@ -1,25 +1,33 @@
 //! Replay: the lock-step model on recorded heard-of sets.
 //!
-//! 1. *Admission.* All traces must be of one run of this algorithm: same name, fingerprint, cluster, size and parameters, each process
-//!    once, and a trace for every process that was heard. Otherwise nothing is replayed.
-//! 2. *Rounds.* Round by round, the processes that recorded the round act; the model computes what they must have heard and where they
-//!    must be now. Every digest is compared. A crashed process has no further record; what it sent in the round after its last record can
-//!    still be computed, and heard, for a record is written before anything of the next round is sent.
-//! 3. *Predicates.* The safety predicates of the specification are evaluated in every round, over the processes that recorded it: of
-//!    the others one may assume that they heard what the predicate asks for.
+//! 1. *Admission.* All traces must be of one run of this algorithm: same name, fingerprint,
+//!    cluster, size and parameters, each process once, and a trace for every process that was
+//!    heard. Otherwise nothing is replayed.
+//! 2. *Rounds.* Round by round, the processes that recorded the round act; the model computes what
+//!    they must have heard and where they must be now. Every digest is compared. A crashed process
+//!    has no further record; what it sent in the round after its last record can still be computed,
+//!    and heard, for a record is written before anything of the next round is sent.
+//! 3. *Predicates.* The safety predicates of the specification are evaluated in every round, over
+//!    the processes that recorded it: of the others one may assume that they heard what the
+//!    predicate asks for.
 //! 4. *Forwarded outputs* must be outputs of some process that came to them by its rounds.
-//! 5. *Claims*, on request. Properties and invariants compare all processes after the same number of rounds. So a process whose recording
-//!    has ended is *continued*: it executes the remaining rounds with heard-of sets that the safety predicates allow, and no recorded
-//!    process hears it. A process without a recording gets the input of another. The result is an execution of the model that contains
-//!    the run, so a violation in it refutes the claim. Where the predicates fail, the evaluation of claims ends.
+//! 5. *Claims*, on request. Properties and invariants compare all processes after the same number
+//!    of rounds. So a process whose recording has ended is *continued*: it executes the remaining
+//!    rounds with heard-of sets that the safety predicates allow, and no recorded process hears it.
+//!    A process without a recording gets the input of another. The result is an execution of the
+//!    model that contains the run, so a violation in it refutes the claim. Where the predicates
+//!    fail, the evaluation of claims ends.
 //!
-//! The messages of faulty processes come from the [`Forgeries`], and must be ones that the model allows. With Byzantine faults the
-//! specification does not cover these processes. With value faults they are continued, and their messages count as altered.
+//! The messages of faulty processes come from the [`Forgeries`], and must be ones that the model
+//! allows. With Byzantine faults the specification does not cover these processes. With value
+//! faults they are continued, and their messages count as altered.
 
 use super::admission::{all_senders, one_run, outcome, value};
 use super::claims::{Budget, Claims};
 use super::model::{InPlace, Model, Start, Untyped};
-use super::report::{Findings, MAX_MISMATCHES, Mismatch, Outside, Predicate, Replay, ReplayError, What};
+use super::report::{
+    Findings, MAX_MISMATCHES, Mismatch, Outside, Predicate, Replay, ReplayError, What,
+};
 use super::round::Recorded;
 use super::{Forgeries, NO_DIGEST, RoundRecord, Trace, inadmissible};
 use crate::datum::Datum;
@@ -34,18 +42,25 @@ use crate::{Phase, Pid, Set};
 use std::cell::Cell;
 use std::fmt;
 
-/// Runs the lock-step model on the heard-of sets of `traces`, recorded by processes that ran `P` with this
-/// [`fingerprint`](super::fingerprint), and compares.
+/// Runs the lock-step model on the heard-of sets of `traces`, recorded by processes that ran `P`
+/// with this [`fingerprint`](super::fingerprint), and compares.
 pub fn replay<P: Specified>(traces: &[Trace], fingerprint: u64) -> Result<Replay, ReplayError> {
     Ok(Replayer::new(&Native::<P>::without_text()).typed::<P>().run(traces, fingerprint)?.replay)
 }
 
-/// The same for an algorithm whose types are erased. This is not compiled for each, and converts a whole state in every step.
-pub fn replay_on(machine: &dyn Compiled, traces: &[Trace], fingerprint: u64) -> Result<Replay, ReplayError> {
+/// The same for an algorithm whose types are erased. This is not compiled for each, and converts a
+/// whole state in every step.
+pub fn replay_on(
+    machine: &dyn Compiled,
+    traces: &[Trace],
+    fingerprint: u64,
+) -> Result<Replay, ReplayError> {
     Ok(Replayer::new(machine).run(traces, fingerprint)?.replay)
 }
 
-/// A replay with options: `Replayer::new(&machine).typed::<P>().with_claims(Budget::unlimited()).run(&traces, fingerprint)`.
+/// A replay with options:
+/// `Replayer::new(&machine).typed::<P>().with_claims(Budget::unlimited()).run(&traces,
+/// fingerprint)`.
 #[derive(Clone, Copy)]
 pub struct Replayer<'a> {
     machine: &'a dyn Compiled,
@@ -64,7 +79,8 @@ impl<'a> Replayer<'a> {
     pub fn typed<P: Specified>(self) -> Self {
         Replayer { start: InPlace::<P>::start, ..self }
     }
-    /// Also evaluates the properties and invariants of the algorithm, and its termination in the last state.
+    /// Also evaluates the properties and invariants of the algorithm, and its termination in the
+    /// last state.
     #[must_use]
     pub fn with_claims(self, budget: Budget<'a>) -> Self {
         Replayer { budget: Some(budget), ..self }
@@ -83,9 +99,15 @@ impl<'a> Replayer<'a> {
             recorded.read(&run.traces, round, &self.machine.algorithm().request)?;
             if let Some(forgeries) = self.forgeries.filter(|_| run.faults != Faults::Benign) {
                 let rounds = &self.machine.algorithm().rounds;
-                recorded.read_forged(&run.traces, round, forgeries, &rounds[round % rounds.len()].message)?;
+                recorded.read_forged(
+                    &run.traces,
+                    round,
+                    forgeries,
+                    &rounds[round % rounds.len()].message,
+                )?;
             }
-            run.round(round, &recorded).map_err(|why| ReplayError::Stuck { round: Some(round), why })?;
+            run.round(round, &recorded)
+                .map_err(|why| ReplayError::Stuck { round: Some(round), why })?;
         }
         Ok(run.finish())
     }
@@ -122,17 +144,31 @@ struct Run<'a> {
 }
 
 fn specs_of(machine: &dyn Compiled, kind: &SpecKind) -> Vec<usize> {
-    machine.algorithm().specs.iter().enumerate().filter(|(_, spec)| spec.kind == *kind).map(|(k, _)| k).collect()
+    machine
+        .algorithm()
+        .specs
+        .iter()
+        .enumerate()
+        .filter(|(_, spec)| spec.kind == *kind)
+        .map(|(k, _)| k)
+        .collect()
 }
 
 /// The processes that the specification does not cover, if every sender is accounted for.
-fn byzantine(traces: &[Option<&Trace>], forgeries: &Forgeries, faults: Faults) -> Result<Set<Pid>, ReplayError> {
+fn byzantine(
+    traces: &[Option<&Trace>],
+    forgeries: &Forgeries,
+    faults: Faults,
+) -> Result<Set<Pid>, ReplayError> {
     let (Faults::Value { at_most } | Faults::Byzantine { at_most }) = faults else {
         return all_senders(traces, &Forgeries::default(), 0).map(|()| Set::new());
     };
     all_senders(traces, forgeries, at_most)?;
-    let is_tolerated = matches!(faults, Faults::Byzantine { .. }) && forgeries.faulty().len() <= at_most;
-    Ok(forgeries.faulty().filter(|p| is_tolerated && traces.get(p.index()).is_some_and(Option::is_none)))
+    let is_tolerated =
+        matches!(faults, Faults::Byzantine { .. }) && forgeries.faulty().len() <= at_most;
+    Ok(forgeries
+        .faulty()
+        .filter(|p| is_tolerated && traces.get(p.index()).is_some_and(Option::is_none)))
 }
 
 impl<'a> Run<'a> {
@@ -145,27 +181,47 @@ impl<'a> Run<'a> {
         let traces = one_run(&algorithm.name, all, fingerprint)?;
         let n = traces.len();
         let stuck = |why| ReplayError::Stuck { round: None, why };
-        let parameters = value(&all[0].source, "parameters", &all[0].header.parameters, &algorithm.parameters)?;
+        let parameters =
+            value(&all[0].source, "parameters", &all[0].header.parameters, &algorithm.parameters)?;
         let faults = machine.faults(&parameters).map_err(stuck)?;
         let byzantine = byzantine(&traces, forgeries.unwrap_or(&Forgeries::default()), faults)?;
         let is_absent = |p: &Pid| traces[p.index()].is_none() && !byzantine.contains(p);
         let coordinator = machine.coordinator(Phase::new(0), n, &parameters).map_err(stuck)?;
-        let read = |trace: &Trace| value(&trace.source, "input", &trace.header.input, &algorithm.input);
-        let inputs = traces.iter().map(|trace| read(trace.unwrap_or(&all[0]))).collect::<Result<Vec<Datum>, _>>()?;
+        let read =
+            |trace: &Trace| value(&trace.source, "input", &trace.header.input, &algorithm.input);
+        let inputs = traces
+            .iter()
+            .map(|trace| read(trace.unwrap_or(&all[0])))
+            .collect::<Result<Vec<Datum>, _>>()?;
         let moment = |id: Pid| {
-            let coin = traces[id.index()].and_then(|t| t.rounds.first().map_or(t.sending.as_ref().and_then(|s| s.coin), |r| r.coin));
+            let coin = traces[id.index()].and_then(|t| {
+                t.rounds.first().map_or(t.sending.as_ref().and_then(|s| s.coin), |r| r.coin)
+            });
             let (phase, coin, drew) = (Phase::new(0), coin.unwrap_or(false), Cell::new(false));
-            Moment { id, n, round: 0, phase, coordinator, parameters: &parameters, coin, request: None, drew }
+            Moment {
+                id,
+                n,
+                round: 0,
+                phase,
+                coordinator,
+                parameters: &parameters,
+                coin,
+                request: None,
+                drew,
+            }
         };
         let moments: Vec<Moment<'_>> = Pid::all(n).map(moment).collect();
         let mut processes: Vec<(&Datum, &Moment<'_>)> = inputs.iter().zip(&moments).collect();
         let (mut model, mut outside) = (start(machine, &processes), None);
         if model.is_err() && traces.iter().any(Option::is_none) {
-            // `init` refuses a borrowed input. A process without a trace was never heard, so the comparison can do with any state of it.
+            // `init` refuses a borrowed input. A process without a trace was never heard, so the
+            // comparison can do with any state of it.
             let known = processes[all[0].header.id.index()];
             (0..n).filter(|p| traces[*p].is_none()).for_each(|p| processes[p] = known);
-            (model, outside) =
-                (start(machine, &processes), Pid::all(n).find(is_absent).map(|process| Outside::Absent { process, round: 0 }));
+            (model, outside) = (
+                start(machine, &processes),
+                Pid::all(n).find(is_absent).map(|process| Outside::Absent { process, round: 0 }),
+            );
         }
         let mut model = model.map_err(stuck)?;
         let init_drew = moments.iter().map(|at| at.drew.get()).collect();
@@ -173,17 +229,31 @@ impl<'a> Run<'a> {
         let has_all_states = !Pid::all(n).any(|p| is_absent(&p));
         model.exclude(&byzantine);
         let safety = specs_of(machine, &SpecKind::Safety);
-        let predicate = |k: &usize| Predicate { name: algorithm.specs[*k].name.clone(), checked: 0, violated: vec![] };
+        let predicate = |k: &usize| Predicate {
+            name: algorithm.specs[*k].name.clone(),
+            checked: 0,
+            violated: vec![],
+        };
         let replay = Replay {
             process_rounds: 0,
             rounds: all.iter().map(|t| t.rounds.len()).max().unwrap_or(0),
             complete_rounds: 0,
             mismatches: vec![],
             mismatch_count: 0,
-            outcomes: all.iter().map(|t| outcome(t, algorithm, &first[t.header.id.index()])).collect::<Result<_, _>>()?,
+            outcomes: all
+                .iter()
+                .map(|t| outcome(t, algorithm, &first[t.header.id.index()]))
+                .collect::<Result<_, _>>()?,
             predicates: safety.iter().map(predicate).collect(),
         };
-        let last = SystemData { now: first.clone(), first, round: 0, parameters, kernel: Pid::all(n).collect(), byzantine };
+        let last = SystemData {
+            now: first.clone(),
+            first,
+            round: 0,
+            parameters,
+            kernel: Pid::all(n).collect(),
+            byzantine,
+        };
         Ok(Run {
             machine,
             model,
@@ -217,9 +287,17 @@ impl<'a> Run<'a> {
             return Ok(());
         }
         let size = Subject::Size(self.traces.len(), &self.found.last.parameters);
-        let parameters = specs_of(self.machine, &SpecKind::Resilience).into_iter().find(|k| self.machine.holds(*k, size) != Ok(true));
-        let inputs = || specs_of(self.machine, &SpecKind::Initial).into_iter().find(|k| self.model.holds(*k) != Ok(true));
-        self.found.outside = parameters.or_else(inputs).map(|k| Outside::Start(self.machine.algorithm().specs[k].name.clone()));
+        let parameters = specs_of(self.machine, &SpecKind::Resilience)
+            .into_iter()
+            .find(|k| self.machine.holds(*k, size) != Ok(true));
+        let inputs = || {
+            specs_of(self.machine, &SpecKind::Initial)
+                .into_iter()
+                .find(|k| self.model.holds(*k) != Ok(true))
+        };
+        self.found.outside = parameters
+            .or_else(inputs)
+            .map(|k| Outside::Start(self.machine.algorithm().specs[k].name.clone()));
         if let (Some(claims), None) = (&mut self.claims, &self.found.outside) {
             claims.select(&mut *self.model, 0);
             claims.evaluate(&*self.model, 0);
@@ -250,11 +328,25 @@ impl<'a> Run<'a> {
 
     fn round(&mut self, round: usize, recorded: &Recorded<'_>) -> Result<(), Stuck> {
         let (n, rounds) = (self.traces.len(), self.machine.algorithm().rounds.len());
-        let (k, phase, parameters) = (round % rounds, Phase::new(round / rounds), &self.found.last.parameters.clone());
+        let (k, phase, parameters) =
+            (round % rounds, Phase::new(round / rounds), &self.found.last.parameters.clone());
         let coordinator = self.machine.coordinator(phase, n, parameters)?;
         let moment = |id: Pid| {
-            let (coin, request) = (recorded.coins[id.index()], recorded.requests[id.index()].as_ref().map(|(_, request)| request));
-            Moment { id, n, round, phase, coordinator, parameters, coin, request, drew: Cell::new(false) }
+            let (coin, request) = (
+                recorded.coins[id.index()],
+                recorded.requests[id.index()].as_ref().map(|(_, request)| request),
+            );
+            Moment {
+                id,
+                n,
+                round,
+                phase,
+                coordinator,
+                parameters,
+                coin,
+                request,
+                drew: Cell::new(false),
+            }
         };
         let moments: Vec<Moment<'_>> = Pid::all(n).map(moment).collect();
         let (heard, safe) = self.heard_of_sets(k, recorded, &moments);
@@ -269,17 +361,29 @@ impl<'a> Run<'a> {
             parameters: parameters.clone(),
         };
         self.predicates(&now)?;
-        let halted_in_run = Pid::all(n).filter(|p| self.halted[p.index()].is_some_and(|before| before <= self.recorded_rounds(*p))).count();
-        self.found.replay.complete_rounds += usize::from(now.active.len() + now.byzantine.len() + halted_in_run == n);
+        let halted_in_run = Pid::all(n)
+            .filter(|p| {
+                self.halted[p.index()].is_some_and(|before| before <= self.recorded_rounds(*p))
+            })
+            .count();
+        self.found.replay.complete_rounds +=
+            usize::from(now.active.len() + now.byzantine.len() + halted_in_run == n);
         self.found.replay.process_rounds += recorded.acting.len();
 
-        let absent: Vec<Pid> = Pid::all(n).filter(|p| self.is_running(*p) && !now.active.contains(p)).collect();
+        let absent: Vec<Pid> =
+            Pid::all(n).filter(|p| self.is_running(*p) && !now.active.contains(p)).collect();
         self.check_forged(k, round, recorded);
         self.complete(k, &now, &absent, &moments, recorded);
         if let (Some(claims), None) = (&mut self.claims, &self.found.outside) {
             claims.select(&mut *self.model, round + 1);
         }
-        let digests = self.send(k, &now, &now.active.iter().copied().collect::<Vec<_>>(), &moments, recorded)?;
+        let digests = self.send(
+            k,
+            &now,
+            &now.active.iter().copied().collect::<Vec<_>>(),
+            &moments,
+            recorded,
+        )?;
         for p in recorded.acting.iter() {
             self.compare_messages(*p, round, &digests[p.index()]);
         }
@@ -301,16 +405,33 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    /// HO(p) and SHO(p) for each process. Unless faults are benign, a correct process that sent nothing counts as heard.
-    fn heard_of_sets(&self, k: usize, recorded: &Recorded<'_>, moments: &[Moment<'_>]) -> (Vec<Set<Pid>>, Vec<Set<Pid>>) {
+    /// HO(p) and SHO(p) for each process. Unless faults are benign, a correct process that sent
+    /// nothing counts as heard.
+    fn heard_of_sets(
+        &self,
+        k: usize,
+        recorded: &Recorded<'_>,
+        moments: &[Moment<'_>],
+    ) -> (Vec<Set<Pid>>, Vec<Set<Pid>>) {
         let is_forged = |q: Pid, p: Pid| recorded.forged.contains_key(&(q, p));
-        let of = |(p, heard): (Pid, &Set<Pid>)| heard.filter(|q| self.is_running(*q) && !is_forged(*q, p));
-        let mut safe: Vec<Set<Pid>> = Pid::all(moments.len()).zip(&recorded.heard).map(of).collect();
+        let of = |(p, heard): (Pid, &Set<Pid>)| {
+            heard.filter(|q| self.is_running(*q) && !is_forged(*q, p))
+        };
+        let mut safe: Vec<Set<Pid>> =
+            Pid::all(moments.len()).zip(&recorded.heard).map(of).collect();
         if self.faults != Faults::Benign && !self.safety.is_empty() {
-            let has_entered = |q: Pid, round| self.is_running(q) && self.traces[q.index()].is_some_and(|trace| trace.rounds.len() >= round);
+            let has_entered = |q: Pid, round| {
+                self.is_running(q)
+                    && self.traces[q.index()].is_some_and(|trace| trace.rounds.len() >= round)
+            };
             for at in moments.iter().filter(|at| has_entered(at.id, at.round)) {
-                let Ok(outbox) = self.machine.send(k, &self.model.state(at.id), &at.clone()) else { continue };
-                let unaddressed = recorded.acting.iter().filter(|p| outbox.message_to(**p).is_none() && !is_forged(at.id, **p));
+                let Ok(outbox) = self.machine.send(k, &self.model.state(at.id), &at.clone()) else {
+                    continue;
+                };
+                let unaddressed = recorded
+                    .acting
+                    .iter()
+                    .filter(|p| outbox.message_to(**p).is_none() && !is_forged(at.id, **p));
                 unaddressed.for_each(|p| safe[p.index()].insert(at.id));
             }
         }
@@ -321,10 +442,12 @@ impl<'a> Run<'a> {
 
     /// Reports the forged messages that no execution of the model has.
     fn check_forged(&mut self, k: usize, round: usize, recorded: &Recorded<'_>) {
-        let (algorithm, n, byzantine) = (self.machine.algorithm(), self.traces.len(), self.found.last.byzantine.clone());
+        let (algorithm, n, byzantine) =
+            (self.machine.algorithm(), self.traces.len(), self.found.last.byzantine.clone());
         let sort = &algorithm.rounds[k].message;
         let needs_states = !recorded.forged.is_empty() && sort.has_signatures();
-        let states: Vec<Datum> = Pid::all(n).filter(|_| needs_states).map(|p| self.model.state(p)).collect();
+        let states: Vec<Datum> =
+            Pid::all(n).filter(|_| needs_states).map(|p| self.model.state(p)).collect();
         let f = if let Faults::Byzantine { at_most } = self.faults { at_most } else { 0 };
         let knowledge = Knowledge::new(&algorithm.state, &states, &byzantine, f);
         for ((q, p), message) in &recorded.forged {
@@ -334,7 +457,8 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Delivers what `receivers` hear. Returns, for each process, its senders with the digests of their messages.
+    /// Delivers what `receivers` hear. Returns, for each process, its senders with the digests of
+    /// their messages.
     fn send(
         &mut self,
         k: usize,
@@ -346,16 +470,31 @@ impl<'a> Run<'a> {
         let mut digests = vec![vec![]; moments.len()];
         for at in moments {
             let all = receivers.iter().copied().filter(|p| sets.heard[p.index()].contains(&at.id));
-            let (hearers, deceived): (Vec<Pid>, Vec<Pid>) = all.partition(|p| sets.safe[p.index()].contains(&at.id));
+            let (hearers, deceived): (Vec<Pid>, Vec<Pid>) =
+                all.partition(|p| sets.safe[p.index()].contains(&at.id));
             for p in deceived {
                 // A continued process gets the forgery that another one has recorded.
-                let any = || recorded.forged.iter().find(|((q, _), _)| *q == at.id).map(|(_, message)| message);
-                let message = recorded.forged.get(&(at.id, p)).or_else(any).expect("only forged messages are heard and not safe");
+                let any = || {
+                    recorded
+                        .forged
+                        .iter()
+                        .find(|((q, _), _)| *q == at.id)
+                        .map(|(_, message)| message)
+                };
+                let message = recorded
+                    .forged
+                    .get(&(at.id, p))
+                    .or_else(any)
+                    .expect("only forged messages are heard and not safe");
                 digests[p.index()].push((at.id, self.model.deliver(k, at.id, p, message)?));
             }
-            // Only messages that are heard are computed: a process whose recording ends in a panic of `send` must not panic here.
+            // Only messages that are heard are computed: a process whose recording ends in a panic
+            // of `send` must not panic here.
             if !hearers.is_empty() {
-                self.model.send(k, at, &hearers)?.into_iter().for_each(|(p, digest)| digests[p.index()].push((at.id, digest)));
+                self.model
+                    .send(k, at, &hearers)?
+                    .into_iter()
+                    .for_each(|(p, digest)| digests[p.index()].push((at.id, digest)));
             }
         }
         Ok(digests)
@@ -367,9 +506,12 @@ impl<'a> Run<'a> {
 
     fn compare_messages(&mut self, p: Pid, round: usize, digests: &[(Pid, u64)]) {
         for (q, found) in &self.record(p, round).heard {
-            let rounds = if self.traces[q.index()].is_some() { self.recorded_rounds(*q) } else { round };
+            let rounds =
+                if self.traces[q.index()].is_some() { self.recorded_rounds(*q) } else { round };
             let expected = match digests.iter().find(|(sender, _)| sender == q) {
-                Some(_) if rounds < round => format!("nothing, because the trace of {q} ends before round {rounds}"),
+                Some(_) if rounds < round => {
+                    format!("nothing, because the trace of {q} ends before round {rounds}")
+                }
                 Some((_, digest)) if digest == found => continue,
                 Some((_, digest)) => format!("{digest:016x}"),
                 None if !self.is_running(*q) => format!("nothing, because {q} has halted"),
@@ -389,11 +531,23 @@ impl<'a> Run<'a> {
         let digest = (record.state != NO_DIGEST).then_some(expected);
         self.found.compared_states += usize::from(digest.is_some());
         if digest.is_some_and(|expected| expected != record.state) {
-            self.differ(p, round, What::State, format!("{expected:016x}"), format!("{:016x}", record.state));
+            self.differ(
+                p,
+                round,
+                What::State,
+                format!("{expected:016x}"),
+                format!("{:016x}", record.state),
+            );
         }
         let drew = at.drew.get() || (round == 0 && self.init_drew[p.index()]);
         if drew && record.coin.is_none() {
-            self.differ(p, round, What::Coin, "a coin, because the algorithm reads it".into(), "none".into());
+            self.differ(
+                p,
+                round,
+                What::Coin,
+                "a coin, because the algorithm reads it".into(),
+                "none".into(),
+            );
         }
         // Outputs are converted only where a digest was affordable, and at the end.
         let previous = std::mem::replace(&mut self.digests[p.index()], digest);
@@ -413,7 +567,8 @@ impl<'a> Run<'a> {
         Ok(digest)
     }
 
-    /// `round` is the round that has changed the outputs of `p` since they were last read, if it can be only one.
+    /// `round` is the round that has changed the outputs of `p` since they were last read, if it
+    /// can be only one.
     fn read_outputs(&mut self, p: Pid, round: Option<usize>) {
         let outcomes = self.found.replay.outcomes.iter_mut().filter(|outcome| outcome.process == p);
         for (name, value, changed) in outcomes.flat_map(|outcome| &mut outcome.outputs) {
@@ -424,16 +579,25 @@ impl<'a> Run<'a> {
     }
 
     /// The value of a safety predicate; `None` if it needs a previous round, and there is none.
-    fn allows(&self, spec: usize, before: Option<&HeardOfData>, now: &HeardOfData) -> Result<Option<bool>, Stuck> {
+    fn allows(
+        &self,
+        spec: usize,
+        before: Option<&HeardOfData>,
+        now: &HeardOfData,
+    ) -> Result<Option<bool>, Stuck> {
         match self.machine.algorithm().specs[spec].speaks {
             Speaks::StateHeard => self.model.allows(spec, now).map(Some),
-            speaks => Subject::of_round(speaks, None, before, now).map(|subject| self.machine.holds(spec, subject)).transpose(),
+            speaks => Subject::of_round(speaks, None, before, now)
+                .map(|subject| self.machine.holds(spec, subject))
+                .transpose(),
         }
     }
 
     fn predicates(&mut self, now: &HeardOfData) -> Result<(), Stuck> {
         for (k, spec) in self.safety.iter().enumerate() {
-            if !self.has_all_states && self.machine.algorithm().specs[*spec].speaks == Speaks::StateHeard {
+            if !self.has_all_states
+                && self.machine.algorithm().specs[*spec].speaks == Speaks::StateHeard
+            {
                 continue;
             }
             let Some(holds) = self.allows(*spec, self.before.as_ref(), now)? else { continue };
@@ -444,33 +608,63 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    /// Finds heard-of sets for the `absent` processes that the safety predicates allow, and delivers their messages.
-    fn complete(&mut self, k: usize, recorded: &HeardOfData, absent: &[Pid], moments: &[Moment<'_>], given: &Recorded<'_>) {
+    /// Finds heard-of sets for the `absent` processes that the safety predicates allow, and
+    /// delivers their messages.
+    fn complete(
+        &mut self,
+        k: usize,
+        recorded: &HeardOfData,
+        absent: &[Pid],
+        moments: &[Moment<'_>],
+        given: &Recorded<'_>,
+    ) {
         if !self.is_judging() || absent.is_empty() && self.safety.is_empty() {
             return;
         }
         let running: Set<Pid> = recorded.active.iter().chain(absent).copied().collect();
         let with = |set: &Set<Pid>, own: bool| {
             let mut sets = HeardOfData { active: running.clone(), ..recorded.clone() };
-            absent.iter().for_each(|p| sets.heard[p.index()] = set.iter().copied().chain(own.then_some(*p)).collect());
-            absent.iter().for_each(|p| sets.safe[p.index()] = sets.heard[p.index()].difference(&sets.byzantine));
+            absent.iter().for_each(|p| {
+                sets.heard[p.index()] = set.iter().copied().chain(own.then_some(*p)).collect()
+            });
+            absent.iter().for_each(|p| {
+                sets.safe[p.index()] = sets.heard[p.index()].difference(&sets.byzantine)
+            });
             sets
         };
-        // The kernel stays the recorded one, because each candidate contains a recorded heard-of set.
-        let like_others = recorded.active.iter().flat_map(|p| [false, true].map(|own| (&recorded.heard[p.index()], own)));
-        let mut candidates = like_others.chain([(&running, false)]).map(|(set, own)| with(set, own));
+        // The kernel stays the recorded one, because each candidate contains a recorded heard-of
+        // set.
+        let like_others = recorded
+            .active
+            .iter()
+            .flat_map(|p| [false, true].map(|own| (&recorded.heard[p.index()], own)));
+        let mut candidates =
+            like_others.chain([(&running, false)]).map(|(set, own)| with(set, own));
         let is_allowed = |sets: &HeardOfData| {
-            self.safety.iter().all(|spec| matches!(self.allows(*spec, self.completed_before.as_ref(), sets), Ok(None | Some(true))))
+            self.safety.iter().all(|spec| {
+                matches!(
+                    self.allows(*spec, self.completed_before.as_ref(), sets),
+                    Ok(None | Some(true))
+                )
+            })
         };
         let found = candidates.find(is_allowed);
-        // Copies, so that a coin that is read only for these messages is not expected in the recording.
+        // Copies, so that a coin that is read only for these messages is not expected in the
+        // recording.
         let copies = moments.to_vec();
-        self.completed_before = found.filter(|sets| self.send(k, sets, absent, &copies, given).is_ok());
+        self.completed_before =
+            found.filter(|sets| self.send(k, sets, absent, &copies, given).is_ok());
         if self.completed_before.is_none() {
             let round = recorded.round;
-            let violated = self.found.replay.predicates.iter().find(|predicate| predicate.violated.last() == Some(&round));
+            let violated = self
+                .found
+                .replay
+                .predicates
+                .iter()
+                .find(|predicate| predicate.violated.last() == Some(&round));
             let process = absent.first().copied().unwrap_or(Pid::new(0));
-            let outside = violated.map(|predicate| Outside::Predicate { name: predicate.name.clone(), round });
+            let outside = violated
+                .map(|predicate| Outside::Predicate { name: predicate.name.clone(), round });
             self.found.outside = outside.or(Some(Outside::Absent { process, round }));
         }
     }
@@ -486,7 +680,8 @@ impl<'a> Run<'a> {
     fn finish(mut self) -> Findings {
         let termination = specs_of(self.machine, &SpecKind::Termination);
         if self.is_judging() && !termination.is_empty() {
-            self.found.terminated = Some(termination.iter().all(|spec| self.model.holds(*spec) == Ok(true)));
+            self.found.terminated =
+                Some(termination.iter().all(|spec| self.model.holds(*spec) == Ok(true)));
         }
         self.found.claims = self.claims.take().map_or_else(Vec::new, Claims::finish);
         // A forwarded output must be one that some process computed itself.
@@ -496,7 +691,13 @@ impl<'a> Run<'a> {
             for (field, value) in &outcome.forwarded {
                 if !own().any(|(name, own, _)| name == field && own == value) {
                     let expected = "an output that some process computed in its own rounds".into();
-                    self.differ(outcome.process, outcome.rounds, What::Forwarded(field.clone()), expected, value.to_string());
+                    self.differ(
+                        outcome.process,
+                        outcome.rounds,
+                        What::Forwarded(field.clone()),
+                        expected,
+                        value.to_string(),
+                    );
                 }
             }
         }

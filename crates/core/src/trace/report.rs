@@ -1,4 +1,5 @@
-//! What a replay reports: how run and model differ, what became of each process and each claim, or why nothing was replayed.
+//! What a replay reports: how run and model differ, what became of each process and each claim, or
+//! why nothing was replayed.
 
 use super::End;
 use crate::Pid;
@@ -19,7 +20,8 @@ pub struct Replay {
     pub rounds: usize,
     /// How many of them every process that had not halted recorded.
     pub complete_rounds: usize,
-    /// Where run and model differ, the first `MAX_MISMATCHES`. Empty: the run is an execution of the model.
+    /// Where run and model differ, the first `MAX_MISMATCHES`. Empty: the run is an execution of
+    /// the model.
     pub mismatches: Vec<Mismatch>,
     /// How many there are in all.
     pub mismatch_count: usize,
@@ -35,15 +37,19 @@ pub struct Replay {
 pub struct Findings {
     /// The comparison of run and model.
     pub replay: Replay,
-    /// In how many of [`Replay::process_rounds`] the recording has a digest of the state. Messages are compared in all.
+    /// In how many of [`Replay::process_rounds`] the recording has a digest of the state. Messages
+    /// are compared in all.
     pub compared_states: usize,
-    /// The properties and invariants. Empty unless they were [asked for](super::Replayer::with_claims).
+    /// The properties and invariants. Empty unless they were [asked
+    /// for](super::Replayer::with_claims).
     pub claims: Vec<Claim>,
     /// Why the claims were not evaluated to the end of the run, if they were not.
     pub outside: Option<Outside>,
-    /// Whether the last lock-step state satisfies `#[termination]`; `None` if there is no such function, or it was not evaluated.
+    /// Whether the last lock-step state satisfies `#[termination]`; `None` if there is no such
+    /// function, or it was not evaluated.
     pub terminated: Option<bool>,
-    /// Each process in its last recorded state. They may be in different rounds, so this need not be a state of the model.
+    /// Each process in its last recorded state. They may be in different rounds, so this need not
+    /// be a state of the model.
     pub last: SystemData,
 }
 
@@ -76,7 +82,8 @@ pub enum Outside {
         /// The round.
         round: usize,
     },
-    /// A recording has ended, and no way was found to continue its process that the algorithm and its predicates allow.
+    /// A recording has ended, and no way was found to continue its process that the algorithm and
+    /// its predicates allow.
     Absent {
         /// The process.
         process: Pid,
@@ -88,10 +95,18 @@ pub enum Outside {
 impl fmt::Display for Outside {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Outside::Start(name) => write!(f, "the parameters or inputs do not satisfy the assumption `{name}`"),
-            Outside::Predicate { name, round } => write!(f, "the network did not satisfy the assumption `{name}` in round {round}"),
+            Outside::Start(name) => {
+                write!(f, "the parameters or inputs do not satisfy the assumption `{name}`")
+            }
+            Outside::Predicate { name, round } => {
+                write!(f, "the network did not satisfy the assumption `{name}` in round {round}")
+            }
             Outside::Absent { process, round } => {
-                write!(f, "{process} has not recorded round {round}, and no step of it was found that the model allows")
+                write!(
+                    f,
+                    "{process} has not recorded round {round}, and no step of it was found that \
+                     the model allows"
+                )
             }
         }
     }
@@ -132,7 +147,8 @@ pub struct Outcome {
     pub process: Pid,
     /// How many rounds it recorded.
     pub rounds: usize,
-    /// Its output fields as its rounds left them: name, value, and the round that changed it last, if the recording tells.
+    /// Its output fields as its rounds left them: name, value, and the round that changed it last,
+    /// if the recording tells.
     pub outputs: Vec<(&'static str, Datum, Option<usize>)>,
     /// Outputs that others told it: name and value.
     pub forwarded: Vec<(String, Datum)>,
@@ -145,7 +161,8 @@ pub struct Outcome {
 pub struct Predicate {
     /// Its name.
     pub name: String,
-    /// In how many rounds it was evaluated. 0: it speaks of the states of all processes, and not all have a trace.
+    /// In how many rounds it was evaluated. 0: it speaks of the states of all processes, and not
+    /// all have a trace.
     pub checked: usize,
     /// The rounds in which it did not hold.
     pub violated: Vec<usize>,
@@ -224,13 +241,24 @@ impl fmt::Display for ReplayError {
         match self {
             ReplayError::Empty => f.write_str("expected traces, found none"),
             ReplayError::Foreign { source, what, expected, found } => {
-                write!(f, "{source}: a trace of another run: expected {what} {expected}, found {found}")
+                write!(
+                    f,
+                    "{source}: a trace of another run: expected {what} {expected}, found {found}"
+                )
             }
-            ReplayError::Duplicate { process, sources: [a, b] } => write!(f, "{b}: expected one trace of {process}, found another in {a}"),
+            ReplayError::Duplicate { process, sources: [a, b] } => {
+                write!(f, "{b}: expected one trace of {process}, found another in {a}")
+            }
             ReplayError::Missing { process, heard_by, round } => {
-                write!(f, "expected a trace of {process}, which {heard_by} heard in round {round}; found none")
+                write!(
+                    f,
+                    "expected a trace of {process}, which {heard_by} heard in round {round}; \
+                     found none"
+                )
             }
-            ReplayError::NotAValue { source, what, problem } => write!(f, "{source}: the {what} cannot be read: {problem}"),
+            ReplayError::NotAValue { source, what, problem } => {
+                write!(f, "{source}: the {what} cannot be read: {problem}")
+            }
             ReplayError::Stuck { round: None, why } => write!(f, "`init` is stuck: {why}"),
             ReplayError::Stuck { round: Some(round), why } => {
                 write!(f, "round {round} is stuck in the model, though it was recorded: {why}")

@@ -1,4 +1,5 @@
-//! What the recordings say of one round: who executed it, and with which heard-of set, coin and request.
+//! What the recordings say of one round: who executed it, and with which heard-of set, coin and
+//! request.
 
 use super::admission::value;
 use super::report::ReplayError;
@@ -21,7 +22,13 @@ pub(super) struct Recorded<'a> {
 
 impl<'a> Recorded<'a> {
     pub(super) fn new(n: usize) -> Self {
-        Recorded { acting: Set::new(), heard: vec![Set::new(); n], coins: vec![false; n], requests: vec![None; n], forged: BTreeMap::new() }
+        Recorded {
+            acting: Set::new(),
+            heard: vec![Set::new(); n],
+            coins: vec![false; n],
+            requests: vec![None; n],
+            forged: BTreeMap::new(),
+        }
     }
 
     /// Reads the forged messages of the round that was read last. They have the sort `message`.
@@ -35,7 +42,10 @@ impl<'a> Recorded<'a> {
         self.forged.clear();
         for trace in traces.iter().flatten() {
             let p = trace.header.id;
-            for (q, text) in self.heard[p.index()].iter().filter_map(|q| Some((*q, forgeries.get(round, p, *q)?))) {
+            for (q, text) in self.heard[p.index()]
+                .iter()
+                .filter_map(|q| Some((*q, forgeries.get(round, p, *q)?)))
+            {
                 self.forged.insert((q, p), value(&trace.source, "message", text, message)?);
             }
         }
@@ -43,20 +53,36 @@ impl<'a> Recorded<'a> {
     }
 
     /// Moves on to `round`. A request that stays the same over several rounds is parsed once.
-    pub(super) fn read(&mut self, traces: &[Option<&'a Trace>], round: usize, request: &Sort) -> Result<(), ReplayError> {
-        self.acting.refill(traces.iter().flatten().filter(|trace| round < trace.rounds.len()).map(|trace| trace.header.id));
+    pub(super) fn read(
+        &mut self,
+        traces: &[Option<&'a Trace>],
+        round: usize,
+        request: &Sort,
+    ) -> Result<(), ReplayError> {
+        self.acting.refill(
+            traces
+                .iter()
+                .flatten()
+                .filter(|trace| round < trace.rounds.len())
+                .map(|trace| trace.header.id),
+        );
         for trace in traces.iter().flatten() {
             let (p, record) = (trace.header.id.index(), trace.rounds.get(round));
-            self.heard[p].refill(record.into_iter().flat_map(|record| record.heard.iter().map(|(q, _)| *q)));
+            self.heard[p]
+                .refill(record.into_iter().flat_map(|record| record.heard.iter().map(|(q, _)| *q)));
             let (coin, text) = match (record, &trace.sending) {
                 (Some(record), _) => (record.coin, record.request.as_deref()),
                 // The round it did not finish: what it sent there may have been heard.
-                (None, Some(sending)) if sending.round == round => (sending.coin, sending.request.as_deref()),
+                (None, Some(sending)) if sending.round == round => {
+                    (sending.coin, sending.request.as_deref())
+                }
                 (None, _) => (None, None),
             };
             self.coins[p] = coin.unwrap_or(false);
             if text != self.requests[p].as_ref().map(|(text, _)| *text) {
-                self.requests[p] = text.map(|text| Ok((text, value(&trace.source, "request", text, request)?))).transpose()?;
+                self.requests[p] = text
+                    .map(|text| Ok((text, value(&trace.source, "request", text, request)?)))
+                    .transpose()?;
             }
         }
         Ok(())

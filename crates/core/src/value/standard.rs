@@ -1,6 +1,7 @@
 //! The collections of `std` as values: `Vec`, arrays, `BTreeSet` and `BTreeMap`.
 //!
-//! Example: `vec![true]` and `[true]` are both `01 00 00 00 01`. A `BTreeSet` has the bytes of the `Set` with its elements.
+//! Example: `vec![true]` and `[true]` are both `01 00 00 00 01`. A `BTreeSet` has the bytes of the
+//! `Set` with its elements.
 
 use super::{DecodeError, Value, decode_sequence, encode_len, encode_sequence};
 use crate::datum::{Datum, Sort};
@@ -70,7 +71,9 @@ impl<T: Value, const N: usize> Value for [T; N] {
         encode_sequence(self, out, T::encode);
     }
     fn decode(input: &mut &[u8]) -> Result<Self, DecodeError> {
-        decode_sequence(input, Some(N), T::decode)?.try_into().map_err(|_| DecodeError::NotCanonical { of: "array" })
+        decode_sequence(input, Some(N), T::decode)?
+            .try_into()
+            .map_err(|_| DecodeError::NotCanonical { of: "array" })
     }
 }
 
@@ -164,9 +167,18 @@ mod tests {
     #[test]
     fn other_bytes_and_lengths_are_refused() {
         assert!(matches!(decode_all::<Vec<()>>(&[255; 4]), Err(DecodeError::Truncated { .. })));
-        assert_eq!(decode_all::<Vec<()>>(&[1, 0, 0, 0, 1]), Err(DecodeError::NotCanonical { of: "sequence" }));
-        assert_eq!(decode_all::<[u8; 2]>(&[1, 0, 0, 0, 7]), Err(DecodeError::NotCanonical { of: "array" }));
-        assert_eq!(decode_all::<BTreeSet<u8>>(&[2, 0, 0, 0, 7, 7]), Err(DecodeError::NotCanonical { of: "set" }));
+        assert_eq!(
+            decode_all::<Vec<()>>(&[1, 0, 0, 0, 1]),
+            Err(DecodeError::NotCanonical { of: "sequence" })
+        );
+        assert_eq!(
+            decode_all::<[u8; 2]>(&[1, 0, 0, 0, 7]),
+            Err(DecodeError::NotCanonical { of: "array" })
+        );
+        assert_eq!(
+            decode_all::<BTreeSet<u8>>(&[2, 0, 0, 0, 7, 7]),
+            Err(DecodeError::NotCanonical { of: "set" })
+        );
         assert!(Datum::parse("[1]", &<[u8; 2]>::sort()).is_err());
         assert_eq!(<[u8; 2]>::from_datum(&vec![1_u8].to_datum()), None);
     }
@@ -175,7 +187,11 @@ mod tests {
     fn sequences_are_enumerated_in_order() {
         let bounds = |values| Bounds { n: 2, values, phases: 1, nat: 1 };
         let table = [
-            (Vec::<bool>::sort(), 2, "[] [false] [false, false] [false, true] [true] [true, false] [true, true]"),
+            (
+                Vec::<bool>::sort(),
+                2,
+                "[] [false] [false, false] [false, true] [true] [true, false] [true, true]",
+            ),
             (Vec::<()>::sort(), 9, "[] [()] [(), ()] [(), (), ()]"),
             (<[Pid; 2]>::sort(), 1, "[p0, p0] [p0, p1] [p1, p0] [p1, p1]"),
             (BTreeSet::<u8>::sort(), 1, "{} {0}"),
@@ -192,7 +208,9 @@ mod tests {
     #[test]
     fn elements_occur() {
         let (value, mut found) = (vec![[1_u8, 2], [3, 1]], vec![]);
-        value.to_datum().occurrences(&Vec::<[u8; 2]>::sort(), &u8::sort(), &mut |d| found.push(d.to_string()));
+        value
+            .to_datum()
+            .occurrences(&Vec::<[u8; 2]>::sort(), &u8::sort(), &mut |d| found.push(d.to_string()));
         assert_eq!(found, ["1", "2", "3", "1"]);
     }
 }

@@ -1,7 +1,9 @@
-//! What a macro cannot see, and lets rustc answer: the members of a type, its default, and the meaning of an alias.
+//! What a macro cannot see, and lets rustc answer: the members of a type, its default, and the
+//! meaning of an alias.
 //!
-//! Each question is an inherent function that exists only if the answer is yes, and a provided function of a trait for the other case.
-//! Worked example: `Probe::<Term>::sort()` is the inherent function for `type Term = u64`, and that of [`Unknown`] for a `Context`.
+//! Each question is an inherent function that exists only if the answer is yes, and a provided
+//! function of a trait for the other case. Worked example: `Probe::<Term>::sort()` is the inherent
+//! function for `type Term = u64`, and that of [`Unknown`] for a `Context`.
 
 use heardof_core::datum::interned;
 use heardof_core::declarations::Declarations;
@@ -38,7 +40,13 @@ pub trait NoMembers {
 impl<T> NoMembers for T {}
 
 /// Declares the methods of the type `of`, and its written or else its derived default.
-pub fn declare_members(declarations: &mut Declarations, of: &str, methods: Offer, default: Offer, derived: fn() -> Vec<String>) {
+pub fn declare_members(
+    declarations: &mut Declarations,
+    of: &str,
+    methods: Offer,
+    default: Offer,
+    derived: fn() -> Vec<String>,
+) {
     methods.into_iter().chain(default).for_each(|offer| offer(declarations));
     if default.is_none() {
         declarations.compiled_member(of, "default", derived);
@@ -130,14 +138,24 @@ pub fn note_unless_unit<T>(_: T, note: fn() -> Source) -> Vec<fn() -> Source> {
     if std::any::type_name::<T>() == "()" { vec![] } else { vec![note] }
 }
 
-/// The text with each unresolved name of a type replaced by what it stands for. Unless `is_exact`, only integers and collections count.
-pub fn with_aliases(text: &'static str, is_exact: bool, names: &[(&str, Option<Sort>)]) -> &'static str {
+/// The text with each unresolved name of a type replaced by what it stands for. Unless `is_exact`,
+/// only integers and collections count.
+pub fn with_aliases(
+    text: &'static str,
+    is_exact: bool,
+    names: &[(&str, Option<Sort>)],
+) -> &'static str {
     let word = |word: &str| {
         let name = word.trim_end_matches(BOUNDARIES);
         let (_, sort) = names.iter().find(|(known, _)| name.strip_suffix('?') == Some(known))?;
         Some(spelled(sort.as_ref()?, is_exact)? + &word[name.len()..])
     };
-    interned(&text.split_inclusive(BOUNDARIES).map(|part| word(part).unwrap_or_else(|| part.to_string())).collect::<String>())
+    interned(
+        &text
+            .split_inclusive(BOUNDARIES)
+            .map(|part| word(part).unwrap_or_else(|| part.to_string()))
+            .collect::<String>(),
+    )
 }
 
 /// What stands around the name of a type in a text.
@@ -148,18 +166,30 @@ fn spelled(sort: &Sort, is_exact: bool) -> Option<String> {
     let list = |parts: &[&Sort], is_needed: bool| {
         let parts: Vec<Option<String>> = parts.iter().map(|part| spelled(part, is_exact)).collect();
         let is_needed = is_needed || parts.iter().any(Option::is_some);
-        is_needed.then(|| parts.into_iter().map(|part| part.unwrap_or_else(|| "_".to_string())).collect::<Vec<_>>().join(", "))
+        is_needed.then(|| {
+            parts
+                .into_iter()
+                .map(|part| part.unwrap_or_else(|| "_".to_string()))
+                .collect::<Vec<_>>()
+                .join(", ")
+        })
     };
     if let Some(element) = sort.as_sequence() {
         let element = list(&[element], true)?;
-        return Some(if sort.array_len().is_some() { format!("[{element}; _]") } else { format!("Vec<{element}>") });
+        return Some(if sort.array_len().is_some() {
+            format!("[{element}; _]")
+        } else {
+            format!("Vec<{element}>")
+        });
     }
     let (prefix, sort) = sort.as_btree().map_or(("", sort), |contents| ("BTree", contents));
     let is_needed = is_exact || !prefix.is_empty();
     match sort {
         Sort::Nat => Some("usize".to_string()),
         Sort::Word(word) => Some(word.to_string()),
-        Sort::Tuple(parts) => Some(format!("({})", list(&parts.iter().collect::<Vec<_>>(), false)?)),
+        Sort::Tuple(parts) => {
+            Some(format!("({})", list(&parts.iter().collect::<Vec<_>>(), false)?))
+        }
         Sort::Option(value) => Some(format!("Option<{}>", list(&[value], is_needed)?)),
         Sort::Set(element) => Some(format!("{prefix}Set<{}>", list(&[element], is_needed)?)),
         Sort::Map(key, value) => Some(format!("{prefix}Map<{}>", list(&[key, value], is_needed)?)),

@@ -127,7 +127,12 @@ impl<V: Value> Process for Items<V> {
     type Input = V;
     type Rounds = (Exchange,);
     fn init(own: V, _: &Context) -> Self {
-        Self { own, record: Record { seen: BTreeSet::new(), ..Default::default() }, flags: [false; WIDTH], log: Vec::new() }
+        Self {
+            own,
+            record: Record { seen: BTreeSet::new(), ..Default::default() },
+            flags: [false; WIDTH],
+            log: Vec::new(),
+        }
     }
 }
 

@@ -80,7 +80,12 @@ impl Round<BenOr> for Vote {
 impl BenOr {
     #[property]
     pub fn agreement(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| implies(s[i].decision.is_some() && s[j].decision.is_some(), s[i].decision == s[j].decision))
+        s.forall_pairs(|i, j| {
+            implies(
+                s[i].decision.is_some() && s[j].decision.is_some(),
+                s[i].decision == s[j].decision,
+            )
+        })
     }
     #[safety]
     pub fn majority(ho: &HeardOf<Self>) -> bool {
@@ -89,13 +94,20 @@ impl BenOr {
     #[invariant]
     pub fn anchored(s: &System<Self>) -> bool {
         s.forall(|i| s[i].decision.is_none() && !s[i].can_decide)
-            || s.exists_value(|v: &bool| s.forall(|i| s[i].x == *v && implies(s[i].decision.is_some(), s[i].decision.is(v))))
+            || s.exists_value(|v: &bool| {
+                s.forall(|i| s[i].x == *v && implies(s[i].decision.is_some(), s[i].decision.is(v)))
+            })
     }
     #[invariant(before(Vote))]
     pub fn voted(s: &System<Self>) -> bool {
         (s.forall(|i| s[i].decision.is_none() && !s[i].can_decide)
             && s.forall(|i| s[i].vote.is_none_or(|w| 2 * s.count(|j| s[j].x == w) > s.n())))
-            || s.exists_value(|v: &bool| s.forall(|i| s[i].x == *v && (s[i].decision.is(v) || s[i].decision.is_none() && s[i].vote.is(v))))
+            || s.exists_value(|v: &bool| {
+                s.forall(|i| {
+                    s[i].x == *v
+                        && (s[i].decision.is(v) || s[i].decision.is_none() && s[i].vote.is(v))
+                })
+            })
     }
     #[liveness]
     pub fn lucky(ho: &HeardOf<Self>) -> bool {

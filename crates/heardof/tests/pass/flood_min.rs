@@ -53,10 +53,13 @@ impl<V: Value + Ord> FloodMin<V> {
     pub fn a_survivor(n: usize, p: &Crashes) -> bool {
         n > p.f
     }
-    /// Synchronous crashes [CBS09, Table 1]: whom somebody missed nobody hears again; at most f are missed.
+    /// Synchronous crashes [CBS09, Table 1]: whom somebody missed nobody hears again; at most f are
+    /// missed.
     #[safety]
     pub fn crashes(ho: &HeardOf<Self>) -> bool {
-        ho.forall(|p| ho.of(p).is_subset(ho.kernel_before()) && ho.of(p).len() + ho.parameters().f >= ho.n())
+        ho.forall(|p| {
+            ho.of(p).is_subset(ho.kernel_before()) && ho.of(p).len() + ho.parameters().f >= ho.n()
+        })
     }
     #[invariant]
     pub fn equal_or_crashed(s: &System<Self>) -> bool {
@@ -65,7 +68,11 @@ impl<V: Value + Ord> FloodMin<V> {
     #[invariant]
     pub fn decided_late(s: &System<Self>) -> bool {
         s.forall(|i| {
-            implies(s[i].decision.is_some(), s.round() > s.parameters().f && s.forall(|j| s[j].x == s[i].x && s[i].decision.is(&s[i].x)))
+            implies(
+                s[i].decision.is_some(),
+                s.round() > s.parameters().f
+                    && s.forall(|j| s[j].x == s[i].x && s[i].decision.is(&s[i].x)),
+            )
         })
     }
 }

@@ -66,6 +66,8 @@ impl<V: Value + Ord> KSet<V> {
     }
     #[invariant]
     pub fn own(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].known.get(&j).is_none_or(|v| s.initially(j).known.get(&j).is_some_and(|w| v == w)))
+        s.forall_pairs(|i, j| {
+            s[i].known.get(&j).is_none_or(|v| s.initially(j).known.get(&j).is_some_and(|w| v == w))
+        })
     }
 }

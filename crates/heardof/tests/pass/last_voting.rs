@@ -45,8 +45,16 @@ impl<V: Value> Round<LastVoting<V>> for Collect {
             p.vote = Some(v.clone());
         }
     }
-    fn ready(_p: &LastVoting<V>, mailbox: &Mailbox<Self::Message>, ctx: &Context<Leader>) -> Progress {
-        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() { Progress::GoAhead } else { Progress::Deadline }
+    fn ready(
+        _p: &LastVoting<V>,
+        mailbox: &Mailbox<Self::Message>,
+        ctx: &Context<Leader>,
+    ) -> Progress {
+        if !ctx.is_coordinator() || 2 * mailbox.len() > ctx.n() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 #[round]
@@ -106,7 +114,8 @@ impl<V: Value> Consensus for LastVoting<V> {
 }
 #[spec(Consensus)]
 impl<V: Value> LastVoting<V> {
-    /// A decided value is held, with a timestamp at least t, by a majority; nobody later than t holds or proposes another.
+    /// A decided value is held, with a timestamp at least t, by a majority; nobody later than t
+    /// holds or proposes another.
     #[invariant(always)]
     pub fn anchored(s: &System<Self>) -> bool {
         s.forall(|i| s[i].decision.is_none())
@@ -126,7 +135,10 @@ impl<V: Value> LastVoting<V> {
         s.forall(|i| {
             s.exists(|j| s[i].x == s.initially(j).x)
                 && implies(s[i].vote.is_some(), s.exists(|j| s[i].vote.is(&s.initially(j).x)))
-                && implies(s[i].decision.is_some(), s.exists(|j| s[i].decision.is(&s.initially(j).x)))
+                && implies(
+                    s[i].decision.is_some(),
+                    s.exists(|j| s[i].decision.is(&s.initially(j).x)),
+                )
         })
     }
     #[invariant(before(Collect))]
@@ -144,7 +156,9 @@ impl<V: Value> LastVoting<V> {
     #[invariant(before(Acknowledge, Decide))]
     pub fn adopted(s: &System<Self>) -> bool {
         let c = s.coordinator();
-        s.forall(|i| s[i].ts <= Some(s.phase()) && implies(s[i].ts == Some(s.phase()), s[c].vote.is(&s[i].x)))
+        s.forall(|i| {
+            s[i].ts <= Some(s.phase()) && implies(s[i].ts == Some(s.phase()), s[c].vote.is(&s[i].x))
+        })
     }
     #[invariant(before(Collect, Propose, Acknowledge))]
     pub fn not_ready(s: &System<Self>) -> bool {
@@ -153,7 +167,12 @@ impl<V: Value> LastVoting<V> {
     #[invariant(before(Decide))]
     pub fn acknowledged(s: &System<Self>) -> bool {
         s.forall(|i| {
-            implies(s[i].ready, i == s.coordinator() && s[i].vote.is_some() && 2 * s.count(|j| s[j].ts == Some(s.phase())) > s.n())
+            implies(
+                s[i].ready,
+                i == s.coordinator()
+                    && s[i].vote.is_some()
+                    && 2 * s.count(|j| s[j].ts == Some(s.phase())) > s.n(),
+            )
         })
     }
     #[liveness(rounds(Collect, Acknowledge))]

@@ -42,6 +42,8 @@ impl<V: JoinSemilattice> LatticeAgreement<V> {
     }
     #[invariant]
     pub fn backed(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].decision.as_ref().is_none_or(|d| 2 * s.count(|j| d.leq(&s[j].proposed)) > s.n()))
+        s.forall(|i| {
+            s[i].decision.as_ref().is_none_or(|d| 2 * s.count(|j| d.leq(&s[j].proposed)) > s.n())
+        })
     }
 }

@@ -50,13 +50,18 @@ impl<V: Value + Ord> OneThirdRule<V> {
     pub fn locked(s: &System<Self>) -> bool {
         s.forall(|i| s[i].decision.is_none())
             || s.exists_value(|v| {
-                3 * s.count(|i| s[i].x == *v) > 2 * s.n() && s.forall(|i| implies(s[i].decision.is_some(), s[i].decision.is(v)))
+                3 * s.count(|i| s[i].x == *v) > 2 * s.n()
+                    && s.forall(|i| implies(s[i].decision.is_some(), s[i].decision.is(v)))
             })
     }
     #[invariant]
     pub fn from_inputs(s: &System<Self>) -> bool {
         s.forall(|i| {
-            s.exists(|j| s[i].x == s.initially(j).x) && implies(s[i].decision.is_some(), s.exists(|j| s[i].decision.is(&s.initially(j).x)))
+            s.exists(|j| s[i].x == s.initially(j).x)
+                && implies(
+                    s[i].decision.is_some(),
+                    s.exists(|j| s[i].decision.is(&s.initially(j).x)),
+                )
         })
     }
     #[liveness]

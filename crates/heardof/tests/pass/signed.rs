@@ -1,4 +1,5 @@
-//! Signed echo: the coordinator proposes, all sign what they hear, and the coordinator shows a certificate.
+//! Signed echo: the coordinator proposes, all sign what they hear, and the coordinator shows a
+//! certificate.
 
 use heardof::prelude::*;
 use heardof::signatures::{Certificate, Signed, SigningKey};
@@ -70,7 +71,8 @@ impl<V: Value + Ord> Round<SignedEcho<V>> for Echo {
         broadcast_some(&p.vote)
     }
     fn update(p: &mut SignedEcho<V>, mailbox: &Mailbox<Self::Message>, ctx: &Context<Faulty>) {
-        p.certificate = p.vote.as_ref().and_then(|vote| Certificate::of(vote.value(), mailbox, ctx));
+        p.certificate =
+            p.vote.as_ref().and_then(|vote| Certificate::of(vote.value(), mailbox, ctx));
     }
 }
 
@@ -95,6 +97,8 @@ impl<V: Value + Ord> SignedEcho<V> {
     }
     #[property]
     pub fn agreement(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].decision.is_none() || s[j].decision.is_none() || s[i].decision == s[j].decision)
+        s.forall_pairs(|i, j| {
+            s[i].decision.is_none() || s[j].decision.is_none() || s[i].decision == s[j].decision
+        })
     }
 }

@@ -1,4 +1,5 @@
-//! What the algorithms do not use: enums, generic messages, helpers in modules, native rounds and functions, methods of a block.
+//! What the algorithms do not use: enums, generic messages, helpers in modules, native rounds and
+//! functions, methods of a block.
 
 use heardof::prelude::*;
 
@@ -80,7 +81,14 @@ where
         if ctx.parameters().limit > 0 {
             seen.insert(input.clone());
         }
-        Self { mode: Mode::Idle, seen, pair: Pair(input, 0), r#type: Marker, steps: 0, decision: None }
+        Self {
+            mode: Mode::Idle,
+            seen,
+            pair: Pair(input, 0),
+            r#type: Marker,
+            steps: 0,
+            decision: None,
+        }
     }
     fn coordinator(phase: Phase, n: usize, _: &Limits<V>) -> Pid {
         phase.rotate(n)
@@ -97,9 +105,15 @@ impl<V: Value + Ord> Round<Surface<V>> for Talk {
     fn send(p: &Surface<V>, ctx: &Context<Limits<V>, V>) -> Outbox<Packet<V>> {
         match (p.mode, ctx.request()) {
             (Mode::Idle, None) => broadcast(Packet::Ask),
-            (Mode::Waiting { since, .. }, Some(v)) if since < ctx.round() => to(ctx.coordinator(), Packet::Tell(v.clone(), since)),
-            (Mode::Waiting { .. } | Mode::Done(true), _) => to_all(&ctx.processes(), Packet::Set { members: p.seen.clone() }),
-            (Mode::Done(_), _) => each(&ctx.processes(), |q| if q == ctx.id() { Some(Packet::Ask) } else { None }),
+            (Mode::Waiting { since, .. }, Some(v)) if since < ctx.round() => {
+                to(ctx.coordinator(), Packet::Tell(v.clone(), since))
+            }
+            (Mode::Waiting { .. } | Mode::Done(true), _) => {
+                to_all(&ctx.processes(), Packet::Set { members: p.seen.clone() })
+            }
+            (Mode::Done(_), _) => {
+                each(&ctx.processes(), |q| if q == ctx.id() { Some(Packet::Ask) } else { None })
+            }
             _ => silent(),
         }
     }

@@ -68,7 +68,10 @@ impl<V: Value + Ord> Ate<V> {
     pub fn clean_core(ho: &HeardOf<Self>) -> bool {
         let Thresholds { t, e, alpha } = ho.parameters();
         ho.forall(|p| ho.of(p).len() > *t)
-            && ho.exists(|c| ho.safe(c).len() > *t && ho.count(|p| ho.of(p) == ho.safe(c) && ho.safe(p) == ho.safe(c)) + alpha > *e)
+            && ho.exists(|c| {
+                ho.safe(c).len() > *t
+                    && ho.count(|p| ho.of(p) == ho.safe(c) && ho.safe(p) == ho.safe(c)) + alpha > *e
+            })
     }
     #[liveness(stage = 2)]
     pub fn long_enough(ho: &HeardOf<Self>) -> bool {

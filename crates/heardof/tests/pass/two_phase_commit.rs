@@ -35,7 +35,11 @@ impl Round<TwoPhaseCommit> for Prepare {
     }
     fn update(_: &mut TwoPhaseCommit, _: &Mailbox<()>, _: &Context<Manager>) {}
     fn ready(_: &TwoPhaseCommit, mailbox: &Mailbox<()>, ctx: &Context<Manager>) -> Progress {
-        if mailbox.from(ctx.coordinator()).is_some() { Progress::GoAhead } else { Progress::Deadline }
+        if mailbox.from(ctx.coordinator()).is_some() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 #[round]
@@ -51,7 +55,11 @@ impl Round<TwoPhaseCommit> for Votes {
     }
     /// Open round: one `no` settles it; the participants have nothing to wait for.
     fn ready(_: &TwoPhaseCommit, mailbox: &Mailbox<bool>, ctx: &Context<Manager>) -> Progress {
-        if !ctx.is_coordinator() || mailbox.any(|yes| !*yes) || mailbox.len() == ctx.n() { Progress::GoAhead } else { Progress::Deadline }
+        if !ctx.is_coordinator() || mailbox.any(|yes| !*yes) || mailbox.len() == ctx.n() {
+            Progress::GoAhead
+        } else {
+            Progress::Deadline
+        }
     }
 }
 #[round]
@@ -76,7 +84,12 @@ impl Round<TwoPhaseCommit> for Outcome {
 impl TwoPhaseCommit {
     #[property]
     pub fn agreement(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| implies(s[i].decision.is_some() && s[j].decision.is_some(), s[i].decision == s[j].decision))
+        s.forall_pairs(|i, j| {
+            implies(
+                s[i].decision.is_some() && s[j].decision.is_some(),
+                s[i].decision == s[j].decision,
+            )
+        })
     }
     #[property]
     pub fn all_voted_for_it(s: &System<Self>) -> bool {

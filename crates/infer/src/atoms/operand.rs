@@ -1,9 +1,11 @@
 //! Operands: the parts of a state that atoms speak of, as Rust expressions.
 //!
-//! In their text, `@` stands for the process that has the state, `$` for a second process, and `k` for a key.
+//! In their text, `@` stands for the process that has the state, `$` for a second process, and `k`
+//! for a key.
 //!
-//! Example: the field `votes: Map<usize, Vote<V>>` gives `s[@].votes`, `s[@].votes.contains_key(&k)`, `s[@].votes.get(&k)` and
-//! `s[@].votes.get(&k).map(|e| e.ballot)`, among others.
+//! Example: the field `votes: Map<usize, Vote<V>>` gives `s[@].votes`,
+//! `s[@].votes.contains_key(&k)`, `s[@].votes.get(&k)` and `s[@].votes.get(&k).map(|e| e.ballot)`,
+//! among others.
 
 use super::sorts::Sorts;
 use crate::rust;
@@ -50,8 +52,20 @@ pub(super) struct Operand {
 }
 
 impl Operand {
-    pub fn new(text: impl Into<String>, name: impl Into<String>, sort: Sort, root: Root) -> Operand {
-        Operand { text: text.into(), name: name.into(), sort, form: Form::Plain, root, binder: None }
+    pub fn new(
+        text: impl Into<String>,
+        name: impl Into<String>,
+        sort: Sort,
+        root: Root,
+    ) -> Operand {
+        Operand {
+            text: text.into(),
+            name: name.into(),
+            sort,
+            form: Form::Plain,
+            root,
+            binder: None,
+        }
     }
     pub fn test(text: impl Into<String>, name: impl Into<String>, root: Root) -> Operand {
         Operand { form: Form::Test, ..Operand::new(text, name, Sort::Bool, root) }
@@ -102,7 +116,12 @@ impl Parts<'_> {
         let Operand { text, name, root, .. } = &whole;
         let deeper = Reach { depth: reach.depth.saturating_sub(1), ..reach };
         let field = |member: &str, sort: &Sort| {
-            let part = Operand::new(format!("{text}.{}", rust::member(member)), format!("{name}_{member}"), sort.clone(), *root);
+            let part = Operand::new(
+                format!("{text}.{}", rust::member(member)),
+                format!("{name}_{member}"),
+                sort.clone(),
+                *root,
+            );
             self.of(part, deeper)
         };
         let contents = whole.sort.as_btree().unwrap_or(&whole.sort);
@@ -110,19 +129,31 @@ impl Parts<'_> {
             Sort::Unit => return vec![],
             _ if self.sorts.is_generic(&whole.sort) => vec![],
             Sort::Option(content) => {
-                let option = Operand { sort: (**content).clone(), form: Form::Optional, ..whole.clone() };
-                return std::iter::once(option.clone()).chain(self.inside(&option, deeper).into_iter().skip(1)).collect();
+                let option =
+                    Operand { sort: (**content).clone(), form: Form::Optional, ..whole.clone() };
+                return std::iter::once(option.clone())
+                    .chain(self.inside(&option, deeper).into_iter().skip(1))
+                    .collect();
             }
             _ if reach.depth == 0 => vec![],
-            _ if let Some(element) = contents.as_sequence() => self.of_sequence(&whole, element, deeper),
+            _ if let Some(element) = contents.as_sequence() => {
+                self.of_sequence(&whole, element, deeper)
+            }
             Sort::Set(key) => self.of_keys(&whole, key, None, deeper),
             Sort::Map(key, value) => self.of_keys(&whole, key, Some(value), deeper),
             // The fields of signatures are private.
-            Sort::Struct(_, fields) => {
-                fields.iter().filter(|(f, _)| !f.starts_with("heardof_")).flat_map(|(f, sort)| field(f, sort)).collect()
+            Sort::Struct(_, fields) => fields
+                .iter()
+                .filter(|(f, _)| !f.starts_with("heardof_"))
+                .flat_map(|(f, sort)| field(f, sort))
+                .collect(),
+            Sort::Tuple(items) => {
+                items.iter().enumerate().flat_map(|(k, sort)| field(&k.to_string(), sort)).collect()
             }
-            Sort::Tuple(items) => items.iter().enumerate().flat_map(|(k, sort)| field(&k.to_string(), sort)).collect(),
-            Sort::Enum(ty, variants) => variants.iter().flat_map(|variant| self.of_variant(&whole, ty, variant, deeper)).collect(),
+            Sort::Enum(ty, variants) => variants
+                .iter()
+                .flat_map(|variant| self.of_variant(&whole, ty, variant, deeper))
+                .collect(),
             _ => vec![],
         };
         std::iter::once(whole).chain(inner).collect()
@@ -130,23 +161,45 @@ impl Parts<'_> {
 
     /// The content of an option and its parts.
     fn inside(&self, option: &Operand, reach: Reach) -> Vec<Operand> {
-        let (borrowed, content) = (option.borrowed(), Operand::new("e", option.name.clone(), option.sort.clone(), option.root));
+        let (borrowed, content) = (
+            option.borrowed(),
+            Operand::new("e", option.name.clone(), option.sort.clone(), option.root),
+        );
         let wrap = |part: Operand| {
             let (is_copy, inner) = (self.sorts.is_copy(&part.sort), &part.text);
             let (text, form) = match part.form {
                 Form::Test => (format!("{borrowed}.is_some_and(|e| {inner})"), Form::Test),
-                Form::Plain if inner == "e" && is_copy => (format!("{borrowed}.copied()"), Form::Optional),
+                Form::Plain if inner == "e" && is_copy => {
+                    (format!("{borrowed}.copied()"), Form::Optional)
+                }
                 Form::Plain if inner == "e" => (borrowed.clone(), Form::Borrowed),
                 Form::Plain if is_copy => (format!("{borrowed}.map(|e| {inner})"), Form::Optional),
                 Form::Plain => (format!("{borrowed}.map(|e| &{inner})"), Form::Borrowed),
-                Form::Optional if inner == "e" && is_copy => (format!("{borrowed}.and_then(|e| *e)"), Form::Optional),
-                Form::Optional if is_copy => (format!("{borrowed}.and_then(|e| {inner})"), Form::Optional),
-                Form::Borrowed if let Some(choice) = inner.strip_prefix("(if ").and_then(|rest| rest.strip_suffix("})")) => {
+                Form::Optional if inner == "e" && is_copy => {
+                    (format!("{borrowed}.and_then(|e| *e)"), Form::Optional)
+                }
+                Form::Optional if is_copy => {
+                    (format!("{borrowed}.and_then(|e| {inner})"), Form::Optional)
+                }
+                Form::Borrowed
+                    if let Some(choice) =
+                        inner.strip_prefix("(if ").and_then(|rest| rest.strip_suffix("})")) =>
+                {
                     (format!("{borrowed}.and_then(|e| if {choice}}})"), Form::Borrowed)
                 }
-                Form::Optional | Form::Borrowed => (format!("{borrowed}.and_then(|e| {})", part.borrowed()), Form::Borrowed),
+                Form::Optional | Form::Borrowed => {
+                    (format!("{borrowed}.and_then(|e| {})", part.borrowed()), Form::Borrowed)
+                }
             };
-            Operand { text, form, binder: part.binder.as_ref().map(|binder| format!("{borrowed}.is_none_or(|e| {binder})")), ..part }
+            Operand {
+                text,
+                form,
+                binder: part
+                    .binder
+                    .as_ref()
+                    .map(|binder| format!("{borrowed}.is_none_or(|e| {binder})")),
+                ..part
+            }
         };
         let is_nested = matches!(option.sort, Sort::Option(_));
         let whole = is_nested.then(|| wrap(content.clone()));
@@ -154,55 +207,121 @@ impl Parts<'_> {
     }
 
     /// The parts of an expression of type `Option<&T>`.
-    fn entry(&self, text: String, name: String, sort: &Sort, root: Root, reach: Reach) -> Vec<Operand> {
-        self.inside(&Operand { form: Form::Borrowed, ..Operand::new(text, name, sort.clone(), root) }, reach)
+    fn entry(
+        &self,
+        text: String,
+        name: String,
+        sort: &Sort,
+        root: Root,
+        reach: Reach,
+    ) -> Vec<Operand> {
+        self.inside(
+            &Operand { form: Form::Borrowed, ..Operand::new(text, name, sort.clone(), root) },
+            reach,
+        )
     }
 
     fn of_sequence(&self, whole: &Operand, element: &Sort, reach: Reach) -> Vec<Operand> {
         let Operand { text, name, root, .. } = whole;
-        let mut parts = vec![Operand::new(format!("{text}.len()"), format!("{name}_len"), Sort::Nat, *root)];
-        parts.extend(self.entry(format!("{text}.last()"), format!("last_{name}"), element, *root, reach));
+        let mut parts =
+            vec![Operand::new(format!("{text}.len()"), format!("{name}_len"), Sort::Nat, *root)];
+        parts.extend(self.entry(
+            format!("{text}.last()"),
+            format!("last_{name}"),
+            element,
+            *root,
+            reach,
+        ));
         if reach.key && self.sorts.key() == Some(&Sort::Nat) {
             let binder = Some(format!("(0..{text}.len()).all(|k| {BODY})"));
-            parts.push(Operand { binder, ..Operand::test(format!("{text}.get(k).is_some()"), name.clone(), *root) });
-            parts.extend(self.entry(format!("{text}.get(k)"), name.clone(), element, *root, Reach { key: false, ..reach }));
+            parts.push(Operand {
+                binder,
+                ..Operand::test(format!("{text}.get(k).is_some()"), name.clone(), *root)
+            });
+            parts.extend(self.entry(
+                format!("{text}.get(k)"),
+                name.clone(),
+                element,
+                *root,
+                Reach { key: false, ..reach },
+            ));
         }
         parts
     }
 
-    fn of_keys(&self, whole: &Operand, key: &Sort, value: Option<&Sort>, reach: Reach) -> Vec<Operand> {
+    fn of_keys(
+        &self,
+        whole: &Operand,
+        key: &Sort,
+        value: Option<&Sort>,
+        reach: Reach,
+    ) -> Vec<Operand> {
         let Operand { text, name, root, .. } = whole;
-        let (has, keys) = if value.is_some() { ("contains_key", "keys") } else { ("contains", "iter") };
+        let (has, keys) =
+            if value.is_some() { ("contains_key", "keys") } else { ("contains", "iter") };
         let (argument, binder, reach) = match key {
             Sort::Pid if reach.other => ("&$", None, Reach { other: false, ..reach }),
             _ if reach.key && self.sorts.key() == Some(key) => {
-                let (argument, pattern) = if self.sorts.is_copy(key) { ("&k", "&k") } else { ("k", "k") };
-                (argument, Some(format!("{text}.{keys}().all(|{pattern}| {BODY})")), Reach { key: false, ..reach })
+                let (argument, pattern) =
+                    if self.sorts.is_copy(key) { ("&k", "&k") } else { ("k", "k") };
+                (
+                    argument,
+                    Some(format!("{text}.{keys}().all(|{pattern}| {BODY})")),
+                    Reach { key: false, ..reach },
+                )
             }
             _ => return vec![],
         };
-        let mut parts = vec![Operand { binder, ..Operand::test(format!("{text}.{has}({argument})"), name.clone(), *root) }];
-        parts.extend(value.into_iter().flat_map(|value| self.entry(format!("{text}.get({argument})"), name.clone(), value, *root, reach)));
+        let mut parts = vec![Operand {
+            binder,
+            ..Operand::test(format!("{text}.{has}({argument})"), name.clone(), *root)
+        }];
+        parts.extend(value.into_iter().flat_map(|value| {
+            self.entry(format!("{text}.get({argument})"), name.clone(), value, *root, reach)
+        }));
         parts
     }
 
-    fn of_variant(&self, whole: &Operand, ty: &str, (variant, fields): &heardof_core::datum::Variant, reach: Reach) -> Vec<Operand> {
+    fn of_variant(
+        &self,
+        whole: &Operand,
+        ty: &str,
+        (variant, fields): &heardof_core::datum::Variant,
+        reach: Reach,
+    ) -> Vec<Operand> {
         let name = heardof_core::describe::snake_case(variant);
         let pattern = |bound: Option<&str>| match fields.first() {
             None => format!("{ty}::{variant}"),
             Some(("0", _)) => {
-                let each: Vec<&str> = fields.iter().map(|(field, _)| if Some(*field) == bound { "e" } else { "_" }).collect();
+                let each: Vec<&str> = fields
+                    .iter()
+                    .map(|(field, _)| if Some(*field) == bound { "e" } else { "_" })
+                    .collect();
                 format!("{ty}::{variant}({})", each.join(", "))
             }
             Some(_) => {
-                format!("{ty}::{variant} {{ {}.. }}", bound.map(|field| format!("{}: e, ", rust::member(field))).unwrap_or_default())
+                format!(
+                    "{ty}::{variant} {{ {}.. }}",
+                    bound.map(|field| format!("{}: e, ", rust::member(field))).unwrap_or_default()
+                )
             }
         };
         let subject = if whole.text == "e" { "e".into() } else { whole.reference() };
-        let mut parts = vec![Operand::test(format!("matches!({subject}, {})", pattern(None)), name.clone(), whole.root)];
+        let mut parts = vec![Operand::test(
+            format!("matches!({subject}, {})", pattern(None)),
+            name.clone(),
+            whole.root,
+        )];
         for (field, sort) in fields {
-            let text = format!("(if let {} = {subject} {{ Some(e) }} else {{ None }})", pattern(Some(field)));
-            let name = if *field == "0" { format!("{}_{name}", whole.name) } else { format!("{name}_{field}") };
+            let text = format!(
+                "(if let {} = {subject} {{ Some(e) }} else {{ None }})",
+                pattern(Some(field))
+            );
+            let name = if *field == "0" {
+                format!("{}_{name}", whole.name)
+            } else {
+                format!("{name}_{field}")
+            };
             parts.extend(self.entry(text, name, sort, whole.root, reach));
         }
         parts

@@ -1,4 +1,5 @@
-//! Comparisons of two operands as Rust, with the borrows and the `Some` that their types need. `None` is below every value.
+//! Comparisons of two operands as Rust, with the borrows and the `Some` that their types need.
+//! `None` is below every value.
 //!
 //! Example: `x: V` and `decision: Option<V>` are equal if `s[j].decision.is(&s[i].x)`.
 
@@ -10,7 +11,9 @@ pub(super) type Texts = [String; 2];
 
 /// A condition that is a field or a call.
 pub(super) fn call(text: String) -> Texts {
-    let negation = text.strip_suffix(".is_some()").map_or_else(|| format!("!{text}"), |option| format!("{option}.is_none()"));
+    let negation = text
+        .strip_suffix(".is_some()")
+        .map_or_else(|| format!("!{text}"), |option| format!("{option}.is_none()"));
     [negation, text]
 }
 
@@ -28,7 +31,8 @@ pub(super) fn equal(a: &Operand, b: &Operand, sorts: &Sorts) -> Texts {
 }
 
 pub(super) fn less(a: &Operand, b: &Operand, sorts: &Sorts) -> Texts {
-    let ([_, at_most], [_, less]) = (compare(b, ["", "<="], a, sorts), compare(a, ["", "<"], b, sorts));
+    let ([_, at_most], [_, less]) =
+        (compare(b, ["", "<="], a, sorts), compare(a, ["", "<"], b, sorts));
     [at_most, less]
 }
 
@@ -64,11 +68,15 @@ pub(super) fn included(a: &Operand, b: &Operand, inclusion: Inclusion) -> Texts 
     call(text)
 }
 
-/// That the number `a` is at most `b + distance`, or that one of them is `None`. `distance` is not optional, and all three are `Copy`.
+/// That the number `a` is at most `b + distance`, or that one of them is `None`. `distance` is not
+/// optional, and all three are `Copy`.
 pub(super) fn near(a: &Operand, b: &Operand, distance: &str) -> Texts {
-    let [small, large] = [(a, "a"), (b, "b")].map(|(operand, bound)| if operand.is_optional() { bound } else { &operand.text });
+    let [small, large] = [(a, "a"), (b, "b")]
+        .map(|(operand, bound)| if operand.is_optional() { bound } else { &operand.text });
     let mut texts = [">", "<="].map(|operator| format!("{small} {operator} {large} + {distance}"));
-    for (operand, bound) in [(b, "b"), (a, "a")].into_iter().filter(|(operand, _)| operand.is_optional()) {
+    for (operand, bound) in
+        [(b, "b"), (a, "a")].into_iter().filter(|(operand, _)| operand.is_optional())
+    {
         texts = call(format!("{}.is_none_or(|{bound}| {})", operand.text, texts[1]));
     }
     texts

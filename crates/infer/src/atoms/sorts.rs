@@ -1,7 +1,8 @@
-//! What Rust can do with the values of each sort in one algorithm: copy them, order them, and use them as keys.
+//! What Rust can do with the values of each sort in one algorithm: copy them, order them, and use
+//! them as keys.
 //!
-//! The typed program has `u64` where the source has a type parameter `V`. So a sort that instantiates a parameter is treated as that
-//! parameter: it is not `Copy`, and has no parts.
+//! The typed program has `u64` where the source has a type parameter `V`. So a sort that
+//! instantiates a parameter is treated as that parameter: it is not `Copy`, and has no parts.
 
 use heardof_core::Sort;
 use heardof_core::typed::Typed;
@@ -26,8 +27,18 @@ pub(super) struct Sorts {
 
 impl Sorts {
     pub fn of(typed: &Typed) -> Sorts {
-        let generics = typed.source.generics.iter().map(|(_, bounds, sort)| (sort.clone(), bounds.contains("JoinSemilattice"))).collect();
-        let mut sorts = Sorts { generics, ordered: typed.ordered.clone(), numbers: typed.numbers.iter().cloned().collect(), key: None };
+        let generics = typed
+            .source
+            .generics
+            .iter()
+            .map(|(_, bounds, sort)| (sort.clone(), bounds.contains("JoinSemilattice")))
+            .collect();
+        let mut sorts = Sorts {
+            generics,
+            ordered: typed.ordered.clone(),
+            numbers: typed.numbers.iter().cloned().collect(),
+            key: None,
+        };
         let mut uses = BTreeMap::new();
         sorts.count_keys(&typed.source.state, &mut uses);
         sorts.key = uses.into_iter().max_by_key(|(_, count)| *count).map(|(sort, _)| sort);
@@ -72,17 +83,24 @@ impl Sorts {
         *sort == Sort::Nat || matches!(sort, Sort::Word(_)) && self.numbers.contains(sort)
     }
     pub fn is_ordered(&self, sort: &Sort) -> bool {
-        let is_used =
-            || self.ordered.iter().any(|ordered| ordered == sort || matches!(ordered, Sort::Option(content) if **content == *sort));
+        let is_used = || {
+            self.ordered.iter().any(|ordered| {
+                ordered == sort || matches!(ordered, Sort::Option(content) if **content == *sort)
+            })
+        };
         match sort {
             Sort::Nat | Sort::Phase | Sort::Word(_) => true,
-            Sort::Pid | Sort::Tuple(_) | Sort::Struct(..) | Sort::Enum(..) => self.inclusion(sort).is_none() && is_used(),
+            Sort::Pid | Sort::Tuple(_) | Sort::Struct(..) | Sort::Enum(..) => {
+                self.inclusion(sort).is_none() && is_used()
+            }
             _ => false,
         }
     }
     pub fn inclusion(&self, sort: &Sort) -> Option<Inclusion> {
         match sort.as_btree().unwrap_or(sort) {
-            _ if self.is_generic(sort) => self.generics.contains(&(sort.clone(), true)).then_some(Inclusion::Lattice),
+            _ if self.is_generic(sort) => {
+                self.generics.contains(&(sort.clone(), true)).then_some(Inclusion::Lattice)
+            }
             Sort::Set(_) => Some(Inclusion::Subset),
             sequence => sequence.as_sequence().map(|_| Inclusion::Prefix),
         }

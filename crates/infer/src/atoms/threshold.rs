@@ -1,9 +1,12 @@
-//! The thresholds that an algorithm compares its counts with. They are read from the lowered rounds, where helpers are inlined.
+//! The thresholds that an algorithm compares its counts with. They are read from the lowered
+//! rounds, where helpers are inlined.
 //!
-//! A round counts messages, and an invariant counts processes. If messages can be altered, a count of messages shows fewer processes. If
-//! processes can be Byzantine, it shows that few correct processes fail the test.
+//! A round counts messages, and an invariant counts processes. If messages can be altered, a count
+//! of messages shows fewer processes. If processes can be Byzantine, it shows that few correct
+//! processes fail the test.
 //!
-//! Example: `2 * mailbox.count(..) > ctx.n() + f` with Byzantine faults becomes `s.n() > 2 * s.count(|q| !test) + s.parameters().f`.
+//! Example: `2 * mailbox.count(..) > ctx.n() + f` with Byzantine faults becomes
+//! `s.n() > 2 * s.count(|q| !test) + s.parameters().f`.
 
 use super::relation::Texts;
 use crate::finite::subterms;
@@ -52,16 +55,29 @@ const N: &str = "s.n()";
 /// That a sum is positive, without negative coefficients and with `count` on the left.
 fn positive((factor, count): (i64, String), (rest, constant): &Sum) -> Texts {
     // `a + 1 > b` reads better as `a >= b`.
-    let (constant, operators) = if *constant == 1 { (0, [["<", ">="], [">", "<="]]) } else { (*constant, [["<=", ">"], [">=", "<"]]) };
+    let (constant, operators) = if *constant == 1 {
+        (0, [["<", ">="], [">", "<="]])
+    } else {
+        (*constant, [["<=", ">"], [">=", "<"]])
+    };
     let side = |sign: i64| {
-        let summands = std::iter::once((&count, &factor)).chain(rest).filter(|(_, k)| **k * sign > 0);
-        let mut parts: Vec<String> =
-            summands.map(|(text, k)| if k * sign == 1 { text.clone() } else { format!("{} * {text}", k * sign) }).collect();
-        parts.extend((constant * sign > 0 || parts.is_empty()).then(|| (constant * sign).max(0).to_string()));
+        let summands =
+            std::iter::once((&count, &factor)).chain(rest).filter(|(_, k)| **k * sign > 0);
+        let mut parts: Vec<String> = summands
+            .map(
+                |(text, k)| {
+                    if k * sign == 1 { text.clone() } else { format!("{} * {text}", k * sign) }
+                },
+            )
+            .collect();
+        parts.extend(
+            (constant * sign > 0 || parts.is_empty()).then(|| (constant * sign).max(0).to_string()),
+        );
         parts.join(" + ")
     };
     let sign = factor.signum();
-    operators[usize::from(sign < 0)].map(|operator| format!("{} {operator} {}", side(sign), side(-sign)))
+    operators[usize::from(sign < 0)]
+        .map(|operator| format!("{} {operator} {}", side(sign), side(-sign)))
 }
 
 /// The thresholds of the rounds, and those of the properties and the written invariants.
@@ -70,21 +86,33 @@ pub(super) fn thresholds(algorithm: &Algorithm, open: &Open) -> Vec<Threshold> {
     for goal in &open.goals {
         let hypotheses = goal.condition.hypotheses.iter();
         of_rounds.extend(hypotheses.filter(|h| h.origin().round().is_some()).map(|h| h.formula));
-        of_specification
-            .extend(matches!(goal.condition.kind, ConditionKind::Property | ConditionKind::Inductive).then_some(goal.condition.goal));
+        of_specification.extend(
+            matches!(goal.condition.kind, ConditionKind::Property | ConditionKind::Inductive)
+                .then_some(goal.condition.goal),
+        );
     }
     // A round may occur in no condition, such as one that no invariant follows.
     for round in &open.rounds {
-        of_rounds.extend(round.through.iter().filter(|formula| !round.around.contains(formula) && is_relation(open, **formula)));
+        of_rounds.extend(
+            round
+                .through
+                .iter()
+                .filter(|formula| !round.around.contains(formula) && is_relation(open, **formula)),
+        );
     }
     let reader = Reader { algorithm, open, quotients: quotients(open) };
     let mut found = BTreeSet::new();
-    for (factor, mut rest) in subterms(&open.terms, &of_rounds).into_iter().filter_map(|term| reader.threshold(term)) {
-        let altered = open.symbols.altered.and_then(|altered| reader.sum(linear(&open.terms, altered)));
+    for (factor, mut rest) in
+        subterms(&open.terms, &of_rounds).into_iter().filter_map(|term| reader.threshold(term))
+    {
+        let altered =
+            open.symbols.altered.and_then(|altered| reader.sum(linear(&open.terms, altered)));
         altered.into_iter().for_each(|altered| add(&mut rest, factor, &altered));
         found.insert(Threshold { factor, rest, is_complement: open.symbols.is_byzantine });
     }
-    let written = subterms(&open.terms, &of_specification).into_iter().filter_map(|term| reader.threshold(term));
+    let written = subterms(&open.terms, &of_specification)
+        .into_iter()
+        .filter_map(|term| reader.threshold(term));
     found.extend(written.map(|(factor, rest)| Threshold { factor, rest, is_complement: false }));
     found.into_iter().collect()
 }
@@ -97,16 +125,24 @@ fn is_relation(open: &Open, formula: Term) -> bool {
 
 /// The quotients q with `d * q <= dividend` among the hypotheses, with d and the dividend.
 fn quotients(open: &Open) -> BTreeMap<Term, (i64, Term)> {
-    let hypotheses: Vec<Term> = open.rounds.iter().flat_map(|round| &round.through).copied().collect();
-    let definitions = hypotheses.into_iter().filter(|formula| matches!(open.terms.node(*formula), TermNode::And(_)));
+    let hypotheses: Vec<Term> =
+        open.rounds.iter().flat_map(|round| &round.through).copied().collect();
+    let definitions = hypotheses
+        .into_iter()
+        .filter(|formula| matches!(open.terms.node(*formula), TermNode::And(_)));
     let quotient = |bound: Term| match *open.terms.node(bound) {
-        TermNode::Le(multiple, dividend) if let TermNode::Mul(divisor, quotient) = *open.terms.node(multiple) => {
+        TermNode::Le(multiple, dividend)
+            if let TermNode::Mul(divisor, quotient) = *open.terms.node(multiple) =>
+        {
             let is_auxiliary = matches!(open.terms.node(quotient), TermNode::App(fun, _) if !open.symbols.parameters.contains_key(fun));
             is_auxiliary.then_some((quotient, (divisor, dividend)))
         }
         _ => None,
     };
-    definitions.flat_map(|definition| open.terms.children(definition)).filter_map(quotient).collect()
+    definitions
+        .flat_map(|definition| open.terms.children(definition))
+        .filter_map(quotient)
+        .collect()
 }
 
 fn add(sum: &mut Sum, factor: i64, other: &Sum) {
@@ -122,7 +158,8 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// A comparison of one count with n and the parameters, or its negation, as `factor * count + rest > 0`.
+    /// A comparison of one count with n and the parameters, or its negation, as
+    /// `factor * count + rest > 0`.
     fn threshold(&self, comparison: Term) -> Option<(i64, Sum)> {
         let terms = &self.open.terms;
         let (mut sum, constant, is_strict) = difference(terms, comparison)?;
@@ -136,7 +173,10 @@ impl Reader<'_> {
             constant = 1 - constant;
         }
         let mut factor = sum.remove(&count)?;
-        let quotient = self.quotients.iter().find_map(|(quotient, division)| Some((sum.remove(quotient)?, *division)));
+        let quotient = self
+            .quotients
+            .iter()
+            .find_map(|(quotient, division)| Some((sum.remove(quotient)?, *division)));
         let mut rest = self.sum((sum, constant))?;
         if let Some((sign @ (1 | -1), (divisor, dividend))) = quotient {
             // m > ⌊e / d⌋ means d·m > e, and m + ⌊e / d⌋ > 0 means d·(m − 1) + e + 1 > 0.
@@ -163,6 +203,9 @@ impl Reader<'_> {
                 _ => None,
             }
         };
-        Some((sum.into_iter().map(|(term, k)| Some((text(term)?, k))).collect::<Option<_>>()?, constant))
+        Some((
+            sum.into_iter().map(|(term, k)| Some((text(term)?, k))).collect::<Option<_>>()?,
+            constant,
+        ))
     }
 }

@@ -1,53 +1,107 @@
-//! The operands of one algorithm: its fields and their parts, its methods, its inputs, and the global numbers that it reads.
+//! The operands of one algorithm: its fields and their parts, its methods, its inputs, and the
+//! global numbers that it reads.
 //!
-//! Example: LastVoting has `x`, `ts`, `vote`, `ready` and `decision`, the initial `x`, the phase, the coordinator and two parameters.
+//! Example: LastVoting has `x`, `ts`, `vote`, `ready` and `decision`, the initial `x`, the phase,
+//! the coordinator and two parameters.
 
 use super::operand::{Operand, Root, parts};
 use super::sorts::Sorts;
 use crate::rust;
 use heardof_core::Sort;
-use heardof_core::typed::{Constructor, Effects, Expr, Function, Node, OptionOp, PhaseOp, Ty, Typed};
+use heardof_core::typed::{
+    Constructor, Effects, Expr, Function, Node, OptionOp, PhaseOp, Ty, Typed,
+};
 
 /// The operands in the order of preference: of two atoms with the same formula the first is kept.
 pub(super) fn operands(typed: &Typed, sorts: &Sorts) -> Vec<Operand> {
     let algorithm = &typed.source;
     let mut all = vec![];
     for field in &algorithm.fields {
-        all.extend(parts(Operand::new(format!("s[@].{}", rust::member(field.name)), field.name, field.sort.clone(), Root::State), sorts));
+        all.extend(parts(
+            Operand::new(
+                format!("s[@].{}", rust::member(field.name)),
+                field.name,
+                field.sort.clone(),
+                Root::State,
+            ),
+            sorts,
+        ));
     }
     // A method has a better name than the expression that it stands for.
-    let methods = typed.helpers[..algorithm.functions.len()].iter().filter_map(|function| method(typed, function, sorts));
+    let methods = typed.helpers[..algorithm.functions.len()]
+        .iter()
+        .filter_map(|function| method(typed, function, sorts));
     all.splice(
         ..0,
-        methods.flat_map(|method| if method.sort == Sort::Bool { vec![method] } else { parts(method, sorts) }).collect::<Vec<_>>(),
+        methods
+            .flat_map(
+                |method| {
+                    if method.sort == Sort::Bool { vec![method] } else { parts(method, sorts) }
+                },
+            )
+            .collect::<Vec<_>>(),
     );
     for field in algorithm.fields.iter().filter(|field| !is_constant_at_first(typed, field.name)) {
         let text = format!("s.initially(@).{}", rust::member(field.name));
-        all.extend(parts(Operand::new(text, format!("initial_{}", field.name), field.sort.clone(), Root::Initial), sorts));
+        all.extend(parts(
+            Operand::new(
+                text,
+                format!("initial_{}", field.name),
+                field.sort.clone(),
+                Root::Initial,
+            ),
+            sorts,
+        ));
     }
     all.push(Operand::new("@", "process", Sort::Pid, Root::Variable));
-    all.extend(sorts.key().map(|key| Operand::new(if sorts.is_copy(key) { "k" } else { "*k" }, "key", key.clone(), Root::Variable)));
+    all.extend(sorts.key().map(|key| {
+        Operand::new(
+            if sorts.is_copy(key) { "k" } else { "*k" },
+            "key",
+            key.clone(),
+            Root::Variable,
+        )
+    }));
     all.extend(globals(typed, sorts));
     all
 }
 
 fn globals(typed: &Typed, sorts: &Sorts) -> Vec<Operand> {
     let has = |effects| typed.visibly_has(typed.all_functions(), effects);
-    let calls = |op: PhaseOp| typed.reachable(typed.all_functions()).iter().any(|body| body.any(&|e| e.call_of(op).is_some()));
+    let calls = |op: PhaseOp| {
+        typed
+            .reachable(typed.all_functions())
+            .iter()
+            .any(|body| body.any(&|e| e.call_of(op).is_some()))
+    };
     let global = |name: &str, sort| Operand::new(format!("s.{name}()"), name, sort, Root::Global);
     let mut all = vec![global("n", Sort::Nat)];
     all.extend(has(Effects::PHASE).then(|| global("phase", Sort::Phase)));
     all.extend(has(Effects::COORDINATOR).then(|| global("coordinator", Sort::Pid)));
-    all.extend((has(Effects::ROUND) || has(Effects::PAST_KERNEL)).then(|| global("round", Sort::Nat)));
-    all.extend(calls(PhaseOp::Number).then(|| Operand::new("s.phase().number()", "phase", Sort::Nat, Root::Global)));
-    all.extend(calls(PhaseOp::IsFirst).then(|| Operand::test("s.phase().is_first()", "first_phase", Root::Global)));
+    all.extend(
+        (has(Effects::ROUND) || has(Effects::PAST_KERNEL)).then(|| global("round", Sort::Nat)),
+    );
+    all.extend(
+        calls(PhaseOp::Number)
+            .then(|| Operand::new("s.phase().number()", "phase", Sort::Nat, Root::Global)),
+    );
+    all.extend(
+        calls(PhaseOp::IsFirst)
+            .then(|| Operand::test("s.phase().is_first()", "first_phase", Root::Global)),
+    );
     if has(Effects::PAST_KERNEL) {
         all.push(Operand::new(KERNEL_SIZE, "kernel", Sort::Nat, Root::Global));
         all.push(Operand::test("s.kernel().contains(&@)", "always_heard", Root::State));
     }
     if let Sort::Struct(_, fields) = &typed.source.parameters {
-        let parameter =
-            |(name, sort): &(&str, Sort)| Operand::new(format!("s.parameters().{}", rust::member(name)), *name, sort.clone(), Root::Global);
+        let parameter = |(name, sort): &(&str, Sort)| {
+            Operand::new(
+                format!("s.parameters().{}", rust::member(name)),
+                *name,
+                sort.clone(),
+                Root::Global,
+            )
+        };
         all.extend(fields.iter().flat_map(|field| parts(parameter(field), sorts)));
     }
     all
@@ -56,19 +110,27 @@ fn globals(typed: &Typed, sorts: &Sorts) -> Vec<Operand> {
 /// The number of processes that all have heard in every round so far.
 pub(super) const KERNEL_SIZE: &str = "s.kernel().len()";
 
-/// A method of the state that computes a `Copy` value from it, or a condition from it and another state.
+/// A method of the state that computes a `Copy` value from it, or a condition from it and another
+/// state.
 fn method(typed: &Typed, function: &Function, sorts: &Sorts) -> Option<Operand> {
     let body = function.body.as_ref().ok().filter(|_| function.is_method())?;
     let sort = typed.sort(&body.ty).filter(|sort| sorts.is_copy(sort))?;
-    let is_state = |variable| body.any(&|e| e.variable() == Some(variable) && e.ty == Ty::of(&typed.source.state));
-    // The typed program does not show references, and a method that only reads a field may well return one.
+    let is_state = |variable| {
+        body.any(&|e| e.variable() == Some(variable) && e.ty == Ty::of(&typed.source.state))
+    };
+    // The typed program does not show references, and a method that only reads a field may well
+    // return one.
     if !function.params.iter().all(is_state) || is_access(body) {
         return None;
     }
     let name = rust::member(&function.name);
     match (function.params.len(), &sort) {
-        (1, Sort::Bool) => Some(Operand::test(format!("s[@].{name}()"), &function.name, Root::State)),
-        (2, Sort::Bool) => Some(Operand::test(format!("s[@].{name}(&s[$])"), &function.name, Root::State)),
+        (1, Sort::Bool) => {
+            Some(Operand::test(format!("s[@].{name}()"), &function.name, Root::State))
+        }
+        (2, Sort::Bool) => {
+            Some(Operand::test(format!("s[@].{name}(&s[$])"), &function.name, Root::State))
+        }
         (1, _) => Some(Operand::new(format!("s[@].{name}()"), &function.name, sort, Root::State)),
         _ => None,
     }
@@ -94,7 +156,8 @@ fn is_constant_at_first(typed: &Typed, field: &str) -> bool {
 /// That `process` has halted, as the text of an atom, if `halted` tests one field.
 pub(crate) fn halted(typed: &Typed, process: &str) -> Option<String> {
     let body = result(typed.halted.as_ref()?.body.as_ref().ok()?);
-    let (field, test) = body.call_of(OptionOp::IsSome).map_or((body, ""), |operands| (&operands[0], ".is_some()"));
+    let (field, test) =
+        body.call_of(OptionOp::IsSome).map_or((body, ""), |operands| (&operands[0], ".is_some()"));
     let Node::Field(_, member) = &field.node else { return None };
     Some(format!("s[{process}].{}{test}", rust::member(&member.name)))
 }

@@ -1,6 +1,7 @@
 //! Boolean circuits of conjunctions and negations, with equal gates shared.
 //!
-//! Example: `or([a, b])` is the negation of the gate `and([!a, !b])`, and `and([a, !a])` is [`Wire::FALSE`] without a gate.
+//! Example: `or([a, b])` is the negation of the gate `and([!a, !b])`, and `and([a, !a])` is
+//! [`Wire::FALSE`] without a gate.
 
 use rustc_hash::FxHashMap;
 use std::ops::Not;
@@ -66,7 +67,8 @@ impl Circuit {
     }
 
     pub fn and(&mut self, operands: impl IntoIterator<Item = Wire>) -> Wire {
-        let mut operands: Vec<Wire> = operands.into_iter().filter(|wire| *wire != Wire::TRUE).collect();
+        let mut operands: Vec<Wire> =
+            operands.into_iter().filter(|wire| *wire != Wire::TRUE).collect();
         operands.sort_unstable();
         operands.dedup();
         match operands[..] {

@@ -1,9 +1,11 @@
 //! From formulas with quantifiers, functions and cardinalities to a circuit, for one size.
 //!
-//! A function is a table whose entries are inputs of the circuit, created when they are first read. A set is a predicate with one more
-//! argument. The lattice is that of the subsets of a few elements.
+//! A function is a table whose entries are inputs of the circuit, created when they are first read.
+//! A set is a predicate with one more argument. The lattice is that of the subsets of a few
+//! elements.
 //!
-//! Example: with n = 2, `x(coord)` is the entry `x(0)` if `coord = 0`, and otherwise the entry `x(1)`.
+//! Example: with n = 2, `x(coord)` is the entry `x(0)` if `coord = 0`, and otherwise the entry
+//! `x(1)`.
 
 use super::circuit::{Circuit, Wire};
 use super::number::{Number, select};
@@ -71,7 +73,11 @@ impl<'a> Grounder<'a> {
     }
     pub fn range(&self, variable: Var) -> Grounded<RangeInclusive<i64>> {
         let sort = self.open.terms.variable_sort(variable);
-        if sort.element().is_some() { Err(Unsupported) } else { Ok(self.dimensions.of_variable(variable, sort, self.size)) }
+        if sort.element().is_some() {
+            Err(Unsupported)
+        } else {
+            Ok(self.dimensions.of_variable(variable, sort, self.size))
+        }
     }
     pub fn truth(&mut self, formula: Term) -> Grounded<Wire> {
         Ok(self.value(formula)?.truth())
@@ -82,10 +88,15 @@ impl<'a> Grounder<'a> {
 
     fn value(&mut self, term: Term) -> Grounded<Value> {
         let free = self.open.terms.free(term);
-        if free.len() > MAX_FREE_VARIABLES || self.circuit.len() > MAX_NODES || self.known.len() > MAX_NODES {
+        if free.len() > MAX_FREE_VARIABLES
+            || self.circuit.len() > MAX_NODES
+            || self.known.len() > MAX_NODES
+        {
             return Err(Unsupported);
         }
-        let bound = free.iter().try_fold(0, |all: u128, variable| Some(all << 8 | u128::from(*self.bindings.get(variable)? as u8)));
+        let bound = free.iter().try_fold(0, |all: u128, variable| {
+            Some(all << 8 | u128::from(*self.bindings.get(variable)? as u8))
+        });
         let key = (term, bound.ok_or(Unsupported)?);
         if let Some(known) = self.known.get(&key) {
             return Ok(known.clone());
@@ -106,13 +117,20 @@ impl<'a> Grounder<'a> {
                 self.apply(*fun, &arguments)
             }
             TermNode::Not(formula) => Value::Truth(!self.truth(*formula)?),
-            TermNode::And(parts) => Value::Truth(self.all(parts.iter(), |this, part| this.truth(*part))?),
-            TermNode::Or(parts) => Value::Truth(!self.all(parts.iter(), |this, part| Ok(!this.truth(*part)?))?),
+            TermNode::And(parts) => {
+                Value::Truth(self.all(parts.iter(), |this, part| this.truth(*part))?)
+            }
+            TermNode::Or(parts) => {
+                Value::Truth(!self.all(parts.iter(), |this, part| Ok(!this.truth(*part)?))?)
+            }
             TermNode::Ite(condition, then, otherwise) => match self.truth(*condition)? {
                 Wire::TRUE => self.value(*then)?,
                 Wire::FALSE => self.value(*otherwise)?,
                 condition => {
-                    let cases = vec![(condition, self.value(*then)?), (!condition, self.value(*otherwise)?)];
+                    let cases = vec![
+                        (condition, self.value(*then)?),
+                        (!condition, self.value(*otherwise)?),
+                    ];
                     self.select(cases)
                 }
             },
@@ -127,8 +145,12 @@ impl<'a> Grounder<'a> {
                 Value::Number(self.sum(parts)?)
             }
             TermNode::Mul(factor, number) => Value::Number(self.number(*number)?.times(*factor)),
-            TermNode::Forall(variables, body) => Value::Truth(self.for_all(variables, *body, true)?),
-            TermNode::Exists(variables, body) => Value::Truth(!self.for_all(variables, *body, false)?),
+            TermNode::Forall(variables, body) => {
+                Value::Truth(self.for_all(variables, *body, true)?)
+            }
+            TermNode::Exists(variables, body) => {
+                Value::Truth(!self.for_all(variables, *body, false)?)
+            }
             TermNode::Member(element, set) => {
                 let element = self.number(*element)?;
                 Value::Truth(self.member(element, *set)?)
@@ -143,18 +165,28 @@ impl<'a> Grounder<'a> {
 
     fn numbers(&mut self, terms: &[Term]) -> Grounded<Vec<Number>> {
         let is_set = |term: &Term| self.open.terms.sort(*term).element().is_some();
-        if terms.iter().any(is_set) { Err(Unsupported) } else { terms.iter().map(|term| self.number(*term)).collect() }
+        if terms.iter().any(is_set) {
+            Err(Unsupported)
+        } else {
+            terms.iter().map(|term| self.number(*term)).collect()
+        }
     }
     fn at_most(&mut self, a: Term, b: Term) -> Grounded<Wire> {
         let (a, b) = (self.number(a)?, self.number(b)?);
         Ok(a.at_most(&mut self.circuit, &b))
     }
     fn sum(&mut self, parts: Vec<Number>) -> Grounded<Number> {
-        let add = |sum: Number, part: Number| Some(sum.plus(&mut self.circuit, &part)).filter(|sum| sum.values().len() <= MAX_VALUES);
+        let add = |sum: Number, part: Number| {
+            Some(sum.plus(&mut self.circuit, &part)).filter(|sum| sum.values().len() <= MAX_VALUES)
+        };
         parts.into_iter().try_fold(Number::constant(0), add).ok_or(Unsupported)
     }
     /// A conjunction, up to the first part that is false.
-    fn all<T>(&mut self, parts: impl Iterator<Item = T>, mut wire: impl FnMut(&mut Self, T) -> Grounded<Wire>) -> Grounded<Wire> {
+    fn all<T>(
+        &mut self,
+        parts: impl Iterator<Item = T>,
+        mut wire: impl FnMut(&mut Self, T) -> Grounded<Wire>,
+    ) -> Grounded<Wire> {
         let mut wires = vec![];
         for part in parts {
             match wire(self, part)? {
@@ -166,8 +198,12 @@ impl<'a> Grounder<'a> {
     }
     /// Whether `body` has this truth value for all values of the variables.
     fn for_all(&mut self, variables: &[Var], body: Term, value: bool) -> Grounded<Wire> {
-        let Some((&variable, rest)) = variables.split_first() else { return Ok(self.truth(body)?.with(value)) };
-        self.all(self.range(variable)?, |this, bound| this.binding(variable, bound, |this| this.for_all(rest, body, value)))
+        let Some((&variable, rest)) = variables.split_first() else {
+            return Ok(self.truth(body)?.with(value));
+        };
+        self.all(self.range(variable)?, |this, bound| {
+            this.binding(variable, bound, |this| this.for_all(rest, body, value))
+        })
     }
     fn binding<T>(&mut self, variable: Var, value: i64, work: impl FnOnce(&mut Self) -> T) -> T {
         let outer = self.bindings.insert(variable, value);
@@ -177,37 +213,48 @@ impl<'a> Grounder<'a> {
     }
 
     fn member(&mut self, element: Number, set: Term) -> Grounded<Wire> {
-        let TermNode::App(fun, arguments) = self.open.terms.node(set) else { return Err(Unsupported) };
+        let TermNode::App(fun, arguments) = self.open.terms.node(set) else {
+            return Err(Unsupported);
+        };
         let mut arguments = self.numbers(arguments)?;
         arguments.push(element);
         Ok(self.apply(*fun, &arguments).truth())
     }
     fn members(&mut self, set: Term) -> Grounded<Vec<Wire>> {
         match (self.open.terms.node(set), self.open.terms.sort(set).element()) {
-            (&TermNode::Comprehension(variable, body), _) => {
-                self.range(variable)?.map(|value| self.binding(variable, value, |this| this.truth(body))).collect()
-            }
-            (TermNode::App(fun, _), Some(sort)) => {
-                self.dimensions.of_result(*fun, sort, self.size).map(|value| self.member(Number::constant(value), set)).collect()
-            }
+            (&TermNode::Comprehension(variable, body), _) => self
+                .range(variable)?
+                .map(|value| self.binding(variable, value, |this| this.truth(body)))
+                .collect(),
+            (TermNode::App(fun, _), Some(sort)) => self
+                .dimensions
+                .of_result(*fun, sort, self.size)
+                .map(|value| self.member(Number::constant(value), set))
+                .collect(),
             _ => Err(Unsupported),
         }
     }
 
     fn select(&mut self, cases: Vec<(Wire, Value)>) -> Value {
         if cases.iter().all(|(_, value)| matches!(value, Value::Truth(_))) {
-            let cases: Vec<(Wire, Wire)> = cases.into_iter().map(|(condition, value)| (condition, value.truth())).collect();
+            let cases: Vec<(Wire, Wire)> =
+                cases.into_iter().map(|(condition, value)| (condition, value.truth())).collect();
             return Value::Truth(select(&mut self.circuit, &cases));
         }
-        let cases: Vec<(Wire, Number)> = cases.into_iter().map(|(condition, value)| (condition, value.number())).collect();
+        let cases: Vec<(Wire, Number)> =
+            cases.into_iter().map(|(condition, value)| (condition, value.number())).collect();
         Value::Number(Number::select(&mut self.circuit, &cases))
     }
 
     fn apply(&mut self, fun: Fun, arguments: &[Number]) -> Value {
         let symbols = &self.open.symbols;
         match arguments {
-            [] if self.open.terms.find("n") == Some(fun) => Value::Number(Number::constant(self.size.n)),
-            [] if let Some((_, least)) = symbols.large.filter(|(large, _)| *large == fun) => Value::Number(Number::constant(least)),
+            [] if self.open.terms.find("n") == Some(fun) => {
+                Value::Number(Number::constant(self.size.n))
+            }
+            [] if let Some((_, least)) = symbols.large.filter(|(large, _)| *large == fun) => {
+                Value::Number(Number::constant(least))
+            }
             [number] if symbols.identities.contains(&fun) => Value::Number(number.clone()),
             [a, b] if symbols.below == Some(fun) => {
                 let each_bit = (0..self.size.lattice_bits()).map(|bit| {
@@ -221,8 +268,11 @@ impl<'a> Grounder<'a> {
         }
     }
     fn has_bit(&mut self, element: &Number, bit: u32) -> Wire {
-        let cases: Vec<Wire> =
-            element.values().filter(|value| value >> bit & 1 == 1).map(|value| self.circuit.and(element.bounds(value))).collect();
+        let cases: Vec<Wire> = element
+            .values()
+            .filter(|value| value >> bit & 1 == 1)
+            .map(|value| self.circuit.and(element.bounds(value)))
+            .collect();
         self.circuit.or(cases)
     }
     /// Chooses among the entries whose first arguments are `key`.
@@ -231,7 +281,10 @@ impl<'a> Grounder<'a> {
         let mut cases = vec![];
         for value in argument.values() {
             key.push(value);
-            cases.push((self.circuit.and(argument.bounds(value)), self.look_up(fun, arguments, key)));
+            cases.push((
+                self.circuit.and(argument.bounds(value)),
+                self.look_up(fun, arguments, key),
+            ));
             key.pop();
         }
         if argument.as_constant().is_some() { cases.swap_remove(0).1 } else { self.select(cases) }
@@ -244,13 +297,26 @@ impl<'a> Grounder<'a> {
         }
         let symbol = self.open.terms.symbol(fun);
         let value = if symbol.result == Sort::Bool || symbol.result.element().is_some() {
-            let keys = symbol.arguments.iter().enumerate().map(|(k, sort)| self.dimensions.of_argument(fun, k, *sort, self.size));
-            let elements = symbol.result.element().map(|sort| self.dimensions.of_result(fun, sort, self.size));
-            let is_in_range = keys.chain(elements).zip(key).all(|(range, value)| range.contains(value));
+            let keys = symbol
+                .arguments
+                .iter()
+                .enumerate()
+                .map(|(k, sort)| self.dimensions.of_argument(fun, k, *sort, self.size));
+            let elements =
+                symbol.result.element().map(|sort| self.dimensions.of_result(fun, sort, self.size));
+            let is_in_range =
+                keys.chain(elements).zip(key).all(|(range, value)| range.contains(value));
             // Collections have no key outside of the ranges.
-            Value::Truth(if is_in_range || symbol.role == Role::Aggregate { self.circuit.input() } else { Wire::FALSE })
+            Value::Truth(if is_in_range || symbol.role == Role::Aggregate {
+                self.circuit.input()
+            } else {
+                Wire::FALSE
+            })
         } else {
-            Value::Number(Number::unknown(&mut self.circuit, self.dimensions.of_result(fun, symbol.result, self.size)))
+            Value::Number(Number::unknown(
+                &mut self.circuit,
+                self.dimensions.of_result(fun, symbol.result, self.size),
+            ))
         };
         self.tables.entry(fun).or_default().insert(key.to_vec(), value.clone());
         value

@@ -1,6 +1,7 @@
 //! An algorithm at one size: questions about clauses, and the rows of their counterexamples.
 //!
-//! Processes are interchangeable in the formulas. So if a clause fails at all, it fails for (i, j) = (0, 0) or (0, 1) in some counterexample.
+//! Processes are interchangeable in the formulas. So if a clause fails at all, it fails for (i,
+//! j) = (0, 0) or (0, 1) in some counterexample.
 
 use super::circuit::Wire;
 use super::ground::{Grounder, Unsupported};
@@ -77,7 +78,8 @@ pub(crate) struct Instance<'a> {
     solvers: BTreeMap<Stage, Sat>,
     /// The wire that says that a clause holds at all points.
     clauses: BTreeMap<(Vec<Literal>, Side), Wire>,
-    /// The stage of the last satisfying assignment, and the values of the nodes that were needed so far.
+    /// The stage of the last satisfying assignment, and the values of the nodes that were needed so
+    /// far.
     model: (Stage, Vec<bool>),
     /// The work outside of the solvers, in propagations.
     work: u64,
@@ -85,29 +87,51 @@ pub(crate) struct Instance<'a> {
 
 impl<'a> Instance<'a> {
     /// Every atom of `open` has a formula.
-    pub fn new(open: &'a Open, dimensions: &'a Dimensions, size: Size) -> Result<Self, Unsupported> {
+    pub fn new(
+        open: &'a Open,
+        dimensions: &'a Dimensions,
+        size: Size,
+    ) -> Result<Self, Unsupported> {
         let mut grounder = Grounder::new(open, dimensions, size);
         let keys: Vec<i64> = open.key.map_or(Ok(0..=0), |key| grounder.range(key))?.collect();
         let pairs = (0..size.n).flat_map(|i| (0..size.n).map(move |j| [i, j]));
-        let places: Vec<([i64; 2], i64)> = pairs.flat_map(|pair| keys.iter().map(move |key| (pair, *key))).collect();
-        let mut points: Vec<Point> =
-            places.iter().map(|&(processes, _)| Point { processes, correct: Wire::TRUE, atoms: Default::default() }).collect();
+        let places: Vec<([i64; 2], i64)> =
+            pairs.flat_map(|pair| keys.iter().map(move |key| (pair, *key))).collect();
+        let mut points: Vec<Point> = places
+            .iter()
+            .map(|&(processes, _)| Point {
+                processes,
+                correct: Wire::TRUE,
+                atoms: Default::default(),
+            })
+            .collect();
         let mut ends = [0; 3];
         for side in [Side::Before, Side::Within, Side::Ending] {
             let is_used = side != Side::Within || open.rounds.len() > 1;
             for (point, (processes, key)) in points.iter_mut().zip(&places).filter(|_| is_used) {
-                let bindings = open.processes.into_iter().zip(*processes).chain(open.key.map(|variable| (variable, *key)));
+                let bindings = open
+                    .processes
+                    .into_iter()
+                    .zip(*processes)
+                    .chain(open.key.map(|variable| (variable, *key)));
                 bindings.for_each(|(variable, value)| grounder.bind(variable, value));
                 point.correct = grounder.truth(open.correct)?;
                 for atom in open.atoms.iter().flatten() {
-                    let formula = if side == Side::Before { atom.before } else { Some(atom.after[side as usize - 1]) };
-                    point.atoms[side as usize].push(formula.map_or(Ok(Wire::FALSE), |formula| grounder.truth(formula))?);
+                    let formula = if side == Side::Before {
+                        atom.before
+                    } else {
+                        Some(atom.after[side as usize - 1])
+                    };
+                    point.atoms[side as usize]
+                        .push(formula.map_or(Ok(Wire::FALSE), |formula| grounder.truth(formula))?);
                 }
             }
             ends[side as usize] = grounder.circuit.len();
         }
-        let (solvers, clauses, model) = (BTreeMap::new(), BTreeMap::new(), (Stage::Initial, vec![]));
-        let mut instance = Instance { size, open, grounder, points, ends, solvers, clauses, model, work: 0 };
+        let (solvers, clauses, model) =
+            (BTreeMap::new(), BTreeMap::new(), (Stage::Initial, vec![]));
+        let mut instance =
+            Instance { size, open, grounder, points, ends, solvers, clauses, model, work: 0 };
         for stage in (0..open.rounds.len()).map(Stage::Through).chain([Stage::Initial]) {
             instance.hypotheses(stage)?;
         }
@@ -119,9 +143,18 @@ impl<'a> Instance<'a> {
         self.work + self.solvers.values().map(Sat::propagations).sum::<u64>()
     }
 
-    /// Whether the answer to `question` is yes at a stage where the `assumed` clauses hold at `side`.
-    pub fn ask(&mut self, stage: Stage, assumed: &[&[Literal]], side: Side, question: Question<'_>) -> Outcome {
-        let Ok((given, failures)) = self.hypotheses(stage).and_then(|given| self.failures(given, question)) else {
+    /// Whether the answer to `question` is yes at a stage where the `assumed` clauses hold at
+    /// `side`.
+    pub fn ask(
+        &mut self,
+        stage: Stage,
+        assumed: &[&[Literal]],
+        side: Side,
+        question: Question<'_>,
+    ) -> Outcome {
+        let Ok((given, failures)) =
+            self.hypotheses(stage).and_then(|given| self.failures(given, question))
+        else {
             return Outcome::Unknown;
         };
         let clauses: Vec<Wire> = assumed.iter().map(|clause| self.clause(clause, side)).collect();
@@ -130,7 +163,8 @@ impl<'a> Instance<'a> {
             let first = given.len() + failure.len();
             match self.solve(stage, &[&given[..], &failure, &clauses].concat()) {
                 Answer::Satisfiable => return Outcome::Fails,
-                Answer::Unsatisfiable(core) => needed.extend(core.into_iter().filter_map(|position| position.checked_sub(first))),
+                Answer::Unsatisfiable(core) => needed
+                    .extend(core.into_iter().filter_map(|position| position.checked_sub(first))),
                 Answer::GivenUp => is_decided = false,
             }
         }
@@ -139,7 +173,9 @@ impl<'a> Instance<'a> {
 
     /// Whether `formula` can hold in an initial state.
     pub fn admits(&mut self, formula: Term) -> bool {
-        let wires = self.hypotheses(Stage::Initial).and_then(|given| Ok([given, vec![self.grounder.truth(formula)?]].concat()));
+        let wires = self
+            .hypotheses(Stage::Initial)
+            .and_then(|given| Ok([given, vec![self.grounder.truth(formula)?]].concat()));
         wires.is_ok_and(|wires| matches!(self.solve(Stage::Initial, &wires), Answer::Satisfiable))
     }
 
@@ -148,7 +184,9 @@ impl<'a> Instance<'a> {
         self.evaluate(self.ends[side as usize]);
         let nodes = &self.model.1;
         let correct = self.points.iter().filter(|point| point.correct.value(nodes));
-        let mut rows: Vec<Row> = correct.map(|point| Row::new(point.atoms[side as usize].iter().map(|atom| atom.value(nodes)))).collect();
+        let mut rows: Vec<Row> = correct
+            .map(|point| Row::new(point.atoms[side as usize].iter().map(|atom| atom.value(nodes))))
+            .collect();
         self.work += (self.points.len() * self.open.atoms.len() / 32) as u64;
         rows.sort_unstable();
         rows.dedup();
@@ -167,7 +205,10 @@ impl<'a> Instance<'a> {
     pub(super) fn solve(&mut self, stage: Stage, assumptions: &[Wire]) -> Answer {
         self.model.0 = stage;
         self.model.1.clear();
-        self.solvers.entry(stage).or_insert_with(Sat::new).solve(&self.grounder.circuit, assumptions)
+        self.solvers
+            .entry(stage)
+            .or_insert_with(Sat::new)
+            .solve(&self.grounder.circuit, assumptions)
     }
 
     pub(super) fn hypotheses(&mut self, stage: Stage) -> Result<Vec<Wire>, Unsupported> {
@@ -183,7 +224,11 @@ impl<'a> Instance<'a> {
     }
 
     /// The hypotheses of a question, and the ways in which it can fail.
-    fn failures(&mut self, mut given: Vec<Wire>, question: Question<'_>) -> Result<(Vec<Wire>, Vec<Vec<Wire>>), Unsupported> {
+    fn failures(
+        &mut self,
+        mut given: Vec<Wire>,
+        question: Question<'_>,
+    ) -> Result<(Vec<Wire>, Vec<Vec<Wire>>), Unsupported> {
         let failures = match question {
             Question::Formula(hypotheses, goal) => {
                 for hypothesis in hypotheses {
@@ -192,8 +237,10 @@ impl<'a> Instance<'a> {
                 vec![vec![!self.grounder.truth(goal)?]]
             }
             Question::Clause(literals, side) => {
-                let representatives = self.points.iter().filter(|point| matches!(point.processes, [0, 0 | 1]));
-                let mut failures: Vec<Vec<Wire>> = representatives.map(|point| point.failure(literals, side).collect()).collect();
+                let representatives =
+                    self.points.iter().filter(|point| matches!(point.processes, [0, 0 | 1]));
+                let mut failures: Vec<Vec<Wire>> =
+                    representatives.map(|point| point.failure(literals, side).collect()).collect();
                 failures.sort_unstable();
                 failures.dedup();
                 failures
@@ -205,7 +252,8 @@ impl<'a> Instance<'a> {
     fn clause(&mut self, literals: &[Literal], side: Side) -> Wire {
         let (circuit, points) = (&mut self.grounder.circuit, &self.points);
         *self.clauses.entry((literals.to_vec(), side)).or_insert_with(|| {
-            let each: Vec<Wire> = points.iter().map(|point| !circuit.and(point.failure(literals, side))).collect();
+            let each: Vec<Wire> =
+                points.iter().map(|point| !circuit.and(point.failure(literals, side))).collect();
             circuit.and(each)
         })
     }
@@ -214,6 +262,9 @@ impl<'a> Instance<'a> {
 impl Point {
     /// The wires that are all true if the clause fails here.
     fn failure(&self, literals: &[Literal], side: Side) -> impl Iterator<Item = Wire> {
-        literals.iter().map(move |literal| self.atoms[side as usize][literal.atom].with(!literal.positive)).chain([self.correct])
+        literals
+            .iter()
+            .map(move |literal| self.atoms[side as usize][literal.atom].with(!literal.positive))
+            .chain([self.correct])
     }
 }

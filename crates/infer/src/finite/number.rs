@@ -1,13 +1,16 @@
-//! Integers with few possible values, in the order encoding (Tamura et al. 2009): a wire for each statement "it is at least v".
+//! Integers with few possible values, in the order encoding (Tamura et al. 2009): a wire for each
+//! statement "it is at least v".
 //!
-//! Example: a number from 0 to 2 has the wires `≥ 1` and `≥ 2`. Three times that number has the same wires, as `≥ 3` and `≥ 6`.
+//! Example: a number from 0 to 2 has the wires `≥ 1` and `≥ 2`. Three times that number has the
+//! same wires, as `≥ 3` and `≥ 6`.
 
 use super::circuit::{Circuit, Wire};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::rc::Rc;
 
-/// The possible values in ascending order, each with the wire that says "at least this". The first wire is true.
+/// The possible values in ascending order, each with the wire that says "at least this". The first
+/// wire is true.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Number(Rc<[(i64, Wire)]>);
 
@@ -61,7 +64,11 @@ impl Number {
     }
 
     pub fn at_most(&self, circuit: &mut Circuit, other: &Number) -> Wire {
-        let steps: Vec<Wire> = self.0.iter().map(|&(value, wire)| circuit.or([!wire, other.at_least(value)])).collect();
+        let steps: Vec<Wire> = self
+            .0
+            .iter()
+            .map(|&(value, wire)| circuit.or([!wire, other.at_least(value)]))
+            .collect();
         circuit.and(steps)
     }
     pub fn equals(&self, circuit: &mut Circuit, other: &Number) -> Wire {
@@ -73,7 +80,9 @@ impl Number {
         let mut ways: BTreeMap<i64, Vec<Wire>> = BTreeMap::new();
         for &(a, at_least_a) in self.0.iter() {
             for &(b, at_least_b) in other.0.iter() {
-                ways.entry(a.saturating_add(b)).or_default().push(circuit.and([at_least_a, at_least_b]));
+                ways.entry(a.saturating_add(b))
+                    .or_default()
+                    .push(circuit.and([at_least_a, at_least_b]));
             }
         }
         // The sum is at least v if some pair adds up to v, or to the next larger value.
@@ -91,14 +100,19 @@ impl Number {
         match factor {
             0 => Number::constant(0),
             1.. => Number::from_steps(self.0.iter().map(|&(value, wire)| (scaled(value), wire))),
-            _ => Number::from_steps(self.0.iter().rev().map(|&(value, _)| (scaled(value), self.bounds(value)[1]))),
+            _ => Number::from_steps(
+                self.0.iter().rev().map(|&(value, _)| (scaled(value), self.bounds(value)[1])),
+            ),
         }
     }
     /// The number of the case whose condition holds. Exactly one does.
     pub fn select(circuit: &mut Circuit, cases: &[(Wire, Number)]) -> Number {
         let values: BTreeSet<i64> = cases.iter().flat_map(|(_, number)| number.values()).collect();
         let mut step = |value: i64| {
-            let wires: Vec<(Wire, Wire)> = cases.iter().map(|(condition, number)| (*condition, number.at_least(value))).collect();
+            let wires: Vec<(Wire, Wire)> = cases
+                .iter()
+                .map(|(condition, number)| (*condition, number.at_least(value)))
+                .collect();
             (value, select(circuit, &wires))
         };
         Number::from_steps(values.into_iter().map(&mut step).collect::<Vec<_>>())
@@ -112,7 +126,8 @@ pub(super) fn select(circuit: &mut Circuit, cases: &[(Wire, Wire)]) -> Wire {
     {
         return *first;
     }
-    let taken: Vec<Wire> = cases.iter().map(|&(condition, wire)| circuit.and([condition, wire])).collect();
+    let taken: Vec<Wire> =
+        cases.iter().map(|&(condition, wire)| circuit.and([condition, wire])).collect();
     circuit.or(taken)
 }
 
@@ -124,18 +139,25 @@ mod tests {
     fn arithmetic_agrees_with_integers_on_every_input() {
         let mut circuit = Circuit::new();
         let (a, b) = (Number::unknown(&mut circuit, -1..=2), Number::unknown(&mut circuit, 0..=3));
-        let inputs: Vec<usize> = (1..circuit.len()).filter(|node| circuit.operands(*node).is_none()).collect();
-        let sum = a.times(3).plus(&mut circuit, &b.times(-2)).plus(&mut circuit, &Number::constant(5));
+        let inputs: Vec<usize> =
+            (1..circuit.len()).filter(|node| circuit.operands(*node).is_none()).collect();
+        let sum =
+            a.times(3).plus(&mut circuit, &b.times(-2)).plus(&mut circuit, &Number::constant(5));
         let (below, same) = (a.at_most(&mut circuit, &b), a.times(2).equals(&mut circuit, &b));
         let larger = Number::select(&mut circuit, &[(below, b.clone()), (!below, a.clone())]);
         let mut seen = BTreeSet::new();
         for bits in 0..1u32 << inputs.len() {
             let mut nodes = vec![];
-            circuit.evaluate(&mut nodes, circuit.len(), |node| inputs.iter().position(|n| *n == node).is_some_and(|k| bits >> k & 1 == 1));
+            circuit.evaluate(&mut nodes, circuit.len(), |node| {
+                inputs.iter().position(|n| *n == node).is_some_and(|k| bits >> k & 1 == 1)
+            });
             let (x, y) = (a.value(&nodes), b.value(&nodes));
             assert_eq!((sum.value(&nodes), larger.value(&nodes)), (3 * x - 2 * y + 5, x.max(y)));
             assert_eq!((below.value(&nodes), same.value(&nodes)), (x <= y, 2 * x == y));
-            assert!((-9..12).all(|bound| sum.at_least(bound).value(&nodes) == (3 * x - 2 * y + 5 >= bound)));
+            assert!(
+                (-9..12)
+                    .all(|bound| sum.at_least(bound).value(&nodes) == (3 * x - 2 * y + 5 >= bound))
+            );
             seen.insert((x, y));
         }
         assert_eq!(seen.len(), 16);

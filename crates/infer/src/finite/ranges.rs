@@ -1,8 +1,10 @@
 //! Which numbers have to do with each other, and which values each takes in a small system.
 //!
-//! Numbers that the algorithm never compares or assigns to each other have different *dimensions*, and no atom relates them.
+//! Numbers that the algorithm never compares or assigns to each other have different *dimensions*,
+//! and no atom relates them.
 //!
-//! Example: in Raft the commit index has the dimension of the log's length, and ranges up to the longest log. Terms have another one.
+//! Example: in Raft the commit index has the dimension of the log's length, and ranges up to the
+//! longest log. Terms have another one.
 
 use heardof_logic::keys::{Classes, Place};
 use heardof_prove::lower::open::Open;
@@ -11,7 +13,8 @@ use heardof_prove::term::{Fun, Sort, Term, TermNode, Terms, Var};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-/// The largest number of a dimension that is neither a count nor a key, unless the algorithm names a larger one.
+/// The largest number of a dimension that is neither a count nor a key, unless the algorithm names
+/// a larger one.
 const LARGEST: i64 = 3;
 /// Larger numerals are mostly the limits of types, and widen no range.
 const MAX_NUMERAL: i64 = 12;
@@ -50,16 +53,31 @@ pub(crate) struct Dimensions {
 impl Dimensions {
     pub fn of(open: &Open) -> Dimensions {
         let conditions = open.goals.iter().map(|goal| &goal.condition);
-        let of_goals =
-            conditions.flat_map(|c| c.hypotheses.iter().filter(|h| h.origin() != Origin::Sort("round")).map(|h| h.formula).chain([c.goal]));
+        let of_goals = conditions.flat_map(|c| {
+            c.hypotheses
+                .iter()
+                .filter(|h| h.origin() != Origin::Sort("round"))
+                .map(|h| h.formula)
+                .chain([c.goal])
+        });
         let of_rounds = open.rounds.iter().flat_map(|round| &round.through);
-        let formulas: Vec<Term> = of_goals.chain(of_rounds.chain(&open.initial).copied()).collect::<BTreeSet<_>>().into_iter().collect();
+        let formulas: Vec<Term> = of_goals
+            .chain(of_rounds.chain(&open.initial).copied())
+            .collect::<BTreeSet<_>>()
+            .into_iter()
+            .collect();
         let (terms, classes) = (&open.terms, Classes::new(&open.terms, [&formulas[..]]));
         let has_keys = terms.occurring(&formulas).into_iter().any(|fun| {
             let arguments = terms.symbol(fun).arguments.iter().enumerate();
-            arguments.filter(|(_, sort)| sort.is_number()).any(|(position, _)| classes.is_key(Place::Argument(fun, position)))
+            arguments
+                .filter(|(_, sort)| sort.is_number())
+                .any(|(position, _)| classes.is_key(Place::Argument(fun, position)))
         });
-        let round = open.symbols.round.filter(|_| open.symbols.phase.is_some()).map(|round| (round, open.rounds.len() as i64));
+        let round = open
+            .symbols
+            .round
+            .filter(|_| open.symbols.phase.is_some())
+            .map(|round| (round, open.rounds.len() as i64));
         let (variables, numerals, ordered) = Default::default();
         let mut dimensions = Dimensions { classes, variables, numerals, ordered, has_keys, round };
         subterms(terms, &formulas).into_iter().for_each(|term| dimensions.note(terms, term));
@@ -69,14 +87,28 @@ impl Dimensions {
     fn note(&mut self, terms: &Terms, term: Term) {
         match *terms.node(term) {
             TermNode::Var(variable) => _ = self.variables.insert(variable),
-            TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b) if terms.sort(a).is_number() => {
-                let Some(class) = [a, b].into_iter().find_map(|side| self.classes.of_term(terms, side)) else { return };
-                let numeral = [a, b].into_iter().find_map(|side| if let TermNode::Int(k) = terms.node(side) { Some(*k) } else { None });
+            TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b)
+                if terms.sort(a).is_number() =>
+            {
+                let Some(class) =
+                    [a, b].into_iter().find_map(|side| self.classes.of_term(terms, side))
+                else {
+                    return;
+                };
+                let numeral = [a, b].into_iter().find_map(|side| {
+                    if let TermNode::Int(k) = terms.node(side) { Some(*k) } else { None }
+                });
                 match numeral {
                     Some(k @ 1..=MAX_NUMERAL) => {
-                        _ = self.numerals.entry(class).and_modify(|largest| *largest = k.max(*largest)).or_insert(k)
+                        _ = self
+                            .numerals
+                            .entry(class)
+                            .and_modify(|largest| *largest = k.max(*largest))
+                            .or_insert(k)
                     }
-                    None if !matches!(terms.node(term), TermNode::Eq(..)) => _ = self.ordered.insert(class),
+                    None if !matches!(terms.node(term), TermNode::Eq(..)) => {
+                        _ = self.ordered.insert(class)
+                    }
                     _ => {}
                 }
             }
@@ -88,15 +120,20 @@ impl Dimensions {
         self.has_keys
     }
 
-    /// Whether an atom compares only numbers of one dimension, and values by their order only if the algorithm does. This also keeps
-    /// a type parameter apart from the type that it was instantiated with.
+    /// Whether an atom compares only numbers of one dimension, and values by their order only if
+    /// the algorithm does. This also keeps a type parameter apart from the type that it was
+    /// instantiated with.
     pub fn admit(&self, terms: &Terms, atom: Term) -> bool {
         subterms(terms, &[atom]).into_iter().all(|term| match *terms.node(term) {
-            TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b) if terms.sort(a).is_number() => {
+            TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b)
+                if terms.sort(a).is_number() =>
+            {
                 let mut classes = BTreeSet::new();
                 [a, b].into_iter().for_each(|side| self.collect(terms, side, &mut classes));
-                let orders_values = terms.sort(a) == Sort::Value && !matches!(terms.node(term), TermNode::Eq(..));
-                classes.len() <= 1 && !(orders_values && classes.iter().any(|class| !self.ordered.contains(class)))
+                let orders_values =
+                    terms.sort(a) == Sort::Value && !matches!(terms.node(term), TermNode::Eq(..));
+                classes.len() <= 1
+                    && !(orders_values && classes.iter().any(|class| !self.ordered.contains(class)))
             }
             _ => true,
         })
@@ -104,9 +141,16 @@ impl Dimensions {
     /// Adds the dimensions of the parts of a number.
     fn collect(&self, terms: &Terms, number: Term, classes: &mut BTreeSet<Place>) {
         match terms.node(number) {
-            TermNode::App(..) | TermNode::Card(_) => classes.extend(self.classes.of_term(terms, number)),
-            TermNode::Ite(_, a, b) => [a, b].into_iter().for_each(|case| self.collect(terms, *case, classes)),
-            _ => terms.children(number).into_iter().for_each(|part| self.collect(terms, part, classes)),
+            TermNode::App(..) | TermNode::Card(_) => {
+                classes.extend(self.classes.of_term(terms, number))
+            }
+            TermNode::Ite(_, a, b) => {
+                [a, b].into_iter().for_each(|case| self.collect(terms, *case, classes))
+            }
+            _ => terms
+                .children(number)
+                .into_iter()
+                .for_each(|part| self.collect(terms, part, classes)),
         }
     }
 
@@ -118,22 +162,32 @@ impl Dimensions {
             _ => range,
         }
     }
-    pub(super) fn of_argument(&self, fun: Fun, position: usize, sort: Sort, size: Size) -> RangeInclusive<i64> {
+    pub(super) fn of_argument(
+        &self,
+        fun: Fun,
+        position: usize,
+        sort: Sort,
+        size: Size,
+    ) -> RangeInclusive<i64> {
         self.at(Place::Argument(fun, position), sort, size)
     }
-    /// A quantifier over keys sees one key more than a collection can have. So a step that would add this key is impossible, instead of
-    /// one that loses it.
+    /// A quantifier over keys sees one key more than a collection can have. So a step that would
+    /// add this key is impossible, instead of one that loses it.
     pub(super) fn of_variable(&self, variable: Var, sort: Sort, size: Size) -> RangeInclusive<i64> {
         let place = Place::Variable(0, variable);
         let is_of_atom = !self.variables.contains(&variable);
         let mut range = self.at(place, sort, size);
         if is_of_atom && sort.is_number() {
             // The dimension is not known, so the variable covers those of all keys.
-            let counts = self.classes.is_key(Place::Count).then(|| *self.at(Place::Count, sort, size).end());
-            let longest = if sort == Sort::Int && self.has_keys { size.longest } else { *range.end() };
+            let counts =
+                self.classes.is_key(Place::Count).then(|| *self.at(Place::Count, sort, size).end());
+            let longest =
+                if sort == Sort::Int && self.has_keys { size.longest } else { *range.end() };
             range = 0..=longest.max(counts.unwrap_or(0));
         }
-        *range.start()..=*range.end() + i64::from(!is_of_atom && self.classes.is_key(place) && sort.is_number())
+        *range.start()
+            ..=*range.end()
+                + i64::from(!is_of_atom && self.classes.is_key(place) && sort.is_number())
     }
 
     fn at(&self, place: Place, sort: Sort, size: Size) -> RangeInclusive<i64> {
@@ -150,7 +204,8 @@ impl Dimensions {
             _ => LARGEST,
         };
         // -1 stands for `None` in an option of a count or a phase.
-        -i64::from(sort != Sort::Value)..=largest.max(self.numerals.get(&class).map_or(0, |numeral| numeral + 1))
+        -i64::from(sort != Sort::Value)
+            ..=largest.max(self.numerals.get(&class).map_or(0, |numeral| numeral + 1))
     }
 }
 

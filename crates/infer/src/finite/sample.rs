@@ -1,6 +1,8 @@
-//! Random runs of a small system. Every invariant must allow the rows of their states, which spares the search most false clauses.
+//! Random runs of a small system. Every invariant must allow the rows of their states, which spares
+//! the search most false clauses.
 //!
-//! The solver takes each step: it is given the state, and as many of the adversary's random choices as the communication predicates allow.
+//! The solver takes each step: it is given the state, and as many of the adversary's random choices
+//! as the communication predicates allow.
 
 use super::circuit::Wire;
 use super::instance::{Instance, Stage};
@@ -9,7 +11,8 @@ use heardof_prove::term::{Fun, Role, Sort};
 
 /// The chances in 16 that a message is heard. A round takes one of them.
 const DELIVERY: [u64; 6] = [16, 16, 14, 12, 10, 7];
-/// How many conflicts a step resolves by giving up one choice. After each further conflict it gives up half of the later choices.
+/// How many conflicts a step resolves by giving up one choice. After each further conflict it gives
+/// up half of the later choices.
 const CAREFUL_RETRIES: usize = 16;
 
 /// Takes random steps. The same seed gives the same runs.
@@ -30,16 +33,19 @@ impl Walker {
         (mixed ^ mixed >> 31) % bound
     }
 
-    /// Makes a random initial state the last assignment of `instance`. Returns whether there is one.
+    /// Makes a random initial state the last assignment of `instance`. Returns whether there is
+    /// one.
     pub fn start(&mut self, instance: &mut Instance<'_>) -> bool {
         let open = instance.open;
-        let is_fixed = |fun: Fun| open.terms.symbol(fun).role == Role::Given && !is_choice(instance, fun);
+        let is_fixed =
+            |fun: Fun| open.terms.symbol(fun).role == Role::Given && !is_choice(instance, fun);
         let wishes = self.wishes(instance, &is_fixed);
         satisfy(instance, Stage::Initial, vec![], wishes)
     }
 
-    /// Takes `round` from the state of the last assignment: an initial one if `is_first`, otherwise the one after its round. Returns
-    /// whether the round is possible within the ranges of the numbers.
+    /// Takes `round` from the state of the last assignment: an initial one if `is_first`, otherwise
+    /// the one after its round. Returns whether the round is possible within the ranges of the
+    /// numbers.
     pub fn step(&mut self, instance: &mut Instance<'_>, round: usize, is_first: bool) -> bool {
         let state = state(instance, round, is_first);
         let wishes = self.wishes(instance, &|fun| is_choice(instance, fun));
@@ -55,9 +61,14 @@ impl Walker {
         for (fun, table) in instance.grounder.tables.iter().filter(|(fun, _)| wanted(**fun)) {
             for number in table.values().map(|entry| entry.number()) {
                 let is_value = instance.open.terms.symbol(*fun).result == Sort::Value;
-                let values: Vec<i64> = number.values().take(if is_value { most } else { usize::MAX }).collect();
+                let values: Vec<i64> =
+                    number.values().take(if is_value { most } else { usize::MAX }).collect();
                 let is_heard = instance.open.symbols.heard == Some(*fun);
-                let value = if is_heard { i64::from(self.below(16) < delivery) } else { values[self.below(values.len() as u64) as usize] };
+                let value = if is_heard {
+                    i64::from(self.below(16) < delivery)
+                } else {
+                    values[self.below(values.len() as u64) as usize]
+                };
                 wishes.push(number.bounds(value));
                 let (last, other) = (wishes.len() - 1, self.below(wishes.len() as u64) as usize);
                 wishes.swap(last, other);
@@ -75,25 +86,45 @@ fn is_choice(instance: &Instance<'_>, fun: Fun) -> bool {
 fn state(instance: &mut Instance<'_>, round: usize, is_first: bool) -> Vec<Wire> {
     let (open, symbols) = (instance.open, &instance.open.symbols);
     let mut moves = vec![];
-    let tables: Vec<(Fun, Vec<Vec<i64>>)> =
-        instance.grounder.tables.iter().map(|(fun, table)| (*fun, table.keys().cloned().collect())).collect();
+    let tables: Vec<(Fun, Vec<Vec<i64>>)> = instance
+        .grounder
+        .tables
+        .iter()
+        .map(|(fun, table)| (*fun, table.keys().cloned().collect()))
+        .collect();
     for (fun, keys) in tables {
-        if !matches!(open.terms.symbol(fun).role, Role::State | Role::Given) || is_choice(instance, fun) {
+        if !matches!(open.terms.symbol(fun).role, Role::State | Role::Given)
+            || is_choice(instance, fun)
+        {
             continue;
         }
         let source = symbols.successors.get(&fun).copied().filter(|_| !is_first).unwrap_or(fun);
-        let advances = !is_first && (symbols.round == Some(fun) || symbols.phase == Some(fun) && round == 0);
+        let advances =
+            !is_first && (symbols.round == Some(fun) || symbols.phase == Some(fun) && round == 0);
         for key in keys {
-            moves.push((instance.grounder.entry(source, &key).number(), i64::from(advances), instance.grounder.entry(fun, &key).number()));
+            moves.push((
+                instance.grounder.entry(source, &key).number(),
+                i64::from(advances),
+                instance.grounder.entry(fun, &key).number(),
+            ));
         }
     }
     let end = moves.iter().map(|(from, ..)| from.end()).max().unwrap_or(0);
     let nodes = instance.evaluate(end);
-    moves.iter().flat_map(|(from, increment, to)| to.bounds(from.value(nodes) + increment)).filter(|wire| *wire != Wire::TRUE).collect()
+    moves
+        .iter()
+        .flat_map(|(from, increment, to)| to.bounds(from.value(nodes) + increment))
+        .filter(|wire| *wire != Wire::TRUE)
+        .collect()
 }
 
 /// Finds an assignment with the `fixed` wires, and with most of the wishes.
-fn satisfy(instance: &mut Instance<'_>, stage: Stage, mut fixed: Vec<Wire>, mut wishes: Vec<[Wire; 2]>) -> bool {
+fn satisfy(
+    instance: &mut Instance<'_>,
+    stage: Stage,
+    mut fixed: Vec<Wire>,
+    mut wishes: Vec<[Wire; 2]>,
+) -> bool {
     let Ok(hypotheses) = instance.hypotheses(stage) else { return false };
     fixed.extend(hypotheses);
     for retry in 0.. {
@@ -102,7 +133,13 @@ fn satisfy(instance: &mut Instance<'_>, stage: Stage, mut fixed: Vec<Wire>, mut 
             Answer::GivenUp => break,
             Answer::Unsatisfiable(core) => core,
         };
-        let Some(last) = core.last().and_then(|position| position.checked_sub(fixed.len())).map(|position| position / 2) else { break };
+        let Some(last) = core
+            .last()
+            .and_then(|position| position.checked_sub(fixed.len()))
+            .map(|position| position / 2)
+        else {
+            break;
+        };
         wishes.remove(last);
         if retry >= CAREFUL_RETRIES {
             wishes.truncate(last + (wishes.len() - last) / 2);

@@ -1,4 +1,5 @@
-//! An incremental SAT solver for questions about a circuit. A gate becomes clauses when a question first depends on it.
+//! An incremental SAT solver for questions about a circuit. A gate becomes clauses when a question
+//! first depends on it.
 //!
 //! Example: `solve(circuit, &[a, !b])` asks for inputs that make `a` true and `b` false.
 
@@ -39,7 +40,10 @@ pub(super) struct Sat {
 
 impl Sat {
     pub fn new() -> Sat {
-        let mut solver = Solver::new(SolverOpts { min_learnts_lim: 4000, ..SolverOpts::default() }, Conflicts::default());
+        let mut solver = Solver::new(
+            SolverOpts { min_learnts_lim: 4000, ..SolverOpts::default() },
+            Conflicts::default(),
+        );
         let never = solver.new_var_default();
         solver.add_clause_reuse(&mut vec![Lit::new(never, false)]);
         Sat { solver, variables: vec![Some(never)] }
@@ -52,24 +56,37 @@ impl Sat {
 
     pub fn solve(&mut self, circuit: &Circuit, assumptions: &[Wire]) -> Answer {
         self.variables.resize(circuit.len(), None);
-        let literals: Vec<Lit> = assumptions.iter().map(|wire| self.encode(circuit, *wire)).collect();
+        let literals: Vec<Lit> =
+            assumptions.iter().map(|wire| self.encode(circuit, *wire)).collect();
         let answer = self.solver.solve_limited(&literals);
         if answer == lbool::TRUE {
             Answer::Satisfiable
         } else if answer == lbool::FALSE {
-            Answer::Unsatisfiable((0..literals.len()).filter(|k| self.solver.unsat_core_contains_lit(!literals[*k])).collect())
+            Answer::Unsatisfiable(
+                (0..literals.len())
+                    .filter(|k| self.solver.unsat_core_contains_lit(!literals[*k]))
+                    .collect(),
+            )
         } else {
             Answer::GivenUp
         }
     }
 
-    /// The value of an input in the last satisfying assignment. One that no question depends on is false.
+    /// The value of an input in the last satisfying assignment. One that no question depends on is
+    /// false.
     pub fn input(&self, node: usize) -> bool {
-        self.variables.get(node).copied().flatten().is_some_and(|variable| self.solver.value_var(variable) == lbool::TRUE)
+        self.variables
+            .get(node)
+            .copied()
+            .flatten()
+            .is_some_and(|variable| self.solver.value_var(variable) == lbool::TRUE)
     }
 
     fn literal(&self, wire: Wire) -> Lit {
-        Lit::new(self.variables[wire.node()].expect("operands are encoded before their gate"), !wire.is_negated())
+        Lit::new(
+            self.variables[wire.node()].expect("operands are encoded before their gate"),
+            !wire.is_negated(),
+        )
     }
 
     /// Tseitin's encoding of the gates below a wire.
@@ -78,7 +95,11 @@ impl Sat {
         while let Some(&node) = pending.last() {
             let (operands, depth) = (circuit.operands(node), pending.len());
             if self.variables[node].is_none() {
-                let lacking = operands.into_iter().flatten().map(|wire| wire.node()).filter(|node| self.variables[*node].is_none());
+                let lacking = operands
+                    .into_iter()
+                    .flatten()
+                    .map(|wire| wire.node())
+                    .filter(|node| self.variables[*node].is_none());
                 pending.extend(lacking);
                 if pending.len() > depth {
                     continue;

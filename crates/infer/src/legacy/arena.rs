@@ -1,7 +1,9 @@
-//! The conditions of all items at once, taken apart so that any choice of items can be put together again.
+//! The conditions of all items at once, taken apart so that any choice of items can be put together
+//! again.
 //!
-//! Lowering is done once, with every item as an invariant. What a round must establish for an item (`goal`) and what an item says before
-//! its round (`here`) are then formulas to combine: dropping an item costs nothing.
+//! Lowering is done once, with every item as an invariant. What a round must establish for an item
+//! (`goal`) and what an item says before its round (`here`) are then formulas to combine: dropping
+//! an item costs nothing.
 
 use crate::legacy::candidate::{Item, item_of};
 use heardof_core::ir::Algorithm;
@@ -19,7 +21,8 @@ use std::time::Duration;
 /// The most that one search for a counterexample may take.
 const SEARCH: Duration = Duration::from_secs(3);
 
-/// Conditions with the same hypotheses: what follows from a state, from a round, or from being a first state.
+/// Conditions with the same hypotheses: what follows from a state, from a round, or from being a
+/// first state.
 #[derive(Clone, Default, Debug)]
 pub struct Stage {
     /// What is assumed besides the items.
@@ -44,7 +47,8 @@ pub struct Arena {
     launch: (Choice, Options),
 }
 
-/// A state, and perhaps a round from it, that satisfies what was assumed and not what was to follow.
+/// A state, and perhaps a round from it, that satisfies what was assumed and not what was to
+/// follow.
 pub struct Counterexample {
     model: Box<Model>,
 }
@@ -59,11 +63,23 @@ impl Arena {
     }
 
     /// The same, given the conditions.
-    pub(crate) fn of(a: &Algorithm, Problem { terms, conditions, .. }: Problem, solver: &Choice, seed: u32) -> Result<Arena, SolverError> {
+    pub(crate) fn of(
+        a: &Algorithm,
+        Problem { terms, conditions, .. }: Problem,
+        solver: &Choice,
+        seed: u32,
+    ) -> Result<Arena, SolverError> {
         let launch = (solver.clone(), Options { seed, limit: SEARCH, ..Options::default() });
         let solver = Solver::start(&launch.0, &launch.1)?;
         let (here, first) = Default::default();
-        let mut arena = Arena { terms, here, first, rounds: vec![Default::default(); a.rounds.len()], solver, launch };
+        let mut arena = Arena {
+            terms,
+            here,
+            first,
+            rounds: vec![Default::default(); a.rounds.len()],
+            solver,
+            launch,
+        };
         conditions.into_iter().for_each(|c| arena.take(a, c));
         arena.only_known();
         Ok(arena)
@@ -76,9 +92,12 @@ impl Arena {
         let stem = |name: &str| name.split(['.', '#']).next().unwrap_or_default().to_string();
         let stage = match parts.as_slice() {
             ["initial", item] => item_of(&stem(item)).map(|item| (&mut self.first, Ok(item))),
-            ["inductive", name, item] => round(name).zip(item_of(&stem(item))).map(|(k, item)| (&mut self.rounds[k][1], Ok(item))),
+            ["inductive", name, item] => round(name)
+                .zip(item_of(&stem(item)))
+                .map(|(k, item)| (&mut self.rounds[k][1], Ok(item))),
             ["property", name, property] => {
-                let step = condition.hypotheses.iter().any(|h| matches!(h.origin(), Origin::Round(_)));
+                let step =
+                    condition.hypotheses.iter().any(|h| matches!(h.origin(), Origin::Round(_)));
                 round(name).map(|k| (&mut self.rounds[k][usize::from(step)], Err(stem(property))))
             }
             _ => None,
@@ -111,16 +130,25 @@ impl Arena {
 
     /// Demands these properties no longer.
     pub fn abandon(&mut self, properties: &[String]) {
-        self.rounds.iter_mut().flatten().for_each(|stage| stage.demands.retain(|name, _| !properties.contains(name)));
+        self.rounds
+            .iter_mut()
+            .flatten()
+            .for_each(|stage| stage.demands.retain(|name, _| !properties.contains(name)));
     }
 
     /// A counterexample with n processes in first states to one of the items.
-    pub fn refute_first(&mut self, items: &BTreeSet<Item>, n: u32) -> Result<Option<Counterexample>, SolverError> {
-        let goals: Vec<Term> = items.iter().filter_map(|i| self.first.goals.get(i)).flatten().copied().collect();
+    pub fn refute_first(
+        &mut self,
+        items: &BTreeSet<Item>,
+        n: u32,
+    ) -> Result<Option<Counterexample>, SolverError> {
+        let goals: Vec<Term> =
+            items.iter().filter_map(|i| self.first.goals.get(i)).flatten().copied().collect();
         self.refute(self.first.common.clone(), goals, n)
     }
 
-    /// A counterexample with n processes in round k: all `assumed` items due before it hold, and not all `wanted` ones after it.
+    /// A counterexample with n processes in round k: all `assumed` items due before it hold, and
+    /// not all `wanted` ones after it.
     pub fn refute_round(
         &mut self,
         k: usize,
@@ -128,13 +156,19 @@ impl Arena {
         wanted: &BTreeSet<Item>,
         n: u32,
     ) -> Result<Option<Counterexample>, SolverError> {
-        let goals: Vec<Term> = wanted.iter().filter_map(|i| self.rounds[k][1].goals.get(i)).flatten().copied().collect();
+        let goals: Vec<Term> = wanted
+            .iter()
+            .filter_map(|i| self.rounds[k][1].goals.get(i))
+            .flatten()
+            .copied()
+            .collect();
         let hypotheses = self.hypotheses(k, 1, assumed);
         self.refute(hypotheses, goals, n)
     }
 
-    /// A counterexample with n processes to what follows from the `chosen` items due before round k: that the `wanted` ones are kept, and
-    /// with `demands`, what is demanded there. It breaks one of the `others` due before the round, if there are any: one can then be added.
+    /// A counterexample with n processes to what follows from the `chosen` items due before round
+    /// k: that the `wanted` ones are kept, and with `demands`, what is demanded there. It breaks
+    /// one of the `others` due before the round, if there are any: one can then be added.
     pub fn refute_chosen(
         &mut self,
         k: usize,
@@ -142,7 +176,12 @@ impl Arena {
         demands: bool,
         n: u32,
     ) -> Result<Option<Counterexample>, SolverError> {
-        let due: Vec<Term> = others.iter().filter(|(_, round)| *round == k).filter_map(|item| self.here.get(item)).copied().collect();
+        let due: Vec<Term> = others
+            .iter()
+            .filter(|(_, round)| *round == k)
+            .filter_map(|item| self.here.get(item))
+            .copied()
+            .collect();
         let all = self.terms.and(due.iter().copied());
         let broken = (!due.is_empty()).then(|| self.terms.not(all));
         for stage in 0..2 {
@@ -159,11 +198,17 @@ impl Arena {
     }
 
     fn hypotheses(&self, k: usize, stage: usize, assumed: &BTreeSet<Item>) -> Vec<Term> {
-        let due = assumed.iter().filter(|(_, round)| *round == k).filter_map(|item| self.here.get(item));
+        let due =
+            assumed.iter().filter(|(_, round)| *round == k).filter_map(|item| self.here.get(item));
         self.rounds[k][stage].common.iter().chain(due).copied().collect()
     }
 
-    fn refute(&mut self, mut formulas: Vec<Term>, goals: Vec<Term>, n: u32) -> Result<Option<Counterexample>, SolverError> {
+    fn refute(
+        &mut self,
+        mut formulas: Vec<Term>,
+        goals: Vec<Term>,
+        n: u32,
+    ) -> Result<Option<Counterexample>, SolverError> {
         if goals.is_empty() {
             return Ok(None);
         }
@@ -174,7 +219,8 @@ impl Arena {
             Ok(Ok(Outcome::Found(model))) => Ok(Some(Counterexample { model })),
             Ok(Ok(Outcome::NotFound(_))) => Ok(None),
             Ok(Err(error)) if !error.is_limit() => Err(error),
-            // Counterexamples only guide the search, so one that is not found within the limits does no harm.
+            // Counterexamples only guide the search, so one that is not found within the limits
+            // does no harm.
             Ok(Err(_)) | Err(_) => {
                 self.solver = Solver::start(&self.launch.0, &self.launch.1)?;
                 Ok(None)
@@ -182,16 +228,31 @@ impl Arena {
         }
     }
 
-    /// Which of these items do not hold after the round (or, without a round, in the first state) of a counterexample.
-    pub fn broken_after(&self, k: Option<usize>, items: &BTreeSet<Item>, found: &Counterexample) -> BTreeSet<Item> {
+    /// Which of these items do not hold after the round (or, without a round, in the first state)
+    /// of a counterexample.
+    pub fn broken_after(
+        &self,
+        k: Option<usize>,
+        items: &BTreeSet<Item>,
+        found: &Counterexample,
+    ) -> BTreeSet<Item> {
         let stage = k.map_or(&self.first, |k| &self.rounds[k][1]);
-        let breaks = |goals: &Vec<Term>| goals.iter().any(|goal| holds(&self.terms, &found.model, *goal) == Ok(false));
+        let breaks = |goals: &Vec<Term>| {
+            goals.iter().any(|goal| holds(&self.terms, &found.model, *goal) == Ok(false))
+        };
         items.iter().copied().filter(|item| stage.goals.get(item).is_some_and(breaks)).collect()
     }
 
     /// Which of these items do not hold before round k in a counterexample.
-    pub fn broken_before(&self, k: usize, items: &BTreeSet<Item>, found: &Counterexample) -> BTreeSet<Item> {
-        let breaks = |item: &Item| self.here.get(item).is_some_and(|f| holds(&self.terms, &found.model, *f) == Ok(false));
+    pub fn broken_before(
+        &self,
+        k: usize,
+        items: &BTreeSet<Item>,
+        found: &Counterexample,
+    ) -> BTreeSet<Item> {
+        let breaks = |item: &Item| {
+            self.here.get(item).is_some_and(|f| holds(&self.terms, &found.model, *f) == Ok(false))
+        };
         items.iter().copied().filter(|item| item.1 == k && breaks(item)).collect()
     }
 }

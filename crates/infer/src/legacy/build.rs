@@ -12,7 +12,8 @@ pub fn nat(k: u64) -> Expr {
 pub fn method(op: impl Into<Builtin>, of: Expr, arguments: impl IntoIterator<Item = Expr>) -> Expr {
     Expr::new(source::call(op, std::iter::once(of).chain(arguments)))
 }
-/// The operation that [`method`] built. Templates call methods of the system `s` and of options only.
+/// The operation that [`method`] built. Templates call methods of the system `s` and of options
+/// only.
 pub fn operation(e: &Expr) -> Option<Builtin> {
     let ExprNode::Method(name, receiver, _) = &e.node else { return None };
     Builtin::find(if receiver.node == s().node { Owner::System } else { Owner::Option }, name)
@@ -28,7 +29,10 @@ pub fn or(a: Expr, b: Expr) -> Expr {
 }
 /// All of them, at least one, from left to right.
 pub fn and(parts: impl IntoIterator<Item = Expr>) -> Expr {
-    parts.into_iter().reduce(|a, b| op(Op::And, a, b)).expect("a conjunction of templates has a part")
+    parts
+        .into_iter()
+        .reduce(|a, b| op(Op::And, a, b))
+        .expect("a conjunction of templates has a part")
 }
 pub fn not(e: Expr) -> Expr {
     Expr::new(ExprNode::Not(Box::new(e)))
@@ -41,7 +45,10 @@ pub fn some(e: Expr) -> Expr {
 }
 /// `|a, b| body`, where a parameter may have its type written on it.
 pub fn lambda(parameters: &[(&str, Option<&str>)], body: Expr) -> Expr {
-    let params = parameters.iter().map(|(name, of)| (Pat::Bind(name.to_string()), of.map(str::to_string))).collect();
+    let params = parameters
+        .iter()
+        .map(|(name, of)| (Pat::Bind(name.to_string()), of.map(str::to_string)))
+        .collect();
     Expr::new(ExprNode::Lambda(Lambda { params, body: Box::new(body), sorts: vec![] }))
 }
 /// `s`
@@ -54,7 +61,10 @@ pub fn of_s(op: SystemOp) -> Expr {
 }
 /// `s[i].field`
 pub fn at(i: Expr, field: &str) -> Expr {
-    Expr::new(ExprNode::Field(Box::new(Expr::new(ExprNode::Index(Box::new(s()), Box::new(i)))), field.into()))
+    Expr::new(ExprNode::Field(
+        Box::new(Expr::new(ExprNode::Index(Box::new(s()), Box::new(i)))),
+        field.into(),
+    ))
 }
 /// `s.initially(j).field`
 pub fn first(j: Expr, field: &str) -> Expr {

@@ -22,7 +22,8 @@ pub struct Candidate {
 /// A candidate before a round: its number, and the number of the round.
 pub type Item = (usize, usize);
 
-/// All instances of all templates; of equal formulas the first. A name that the specification has already gets a tail.
+/// All instances of all templates; of equal formulas the first. A name that the specification has
+/// already gets a tail.
 pub fn candidates(bare: &Algorithm, words: &Vocabulary) -> Vec<Candidate> {
     let mut out: Vec<Candidate> = vec![];
     for (template, shape) in TEMPLATES.iter().enumerate() {
@@ -37,22 +38,33 @@ pub fn candidates(bare: &Algorithm, words: &Vocabulary) -> Vec<Candidate> {
     out
 }
 
-/// What a formula costs: its nodes, and a surcharge for every cardinality, which is the hardest thing to prove with. Of two formulas that
-/// do the same the cheaper one is taken.
+/// What a formula costs: its nodes, and a surcharge for every cardinality, which is the hardest
+/// thing to prove with. Of two formulas that do the same the cheaper one is taken.
 pub fn cost(formula: &Expr) -> usize {
     let mut cost = 0;
-    formula.walk(&mut |e| cost += if operation(e).is_some_and(|op| op.effects().contains(Effects::COUNTS)) { COUNTING } else { 1 });
+    formula.walk(&mut |e| {
+        cost += if operation(e).is_some_and(|op| op.effects().contains(Effects::COUNTS)) {
+            COUNTING
+        } else {
+            1
+        }
+    });
     cost
 }
 
 /// The cost of a cardinality.
 const COUNTING: usize = 40;
 
-/// Whether a function of the specification argues rather than demands: those are taken out before anything is inferred.
+/// Whether a function of the specification argues rather than demands: those are taken out before
+/// anything is inferred.
 fn argues(kind: &SpecKind) -> bool {
     matches!(
         kind,
-        SpecKind::Invariant(_) | SpecKind::Lemma { .. } | SpecKind::Liveness { .. } | SpecKind::Progress { .. } | SpecKind::Termination
+        SpecKind::Invariant(_)
+            | SpecKind::Lemma { .. }
+            | SpecKind::Liveness { .. }
+            | SpecKind::Progress { .. }
+            | SpecKind::Termination
     )
 }
 
@@ -74,7 +86,8 @@ pub fn item_of(name: &str) -> Option<Item> {
     Some((candidate.parse().ok()?, round.parse().ok()?))
 }
 
-/// The algorithm with these items for invariants, each before its round only; without `properties`, nothing is demanded.
+/// The algorithm with these items for invariants, each before its round only; without `properties`,
+/// nothing is demanded.
 ///
 /// # Errors
 /// A template whose formula has no sort here: a defect of the template.
@@ -97,7 +110,14 @@ pub fn with_items(
 /// A specification function over one state.
 fn invariant(name: String, boundary: Boundary, formula: Expr) -> SpecText {
     let function = Function { name: name.clone(), params: vec!["s".into()], body: Ok(formula) };
-    SpecText { name, kind: SpecKind::Invariant(boundary), speaks: Speaks::State, problem: None, doc: String::new(), function }
+    SpecText {
+        name,
+        kind: SpecKind::Invariant(boundary),
+        speaks: Speaks::State,
+        problem: None,
+        doc: String::new(),
+        function,
+    }
 }
 
 /// Items as a person would write them: one function for each formula, with all its boundaries.
@@ -110,7 +130,12 @@ pub fn merged(bare: &Algorithm, candidates: &[Candidate], items: &BTreeSet<Item>
         rounds if rounds.len() == all => Boundary::Always,
         rounds => Boundary::Before(rounds.iter().map(|k| bare.rounds[*k].name.clone()).collect()),
     };
-    rounds.into_iter().map(|(c, rounds)| invariant(candidates[c].name.clone(), boundary(&rounds), candidates[c].formula.clone())).collect()
+    rounds
+        .into_iter()
+        .map(|(c, rounds)| {
+            invariant(candidates[c].name.clone(), boundary(&rounds), candidates[c].formula.clone())
+        })
+        .collect()
 }
 
 /// A specification function as source, with its mark.
@@ -118,9 +143,15 @@ pub fn source(spec: &SpecText) -> String {
     let mark = match &spec.kind {
         SpecKind::Invariant(Boundary::Phase) => "#[invariant]".to_string(),
         SpecKind::Invariant(Boundary::Always) => "#[invariant(always)]".into(),
-        SpecKind::Invariant(Boundary::Before(rounds)) => format!("#[invariant(before({}))]", rounds.join(", ")),
+        SpecKind::Invariant(Boundary::Before(rounds)) => {
+            format!("#[invariant(before({}))]", rounds.join(", "))
+        }
         _ => String::new(),
     };
-    let body = spec.function.body.as_ref().map_or_else(Clone::clone, |formula| crate::legacy::surface::body(formula, 4));
+    let body = spec
+        .function
+        .body
+        .as_ref()
+        .map_or_else(Clone::clone, |formula| crate::legacy::surface::body(formula, 4));
     format!("{mark}\npub fn {}(s: &System<Self>) -> bool {{\n{body}\n}}", spec.name)
 }

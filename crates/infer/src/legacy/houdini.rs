@@ -1,14 +1,17 @@
-//! Houdini: the largest set of items that first states satisfy and every round keeps, as far as few processes can tell.
+//! Houdini: the largest set of items that first states satisfy and every round keeps, as far as few
+//! processes can tell.
 //!
-//! One question for a round asks about all its items together; its answer is a step that breaks some of them, and these are dropped.
-//! C. Flanagan, K. R. M. Leino: Houdini, an annotation assistant for ESC/Java. FME 2001.
+//! One question for a round asks about all its items together; its answer is a step that breaks
+//! some of them, and these are dropped. C. Flanagan, K. R. M. Leino: Houdini, an annotation
+//! assistant for ESC/Java. FME 2001.
 
 use crate::legacy::arena::Arena;
 use crate::legacy::candidate::Item;
 use heardof_prove::solver::SolverError;
 use std::collections::BTreeSet;
 
-/// Drops items until none is refuted with 1 to `largest` processes; `go_on` is asked before every question, and told how many are left.
+/// Drops items until none is refuted with 1 to `largest` processes; `go_on` is asked before every
+/// question, and told how many are left.
 ///
 /// # Errors
 /// When the solver is gone.
@@ -27,7 +30,8 @@ pub fn fixpoint(
             alive.retain(|item| !broken.contains(item));
         }
     }
-    // Few processes are cheap and refute most; what is dropped weakens the hypotheses of all sizes, so they are asked again.
+    // Few processes are cheap and refute most; what is dropped weakens the hypotheses of all sizes,
+    // so they are asked again.
     let mut n = 1;
     while n <= largest {
         let before = alive.len();

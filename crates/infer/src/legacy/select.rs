@@ -1,8 +1,10 @@
 //! From everything inductive to the few items that the demands need.
 //!
-//! Beginning with nothing, a counterexample to what was chosen so far (a demand that does not follow, a chosen item that is not kept) asks
-//! for an item that is false in it: the cheapest, and rather one that was chosen before another round already, or never failed to be proved. As long as all items
-//! together are inductive there is one. What turned out not to be needed in the end is taken out again.
+//! Beginning with nothing, a counterexample to what was chosen so far (a demand that does not
+//! follow, a chosen item that is not kept) asks for an item that is false in it: the cheapest, and
+//! rather one that was chosen before another round already, or never failed to be proved. As long
+//! as all items together are inductive there is one. What turned out not to be needed in the end is
+//! taken out again.
 
 use crate::legacy::arena::Arena;
 use crate::legacy::candidate::{Candidate, Item, cost};
@@ -25,20 +27,32 @@ pub struct Choice<'a> {
 ///
 /// # Errors
 /// When the solver is gone.
-pub fn select(arena: &mut Arena, choice: &Choice<'_>, go_on: &mut dyn FnMut(usize) -> bool) -> Result<BTreeSet<Item>, SolverError> {
+pub fn select(
+    arena: &mut Arena,
+    choice: &Choice<'_>,
+    go_on: &mut dyn FnMut(usize) -> bool,
+) -> Result<BTreeSet<Item>, SolverError> {
     let rounds = arena.rounds.len();
     let mut chosen = BTreeSet::new();
-    // For each size and round, what is known to follow there: hypotheses are only added, so it goes on to follow.
+    // For each size and round, what is known to follow there: hypotheses are only added, so it goes
+    // on to follow.
     let mut known: Vec<Option<BTreeSet<Item>>> = vec![None; choice.largest as usize * rounds];
     // Few processes first: their counterexamples are the cheapest.
-    while let Some(open) = (0..known.len()).find(|at| known[*at].as_ref().is_none_or(|k| !due(&chosen, at % rounds, rounds).is_subset(k)))
-        && go_on(chosen.len())
+    while let Some(open) = (0..known.len()).find(|at| {
+        known[*at].as_ref().is_none_or(|k| !due(&chosen, at % rounds, rounds).is_subset(k))
+    }) && go_on(chosen.len())
     {
         let (k, n) = (open % rounds, (open / rounds) as u32 + 1);
         let wanted = due(&chosen, k, rounds);
-        let fresh = wanted.iter().filter(|item| known[open].as_ref().is_none_or(|k| !k.contains(item))).copied().collect();
-        let found = arena.refute_chosen(k, (&chosen, &fresh, choice.alive), known[open].is_none(), n)?;
-        let broken = found.map(|found| arena.broken_before(k, choice.alive, &found)).unwrap_or_default();
+        let fresh = wanted
+            .iter()
+            .filter(|item| known[open].as_ref().is_none_or(|k| !k.contains(item)))
+            .copied()
+            .collect();
+        let found =
+            arena.refute_chosen(k, (&chosen, &fresh, choice.alive), known[open].is_none(), n)?;
+        let broken =
+            found.map(|found| arena.broken_before(k, choice.alive, &found)).unwrap_or_default();
         match broken.into_iter().min_by_key(|item| choice.cost(*item, &chosen)) {
             Some(next) => drop(chosen.insert(next)),
             None => known[open] = Some(wanted),
@@ -75,8 +89,10 @@ fn reduce(
         if !go_on(chosen.len()) {
             break;
         }
-        let fewer: BTreeSet<Item> = chosen.iter().copied().filter(|(c, _)| *c != function).collect();
-        let touched: BTreeSet<usize> = chosen.iter().filter(|(c, _)| *c == function).map(|(_, k)| *k).collect();
+        let fewer: BTreeSet<Item> =
+            chosen.iter().copied().filter(|(c, _)| *c != function).collect();
+        let touched: BTreeSet<usize> =
+            chosen.iter().filter(|(c, _)| *c == function).map(|(_, k)| *k).collect();
         if does(arena, choice, &fewer, &touched)? {
             chosen = fewer;
         }
@@ -85,7 +101,12 @@ fn reduce(
 }
 
 /// Whether these items do in these rounds.
-fn does(arena: &mut Arena, choice: &Choice<'_>, items: &BTreeSet<Item>, rounds: &BTreeSet<usize>) -> Result<bool, SolverError> {
+fn does(
+    arena: &mut Arena,
+    choice: &Choice<'_>,
+    items: &BTreeSet<Item>,
+    rounds: &BTreeSet<usize>,
+) -> Result<bool, SolverError> {
     for n in 1..=choice.largest {
         for k in rounds {
             if arena.refute_chosen(*k, (items, items, &BTreeSet::new()), true, n)?.is_some() {

@@ -1,10 +1,13 @@
 //! The templates: shapes of invariants, filled with the words of an algorithm.
 //!
-//! What the papers' invariants are made of: no process has done something yet; a process that has done one thing has done another, is the
-//! coordinator, or has a quorum behind it; votes agree; values come from inputs; and, once a process has decided, a quorum holds the
-//! decision. A *mark* of a process is something it has done: it holds an option, has raised a flag, or carries the stamp of this phase.
+//! What the papers' invariants are made of: no process has done something yet; a process that has
+//! done one thing has done another, is the coordinator, or has a quorum behind it; votes agree;
+//! values come from inputs; and, once a process has decided, a quorum holds the decision. A *mark*
+//! of a process is something it has done: it holds an option, has raised a flag, or carries the
+//! stamp of this phase.
 //!
-//! Worked example: for One-Third Rule (`x`, `decision`, threshold 3·k > 2·n) the template `locked` gives, among others,
+//! Worked example: for One-Third Rule (`x`, `decision`, threshold 3·k > 2·n) the template `locked`
+//! gives, among others,
 //!
 //! ```text
 //! s.forall(|i| s[i].decision.is_none())
@@ -13,7 +16,9 @@
 
 mod locked;
 
-use crate::legacy::build::{and, at, eq, first, forall, implies, method, more_than, not, of_s, or, over, pairs, some, var};
+use crate::legacy::build::{
+    and, at, eq, first, forall, implies, method, more_than, not, of_s, or, over, pairs, some, var,
+};
 use crate::legacy::vocabulary::Vocabulary;
 use heardof_core::ir::{Expr, Op};
 use heardof_core::typed::{OptionOp, SystemOp};
@@ -34,17 +39,34 @@ pub type Filled = (String, Expr);
 /// All templates, the simplest first.
 pub const TEMPLATES: [Template; 10] = [
     Template { name: "nobody", says: "no process has set a given option or flag", fill: nobody },
-    Template { name: "stamped", says: "timestamps are at most, or less than, the current phase", fill: stamped },
+    Template {
+        name: "stamped",
+        says: "timestamps are at most, or less than, the current phase",
+        fill: stamped,
+    },
     Template { name: "only", says: "only the coordinator sets a given field", fill: only },
     Template { name: "also", says: "a process that has set one field has set another", fill: also },
-    Template { name: "own", says: "an option is a value of the same process, or of the coordinator", fill: own },
-    Template { name: "quorum", says: "a process that has set a field is backed by a quorum", fill: quorum },
+    Template {
+        name: "own",
+        says: "an option is a value of the same process, or of the coordinator",
+        fill: own,
+    },
+    Template {
+        name: "quorum",
+        says: "a process that has set a field is backed by a quorum",
+        fill: quorum,
+    },
     Template { name: "same", says: "options of two processes agree", fill: same },
-    Template { name: "together", says: "once any process has set one field, all have set another", fill: together },
+    Template {
+        name: "together",
+        says: "once any process has set one field, all have set another",
+        fill: together,
+    },
     Template { name: "inputs", says: "values come from inputs", fill: inputs },
     Template {
         name: "locked",
-        says: "no process has decided, or a quorum or all processes hold a value, and every decision is that value",
+        says: "no process has decided, or a quorum or all processes hold a value, and every \
+               decision is that value",
         fill: locked::locked,
     },
 ];
@@ -100,7 +122,9 @@ pub(crate) fn marks(words: &Vocabulary) -> Vec<Mark<'_>> {
 /// Two different marks, in both orders.
 fn couples(words: &Vocabulary) -> Vec<(Mark<'_>, Mark<'_>)> {
     let marks = marks(words);
-    let others = |a: Mark<'_>| marks.iter().copied().filter(move |b| b.name() != a.name()).collect::<Vec<_>>();
+    let others = |a: Mark<'_>| {
+        marks.iter().copied().filter(move |b| b.name() != a.name()).collect::<Vec<_>>()
+    };
     marks.iter().flat_map(|&a| others(a).into_iter().map(move |b| (a, b))).collect()
 }
 
@@ -114,36 +138,57 @@ fn coordinator() -> Expr {
     of_s(SystemOp::Coordinator)
 }
 
-/// That the option of process `i`, if it holds one, satisfies `test`, which speaks of its value `w`.
+/// That the option of process `i`, if it holds one, satisfies `test`, which speaks of its value
+/// `w`.
 fn option(i: Expr, field: &str, test: Expr) -> Expr {
     method(OptionOp::IsNoneOr, at(i, field), [crate::legacy::build::lambda(&[("w", None)], test)])
 }
 
 fn nobody(words: &Vocabulary) -> Vec<Filled> {
-    marks(words).into_iter().map(|mark| (format!("no_{}", mark.name()), forall(mark.not_of(i())))).collect()
+    marks(words)
+        .into_iter()
+        .map(|mark| (format!("no_{}", mark.name()), forall(mark.not_of(i()))))
+        .collect()
 }
 
 fn stamped(words: &Vocabulary) -> Vec<Filled> {
     let compared = |stamp: &String, name: &str, than: Op| {
-        let body = forall(crate::legacy::build::op(than, at(i(), stamp), some(of_s(SystemOp::Phase))));
+        let body =
+            forall(crate::legacy::build::op(than, at(i(), stamp), some(of_s(SystemOp::Phase))));
         (format!("{stamp}_{name}"), body)
     };
-    words.stamps.iter().flat_map(|stamp| [compared(stamp, "past", Op::Lt), compared(stamp, "not_ahead", Op::Le)]).collect()
+    words
+        .stamps
+        .iter()
+        .flat_map(|stamp| [compared(stamp, "past", Op::Lt), compared(stamp, "not_ahead", Op::Le)])
+        .collect()
 }
 
 fn only(words: &Vocabulary) -> Vec<Filled> {
     let led = marks(words).into_iter().filter(|_| words.coordinator);
-    led.map(|mark| (format!("only_coordinator_{}", mark.name()), forall(implies(mark.of(i()), eq(i(), coordinator()))))).collect()
+    led.map(|mark| {
+        (
+            format!("only_coordinator_{}", mark.name()),
+            forall(implies(mark.of(i()), eq(i(), coordinator()))),
+        )
+    })
+    .collect()
 }
 
 fn also(words: &Vocabulary) -> Vec<Filled> {
-    let mut out: Vec<Filled> = marks(words).into_iter().map(|mark| (format!("all_{}", mark.name()), forall(mark.of(i())))).collect();
+    let mut out: Vec<Filled> = marks(words)
+        .into_iter()
+        .map(|mark| (format!("all_{}", mark.name()), forall(mark.of(i()))))
+        .collect();
     for (a, b) in couples(words) {
         let (x, y) = (a.name(), b.name());
         out.push((format!("{x}_is_{y}"), forall(implies(a.of(i()), b.of(i())))));
         out.push((format!("{x}_is_not_{y}"), forall(implies(a.of(i()), b.not_of(i())))));
         if words.coordinator {
-            out.push((format!("{x}_of_coordinators_{y}"), forall(implies(a.of(i()), b.of(coordinator())))));
+            out.push((
+                format!("{x}_of_coordinators_{y}"),
+                forall(implies(a.of(i()), b.of(coordinator()))),
+            ));
         }
     }
     out
@@ -151,11 +196,19 @@ fn also(words: &Vocabulary) -> Vec<Filled> {
 
 fn own(words: &Vocabulary) -> Vec<Filled> {
     let mut out = vec![];
-    for (option, value) in words.options.iter().flat_map(|o| words.values.iter().map(move |x| (o, x))) {
+    for (option, value) in
+        words.options.iter().flat_map(|o| words.values.iter().map(move |x| (o, x)))
+    {
         let is = |of: Expr| method(OptionOp::Is, at(of, option), [at(i(), value)]);
-        out.push((format!("{option}_is_own_{value}"), forall(implies(Mark::Holds(option).of(i()), is(i())))));
+        out.push((
+            format!("{option}_is_own_{value}"),
+            forall(implies(Mark::Holds(option).of(i()), is(i()))),
+        ));
         for mark in marks(words).into_iter().filter(|_| words.coordinator) {
-            out.push((format!("{value}_at_{}_is_coordinators_{option}", mark.name()), forall(implies(mark.of(i()), is(coordinator())))));
+            out.push((
+                format!("{value}_at_{}_is_coordinators_{option}", mark.name()),
+                forall(implies(mark.of(i()), is(coordinator()))),
+            ));
         }
     }
     out
@@ -166,7 +219,10 @@ fn quorum(words: &Vocabulary) -> Vec<Filled> {
     for &(k, m) in &words.thresholds {
         let size = share((k, m));
         for (o, x) in words.options.iter().flat_map(|o| words.values.iter().map(move |x| (o, x))) {
-            out.push((format!("{o}_held_by_{size}"), forall(option(i(), o, more_than((k, m), "j", eq(at(j(), x), var("w")))))));
+            out.push((
+                format!("{o}_held_by_{size}"),
+                forall(option(i(), o, more_than((k, m), "j", eq(at(j(), x), var("w"))))),
+            ));
         }
         for (a, b) in couples(words).into_iter().filter(|(a, _)| !matches!(a, Mark::Stamped(_))) {
             let name = format!("{}_after_{size}_{}", a.name(), b.name());
@@ -190,10 +246,13 @@ fn same(words: &Vocabulary) -> Vec<Filled> {
 
 fn together(words: &Vocabulary) -> Vec<Filled> {
     let once = |a: Mark<'_>, what: Expr| implies(over(SystemOp::Exists, "i", a.of(i())), what);
-    let marked = couples(words).into_iter().map(|(a, b)| (format!("all_{}_once_{}", b.name(), a.name()), once(a, forall(b.of(i())))));
+    let marked = couples(words)
+        .into_iter()
+        .map(|(a, b)| (format!("all_{}_once_{}", b.name(), a.name()), once(a, forall(b.of(i())))));
     let equal = |x: &String| pairs(eq(at(i(), x), at(j(), x)));
-    let values =
-        marks(words).into_iter().flat_map(|a| words.values.iter().map(move |x| (format!("same_{x}_once_{}", a.name()), once(a, equal(x)))));
+    let values = marks(words).into_iter().flat_map(|a| {
+        words.values.iter().map(move |x| (format!("same_{x}_once_{}", a.name()), once(a, equal(x))))
+    });
     marked.chain(values).collect()
 }
 
@@ -203,16 +262,31 @@ fn inputs(words: &Vocabulary) -> Vec<Filled> {
         return unanimous(words, input);
     }
     let some_input = |test: Expr| over(SystemOp::Exists, "j", test);
-    let values = words.values.iter().map(|x| (format!("{x}_from_inputs"), forall(some_input(eq(at(i(), x), first(j(), input))))));
-    let is = |o: &String| implies(Mark::Holds(o).of(i()), some_input(method(OptionOp::Is, at(i(), o), [first(j(), input)])));
+    let values = words.values.iter().map(|x| {
+        (format!("{x}_from_inputs"), forall(some_input(eq(at(i(), x), first(j(), input)))))
+    });
+    let is = |o: &String| {
+        implies(
+            Mark::Holds(o).of(i()),
+            some_input(method(OptionOp::Is, at(i(), o), [first(j(), input)])),
+        )
+    };
     let options = words.options.iter().map(|o| (format!("{o}_from_inputs"), forall(is(o))));
     values.chain(options).collect()
 }
 
-/// With two values only, every value held is an input unless all inputs are the same; then all hold that one.
+/// With two values only, every value held is an input unless all inputs are the same; then all hold
+/// that one.
 fn unanimous(words: &Vocabulary, input: &str) -> Vec<Filled> {
-    let both = || and([over(SystemOp::Exists, "i", first(i(), input)), over(SystemOp::Exists, "i", not(first(i(), input)))]);
-    let or_all = |said: Expr| or(both(), some_value(words, forall(and([eq(first(i(), input), var("v")), said]))));
+    let both = || {
+        and([
+            over(SystemOp::Exists, "i", first(i(), input)),
+            over(SystemOp::Exists, "i", not(first(i(), input))),
+        ])
+    };
+    let or_all = |said: Expr| {
+        or(both(), some_value(words, forall(and([eq(first(i(), input), var("v")), said]))))
+    };
     let is = |o: &str| method(OptionOp::Is, at(i(), o), [var("v")]);
     let mut out: Vec<Filled> = vec![];
     for x in &words.values {
@@ -221,7 +295,10 @@ fn unanimous(words: &Vocabulary, input: &str) -> Vec<Filled> {
     for o in &words.options {
         out.push((format!("unanimous_{o}"), or_all(implies(Mark::Holds(o).of(i()), is(o)))));
         for d in words.outputs.iter().filter(|d| *d != o) {
-            out.push((format!("unanimous_{o}_before_{d}"), or_all(or(Mark::Holds(d).of(i()), is(o)))));
+            out.push((
+                format!("unanimous_{o}_before_{d}"),
+                or_all(or(Mark::Holds(d).of(i()), is(o))),
+            ));
         }
     }
     out

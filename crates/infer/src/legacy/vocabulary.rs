@@ -1,11 +1,14 @@
 //! What the text gives templates to speak of: fields by their role, thresholds, the coordinator.
 //!
-//! Worked example: LastVoting has the value `x`, which is the input at first, the options `vote` and `decision`, of which `decision` is an
-//! output, the flag `ready`, the stamp `ts`, a coordinator, and the threshold 2·k > n, from its `2 * mailbox.len() > ctx.n()`.
+//! Worked example: LastVoting has the value `x`, which is the input at first, the options `vote`
+//! and `decision`, of which `decision` is an output, the flag `ready`, the stamp `ts`, a
+//! coordinator, and the threshold 2·k > n, from its `2 * mailbox.len() > ctx.n()`.
 
 use heardof_core::Sort;
 use heardof_core::ir::{Algorithm, Field, Op, SpecKind};
-use heardof_core::typed::{Builtin, Constructor, ContextOp, Effects, Expr, HeardOfOp, Node, SystemOp, Typed};
+use heardof_core::typed::{
+    Builtin, Constructor, ContextOp, Effects, Expr, HeardOfOp, Node, SystemOp, Typed,
+};
 
 /// The words of an algorithm.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -33,10 +36,12 @@ pub struct Vocabulary {
 }
 
 impl Vocabulary {
-    /// Reads the rounds, `init` and the safety predicates; no invariant is looked at. An ill-typed algorithm has no words.
+    /// Reads the rounds, `init` and the safety predicates; no invariant is looked at. An ill-typed
+    /// algorithm has no words.
     pub fn of(a: &Algorithm) -> Vocabulary {
         let Ok(typed) = Typed::new(a) else { return Vocabulary::default() };
-        let safety = || typed.specs.iter().filter(|s| s.kind == SpecKind::Safety).map(|s| &s.function);
+        let safety =
+            || typed.specs.iter().filter(|s| s.kind == SpecKind::Safety).map(|s| &s.function);
         let every_round = || typed.round_functions().chain(safety());
         let generic = a.generics.iter().find(|(_, _, sort)| *sort == a.input);
         let mut words = Vocabulary {
@@ -91,9 +96,18 @@ fn threshold(e: &Expr) -> Option<(u64, u64)> {
         _ => return None,
     };
     let is_n = |e: &Expr| {
-        matches!(e.node, Node::Builtin(Builtin::Context(ContextOp::N) | Builtin::System(SystemOp::N) | Builtin::HeardOf(HeardOfOp::N), _))
+        matches!(
+            e.node,
+            Node::Builtin(
+                Builtin::Context(ContextOp::N)
+                    | Builtin::System(SystemOp::N)
+                    | Builtin::HeardOf(HeardOfOp::N),
+                _
+            )
+        )
     };
-    // Of the two sides only the one that is not n counts something; `n > k * count` asks the same of the rest.
+    // Of the two sides only the one that is not n counts something; `n > k * count` asks the same
+    // of the rest.
     match (multiple(large), multiple(small)) {
         ((k, of), (m, n)) | ((m, n), (k, of)) if is_n(n) && !is_n(of) && k > m => Some((k, m)),
         _ => None,
@@ -121,11 +135,17 @@ mod tests {
             ("(op >= yes 1)", None),
             ("(op > (method len mailbox) (method n ctx))", None),
         ];
-        let mut algorithm = heardof_core::describe::<heardof_algorithms::OneThirdRule<u8>>().unwrap();
+        let mut algorithm =
+            heardof_core::describe::<heardof_algorithms::OneThirdRule<u8>>().unwrap();
         for (text, expected) in table {
-            algorithm.rounds[0].update.body = Ok(parse_expr(&format!("(block (let yes (method len mailbox)) {text})")).unwrap());
+            algorithm.rounds[0].update.body =
+                Ok(parse_expr(&format!("(block (let yes (method len mailbox)) {text})")).unwrap());
             let words = Vocabulary::of(&algorithm);
-            assert_eq!((words.input.as_deref(), words.thresholds), (Some("x"), Vec::from_iter(expected)), "{text}");
+            assert_eq!(
+                (words.input.as_deref(), words.thresholds),
+                (Some("x"), Vec::from_iter(expected)),
+                "{text}"
+            );
         }
     }
 }

@@ -1,6 +1,8 @@
-//! Line breaks for inferred functions, in the manner of rustfmt. An atom is never broken, so that it reads as a unit.
+//! Line breaks for inferred functions, in the manner of rustfmt. An atom is never broken, so that
+//! it reads as a unit.
 //!
-//! Example: a body that is too long for one line gets a block for each quantifier, then a line for each side of `implies`.
+//! Example: a body that is too long for one line gets a block for each quantifier, then a line for
+//! each side of `implies`.
 
 use crate::atoms::BODY;
 use crate::rust;
@@ -12,7 +14,8 @@ const INDENT: &str = "    ";
 /// An implication inside of calls with closures.
 #[derive(Clone, Debug)]
 pub(super) struct Body {
-    /// The calls up to the bodies of their closures, outermost first. Each ends with one parenthesis after the body.
+    /// The calls up to the bodies of their closures, outermost first. Each ends with one
+    /// parenthesis after the body.
     pub wrappers: Vec<String>,
     pub premises: Vec<String>,
     pub conclusions: Vec<String>,
@@ -22,12 +25,16 @@ impl Body {
     /// Puts it in the place of [`BODY`] in one call, or in nested ones.
     pub fn wrap(&mut self, calls: &str) {
         let (mut open, _) = calls.split_once(BODY).expect("a wrapper has a place for the body");
-        // The parentheses that are still open belong to these calls, and the parameters of a closure follow each.
+        // The parentheses that are still open belong to these calls, and the parameters of a
+        // closure follow each.
         let mut unclosed = vec![];
-        open.match_indices(['(', ')']).for_each(|(at, sign)| if sign == "(" { unclosed.push(at) } else { _ = unclosed.pop() });
+        open.match_indices(['(', ')']).for_each(|(at, sign)| {
+            if sign == "(" { unclosed.push(at) } else { _ = unclosed.pop() }
+        });
         let mut wrappers = vec![];
         for at in unclosed.into_iter().rev().skip(1) {
-            let (outer, call) = open.split_at(at + open[at..].find("| ").expect("a closure has parameters") + 2);
+            let (outer, call) =
+                open.split_at(at + open[at..].find("| ").expect("a closure has parameters") + 2);
             wrappers.insert(0, call.to_string());
             open = outer;
         }
@@ -48,7 +55,11 @@ impl Body {
             (premise, conclusion) if premise.is_empty() => conclusion,
             (premise, conclusion) => format!("implies({premise}, {conclusion})"),
         };
-        format!("{}{core}{}", self.wrappers[depth..].concat(), ")".repeat(self.wrappers.len() - depth))
+        format!(
+            "{}{core}{}",
+            self.wrappers[depth..].concat(),
+            ")".repeat(self.wrappers.len() - depth)
+        )
     }
 
     /// The lines inside of the first `depth` calls.
@@ -56,11 +67,20 @@ impl Body {
         let (line, level) = (self.line_from(depth), depth + 2);
         match self.wrappers.get(depth) {
             _ if fits(&line, level) || self.conclusions.is_empty() => vec![indented(&line, level)],
-            Some(call) => [vec![indented(&format!("{call}{{"), level)], self.lines(depth + 1), vec![indented("})", level)]].concat(),
+            Some(call) => [
+                vec![indented(&format!("{call}{{"), level)],
+                self.lines(depth + 1),
+                vec![indented("})", level)],
+            ]
+            .concat(),
             None if self.premises.is_empty() => joined(&self.conclusions, "||", "", level),
             None => {
-                let sides = [joined(&self.premises, "&&", ",", level + 1), joined(&self.conclusions, "||", ",", level + 1)];
-                [vec![indented("implies(", level)], sides.concat(), vec![indented(")", level)]].concat()
+                let sides = [
+                    joined(&self.premises, "&&", ",", level + 1),
+                    joined(&self.conclusions, "||", ",", level + 1),
+                ];
+                [vec![indented("implies(", level)], sides.concat(), vec![indented(")", level)]]
+                    .concat()
             }
         }
     }
@@ -89,7 +109,11 @@ fn joined(parts: &[String], operator: &str, end: &str, level: usize) -> Vec<Stri
     }
     let part = |(position, part): (usize, &String)| {
         let end = if position + 1 == parts.len() { end } else { "" };
-        if position == 0 { indented(&format!("{part}{end}"), level) } else { indented(&format!("{operator} {part}{end}"), level + 1) }
+        if position == 0 {
+            indented(&format!("{part}{end}"), level)
+        } else {
+            indented(&format!("{operator} {part}{end}"), level + 1)
+        }
     };
     parts.iter().enumerate().map(part).collect()
 }

@@ -7,7 +7,8 @@ use tokio::net::unix::pipe::Receiver;
 use tokio::time::{Instant, sleep_until};
 
 pub async fn drive(mut replica: LocalReplica) -> Result<()> {
-    // Tokio watches any descriptor as a pipe. `AsyncFd` does the same, but its constructor is unsafe.
+    // Tokio watches any descriptor as a pipe. `AsyncFd` does the same, but its constructor is
+    // unsafe.
     let descriptor = Receiver::from_owned_fd_unchecked(replica.as_fd().try_clone_to_owned()?)?;
     let mut timer = std::pin::pin!(sleep_until(Instant::now()));
     while let Some(idle) = replica.turn() {

@@ -1,7 +1,9 @@
-//! What replicas for side-by-side benchmarks of replication libraries share: the command line, the requests, the state.
+//! What replicas for side-by-side benchmarks of replication libraries share: the command line, the
+//! requests, the state.
 //!
-//! `--id 1 --peers a,b,c --clients a,b,c`; ids begin with 1. A request is `length 4 │ id 8 │ payload`, its answer the id, once the command
-//! is decided and applied. The id 2^64 − 1 asks whether the replica leads, 2^64 − 3 for a digest of its state.
+//! `--id 1 --peers a,b,c --clients a,b,c`; ids begin with 1. A request is
+//! `length 4 │ id 8 │ payload`, its answer the id, once the command is decided and applied. The id
+//! 2^64 − 1 asks whether the replica leads, 2^64 − 3 for a digest of its state.
 
 use heardof_log::Config;
 use serde::{Deserialize, Serialize};
@@ -25,7 +27,8 @@ impl Fold {
         let chunks = payload.chunks_exact(8);
         let rest = chunks.remainder();
         for c in chunks {
-            h = (h ^ u64::from_le_bytes(c.try_into().expect("eight bytes"))).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+            h = (h ^ u64::from_le_bytes(c.try_into().expect("eight bytes")))
+                .wrapping_mul(0x9e37_79b9_7f4a_7c15);
         }
         if !rest.is_empty() {
             let mut word = [0; 8];
@@ -47,8 +50,14 @@ pub fn request<'a>(bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
 
 pub fn config() -> Result<Config, Box<dyn std::error::Error>> {
     let words: Vec<String> = std::env::args().collect();
-    let after = |name: &str| words.iter().skip_while(|word| *word != name).nth(1).ok_or(format!("{name} is missing"));
-    let storage = if after("--mode").is_ok_and(|mode| mode == "fsync") { Some(after("--dir")?.into()) } else { None };
+    let after = |name: &str| {
+        words.iter().skip_while(|word| *word != name).nth(1).ok_or(format!("{name} is missing"))
+    };
+    let storage = if after("--mode").is_ok_and(|mode| mode == "fsync") {
+        Some(after("--dir")?.into())
+    } else {
+        None
+    };
     let me = after("--id")?.parse::<usize>()?.checked_sub(1).ok_or("--id: expected 1 or more")?;
     Ok(Config { storage, ..Config::parse(me, after("--peers")?, after("--clients")?)? })
 }

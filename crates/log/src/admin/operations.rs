@@ -11,7 +11,8 @@ use std::io::{self, BufReader, ErrorKind, Read};
 use std::path::Path;
 use std::time::Duration;
 
-/// How long a replica may be silent during an operation. It says nothing while its state machine freezes or syncs the state.
+/// How long a replica may be silent during an operation. It says nothing while its state machine
+/// freezes or syncs the state.
 const SILENCE_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl Admin {
@@ -26,42 +27,67 @@ impl Admin {
 
     /// As [`Log::snapshot`](crate::Log::snapshot), at the replica at this address.
     pub fn snapshot(&self) -> Result<u64, OperationError> {
-        let Outcome::Slot(slot) = self.operate(&Action::Snapshot, None, &mut |_| ())? else { return Err(OperationError::Unsupported) };
+        let Outcome::Slot(slot) = self.operate(&Action::Snapshot, None, &mut |_| ())? else {
+            return Err(OperationError::Unsupported);
+        };
         Ok(slot)
     }
 
-    /// As [`Log::backup`](crate::Log::backup). The state comes over the connection, and the file is on this machine.
+    /// As [`Log::backup`](crate::Log::backup). The state comes over the connection, and the file is
+    /// on this machine.
     pub fn backup(&self, file: impl AsRef<Path>) -> Result<Backup, OperationError> {
         self.backup_with_progress(file, |_| ())
     }
 
-    /// Like [`backup`](Admin::backup). The closure gets the number of bytes received, which starts again after a lost connection.
-    pub fn backup_with_progress(&self, file: impl AsRef<Path>, mut on_progress: impl FnMut(u64)) -> Result<Backup, OperationError> {
-        let Outcome::Backup(backup) = self.operate(&Action::StreamBackup, Some(file.as_ref()), &mut on_progress)? else {
+    /// Like [`backup`](Admin::backup). The closure gets the number of bytes received, which starts
+    /// again after a lost connection.
+    pub fn backup_with_progress(
+        &self,
+        file: impl AsRef<Path>,
+        mut on_progress: impl FnMut(u64),
+    ) -> Result<Backup, OperationError> {
+        let Outcome::Backup(backup) =
+            self.operate(&Action::StreamBackup, Some(file.as_ref()), &mut on_progress)?
+        else {
             return Err(OperationError::Unsupported);
         };
         Ok(backup)
     }
 
-    /// As [`Log::reload_certificates`](crate::Log::reload_certificates), at the replica at this address.
+    /// As [`Log::reload_certificates`](crate::Log::reload_certificates), at the replica at this
+    /// address.
     pub fn reload_certificates(&self) -> Result<(), OperationError> {
         self.operate(&Action::ReloadCertificates, None, &mut |_| ()).map(drop)
     }
 
     /// Begins again if the connection ends, as it does when the members change.
-    fn operate(&self, action: &Action, file: Option<&Path>, on_progress: &mut dyn FnMut(u64)) -> Answer {
-        let question = request(&self.access, &action.request().expect("a connection can ask for it"));
+    fn operate(
+        &self,
+        action: &Action,
+        file: Option<&Path>,
+        on_progress: &mut dyn FnMut(u64),
+    ) -> Answer {
+        let question =
+            request(&self.access, &action.request().expect("a connection can ask for it"));
         let mut attempt = || {
             let writer = file.map(|file| Writer::create(&Environment::os(), file)).transpose()?;
-            let stream = heardof_net::ask_for_stream(&self.address, self.access.certificate.as_ref(), &question, SILENCE_TIMEOUT);
+            let stream = heardof_net::ask_for_stream(
+                &self.address,
+                self.access.certificate.as_ref(),
+                &question,
+                SILENCE_TIMEOUT,
+            );
             read_answers(stream.map_err(connection_error)?, writer, on_progress)
         };
         let mut deadline = None;
         loop {
             let answer = attempt();
-            let has_time = deadline.get_or_insert_with(|| Deadline::after(PATIENCE)).remaining().is_some();
+            let has_time =
+                deadline.get_or_insert_with(|| Deadline::after(PATIENCE)).remaining().is_some();
             match answer {
-                Err(OperationError::Connection(error)) if is_reconnecting(&error) && has_time => std::thread::park_timeout(PAUSE),
+                Err(OperationError::Connection(error)) if is_reconnecting(&error) && has_time => {
+                    std::thread::park_timeout(PAUSE)
+                }
                 answer => return answer,
             }
         }
@@ -70,18 +96,26 @@ impl Admin {
 
 fn connection_error(error: io::Error) -> OperationError {
     OperationError::Connection(match error.kind() {
-        ErrorKind::WouldBlock => io::Error::new(ErrorKind::TimedOut, format!("no answer within {SILENCE_TIMEOUT:?}")),
+        ErrorKind::WouldBlock => {
+            io::Error::new(ErrorKind::TimedOut, format!("no answer within {SILENCE_TIMEOUT:?}"))
+        }
         ErrorKind::UnexpectedEof => io::Error::new(
             error.kind(),
-            "the connection was closed; is this the client address of a running replica, and are secret and certificate right?",
+            "the connection was closed; is this the client address of a running replica, and are \
+             secret and certificate right?",
         ),
         _ => error,
     })
 }
 
 /// Reads what a replica sends until the operation has ended. The parts of a backup go to `writer`.
-pub(crate) fn read_answers(stream: impl Read, mut writer: Option<Writer>, on_progress: &mut dyn FnMut(u64)) -> Answer {
-    let invalid = |why: &str| OperationError::Connection(io::Error::new(ErrorKind::InvalidData, why));
+pub(crate) fn read_answers(
+    stream: impl Read,
+    mut writer: Option<Writer>,
+    on_progress: &mut dyn FnMut(u64),
+) -> Answer {
+    let invalid =
+        |why: &str| OperationError::Connection(io::Error::new(ErrorKind::InvalidData, why));
     let (mut stream, mut message) = (BufReader::new(stream), vec![]);
     let (mut received, mut digest) = (0, 0);
     loop {
@@ -89,7 +123,10 @@ pub(crate) fn read_answers(stream: impl Read, mut writer: Option<Writer>, on_pro
         stream.read_exact(&mut length).map_err(connection_error)?;
         let length = u32::from_le_bytes(length) as usize;
         if !(1 + 8..=MAX_MESSAGE_BYTES).contains(&length) {
-            return Err(invalid("the answer is not that of a replica; is this its client address, and does it use TLS?"));
+            return Err(invalid(
+                "the answer is not that of a replica; is this its client address, and does it use \
+                 TLS?",
+            ));
         }
         message.resize(length, 0);
         stream.read_exact(&mut message).map_err(connection_error)?;

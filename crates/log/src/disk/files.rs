@@ -50,10 +50,14 @@ pub(super) fn is_full(error: &io::Error) -> bool {
 /// Appends filler and syncs it: all of it, or none.
 pub(super) fn fill(file: &mut dyn File, count: u64) -> io::Result<()> {
     let before = file.seek(SeekFrom::End(0))?;
-    // Small writes keep the folios of Linux's page cache small. Every sync of a vote walks the whole folio that it has changed.
+    // Small writes keep the folios of Linux's page cache small. Every sync of a vote walks the
+    // whole folio that it has changed.
     let part = [FILLER; 16 << 10];
-    let mut lengths = (0..count).step_by(part.len()).map(|at| (count - at).min(part.len() as u64) as usize);
-    let filled = lengths.try_for_each(|length| file.write_all(&part[..length])).and_then(|()| file.sync_all());
+    let mut lengths =
+        (0..count).step_by(part.len()).map(|at| (count - at).min(part.len() as u64) as usize);
+    let filled = lengths
+        .try_for_each(|length| file.write_all(&part[..length]))
+        .and_then(|()| file.sync_all());
     if filled.is_err() {
         file.set_length(before)?;
     }
@@ -71,11 +75,18 @@ impl Files {
         self.env.files.create_directory(&self.directory).map_err(fail)?;
         let diverged = self.directory.join(DIVERGED);
         if let Some(why) = self.env.files.read(&diverged).map_err(fail)? {
-            return Err(NetError::File { path: diverged, error: io::Error::other(String::from_utf8_lossy(&why)) });
+            return Err(NetError::File {
+                path: diverged,
+                error: io::Error::other(String::from_utf8_lossy(&why)),
+            });
         }
         if self.env.files.read(&self.directory.join(RESTORING)).map_err(fail)?.is_some() {
-            let why = "the restore of a backup has not finished; remove the data directory and any state on disk, and restore again";
-            return Err(NetError::File { path: self.directory.clone(), error: io::Error::other(why) });
+            let why = "the restore of a backup has not finished; remove the data directory and \
+                       any state on disk, and restore again";
+            return Err(NetError::File {
+                path: self.directory.clone(),
+                error: io::Error::other(why),
+            });
         }
         let lock = self.env.files.lock(&self.directory.join("lock")).map_err(fail)?;
         lock.ok_or_else(|| NetError::Locked { path: self.directory.clone(), process })
@@ -103,12 +114,20 @@ impl Files {
             names => names?,
         };
         let is_of_log = |name: &str| match name.split_once('.') {
-            Some(("snapshot" | "journal" | "journals" | "new" | "next" | "spare", number)) => number.starts_with(char::is_numeric),
+            Some(("snapshot" | "journal" | "journals" | "new" | "next" | "spare", number)) => {
+                number.starts_with(char::is_numeric)
+            }
             _ => [RESERVE, DIVERGED, RESTORING, "addresses"].contains(&name),
         };
         Ok(names
             .into_iter()
-            .filter(|name| if is_shared { is_of_log(name) } else { !["lock", "lost+found"].contains(&name.as_str()) })
+            .filter(|name| {
+                if is_shared {
+                    is_of_log(name)
+                } else {
+                    !["lock", "lost+found"].contains(&name.as_str())
+                }
+            })
             .min())
     }
 
@@ -128,7 +147,10 @@ impl Files {
     /// The numbers of the files with this name, in order.
     pub(super) fn numbers(&self, name: &str) -> io::Result<Vec<u64>> {
         let names = self.env.files.list(&self.directory)?;
-        let mut found: Vec<u64> = names.iter().filter_map(|found| found.strip_prefix(name)?.strip_prefix('.')?.parse().ok()).collect();
+        let mut found: Vec<u64> = names
+            .iter()
+            .filter_map(|found| found.strip_prefix(name)?.strip_prefix('.')?.parse().ok())
+            .collect();
         found.sort_unstable();
         Ok(found)
     }
@@ -139,12 +161,20 @@ impl Files {
             let (start, end) = name.strip_prefix(MARKER)?.split_once('-')?;
             Some(start.parse().ok()?..end.parse().ok()?)
         };
-        Ok(self.env.files.list(&self.directory)?.iter().filter_map(parse).max_by_key(|range: &Range<u64>| range.end))
+        Ok(self
+            .env
+            .files
+            .list(&self.directory)?
+            .iter()
+            .filter_map(parse)
+            .max_by_key(|range: &Range<u64>| range.end))
     }
 
     /// Changes the marker durably. Renaming an empty file needs no space.
     pub(super) fn set_marker(&self, journals: &Range<u64>) -> io::Result<()> {
-        let path = |journals: &Range<u64>| self.directory.join(format!("{MARKER}{}-{}", journals.start, journals.end));
+        let path = |journals: &Range<u64>| {
+            self.directory.join(format!("{MARKER}{}-{}", journals.start, journals.end))
+        };
         match self.marker()? {
             Some(old) => self.env.files.rename(&path(&old), &path(journals))?,
             None => self.open(&path(journals), Mode::Create)?.sync_all()?,
@@ -166,19 +196,28 @@ impl Files {
     /// The same for all files with this name and a number below `end`.
     pub(super) fn discard_all(&self, name: &str, end: u64) {
         let numbers = self.numbers(name).unwrap_or_default();
-        numbers.into_iter().filter(|number| *number < end).for_each(|number| self.discard(&self.path(name, number)));
+        numbers
+            .into_iter()
+            .filter(|number| *number < end)
+            .for_each(|number| self.discard(&self.path(name, number)));
     }
 
     /// Creates the reserve if it is missing and there is space for it.
     pub(super) fn create_reserve(&self) -> io::Result<()> {
         let (path, length) = (self.directory.join(RESERVE), self.env.scaled(RESERVE_BYTES));
-        if self.open(&path, Mode::Read).and_then(|file| file.length()).is_ok_and(|found| found == length) {
+        if self
+            .open(&path, Mode::Read)
+            .and_then(|file| file.length())
+            .is_ok_and(|found| found == length)
+        {
             return Ok(());
         }
-        self.open(&path, Mode::Create).and_then(|mut file| fill(&mut *file, length)).or_else(|error| {
-            self.discard(&path);
-            if is_full(&error) { Ok(()) } else { Err(error) }
-        })
+        self.open(&path, Mode::Create).and_then(|mut file| fill(&mut *file, length)).or_else(
+            |error| {
+                self.discard(&path);
+                if is_full(&error) { Ok(()) } else { Err(error) }
+            },
+        )
     }
 
     /// One step of a background job: writes, syncs, and leaves the disk to the votes for a moment.
@@ -192,7 +231,8 @@ impl Files {
         Ok(())
     }
 
-    /// Removes what the snapshot with this number replaces. Up to `max_spares` journals are kept for reuse.
+    /// Removes what the snapshot with this number replaces. Up to `max_spares` journals are kept
+    /// for reuse.
     pub(super) fn remove_obsolete(&self, snapshot: u64, max_spares: u64) -> io::Result<()> {
         let mut spares = self.numbers("spare")?.len() as u64;
         for name in ["journal", "snapshot"] {

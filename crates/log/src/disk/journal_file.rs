@@ -12,7 +12,8 @@ use std::sync::{Arc, Mutex};
 pub(super) const GROWTH_BYTES: u64 = 1 << 20;
 /// The next journal is filled in parts of this size.
 const PART_BYTES: u64 = 256 << 10;
-/// A job that is behind writes up to so many parts before it syncs and pauses. One at a time would fill only about 40 MB a second.
+/// A job that is behind writes up to so many parts before it syncs and pauses. One at a time would
+/// fill only about 40 MB a second.
 const MAX_PARTS_PER_SYNC: u64 = 8;
 
 pub(super) struct JournalFile {
@@ -27,7 +28,12 @@ pub(super) struct JournalFile {
 impl JournalFile {
     /// Creates a file with the first of these sizes for which there is space, or an empty one.
     pub(super) fn create(files: &Files, path: PathBuf, sizes: &[u64]) -> io::Result<JournalFile> {
-        let mut file = JournalFile { file: files.open(&path, Mode::Create)?, temporary: Some(path), used: 0, capacity: 0 };
+        let mut file = JournalFile {
+            file: files.open(&path, Mode::Create)?,
+            temporary: Some(path),
+            used: 0,
+            capacity: 0,
+        };
         for size in sizes {
             match file.grow(*size) {
                 Err(error) if is_full(&error) => {}
@@ -50,8 +56,11 @@ impl JournalFile {
         }
         self.file.seek(SeekFrom::Start(self.used))?;
         self.file.write_all(bytes)?;
-        // A failed sync is never repeated: the system may have dropped what it could not write, and report success the next time.
-        self.file.sync_data().map_err(|error| io::Error::other(format!("cannot sync the journal to disk: {error}")))?;
+        // A failed sync is never repeated: the system may have dropped what it could not write, and
+        // report success the next time.
+        self.file.sync_data().map_err(|error| {
+            io::Error::other(format!("cannot sync the journal to disk: {error}"))
+        })?;
         self.used += bytes.len() as u64;
         Ok(())
     }
@@ -86,7 +95,14 @@ impl NextJournal {
         let worker = files.env.system.worker();
         let (job_files, job_path, job_file) = (files.clone(), path.clone(), file.clone());
         worker.submit(Box::new(move || *lock(&job_file) = open_spare(&job_files, &job_path)));
-        NextJournal { files: files.clone(), path, file, requested: 0, backlog: Arc::default(), stage: Stage::Filling(worker) }
+        NextJournal {
+            files: files.clone(),
+            path,
+            file,
+            requested: 0,
+            backlog: Arc::default(),
+            stage: Stage::Filling(worker),
+        }
     }
 
     /// Lets the job fill the first `bytes` of the file.
@@ -97,14 +113,20 @@ impl NextJournal {
         while self.requested + part <= bytes.min(size) {
             self.requested += part;
             *lock(&self.backlog) += 1;
-            let (files, file, backlog) = (self.files.clone(), self.file.clone(), self.backlog.clone());
-            worker.submit(Box::new(move || attempt(&file, |file| fill_backlog(&files, file, &backlog, part))));
+            let (files, file, backlog) =
+                (self.files.clone(), self.file.clone(), self.backlog.clone());
+            worker.submit(Box::new(move || {
+                attempt(&file, |file| fill_backlog(&files, file, &backlog, part))
+            }));
         }
         if self.requested < size {
             return NextJournal { stage: Stage::Filling(worker), ..self };
         }
         let file = self.file.clone();
-        NextJournal { stage: Stage::Syncing(Job::on(worker, move || attempt(&file, |file| file.sync_all()))), ..self }
+        NextJournal {
+            stage: Stage::Syncing(Job::on(worker, move || attempt(&file, |file| file.sync_all()))),
+            ..self
+        }
     }
 
     pub(super) fn is_ready(&self) -> bool {
@@ -115,16 +137,26 @@ impl NextJournal {
     pub(super) fn finish(self) -> io::Result<JournalFile> {
         match self.stage {
             Stage::Filling(worker) => worker.drain(),
-            Stage::Syncing(job) => job.join().map_err(|_| io::Error::other("filling the next journal has panicked"))?,
+            Stage::Syncing(job) => {
+                job.join().map_err(|_| io::Error::other("filling the next journal has panicked"))?
+            }
         }
-        let file = std::mem::replace(&mut *lock(&self.file), Err(io::Error::other("the next journal is taken")));
+        let file = std::mem::replace(
+            &mut *lock(&self.file),
+            Err(io::Error::other("the next journal is taken")),
+        );
         let file = file.inspect_err(|_| self.files.discard(&self.path))?;
         Ok(JournalFile { file, temporary: Some(self.path), used: 0, capacity: self.requested })
     }
 }
 
 /// Writes the next requested parts, unless earlier steps have written them all.
-fn fill_backlog(files: &Files, file: &mut dyn File, backlog: &Mutex<u64>, part_bytes: u64) -> io::Result<()> {
+fn fill_backlog(
+    files: &Files,
+    file: &mut dyn File,
+    backlog: &Mutex<u64>,
+    part_bytes: u64,
+) -> io::Result<()> {
     let parts = lock(backlog).min(MAX_PARTS_PER_SYNC);
     if parts == 0 {
         return Ok(());
@@ -146,7 +178,10 @@ fn open_spare(files: &Files, path: &std::path::Path) -> io::Result<Box<dyn File>
 }
 
 /// Runs a step unless an earlier one has failed, and keeps the first error.
-fn attempt(file: &Mutex<io::Result<Box<dyn File>>>, step: impl FnOnce(&mut dyn File) -> io::Result<()>) {
+fn attempt(
+    file: &Mutex<io::Result<Box<dyn File>>>,
+    step: impl FnOnce(&mut dyn File) -> io::Result<()>,
+) {
     let mut file = lock(file);
     if let Ok(Err(error)) = file.as_mut().map(|file| step(&mut **file)) {
         *file = Err(error);

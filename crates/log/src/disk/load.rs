@@ -43,7 +43,9 @@ impl<S: StateMachine> Loader for Replica<S> {
     fn snapshot(&mut self, owner: &Owner, file: &mut dyn File) -> io::Result<Result<u64, Refusal>> {
         let mut reader = self.machine().snapshot_reader();
         let (mut head, mut is_readable) = (HeadSplitter::default(), true);
-        let length = visit_snapshot(owner, file, |part| head.put(part, |state| is_readable = is_readable && reader.put(state)))?;
+        let length = visit_snapshot(owner, file, |part| {
+            head.put(part, |state| is_readable = is_readable && reader.put(state))
+        })?;
         if length.is_ok() {
             // A failure is reported through `rejection`.
             self.adopt(head.bytes(), reader, is_readable);
@@ -80,21 +82,34 @@ pub(super) struct Loaded {
     /// The number of the snapshot, or 0; and its length.
     pub(super) first: u64,
     pub(super) snapshot_bytes: u64,
-    /// The last journals that end in filler. The next journal gets the number at the end of this range.
+    /// The last journals that end in filler. The next journal gets the number at the end of this
+    /// range.
     pub(super) filled: Range<u64>,
 }
 
-pub(super) fn load(files: &Files, owner: &Owner, loader: &mut dyn Loader) -> Result<Loaded, ReplicaError> {
-    let fail = |error| NetError::Storage { process: owner.process, path: files.directory.clone(), error };
-    let refused = |name, number| move |refusal| NetError::Refused { path: files.path(name, number), refusal };
+pub(super) fn load(
+    files: &Files,
+    owner: &Owner,
+    loader: &mut dyn Loader,
+) -> Result<Loaded, ReplicaError> {
+    let fail =
+        |error| NetError::Storage { process: owner.process, path: files.directory.clone(), error };
+    let refused =
+        |name, number| move |refusal| NetError::Refused { path: files.path(name, number), refusal };
     let snapshot = files.numbers("snapshot").map_err(fail)?.pop();
     let marker = files.marker().map_err(fail)?.unwrap_or_default();
     let first = snapshot.unwrap_or(0);
     let mut journals = files.numbers("journal").map_err(fail)?;
     journals.retain(|number| *number >= first);
 
-    let present = journals.iter().zip(first..).take_while(|(found, expected)| *found == expected).count() as u64;
-    let required = if injected(Bug::LastJournalOptional) { 0 } else { marker.end.max(snapshot.map_or(0, |number| number + 1)) };
+    let present =
+        journals.iter().zip(first..).take_while(|(found, expected)| *found == expected).count()
+            as u64;
+    let required = if injected(Bug::LastJournalOptional) {
+        0
+    } else {
+        marker.end.max(snapshot.map_or(0, |number| number + 1))
+    };
     let end = first + present;
     if present < journals.len() as u64 || end < required {
         let why = if present == 0 && snapshot.is_none() {
@@ -109,14 +124,18 @@ pub(super) fn load(files: &Files, owner: &Owner, loader: &mut dyn Loader) -> Res
     if let Some(number) = snapshot {
         let path = files.path("snapshot", number);
         let mut file = files.open(&path, Mode::Read).map_err(fail)?;
-        snapshot_bytes = loader.snapshot(owner, &mut *file).map_err(fail)?.map_err(refused("snapshot", number))?;
+        snapshot_bytes = loader
+            .snapshot(owner, &mut *file)
+            .map_err(fail)?
+            .map_err(refused("snapshot", number))?;
         loader.rejection().map_or(Ok(()), |failure| Err(failure.at(path)))?;
     }
 
     let read = |reading: &mut Reading, number: u64| -> Result<Tail, NetError> {
         let file = files.open(&files.path("journal", number), Mode::Read).map_err(fail)?;
         let tail = reading.journal(owner, file).map_err(fail)?;
-        tail.and_then(|tail| check_tail(tail, marker.contains(&number), snapshot == Some(number))).map_err(refused("journal", number))
+        tail.and_then(|tail| check_tail(tail, marker.contains(&number), snapshot == Some(number)))
+            .map_err(refused("journal", number))
     };
     if loader.needs_preview() {
         for number in &journals {
@@ -131,22 +150,27 @@ pub(super) fn load(files: &Files, owner: &Owner, loader: &mut dyn Loader) -> Res
             filled.start = number + 1;
         }
         loader.journal(&mut reading);
-        loader.rejection().map_or(Ok(()), |failure| Err(failure.at(files.path("journal", number))))?;
+        loader
+            .rejection()
+            .map_or(Ok(()), |failure| Err(failure.at(files.path("journal", number))))?;
     }
     let journaled = reading.applied();
     let (past, standing) = reading.end();
     Ok(Loaded { past, standing, journaled, first, snapshot_bytes, filled })
 }
 
-/// Refuses a journal whose end no crash can have left. Earlier releases name a journal before its first write, but write it before the
-/// snapshot that belongs to it.
+/// Refuses a journal whose end no crash can have left. Earlier releases name a journal before its
+/// first write, but write it before the snapshot that belongs to it.
 fn check_tail(tail: Tail, was_filled: bool, has_snapshot: bool) -> Result<Tail, Refusal> {
     match tail {
         _ if injected(Bug::DamageIsTorn) => Ok(tail),
-        Tail::Truncated { at } if was_filled || at > 0 => Err(Refusal::Damaged { at, why: "the file is cut short" }),
-        Tail::Unfilled { at } if was_filled || at == 0 && has_snapshot => {
-            Err(Refusal::Damaged { at, why: "the file is cut short or overwritten, so votes may be missing" })
+        Tail::Truncated { at } if was_filled || at > 0 => {
+            Err(Refusal::Damaged { at, why: "the file is cut short" })
         }
+        Tail::Unfilled { at } if was_filled || at == 0 && has_snapshot => Err(Refusal::Damaged {
+            at,
+            why: "the file is cut short or overwritten, so votes may be missing",
+        }),
         _ => Ok(tail),
     }
 }

@@ -1,8 +1,9 @@
 //! Finds stored data that serde loses in its buffers.
 //!
-//! Serde reads internally tagged, untagged and flattened types into a buffer, where it drops unknown fields and rounds numbers without
-//! telling the decoder. The census counts the stored items by field name, and subtracts the items of the decoded value. For example, if
-//! `note` is stored three times and the decoded value has it twice, then one `note` was dropped.
+//! Serde reads internally tagged, untagged and flattened types into a buffer, where it drops
+//! unknown fields and rounds numbers without telling the decoder. The census counts the stored
+//! items by field name, and subtracts the items of the decoded value. For example, if `note` is
+//! stored three times and the decoded value has it twice, then one `note` was dropped.
 
 use super::encoder::{self, Sink, encode};
 use super::error::DecodeError;
@@ -29,7 +30,8 @@ pub(super) struct Census<'a> {
 /// A stored field with an empty value that the decoded value lacks.
 pub(super) struct EmptyField {
     pub(super) name: String,
-    /// Serde does not report `skip_serializing_if` in a struct with flattened fields, so the type may know the field.
+    /// Serde does not report `skip_serializing_if` in a struct with flattened fields, so the type
+    /// may know the field.
     pub(super) may_be_skipped: bool,
 }
 
@@ -103,19 +105,31 @@ struct Container {
 impl<'a> Census<'a> {
     pub(super) fn new(retired: &'a [&'a str]) -> Self {
         let (names, tallies) = (BTreeMap::new(), vec![Tally::default()]);
-        Census { is_buffering: false, retired, sign: 1, names, tallies, current: Container::default(), parents: vec![] }
+        Census {
+            is_buffering: false,
+            retired,
+            sign: 1,
+            names,
+            tallies,
+            current: Container::default(),
+            parents: vec![],
+        }
     }
 
     /// Counts a head, with the content if it is that of a string.
     pub(super) fn count(&mut self, head: Head, content: &[u8]) {
-        let is_field_key = self.current.awaits_key && matches!(self.current.map_length, Some(Length::Record | Length::Unknown));
+        let is_field_key = self.current.awaits_key
+            && matches!(self.current.map_length, Some(Length::Record | Length::Unknown));
         match head {
             Head::Text(_) if is_field_key => self.begin_field(content),
             Head::Some => self.current.is_in_some = true,
             Head::Array(length) => self.open(length, None),
             Head::Map(length) => self.open(length, Some(length)),
             _ => {
-                if head.is_number() && !matches!(head, Head::Unsigned(..0x100_0000)) && head.exact_f32().is_none() {
+                if head.is_number()
+                    && !matches!(head, Head::Unsigned(..0x100_0000))
+                    && head.exact_f32().is_none()
+                {
                     self.add(Counter::NumbersBeyondF32, 1);
                     self.add(Counter::NumbersBeyondF64, head.exact_f64().is_none().into());
                 }
@@ -139,25 +153,48 @@ impl<'a> Census<'a> {
         }
     }
 
-    /// Compares the stored items with those of `decoded`. The loss of anything but an empty field is an error.
-    pub(super) fn compare<T: Serialize>(mut self, decoded: &T) -> Result<Vec<EmptyField>, DecodeError> {
+    /// Compares the stored items with those of `decoded`. The loss of anything but an empty field
+    /// is an error.
+    pub(super) fn compare<T: Serialize>(
+        mut self,
+        decoded: &T,
+    ) -> Result<Vec<EmptyField>, DecodeError> {
         self.sign = -1;
-        encode(decoded, &mut self).map_err(|error| DecodeError::Unverifiable { message: error.to_string() })?;
-        let fields = self.names.iter().map(|(name, &index)| (&**name, &self.tallies[index])).chain([(&[][..], &self.tallies[0])]);
+        encode(decoded, &mut self)
+            .map_err(|error| DecodeError::Unverifiable { message: error.to_string() })?;
+        let fields = self
+            .names
+            .iter()
+            .map(|(name, &index)| (&**name, &self.tallies[index]))
+            .chain([(&[][..], &self.tallies[0])]);
         let text = |name| String::from_utf8_lossy(name).into_owned();
 
         // A dropped field also changes the counts of the fields around it, so it is reported first.
-        if let Some((name, _)) =
-            fields.clone().find(|(_, tally)| tally.has_lost(Counter::Fields) && tally.has_lost(Counter::NonEmptyFields))
-        {
+        if let Some((name, _)) = fields.clone().find(|(_, tally)| {
+            tally.has_lost(Counter::Fields) && tally.has_lost(Counter::NonEmptyFields)
+        }) {
             return Err(DecodeError::UnknownField { name: text(name) });
         }
-        let contents = [Counter::NonEmptyFields, Counter::NumbersBeyondF32, Counter::NumbersBeyondF64, Counter::MapEntries];
-        if let Some((name, _)) = fields.clone().find(|(_, tally)| contents.iter().any(|&counter| tally.has_lost(counter))) {
+        let contents = [
+            Counter::NonEmptyFields,
+            Counter::NumbersBeyondF32,
+            Counter::NumbersBeyondF64,
+            Counter::MapEntries,
+        ];
+        if let Some((name, _)) = fields
+            .clone()
+            .find(|(_, tally)| contents.iter().any(|&counter| tally.has_lost(counter)))
+        {
             return Err(DecodeError::AlteredField { name: text(name) });
         }
-        let empty = fields.filter(|(_, tally)| tally.has_lost(Counter::Fields) && !tally.is_skipped);
-        Ok(empty.map(|(name, tally)| EmptyField { name: text(name), may_be_skipped: tally.is_flattened }).collect())
+        let empty =
+            fields.filter(|(_, tally)| tally.has_lost(Counter::Fields) && !tally.is_skipped);
+        Ok(empty
+            .map(|(name, tally)| EmptyField {
+                name: text(name),
+                may_be_skipped: tally.is_flattened,
+            })
+            .collect())
     }
 
     fn scope(&self) -> Scope {
@@ -175,19 +212,33 @@ impl<'a> Census<'a> {
 
     fn begin_field(&mut self, name: &[u8]) {
         let index = self.names.get(name).copied().unwrap_or_else(|| {
-            self.tallies.push(Tally { is_retired: self.retired.iter().any(|retired| retired.as_bytes() == name), ..Tally::default() });
+            self.tallies.push(Tally {
+                is_retired: self.retired.iter().any(|retired| retired.as_bytes() == name),
+                ..Tally::default()
+            });
             self.names.insert(name.into(), self.tallies.len() - 1);
             self.tallies.len() - 1
         });
         let tally = &mut self.tallies[index];
         tally.is_flattened |= !self.current.is_record;
-        self.current.field = Some(Scope { tally: index, is_ignored: self.current.scope.is_ignored || tally.is_retired });
+        self.current.field = Some(Scope {
+            tally: index,
+            is_ignored: self.current.scope.is_ignored || tally.is_retired,
+        });
         self.current.awaits_key = false;
     }
 
     fn open(&mut self, length: Length, map_length: Option<Length>) {
         let (is_record, awaits_key) = (length == Length::Record, map_length.is_some());
-        let opened = Container { map_length, is_record, is_empty: true, scope: self.scope(), field: None, awaits_key, is_in_some: false };
+        let opened = Container {
+            map_length,
+            is_record,
+            is_empty: true,
+            scope: self.scope(),
+            field: None,
+            awaits_key,
+            is_in_some: false,
+        };
         self.parents.push(mem::replace(&mut self.current, opened));
     }
 

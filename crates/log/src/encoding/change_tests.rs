@@ -1,4 +1,5 @@
-//! Tests that read stored values with changed types. For example, a removed field is an error, also inside an untagged enum.
+//! Tests that read stored values with changed types. For example, a removed field is an error, also
+//! inside an untagged enum.
 
 use super::shapes::{samples, unknown_length, values};
 use super::{DecodeError, Format, decode_command, encode_command, read_value, write_value};
@@ -37,7 +38,10 @@ values! {
 type Expected<'a, T> = Option<(T, &'a [&'a str])>;
 
 /// Reads `old` as a command. Returns the `Debug` text and the dropped fields.
-fn as_command<B: Value>(old: &impl Value, retired: &[&str]) -> Result<(String, Vec<String>), DecodeError> {
+fn as_command<B: Value>(
+    old: &impl Value,
+    retired: &[&str],
+) -> Result<(String, Vec<String>), DecodeError> {
     let (mut bytes, mut dropped) = (vec![], vec![]);
     encode_command(Format::Cbor, old, &mut bytes).unwrap();
     let new: B = decode_command(&bytes, retired, &mut |name| dropped.push(name.to_owned()))?;
@@ -51,20 +55,34 @@ fn as_snapshot<B: Value>(old: &impl Value, retired: &[&str]) -> Result<String, D
 }
 
 #[track_caller]
-fn check<A: Value, B: Value>(old: A, retired: &[&str], expected: Expected<'_, B>, is_flattened: bool) {
+fn check<A: Value, B: Value>(
+    old: A,
+    retired: &[&str],
+    expected: Expected<'_, B>,
+    is_flattened: bool,
+) {
     let (command, snapshot) = (as_command::<B>(&old, retired), as_snapshot::<B>(&old, retired));
     let Some((new, dropped)) = expected else {
-        return assert!(command.is_err() && snapshot.is_err(), "{old:?} became {command:?} and {snapshot:?}");
+        return assert!(
+            command.is_err() && snapshot.is_err(),
+            "{old:?} became {command:?} and {snapshot:?}"
+        );
     };
     let (text, names) = command.unwrap_or_else(|error| panic!("{old:?}: {error}"));
     assert_eq!(text, format!("{new:?}"));
     // Among flattened fields, a skipped empty field cannot be distinguished from an unknown one.
     assert!(names.is_empty() == dropped.is_empty() || is_flattened, "{old:?} dropped {names:?}");
-    assert!(dropped.iter().all(|name| names.iter().any(|found| found == name)), "{old:?} dropped {names:?}");
+    assert!(
+        dropped.iter().all(|name| names.iter().any(|found| found == name)),
+        "{old:?} dropped {names:?}"
+    );
     if dropped.is_empty() || (is_flattened && snapshot.is_ok()) {
         assert_eq!(snapshot, Ok(text), "{old:?}");
     } else {
-        assert!(matches!(snapshot, Err(DecodeError::UnknownField { .. })), "{old:?} became {snapshot:?}");
+        assert!(
+            matches!(snapshot, Err(DecodeError::UnknownField { .. })),
+            "{old:?} became {snapshot:?}"
+        );
     }
 }
 
@@ -73,7 +91,12 @@ fn check<A: Value, B: Value>(old: A, retired: &[&str], expected: Expected<'_, B>
 fn everywhere<A: Value, B: Value>(old: A, retired: &[&str], expected: Expected<'_, B>) {
     macro_rules! inside {
         ($wrap:expr, $is_flattened:expr) => {
-            check($wrap(old.clone()), retired, expected.clone().map(|(new, dropped)| ($wrap(new), dropped)), $is_flattened)
+            check(
+                $wrap(old.clone()),
+                retired,
+                expected.clone().map(|(new, dropped)| ($wrap(new), dropped)),
+                $is_flattened,
+            )
         };
     }
     inside!(External::V, false);
@@ -81,8 +104,16 @@ fn everywhere<A: Value, B: Value>(old: A, retired: &[&str], expected: Expected<'
     inside!(|inner| Adjacent::V { inner }, false);
     inside!(Untagged::V, false);
     inside!(|inner| Flattened { outer: 1, inner }, true);
-    // The name `note` also occurs outside of the buffer, as a field and as a key, which must not hide a loss.
-    inside!(|inner| (Old { id: 1, note: 1 }, BTreeMap::from([("note".to_owned(), 1)]), vec![Internal::V(inner)]), false);
+    // The name `note` also occurs outside of the buffer, as a field and as a key, which must not
+    // hide a loss.
+    inside!(
+        |inner| (
+            Old { id: 1, note: 1 },
+            BTreeMap::from([("note".to_owned(), 1)]),
+            vec![Internal::V(inner)]
+        ),
+        false
+    );
 }
 
 fn old<T>(note: T) -> Old<T> {
@@ -104,8 +135,18 @@ fn generated_changes_keep_the_value_or_fail() {
         everywhere(stored(), &["note"], Some((Removed { id }, &[])));
         everywhere(stored(), &["note"], Some((Aliased { id, remark: note }, &[])));
         everywhere(stored(), &[], u16::try_from(note).ok().map(|note| (Old { id, note }, &[][..])));
-        everywhere(stored(), &[], (note as f32 as u128 == note.into()).then_some((Old { id, note: note as f32 }, &[][..])));
-        everywhere(stored(), &[], (note as f64 as u128 == note.into()).then_some((Old { id, note: note as f64 }, &[][..])));
+        everywhere(
+            stored(),
+            &[],
+            (note as f32 as u128 == note.into())
+                .then_some((Old { id, note: note as f32 }, &[][..])),
+        );
+        everywhere(
+            stored(),
+            &[],
+            (note as f64 as u128 == note.into())
+                .then_some((Old { id, note: note as f64 }, &[][..])),
+        );
         everywhere(old(Before::Take(id)), &[], Some((old(Swapped::Take(id)), &[])));
         everywhere(old(Before::Add(id)), &[], None::<(Old<After>, _)>);
     }
@@ -118,7 +159,20 @@ fn only_empty_fields_are_dropped() {
         everywhere(old(note.clone()), &[], is_empty.then_some((Removed { id: 1 }, &["note"])));
         everywhere(old(note), &["note"], Some((Removed { id: 1 }, &[])));
     }
-    removed((None::<u8>, (), false, 0, 0.0, String::new(), Vec::<u8>::new(), Filtered(vec![]), Optional { id: None }), true);
+    removed(
+        (
+            None::<u8>,
+            (),
+            false,
+            0,
+            0.0,
+            String::new(),
+            Vec::<u8>::new(),
+            Filtered(vec![]),
+            Optional { id: None },
+        ),
+        true,
+    );
     removed(String::new(), true);
     removed(Some(0), false);
     removed(-0.0, false);
@@ -151,11 +205,26 @@ fn changed_contents_keep_the_value_or_fail() {
 #[test]
 fn errors_name_the_change() {
     let name = String::from;
-    assert_eq!(as_snapshot::<Removed>(&old(1), &[]), Err(DecodeError::UnknownField { name: name("note") }));
-    assert_eq!(as_snapshot::<Internal<Removed>>(&Internal::V(old(1)), &[]), Err(DecodeError::UnknownField { name: name("note") }));
-    assert_eq!(as_snapshot::<Internal<Old<f32>>>(&Internal::V(old(0.1)), &[]), Err(DecodeError::AlteredField { name: name("note") }));
-    assert_eq!(as_snapshot::<After>(&Before::Add(1), &[]), Err(DecodeError::UnknownVariant { name: name("Add") }));
-    assert_eq!(as_snapshot::<Required<u8>>(&old(1), &[]), Err(DecodeError::MissingField { name: "extra" }));
+    assert_eq!(
+        as_snapshot::<Removed>(&old(1), &[]),
+        Err(DecodeError::UnknownField { name: name("note") })
+    );
+    assert_eq!(
+        as_snapshot::<Internal<Removed>>(&Internal::V(old(1)), &[]),
+        Err(DecodeError::UnknownField { name: name("note") })
+    );
+    assert_eq!(
+        as_snapshot::<Internal<Old<f32>>>(&Internal::V(old(0.1)), &[]),
+        Err(DecodeError::AlteredField { name: name("note") })
+    );
+    assert_eq!(
+        as_snapshot::<After>(&Before::Add(1), &[]),
+        Err(DecodeError::UnknownVariant { name: name("Add") })
+    );
+    assert_eq!(
+        as_snapshot::<Required<u8>>(&old(1), &[]),
+        Err(DecodeError::MissingField { name: "extra" })
+    );
     assert_eq!(as_snapshot::<f64>(&u128::MAX, &[]), Err(DecodeError::InexactNumber));
     assert_eq!(as_snapshot::<(u8,)>(&(1, 2), &[]), Err(DecodeError::ExtraElements));
 }

@@ -1,6 +1,8 @@
-//! The serde `Deserializer` of format 2. For example, it reads `9F 01 F5 FF` as `(1, true)`, and refuses to read it as `(1,)`.
+//! The serde `Deserializer` of format 2. For example, it reads `9F 01 F5 FF` as `(1, true)`, and
+//! refuses to read it as `(1,)`.
 //!
-//! The hot functions are inlined only in optimised builds. Without optimisation, inlining would enlarge the recursive stack frames.
+//! The hot functions are inlined only in optimised builds. Without optimisation, inlining would
+//! enlarge the recursive stack frames.
 
 use super::census::MaybeCensus;
 use super::error::{DecodeError, fail};
@@ -20,7 +22,8 @@ pub(super) enum EmptyFields {
 
 /// Reads one value.
 pub(super) struct Decoder<'r, I, C> {
-    /// Whether serde may have buffered a part of the value, so that the decoder has not seen every loss.
+    /// Whether serde may have buffered a part of the value, so that the decoder has not seen every
+    /// loss.
     pub(super) has_buffered: bool,
     /// The unknown empty fields.
     pub(super) dropped: Vec<String>,
@@ -35,7 +38,8 @@ pub(super) struct Decoder<'r, I, C> {
 
 struct UnknownField {
     name: String,
-    /// The name of the struct, if this is its first field. `#[serde(tag = "..")]` on a struct writes such a field and never reads it.
+    /// The name of the struct, if this is its first field. `#[serde(tag = "..")]` on a struct
+    /// writes such a field and never reads it.
     tag_value: Option<&'static str>,
 }
 
@@ -50,15 +54,34 @@ impl<'r, C: MaybeCensus<'r>> Decoder<'r, Slice<'_>, C> {
 
 impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
     #[inline]
-    pub(super) fn new(input: I, retired: &'r [&'r str], empty_fields: EmptyFields, census: C) -> Self {
-        Decoder { has_buffered: false, dropped: Vec::new(), input, depth: 0, retired, empty_fields, census, unknown_field: None }
+    pub(super) fn new(
+        input: I,
+        retired: &'r [&'r str],
+        empty_fields: EmptyFields,
+        census: C,
+    ) -> Self {
+        Decoder {
+            has_buffered: false,
+            dropped: Vec::new(),
+            input,
+            depth: 0,
+            retired,
+            empty_fields,
+            census,
+            unknown_field: None,
+        }
     }
 
     #[cfg_attr(not(debug_assertions), inline(always))]
     pub(super) fn read<T: DeserializeOwned>(&mut self) -> Result<T> {
         let value = T::deserialize(&mut *self)?;
-        // An error leaves its level open. If `Deserialize` discarded that error, it has continued at a wrong position.
-        if self.depth == 0 { Ok(value) } else { Err(Box::custom("`Deserialize` discarded an error inside a nested value")) }
+        // An error leaves its level open. If `Deserialize` discarded that error, it has continued
+        // at a wrong position.
+        if self.depth == 0 {
+            Ok(value)
+        } else {
+            Err(Box::custom("`Deserialize` discarded an error inside a nested value"))
+        }
     }
 
     #[cfg_attr(not(debug_assertions), inline(always))]
@@ -79,7 +102,8 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
         }
     }
 
-    /// Reads the argument of the next item if it has this major type. This is the fast path for an expected type.
+    /// Reads the argument of the next item if it has this major type. This is the fast path for an
+    /// expected type.
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn argument_of(&mut self, major: u8) -> Result<Option<u64>> {
         let initial = self.input.peek()?;
@@ -114,12 +138,22 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
             wire::NEGATIVE..wire::BYTES => Head::Negative(self.argument(initial)?),
             wire::BYTES..wire::TEXT => return self.argument(initial).map(Head::Bytes),
             wire::TEXT..wire::ARRAY => return self.argument(initial).map(Head::Text),
-            wire::ARRAY..wire::INDEFINITE_ARRAY => Head::Array(Length::Known(self.argument(initial)?)),
+            wire::ARRAY..wire::INDEFINITE_ARRAY => {
+                Head::Array(Length::Known(self.argument(initial)?))
+            }
             wire::MAP..wire::INDEFINITE_MAP => Head::Map(Length::Known(self.argument(initial)?)),
-            wire::BIG_UNSIGNED if self.accept(wire::SIXTEEN_BYTES)? => Head::BigUnsigned(self.input.array()?),
-            wire::BIG_NEGATIVE if self.accept(wire::SIXTEEN_BYTES)? => Head::BigNegative(self.input.array()?),
-            wire::UNKNOWN_LENGTH if self.accept(wire::INDEFINITE_ARRAY)? => Head::Array(Length::Unknown),
-            wire::UNKNOWN_LENGTH if self.accept(wire::INDEFINITE_MAP)? => Head::Map(Length::Unknown),
+            wire::BIG_UNSIGNED if self.accept(wire::SIXTEEN_BYTES)? => {
+                Head::BigUnsigned(self.input.array()?)
+            }
+            wire::BIG_NEGATIVE if self.accept(wire::SIXTEEN_BYTES)? => {
+                Head::BigNegative(self.input.array()?)
+            }
+            wire::UNKNOWN_LENGTH if self.accept(wire::INDEFINITE_ARRAY)? => {
+                Head::Array(Length::Unknown)
+            }
+            wire::UNKNOWN_LENGTH if self.accept(wire::INDEFINITE_MAP)? => {
+                Head::Map(Length::Unknown)
+            }
             wire::SOME => Head::Some,
             wire::FALSE => Head::Bool(false),
             wire::TRUE => Head::Bool(true),
@@ -135,7 +169,12 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
 
     /// Reads and counts the content of the string that begins with `head`.
     #[cfg_attr(not(debug_assertions), inline(always))]
-    fn content<T>(&mut self, head: impl Fn(u64) -> Head, length: u64, visit: impl FnOnce(Content<'de, '_>) -> Result<T>) -> Result<T> {
+    fn content<T>(
+        &mut self,
+        head: impl Fn(u64) -> Head,
+        length: u64,
+        visit: impl FnOnce(Content<'de, '_>) -> Result<T>,
+    ) -> Result<T> {
         self.input.content(length, |content| {
             if let Some(census) = self.census.get() {
                 census.count(head(length), content.bytes());
@@ -149,7 +188,9 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
         self.content(Head::Text, length, |content| match content {
             Content::Borrowed(bytes) => visitor.visit_borrowed_str(utf8(bytes)?),
             Content::Transient(bytes) => visitor.visit_str(utf8(bytes)?),
-            Content::Owned(bytes) => visitor.visit_string(String::from_utf8(bytes).or_else(|_| fail(DecodeError::InvalidUtf8))?),
+            Content::Owned(bytes) => visitor.visit_string(
+                String::from_utf8(bytes).or_else(|_| fail(DecodeError::InvalidUtf8))?,
+            ),
         })
     }
 
@@ -162,7 +203,8 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
         })
     }
 
-    /// Reads the name of a field or variant if it is among `candidates`. This avoids the validation of UTF-8.
+    /// Reads the name of a field or variant if it is among `candidates`. This avoids the validation
+    /// of UTF-8.
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn known_name(&mut self, candidates: &'static [&'static str]) -> Result<Option<&'static str>> {
         let name = self.input.short_text_among(candidates)?;
@@ -174,12 +216,23 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
 
     /// Reads the name of any field or variant. If `known` lacks it, it is kept for `ignore`.
     #[inline(never)]
-    fn any_name<S: DeserializeSeed<'de>>(&mut self, seed: S, known: &[&str], tag_value: Option<&'static str>) -> Result<S::Value> {
-        let Some(length) = self.argument_of(wire::TEXT)? else { return self.mismatch(&"the name of a field or variant") };
+    fn any_name<S: DeserializeSeed<'de>>(
+        &mut self,
+        seed: S,
+        known: &[&str],
+        tag_value: Option<&'static str>,
+    ) -> Result<S::Value> {
+        let Some(length) = self.argument_of(wire::TEXT)? else {
+            return self.mismatch(&"the name of a field or variant");
+        };
         let (value, unknown_field) = self.content(Head::Text, length, |content| {
             let name = utf8(content.bytes())?;
             let value = seed.deserialize(StrDeserializer::<Box<DecodeError>>::new(name))?;
-            Ok((value, (!known.contains(&name)).then(|| Box::new(UnknownField { name: name.into(), tag_value }))))
+            Ok((
+                value,
+                (!known.contains(&name))
+                    .then(|| Box::new(UnknownField { name: name.into(), tag_value })),
+            ))
         })?;
         self.unknown_field = unknown_field;
         Ok(value)
@@ -215,7 +268,11 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
 
     /// Reads an array or map after its head, and checks that `read` has consumed all of it.
     #[cfg_attr(not(debug_assertions), inline(always))]
-    fn container<T>(&mut self, length: Length, read: impl FnOnce(&mut Items<'_, Self>) -> Result<T>) -> Result<T> {
+    fn container<T>(
+        &mut self,
+        length: Length,
+        read: impl FnOnce(&mut Items<'_, Self>) -> Result<T>,
+    ) -> Result<T> {
         self.nested(|decoder| {
             let remaining = if let Length::Known(length) = length { Some(length) } else { None };
             let mut items = Items { decoder, remaining };
@@ -273,12 +330,17 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
     /// Consumes a value that the type ignores, if the loss is permitted.
     #[cold]
     fn ignore(&mut self) -> Result {
-        let UnknownField { name, tag_value } =
-            self.unknown_field.take().map_or(UnknownField { name: "_".into(), tag_value: None }, |field| *field);
+        let UnknownField { name, tag_value } = self
+            .unknown_field
+            .take()
+            .map_or(UnknownField { name: "_".into(), tag_value: None }, |field| *field);
         let is_retired = self.retired.contains(&name.as_str());
-        let tag_length = if tag_value.is_some() && !is_retired { self.argument_of(wire::TEXT)? } else { None };
+        let tag_length =
+            if tag_value.is_some() && !is_retired { self.argument_of(wire::TEXT)? } else { None };
         let is_empty = if let Some(length) = tag_length {
-            if self.content(Head::Text, length, |content| Ok(Some(content.bytes()) == tag_value.map(str::as_bytes)))? {
+            if self.content(Head::Text, length, |content| {
+                Ok(Some(content.bytes()) == tag_value.map(str::as_bytes))
+            })? {
                 return Ok(());
             }
             length == 0
@@ -306,7 +368,8 @@ fn utf8(bytes: &[u8]) -> Result<&str> {
     str::from_utf8(bytes).or_else(|_| fail(DecodeError::InvalidUtf8))
 }
 
-/// Defines methods that try the major type that they expect, and otherwise let the visitor judge the stored item.
+/// Defines methods that try the major type that they expect, and otherwise let the visitor judge
+/// the stored item.
 macro_rules! expect {
     ($major:path, |$decoder:ident, $argument:ident, $visitor:ident| $visit:expr, $($method:ident)*) => { $(
         #[cfg_attr(not(debug_assertions), inline(always))]
@@ -361,7 +424,8 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::Deserializer<'de> for &mut 
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
         self.has_buffered = true;
-        let was_buffering = self.census.get().is_some_and(|census| mem::replace(&mut census.is_buffering, true));
+        let was_buffering =
+            self.census.get().is_some_and(|census| mem::replace(&mut census.is_buffering, true));
         let result = self.stored(visitor);
         if let Some(census) = self.census.get() {
             census.is_buffering = was_buffering;
@@ -383,7 +447,11 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::Deserializer<'de> for &mut 
     }
 
     #[inline]
-    fn deserialize_newtype_struct<V: Visitor<'de>>(self, _: &'static str, visitor: V) -> Result<V::Value> {
+    fn deserialize_newtype_struct<V: Visitor<'de>>(
+        self,
+        _: &'static str,
+        visitor: V,
+    ) -> Result<V::Value> {
         self.nested(|decoder| visitor.visit_newtype_struct(decoder))
     }
 
@@ -397,17 +465,32 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::Deserializer<'de> for &mut 
     }
 
     #[inline]
-    fn deserialize_tuple_struct<V: Visitor<'de>>(self, _: &'static str, length: usize, visitor: V) -> Result<V::Value> {
+    fn deserialize_tuple_struct<V: Visitor<'de>>(
+        self,
+        _: &'static str,
+        length: usize,
+        visitor: V,
+    ) -> Result<V::Value> {
         self.deserialize_tuple(length, visitor)
     }
 
     #[inline]
-    fn deserialize_struct<V: Visitor<'de>>(self, name: &'static str, known: &'static [&'static str], visitor: V) -> Result<V::Value> {
+    fn deserialize_struct<V: Visitor<'de>>(
+        self,
+        name: &'static str,
+        known: &'static [&'static str],
+        visitor: V,
+    ) -> Result<V::Value> {
         let length = if self.accept(wire::INDEFINITE_MAP)? {
             self.count(Head::Map(Length::Record));
             Length::Record
-        } else if matches!(self.input.peek()?, wire::MAP..wire::INDEFINITE_MAP | wire::UNKNOWN_LENGTH) {
-            let Head::Map(length) = self.head()? else { return self.nested(|_| Err(Box::invalid_type(Unexpected::Seq, &visitor))) };
+        } else if matches!(
+            self.input.peek()?,
+            wire::MAP..wire::INDEFINITE_MAP | wire::UNKNOWN_LENGTH
+        ) {
+            let Head::Map(length) = self.head()? else {
+                return self.nested(|_| Err(Box::invalid_type(Unexpected::Seq, &visitor)));
+            };
             length
         } else {
             // Serde would assign the elements of an array to the fields by position.
@@ -417,13 +500,20 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::Deserializer<'de> for &mut 
     }
 
     #[inline]
-    fn deserialize_enum<V: Visitor<'de>>(self, _: &'static str, known: &'static [&'static str], visitor: V) -> Result<V::Value> {
+    fn deserialize_enum<V: Visitor<'de>>(
+        self,
+        _: &'static str,
+        known: &'static [&'static str],
+        visitor: V,
+    ) -> Result<V::Value> {
         if !self.accept(wire::MAP | 1)? {
             return visitor.visit_enum(Variant { decoder: self, known, has_content: false });
         }
         self.count(Head::Map(Length::Known(1)));
         // `Variant` reads the only entry, so none remains for `items`.
-        self.container(Length::Known(0), |items| visitor.visit_enum(Variant { decoder: &mut *items.decoder, known, has_content: true }))
+        self.container(Length::Known(0), |items| {
+            visitor.visit_enum(Variant { decoder: &mut *items.decoder, known, has_content: true })
+        })
     }
 
     fn deserialize_ignored_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
@@ -460,7 +550,9 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Items<'_, Decoder<'r, I, C>> {
     }
 }
 
-impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::SeqAccess<'de> for Items<'_, Decoder<'r, I, C>> {
+impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::SeqAccess<'de>
+    for Items<'_, Decoder<'r, I, C>>
+{
     type Error = Box<DecodeError>;
 
     #[inline]
@@ -469,11 +561,14 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::SeqAccess<'de> for Items<'_
     }
 
     fn size_hint(&self) -> Option<usize> {
-        self.remaining.map(|remaining| remaining.min(self.decoder.input.max_size_hint() as u64) as usize)
+        self.remaining
+            .map(|remaining| remaining.min(self.decoder.input.max_size_hint() as u64) as usize)
     }
 }
 
-impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::MapAccess<'de> for Items<'_, Decoder<'r, I, C>> {
+impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::MapAccess<'de>
+    for Items<'_, Decoder<'r, I, C>>
+{
     type Error = Box<DecodeError>;
 
     fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {
@@ -497,7 +592,9 @@ struct Fields<'a, 'b, D> {
     index: usize,
 }
 
-impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::MapAccess<'de> for Fields<'_, '_, Decoder<'r, I, C>> {
+impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::MapAccess<'de>
+    for Fields<'_, '_, Decoder<'r, I, C>>
+{
     type Error = Box<DecodeError>;
 
     #[cfg_attr(not(debug_assertions), inline(always))]
@@ -511,7 +608,13 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::MapAccess<'de> for Fields<'
         let decoder = &mut *self.items.decoder;
         match decoder.known_name(candidates)? {
             Some(name) => seed.deserialize(BorrowedStrDeserializer::new(name)).map(Some),
-            None => decoder.any_name(seed, self.known, (self.index == 1 && !self.name.is_empty()).then_some(self.name)).map(Some),
+            None => decoder
+                .any_name(
+                    seed,
+                    self.known,
+                    (self.index == 1 && !self.name.is_empty()).then_some(self.name),
+                )
+                .map(Some),
         }
     }
 
@@ -531,11 +634,17 @@ struct Variant<'a, D> {
 impl<'a, D> Variant<'a, D> {
     #[inline]
     fn content(self) -> Result<&'a mut D> {
-        if self.has_content { Ok(self.decoder) } else { Err(Box::invalid_type(Unexpected::UnitVariant, &"a variant with content")) }
+        if self.has_content {
+            Ok(self.decoder)
+        } else {
+            Err(Box::invalid_type(Unexpected::UnitVariant, &"a variant with content"))
+        }
     }
 }
 
-impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::EnumAccess<'de> for Variant<'_, Decoder<'r, I, C>> {
+impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::EnumAccess<'de>
+    for Variant<'_, Decoder<'r, I, C>>
+{
     type Error = Box<DecodeError>;
     type Variant = Self;
 
@@ -549,12 +658,18 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::EnumAccess<'de> for Variant
     }
 }
 
-impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::VariantAccess<'de> for Variant<'_, Decoder<'r, I, C>> {
+impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::VariantAccess<'de>
+    for Variant<'_, Decoder<'r, I, C>>
+{
     type Error = Box<DecodeError>;
 
     #[inline]
     fn unit_variant(self) -> Result {
-        if self.has_content { Err(Box::invalid_type(Unexpected::Other("variant with content"), &"a unit variant")) } else { Ok(()) }
+        if self.has_content {
+            Err(Box::invalid_type(Unexpected::Other("variant with content"), &"a unit variant"))
+        } else {
+            Ok(())
+        }
     }
 
     #[inline]
@@ -568,7 +683,11 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::VariantAccess<'de> for Vari
     }
 
     #[inline]
-    fn struct_variant<V: Visitor<'de>>(self, known: &'static [&'static str], visitor: V) -> Result<V::Value> {
+    fn struct_variant<V: Visitor<'de>>(
+        self,
+        known: &'static [&'static str],
+        visitor: V,
+    ) -> Result<V::Value> {
         de::Deserializer::deserialize_struct(self.content()?, "", known, visitor)
     }
 }

@@ -1,4 +1,5 @@
-//! The serde `Serializer` of format 2. For example, `encode(&(1, true), &mut Output(&mut bytes))` writes `9F 01 F5 FF`.
+//! The serde `Serializer` of format 2. For example, `encode(&(1, true), &mut Output(&mut bytes))`
+//! writes `9F 01 F5 FF`.
 
 use super::error::{EncodeError, fail};
 use super::wire::{self, Head, Length, MAX_DEPTH};
@@ -8,7 +9,10 @@ use std::io;
 pub(super) type Result<T = ()> = std::result::Result<T, Box<EncodeError>>;
 
 /// Passes the items of `value` to `sink`.
-pub(super) fn encode<T: Serialize>(value: &T, sink: &mut impl Sink) -> std::result::Result<(), EncodeError> {
+pub(super) fn encode<T: Serialize>(
+    value: &T,
+    sink: &mut impl Sink,
+) -> std::result::Result<(), EncodeError> {
     value.serialize(Encoder { sink, depth: 0 }).map_err(|error| *error)
 }
 
@@ -60,19 +64,29 @@ impl<W: io::Write> Sink for Output<W> {
         match head {
             Head::Unsigned(n) => self.argument(wire::UNSIGNED, n),
             Head::Negative(n) => self.argument(wire::NEGATIVE, n),
-            Head::BigUnsigned(n) => self.write(&[wire::BIG_UNSIGNED]).and_then(|()| self.prefixed(wire::SIXTEEN_BYTES, n)),
-            Head::BigNegative(n) => self.write(&[wire::BIG_NEGATIVE]).and_then(|()| self.prefixed(wire::SIXTEEN_BYTES, n)),
+            Head::BigUnsigned(n) => self
+                .write(&[wire::BIG_UNSIGNED])
+                .and_then(|()| self.prefixed(wire::SIXTEEN_BYTES, n)),
+            Head::BigNegative(n) => self
+                .write(&[wire::BIG_NEGATIVE])
+                .and_then(|()| self.prefixed(wire::SIXTEEN_BYTES, n)),
             Head::F32(number) => self.prefixed(wire::F32, number.to_be_bytes()),
             Head::F64(number) => self.prefixed(wire::F64, number.to_be_bytes()),
             Head::Bool(value) => self.write(&[if value { wire::TRUE } else { wire::FALSE }]),
             Head::None => self.write(&[wire::NONE]),
             Head::Unit => self.write(&[wire::UNIT]),
             Head::Some => self.write(&[wire::SOME]),
-            Head::Text(length) => self.argument(wire::TEXT, length).and_then(|()| self.write(content)),
-            Head::Bytes(length) => self.argument(wire::BYTES, length).and_then(|()| self.write(content)),
+            Head::Text(length) => {
+                self.argument(wire::TEXT, length).and_then(|()| self.write(content))
+            }
+            Head::Bytes(length) => {
+                self.argument(wire::BYTES, length).and_then(|()| self.write(content))
+            }
             Head::Array(Length::Known(length)) => self.argument(wire::ARRAY, length),
             Head::Array(Length::Record) => self.write(&[wire::INDEFINITE_ARRAY]),
-            Head::Array(Length::Unknown) => self.write(&[wire::UNKNOWN_LENGTH, wire::INDEFINITE_ARRAY]),
+            Head::Array(Length::Unknown) => {
+                self.write(&[wire::UNKNOWN_LENGTH, wire::INDEFINITE_ARRAY])
+            }
             Head::Map(Length::Known(length)) => self.argument(wire::MAP, length),
             Head::Map(Length::Record) => self.write(&[wire::INDEFINITE_MAP]),
             Head::Map(Length::Unknown) => self.write(&[wire::UNKNOWN_LENGTH, wire::INDEFINITE_MAP]),
@@ -150,7 +164,11 @@ fn unsigned_128(n: u128) -> Head {
 }
 
 fn signed_128(n: i128) -> Head {
-    if n < 0 { u64::try_from(!n).map_or(Head::BigNegative((!n).to_be_bytes()), Head::Negative) } else { unsigned_128(n as u128) }
+    if n < 0 {
+        u64::try_from(!n).map_or(Head::BigNegative((!n).to_be_bytes()), Head::Negative)
+    } else {
+        unsigned_128(n as u128)
+    }
 }
 
 impl<'a, S: Sink> ser::Serializer for Encoder<'a, S> {
@@ -208,7 +226,13 @@ impl<'a, S: Sink> ser::Serializer for Encoder<'a, S> {
         self.text(variant)
     }
 
-    fn serialize_newtype_variant<T: Serialize + ?Sized>(mut self, _: &'static str, _: u32, variant: &'static str, value: &T) -> Result {
+    fn serialize_newtype_variant<T: Serialize + ?Sized>(
+        mut self,
+        _: &'static str,
+        _: u32,
+        variant: &'static str,
+        value: &T,
+    ) -> Result {
         value.serialize(self.reborrow().variant(variant)?)?;
         self.sink.end(Length::Known(1))
     }
@@ -229,7 +253,13 @@ impl<'a, S: Sink> ser::Serializer for Encoder<'a, S> {
     }
 
     #[inline]
-    fn serialize_tuple_variant(self, _: &'static str, _: u32, variant: &'static str, _: usize) -> Result<Compound<'a, S>> {
+    fn serialize_tuple_variant(
+        self,
+        _: &'static str,
+        _: u32,
+        variant: &'static str,
+        _: usize,
+    ) -> Result<Compound<'a, S>> {
         self.variant(variant)?.begin(Head::Array, Length::Record)
     }
 
@@ -244,11 +274,18 @@ impl<'a, S: Sink> ser::Serializer for Encoder<'a, S> {
     }
 
     #[inline]
-    fn serialize_struct_variant(self, _: &'static str, _: u32, variant: &'static str, _: usize) -> Result<Compound<'a, S>> {
+    fn serialize_struct_variant(
+        self,
+        _: &'static str,
+        _: u32,
+        variant: &'static str,
+        _: usize,
+    ) -> Result<Compound<'a, S>> {
         self.variant(variant)?.begin(Head::Map, Length::Record)
     }
 
-    /// Serde's buffers for tagged, untagged and flattened types always report `true`, so the format must do the same.
+    /// Serde's buffers for tagged, untagged and flattened types always report `true`, so the format
+    /// must do the same.
     fn is_human_readable(&self) -> bool {
         true
     }
@@ -272,7 +309,8 @@ impl<S: Sink> Compound<'_, S> {
 
     #[inline]
     fn finish(self, is_variant: bool) -> Result {
-        if self.awaits_value || matches!(self.length, Length::Known(length) if length != self.count) {
+        if self.awaits_value || matches!(self.length, Length::Known(length) if length != self.count)
+        {
             return fail(EncodeError::WrongLength);
         }
         self.encoder.sink.end(self.length)?;
@@ -341,7 +379,11 @@ impl<S: Sink> ser::SerializeMap for Compound<'_, S> {
     }
 
     fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result {
-        if std::mem::take(&mut self.awaits_value) { self.element(value) } else { fail(EncodeError::WrongLength) }
+        if std::mem::take(&mut self.awaits_value) {
+            self.element(value)
+        } else {
+            fail(EncodeError::WrongLength)
+        }
     }
 
     fn end(self) -> Result {

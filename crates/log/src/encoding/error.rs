@@ -1,4 +1,5 @@
-//! Why a value cannot be encoded or decoded, for example `DecodeError::UnknownField { name: "credit".into() }`.
+//! Why a value cannot be encoded or decoded, for example
+//! `DecodeError::UnknownField { name: "credit".into() }`.
 
 use super::wire::MAX_DEPTH;
 use std::fmt::Display;
@@ -8,7 +9,10 @@ use std::io;
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub(crate) enum EncodeError {
     /// The encoded value decodes to a different value.
-    #[error("the value would be read back as a different value; check untagged enums and skipped fields")]
+    #[error(
+        "the value would be read back as a different value; check untagged enums and skipped \
+         fields"
+    )]
     Altered,
     /// The encoded value does not decode.
     #[error("the value could not be read back: {0}")]
@@ -45,7 +49,8 @@ pub(crate) enum DecodeError {
     /// The type would round a stored number.
     #[error("a stored number has no exact value in the floating-point type of this program")]
     InexactNumber,
-    /// The type would round a number or drop content in this field. The name is empty for a value outside of all fields.
+    /// The type would round a number or drop content in this field. The name is empty for a value
+    /// outside of all fields.
     #[error("this program would round or drop a part of the stored {}", if name.is_empty() { "value".into() } else { format!("field `{name}`") })]
     AlteredField { name: String },
     /// The type reads fewer elements than are stored.
@@ -77,7 +82,8 @@ pub(crate) enum DecodeError {
     Io { kind: io::ErrorKind, message: String },
 }
 
-// Serde passes errors through every level of a value. Boxing keeps its results and stack frames small.
+// Serde passes errors through every level of a value. Boxing keeps its results and stack frames
+// small.
 impl serde::ser::Error for Box<EncodeError> {
     #[cold]
     fn custom<T: Display>(message: T) -> Self {

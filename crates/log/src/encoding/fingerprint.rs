@@ -1,13 +1,16 @@
-//! A digest of everything that a serde `Serializer` sees of a value, except for the order within sequences and maps.
+//! A digest of everything that a serde `Serializer` sees of a value, except for the order within
+//! sequences and maps.
 //!
-//! For example, `1u8` and `1u16` have different fingerprints, and two hash sets with the same elements have the same one. The digest is
-//! not cryptographic and may change between versions, so it is never stored.
+//! For example, `1u8` and `1u16` have different fingerprints, and two hash sets with the same
+//! elements have the same one. The digest is not cryptographic and may change between versions, so
+//! it is never stored.
 
 use super::encoder::{Result, deeper};
 use super::error::EncodeError;
 use serde::ser::{self, Serialize};
 
-/// The digest of `value`. It depends on the names of types, fields and variants, and on the widths of numbers.
+/// The digest of `value`. It depends on the names of types, fields and variants, and on the widths
+/// of numbers.
 pub(crate) fn fingerprint<T: Serialize>(value: &T) -> std::result::Result<u64, EncodeError> {
     value.serialize(Digest { state: PI[0], depth: 0 }).map_err(|error| *error)
 }
@@ -71,7 +74,8 @@ impl Digest {
             digest.mix(words as u64, (words >> 64) as u64)
         };
         let digest = self.kind(kind, bytes.len());
-        // The first and the last part of the bytes may overlap, which is unambiguous because the digest includes the length.
+        // The first and the last part of the bytes may overlap, which is unambiguous because the
+        // digest includes the length.
         if let Some(last) = bytes.last_chunk() {
             wide(bytes[..bytes.len() - 1].as_chunks().0.iter().fold(digest, wide), last)
         } else if let (Some(first), Some(last)) = (bytes.first_chunk(), bytes.last_chunk()) {
@@ -173,17 +177,32 @@ impl ser::Serializer for Digest {
     }
 
     #[inline]
-    fn serialize_unit_variant(self, name: &'static str, _: u32, variant: &'static str) -> Result<u64> {
+    fn serialize_unit_variant(
+        self,
+        name: &'static str,
+        _: u32,
+        variant: &'static str,
+    ) -> Result<u64> {
         Ok(self.variant(name, variant).state)
     }
 
     #[inline]
-    fn serialize_newtype_struct<T: Serialize + ?Sized>(self, name: &'static str, value: &T) -> Result<u64> {
+    fn serialize_newtype_struct<T: Serialize + ?Sized>(
+        self,
+        name: &'static str,
+        value: &T,
+    ) -> Result<u64> {
         value.serialize(self.named(Kind::Newtype, name).nested()?)
     }
 
     #[inline]
-    fn serialize_newtype_variant<T: Serialize + ?Sized>(self, name: &'static str, _: u32, variant: &'static str, value: &T) -> Result<u64> {
+    fn serialize_newtype_variant<T: Serialize + ?Sized>(
+        self,
+        name: &'static str,
+        _: u32,
+        variant: &'static str,
+        value: &T,
+    ) -> Result<u64> {
         value.serialize(self.variant(name, variant).nested()?)
     }
 
@@ -203,7 +222,13 @@ impl ser::Serializer for Digest {
     }
 
     #[inline]
-    fn serialize_tuple_variant(self, name: &'static str, _: u32, variant: &'static str, _: usize) -> Result<Digest> {
+    fn serialize_tuple_variant(
+        self,
+        name: &'static str,
+        _: u32,
+        variant: &'static str,
+        _: usize,
+    ) -> Result<Digest> {
         self.variant(name, variant).nested()?.nested()
     }
 
@@ -218,7 +243,13 @@ impl ser::Serializer for Digest {
     }
 
     #[inline]
-    fn serialize_struct_variant(self, name: &'static str, _: u32, variant: &'static str, _: usize) -> Result<Digest> {
+    fn serialize_struct_variant(
+        self,
+        name: &'static str,
+        _: u32,
+        variant: &'static str,
+        _: usize,
+    ) -> Result<Digest> {
         self.variant(name, variant).nested()?.nested()
     }
 }
@@ -252,7 +283,8 @@ ordered! {
     SerializeStructVariant::serialize_field(name);
 }
 
-/// Adds up the digests of the elements or entries. Serde presents a hash set as a sequence, so sequences are unordered too.
+/// Adds up the digests of the elements or entries. Serde presents a hash set as a sequence, so
+/// sequences are unordered too.
 struct Unordered {
     start: Digest,
     key: u64,
@@ -262,7 +294,8 @@ struct Unordered {
 impl Unordered {
     #[inline]
     fn add<T: Serialize + ?Sized>(&mut self, value: &T) -> Result {
-        // The last multiplication is almost linear in a small number. Without another one, `[1, 4]` could collide with `[2, 3]`.
+        // The last multiplication is almost linear in a small number. Without another one, `[1, 4]`
+        // could collide with `[2, 3]`.
         let digest = value.serialize(self.start)?;
         self.sum = self.sum.wrapping_add(fold(digest, digest.rotate_left(32) ^ self.key));
         Ok(())

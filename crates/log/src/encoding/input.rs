@@ -1,4 +1,5 @@
-//! The sources of the decoder: a slice, which lends its strings, and a stream. For example, `Slice::new(&[7]).array()` returns `[7]`.
+//! The sources of the decoder: a slice, which lends its strings, and a stream. For example,
+//! `Slice::new(&[7]).array()` returns `[7]`.
 
 use super::error::{DecodeError, fail};
 use super::wire;
@@ -31,8 +32,13 @@ impl Content<'_, '_> {
 pub(super) trait Input<'de> {
     fn peek(&mut self) -> Result<u8>;
     fn array<const N: usize>(&mut self) -> Result<[u8; N]>;
-    /// Passes the next `length` bytes to `visit`. A damaged length does not allocate more than a multiple of the remaining input.
-    fn content<T>(&mut self, length: u64, visit: impl FnOnce(Content<'de, '_>) -> Result<T>) -> Result<T>;
+    /// Passes the next `length` bytes to `visit`. A damaged length does not allocate more than a
+    /// multiple of the remaining input.
+    fn content<T>(
+        &mut self,
+        length: u64,
+        visit: impl FnOnce(Content<'de, '_>) -> Result<T>,
+    ) -> Result<T>;
     /// Consumes a text if it is among `candidates`, shorter than 24 bytes and already in memory.
     fn short_text_among(&mut self, candidates: &[&'static str]) -> Result<Option<&'static str>>;
     /// An upper bound for size hints, in elements.
@@ -62,14 +68,22 @@ impl<'de> Input<'de> for Slice<'de> {
 
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn array<const N: usize>(&mut self) -> Result<[u8; N]> {
-        let Some((bytes, rest)) = self.0.split_first_chunk() else { return fail(DecodeError::Truncated) };
+        let Some((bytes, rest)) = self.0.split_first_chunk() else {
+            return fail(DecodeError::Truncated);
+        };
         self.0 = rest;
         Ok(*bytes)
     }
 
     #[inline]
-    fn content<T>(&mut self, length: u64, visit: impl FnOnce(Content<'de, '_>) -> Result<T>) -> Result<T> {
-        let Some(bytes) = usize::try_from(length).ok().and_then(|length| self.0.split_off(..length)) else {
+    fn content<T>(
+        &mut self,
+        length: u64,
+        visit: impl FnOnce(Content<'de, '_>) -> Result<T>,
+    ) -> Result<T> {
+        let Some(bytes) =
+            usize::try_from(length).ok().and_then(|length| self.0.split_off(..length))
+        else {
             return fail(DecodeError::Truncated);
         };
         visit(Content::Borrowed(bytes))
@@ -121,13 +135,18 @@ impl<'de, R: BufRead> Input<'de> for Stream<R> {
         Ok(bytes)
     }
 
-    fn content<T>(&mut self, length: u64, visit: impl FnOnce(Content<'de, '_>) -> Result<T>) -> Result<T> {
+    fn content<T>(
+        &mut self,
+        length: u64,
+        visit: impl FnOnce(Content<'de, '_>) -> Result<T>,
+    ) -> Result<T> {
         // An empty string can be the end of the value, after which the reader might block.
         if length == 0 {
             return visit(Content::Transient(&[]));
         }
         let buffered = self.buffered()?;
-        if let Some(bytes) = usize::try_from(length).ok().and_then(|length| buffered.get(..length)) {
+        if let Some(bytes) = usize::try_from(length).ok().and_then(|length| buffered.get(..length))
+        {
             let (count, result) = (bytes.len(), visit(Content::Transient(bytes)));
             self.0.consume(count);
             return result;
@@ -136,11 +155,16 @@ impl<'de, R: BufRead> Input<'de> for Stream<R> {
         self.0.by_ref().take(length).read_to_end(&mut bytes).or_else(|error| fail(error.into()))?;
         // The value may keep this allocation.
         bytes.shrink_to_fit();
-        if bytes.len() as u64 == length { visit(Content::Owned(bytes)) } else { fail(DecodeError::Truncated) }
+        if bytes.len() as u64 == length {
+            visit(Content::Owned(bytes))
+        } else {
+            fail(DecodeError::Truncated)
+        }
     }
 
     fn short_text_among(&mut self, candidates: &[&'static str]) -> Result<Option<&'static str>> {
-        Ok(find_short_text(self.buffered()?, candidates).inspect(|text| self.0.consume(1 + text.len())))
+        Ok(find_short_text(self.buffered()?, candidates)
+            .inspect(|text| self.0.consume(1 + text.len())))
     }
 
     fn max_size_hint(&self) -> usize {
@@ -153,10 +177,13 @@ fn find_short_text(input: &[u8], candidates: &[&'static str]) -> Option<&'static
     let (initial, rest) = input.split_first()?;
     let length = initial.wrapping_sub(wire::TEXT);
     let stored = rest.get(..length.into()).filter(|_| length < 24)?;
-    candidates.iter().copied().find(|candidate| candidate.len() == stored.len() && are_equal(candidate.as_bytes(), stored))
+    candidates.iter().copied().find(|candidate| {
+        candidate.len() == stored.len() && are_equal(candidate.as_bytes(), stored)
+    })
 }
 
-/// Compares slices of the same length. For short ones, two overlapping loads are faster than a call of `memcmp`.
+/// Compares slices of the same length. For short ones, two overlapping loads are faster than a call
+/// of `memcmp`.
 #[cfg_attr(not(debug_assertions), inline(always))]
 fn are_equal(a: &[u8], b: &[u8]) -> bool {
     #[inline]

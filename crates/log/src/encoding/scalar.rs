@@ -1,4 +1,5 @@
-//! Passes a stored scalar to a serde visitor. For example, `Head::Negative(0)` becomes `visit_i64(-1)`.
+//! Passes a stored scalar to a serde visitor. For example, `Head::Negative(0)` becomes
+//! `visit_i64(-1)`.
 
 use super::error::{DecodeError, fail};
 use super::input::Result;
@@ -24,6 +25,8 @@ pub(super) fn visit_scalar<'de, V: Visitor<'de>>(head: Head, visitor: V) -> Resu
         Head::Bool(value) => visitor.visit_bool(value),
         Head::None => visitor.visit_none(),
         Head::Unit => visitor.visit_unit(),
-        Head::Some | Head::Text(_) | Head::Bytes(_) | Head::Array(_) | Head::Map(_) => unreachable!("the caller handles longer items"),
+        Head::Some | Head::Text(_) | Head::Bytes(_) | Head::Array(_) | Head::Map(_) => {
+            unreachable!("the caller handles longer items")
+        }
     }
 }

@@ -1,6 +1,8 @@
-//! Test values that cover the serde data model and the derive attributes. For example, `shape()` generates `Shape::Maybe(Some(None))`.
+//! Test values that cover the serde data model and the derive attributes. For example, `shape()`
+//! generates `Shape::Maybe(Some(None))`.
 //!
-//! Tests compare them by their `Debug` text, which is independent of serde and treats NaN as equal to itself.
+//! Tests compare them by their `Debug` text, which is independent of serde and treats NaN as equal
+//! to itself.
 
 use proptest::collection::{btree_map, vec};
 use proptest::option;
@@ -52,7 +54,8 @@ values! {
     pub(crate) struct Flattened { id: u8, #[serde(flatten)] part: Part, #[serde(flatten)] more: BTreeMap<String, Shape> }
     pub(crate) struct Part { inner: Shape }
 
-    /// [`hazard`] generates values of which some are not representable, so that `encode_command` must refuse them.
+    /// [`hazard`] generates values of which some are not representable, so that `encode_command`
+    /// must refuse them.
     pub(crate) enum Hazard {
         Shape(Shape),
         Wide(u128, i128),
@@ -94,8 +97,13 @@ impl<'de> Deserialize<'de> for Blob {
 
 /// The same `count` values of `strategy` for the same seed.
 pub(crate) fn samples<S: Strategy>(strategy: S, seed: u8, count: usize) -> Vec<S::Value> {
-    let mut runner = TestRunner::new_with_rng(Config::default(), TestRng::from_seed(RngAlgorithm::XorShift, &[seed; 16]));
-    (0..count).map(|_| strategy.new_tree(&mut runner).expect("the strategies reject nothing").current()).collect()
+    let mut runner = TestRunner::new_with_rng(
+        Config::default(),
+        TestRng::from_seed(RngAlgorithm::XorShift, &[seed; 16]),
+    );
+    (0..count)
+        .map(|_| strategy.new_tree(&mut runner).expect("the strategies reject nothing").current())
+        .collect()
 }
 
 /// Recursive values that format 2 represents.
@@ -105,8 +113,15 @@ pub(crate) fn shape() -> BoxedStrategy<Shape> {
         Just(Shape::Unit),
         Just(Shape::Marker((), Marker)),
         integers.prop_map(|((a, b, c, d), shift)| Shape::Integers(a, b, c >> shift, d >> shift)),
-        any::<(u32, u64)>().prop_map(|(a, b)| Shape::Floats { single: f32::from_bits(a), double: f64::from_bits(b) }),
-        (vec(any::<char>(), 0..12), any::<(char, bool)>()).prop_map(|(text, (a, b))| Shape::Text(String::from_iter(text), a, b)),
+        any::<(u32, u64)>().prop_map(|(a, b)| Shape::Floats {
+            single: f32::from_bits(a),
+            double: f64::from_bits(b)
+        }),
+        (vec(any::<char>(), 0..12), any::<(char, bool)>()).prop_map(|(text, (a, b))| Shape::Text(
+            String::from_iter(text),
+            a,
+            b
+        )),
         vec(any::<u8>(), 0..30).prop_map(|bytes| Shape::Bytes(Blob(bytes))),
         any::<IpAddr>().prop_map(Shape::Address),
         any::<Option<()>>().prop_map(Shape::MaybeUnit),
@@ -126,7 +141,8 @@ pub(crate) fn hazard() -> BoxedStrategy<Hazard> {
     ];
     prop_oneof![
         shape().prop_map(Hazard::Shape),
-        (any::<(u128, i128)>(), 0..128u32).prop_map(|((a, b), shift)| Hazard::Wide(a >> shift, b >> shift)),
+        (any::<(u128, i128)>(), 0..128u32)
+            .prop_map(|((a, b), shift)| Hazard::Wide(a >> shift, b >> shift)),
         any::<u128>().prop_map(|amount| Hazard::BufferedWide(BufferedWide::Amount { amount })),
         vec(ambiguous, 0..3).prop_map(Hazard::Ambiguous),
         (0..4u8).prop_map(|retries| Hazard::Retries { retries }),
@@ -156,7 +172,8 @@ fn composite(inner: &BoxedStrategy<Shape>) -> BoxedStrategy<Shape> {
         any::<i64>().prop_map(Untagged::Number),
         (any::<bool>(), inner()).prop_map(|(a, b)| Untagged::Pair(a, b)),
     ];
-    let flattened = (any::<u8>(), inner(), btree_map((0..9).prop_map(|n| format!("k{n}")), inner(), 0..3));
+    let flattened =
+        (any::<u8>(), inner(), btree_map((0..9).prop_map(|n| format!("k{n}")), inner(), 0..3));
     prop_oneof![
         option::of(option::of(inner().prop_map(Box::new))).prop_map(Shape::Maybe),
         vec(inner(), 0..3).prop_map(Shape::List),
@@ -166,13 +183,20 @@ fn composite(inner: &BoxedStrategy<Shape>) -> BoxedStrategy<Shape> {
         internal.prop_map(|value| Shape::Internal(Box::new(value))),
         adjacent.prop_map(|value| Shape::Adjacent(Box::new(value))),
         untagged.prop_map(|value| Shape::Untagged(Box::new(value))),
-        flattened.prop_map(|(id, inner, more)| Shape::Flattened(Box::new(Flattened { id, part: Part { inner }, more }))),
+        flattened.prop_map(|(id, inner, more)| Shape::Flattened(Box::new(Flattened {
+            id,
+            part: Part { inner },
+            more
+        }))),
     ]
     .boxed()
 }
 
 /// Writes a sequence without announcing its length.
-pub(crate) fn unknown_length<T: Serialize, S: serde::Serializer>(items: &[T], serializer: S) -> Result<S::Ok, S::Error> {
+pub(crate) fn unknown_length<T: Serialize, S: serde::Serializer>(
+    items: &[T],
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
     serializer.collect_seq(items.iter().filter(|_| true))
 }
 

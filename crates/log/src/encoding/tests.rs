@@ -1,6 +1,9 @@
-//! Tests of the encoding with unchanged types. For example, `Some(None)` survives format 2 and is refused in format 1.
+//! Tests of the encoding with unchanged types. For example, `Some(None)` survives format 2 and is
+//! refused in format 1.
 
-use super::shapes::{Ambiguous, Blob, BufferedWide, Hazard, Shape, hazard, samples, shape, unknown_length, values};
+use super::shapes::{
+    Ambiguous, Blob, BufferedWide, Hazard, Shape, hazard, samples, shape, unknown_length, values,
+};
 use super::wire::MAX_DEPTH;
 use super::*;
 use Format::{Cbor, MessagePack};
@@ -49,17 +52,23 @@ fn snapshot<T: Serialize>(format: Format, value: &T) -> Vec<u8> {
     bytes
 }
 
-/// Whether the format accepts the value. If so, it must return the value from a command and from a stream.
+/// Whether the format accepts the value. If so, it must return the value from a command and from a
+/// stream.
 #[track_caller]
 fn survives<T: Value>(format: Format, value: &T) -> bool {
     let Ok(bytes) = command(format, value) else { return false };
     assert_eq!(command_format(&bytes), Ok(format));
-    let decoded: T = decode_command(&bytes, &[], &mut |name| panic!("{name} is dropped from {value:?}")).unwrap();
+    let decoded: T =
+        decode_command(&bytes, &[], &mut |name| panic!("{name} is dropped from {value:?}"))
+            .unwrap();
     assert_eq!(format!("{decoded:?}"), format!("{value:?}"));
     let bytes = snapshot(format, value);
     let mut stream = BufReader::with_capacity(7, bytes.chain(&b"rest"[..]));
     let read: T = read_value(format, &mut stream, &[]).unwrap();
-    assert_eq!((format!("{read:?}"), fingerprint(&read)), (format!("{value:?}"), fingerprint(value)));
+    assert_eq!(
+        (format!("{read:?}"), fingerprint(&read)),
+        (format!("{value:?}"), fingerprint(value))
+    );
     assert_eq!(io::read_to_string(stream).unwrap(), "rest");
     true
 }
@@ -67,16 +76,53 @@ fn survives<T: Value>(format: Format, value: &T) -> bool {
 /// The numbers of the formats that accept the value.
 #[track_caller]
 fn formats<T: Value>(value: T) -> Vec<u8> {
-    [MessagePack, Cbor].into_iter().filter(|&format| survives(format, &value)).map(Format::number).collect()
+    [MessagePack, Cbor]
+        .into_iter()
+        .filter(|&format| survives(format, &value))
+        .map(Format::number)
+        .collect()
 }
 
 #[test]
 fn values_survive_or_are_refused() {
-    assert_eq!(formats((u128::MAX, i128::MIN, i128::MAX, -1 - i128::from(u64::MAX), 5u128, i64::MIN, u64::MAX)), [1, 2]);
-    assert_eq!(formats((f64::NAN, -0.0f32, f32::from_bits(0x7F80_0001), f64::from_bits(0xFFF0_0000_0000_0001))), [1, 2]);
-    assert_eq!(formats([0u64, 23, 24, 255, 256, 65_535, 65_536, 0xFFFF_FFFF, 0x1_0000_0000]), [1, 2]);
-    assert_eq!(formats((BTreeMap::from([((1u8, 2u8), 'x')]), Filtered(vec![1, 2]), Blob(vec![7; 300]), String::new())), [1, 2]);
-    assert_eq!(formats(Flat { id: 1, rest: Deposit { deposit: 2 }, more: [("k".into(), 3)].into() }), [1, 2]);
+    assert_eq!(
+        formats((
+            u128::MAX,
+            i128::MIN,
+            i128::MAX,
+            -1 - i128::from(u64::MAX),
+            5u128,
+            i64::MIN,
+            u64::MAX
+        )),
+        [1, 2]
+    );
+    assert_eq!(
+        formats((
+            f64::NAN,
+            -0.0f32,
+            f32::from_bits(0x7F80_0001),
+            f64::from_bits(0xFFF0_0000_0000_0001)
+        )),
+        [1, 2]
+    );
+    assert_eq!(
+        formats([0u64, 23, 24, 255, 256, 65_535, 65_536, 0xFFFF_FFFF, 0x1_0000_0000]),
+        [1, 2]
+    );
+    assert_eq!(
+        formats((
+            BTreeMap::from([((1u8, 2u8), 'x')]),
+            Filtered(vec![1, 2]),
+            Blob(vec![7; 300]),
+            String::new()
+        )),
+        [1, 2]
+    );
+    assert_eq!(
+        formats(Flat { id: 1, rest: Deposit { deposit: 2 }, more: [("k".into(), 3)].into() }),
+        [1, 2]
+    );
     assert_eq!(formats((Tagged::B { x: 1 }, Adjacent::A(2))), [1, 2]);
     assert_eq!(formats(serde_json::json!({ "a": [null, 1, -1, 0.1, "x", {}] })), [1, 2]);
     assert_eq!(formats(Adjacent::B { x: 2 }), [2]);
@@ -102,25 +148,38 @@ fn generated_values_survive_or_are_refused() {
         assert!(survives(Cbor, &value), "{value:?}");
         survives(MessagePack, &value);
     }
-    let accepted = samples(hazard(), 2, 300).into_iter().filter(|value| formats(value.clone()).contains(&2)).count();
+    let accepted = samples(hazard(), 2, 300)
+        .into_iter()
+        .filter(|value| formats(value.clone()).contains(&2))
+        .count();
     assert!((100..250).contains(&accepted), "{accepted}");
 }
 
 #[test]
-#[expect(clippy::disallowed_types, reason = "the random order of these collections is the subject of the test")]
+#[expect(
+    clippy::disallowed_types,
+    reason = "the random order of these collections is the subject of the test"
+)]
 fn hash_order_causes_no_refusal() {
     type Sets = std::collections::HashMap<String, std::collections::HashSet<u8>>;
     values! { #[serde(tag = "type")] enum Buffered { Sets { sets: Sets } } }
     let sets: Sets = (0..20).map(|n| (n.to_string(), (0..n).collect())).collect();
     for format in [MessagePack, Cbor] {
-        let Buffered::Sets { sets: decoded } = decode(&command(format, &Buffered::Sets { sets: sets.clone() }).unwrap()).unwrap();
+        let Buffered::Sets { sets: decoded } =
+            decode(&command(format, &Buffered::Sets { sets: sets.clone() }).unwrap()).unwrap();
         assert_eq!(decoded, sets);
     }
 }
 
 #[test]
 fn fingerprints_differ() {
-    let mut all = vec![fingerprint(&1u8), fingerprint(&1u16), fingerprint(&1i8), fingerprint(&()), fingerprint(&None::<u8>)];
+    let mut all = vec![
+        fingerprint(&1u8),
+        fingerprint(&1u16),
+        fingerprint(&1i8),
+        fingerprint(&()),
+        fingerprint(&None::<u8>),
+    ];
     for [a, b, c] in (0..4096u16).map(|n| [n >> 8, n >> 4 & 15, n & 15]) {
         all.extend([fingerprint(&(a, b, c)), fingerprint(&BTreeMap::from([(a, b), (a + 16, c)]))]);
         all.extend((a <= b && b <= c).then(|| fingerprint(&vec![a, b, c])));
@@ -128,19 +187,25 @@ fn fingerprints_differ() {
     // This number is a constant of the hash function, and makes one of its factors zero.
     all.extend([1, 2].map(|first| fingerprint(&(first, 0xA409_3822_299F_31D1u64))));
     for length in 0..50 {
-        all.extend((0..=length).map(|one| fingerprint(&Blob((0..length).map(|index| u8::from(index == one)).collect()))));
+        all.extend((0..=length).map(|one| {
+            fingerprint(&Blob((0..length).map(|index| u8::from(index == one)).collect()))
+        }));
     }
     assert_eq!(all.iter().flatten().collect::<BTreeSet<_>>().len(), all.len());
 }
 
 #[test]
 fn stored_bytes_are_stable() {
-    let value = (Plain::Struct { x: Some(()) }, Plain::Unit, Filtered(vec![24]), vec![-1], None::<u8>);
+    let value =
+        (Plain::Struct { x: Some(()) }, Plain::Unit, Filtered(vec![24]), vec![-1], None::<u8>);
     assert_eq!(
         command(Cbor, &value).unwrap(),
         b"\xC1\x02\x9F\xA1\x66Struct\xBF\x61x\xCE\xF7\xFF\x64Unit\xCF\x9F\x18\x18\xFF\x81\x20\xF6\xFF"
     );
-    assert_eq!(command(MessagePack, &Plain::Tuple(1, -1)).unwrap(), rmp_serde::to_vec(&Plain::Tuple(1, -1)).unwrap());
+    assert_eq!(
+        command(MessagePack, &Plain::Tuple(1, -1)).unwrap(),
+        rmp_serde::to_vec(&Plain::Tuple(1, -1)).unwrap()
+    );
 }
 
 #[test]
@@ -154,7 +219,14 @@ fn ciborium_reads_the_output() {
     };
     let entry = |name: &str, value| V::Map(vec![(name.into(), value)]);
     let tag = |tag, value| V::Tag(tag, Box::new(value));
-    let value = (Plain::Tuple(200, -100), Booking { debit: None, credit: Some(70_000) }, 0.1, u128::MAX, i128::MIN, Filtered(vec![1]));
+    let value = (
+        Plain::Tuple(200, -100),
+        Booking { debit: None, credit: Some(70_000) },
+        0.1,
+        u128::MAX,
+        i128::MIN,
+        Filtered(vec![1]),
+    );
     let expected = vec![
         entry("Tuple", V::Array(vec![200.into(), (-100).into()])),
         entry("credit", tag(14, 70_000.into())),
@@ -175,7 +247,8 @@ fn commands_lend_their_strings() {
     struct Lent(Blob, String);
     impl<'de> Deserialize<'de> for Lent {
         fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Lent, D::Error> {
-            <(&[u8], &str)>::deserialize(deserializer).map(|(bytes, text)| Lent(Blob(bytes.into()), text.into()))
+            <(&[u8], &str)>::deserialize(deserializer)
+                .map(|(bytes, text)| Lent(Blob(bytes.into()), text.into()))
         }
     }
     assert_eq!(encode_command(Cbor, &Lent(Blob(vec![1]), "a".into()), &mut vec![]), Ok(()));
@@ -187,7 +260,10 @@ fn names_match_only_if_all_bytes_are_equal() {
     for length in 0..30 {
         let name = &"abcdefghijklmnopqrstuvwxyz0123"[..length];
         let stored = snapshot(Cbor, &name);
-        assert_eq!(Slice::new(&stored).short_text_among(&["?", name]), Ok((length < 24).then_some(name)));
+        assert_eq!(
+            Slice::new(&stored).short_text_among(&["?", name]),
+            Ok((length < 24).then_some(name))
+        );
         for position in 0..stored.len() {
             let mut changed = stored.clone();
             changed[position] ^= 0x20;
@@ -203,14 +279,23 @@ fn errors_name_the_damage() {
     assert_eq!(decode::<u8>(b"\xC1\x02\x00\x00"), Err(DecodeError::TrailingBytes));
     assert_eq!(decode::<u8>(b"\xC1\x02\xFF"), Err(DecodeError::Malformed { byte: 0xFF }));
     assert_eq!(decode::<String>(b"\xC1\x02\x61\xFF"), Err(DecodeError::InvalidUtf8));
-    assert_eq!([0, 1, 2, 3].map(|number| Format::from_number(number).ok()), [None, Some(MessagePack), Some(Cbor), None]);
+    assert_eq!(
+        [0, 1, 2, 3].map(|number| Format::from_number(number).ok()),
+        [None, Some(MessagePack), Some(Cbor), None]
+    );
     for major in [wire::BYTES, wire::TEXT, wire::ARRAY, wire::MAP] {
         let huge = [&[0xC1, 2, major | 27][..], &[0xFF; 8]].concat();
         assert_eq!(decode::<serde_json::Value>(&huge), Err(DecodeError::Truncated));
-        assert_eq!(read_value::<serde_json::Value>(Cbor, &mut &huge[2..], &[]), Err(DecodeError::Truncated));
+        assert_eq!(
+            read_value::<serde_json::Value>(Cbor, &mut &huge[2..], &[]),
+            Err(DecodeError::Truncated)
+        );
     }
     for format in [MessagePack, Cbor] {
-        assert!(matches!(write_value(format, &"text", &mut [0; 2][..]), Err(EncodeError::Io { kind: io::ErrorKind::WriteZero, .. })));
+        assert!(matches!(
+            write_value(format, &"text", &mut [0; 2][..]),
+            Err(EncodeError::Io { kind: io::ErrorKind::WriteZero, .. })
+        ));
     }
 }
 
@@ -238,7 +323,10 @@ fn damaged_bytes_never_panic() {
         for (position, byte) in damage {
             let position = 2 + position % (bytes.len() - 2);
             assert_eq!(decode::<Shape>(&bytes[..position]).err(), Some(DecodeError::Truncated));
-            assert_eq!(read_value::<Shape>(Cbor, &mut &bytes[2..position], &[]).err(), Some(DecodeError::Truncated));
+            assert_eq!(
+                read_value::<Shape>(Cbor, &mut &bytes[2..position], &[]).err(),
+                Some(DecodeError::Truncated)
+            );
             let mut damaged = bytes.clone();
             damaged[position] = byte;
             _ = (decode::<Shape>(&damaged), read_value::<Shape>(Cbor, &mut &damaged[2..], &[]));
@@ -262,10 +350,20 @@ fn the_deepest_values_fit_a_small_stack() {
         check(Chain(None), |inner| Chain(Some(Box::new(inner))), MAX_DEPTH / 2 - 1);
         check(Tagged::A { x: 1 }, |next| Tagged::Link { next: Box::new(next) }, MAX_DEPTH - 1);
         check(Shape::Unit, |inner| Shape::List(vec![inner]), MAX_DEPTH / 2);
-        check(serde_json::json!(1), |inner| serde_json::Value::Object([("a".into(), inner)].into_iter().collect()), MAX_DEPTH);
-        assert_eq!(read_value::<serde_json::Value>(Cbor, &mut &[0x81; 9999][..], &[]), Err(DecodeError::TooDeep));
+        check(
+            serde_json::json!(1),
+            |inner| serde_json::Value::Object([("a".into(), inner)].into_iter().collect()),
+            MAX_DEPTH,
+        );
+        assert_eq!(
+            read_value::<serde_json::Value>(Cbor, &mut &[0x81; 9999][..], &[]),
+            Err(DecodeError::TooDeep)
+        );
         let unknown_field = [&b"\xBF\x61x"[..], &[0x81; 9999]].concat();
-        assert_eq!(read_value::<Deposit>(Cbor, &mut &unknown_field[..], &["x"]).err(), Some(DecodeError::TooDeep));
+        assert_eq!(
+            read_value::<Deposit>(Cbor, &mut &unknown_field[..], &["x"]).err(),
+            Some(DecodeError::TooDeep)
+        );
         // `Chain` recurses on a value without a tag, and consumes nothing.
         assert_eq!(decode::<Chain>(b"\xC1\x02\x01").err(), Some(DecodeError::TooDeep));
     };

@@ -1,4 +1,5 @@
-//! The layout of format 2, which is well-formed CBOR (RFC 8949). For example, `Point { x: Some(1) }` is `BF 61 78 CE 01 FF`.
+//! The layout of format 2, which is well-formed CBOR (RFC 8949). For example,
+//! `Point { x: Some(1) }` is `BF 61 78 CE 01 FF`.
 //!
 //! | serde | CBOR |
 //! |---|---|
@@ -11,11 +12,12 @@
 //! | map; sequence | map; array; of definite length, or tag 15 and indefinite length |
 //! | unit variant; other variant | its name; a map of length 1 from its name to its content |
 //!
-//! The form of the length distinguishes a struct or tuple from a collection, because `(0,)` is an empty value and `vec![0]` is not.
-//! Tags 14 and 15 are private to this format.
+//! The form of the length distinguishes a struct or tuple from a collection, because `(0,)` is an
+//! empty value and `vec![0]` is not. Tags 14 and 15 are private to this format.
 
-/// The deepest nesting, in levels. A collection, struct, tuple, newtype, `Some` or variant with content is one level, so a struct or
-/// tuple variant is two. In an unoptimised build, the types in the tests need up to 3 KB of stack per level.
+/// The deepest nesting, in levels. A collection, struct, tuple, newtype, `Some` or variant with
+/// content is one level, so a struct or tuple variant is two. In an unoptimised build, the types in
+/// the tests need up to 3 KB of stack per level.
 pub(super) const MAX_DEPTH: usize = 256;
 
 // Major types, in the top three bits of an initial byte (section 3.1).
@@ -80,14 +82,23 @@ impl Head {
         match self {
             Head::F32(number) => number.to_bits() == 0,
             Head::F64(number) => number.to_bits() == 0,
-            _ => matches!(self, Head::Unsigned(0) | Head::Bool(false) | Head::None | Head::Unit | Head::Text(0) | Head::Bytes(0)),
+            _ => matches!(
+                self,
+                Head::Unsigned(0)
+                    | Head::Bool(false)
+                    | Head::None
+                    | Head::Unit
+                    | Head::Text(0)
+                    | Head::Bytes(0)
+            ),
         }
     }
 
     /// The number as an `f64`, if this is a number and the conversion is exact.
     pub(super) fn exact_f64(self) -> Option<f64> {
         let exact = |magnitude: u128| {
-            let significant_bits = u128::BITS.saturating_sub(magnitude.leading_zeros() + magnitude.trailing_zeros());
+            let significant_bits =
+                u128::BITS.saturating_sub(magnitude.leading_zeros() + magnitude.trailing_zeros());
             (significant_bits <= f64::MANTISSA_DIGITS).then_some(magnitude as f64)
         };
         match self {
@@ -105,11 +116,22 @@ impl Head {
     pub(super) fn exact_f32(self) -> Option<f32> {
         match self {
             Head::F32(number) => Some(number),
-            _ => self.exact_f64().filter(|&wide| f64::from(wide as f32).to_bits() == wide.to_bits()).map(|wide| wide as f32),
+            _ => self
+                .exact_f64()
+                .filter(|&wide| f64::from(wide as f32).to_bits() == wide.to_bits())
+                .map(|wide| wide as f32),
         }
     }
 
     pub(super) fn is_number(self) -> bool {
-        matches!(self, Head::Unsigned(_) | Head::Negative(_) | Head::BigUnsigned(_) | Head::BigNegative(_) | Head::F32(_) | Head::F64(_))
+        matches!(
+            self,
+            Head::Unsigned(_)
+                | Head::Negative(_)
+                | Head::BigUnsigned(_)
+                | Head::BigNegative(_)
+                | Head::F32(_)
+                | Head::F64(_)
+        )
     }
 }

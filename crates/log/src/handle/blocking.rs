@@ -1,4 +1,5 @@
-//! Which threads must not wait for a replica: those that run one in their own event loop would wait for themselves.
+//! Which threads must not wait for a replica: those that run one in their own event loop would wait
+//! for themselves.
 
 use std::cell::Cell;
 use std::marker::PhantomData;
@@ -29,5 +30,9 @@ pub(crate) fn may_block() -> bool {
 }
 
 pub(crate) fn assert_may_block() {
-    assert!(may_block(), "`wait` would block the thread that runs a `LocalReplica`: use `.await`, or wait in another thread");
+    assert!(
+        may_block(),
+        "`wait` would block the thread that runs a `LocalReplica`: use `.await`, or wait in \
+         another thread"
+    );
 }

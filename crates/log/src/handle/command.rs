@@ -4,7 +4,8 @@
 //!   kind 1 │ version 2 │ incarnation 8 │ number 8 │ command, in a [format](crate::encoding)
 //! ```
 //!
-//! A command that does not fit in a slot is split into parts, each with its own number; it is executed with the last part.
+//! A command that does not fit in a slot is split into parts, each with its own number; it is
+//! executed with the last part.
 
 /// How many bytes a command may have when it is written down.
 pub const MAX_PROPOSAL: usize = 64 << 20;
@@ -92,7 +93,13 @@ mod tests {
             let mut whole = vec![];
             let mut ends = 0;
             for (number, (kind, bytes)) in parts(&command, RecordKind::Last).enumerate() {
-                let record = Record { kind, version: 3, incarnation: u64::MAX - 1, number: number as u64, bytes };
+                let record = Record {
+                    kind,
+                    version: 3,
+                    incarnation: u64::MAX - 1,
+                    number: number as u64,
+                    bytes,
+                };
                 let mut written = vec![];
                 record.write(&mut written);
                 assert!(written.len() <= crate::MAX_COMMAND);

@@ -1,7 +1,7 @@
 //! The executed commands that had a [request id](crate::RequestId), with their answers.
 //!
-//! Whether a command is executed depends only on the log: on ids, digests and times. Whether an answer is kept may differ between versions of
-//! a program, and changes no state.
+//! Whether a command is executed depends only on the log: on ids, digests and times. Whether an
+//! answer is kept may differ between versions of a program, and changes no state.
 
 use super::error::RequestError;
 use super::request_id::{RequestId, Tag};
@@ -12,7 +12,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The greatest length of an answer that is kept, and of all of them, in bytes.
 const MAX_ANSWER: usize = 1 << 20;
 const MAX_ANSWERS: usize = 64 << 20;
-/// Times of expiry are rounded up to this many milliseconds, so that a busy client seldom moves in the queue.
+/// Times of expiry are rounded up to this many milliseconds, so that a busy client seldom moves in
+/// the queue.
 const GRANULARITY: u64 = 1000;
 
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -54,7 +55,9 @@ fn answer_bytes(requests: &[Outcome]) -> usize {
 impl Client {
     /// How many requests leave the window if one with this sequence number comes.
     fn displaced_by(&self, sequence: u64) -> usize {
-        self.requests.partition_point(|outcome| sequence.saturating_sub(outcome.sequence) >= RequestId::WINDOW)
+        self.requests.partition_point(|outcome| {
+            sequence.saturating_sub(outcome.sequence) >= RequestId::WINDOW
+        })
     }
 }
 
@@ -67,8 +70,15 @@ impl Serialize for Completed {
 impl From<BTreeMap<String, Client>> for Completed {
     fn from(clients: BTreeMap<String, Client>) -> Completed {
         Completed {
-            by_expiry: clients.iter().map(|(name, client)| (client.expires, name.clone())).collect(),
-            renewing: clients.iter().filter(|(_, client)| client.renewal.is_some()).map(|(name, _)| name.clone()).collect(),
+            by_expiry: clients
+                .iter()
+                .map(|(name, client)| (client.expires, name.clone()))
+                .collect(),
+            renewing: clients
+                .iter()
+                .filter(|(_, client)| client.renewal.is_some())
+                .map(|(name, _)| name.clone())
+                .collect(),
             count: clients.values().map(|client| client.requests.len()).sum(),
             bytes: clients.values().map(|client| answer_bytes(&client.requests)).sum(),
             clients,
@@ -97,22 +107,38 @@ impl Completed {
             && let Some((_, name)) = self.by_expiry.pop_first()
         {
             let requests = self.clients.remove(&name).unwrap_or_default().requests;
-            (self.count, self.bytes) = (self.count - requests.len(), self.bytes - answer_bytes(&requests));
+            (self.count, self.bytes) =
+                (self.count - requests.len(), self.bytes - answer_bytes(&requests));
             self.note_change(&name);
         }
     }
 
-    /// The first answer to a request, or `None` if it is to be executed now. After an error it must not be executed.
+    /// The first answer to a request, or `None` if it is to be executed now. After an error it must
+    /// not be executed.
     pub(crate) fn look_up(&self, tag: &Tag<'_>) -> Result<Option<&[u8]>, RequestError> {
         let client = self.clients.get(tag.client);
         let requests = client.map_or(&[][..], |client| &client.requests);
-        match requests.binary_search_by_key(&tag.sequence, |outcome| outcome.sequence).map(|k| &requests[k]) {
+        match requests
+            .binary_search_by_key(&tag.sequence, |outcome| outcome.sequence)
+            .map(|k| &requests[k])
+        {
             Ok(outcome) if outcome.digest != tag.digest => Err(RequestError::IdReused),
-            Ok(outcome) => outcome.answer.as_ref().map(|answer| Some(&answer[..])).ok_or(RequestError::AnswerLost),
-            Err(_) if requests.last().is_some_and(|last| last.sequence.saturating_sub(tag.sequence) >= RequestId::WINDOW) => {
+            Ok(outcome) => outcome
+                .answer
+                .as_ref()
+                .map(|answer| Some(&answer[..]))
+                .ok_or(RequestError::AnswerLost),
+            Err(_)
+                if requests.last().is_some_and(|last| {
+                    last.sequence.saturating_sub(tag.sequence) >= RequestId::WINDOW
+                }) =>
+            {
                 Err(RequestError::TooOld)
             }
-            Err(_) if self.count - client.map_or(0, |client| client.displaced_by(tag.sequence)) >= RequestId::MAX_KEPT => {
+            Err(_)
+                if self.count - client.map_or(0, |client| client.displaced_by(tag.sequence))
+                    >= RequestId::MAX_KEPT =>
+            {
                 Err(RequestError::TooManyIds)
             }
             Err(_) => Ok(None),
@@ -121,20 +147,34 @@ impl Completed {
 
     /// Records a request that [`look_up`](Completed::look_up) has not found.
     pub(crate) fn insert(&mut self, tag: &Tag<'_>, answer: Option<Vec<u8>>, now: u64) {
-        let client =
-            self.clients.entry(tag.client.into()).or_insert_with(|| Client { expires: 0, renewal: None, requests: Vec::with_capacity(1) });
+        let client = self.clients.entry(tag.client.into()).or_insert_with(|| Client {
+            expires: 0,
+            renewal: None,
+            requests: Vec::with_capacity(1),
+        });
         let displaced = client.displaced_by(tag.sequence);
         self.bytes -= answer_bytes(&client.requests[..displaced]);
         client.requests.drain(..displaced);
-        let answer = answer.filter(|answer| answer.len() <= MAX_ANSWER && self.bytes + answer.len() <= MAX_ANSWERS);
-        (self.count, self.bytes) = (self.count + 1 - displaced, self.bytes + answer.as_ref().map_or(0, Vec::len));
+        let answer = answer.filter(|answer| {
+            answer.len() <= MAX_ANSWER && self.bytes + answer.len() <= MAX_ANSWERS
+        });
+        (self.count, self.bytes) =
+            (self.count + 1 - displaced, self.bytes + answer.as_ref().map_or(0, Vec::len));
         let place = client.requests.partition_point(|outcome| outcome.sequence < tag.sequence);
-        client.requests.insert(place, Outcome { sequence: tag.sequence, digest: tag.digest, answer: answer.map(ByteBuf::from) });
+        client.requests.insert(
+            place,
+            Outcome {
+                sequence: tag.sequence,
+                digest: tag.digest,
+                answer: answer.map(ByteBuf::from),
+            },
+        );
         self.keep_until(tag.client, now.saturating_add(tag.lifetime));
     }
 
-    /// Lets the lifetime of a request that was just inserted begin anew when the clock of the log moves. After all replicas were down, that
-    /// clock stands still for a moment and then jumps by the downtime, which would end the lifetime at once.
+    /// Lets the lifetime of a request that was just inserted begin anew when the clock of the log
+    /// moves. After all replicas were down, that clock stands still for a moment and then jumps by
+    /// the downtime, which would end the lifetime at once.
     pub(crate) fn renew_later(&mut self, tag: &Tag<'_>) {
         let Some(client) = self.clients.get_mut(tag.client) else { return };
         if client.renewal.is_none() {
@@ -144,7 +184,8 @@ impl Completed {
     }
 
     fn keep_until(&mut self, name: &str, time: u64) {
-        let expires = time.checked_next_multiple_of(GRANULARITY).unwrap_or(u64::MAX).max(GRANULARITY);
+        let expires =
+            time.checked_next_multiple_of(GRANULARITY).unwrap_or(u64::MAX).max(GRANULARITY);
         if let Some(client) = self.clients.get_mut(name).filter(|client| expires > client.expires) {
             self.by_expiry.remove(&(client.expires, name.into()));
             self.by_expiry.insert((expires, name.into()));
@@ -186,7 +227,11 @@ mod tests {
         let mut completed = Completed::default();
         for (sequence, now) in [(1, 0), (3, 10), (2, 20), (RequestId::WINDOW + 1, 1500)] {
             assert_eq!(completed.look_up(&tag("a", sequence)), Ok(None));
-            completed.insert(&tag("a", sequence), (sequence != 3).then(|| vec![sequence as u8]), now);
+            completed.insert(
+                &tag("a", sequence),
+                (sequence != 3).then(|| vec![sequence as u8]),
+                now,
+            );
         }
         completed.expire(6500);
         let table = [
@@ -200,18 +245,32 @@ mod tests {
         ];
         let restored = Completed::from(completed.clients.clone());
         for (tag, expected) in table {
-            assert_eq!((completed.look_up(&tag), restored.look_up(&tag)), (expected.clone(), expected), "{tag:?}");
+            assert_eq!(
+                (completed.look_up(&tag), restored.look_up(&tag)),
+                (expected.clone(), expected),
+                "{tag:?}"
+            );
         }
-        assert_eq!((completed.count, completed.bytes, &completed.by_expiry), (restored.count, restored.bytes, &restored.by_expiry));
+        assert_eq!(
+            (completed.count, completed.bytes, &completed.by_expiry),
+            (restored.count, restored.bytes, &restored.by_expiry)
+        );
         completed.expire(7001);
-        assert_eq!((completed.look_up(&tag("a", 2)), completed.count, completed.bytes), (Ok(None), 0, 0));
+        assert_eq!(
+            (completed.look_up(&tag("a", 2)), completed.count, completed.bytes),
+            (Ok(None), 0, 0)
+        );
     }
 
     #[test]
     fn a_full_table_forgets_no_id() {
         let mut completed = Completed::default();
         for sequence in 0..=RequestId::WINDOW {
-            completed.insert(&tag(if sequence == 0 { "first" } else { "busy" }, sequence), Some(vec![0; MAX_ANSWER]), 0);
+            completed.insert(
+                &tag(if sequence == 0 { "first" } else { "busy" }, sequence),
+                Some(vec![0; MAX_ANSWER]),
+                0,
+            );
         }
         completed.insert(&tag("large", 0), Some(vec![0; MAX_ANSWER + 1]), 0);
         for lost in [tag("busy", RequestId::WINDOW), tag("large", 0)] {
@@ -219,6 +278,10 @@ mod tests {
         }
         completed.count = RequestId::MAX_KEPT;
         assert_eq!(completed.look_up(&tag("new", 0)), Err(RequestError::TooManyIds));
-        assert_eq!(completed.look_up(&tag("busy", RequestId::WINDOW + 1)), Ok(None), "it takes the place of an earlier one");
+        assert_eq!(
+            completed.look_up(&tag("busy", RequestId::WINDOW + 1)),
+            Ok(None),
+            "it takes the place of an earlier one"
+        );
     }
 }

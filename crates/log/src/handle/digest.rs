@@ -1,7 +1,8 @@
 //! The digest of a state, which does not depend on the order of elements in sequences and maps.
 //!
-//! Equal hash maps and hash sets are written in different orders, and serde does not distinguish a set from a list. A false alarm would end a
-//! replica, so states that differ only in an order count as equal.
+//! Equal hash maps and hash sets are written in different orders, and serde does not distinguish a
+//! set from a list. A false alarm would end a replica, so states that differ only in an order count
+//! as equal.
 
 use heardof_core::value::digest_bytes;
 use serde::ser::{self, Serialize, Serializer};
@@ -12,7 +13,8 @@ pub(super) fn digest<T: Serialize + ?Sized>(value: &T) -> u64 {
     digest_with::<false>(value)
 }
 
-/// The same for a command with a request id. Here the order in a list counts: a command with another one would silently not be executed.
+/// The same for a command with a request id. Here the order in a list counts: a command with
+/// another one would silently not be executed.
 pub(super) fn command_digest<T: Serialize>(command: &T) -> u64 {
     digest_with::<true>(command)
 }
@@ -92,14 +94,26 @@ impl<const ORDERED: bool> Serializer for Digester<ORDERED> {
         serialize_struct_variant(_: &str, variant: u32, _: &str, _: usize) -> Fields<ORDERED> = Fields(variant.into());
     }
 
-    /// The collections of the standard library call this, and only their type tells a list from a set.
+    /// The collections of the standard library call this, and only their type tells a list from a
+    /// set.
     fn collect_seq<I: IntoIterator<Item: Serialize>>(self, elements: I) -> Result<u64, Error> {
-        let name = std::any::type_name::<I>().trim_start_matches('&').split('<').next().unwrap_or_default();
-        if ORDERED && (name.starts_with('[') || ["::Vec", "::VecDeque", "::LinkedList"].iter().any(|list| name.ends_with(list))) {
-            return Ok(elements.into_iter().fold(0, |before, element| pair(before, digest_with::<ORDERED>(&element))));
+        let name = std::any::type_name::<I>()
+            .trim_start_matches('&')
+            .split('<')
+            .next()
+            .unwrap_or_default();
+        if ORDERED
+            && (name.starts_with('[')
+                || ["::Vec", "::VecDeque", "::LinkedList"].iter().any(|list| name.ends_with(list)))
+        {
+            return Ok(elements
+                .into_iter()
+                .fold(0, |before, element| pair(before, digest_with::<ORDERED>(&element))));
         }
         let mut sum = Elements::<ORDERED>::default();
-        elements.into_iter().try_for_each(|element| ser::SerializeSeq::serialize_element(&mut sum, &element))?;
+        elements
+            .into_iter()
+            .try_for_each(|element| ser::SerializeSeq::serialize_element(&mut sum, &element))?;
         Ok(sum.sum)
     }
 
@@ -167,10 +181,16 @@ mod tests {
     #[test]
     fn the_order_in_the_lists_of_a_command_counts() {
         fn differs<C: FromIterator<u8> + serde::Serialize>() -> bool {
-            let [one, other] = [[3, 1, 2], [3, 2, 1]].map(|bytes| command_digest(&Some((0, C::from_iter(bytes)))));
+            let [one, other] =
+                [[3, 1, 2], [3, 2, 1]].map(|bytes| command_digest(&Some((0, C::from_iter(bytes)))));
             one != other
         }
-        assert!(differs::<Vec<u8>>() && differs::<Box<[u8]>>() && differs::<VecDeque<u8>>() && differs::<LinkedList<u8>>());
+        assert!(
+            differs::<Vec<u8>>()
+                && differs::<Box<[u8]>>()
+                && differs::<VecDeque<u8>>()
+                && differs::<LinkedList<u8>>()
+        );
         assert!(!differs::<BinaryHeap<u8>>());
     }
 

@@ -9,23 +9,27 @@ use std::ops::Deref;
 /// An error of the storage. It stops the replica; the other replicas go on.
 pub type StorageError = Box<dyn std::error::Error + Send + Sync>;
 
-/// A frozen view of a [`DiskState`], which writes all of it. The log calls it in a background thread while commands go on, and again after
-/// a lost connection or for another replica. Every call must write the same bytes.
+/// A frozen view of a [`DiskState`], which writes all of it. The log calls it in a background
+/// thread while commands go on, and again after a lost connection or for another replica. Every
+/// call must write the same bytes.
 pub type DiskSnapshot = Box<dyn FnMut(&mut dyn Write) -> Result<(), StorageError> + Send>;
 
 /// A replicated state in a transactional store, such as SQLite or redb. Open it as [`OnDisk`].
 ///
-/// The log executes a batch of commands with [`apply`](DiskState::apply), and ends it with [`commit`](DiskState::commit). After a crash the
-/// store must hold whole batches: all that were [synced](DiskState::sync), and any number of the following ones. The log replays the rest.
+/// The log executes a batch of commands with [`apply`](DiskState::apply), and ends it with
+/// [`commit`](DiskState::commit). After a crash the store must hold whole batches: all that were
+/// [synced](DiskState::sync), and any number of the following ones. The log replays the rest.
 ///
-/// With each batch the log stores a few records of its own, which say how far the state is. They are part of the state: they are written in
-/// the transaction of the batch, and are in its snapshots.
+/// With each batch the log stores a few records of its own, which say how far the state is. They
+/// are part of the state: they are written in the transaction of the batch, and are in its
+/// snapshots.
 pub trait DiskState: Sized + Send + 'static {
     /// What changes the state.
     type Command: Serialize + DeserializeOwned;
     /// What [`Log::propose`](crate::Log::propose) returns.
     type Answer: Send + 'static;
-    /// A snapshot that is being received, for example a temporary file. It is dropped if the transfer is abandoned.
+    /// A snapshot that is being received, for example a temporary file. It is dropped if the
+    /// transfer is abandoned.
     type Incoming: Write + Send + 'static;
 
     /// As [`State::VERSION`](crate::State::VERSION).
@@ -35,20 +39,27 @@ pub trait DiskState: Sized + Send + 'static {
     /// As [`State::ANSWERS`](crate::State::ANSWERS).
     const ANSWERS: Answers<Self::Answer> = Answers::NOT_KEPT;
 
-    /// Executes a command in the open batch, and begins one if there is none. Later commands and reads must see its effect.
+    /// Executes a command in the open batch, and begins one if there is none. Later commands and
+    /// reads must see its effect.
     ///
     /// # Errors
-    /// If the storage fails. What fails on every replica alike, such as a violated constraint, belongs in the answer. A panic stops the
-    /// replica, too.
-    fn apply(&mut self, command: Self::Command, entry: &Entry) -> Result<Self::Answer, StorageError>;
+    /// If the storage fails. What fails on every replica alike, such as a violated constraint,
+    /// belongs in the answer. A panic stops the replica, too.
+    fn apply(
+        &mut self,
+        command: Self::Command,
+        entry: &Entry,
+    ) -> Result<Self::Answer, StorageError>;
 
-    /// Stores the index and the records, and commits them atomically with the open batch, which may be empty. It need not sync.
+    /// Stores the index and the records, and commits them atomically with the open batch, which may
+    /// be empty. It need not sync.
     ///
     /// # Errors
     /// If the storage fails.
     fn commit(&mut self, commit: &Commit) -> Result<(), StorageError>;
 
-    /// Makes all committed batches survive a power failure. Returns the durable index: that of the last [`Commit`]. No batch is open.
+    /// Makes all committed batches survive a power failure. Returns the durable index: that of the
+    /// last [`Commit`]. No batch is open.
     ///
     /// # Errors
     /// If the storage fails.
@@ -60,19 +71,22 @@ pub trait DiskState: Sized + Send + 'static {
     /// If the storage fails.
     fn records(&self) -> Result<Vec<(String, Vec<u8>)>, StorageError>;
 
-    /// Freezes the state as of the last commit, without the open batch. No command is executed until this returns.
+    /// Freezes the state as of the last commit, without the open batch. No command is executed
+    /// until this returns.
     ///
     /// # Errors
     /// If the storage fails.
     fn snapshot(&self) -> Result<DiskSnapshot, StorageError>;
 
-    /// Makes a place for the snapshot of another replica, and leaves the state as it is. Several may exist at once.
+    /// Makes a place for the snapshot of another replica, and leaves the state as it is. Several
+    /// may exist at once.
     ///
     /// # Errors
     /// If the storage fails.
     fn receive(&self) -> Result<Self::Incoming, StorageError>;
 
-    /// Discards the open batch, and replaces the state by a complete snapshot, atomically and durably.
+    /// Discards the open batch, and replaces the state by a complete snapshot, atomically and
+    /// durably.
     ///
     /// # Errors
     /// If the storage fails.
@@ -89,7 +103,8 @@ pub struct Commit {
     pub records: Vec<(String, Option<Vec<u8>>)>,
 }
 
-/// Makes a [`DiskState`] the state of a [`Log`](crate::Log): `Log::open_with(config, OnDisk::new(database))`.
+/// Makes a [`DiskState`] the state of a [`Log`](crate::Log):
+/// `Log::open_with(config, OnDisk::new(database))`.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct OnDisk<D>(pub(super) D);

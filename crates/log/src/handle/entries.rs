@@ -10,7 +10,8 @@ use crate::environment::lock;
 use crate::injected_bug::{Bug, injected};
 use std::sync::Mutex;
 
-/// An index is `slot │ position in the slot`, and the position has this many bits. Positions count from 1.
+/// An index is `slot │ position in the slot`, and the position has this many bits. Positions count
+/// from 1.
 const POSITION_BITS: u32 = 12;
 const _: () = assert!(crate::replica::MOST / HEAD < 1 << POSITION_BITS);
 /// The memory that an entry takes besides its command.
@@ -48,8 +49,8 @@ struct Buffer {
     floor: u64,
     /// Later entries wait for the verdict on a command that has panicked.
     released: u64,
-    /// A read has been answered since the start. Until then the log may hold a verdict against a command that an earlier program has
-    /// panicked at, and that this one has executed.
+    /// A read has been answered since the start. Until then the log may hold a verdict against a
+    /// command that an earlier program has panicked at, and that this one has executed.
     is_current: bool,
     /// No subscriber has taken a later entry.
     delivered: u64,
@@ -63,7 +64,11 @@ impl Buffer {
     }
 
     fn index_of(&self, id: CommandId) -> Option<u64> {
-        (0..self.entries.len()).rev().filter_map(|k| self.entries.get(k)).find(|(_, label)| label.id == id).map(|(_, label)| label.index)
+        (0..self.entries.len())
+            .rev()
+            .filter_map(|k| self.entries.get(k))
+            .find(|(_, label)| label.id == id)
+            .map(|(_, label)| label.index)
     }
 }
 
@@ -80,7 +85,10 @@ impl Entries {
     /// Appends an entry. The newest one is kept even if it exceeds the capacity.
     pub(crate) fn push(&self, label: Label, command: &[u8]) {
         let mut buffer = lock(&self.buffer);
-        while buffer.entries.total_length() + command.len() + ENTRY_BYTES * (buffer.entries.len() + 1) > self.capacity
+        while buffer.entries.total_length()
+            + command.len()
+            + ENTRY_BYTES * (buffer.entries.len() + 1)
+            > self.capacity
             && let Some(oldest) = buffer.entries.pop_front_if(|_| true)
         {
             buffer.floor = oldest.index;
@@ -106,7 +114,8 @@ impl Entries {
     pub(crate) fn skip_to(&self, index: u64) {
         let mut buffer = lock(&self.buffer);
         buffer.entries.clear();
-        (buffer.floor, buffer.released) = (if injected(Bug::GapUnreported) { 0 } else { index }, index);
+        (buffer.floor, buffer.released) =
+            (if injected(Bug::GapUnreported) { 0 } else { index }, index);
         buffer.wake();
     }
 
@@ -150,7 +159,9 @@ impl Entries {
             return Err(SubscriptionError::Lagged { missed_until: buffer.floor });
         }
         let next = buffer.entries.get(buffer.entries.partition_point(|label| label.index <= index));
-        if let Some((command, &label)) = next.filter(|(_, label)| buffer.is_current && label.index <= buffer.released) {
+        if let Some((command, &label)) =
+            next.filter(|(_, label)| buffer.is_current && label.index <= buffer.released)
+        {
             let command = command.to_vec();
             buffer.delivered = buffer.delivered.max(label.index);
             return Ok(Next::Entry(label, command));

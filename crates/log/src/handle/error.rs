@@ -3,21 +3,25 @@
 /// Why a request has no answer. Each variant says whether the command may have been executed.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Error {
-    /// The replica did not start, or has ended with an error. The command was not executed, and will not be.
+    /// The replica did not start, or has ended with an error. The command was not executed, and
+    /// will not be.
     #[error("the replica is not running: {0}")]
     Failed(String),
     /// The replica was closed. The command was not executed, and will not be.
     #[error("not executed: the replica was closed")]
     Closed,
-    /// The command would not be read back unchanged, is longer than [`MAX_PROPOSAL`](crate::MAX_PROPOSAL), or finds
-    /// [`MAX_QUEUED`](crate::MAX_QUEUED) bytes waiting in a log that makes no progress. It was not executed.
+    /// The command would not be read back unchanged, is longer than
+    /// [`MAX_PROPOSAL`](crate::MAX_PROPOSAL), or finds [`MAX_QUEUED`](crate::MAX_QUEUED) bytes
+    /// waiting in a log that makes no progress. It was not executed.
     #[error("not executed: {0}")]
     Refused(String),
-    /// The command may have been executed: the replica stopped before it knew the outcome, or installed a snapshot that includes it.
+    /// The command may have been executed: the replica stopped before it knew the outcome, or
+    /// installed a snapshot that includes it.
     #[error("unknown whether the command was executed")]
     Unknown,
-    /// [`State::apply`](crate::State::apply) panicked with this message. The state is as it was before the command, and the log records
-    /// that, so that a repaired program does not execute it either.
+    /// [`State::apply`](crate::State::apply) panicked with this message. The state is as it was
+    /// before the command, and the log records that, so that a repaired program does not execute it
+    /// either.
     #[error("not executed: the state machine panicked: {0}")]
     Panicked(String),
 }
@@ -33,35 +37,45 @@ impl Error {
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum RequestError {
-    /// The command may have been executed, or may still be: the deadline passed or the replica stopped after the log had it.
+    /// The command may have been executed, or may still be: the deadline passed or the replica
+    /// stopped after the log had it.
     #[error("no answer came: unknown whether the request was executed")]
     Unknown,
-    /// The request was cancelled, or its deadline passed, before the log had it. This attempt was not executed, and will not be.
+    /// The request was cancelled, or its deadline passed, before the log had it. This attempt was
+    /// not executed, and will not be.
     #[error("not executed: the request timed out or was cancelled before the log had it")]
     Cancelled,
-    /// This attempt was not executed, for a reason that any command can have. It is never [`Error::Unknown`].
+    /// This attempt was not executed, for a reason that any command can have. It is never
+    /// [`Error::Unknown`].
     #[error(transparent)]
     NotExecuted(Error),
-    /// [`MAX_QUEUED`](crate::MAX_QUEUED) bytes of requests wait at this replica, or the cluster is being upgraded from a release without
-    /// request ids. This attempt was not executed.
+    /// [`MAX_QUEUED`](crate::MAX_QUEUED) bytes of requests wait at this replica, or the cluster is
+    /// being upgraded from a release without request ids. This attempt was not executed.
     #[error("not executed: the replica cannot take the request now")]
     Busy,
-    /// The log keeps [`MAX_KEPT`](crate::RequestId::MAX_KEPT) requests, and takes no new id until some expire. It was not executed.
-    #[error("not executed: the log keeps as many request ids as it can; let clients count their requests, or keep ids for a shorter time")]
+    /// The log keeps [`MAX_KEPT`](crate::RequestId::MAX_KEPT) requests, and takes no new id until
+    /// some expire. It was not executed.
+    #[error(
+        "not executed: the log keeps as many request ids as it can; let clients count their \
+         requests, or keep ids for a shorter time"
+    )]
     TooManyIds,
     /// A different command with this id was executed. This one was not.
     #[error("not executed: a different command had this request id")]
     IdReused,
-    /// The client has completed a request that is a [window](crate::RequestId::WINDOW) later. An earlier attempt may have been executed.
+    /// The client has completed a request that is a [window](crate::RequestId::WINDOW) later. An
+    /// earlier attempt may have been executed.
     #[error("the client has gone on too far for the log to know whether this request was executed")]
     TooOld,
-    /// An earlier attempt was executed. Its answer was too large to keep, or cannot be encoded or decoded.
+    /// An earlier attempt was executed. Its answer was too large to keep, or cannot be encoded or
+    /// decoded.
     #[error("the request was executed before, but its answer is not kept")]
     AnswerLost,
 }
 
 impl RequestError {
-    /// Whether another attempt with the same [id](crate::RequestId) may get an answer, at this replica or another one.
+    /// Whether another attempt with the same [id](crate::RequestId) may get an answer, at this
+    /// replica or another one.
     pub fn is_transient(&self) -> bool {
         matches!(
             self,
@@ -81,7 +95,11 @@ impl RequestError {
 
 impl From<Error> for RequestError {
     fn from(error: Error) -> RequestError {
-        if error == Error::Unknown { RequestError::Unknown } else { RequestError::NotExecuted(error) }
+        if error == Error::Unknown {
+            RequestError::Unknown
+        } else {
+            RequestError::NotExecuted(error)
+        }
     }
 }
 
@@ -89,9 +107,13 @@ impl From<Error> for RequestError {
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum SubscriptionError {
-    /// This replica lacks entries after the position of the subscriber. Another replica may have them; otherwise begin again with
+    /// This replica lacks entries after the position of the subscriber. Another replica may have
+    /// them; otherwise begin again with
     /// [`Log::read_and_subscribe`](crate::Log::read_and_subscribe).
-    #[error("the subscriber has fallen behind: this replica has only the entries after index {missed_until}")]
+    #[error(
+        "the subscriber has fallen behind: this replica has only the entries after index \
+         {missed_until}"
+    )]
     Lagged {
         /// The replica has all entries after this index.
         missed_until: u64,
@@ -100,7 +122,9 @@ pub enum SubscriptionError {
     #[error("the replica has ended")]
     Ended(#[source] Error),
     /// The replica was not started with [`Builder::keep_entries`](crate::Builder::keep_entries).
-    #[error("the replica keeps no entries for subscriptions: start it with `Builder::keep_entries`")]
+    #[error(
+        "the replica keeps no entries for subscriptions: start it with `Builder::keep_entries`"
+    )]
     NotKept,
     /// The replica has decoded the command, but the subscriber's thread cannot.
     #[error("the command at index {index} cannot be decoded: {why}")]

@@ -12,8 +12,9 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::any::Any;
 
-/// What a [`Log`](crate::Log) replicates: any [`State`](crate::State), or a [`DiskState`](crate::DiskState) in
-/// [`OnDisk`](crate::OnDisk). It cannot be implemented otherwise.
+/// What a [`Log`](crate::Log) replicates: any [`State`](crate::State), or a
+/// [`DiskState`](crate::DiskState) in [`OnDisk`](crate::OnDisk). It cannot be implemented
+/// otherwise.
 #[expect(private_bounds, reason = "the private supertrait seals this one")]
 pub trait Replicated: Executable + Send + 'static {
     /// What changes the state.
@@ -56,8 +57,14 @@ pub(crate) trait Executor: Sized + 'static {
         Ok(Head::default())
     }
     fn state(&self) -> &Self::State;
-    /// Executes an encoded command. `dropped` gets the names of empty fields that this program does not know.
-    fn apply(&mut self, command: &[u8], execution: Execution, dropped: &mut impl FnMut(&str)) -> Result<Answer<Self>, Failure>;
+    /// Executes an encoded command. `dropped` gets the names of empty fields that this program does
+    /// not know.
+    fn apply(
+        &mut self,
+        command: &[u8],
+        execution: Execution,
+        dropped: &mut impl FnMut(&str),
+    ) -> Result<Answer<Self>, Failure>;
     /// Whether a command can be undone without changing any of the `answers` so far.
     fn can_revoke(&self, _id: CommandId, _answers: u64) -> bool {
         false

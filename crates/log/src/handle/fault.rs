@@ -8,11 +8,17 @@ use std::sync::{Arc, OnceLock};
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum StateFault {
-    #[error("the log has commands of version {found}, but this program supports only versions up to {known}: upgrade it")]
+    #[error(
+        "the log has commands of version {found}, but this program supports only versions up to \
+         {known}: upgrade it"
+    )]
     Version { found: u16, known: u16 },
     #[error("the log has a record of a later release, or of another state machine")]
     UnknownRecord,
-    #[error("the log has a command with a request id, but this program keeps no answers: set `ANSWERS` to `Answers::KEPT`")]
+    #[error(
+        "the log has a command with a request id, but this program keeps no answers: set \
+         `ANSWERS` to `Answers::KEPT`"
+    )]
     AnswersNotKept,
     #[error("this program cannot decode a command of version {version}: {error}")]
     Command { version: u16, error: DecodeError },
@@ -30,10 +36,13 @@ pub(crate) enum StateFault {
     Altered,
     #[error("serializing or deserializing the state has panicked: {0}")]
     Panicked(String),
-    #[error("{0} panics here, but another replica has executed it: run the program of that replica")]
+    #[error(
+        "{0} panics here, but another replica has executed it: run the program of that replica"
+    )]
     PanicsHere(CommandId),
     #[error(
-        "{0} has panicked at another replica, but was executed here: restart this replica, and if that fails too, empty its data directory"
+        "{0} has panicked at another replica, but was executed here: restart this replica, and if \
+         that fails too, empty its data directory"
     )]
     ExecutedHere(CommandId),
     #[error("`{step}` of the state on disk has failed: {1}", step = .0.name())]
@@ -41,16 +50,20 @@ pub(crate) enum StateFault {
     #[error("the record {0:?} of the state on disk is missing, damaged, or of a later release")]
     Record(String),
     #[error(
-        "the state on disk is at slot {stored}, but it was durable up to slot {needed}, and the journals before that are gone; was it deleted \
-         or replaced by an older copy? Put it back, or replace this replica"
+        "the state on disk is at slot {stored}, but it was durable up to slot {needed}, and the \
+         journals before that are gone; was it deleted or replaced by an older copy? Put it back, \
+         or replace this replica"
     )]
     StorageBehind { stored: u64, needed: u64 },
     #[error(
-        "the installed state has the records of slot {found}, but the snapshot is of slot {expected}: a snapshot must hold the state and the \
-         records as of the last commit"
+        "the installed state has the records of slot {found}, but the snapshot is of slot \
+         {expected}: a snapshot must hold the state and the records as of the last commit"
     )]
     WrongSnapshot { found: u64, expected: u64 },
-    #[error("`sync` of the state on disk reports the durable index {found}, but the last commit had {expected}")]
+    #[error(
+        "`sync` of the state on disk reports the durable index {found}, but the last commit had \
+         {expected}"
+    )]
     NotDurable { found: u64, expected: u64 },
 }
 

@@ -5,7 +5,8 @@ use super::panics::Panics;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// Format 2 stores the names of these fields, and format 1 their order. The optional ones are always empty in format 1.
+/// Format 2 stores the names of these fields, and format 1 their order. The optional ones are
+/// always empty in format 1.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Head {
     pub(crate) time: u64,
@@ -19,7 +20,8 @@ pub(crate) struct Head {
     /// The name has the number of the format of request ids.
     #[serde(rename = "requests 1", default, skip_serializing_if = "Completed::is_empty")]
     pub(crate) completed: Completed,
-    /// No executed command has a greater index. Only a replica that keeps entries for subscriptions stores it: earlier releases refuse it.
+    /// No executed command has a greater index. Only a replica that keeps entries for subscriptions
+    /// stores it: earlier releases refuse it.
     #[serde(rename = "index 1", default, skip_serializing_if = "Option::is_none")]
     pub(crate) last_index: Option<u64>,
 }

@@ -1,4 +1,5 @@
-//! Executes commands on a [`State`]. To undo one, it restores an earlier copy of the state and executes the other commands since.
+//! Executes commands on a [`State`]. To undo one, it restores an earlier copy of the state and
+//! executes the other commands since.
 
 use super::executor::{Executable, Execution, Executor, Failure, Replicated, check_version};
 use super::fault::{FaultCell, StateFault, message};
@@ -52,7 +53,15 @@ impl<S: State> Executor for Undo<S> {
 
     fn new(state: S, env: &Environment) -> Undo<S> {
         let (copy, copied) = (state.clone(), env.system.unix_time());
-        Undo { state, copy, since: Strings::default(), revoked: BTreeSet::new(), copied, cost: 0, env: env.clone() }
+        Undo {
+            state,
+            copy,
+            since: Strings::default(),
+            revoked: BTreeSet::new(),
+            copied,
+            cost: 0,
+            env: env.clone(),
+        }
     }
 
     fn state(&self) -> &S {
@@ -60,7 +69,12 @@ impl<S: State> Executor for Undo<S> {
     }
 
     #[inline]
-    fn apply(&mut self, command: &[u8], execution: Execution, dropped: &mut impl FnMut(&str)) -> Result<S::Answer, Failure> {
+    fn apply(
+        &mut self,
+        command: &[u8],
+        execution: Execution,
+        dropped: &mut impl FnMut(&str),
+    ) -> Result<S::Answer, Failure> {
         match execute(&mut self.state, command, &execution.entry, dropped) {
             Ok(answer) => {
                 self.since.push(execution, |out| out.extend_from_slice(command));
@@ -69,13 +83,17 @@ impl<S: State> Executor for Undo<S> {
                 }
                 Ok(answer)
             }
-            Err(Failure::Panicked(message)) => Err(self.rebuild().map_or_else(Failure::Fault, |()| Failure::Panicked(message))),
+            Err(Failure::Panicked(message)) => {
+                Err(self.rebuild().map_or_else(Failure::Fault, |()| Failure::Panicked(message)))
+            }
             Err(fault) => Err(fault),
         }
     }
 
     fn can_revoke(&self, id: CommandId, answers: u64) -> bool {
-        (0..).map_while(|k| self.since.get(k)).any(|(_, execution)| (execution.id, execution.answers) == (id, answers))
+        (0..)
+            .map_while(|k| self.since.get(k))
+            .any(|(_, execution)| (execution.id, execution.answers) == (id, answers))
     }
 
     fn revoke(&mut self, id: CommandId) -> Result<(), StateFault> {
@@ -89,9 +107,12 @@ impl<S: State> Executor for Undo<S> {
     }
 
     fn writer(&self, head: &Head, format: Format, fault: FaultCell) -> SnapshotWriter {
-        let mut snapshot = Snapshot { version: S::VERSION, head: head.clone(), state: self.state.clone() };
+        let mut snapshot =
+            Snapshot { version: S::VERSION, head: head.clone(), state: self.state.clone() };
         snapshot.head.last_index.take_if(|_| format == Format::MessagePack);
-        Arc::new(move |take| snapshot.write(format, take).map_err(|error| fault.set(error)) == Ok(true))
+        Arc::new(move |take| {
+            snapshot.write(format, take).map_err(|error| fault.set(error)) == Ok(true)
+        })
     }
 
     fn reader(&self) -> Box<dyn SnapshotReader> {
@@ -99,7 +120,10 @@ impl<S: State> Executor for Undo<S> {
     }
 
     fn install(&mut self, reader: Box<dyn Any>, _: u64) -> Result<(Head, Format), StateFault> {
-        let (snapshot, format) = reader.downcast::<Reading<S>>().map_err(|_| StateFault::UnknownSnapshotFormat)?.end()?;
+        let (snapshot, format) = reader
+            .downcast::<Reading<S>>()
+            .map_err(|_| StateFault::UnknownSnapshotFormat)?
+            .end()?;
         check_version::<Self>(snapshot.version)?;
         let old = std::mem::replace(self, Undo::new(snapshot.state, &self.env));
         self.env.free(Some(old));
@@ -112,8 +136,11 @@ impl<S: State> Undo<S> {
     fn rebuild(&mut self) -> Result<(), StateFault> {
         self.state = self.copy.clone();
         let executed = (0..).map_while(|k| self.since.get(k));
-        for (command, Execution { id, entry, .. }) in executed.filter(|(_, execution)| !self.revoked.contains(&execution.id)) {
-            execute(&mut self.state, command, entry, &mut |_| ()).map_err(|_| StateFault::PanicsHere(*id))?;
+        for (command, Execution { id, entry, .. }) in
+            executed.filter(|(_, execution)| !self.revoked.contains(&execution.id))
+        {
+            execute(&mut self.state, command, entry, &mut |_| ())
+                .map_err(|_| StateFault::PanicsHere(*id))?;
         }
         Ok(())
     }
@@ -131,8 +158,15 @@ impl<S: State> Undo<S> {
 }
 
 #[inline]
-fn execute<S: State>(state: &mut S, command: &[u8], entry: &Entry, dropped: &mut impl FnMut(&str)) -> Result<S::Answer, Failure> {
+fn execute<S: State>(
+    state: &mut S,
+    command: &[u8],
+    entry: &Entry,
+    dropped: &mut impl FnMut(&str),
+) -> Result<S::Answer, Failure> {
     let command = decode_command(command, S::RETIRED_FIELDS, dropped);
-    let command = command.map_err(|error| Failure::Fault(StateFault::Command { version: entry.version, error }))?;
-    catch_unwind(AssertUnwindSafe(|| state.apply(command, entry))).map_err(|panic| Failure::Panicked(message(&*panic)))
+    let command = command
+        .map_err(|error| Failure::Fault(StateFault::Command { version: entry.version, error }))?;
+    catch_unwind(AssertUnwindSafe(|| state.apply(command, entry)))
+        .map_err(|panic| Failure::Panicked(message(&*panic)))
 }

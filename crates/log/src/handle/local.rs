@@ -5,11 +5,12 @@ use heardof_net::{PolledNode, Scheduler};
 use std::time::Duration;
 use std::{fmt, io};
 
-/// A replica without a thread, from [`Builder::open_local`](crate::Builder::open_local). The application runs it on the thread that serves
-/// its clients, so no request and no answer has to wake another thread. Its [`Log`](crate::Log) still works in every thread.
+/// A replica without a thread, from [`Builder::open_local`](crate::Builder::open_local). The
+/// application runs it on the thread that serves its clients, so no request and no answer has to
+/// wake another thread. Its [`Log`](crate::Log) still works in every thread.
 ///
-/// Call [`turn`](LocalReplica::turn) when the replica's file descriptor is readable, and when the time that the last call returned has
-/// passed. This function does that in Tokio's `LocalSet`:
+/// Call [`turn`](LocalReplica::turn) when the replica's file descriptor is readable, and when the
+/// time that the last call returned has passed. This function does that in Tokio's `LocalSet`:
 ///
 /// ```no_run
 /// # #[cfg(unix)] mod drive {
@@ -44,16 +45,20 @@ impl Drop for Running {
 }
 
 impl LocalReplica {
-    pub(crate) fn new(replica: impl AsyncFnOnce(Scheduler) + 'static, on_abort: impl FnOnce() + 'static) -> io::Result<LocalReplica> {
+    pub(crate) fn new(
+        replica: impl AsyncFnOnce(Scheduler) + 'static,
+        on_abort: impl FnOnce() + 'static,
+    ) -> io::Result<LocalReplica> {
         let running = Running { on_abort: Some(Box::new(on_abort)), _thread: NoBlocking::enter() };
         Ok(LocalReplica { node: PolledNode::new(replica)?, running: Some(running) })
     }
 
-    /// Handles the messages and requests that have come. It does not wait for the network, but it applies commands and syncs the journal,
-    /// and the first call reads the data directory. A call that comes early does no harm.
+    /// Handles the messages and requests that have come. It does not wait for the network, but it
+    /// applies commands and syncs the journal, and the first call reads the data directory. A call
+    /// that comes early does no harm.
     ///
-    /// Returns the longest time until the next call, at most 1 ms on systems without file descriptors. `None`: the replica has ended, and
-    /// its handles say why.
+    /// Returns the longest time until the next call, at most 1 ms on systems without file
+    /// descriptors. `None`: the replica has ended, and its handles say why.
     pub fn turn(&mut self) -> Option<Duration> {
         let idle = self.node.turn();
         if let Some(mut running) = self.running.take_if(|_| idle.is_none()) {
@@ -79,6 +84,8 @@ impl std::os::fd::AsRawFd for LocalReplica {
 
 impl fmt::Debug for LocalReplica {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("LocalReplica").field("has_ended", &self.running.is_none()).finish_non_exhaustive()
+        f.debug_struct("LocalReplica")
+            .field("has_ended", &self.running.is_none())
+            .finish_non_exhaustive()
     }
 }

@@ -1,5 +1,5 @@
-//! A state as the log replicates it: each command is executed once, one that panics changes nothing, and one that cannot be decoded stops
-//! the replica.
+//! A state as the log replicates it: each command is executed once, one that panics changes
+//! nothing, and one that cannot be decoded stops the replica.
 
 use super::command::{Record, RecordKind};
 use super::entries::{Entries, Label, first_index};
@@ -25,7 +25,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// After so long a run of a program without commands is forgotten, and so is a verdict; in milliseconds.
+/// After so long a run of a program without commands is forgotten, and so is a verdict; in
+/// milliseconds.
 const FORGOTTEN: u64 = 24 * 60 * 60 * 1000;
 /// How many names of dropped fields are reported.
 const MAX_DROPPED: usize = 256;
@@ -60,7 +61,8 @@ impl<S: Replicated> Machine<S> {
         entries: Arc<Entries>,
         events: EventSink,
     ) -> Machine<S> {
-        let (head, executor, fault) = (Head::default(), S::Executor::new(state, env), FaultCell::default());
+        let (head, executor, fault) =
+            (Head::default(), S::Executor::new(state, env), FaultCell::default());
         let (previewed, dropped) = Default::default();
         let mut machine = Machine {
             head,
@@ -78,7 +80,8 @@ impl<S: Replicated> Machine<S> {
         };
         match machine.executor.load() {
             Ok(head) => {
-                machine.enter_slot(machine.executor.committed().map_or(0, |committed| committed.slot));
+                machine
+                    .enter_slot(machine.executor.committed().map_or(0, |committed| committed.slot));
                 machine.take_head(head);
             }
             Err(fault) => machine.fault.set(fault),
@@ -89,13 +92,16 @@ impl<S: Replicated> Machine<S> {
     /// The executor has a state that precedes the current slot, and this is its head.
     fn take_head(&mut self, head: Head) {
         self.head = head;
-        // After a recovery or a restore, subscribers may have seen commands that are gone, so none may resume.
-        let is_same_history = |last: &u64| self.index.saturating_sub(*last) < first_index(SKIPPED_SLOTS - 1);
+        // After a recovery or a restore, subscribers may have seen commands that are gone, so none
+        // may resume.
+        let is_same_history =
+            |last: &u64| self.index.saturating_sub(*last) < first_index(SKIPPED_SLOTS - 1);
         let last_index = self.head.last_index.filter(is_same_history).unwrap_or(self.index);
         self.head.last_index = self.entries.are_kept().then_some(last_index);
         self.entries.skip_to(last_index);
         let mut requests = self.requests.borrow_mut();
-        let last = self.head.proposers.get(&requests.incarnation).map_or(0, |proposer| proposer.last);
+        let last =
+            self.head.proposers.get(&requests.incarnation).map_or(0, |proposer| proposer.last);
         requests.took_over(last, &self.head.panics.open);
         requests.counters.ids = self.head.completed.len() as u64;
     }
@@ -139,7 +145,8 @@ impl<S: Replicated> Machine<S> {
         Ok(())
     }
 
-    /// Runs a command unless one with its request id has run. One that panics leaves no trace, so a retry runs again.
+    /// Runs a command unless one with its request id has run. One that panics leaves no trace, so a
+    /// retry runs again.
     fn run_once(&mut self, record: &Record<'_>, tagged: &[u8]) -> Result<Outcome<S>, StateFault> {
         let (tag, command) = Tag::read(tagged).ok_or(StateFault::UnknownRecord)?;
         let keeping = S::Executor::ANSWERS.0.ok_or(StateFault::AnswersNotKept)?;
@@ -186,7 +193,9 @@ impl<S: Replicated> Machine<S> {
             }
         };
         let outcome = match self.previewed.get(&id) {
-            Some(Verdict::Void) => Err(Failure::Panicked("the log records that it has panicked".into())),
+            Some(Verdict::Void) => {
+                Err(Failure::Panicked("the log records that it has panicked".into()))
+            }
             _ => self.executor.apply(command, Execution { id, entry, answers }, &mut report),
         };
         match outcome {
@@ -196,7 +205,9 @@ impl<S: Replicated> Machine<S> {
                 }
                 Ok(Ok(answer))
             }
-            Err(Failure::Fault(fault)) if injected(Bug::UndecodableSkipped) => Ok(Err(Error::Refused(fault.to_string()).into())),
+            Err(Failure::Fault(fault)) if injected(Bug::UndecodableSkipped) => {
+                Ok(Err(Error::Refused(fault.to_string()).into()))
+            }
             Err(Failure::Fault(fault)) => Err(fault),
             Err(Failure::Panicked(message)) => {
                 self.note_panic(id, &message, is_upgraded);
@@ -205,7 +216,8 @@ impl<S: Replicated> Machine<S> {
         }
     }
 
-    /// Gives an executed command to subscribers. Like an answer, it waits for the verdicts on earlier commands.
+    /// Gives an executed command to subscribers. Like an answer, it waits for the verdicts on
+    /// earlier commands.
     fn publish(&mut self, label: Label, command: &[u8]) {
         self.head.last_index = Some(label.index);
         self.entries.push(label, command);
@@ -222,7 +234,8 @@ impl<S: Replicated> Machine<S> {
     fn note_panic(&mut self, id: CommandId, message: &str, needs_verdict: bool) {
         self.head.panicked += 1;
         self.requests.borrow_mut().counters.panicked += 1;
-        let event = Event::warn("panicked").with("proposer", format_args!("{:016x}", id.incarnation));
+        let event =
+            Event::warn("panicked").with("proposer", format_args!("{:016x}", id.incarnation));
         self.events.emit(&event.with("number", id.number).with("message", message));
         if needs_verdict && !injected(Bug::PanicUnrecorded) {
             self.head.panics.open.insert(id);
@@ -237,8 +250,10 @@ impl<S: Replicated> Machine<S> {
         if panics.settled.contains_key(&id) {
             return Ok(());
         }
-        let (has_panicked, is_final) =
-            (panics.open.contains(&id), !self.executor.can_revoke(id, requests.answers) || self.entries.is_delivered(id));
+        let (has_panicked, is_final) = (
+            panics.open.contains(&id),
+            !self.executor.can_revoke(id, requests.answers) || self.entries.is_delivered(id),
+        );
         match verdict {
             Verdict::Doubt => {
                 if is_final && !has_panicked {
@@ -250,14 +265,25 @@ impl<S: Replicated> Machine<S> {
             Verdict::Executed => {}
             Verdict::Void if has_panicked => requests.doubts.settle(id),
             // A later command may have panicked only because this one was executed.
-            Verdict::Void if is_final || panics.open.iter().any(|open| self.previewed.get(open) != Some(&Verdict::Void)) => {
+            Verdict::Void
+                if is_final
+                    || panics
+                        .open
+                        .iter()
+                        .any(|open| self.previewed.get(open) != Some(&Verdict::Void)) =>
+            {
                 return Err(StateFault::ExecutedHere(id));
             }
-            Verdict::Void if !self.entries.withdraw(id) => return Err(StateFault::ExecutedHere(id)),
+            Verdict::Void if !self.entries.withdraw(id) => {
+                return Err(StateFault::ExecutedHere(id));
+            }
             Verdict::Void => {
                 self.executor.revoke(id)?;
-                self.events
-                    .emit(&Event::warn("undone").with("proposer", format_args!("{:016x}", id.incarnation)).with("number", id.number));
+                self.events.emit(
+                    &Event::warn("undone")
+                        .with("proposer", format_args!("{:016x}", id.incarnation))
+                        .with("number", id.number),
+                );
             }
         }
         panics.open.remove(&id);
@@ -275,7 +301,10 @@ impl<S: Replicated> StateMachine for Machine<S> {
                 if record.incarnation == requests.incarnation {
                     requests.answer(
                         record.number,
-                        View { state: self.executor.state(), last_index: self.head.last_index.unwrap_or(self.index) },
+                        View {
+                            state: self.executor.state(),
+                            last_index: self.head.last_index.unwrap_or(self.index),
+                        },
                     );
                 }
                 Ok(())
@@ -298,7 +327,9 @@ impl<S: Replicated> StateMachine for Machine<S> {
 
     fn preview(&mut self, command: &[u8]) {
         let verdict = Record::read(command).filter(|record| record.kind == RecordKind::Verdict);
-        if let Some((verdict @ (Verdict::Void | Verdict::Executed), id)) = verdict.and_then(|record| Verdict::from_bytes(record.bytes)) {
+        if let Some((verdict @ (Verdict::Void | Verdict::Executed), id)) =
+            verdict.and_then(|record| Verdict::from_bytes(record.bytes))
+        {
             self.previewed.entry(id).or_insert(verdict);
         }
     }
@@ -386,7 +417,9 @@ impl<S: Replicated> StateMachine for Machine<S> {
     }
 
     fn commit_own_storage(&mut self, committed: Committed) {
-        self.executor.commit(&mut self.head, committed).unwrap_or_else(|fault| self.fault.set(fault));
+        self.executor
+            .commit(&mut self.head, committed)
+            .unwrap_or_else(|fault| self.fault.set(fault));
     }
 
     fn sync_own_storage(&mut self) {

@@ -1,7 +1,8 @@
 //! Executes commands on a [`DiskState`]. Its storage takes the place of the log's snapshot.
 //!
-//! Each commit stores the head of the replica with the state, so a restart begins at the slot of the last commit. The snapshot file in the
-//! data directory has only a head and [`CHECKPOINT`]: it says that the storage is durable up to that slot.
+//! Each commit stores the head of the replica with the state, so a restart begins at the slot of
+//! the last commit. The snapshot file in the data directory has only a head and [`CHECKPOINT`]: it
+//! says that the storage is durable up to that slot.
 //!
 //! | record | value |
 //! |---|---|
@@ -65,8 +66,12 @@ pub(crate) struct Stored<D> {
 }
 
 /// Calls the storage, whose errors and panics stop the replica.
-fn call<T>(step: StorageStep, work: impl FnOnce() -> Result<T, StorageError>) -> Result<T, StateFault> {
-    let result = catch_unwind(AssertUnwindSafe(work)).unwrap_or_else(|panic| Err(format!("it has panicked: {}", message(&*panic)).into()));
+fn call<T>(
+    step: StorageStep,
+    work: impl FnOnce() -> Result<T, StorageError>,
+) -> Result<T, StateFault> {
+    let result = catch_unwind(AssertUnwindSafe(work))
+        .unwrap_or_else(|panic| Err(format!("it has panicked: {}", message(&*panic)).into()));
     result.map_err(|error| StateFault::Storage(step, error))
 }
 
@@ -76,7 +81,10 @@ fn encode(value: &impl Serialize) -> Result<Vec<u8>, StateFault> {
 }
 
 fn decode<T: Serialize + DeserializeOwned>(key: &str, mut bytes: &[u8]) -> Result<T, StateFault> {
-    read_value(Format::Cbor, &mut bytes, &[]).ok().filter(|_| bytes.is_empty()).ok_or_else(|| StateFault::Record(key.into()))
+    read_value(Format::Cbor, &mut bytes, &[])
+        .ok()
+        .filter(|_| bytes.is_empty())
+        .ok_or_else(|| StateFault::Record(key.into()))
 }
 
 impl<D: DiskState> Executor for Stored<D> {
@@ -117,40 +125,64 @@ impl<D: DiskState> Executor for Stored<D> {
         &self.state
     }
 
-    fn apply(&mut self, bytes: &[u8], execution: Execution, dropped: &mut impl FnMut(&str)) -> Result<D::Answer, Failure> {
+    fn apply(
+        &mut self,
+        bytes: &[u8],
+        execution: Execution,
+        dropped: &mut impl FnMut(&str),
+    ) -> Result<D::Answer, Failure> {
         let Execution { entry, .. } = execution;
         let command = decode_command(bytes, D::RETIRED_FIELDS, dropped);
-        let command = command.map_err(|error| Failure::Fault(StateFault::Command { version: entry.version, error }))?;
+        let command = command.map_err(|error| {
+            Failure::Fault(StateFault::Command { version: entry.version, error })
+        })?;
         self.committed.open_bytes += bytes.len();
         call(StorageStep::Apply, || self.state.0.apply(command, &entry)).map_err(Failure::Fault)
     }
 
     fn writer(&self, _: &Head, _: Format, fault: FaultCell) -> SnapshotWriter {
-        let snapshot = call(StorageStep::Snapshot, || self.state.snapshot()).map_err(|error| fault.set(error)).ok().map(Mutex::new);
+        let snapshot = call(StorageStep::Snapshot, || self.state.snapshot())
+            .map_err(|error| fault.set(error))
+            .ok()
+            .map(Mutex::new);
         Arc::new(move |take| {
             let Some(snapshot) = &snapshot else { return false };
-            let mut out = Pieces { is_wanted: take(MAGIC) && take(&D::VERSION.to_le_bytes()), take };
+            let mut out =
+                Pieces { is_wanted: take(MAGIC) && take(&D::VERSION.to_le_bytes()), take };
             let written = call(StorageStep::Snapshot, || lock(snapshot)(&mut out));
             out.is_wanted && written.map_err(|error| fault.set(error)).is_ok()
         })
     }
 
     fn reader(&self) -> Box<dyn SnapshotReader> {
-        Box::new(Receiving::<D> { prefix: vec![], incoming: call(StorageStep::Receive, || self.state.receive()) })
+        Box::new(Receiving::<D> {
+            prefix: vec![],
+            incoming: call(StorageStep::Receive, || self.state.receive()),
+        })
     }
 
     fn install(&mut self, reader: Box<dyn Any>, slot: u64) -> Result<(Head, Format), StateFault> {
-        let Receiving { prefix, incoming } = *reader.downcast::<Receiving<D>>().map_err(|_| StateFault::UnknownSnapshotFormat)?;
+        let Receiving { prefix, incoming } =
+            *reader.downcast::<Receiving<D>>().map_err(|_| StateFault::UnknownSnapshotFormat)?;
         if prefix == CHECKPOINT {
             return Err(StateFault::StorageBehind { stored: self.committed.slot, needed: slot });
         }
-        let version = prefix.strip_prefix(MAGIC).and_then(|version| version.try_into().ok()).ok_or(StateFault::UnknownSnapshotFormat)?;
+        let version = prefix
+            .strip_prefix(MAGIC)
+            .and_then(|version| version.try_into().ok())
+            .ok_or(StateFault::UnknownSnapshotFormat)?;
         check_version::<Self>(u16::from_le_bytes(version))?;
         let mut incoming = incoming?;
-        call(StorageStep::Install, || incoming.flush().map_err(Into::into).and_then(|()| self.state.0.install(incoming)))?;
+        call(StorageStep::Install, || {
+            incoming.flush().map_err(Into::into).and_then(|()| self.state.0.install(incoming))
+        })?;
         let head = self.load()?;
         let found = self.committed.slot;
-        if found == slot { Ok((head, Format::Cbor)) } else { Err(StateFault::WrongSnapshot { found, expected: slot }) }
+        if found == slot {
+            Ok((head, Format::Cbor))
+        } else {
+            Err(StateFault::WrongSnapshot { found, expected: slot })
+        }
     }
 
     fn committed(&self) -> Option<&Committed> {
@@ -168,16 +200,21 @@ impl<D: DiskState> Executor for Stored<D> {
         };
         head.completed = completed;
         let mut records = vec![(HEAD.into(), Some(encode(&position)?))];
-        for (name, client) in head.completed.take_changes().filter(|_| !injected(Bug::RequestIdsUnstored)) {
+        for (name, client) in
+            head.completed.take_changes().filter(|_| !injected(Bug::RequestIdsUnstored))
+        {
             records.push((format!("{CLIENT}{name}"), client.map(encode).transpose()?));
         }
-        call(StorageStep::Commit, || self.state.0.commit(&Commit { index: first_index(committed.slot), records }))?;
+        call(StorageStep::Commit, || {
+            self.state.0.commit(&Commit { index: first_index(committed.slot), records })
+        })?;
         self.committed = committed;
         Ok(())
     }
 
     fn sync(&mut self) -> Result<(), StateFault> {
-        let (found, expected) = (call(StorageStep::Sync, || self.state.0.sync())?, first_index(self.committed.slot));
+        let (found, expected) =
+            (call(StorageStep::Sync, || self.state.0.sync())?, first_index(self.committed.slot));
         if found == expected { Ok(()) } else { Err(StateFault::NotDurable { found, expected }) }
     }
 }

@@ -10,24 +10,29 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 
 impl<S: Replicated> Log<S> {
-    /// The members in their order, and then the learners, as this replica sees them. It needs no majority.
+    /// The members in their order, and then the learners, as this replica sees them. It needs no
+    /// majority.
     ///
     /// # Errors
     /// If the replica has ended.
     pub fn members(&self) -> Operation<Vec<Progress>> {
-        self.operate(Action::ListMembers, |outcome| if let Outcome::Members(members) = outcome { Some(members) } else { None })
+        self.operate(Action::ListMembers, |outcome| {
+            if let Outcome::Members(members) = outcome { Some(members) } else { None }
+        })
     }
 
-    /// Removes the member of this [name](crate::Location::name), which may be this replica. A removed replica ends. To add one, let it
-    /// [join](Log::join).
+    /// Removes the member of this [name](crate::Location::name), which may be this replica. A
+    /// removed replica ends. To add one, let it [join](Log::join).
     ///
     /// # Errors
-    /// If there is no such member, it is the only one, the replicas have no data directories, or no majority answers.
+    /// If there is no such member, it is the only one, the replicas have no data directories, or no
+    /// majority answers.
     pub fn remove_member(&self, name: &str) -> Operation<()> {
         self.operate(Action::Remove { name: name.into(), was_member: false }, |_| Some(()))
     }
 
-    /// Makes the member of this [name](crate::Location::name) the leader. Completes when this replica has applied its election.
+    /// Makes the member of this [name](crate::Location::name) the leader. Completes when this
+    /// replica has applied its election.
     ///
     /// # Errors
     /// If there is no such member, it cannot lead now, or no majority answers.
@@ -35,36 +40,44 @@ impl<S: Replicated> Log<S> {
         self.operate(Action::Transfer(name.into()), |_| Some(()))
     }
 
-    /// Writes a snapshot of all that this replica has applied, which replaces its journals. Completes when that is durable, with the first
-    /// slot that is not in it.
+    /// Writes a snapshot of all that this replica has applied, which replaces its journals.
+    /// Completes when that is durable, with the first slot that is not in it.
     ///
     /// # Errors
     /// If the replica has no data directory, or its disk is full.
     pub fn snapshot(&self) -> Operation<u64> {
-        self.operate(Action::Snapshot, |outcome| if let Outcome::Slot(slot) = outcome { Some(slot) } else { None })
+        self.operate(Action::Snapshot, |outcome| {
+            if let Outcome::Slot(slot) = outcome { Some(slot) } else { None }
+        })
     }
 
-    /// Writes a backup with every command that was answered anywhere before this call, while commands go on. The file appears when it is
-    /// complete and durable, and may replace an earlier backup. [`Builder::restore`](crate::Builder::restore) reads it.
+    /// Writes a backup with every command that was answered anywhere before this call, while
+    /// commands go on. The file appears when it is complete and durable, and may replace an earlier
+    /// backup. [`Builder::restore`](crate::Builder::restore) reads it.
     ///
     /// # Errors
     /// If no majority answers, the file cannot be written, or the replica ends first.
     pub fn backup(&self, file: impl AsRef<Path>) -> Operation<Backup> {
-        self.operate(
-            Action::BackupTo(file.as_ref().into()),
-            |outcome| if let Outcome::Backup(backup) = outcome { Some(backup) } else { None },
-        )
+        self.operate(Action::BackupTo(file.as_ref().into()), |outcome| {
+            if let Outcome::Backup(backup) = outcome { Some(backup) } else { None }
+        })
     }
 
-    /// Reads the [certificates](crate::Config::certificates) of this replica again. New connections use them, and open ones stay.
+    /// Reads the [certificates](crate::Config::certificates) of this replica again. New connections
+    /// use them, and open ones stay.
     ///
     /// # Errors
-    /// If the replica does not use TLS, or refuses the new files. The earlier certificates then stay in use.
+    /// If the replica does not use TLS, or refuses the new files. The earlier certificates then
+    /// stay in use.
     pub fn reload_certificates(&self) -> Operation<()> {
         self.operate(Action::ReloadCertificates, |_| Some(()))
     }
 
-    pub(crate) fn operate<T>(&self, action: Action, extract: fn(Outcome) -> Option<T>) -> Operation<T> {
+    pub(crate) fn operate<T>(
+        &self,
+        action: Action,
+        extract: fn(Outcome) -> Option<T>,
+    ) -> Operation<T> {
         let (sender, receiver) = oneshot::channel();
         self.0.0.settings.control.push((action, sender));
         self.0.0.wake();
@@ -72,8 +85,8 @@ impl<S: Replicated> Log<S> {
     }
 }
 
-/// An operation that is under way: `.await` it in async code, or [`wait`](Operation::wait) for it in a thread. It goes on when this is
-/// dropped.
+/// An operation that is under way: `.await` it in async code, or [`wait`](Operation::wait) for it
+/// in a thread. It goes on when this is dropped.
 #[must_use = "without the answer it is unknown whether the operation succeeded"]
 #[derive(Debug)]
 pub struct Operation<T> {
@@ -94,7 +107,8 @@ impl<T> Operation<T> {
     /// Those of the operation.
     ///
     /// # Panics
-    /// If it was polled as a future before, or if it would block a thread that runs a [`LocalReplica`](crate::LocalReplica).
+    /// If it was polled as a future before, or if it would block a thread that runs a
+    /// [`LocalReplica`](crate::LocalReplica).
     pub fn wait(mut self) -> Result<T, OperationError> {
         let Some(Receiver::Blocking(receiver)) = self.receiver.take() else {
             panic!("`wait` was called on an `Operation` that was already polled")
@@ -114,7 +128,11 @@ impl<T> Operation<T> {
 impl<T> Future for Operation<T> {
     type Output = Result<T, OperationError>;
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        let mut receiver = match self.receiver.take().expect("an `Operation` is not polled after it has completed") {
+        let mut receiver = match self
+            .receiver
+            .take()
+            .expect("an `Operation` is not polled after it has completed")
+        {
             Receiver::Blocking(receiver) => receiver.into_future(),
             Receiver::Polled(receiver) => receiver,
         };

@@ -1,4 +1,5 @@
-//! Records in the log that a command has panicked, so that a repaired program does not execute it later.
+//! Records in the log that a command has panicked, so that a repaired program does not execute it
+//! later.
 //!
 //! ```text
 //!   the proposer panics ──► Void ──► every replica leaves the command out, or undoes it
@@ -6,8 +7,8 @@
 //!                                  └► no verdict comes: Void, after a time-out
 //! ```
 //!
-//! The first `Void` or `Executed` in the log counts. Until it is applied, a replica that has panicked goes on executing but holds its
-//! answers back: they depend on the outcome.
+//! The first `Void` or `Executed` in the log counts. Until it is applied, a replica that has
+//! panicked goes on executing but holds its answers back: they depend on the outcome.
 
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -39,14 +40,22 @@ pub(crate) enum Verdict {
 impl Verdict {
     /// `verdict 1 │ incarnation 8 │ number 8`
     pub(crate) fn to_bytes(self, command: CommandId) -> Vec<u8> {
-        [&[self as u8][..], &command.incarnation.to_le_bytes(), &command.number.to_le_bytes()].concat()
+        [&[self as u8][..], &command.incarnation.to_le_bytes(), &command.number.to_le_bytes()]
+            .concat()
     }
 
     pub(crate) fn from_bytes(bytes: &[u8]) -> Option<(Verdict, CommandId)> {
         let (verdict, id) = bytes.split_first()?;
-        let verdict = *[Verdict::Doubt, Verdict::Void, Verdict::Executed].get(usize::from(*verdict))?;
+        let verdict =
+            *[Verdict::Doubt, Verdict::Void, Verdict::Executed].get(usize::from(*verdict))?;
         let ([incarnation, number], []) = id.as_chunks::<8>() else { return None };
-        Some((verdict, CommandId { incarnation: u64::from_le_bytes(*incarnation), number: u64::from_le_bytes(*number) }))
+        Some((
+            verdict,
+            CommandId {
+                incarnation: u64::from_le_bytes(*incarnation),
+                number: u64::from_le_bytes(*number),
+            },
+        ))
     }
 }
 
@@ -65,7 +74,8 @@ impl Panics {
     }
 }
 
-/// Sends an answer. If it is dropped instead, the caller gets [`Error::Unknown`](crate::Error::Unknown).
+/// Sends an answer. If it is dropped instead, the caller gets
+/// [`Error::Unknown`](crate::Error::Unknown).
 pub(crate) type Delivery = Box<dyn FnOnce()>;
 
 /// What this program has said about the open panics, and the answers that wait for their verdicts.
@@ -115,13 +125,16 @@ impl Doubts {
         }
     }
 
-    /// The verdicts that the program with this incarnation has to propose now. `now` is in milliseconds.
+    /// The verdicts that the program with this incarnation has to propose now. `now` is in
+    /// milliseconds.
     pub(crate) fn take_due(&mut self, own: u64, now: u64) -> Vec<(Verdict, CommandId)> {
         let advance = |(command, doubt): (&CommandId, &mut Doubt)| {
             let (verdict, stage) = match doubt.stage {
                 Stage::New if command.incarnation == own => (Verdict::Void, Stage::Voided),
                 Stage::New => (Verdict::Doubt, Stage::Reported { at: now }),
-                Stage::Reported { at } if now.abs_diff(at) >= VERDICT_TIMEOUT => (Verdict::Void, Stage::Voided),
+                Stage::Reported { at } if now.abs_diff(at) >= VERDICT_TIMEOUT => {
+                    (Verdict::Void, Stage::Voided)
+                }
                 Stage::Reported { .. } | Stage::Voided => return None,
             };
             doubt.stage = stage;

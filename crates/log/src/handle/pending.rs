@@ -6,8 +6,8 @@ use std::future::{Future, IntoFuture};
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
-/// An answer that is still to come: `.await` it in async code, or [`wait`](Pending::wait) for it in a thread. The request goes on when this is
-/// dropped.
+/// An answer that is still to come: `.await` it in async code, or [`wait`](Pending::wait) for it in
+/// a thread. The request goes on when this is dropped.
 #[must_use = "without the answer it is unknown whether the request succeeded"]
 #[derive(Debug)]
 pub struct Pending<T>(State<T>);
@@ -39,7 +39,8 @@ impl<T> Pending<T> {
     /// Those of the request.
     ///
     /// # Panics
-    /// If it was polled as a future before, or if it would block a thread that runs a [`LocalReplica`](crate::LocalReplica).
+    /// If it was polled as a future before, or if it would block a thread that runs a
+    /// [`LocalReplica`](crate::LocalReplica).
     pub fn wait(self) -> Result<T, Error> {
         match self.0 {
             State::Asked(receiver) => {
@@ -49,7 +50,9 @@ impl<T> Pending<T> {
                 receiver.recv().unwrap_or(Err(Error::Unknown))
             }
             State::Known(answer) => answer,
-            State::Polled(_) | State::Taken => panic!("`wait` was called on a `Pending` that was already polled"),
+            State::Polled(_) | State::Taken => {
+                panic!("`wait` was called on a `Pending` that was already polled")
+            }
         }
     }
 }
@@ -66,7 +69,9 @@ impl<T> Future for Pending<T> {
             State::Known(answer) => return Poll::Ready(answer),
             State::Taken => panic!("a `Pending` was polled after it had completed"),
         };
-        let answer = Pin::new(&mut receiver).poll(context).map(|answer| answer.unwrap_or(Err(Error::Unknown)));
+        let answer = Pin::new(&mut receiver)
+            .poll(context)
+            .map(|answer| answer.unwrap_or(Err(Error::Unknown)));
         if answer.is_pending() {
             self.0 = State::Polled(receiver);
         }

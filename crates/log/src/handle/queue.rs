@@ -19,12 +19,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// How many bytes of requests may wait at one replica. A further request blocks its caller while the log makes progress. It is refused after
-/// ten seconds without progress, and after one if the replica reaches no majority.
+/// How many bytes of requests may wait at one replica. A further request blocks its caller while
+/// the log makes progress. It is refused after ten seconds without progress, and after one if the
+/// replica reaches no majority.
 pub const MAX_QUEUED: usize = 128 << 20;
 const STALL_TIMEOUT: Duration = Duration::from_secs(10);
 const STALL_TIMEOUT_WITHOUT_MAJORITY: Duration = Duration::from_secs(1);
-/// How long `open` waits for the cluster to get its identity, and with it format 2, in milliseconds. It gets none during an upgrade.
+/// How long `open` waits for the cluster to get its identity, and with it format 2, in
+/// milliseconds. It gets none during an upgrade.
 const UPGRADE_TIMEOUT: u64 = 2000;
 
 /// Encoded commands, each with the channel for its answer.
@@ -100,7 +102,8 @@ impl<S: Replicated> Queue<S> {
             taken_bytes: 0,
             pressure: Pressure::None,
         };
-        let (entries, settings) = (Arc::new(Entries::new(settings.kept_entries)), AssertUnwindSafe(settings));
+        let (entries, settings) =
+            (Arc::new(Entries::new(settings.kept_entries)), AssertUnwindSafe(settings));
         Queue {
             waiting: Mutex::new(waiting),
             has_room: Condvar::new(),
@@ -123,11 +126,19 @@ impl<S: Replicated> Queue<S> {
 
     /// The queue, once it has room for so many bytes; or why the request is refused.
     #[inline]
-    fn open(&self, bytes: usize, if_full: IfFull) -> Result<MutexGuard<'_, Waiting<S>>, RequestError> {
+    fn open(
+        &self,
+        bytes: usize,
+        if_full: IfFull,
+    ) -> Result<MutexGuard<'_, Waiting<S>>, RequestError> {
         let mut waiting = self.waiting();
         loop {
             match &waiting.life {
-                Life::Runs if waiting.taken_bytes + waiting.untaken_bytes() + bytes <= MAX_QUEUED => return Ok(waiting),
+                Life::Runs
+                    if waiting.taken_bytes + waiting.untaken_bytes() + bytes <= MAX_QUEUED =>
+                {
+                    return Ok(waiting);
+                }
                 Life::Runs if if_full == IfFull::Refuse => return Err(RequestError::Busy),
                 Life::Runs => waiting = self.wait_for_room(waiting)?,
                 Life::Closing(_) => return Err(Error::Closed.into()),
@@ -137,20 +148,32 @@ impl<S: Replicated> Queue<S> {
     }
 
     #[cold]
-    fn wait_for_room<'a>(&'a self, mut waiting: MutexGuard<'a, Waiting<S>>) -> Result<MutexGuard<'a, Waiting<S>>, Error> {
+    fn wait_for_room<'a>(
+        &'a self,
+        mut waiting: MutexGuard<'a, Waiting<S>>,
+    ) -> Result<MutexGuard<'a, Waiting<S>>, Error> {
         if !may_block() {
             return Err(Error::Refused(format!(
-                "{MAX_QUEUED} bytes of requests wait, and this thread runs a replica; await answers first"
+                "{MAX_QUEUED} bytes of requests wait, and this thread runs a replica; await \
+                 answers first"
             )));
         }
         if waiting.pressure == Pressure::Stalled {
-            return Err(Error::Refused(format!("{MAX_QUEUED} bytes of requests wait, and the log makes no progress; try again later")));
+            return Err(Error::Refused(format!(
+                "{MAX_QUEUED} bytes of requests wait, and the log makes no progress; try again \
+                 later"
+            )));
         }
         waiting.pressure = Pressure::Blocked;
         // `propose_all` has not woken it yet.
         waiting.waker.as_ref().inspect(|waker| waker.wake());
-        let timeout = if self.board.status().health.is_ready { STALL_TIMEOUT } else { STALL_TIMEOUT_WITHOUT_MAJORITY };
-        let (mut waiting, wait) = self.has_room.wait_timeout(waiting, timeout).unwrap_or_else(PoisonError::into_inner);
+        let timeout = if self.board.status().health.is_ready {
+            STALL_TIMEOUT
+        } else {
+            STALL_TIMEOUT_WITHOUT_MAJORITY
+        };
+        let (mut waiting, wait) =
+            self.has_room.wait_timeout(waiting, timeout).unwrap_or_else(PoisonError::into_inner);
         if wait.timed_out() && waiting.pressure == Pressure::Blocked {
             waiting.pressure = Pressure::Stalled;
         }
@@ -159,7 +182,10 @@ impl<S: Replicated> Queue<S> {
 
     pub(crate) fn propose(&self, command: &[u8], proposal: Proposal<S::Answer>, wakes: bool) {
         // Blocking would ignore the deadline of a request.
-        match self.open(command.len(), if proposal.reply.claim().is_some() { IfFull::Refuse } else { IfFull::Block }) {
+        match self.open(
+            command.len(),
+            if proposal.reply.claim().is_some() { IfFull::Refuse } else { IfFull::Block },
+        ) {
             Ok(mut waiting) => {
                 waiting.commands.push(proposal, |out| out.extend_from_slice(command));
                 if wakes {
@@ -201,7 +227,8 @@ impl<S: Replicated> Queue<S> {
         self.entries.end(why);
         let mut waiting = self.waiting();
         let life = std::mem::replace(&mut waiting.life, Life::Ended(why.clone()));
-        let (mut commands, questions) = (std::mem::take(&mut waiting.commands), std::mem::take(&mut waiting.questions));
+        let (mut commands, questions) =
+            (std::mem::take(&mut waiting.commands), std::mem::take(&mut waiting.questions));
         let opening = waiting.opening.take();
         drop(waiting);
         self.has_room.notify_all();
@@ -244,7 +271,11 @@ enum Opening {
 }
 
 impl<S: Replicated> Program<S> {
-    pub(crate) fn new(queue: Arc<Queue<S>>, requests: Rc<RefCell<Requests<S>>>, system: Arc<dyn System>) -> Program<S> {
+    pub(crate) fn new(
+        queue: Arc<Queue<S>>,
+        requests: Rc<RefCell<Requests<S>>>,
+        system: Arc<dyn System>,
+    ) -> Program<S> {
         if queue.entries.are_kept() {
             let entries = queue.entries.clone();
             requests.borrow_mut().put_question(Box::new(move |view, _| {
@@ -262,7 +293,8 @@ impl<S: Replicated> Program<S> {
         waiting.woken = false;
         let has_shrunk = requests.size() < waiting.taken_bytes;
         waiting.taken_bytes = requests.size() + waiting.untaken_bytes();
-        if has_shrunk && std::mem::replace(&mut waiting.pressure, Pressure::None) != Pressure::None {
+        if has_shrunk && std::mem::replace(&mut waiting.pressure, Pressure::None) != Pressure::None
+        {
             self.queue.has_room.notify_all();
         }
         std::mem::swap(&mut waiting.commands, &mut self.taken);
@@ -275,7 +307,8 @@ impl<S: Replicated> Program<S> {
     fn post_status(&mut self, replica: &dyn ReplicaHandle) {
         let figures = replica.figures();
         let health = replica.health().cloned().unwrap_or_default();
-        let (has_started, is_upgraded) = (figures.takes_part || health.is_ready, health.cluster.is_some());
+        let (has_started, is_upgraded) =
+            (figures.takes_part || health.is_ready, health.cluster.is_some());
         if is_upgraded && self.queue.format() != Format::Cbor {
             self.queue.is_upgraded.store(true, Ordering::Relaxed);
             self.requests.borrow_mut().format = Format::Cbor;
@@ -290,7 +323,10 @@ impl<S: Replicated> Program<S> {
             health,
         };
         let requests = self.requests.borrow();
-        self.queue.board.post(status, Measured { figures, counters: requests.counters, queued_bytes: requests.size() as u64 });
+        self.queue.board.post(
+            status,
+            Measured { figures, counters: requests.counters, queued_bytes: requests.size() as u64 },
+        );
         drop(requests);
         if has_started {
             self.propose_verdicts();
@@ -312,13 +348,19 @@ impl<S: Replicated> Program<S> {
     fn open(&mut self, is_upgraded: bool) {
         match self.opening {
             Opening::Done => {}
-            Opening::Starting if !is_upgraded => self.opening = Opening::AwaitsUpgrade { since: self.system.unix_time() },
-            Opening::AwaitsUpgrade { since } if !is_upgraded && self.system.unix_time().abs_diff(since) < UPGRADE_TIMEOUT => {}
+            Opening::Starting if !is_upgraded => {
+                self.opening = Opening::AwaitsUpgrade { since: self.system.unix_time() }
+            }
+            Opening::AwaitsUpgrade { since }
+                if !is_upgraded && self.system.unix_time().abs_diff(since) < UPGRADE_TIMEOUT => {}
             Opening::Starting | Opening::AwaitsUpgrade { .. } => {
                 self.opening = Opening::Done;
                 let opening = self.queue.waiting().opening.take();
-                // If the caller has stopped waiting, the last handle is dropped here, which closes the replica.
-                opening.into_iter().for_each(|opening| _ = opening.send(Ok(Log::of(self.queue.clone()))));
+                // If the caller has stopped waiting, the last handle is dropped here, which closes
+                // the replica.
+                opening
+                    .into_iter()
+                    .for_each(|opening| _ = opening.send(Ok(Log::of(self.queue.clone()))));
             }
         }
     }
@@ -361,7 +403,8 @@ impl<S: Replicated> Embedded for Program<S> {
     fn ends(&self) -> bool {
         let waiting = self.queue.waiting();
         // Without the result of `open`, nothing could close the replica later.
-        matches!(waiting.life, Life::Closing(_)) || waiting.opening.as_ref().is_some_and(Sender::is_closed)
+        matches!(waiting.life, Life::Closing(_))
+            || waiting.opening.as_ref().is_some_and(Sender::is_closed)
     }
 }
 
@@ -369,7 +412,12 @@ impl<S: Replicated> Protocol for Program<S> {
     type Connection = ();
 
     /// Only replicas have something to say at this port.
-    fn hear(&mut self, (): &mut (), _bytes: &[u8], _replica: &mut dyn ReplicaHandle) -> Option<usize> {
+    fn hear(
+        &mut self,
+        (): &mut (),
+        _bytes: &[u8],
+        _replica: &mut dyn ReplicaHandle,
+    ) -> Option<usize> {
         None
     }
     fn answer(&mut self, (): &mut (), _answer: &[u8], _out: &mut Vec<u8>) {}

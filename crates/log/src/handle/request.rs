@@ -12,10 +12,11 @@ use std::time::Duration;
 /// Longer time-outs would overflow the clock.
 const MAX_TIMEOUT: Duration = Duration::from_secs(10 * 365 * 24 * 60 * 60);
 
-/// An answer that is still to come: `.await` it in async code, or [`wait`](Request::wait) for it in a thread.
+/// An answer that is still to come: `.await` it in async code, or [`wait`](Request::wait) for it in
+/// a thread.
 ///
-/// Dropping it cancels the request. The replica hands a request to the log only while it reaches a majority; until then a cancelled
-/// command is certainly not executed.
+/// Dropping it cancels the request. The replica hands a request to the log only while it reaches a
+/// majority; until then a cancelled command is certainly not executed.
 #[must_use = "a request is cancelled when it is dropped"]
 #[derive(Debug)]
 #[non_exhaustive]
@@ -88,10 +89,14 @@ impl<T> Pending<T> {
 impl<T> Request<T> {
     pub(crate) fn new() -> (Reply<T>, Request<T>) {
         let ((sender, pending), claim) = (Pending::new(), Claim::default());
-        (Reply::Cancellable(sender, claim.clone()), Request { source: Source::Cancellable(pending, claim), timer: None })
+        (
+            Reply::Cancellable(sender, claim.clone()),
+            Request { source: Source::Cancellable(pending, claim), timer: None },
+        )
     }
 
-    /// Sets a deadline, this long from now. If it passes while the request is awaited, the result is that of [`cancel`](Request::cancel).
+    /// Sets a deadline, this long from now. If it passes while the request is awaited, the result
+    /// is that of [`cancel`](Request::cancel).
     pub fn timeout(mut self, timeout: Duration) -> Request<T> {
         self.timer = Some(Delay::new(timeout.min(MAX_TIMEOUT)));
         self
@@ -100,7 +105,8 @@ impl<T> Request<T> {
     /// Gives up at once. Returns the answer if it has come.
     ///
     /// # Errors
-    /// [`Cancelled`](RequestError::Cancelled) if the log never got the command, and [`Unknown`](RequestError::Unknown) if it did.
+    /// [`Cancelled`](RequestError::Cancelled) if the log never got the command, and
+    /// [`Unknown`](RequestError::Unknown) if it did.
     pub fn cancel(mut self) -> Result<T, RequestError> {
         match self.poll_answer(&mut Context::from_waker(Waker::noop())) {
             Poll::Ready(outcome) => outcome,
@@ -136,7 +142,8 @@ impl<T> Request<T> {
     }
 
     fn withdraw(&self) -> RequestError {
-        let is_withdrawn = matches!(&self.source, Source::Cancellable(_, claim) if claim.take(Claimant::Caller));
+        let is_withdrawn =
+            matches!(&self.source, Source::Cancellable(_, claim) if claim.take(Claimant::Caller));
         if is_withdrawn { RequestError::Cancelled } else { RequestError::Unknown }
     }
 }
@@ -151,7 +158,8 @@ impl<T> Future for Request<T> {
     type Output = Result<T, RequestError>;
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         let answer = self.poll_answer(context);
-        let is_late = answer.is_pending() && self.timer.as_mut().is_some_and(|timer| Pin::new(timer).poll(context).is_ready());
+        let is_late = answer.is_pending()
+            && self.timer.as_mut().is_some_and(|timer| Pin::new(timer).poll(context).is_ready());
         if is_late { Poll::Ready(Err(self.withdraw())) } else { answer }
     }
 }

@@ -3,14 +3,19 @@
 use crate::environment::random_number;
 use std::fmt;
 
-/// Identifies a command across retries, replicas and restarts: the name of a client, and a sequence number.
+/// Identifies a command across retries, replicas and restarts: the name of a client, and a sequence
+/// number.
 ///
-/// A client that sends many commands keeps its name and counts up, so the log keeps at most [`RequestId::WINDOW`] answers for it. An
-/// idempotency key is a client with one command: `RequestId::new(key, 0)`.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, serde::Serialize, serde::Deserialize)]
+/// A client that sends many commands keeps its name and counts up, so the log keeps at most
+/// [`RequestId::WINDOW`] answers for it. An idempotency key is a client with one command:
+/// `RequestId::new(key, 0)`.
+#[derive(
+    Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, serde::Serialize, serde::Deserialize,
+)]
 #[non_exhaustive]
 pub struct RequestId {
-    /// The name of the client, of at most [`RequestId::MAX_CLIENT`] bytes. No other client may use it.
+    /// The name of the client, of at most [`RequestId::MAX_CLIENT`] bytes. No other client may use
+    /// it.
     pub client: String,
     /// The number of the command at that client.
     pub sequence: u64,
@@ -19,7 +24,8 @@ pub struct RequestId {
 impl RequestId {
     /// The greatest length of a client's name, in bytes.
     pub const MAX_CLIENT: usize = 255;
-    /// The log keeps a request until its client has completed one whose sequence number is greater by this much.
+    /// The log keeps a request until its client has completed one whose sequence number is greater
+    /// by this much.
     pub const WINDOW: u64 = 64;
     /// How many requests the log keeps at most, of all clients.
     pub const MAX_KEPT: usize = 1_000_000;
@@ -40,7 +46,10 @@ impl RequestId {
     /// After `u64::MAX`.
     #[must_use]
     pub fn next(&self) -> RequestId {
-        RequestId::new(self.client.clone(), self.sequence.checked_add(1).expect("a client has fewer than 2^64 commands"))
+        RequestId::new(
+            self.client.clone(),
+            self.sequence.checked_add(1).expect("a client has fewer than 2^64 commands"),
+        )
     }
 }
 
@@ -50,12 +59,14 @@ impl fmt::Display for RequestId {
     }
 }
 
-/// What precedes a command with an id in the log: `format 1 │ lifetime 8 │ digest 8 │ sequence 8 │ length 1 │ client`.
+/// What precedes a command with an id in the log:
+/// `format 1 │ lifetime 8 │ digest 8 │ sequence 8 │ length 1 │ client`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Tag<'a> {
     pub(crate) client: &'a str,
     pub(crate) sequence: u64,
-    /// How long the id is kept, in milliseconds. It is in the log so that programs with different settings agree.
+    /// How long the id is kept, in milliseconds. It is in the log so that programs with different
+    /// settings agree.
     pub(crate) lifetime: u64,
     /// Of the command.
     pub(crate) digest: u64,
@@ -66,7 +77,9 @@ const FORMAT: u8 = 1;
 impl<'a> Tag<'a> {
     pub(crate) fn write(&self, out: &mut Vec<u8>) {
         out.push(FORMAT);
-        out.extend_from_slice([self.lifetime, self.digest, self.sequence].map(u64::to_le_bytes).as_flattened());
+        out.extend_from_slice(
+            [self.lifetime, self.digest, self.sequence].map(u64::to_le_bytes).as_flattened(),
+        );
         out.push(self.client.len().try_into().expect("longer names are refused"));
         out.extend_from_slice(self.client.as_bytes());
     }
@@ -74,7 +87,8 @@ impl<'a> Tag<'a> {
     /// The tag, and the command after it.
     pub(crate) fn read(bytes: &'a [u8]) -> Option<(Tag<'a>, &'a [u8])> {
         let (words, rest) = bytes.strip_prefix(&[FORMAT])?.split_first_chunk::<24>()?;
-        let [lifetime, digest, sequence] = words.as_chunks().0.first_chunk()?.map(u64::from_le_bytes);
+        let [lifetime, digest, sequence] =
+            words.as_chunks().0.first_chunk()?.map(u64::from_le_bytes);
         let (length, rest) = rest.split_first()?;
         let (client, command) = rest.split_at_checked((*length).into())?;
         Some((Tag { client: str::from_utf8(client).ok()?, sequence, lifetime, digest }, command))

@@ -1,4 +1,5 @@
-//! Requests of this program that have no answer yet. The replica's thread owns them: the state machine answers, the queue submits.
+//! Requests of this program that have no answer yet. The replica's thread owns them: the state
+//! machine answers, the queue submits.
 
 use super::command::{Record, RecordKind, parts};
 use super::panics::{CommandId, Delivery, Doubts, Verdict};
@@ -20,7 +21,8 @@ pub(crate) struct View<'a, S> {
 }
 
 /// A closure that reads the state and answers.
-pub(crate) type Question<S> = Box<dyn FnOnce(Result<View<'_, S>, Error>, Answering) -> Option<Delivery> + Send>;
+pub(crate) type Question<S> =
+    Box<dyn FnOnce(Result<View<'_, S>, Error>, Answering) -> Option<Delivery> + Send>;
 
 /// When an answer is sent.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -32,7 +34,11 @@ pub(crate) enum Answering {
 impl Answering {
     /// Sends the answer, or returns what does that.
     #[inline]
-    pub(crate) fn send<T: 'static>(self, reply: Reply<T>, answer: Result<T, RequestError>) -> Option<Delivery> {
+    pub(crate) fn send<T: 'static>(
+        self,
+        reply: Reply<T>,
+        answer: Result<T, RequestError>,
+    ) -> Option<Delivery> {
         let deliver = move || reply.send(answer);
         match self {
             Answering::Now => deliver(),
@@ -79,7 +85,8 @@ pub(crate) struct Requests<S: Replicated> {
     parts: Strings<Part<S>>,
     /// How many of `parts`, from the front, the replica has.
     submitted: usize,
-    /// The last part that any replica was given. It may be executed even if this one has forgotten it.
+    /// The last part that any replica was given. It may be executed even if this one has forgotten
+    /// it.
     last_submitted: u64,
     next_part: u64,
     questions: BTreeMap<u64, Question<S>>,
@@ -118,12 +125,21 @@ impl<S: Replicated> Requests<S> {
     /// The memory that the open requests take.
     #[inline]
     pub(crate) fn size(&self) -> usize {
-        self.held.total_length() + self.parts.total_length() + REQUEST_BYTES * (self.held.len() + self.parts.len() + self.questions.len())
+        self.held.total_length()
+            + self.parts.total_length()
+            + REQUEST_BYTES * (self.held.len() + self.parts.len() + self.questions.len())
     }
 
     #[inline]
-    fn put_record(&mut self, kind: RecordKind, version: u16, bytes: &[u8], answer: Option<Reply<S::Answer>>) {
-        let record = Record { kind, version, incarnation: self.incarnation, number: self.next_part, bytes };
+    fn put_record(
+        &mut self,
+        kind: RecordKind,
+        version: u16,
+        bytes: &[u8],
+        answer: Option<Reply<S::Answer>>,
+    ) {
+        let record =
+            Record { kind, version, incarnation: self.incarnation, number: self.next_part, bytes };
         self.parts.push(Part { number: self.next_part, answer }, |out| record.write(out));
         self.next_part += 1;
     }
@@ -156,17 +172,20 @@ impl<S: Replicated> Requests<S> {
         }
     }
 
-    /// Drops the cancelled commands at the front. If the replica has all earlier commands, it numbers the next one; a cancellable one only
-    /// if the replica `is_ready`.
+    /// Drops the cancelled commands at the front. If the replica has all earlier commands, it
+    /// numbers the next one; a cancellable one only if the replica `is_ready`.
     #[inline]
     pub(crate) fn release(&mut self, is_ready: bool) {
         while let Some((command, Proposal { reply, .. })) = self.held.get(0) {
             let claim = reply.claim();
             let is_withdrawn = claim.is_some_and(|claim| claim.is_withdrawn());
-            if !is_withdrawn && (self.submitted < self.parts.len() || claim.is_some() && !is_ready) {
+            if !is_withdrawn && (self.submitted < self.parts.len() || claim.is_some() && !is_ready)
+            {
                 return;
             }
-            let command = claim.is_none_or(|claim| claim.take(Claimant::Log) || injected(Bug::CancelIgnored)).then(|| command.to_vec());
+            let command = claim
+                .is_none_or(|claim| claim.take(Claimant::Log) || injected(Bug::CancelIgnored))
+                .then(|| command.to_vec());
             if let (Some(proposal), Some(command)) = (self.held.pop_front_if(|_| true), command) {
                 self.put_parts(&command, proposal);
             }
@@ -195,7 +214,14 @@ impl<S: Replicated> Requests<S> {
     pub(crate) fn ask(&mut self) -> Option<Vec<u8>> {
         let number = self.unasked.pop_front()?;
         let mut record = Vec::new();
-        Record { kind: RecordKind::Read, version: 0, incarnation: self.incarnation, number, bytes: &[] }.write(&mut record);
+        Record {
+            kind: RecordKind::Read,
+            version: 0,
+            incarnation: self.incarnation,
+            number,
+            bytes: &[],
+        }
+        .write(&mut record);
         Some(record)
     }
 
@@ -203,7 +229,8 @@ impl<S: Replicated> Requests<S> {
         !self.unasked.is_empty()
     }
 
-    /// The replica has forgotten what is not executed: it gets everything again. The state ignores what it has executed already.
+    /// The replica has forgotten what is not executed: it gets everything again. The state ignores
+    /// what it has executed already.
     pub(crate) fn submit_again(&mut self) {
         self.submitted = 0;
         self.ask_again();
@@ -218,7 +245,11 @@ impl<S: Replicated> Requests<S> {
     }
 
     /// A part was executed; with the last one of a command comes its answer.
-    pub(crate) fn executed(&mut self, number: u64, answer: Option<Result<S::Answer, RequestError>>) {
+    pub(crate) fn executed(
+        &mut self,
+        number: u64,
+        answer: Option<Result<S::Answer, RequestError>>,
+    ) {
         self.forget_before(number);
         if let Some(part) = self.parts.pop_front_if(|part| part.number == number) {
             self.submitted = self.submitted.saturating_sub(1);
@@ -230,8 +261,9 @@ impl<S: Replicated> Requests<S> {
         }
     }
 
-    /// The state of another replica was taken over, in which commands up to `last` are executed: their answers are lost. So are those
-    /// that wait for a verdict. `panicked` are the commands without one in that state.
+    /// The state of another replica was taken over, in which commands up to `last` are executed:
+    /// their answers are lost. So are those that wait for a verdict. `panicked` are the commands
+    /// without one in that state.
     pub(crate) fn took_over(&mut self, last: u64, panicked: &BTreeSet<CommandId>) {
         self.doubts = Doubts::default();
         panicked.iter().for_each(|command| self.doubts.add(*command));
@@ -261,11 +293,17 @@ impl<S: Replicated> Requests<S> {
     pub(crate) fn end(&mut self, why: &Error) {
         while let Some(part) = self.parts.pop_front_if(|_| true) {
             if let Some(sender) = part.answer {
-                sender.fail(if part.number <= self.last_submitted { Error::Unknown } else { why.clone() });
+                sender.fail(if part.number <= self.last_submitted {
+                    Error::Unknown
+                } else {
+                    why.clone()
+                });
             }
         }
         self.held.drain(|_, proposal| proposal.reply.fail(why.clone()));
-        std::mem::take(&mut self.questions).into_values().for_each(|question| _ = question(Err(why.clone()), Answering::Now));
+        std::mem::take(&mut self.questions)
+            .into_values()
+            .for_each(|question| _ = question(Err(why.clone()), Answering::Now));
         self.doubts = Doubts::default();
     }
 }
@@ -286,7 +324,8 @@ mod tests {
         let mut requests = Requests::<()>::new(1, 1);
         let answers = [(); 2].map(|()| {
             let (sender, pending) = Pending::new();
-            requests.put_command(&[], Proposal { kind: RecordKind::Last, reply: Reply::Plain(sender) });
+            requests
+                .put_command(&[], Proposal { kind: RecordKind::Last, reply: Reply::Plain(sender) });
             pending
         });
         requests.submit();
@@ -310,7 +349,10 @@ mod tests {
         assert_eq!(submit(false), None);
         assert_eq!(first.cancel(), Err(RequestError::Cancelled));
         assert_eq!(submit(true), Some(2));
-        assert_eq!([second.cancel(), third.cancel()], [Err(RequestError::Unknown), Err(RequestError::Cancelled)]);
+        assert_eq!(
+            [second.cancel(), third.cancel()],
+            [Err(RequestError::Unknown), Err(RequestError::Cancelled)]
+        );
         assert_eq!(submit(true), None);
     }
 }

@@ -1,6 +1,7 @@
 //! A snapshot is written and read in pieces: no replica has all its bytes in memory.
 //!
-//! It is `HOL`, the number of its [format](crate::encoding) as a digit, and a [`Snapshot`] in that format.
+//! It is `HOL`, the number of its [format](crate::encoding) as a digit, and a [`Snapshot`] in that
+//! format.
 
 use super::fault::{StateFault, message};
 use super::head::Head;
@@ -32,9 +33,13 @@ pub(crate) struct Snapshot<S> {
 pub(crate) type Decoded<S> = Result<(Snapshot<S>, Format), StateFault>;
 
 impl<S: State> Snapshot<S> {
-    /// Hands it on in pieces, and returns whether all were taken. The pieces are decoded again meanwhile: a snapshot replaces the
-    /// commands, so it must hold the same state.
-    pub(crate) fn write(&self, format: Format, take: &mut TakePiece<'_>) -> Result<bool, StateFault> {
+    /// Hands it on in pieces, and returns whether all were taken. The pieces are decoded again
+    /// meanwhile: a snapshot replaces the commands, so it must hold the same state.
+    pub(crate) fn write(
+        &self,
+        format: Format,
+        take: &mut TakePiece<'_>,
+    ) -> Result<bool, StateFault> {
         let write = || {
             let mut pieces = Pieces { take, is_wanted: true, check: Reading::<S>::default() };
             let mut out = io::BufWriter::with_capacity(PIECE, &mut pieces);
@@ -47,20 +52,36 @@ impl<S: State> Snapshot<S> {
                 return Ok(false);
             }
             written.map_err(StateFault::Unserializable)?;
-            let (read, _) = pieces.check.end().map_err(|fault| StateFault::Unreadable(fault.into()))?;
-            let [own, read] = [self, &read].map(|snapshot| fingerprint(&snapshot.state).map_err(StateFault::Unserializable));
+            let (read, _) =
+                pieces.check.end().map_err(|fault| StateFault::Unreadable(fault.into()))?;
+            let [own, read] = [self, &read]
+                .map(|snapshot| fingerprint(&snapshot.state).map_err(StateFault::Unserializable));
             if own? == read? { Ok(true) } else { Err(StateFault::Altered) }
         };
-        catch_unwind(AssertUnwindSafe(write)).unwrap_or_else(|panic| Err(StateFault::Panicked(message(&*panic))))
+        catch_unwind(AssertUnwindSafe(write))
+            .unwrap_or_else(|panic| Err(StateFault::Panicked(message(&*panic))))
     }
 
     pub(crate) fn read(mut bytes: impl BufRead) -> Decoded<S> {
         let mut magic = [0; 4];
-        let number = bytes.read_exact(&mut magic).ok().filter(|()| magic.starts_with(&MAGIC)).map(|()| magic[3].wrapping_sub(b'0'));
-        let format = number.and_then(|number| Format::from_number(number).ok()).ok_or(StateFault::UnknownSnapshotFormat)?;
-        let read = catch_unwind(AssertUnwindSafe(|| read_value(format, &mut bytes, S::RETIRED_FIELDS)));
-        let snapshot = read.map_err(|panic| StateFault::Panicked(message(&*panic)))?.map_err(StateFault::Snapshot)?;
-        if bytes.fill_buf().is_ok_and(<[u8]>::is_empty) { Ok((snapshot, format)) } else { Err(StateFault::SnapshotTooLong) }
+        let number = bytes
+            .read_exact(&mut magic)
+            .ok()
+            .filter(|()| magic.starts_with(&MAGIC))
+            .map(|()| magic[3].wrapping_sub(b'0'));
+        let format = number
+            .and_then(|number| Format::from_number(number).ok())
+            .ok_or(StateFault::UnknownSnapshotFormat)?;
+        let read =
+            catch_unwind(AssertUnwindSafe(|| read_value(format, &mut bytes, S::RETIRED_FIELDS)));
+        let snapshot = read
+            .map_err(|panic| StateFault::Panicked(message(&*panic)))?
+            .map_err(StateFault::Snapshot)?;
+        if bytes.fill_buf().is_ok_and(<[u8]>::is_empty) {
+            Ok((snapshot, format))
+        } else {
+            Err(StateFault::SnapshotTooLong)
+        }
     }
 }
 
@@ -110,14 +131,19 @@ impl<S: State> Reading<S> {
 impl<S: State> SnapshotReader for Reading<S> {
     fn put(&mut self, bytes: &[u8]) -> bool {
         match self {
-            Reading::Streamed(pieces, _) => return bytes.is_empty() || pieces.send(bytes.to_vec()).is_ok(),
+            Reading::Streamed(pieces, _) => {
+                return bytes.is_empty() || pieces.send(bytes.to_vec()).is_ok();
+            }
             Reading::Collected(first) => {
                 first.extend_from_slice(bytes);
                 if first.len() > PIECE {
                     let (pieces, arrived) = sync_channel(WAITING);
                     let stream = Arrived { pieces: arrived, piece: std::mem::take(first), at: 0 };
                     let reader = thread("heardof-read").spawn(|| Snapshot::read(stream));
-                    *self = Reading::Streamed(pieces, reader.expect("the system has room for another thread"));
+                    *self = Reading::Streamed(
+                        pieces,
+                        reader.expect("the system has room for another thread"),
+                    );
                 }
             }
         }

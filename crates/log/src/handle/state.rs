@@ -6,26 +6,32 @@ use serde::de::DeserializeOwned;
 use std::fmt;
 use std::time::Duration;
 
-/// What is replicated. All replicas execute the same commands in the same order, so [`apply`](State::apply) must depend on nothing but its
-/// arguments: no clock, no random numbers, no map with an order of its own.
+/// What is replicated. All replicas execute the same commands in the same order, so
+/// [`apply`](State::apply) must depend on nothing but its arguments: no clock, no random numbers,
+/// no map with an order of its own.
 ///
-/// The state is cloned for snapshots while commands go on. For a large state take maps of which a clone is cheap, such as those of the crate `imbl`.
+/// The state is cloned for snapshots while commands go on. For a large state take maps of which a
+/// clone is cheap, such as those of the crate `imbl`.
 pub trait State: Clone + Serialize + DeserializeOwned + Send + Sync + 'static {
     /// What changes the state.
     type Command: Serialize + DeserializeOwned;
-    /// What [`Log::propose`](crate::Log::propose) returns; only the replica that has proposed the command keeps it.
+    /// What [`Log::propose`](crate::Log::propose) returns; only the replica that has proposed the
+    /// command keeps it.
     type Answer: Send + 'static;
 
-    /// The newest version of the commands that this program understands. A replica that finds a newer one in the log ends with an error; it must
-    /// not guess. See [`Config::propose_as`](crate::Config::propose_as).
+    /// The newest version of the commands that this program understands. A replica that finds a
+    /// newer one in the log ends with an error; it must not guess. See
+    /// [`Config::propose_as`](crate::Config::propose_as).
     const VERSION: u16 = 1;
 
-    /// The names of fields that earlier programs have stored in the state or in commands, and that this one drops on purpose. Any other
-    /// stored field that this program does not know stops the replica.
+    /// The names of fields that earlier programs have stored in the state or in commands, and that
+    /// this one drops on purpose. Any other stored field that this program does not know stops the
+    /// replica.
     const RETIRED_FIELDS: &'static [&'static str] = &[];
 
-    /// Whether the log keeps the answers of commands with a request id. [`Log::submit_once`](crate::Log::submit_once) needs
-    /// [`Answers::KEPT`], in the programs of all replicas.
+    /// Whether the log keeps the answers of commands with a request id.
+    /// [`Log::submit_once`](crate::Log::submit_once) needs [`Answers::KEPT`], in the programs of
+    /// all replicas.
     const ANSWERS: Answers<Self::Answer> = Answers::NOT_KEPT;
 
     /// Executes a command.
@@ -35,13 +41,15 @@ pub trait State: Clone + Serialize + DeserializeOwned + Send + Sync + 'static {
 /// The metadata of a command in the log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Entry {
-    /// The log's clock when the leader proposed the command, since 1970. It never decreases, and is the same on all replicas.
+    /// The log's clock when the leader proposed the command, since 1970. It never decreases, and is
+    /// the same on all replicas.
     pub time: Duration,
     /// The [version](State::VERSION) as which the command was proposed.
     pub version: u16,
 }
 
-/// Whether the log keeps the answers of commands with a [request id](crate::RequestId), and how long.
+/// Whether the log keeps the answers of commands with a [request id](crate::RequestId), and how
+/// long.
 #[non_exhaustive]
 pub struct Answers<A>(pub(crate) Option<Keeping<A>>);
 
@@ -58,7 +66,8 @@ impl<A> Answers<A> {
 }
 
 impl<A: Serialize + DeserializeOwned> Answers<A> {
-    /// The requests of a client are kept for ten minutes after its last new one, by the clock of the log.
+    /// The requests of a client are kept for ten minutes after its last new one, by the clock of
+    /// the log.
     pub const KEPT: Answers<A> = Answers::kept_for(Duration::from_secs(600));
 
     /// Like [`KEPT`](Answers::KEPT), for this time. A later retry is executed as a new command.
@@ -67,7 +76,11 @@ impl<A: Serialize + DeserializeOwned> Answers<A> {
             let mut bytes = vec![];
             encode_command(Format::Cbor, answer, &mut bytes).ok().map(|()| bytes)
         };
-        Answers(Some(Keeping { lifetime, encode, decode: |bytes| decode_command(bytes, &[], &mut |_| ()).ok() }))
+        Answers(Some(Keeping {
+            lifetime,
+            encode,
+            decode: |bytes| decode_command(bytes, &[], &mut |_| ()).ok(),
+        }))
     }
 }
 

@@ -11,7 +11,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 pub struct Status {
     /// How many slots of the log it has applied.
     pub applied: u64,
-    /// Whether it takes part in decisions. One that has just started asks the others first what it may have forgotten.
+    /// Whether it takes part in decisions. One that has just started asks the others first what it
+    /// may have forgotten.
     pub takes_part: bool,
     /// The leader's [identity](crate::identity), as far as this replica knows.
     pub leader: Option<SocketAddr>,
@@ -28,9 +29,19 @@ pub struct Status {
 impl Status {
     /// Whether anything has changed that is not a mere count.
     fn is_as(&self, other: &Status) -> bool {
-        let facts = |of: &Status| (of.takes_part, of.leader, of.leads, of.replicas, of.health.is_ready, of.health.differing);
+        let facts = |of: &Status| {
+            (
+                of.takes_part,
+                of.leader,
+                of.leads,
+                of.replicas,
+                of.health.is_ready,
+                of.health.differing,
+            )
+        };
         let role = |replica: &Progress| (replica.identity, replica.role);
-        facts(self) == facts(other) && self.health.replicas.iter().map(role).eq(other.health.replicas.iter().map(role))
+        facts(self) == facts(other)
+            && self.health.replicas.iter().map(role).eq(other.health.replicas.iter().map(role))
     }
 }
 
@@ -67,24 +78,55 @@ impl Board {
     }
 
     pub(crate) fn metrics(&self) -> Metrics {
-        let Posted { status, measured: Measured { figures, counters, queued_bytes }, leader_changes, .. } = &*self.posted();
-        let figures = Figures { takes_part: status.takes_part, leads: status.leads, open: status.open, ..*figures };
+        let Posted {
+            status,
+            measured: Measured { figures, counters, queued_bytes },
+            leader_changes,
+            ..
+        } = &*self.posted();
+        let figures = Figures {
+            takes_part: status.takes_part,
+            leads: status.leads,
+            open: status.open,
+            ..*figures
+        };
         Metrics::new(&figures, &status.health).with([
-            ("leader_changes_total", *leader_changes, "How often this replica has seen another leader."),
-            ("commands_applied_total", counters.commands, "Commands of all replicas that this one has executed since its start."),
+            (
+                "leader_changes_total",
+                *leader_changes,
+                "How often this replica has seen another leader.",
+            ),
+            (
+                "commands_applied_total",
+                counters.commands,
+                "Commands of all replicas that this one has executed since its start.",
+            ),
             ("commands_panicked_total", counters.panicked, "Those of them that have panicked."),
-            ("commands_repeated_total", counters.repeated, "Retries that got the first answer to their request id."),
+            (
+                "commands_repeated_total",
+                counters.repeated,
+                "Retries that got the first answer to their request id.",
+            ),
             ("reads_total", counters.reads, "Reads that this replica has answered."),
-            ("snapshots_installed_total", counters.snapshots, "Snapshots that this replica has read, from its disk or another replica."),
+            (
+                "snapshots_installed_total",
+                counters.snapshots,
+                "Snapshots that this replica has read, from its disk or another replica.",
+            ),
             ("request_ids", counters.ids, "Request ids that the log keeps."),
-            ("queued_bytes", *queued_bytes, "Memory of this replica's requests that have no answer yet."),
+            (
+                "queued_bytes",
+                *queued_bytes,
+                "Memory of this replica's requests that have no answer yet.",
+            ),
         ])
     }
 
     pub(crate) fn post(&self, status: Status, measured: Measured) {
         let mut posted = self.posted();
         posted.measured = measured;
-        posted.leader_changes += u64::from(posted.status.leader.is_some() && posted.status.leader != status.leader);
+        posted.leader_changes +=
+            u64::from(posted.status.leader.is_some() && posted.status.leader != status.leader);
         let is_new = !posted.status.is_as(&status);
         posted.status = status;
         if is_new {
@@ -121,8 +163,8 @@ impl Watch {
         self.board.status()
     }
 
-    /// Waits for a status that differs from the last one returned in more than its counters. The first call returns at once if there is a
-    /// status.
+    /// Waits for a status that differs from the last one returned in more than its counters. The
+    /// first call returns at once if there is a status.
     ///
     /// # Errors
     /// If the replica has ended.

@@ -1,4 +1,5 @@
-//! A queue of byte strings in one buffer, each with a value. A command passes three such queues, and would need an allocation in each.
+//! A queue of byte strings in one buffer, each with a value. A command passes three such queues,
+//! and would need an allocation in each.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -32,7 +33,9 @@ impl<T> Strings<T> {
     /// The total length of the strings.
     #[inline]
     pub(crate) fn total_length(&self) -> usize {
-        self.entries.front().map_or(0, |(first, _)| self.bytes.len() - (first.start - self.removed) as usize)
+        self.entries
+            .front()
+            .map_or(0, |(first, _)| self.bytes.len() - (first.start - self.removed) as usize)
     }
 
     /// Adds the string that `write` appends.
@@ -96,7 +99,10 @@ mod tests {
             strings.push(k, |out| out.extend(string(k)));
             if let Some(first) = k.checked_sub(10) {
                 assert_eq!(strings.get(0), Some((&string(first)[..], &first)));
-                assert_eq!((strings.pop_front_if(|_| false), strings.pop_front_if(|_| true)), (None, Some(first)));
+                assert_eq!(
+                    (strings.pop_front_if(|_| false), strings.pop_front_if(|_| true)),
+                    (None, Some(first))
+                );
             }
             assert!(strings.size() < KEPT);
         }

@@ -22,8 +22,8 @@ pub struct Applied<C> {
     pub command: C,
 }
 
-/// The applied commands after an index, each once and in order. Those that panicked, and repetitions of a
-/// [request id](crate::RequestId), are left out.
+/// The applied commands after an index, each once and in order. Those that panicked, and
+/// repetitions of a [request id](crate::RequestId), are left out.
 ///
 /// A subscriber never slows the replica down, and does not keep it running.
 #[non_exhaustive]
@@ -40,7 +40,8 @@ impl<S: Replicated> Subscription<S> {
         Subscription { entries, position, state: PhantomData }
     }
 
-    /// The index after which the next entry comes. [`Log::subscribe`](crate::Log::subscribe) resumes there, at any replica.
+    /// The index after which the next entry comes. [`Log::subscribe`](crate::Log::subscribe)
+    /// resumes there, at any replica.
     pub fn position(&self) -> u64 {
         self.position
     }
@@ -48,8 +49,8 @@ impl<S: Replicated> Subscription<S> {
     /// Waits for the next entry. Dropping the future loses none.
     ///
     /// # Errors
-    /// [`Lagged`](SubscriptionError::Lagged) if this replica no longer has it, or never had it. The position then stays as it is, and so
-    /// does the error.
+    /// [`Lagged`](SubscriptionError::Lagged) if this replica no longer has it, or never had it. The
+    /// position then stays as it is, and so does the error.
     pub async fn next(&mut self) -> Result<Applied<S::Command>, SubscriptionError> {
         loop {
             let later = match self.find()? {
@@ -86,7 +87,10 @@ impl<S: Replicated> Subscription<S> {
             Next::Later(later) => Ok(Err(later)),
             Next::Entry(Label { index, entry, .. }, bytes) => {
                 let command = decode_command(&bytes, S::Executor::RETIRED_FIELDS, &mut |_| ());
-                let command = command.map_err(|error| SubscriptionError::Undecodable { index, why: error.to_string() })?;
+                let command = command.map_err(|error| SubscriptionError::Undecodable {
+                    index,
+                    why: error.to_string(),
+                })?;
                 self.position = index;
                 Ok(Ok(Applied { index, entry, command }))
             }

@@ -1,4 +1,5 @@
-//! Values of many serde shapes through a real replica: its journal, a restart, its snapshot, and a restart with changed types.
+//! Values of many serde shapes through a real replica: its journal, a restart, its snapshot, and a
+//! restart with changed types.
 
 use super::{Launcher, Log};
 use crate::encoding::shapes::{hazard, samples, shape};
@@ -36,7 +37,8 @@ struct Directory(Config);
 impl Directory {
     fn new(name: &str) -> Directory {
         let addresses = reserve_addresses(2).expect("there are free ports").leak();
-        let storage = Some(std::env::temp_dir().join(format!("heardof-typed-{name}-{}", std::process::id())));
+        let storage =
+            Some(std::env::temp_dir().join(format!("heardof-typed-{name}-{}", std::process::id())));
         Directory(Config { storage, ..Config::new(0, vec![addresses[0]], vec![addresses[1]]) })
     }
 
@@ -48,20 +50,34 @@ impl Directory {
     fn open<S: State>(&self, state: S) -> Result<Log<S>, Error> {
         let ((launcher, opening), config) = (Launcher::new(self.0.clone().into()), self.0.clone());
         let env = Environment { size_divisor: 64, ..Environment::os() };
-        let admission = Admission::new(&env, &config, &Start::Member, None).expect("the configuration is valid");
-        std::thread::spawn(move || Scheduler::block_on(async |on| _ = launcher.run(&on, &admission, state).await));
+        let admission = Admission::new(&env, &config, &Start::Member, None)
+            .expect("the configuration is valid");
+        std::thread::spawn(move || {
+            Scheduler::block_on(async |on| _ = launcher.run(&on, &admission, state).await)
+        });
         opening.wait()
     }
 
     fn files(&self) -> BTreeMap<String, Vec<u8>> {
-        let entries = std::fs::read_dir(self.path()).expect("it exists").map(|entry| entry.expect("it can be listed"));
-        entries.map(|entry| (entry.file_name().to_string_lossy().into(), std::fs::read(entry.path()).unwrap_or_default())).collect()
+        let entries = std::fs::read_dir(self.path())
+            .expect("it exists")
+            .map(|entry| entry.expect("it can be listed"));
+        entries
+            .map(|entry| {
+                (
+                    entry.file_name().to_string_lossy().into(),
+                    std::fs::read(entry.path()).unwrap_or_default(),
+                )
+            })
+            .collect()
     }
 
-    /// The values as text, or why the replica does not start. With `compacts` it runs until a snapshot has replaced the first journal.
+    /// The values as text, or why the replica does not start. With `compacts` it runs until a
+    /// snapshot has replaced the first journal.
     fn read<T: Value>(&self, compacts: bool) -> Result<Vec<String>, Error> {
         let log = self.open(List::<T>(vec![]))?;
-        let read = || log.read(|list| list.0.iter().map(|value| format!("{value:?}")).collect()).wait();
+        let read =
+            || log.read(|list| list.0.iter().map(|value| format!("{value:?}")).collect()).wait();
         while compacts && self.path().join("journal.0").exists() {
             read()?;
             std::thread::park_timeout(Duration::from_millis(10));
@@ -84,9 +100,12 @@ impl Directory {
 
     /// A directory with the same files, for another experiment.
     fn copy(&self, name: &str) -> Directory {
-        let copy = Directory(Config { storage: Some(self.path().with_extension(name)), ..self.0.clone() });
+        let copy =
+            Directory(Config { storage: Some(self.path().with_extension(name)), ..self.0.clone() });
         std::fs::create_dir_all(copy.path()).expect("there is space");
-        self.files().into_iter().for_each(|(name, bytes)| std::fs::write(copy.path().join(name), bytes).expect("there is space"));
+        self.files().into_iter().for_each(|(name, bytes)| {
+            std::fs::write(copy.path().join(name), bytes).expect("there is space")
+        });
         copy
     }
 }
@@ -108,7 +127,11 @@ fn values_survive_a_restart_and_a_snapshot_or_are_refused() {
     let values: Vec<_> = shapes.into_iter().map(Ok).chain(hazards.into_iter().map(Err)).collect();
     let directory = Directory::new("shapes");
     let stored = directory.write(&values);
-    assert_eq!(stored.iter().filter(|value| value.is_ok()).count(), 300, "no ordinary shape is refused");
+    assert_eq!(
+        stored.iter().filter(|value| value.is_ok()).count(),
+        300,
+        "no ordinary shape is refused"
+    );
     assert!(stored.len() < values.len(), "some hazards are");
     type Any = Result<crate::encoding::shapes::Shape, crate::encoding::shapes::Hazard>;
     for source in ["the journal", "the snapshot"] {
@@ -157,13 +180,23 @@ crate::encoding::shapes::values! {
     struct OtherVariant { from: u32, to: u32, side: Renamed }
 }
 
-/// Opens copies of the directories as `T`. With `convert` it has to find the converted values; without, an error that mentions `cause`.
-fn change<T: Value>(stored: &[(u8, Before)], directories: &[Directory], expected: Result<fn(&Before) -> T, &str>) {
+/// Opens copies of the directories as `T`. With `convert` it has to find the converted values;
+/// without, an error that mentions `cause`.
+fn change<T: Value>(
+    stored: &[(u8, Before)],
+    directories: &[Directory],
+    expected: Result<fn(&Before) -> T, &str>,
+) {
     for directory in directories.iter().map(|directory| directory.copy("changed")) {
         let before = directory.files();
         match (directory.read::<Placed<T>>(false), expected) {
-            (found, Ok(convert)) => assert_eq!(found, Ok(texts(stored.iter().map(|(place, record)| placed(*place, convert(record)))))),
-            (Err(Error::Failed(why)), Err(cause)) => assert!(why.contains(cause) && directory.files() == before, "{why}"),
+            (found, Ok(convert)) => assert_eq!(
+                found,
+                Ok(texts(stored.iter().map(|(place, record)| placed(*place, convert(record)))))
+            ),
+            (Err(Error::Failed(why)), Err(cause)) => {
+                assert!(why.contains(cause) && directory.files() == before, "{why}")
+            }
             (found, Err(cause)) => panic!("expected an error about {cause}, found {found:?}"),
         }
     }
@@ -176,10 +209,14 @@ fn changed_types_find_the_same_values_or_leave_the_data_alone() {
 
 fn changes_at(place: u8) {
     let side = prop_oneof![Just(Side::Debit), Just(Side::Credit)];
-    let record = (any::<u32>(), any::<u32>(), side, any::<u8>()).prop_map(|(from, to, side, retired)| Before { from, to, side, retired });
-    let stored: Vec<(u8, Before)> = samples(record, place, 30).into_iter().map(|record| (place, record)).collect();
+    let record = (any::<u32>(), any::<u32>(), side, any::<u8>())
+        .prop_map(|(from, to, side, retired)| Before { from, to, side, retired });
+    let stored: Vec<(u8, Before)> =
+        samples(record, place, 30).into_iter().map(|record| (place, record)).collect();
     let journal = Directory::new(&format!("changes-{place}"));
-    journal.write(&stored.iter().map(|(place, record)| placed(*place, record.clone())).collect::<Vec<_>>());
+    journal.write(
+        &stored.iter().map(|(place, record)| placed(*place, record.clone())).collect::<Vec<_>>(),
+    );
     let snapshot = journal.copy("snapshot");
     snapshot.read::<Placed<Before>>(true).expect("it has the same types");
     let both = [journal, snapshot];
@@ -189,7 +226,16 @@ fn changes_at(place: u8) {
         from: old.from,
     };
     change::<Swapped>(&stored, &both, Ok(swap));
-    change::<Widened>(&stored, &both, Ok(|old| Widened { from: old.from.into(), to: Some(old.to), side: old.side.clone(), note: None }));
+    change::<Widened>(
+        &stored,
+        &both,
+        Ok(|old| Widened {
+            from: old.from.into(),
+            to: Some(old.to),
+            side: old.side.clone(),
+            note: None,
+        }),
+    );
     change::<Required>(&stored, &both, Err("fee"));
     change::<Removed>(&stored, &both, Err("`to`"));
     change::<Narrowed>(&stored, &both, Err("u8"));
@@ -219,6 +265,9 @@ fn a_state_that_would_be_read_back_differently_does_not_replace_the_journal() {
     let log = directory.open(Ambiguous::Small(0)).expect("the commands can be read");
     let mut watch = log.watch();
     let error = std::iter::repeat_with(|| watch.wait()).find_map(Result::err);
-    assert!(matches!(&error, Some(Error::Failed(why)) if why.contains("read back with another value")), "{error:?}");
+    assert!(
+        matches!(&error, Some(Error::Failed(why)) if why.contains("read back with another value")),
+        "{error:?}"
+    );
     assert_eq!(directory.read::<u64>(false), Ok(texts([7])));
 }

@@ -1,13 +1,15 @@
 //! Reads a file one batch at a time, and tells a torn last write from damage.
 //!
-//! A journal is filled with [`FILLER`] before it is used, and at least [`TRAILER`] bytes of it stay behind the last write. A crash leaves
-//! each sector of that write either written or filled. Anything else after the last valid batch is damage: zeros, garbage, the end of the
-//! file. Earlier releases fill with zeros, so in their journals a zeroed end looks like an unused one.
+//! A journal is filled with [`FILLER`] before it is used, and at least [`TRAILER`] bytes of it stay
+//! behind the last write. A crash leaves each sector of that write either written or filled.
+//! Anything else after the last valid batch is damage: zeros, garbage, the end of the file. Earlier
+//! releases fill with zeros, so in their journals a zeroed end looks like an unused one.
 
 use heardof_node::storage::{self, HEADER, Owner, Refusal, VisitEntry, batch_length, visit_batch};
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
 
-/// The content of the unused part of a journal. File systems and disks produce 0x00 and 0xff when they lose data.
+/// The content of the unused part of a journal. File systems and disks produce 0x00 and 0xff when
+/// they lose data.
 pub(crate) const FILLER: u8 = 0xf5;
 /// How many bytes of filler follow every write.
 pub(crate) const TRAILER: usize = 8;
@@ -23,14 +25,21 @@ const CHECKSUM: usize = 4;
 pub(crate) enum Tail {
     /// Filler, perhaps after a torn write. No durable batch is missing.
     Filled,
-    /// Zeros or other bytes from this offset on. That is a possible end only for a journal of an earlier release.
+    /// Zeros or other bytes from this offset on. That is a possible end only for a journal of an
+    /// earlier release.
     Unfilled { at: usize },
     /// The file ends within a batch that begins at this offset.
     Truncated { at: usize },
 }
 
-/// Visits the entries of the valid batches at the beginning of a file. Returns where they end; 0 if the header is not that of `owner`.
-pub(super) fn visit_batches(owner: &Owner, file: impl Read, length: u64, visit: &mut VisitEntry<'_>) -> io::Result<u64> {
+/// Visits the entries of the valid batches at the beginning of a file. Returns where they end; 0 if
+/// the header is not that of `owner`.
+pub(super) fn visit_batches(
+    owner: &Owner,
+    file: impl Read,
+    length: u64,
+    visit: &mut VisitEntry<'_>,
+) -> io::Result<u64> {
     let mut file = BufReader::with_capacity(length.min(1 << 16) as usize, file);
     let mut batch = vec![0; HEADER];
     if length < HEADER as u64 {
@@ -44,7 +53,9 @@ pub(super) fn visit_batches(owner: &Owner, file: impl Read, length: u64, visit: 
     while length - at >= BATCH_HEAD as u64 {
         let mut head = [0; BATCH_HEAD];
         file.read_exact(&mut head)?;
-        let Some(size) = batch_length(head).filter(|size| *size as u64 <= length - at) else { break };
+        let Some(size) = batch_length(head).filter(|size| *size as u64 <= length - at) else {
+            break;
+        };
         batch.resize(size, 0);
         batch[..BATCH_HEAD].copy_from_slice(&head);
         file.read_exact(&mut batch[BATCH_HEAD..])?;
@@ -57,7 +68,11 @@ pub(super) fn visit_batches(owner: &Owner, file: impl Read, length: u64, visit: 
 }
 
 /// Visits the entries of a journal. If it is refused, they must not be used.
-pub(super) fn visit_journal(owner: &Owner, mut file: impl Read + Seek, visit: &mut VisitEntry<'_>) -> io::Result<Result<Tail, Refusal>> {
+pub(super) fn visit_journal(
+    owner: &Owner,
+    mut file: impl Read + Seek,
+    visit: &mut VisitEntry<'_>,
+) -> io::Result<Result<Tail, Refusal>> {
     let length = file.seek(SeekFrom::End(0))?;
     file.rewind()?;
     let at = visit_batches(owner, &mut file, length, visit)? as usize;
@@ -86,7 +101,9 @@ pub(super) fn visit_journal(owner: &Owner, mut file: impl Read + Seek, visit: &m
 
 fn is_all(bytes: &[u8], byte: u8) -> bool {
     // Without an early exit, the loop over a chunk is vectorised.
-    bytes.chunks(4096).all(|chunk| chunk.iter().fold(0, |differs, found| differs | (found ^ byte)) == 0)
+    bytes
+        .chunks(4096)
+        .all(|chunk| chunk.iter().fold(0, |differs, found| differs | (found ^ byte)) == 0)
 }
 
 fn has_valid_batch(bytes: &[u8]) -> bool {
@@ -100,18 +117,26 @@ fn has_valid_batch(bytes: &[u8]) -> bool {
 
 /// Classifies `rest`, which begins at offset `at` of its file and not with a valid batch.
 fn tail(at: usize, rest: &[u8]) -> Tail {
-    let Some(head) = rest.first_chunk::<BATCH_HEAD>().filter(|_| at > 0) else { return Tail::Truncated { at } };
+    let Some(head) = rest.first_chunk::<BATCH_HEAD>().filter(|_| at > 0) else {
+        return Tail::Truncated { at };
+    };
     let has_unwritten_sector = |bytes: &[u8]| {
         let (first, others) = bytes.split_at((SECTOR - at % SECTOR).min(bytes.len()));
         std::iter::once(first).chain(others.chunks(SECTOR)).any(|sector| is_all(sector, FILLER))
     };
-    if has_unwritten_sector(head) && head.iter().zip(MAGIC).all(|(found, magic)| found == magic || *found == FILLER) {
+    if has_unwritten_sector(head)
+        && head.iter().zip(MAGIC).all(|(found, magic)| found == magic || *found == FILLER)
+    {
         return Tail::Filled;
     }
     let Some(length) = batch_length(*head) else { return Tail::Unfilled { at } };
     let Some((batch, after)) = rest.split_at_checked(length) else { return Tail::Truncated { at } };
     let is_torn = has_unwritten_sector(batch) || is_all(&batch[length - CHECKSUM..], FILLER);
-    if is_torn && after.get(..TRAILER).is_some_and(|trailer| is_all(trailer, FILLER)) { Tail::Filled } else { Tail::Unfilled { at } }
+    if is_torn && after.get(..TRAILER).is_some_and(|trailer| is_all(trailer, FILLER)) {
+        Tail::Filled
+    } else {
+        Tail::Unfilled { at }
+    }
 }
 
 #[cfg(test)]
@@ -141,7 +166,8 @@ mod tests {
     /// How many entries a replica would start with.
     fn accepted(bytes: &[u8]) -> Option<usize> {
         let mut count = 0;
-        let tail = visit_journal(&owner(), Cursor::new(bytes), &mut |_, _, _| count += 1).expect("memory can be read");
+        let tail = visit_journal(&owner(), Cursor::new(bytes), &mut |_, _, _| count += 1)
+            .expect("memory can be read");
         (tail == Ok(Tail::Filled)).then_some(count)
     }
 
@@ -153,8 +179,14 @@ mod tests {
             let sectors = last.start / SECTOR..last.end.div_ceil(SECTOR);
             for unwritten in 1..1 << sectors.len() {
                 let mut bytes = whole.clone();
-                last.clone().filter(|at| unwritten >> (at / SECTOR - sectors.start) & 1 == 1).for_each(|at| bytes[at] = FILLER);
-                assert_eq!(accepted(&bytes), Some(if bytes == whole { 3 } else { 2 }), "padding {padding}, sectors {unwritten:b}");
+                last.clone()
+                    .filter(|at| unwritten >> (at / SECTOR - sectors.start) & 1 == 1)
+                    .for_each(|at| bytes[at] = FILLER);
+                assert_eq!(
+                    accepted(&bytes),
+                    Some(if bytes == whole { 3 } else { 2 }),
+                    "padding {padding}, sectors {unwritten:b}"
+                );
             }
         }
     }
@@ -167,7 +199,10 @@ mod tests {
             for (lost, length) in [(0, 4), (0, SECTOR), (0, whole.len()), (0xff, SECTOR)] {
                 let mut bytes = whole.clone();
                 bytes.iter_mut().skip(at).take(length).for_each(|byte| *byte = lost);
-                assert!(bytes == whole || accepted(&bytes).is_none(), "{length} bytes of {lost} at {at}");
+                assert!(
+                    bytes == whole || accepted(&bytes).is_none(),
+                    "{length} bytes of {lost} at {at}"
+                );
             }
         }
     }

@@ -37,35 +37,56 @@ impl SlotEntry {
 
 impl Reading {
     /// Reads the next journal. After a refusal, nothing that was read may be used.
-    pub(crate) fn journal(&mut self, owner: &Owner, file: impl Read + Seek) -> io::Result<Result<Tail, Refusal>> {
+    pub(crate) fn journal(
+        &mut self,
+        owner: &Owner,
+        file: impl Read + Seek,
+    ) -> io::Result<Result<Tail, Refusal>> {
         let (mut known, mut is_understood) = (0..0, true);
-        let tail =
-            visit_journal(owner, file, &mut |slot, round, bytes| is_understood &= self.put(slot, round, bytes, &mut known).is_some())?;
+        let tail = visit_journal(owner, file, &mut |slot, round, bytes| {
+            is_understood &= self.put(slot, round, bytes, &mut known).is_some()
+        })?;
         self.known.push(known);
         if self.has_two_charters {
             return Ok(Err(Refusal::Foreign { what: "cluster than the journal before it" }));
         }
-        let unknown = Refusal::Damaged { at: 0, why: "an entry cannot be decoded; it may be of a later release" };
+        let unknown = Refusal::Damaged {
+            at: 0,
+            why: "an entry cannot be decoded; it may be of a later release",
+        };
         Ok(tail.and_then(|tail| if is_understood { Ok(tail) } else { Err(unknown) }))
     }
 
     /// Takes an entry, which replaces earlier ones of its slot. `None` if it is malformed.
-    fn put(&mut self, slot: u64, round: Option<u64>, bytes: &[u8], known: &mut Range<u64>) -> Option<()> {
+    fn put(
+        &mut self,
+        slot: u64,
+        round: Option<u64>,
+        bytes: &[u8],
+        known: &mut Range<u64>,
+    ) -> Option<()> {
         match (slot, round) {
             (MARK, Some(noted)) => {
-                let [reserved, votes_from, begun] = bytes.as_chunks::<8>().0.first_chunk()?.map(u64::from_le_bytes);
+                let [reserved, votes_from, begun] =
+                    bytes.as_chunks::<8>().0.first_chunk()?.map(u64::from_le_bytes);
                 self.past.reserved = reserved;
                 self.past.votes_from = Some(votes_from).filter(|from| *from != u64::MAX);
                 *known = begun..noted;
             }
             (LIVES, None) => self.past.lives = Incarnations::from_bytes(bytes)?,
             (STANDING, None) => {
-                let earlier = std::mem::replace(&mut self.standing, Standing::parse(bytes)?).charter;
-                self.has_two_charters |= earlier.is_some_and(|earlier| self.standing.charter != Some(earlier));
+                let earlier =
+                    std::mem::replace(&mut self.standing, Standing::parse(bytes)?).charter;
+                self.has_two_charters |=
+                    earlier.is_some_and(|earlier| self.standing.charter != Some(earlier));
             }
             (MARK | LIVES | STANDING, _) => return None,
-            (_, Some(round)) => _ = self.entries.insert(slot, SlotEntry::Voted(read_vote(round, bytes)?)),
-            (_, None) => _ = self.entries.insert(slot, SlotEntry::Decided(Batch::from_bytes(bytes).ok()?)),
+            (_, Some(round)) => {
+                _ = self.entries.insert(slot, SlotEntry::Voted(read_vote(round, bytes)?))
+            }
+            (_, None) => {
+                _ = self.entries.insert(slot, SlotEntry::Decided(Batch::from_bytes(bytes).ok()?))
+            }
         }
         Some(())
     }
@@ -76,7 +97,8 @@ impl Reading {
     }
 
     fn is_decided(&self, slot: u64, entry: &SlotEntry) -> bool {
-        matches!(entry, SlotEntry::Decided(_)) || self.known.iter().any(|slots| slots.contains(&slot))
+        matches!(entry, SlotEntry::Decided(_))
+            || self.known.iter().any(|slots| slots.contains(&slot))
     }
 
     /// How many slots the replica had applied at its last write.
@@ -86,10 +108,14 @@ impl Reading {
 
     /// The decisions of the slots before this one, in order.
     pub(crate) fn decided_before(&self, end: u64) -> impl Iterator<Item = (u64, &Batch)> {
-        self.entries.range(..end).filter(|(slot, entry)| self.is_decided(**slot, entry)).map(|(slot, entry)| (*slot, entry.batch()))
+        self.entries
+            .range(..end)
+            .filter(|(slot, entry)| self.is_decided(**slot, entry))
+            .map(|(slot, entry)| (*slot, entry.batch()))
     }
 
-    /// Takes the decisions of consecutive slots from this one on. The earlier slots are applied, and their entries are dropped.
+    /// Takes the decisions of consecutive slots from this one on. The earlier slots are applied,
+    /// and their entries are dropped.
     pub(crate) fn take_decided(&mut self, from: u64) -> BTreeMap<u64, Batch> {
         self.entries = self.entries.split_off(&from);
         let take = |slot| {
@@ -102,7 +128,9 @@ impl Reading {
     pub(crate) fn end(mut self) -> (Past, Standing) {
         for (slot, entry) in std::mem::take(&mut self.entries) {
             match entry {
-                SlotEntry::Voted(vote) if !self.is_decided(slot, &entry) => _ = self.past.votes.insert(slot, vote),
+                SlotEntry::Voted(vote) if !self.is_decided(slot, &entry) => {
+                    _ = self.past.votes.insert(slot, vote)
+                }
                 decided => _ = self.past.decided.insert(slot, decided.batch().clone()),
             }
         }
@@ -111,11 +139,16 @@ impl Reading {
 }
 
 impl Past {
-    /// Reads the journals written since this snapshot, oldest first. An incomplete last batch counts as a torn write.
+    /// Reads the journals written since this snapshot, oldest first. An incomplete last batch
+    /// counts as a torn write.
     ///
     /// # Errors
     /// If one cannot be trusted.
-    pub fn read<'a>(owner: &Owner, snapshot: Option<Vec<u8>>, journals: impl IntoIterator<Item = &'a [u8]>) -> Result<Past, Refusal> {
+    pub fn read<'a>(
+        owner: &Owner,
+        snapshot: Option<Vec<u8>>,
+        journals: impl IntoIterator<Item = &'a [u8]>,
+    ) -> Result<Past, Refusal> {
         let mut reading = Reading::default();
         for journal in journals {
             reading.journal(owner, Cursor::new(journal)).expect("memory can be read")?;

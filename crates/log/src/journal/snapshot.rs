@@ -21,7 +21,8 @@ pub fn write_snapshot(owner: &Owner, snapshot: &[u8]) -> Vec<u8> {
     file
 }
 
-/// The same for a state that is written in pieces. Returns its length; `None` if the state machine has not written all of it.
+/// The same for a state that is written in pieces. Returns its length; `None` if the state machine
+/// has not written all of it.
 pub(crate) fn write_snapshot_file(
     owner: &Owner,
     state: &dyn Fn(&mut TakePiece<'_>) -> bool,
@@ -74,8 +75,13 @@ pub fn read_snapshot(owner: &Owner, bytes: &[u8]) -> Result<Vec<u8>, Refusal> {
     }
 }
 
-/// Reads a snapshot one part at a time, and returns its length. If it is refused, the parts that were visited must not be used.
-pub(crate) fn visit_snapshot(owner: &Owner, file: &mut dyn File, mut visit: impl FnMut(&[u8])) -> io::Result<Result<u64, Refusal>> {
+/// Reads a snapshot one part at a time, and returns its length. If it is refused, the parts that
+/// were visited must not be used.
+pub(crate) fn visit_snapshot(
+    owner: &Owner,
+    file: &mut dyn File,
+    mut visit: impl FnMut(&[u8]),
+) -> io::Result<Result<u64, Refusal>> {
     let (mut parts, mut length, mut end, mut is_in_order) = (0, 0, None, true);
     let file_length = file.length()?;
     visit_batches(owner, &mut *file, file_length, &mut |k, round, part| {
@@ -93,5 +99,7 @@ pub(crate) fn visit_snapshot(owner: &Owner, file: &mut dyn File, mut visit: impl
     let mut bytes = vec![];
     file.rewind()?;
     file.read_to_end(&mut bytes)?;
-    Ok(Err(read_snapshot(owner, &bytes).err().unwrap_or(Refusal::Damaged { at: 0, why: "the parts of a snapshot are out of order" })))
+    Ok(Err(read_snapshot(owner, &bytes)
+        .err()
+        .unwrap_or(Refusal::Damaged { at: 0, why: "the parts of a snapshot are out of order" })))
 }

@@ -29,7 +29,8 @@ pub(super) struct Answers {
     pub(super) bytes: Vec<u8>,
     /// How many bytes one session may have here; all together may have twice as many.
     limit: Option<usize>,
-    /// The bytes by session, beyond the first [`UNCOUNTED_BYTES`]; `None` for a session whose answers are dropped.
+    /// The bytes by session, beyond the first [`UNCOUNTED_BYTES`]; `None` for a session whose
+    /// answers are dropped.
     counted: BTreeMap<u32, Option<usize>>,
 }
 
@@ -37,7 +38,9 @@ impl Answers {
     /// The bytes since `from` are the answer to this command.
     #[inline]
     pub(super) fn push(&mut self, session: u32, number: u32, from: usize) {
-        if (self.bytes.len() > UNCOUNTED_BYTES || !self.counted.is_empty()) && !self.count(session, from) {
+        if (self.bytes.len() > UNCOUNTED_BYTES || !self.counted.is_empty())
+            && !self.count(session, from)
+        {
             return self.bytes.truncate(from);
         }
         self.list.push(Answered { session, number, from, to: self.bytes.len() });
@@ -49,7 +52,10 @@ impl Answers {
         let Some(limit) = self.limit else { return true };
         let counted = self.counted.entry(session).or_insert(Some(0));
         let length = self.bytes.len() - from;
-        let fits = |before: usize| before + length <= SMALL_BYTES || from <= 2 * limit && (before == 0 || before + length <= limit);
+        let fits = |before: usize| {
+            before + length <= SMALL_BYTES
+                || from <= 2 * limit && (before == 0 || before + length <= limit)
+        };
         *counted = counted.filter(|before| fits(*before)).map(|before| before + length);
         counted.is_some()
     }
@@ -61,7 +67,8 @@ impl Answers {
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// Hands out the answers since the last call, in order. Neighbours of one session come together, with the bytes of all answers.
+    /// Hands out the answers since the last call, in order. Neighbours of one session come
+    /// together, with the bytes of all answers.
     pub fn answers(&mut self, mut take: impl FnMut(&[Answered], &[u8])) {
         let Answers { list, bytes, counted, .. } = &mut self.answers;
         list.chunk_by(|a, b| a.session == b.session).for_each(|answered| take(answered, bytes));
@@ -73,7 +80,8 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Drops the answers of a session as soon as they exceed this many bytes between two calls of [`answers`](Replica::answers).
+    /// Drops the answers of a session as soon as they exceed this many bytes between two calls of
+    /// [`answers`](Replica::answers).
     pub(crate) fn limit_answers(&mut self, bytes: usize) {
         self.answers.limit = Some(bytes);
     }
@@ -81,6 +89,10 @@ impl<S: StateMachine> Replica<S> {
     /// The sessions that have lost answers in this way. Their clients have to be disconnected.
     #[inline]
     pub(crate) fn overflowed_sessions(&self) -> impl Iterator<Item = u32> {
-        self.answers.counted.iter().filter(|(_, bytes)| bytes.is_none()).map(|(session, _)| *session)
+        self.answers
+            .counted
+            .iter()
+            .filter(|(_, bytes)| bytes.is_none())
+            .map(|(session, _)| *session)
     }
 }

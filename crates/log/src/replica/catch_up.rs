@@ -1,4 +1,5 @@
-//! Replicas that are behind: how one notices it, what it learns, and what the others serve from their [log](super::log).
+//! Replicas that are behind: how one notices it, what it learns, and what the others serve from
+//! their [log](super::log).
 //!
 //! ```text
 //!   behind ──► asks another replica ──► `log_from` ──► `learn`
@@ -25,7 +26,8 @@ pub(super) struct CatchUp {
     quiet_since: u64,
     /// What was applied when other replicas began to send decisions, since the last turn.
     pub(super) learns_from: Option<u64>,
-    /// Slots that a snapshot has skipped, and that were never open here. There may be too many to go through.
+    /// Slots that a snapshot has skipped, and that were never open here. There may be too many to
+    /// go through.
     skipped: Range<u64>,
 }
 
@@ -51,22 +53,27 @@ impl CatchUp {
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// Whether this replica is to ask another one for the log: there may be more than it can catch up with by itself.
+    /// Whether this replica is to ask another one for the log: there may be more than it can catch
+    /// up with by itself.
     pub fn is_behind(&mut self) -> bool {
         std::mem::take(&mut self.catch_up.is_behind)
     }
 
-    /// Serves a replica that is behind: what the applied slots from `slot` on have decided, as [`Batch::bytes`], if they are still there.
+    /// Serves a replica that is behind: what the applied slots from `slot` on have decided, as
+    /// [`Batch::bytes`], if they are still there.
     pub fn log_from(&self, slot: u64) -> Option<impl Iterator<Item = &[u8]>> {
         let mut first = self.applied - self.log.len() as u64;
         if injected(Bug::Truncated) {
             first = first.min(slot);
         }
-        (first..=self.applied).contains(&slot).then(|| self.log.skip((slot - first) as usize + usize::from(injected(Bug::LogShifted))))
+        (first..=self.applied).contains(&slot).then(|| {
+            self.log.skip((slot - first) as usize + usize::from(injected(Bug::LogShifted)))
+        })
     }
 
-    /// Keeps more of the log beside a large state, so that a short absence does not cost a transfer of all of it. Twice as much is kept while
-    /// another replica takes a snapshot, and needs what follows it.
+    /// Keeps more of the log beside a large state, so that a short absence does not cost a transfer
+    /// of all of it. Twice as much is kept while another replica takes a snapshot, and needs what
+    /// follows it.
     pub(crate) fn retain_for(&mut self, min_bytes: u64, state_bytes: u64, is_sent: bool) {
         self.log.retained = (min_bytes.max(state_bytes / SHARE) as usize) << usize::from(is_sent);
     }
@@ -79,10 +86,14 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Ends the instances of slots whose decisions came from other replicas: these speak of them no more, and there would be no place for new ones.
+    /// Ends the instances of slots whose decisions came from other replicas: these speak of them no
+    /// more, and there would be no place for new ones.
     pub(super) fn abandon_learned(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) {
         let Some(from) = self.catch_up.learns_from.take() else { return };
-        let (skipped, end) = (std::mem::take(&mut self.catch_up.skipped), self.voting.end.min(self.decisions.end(self.applied)));
+        let (skipped, end) = (
+            std::mem::take(&mut self.catch_up.skipped),
+            self.voting.end.min(self.decisions.end(self.applied)),
+        );
         for slot in (from..skipped.start.min(end)).chain(skipped.end.max(from)..end) {
             if self.is_decided(slot) && !injected(Bug::PlacesKept) {
                 node.handle_abandon(now, slot, self);
@@ -105,8 +116,12 @@ mod tests {
             replica.retain_for(crate::replica::RETAINED as u64, state * MB, is_sent);
             replica.applied = 160 * 16;
             (0..replica.applied).for_each(|_| replica.log.push(&slot, None));
-            let serves = |megabytes: u64| replica.log_from(replica.applied - 16 * megabytes).is_some();
-            assert!(serves(retained * 8 / 10) && !serves(retained * 11 / 10), "a state of {state} MB");
+            let serves =
+                |megabytes: u64| replica.log_from(replica.applied - 16 * megabytes).is_some();
+            assert!(
+                serves(retained * 8 / 10) && !serves(retained * 11 / 10),
+                "a state of {state} MB"
+            );
         }
     }
 }

@@ -1,4 +1,5 @@
-//! The slots at which all replicas compare their states: the first one of each period, by the clock of the log.
+//! The slots at which all replicas compare their states: the first one of each period, by the clock
+//! of the log.
 
 use super::Replica;
 use crate::machine::{FrozenDigest, StateMachine};

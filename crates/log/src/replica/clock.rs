@@ -1,4 +1,5 @@
-//! The clock of the log, by which keys and leases expire. [`crate::batch`] describes how it advances.
+//! The clock of the log, by which keys and leases expire. [`crate::batch`] describes how it
+//! advances.
 
 use super::Replica;
 use crate::machine::StateMachine;
@@ -14,7 +15,8 @@ const MS: u64 = 1_000_000;
 /// How a replica knows the time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 enum Source {
-    /// Not at all: it has just started, and does not know how much has passed since the log's last time.
+    /// Not at all: it has just started, and does not know how much has passed since the log's last
+    /// time.
     #[default]
     None,
     /// From the clock on the wall, for no other replica knew.
@@ -23,7 +25,8 @@ enum Source {
     Log,
 }
 
-/// What a replica takes for the time of the log; in milliseconds since 1970, if nothing else is said.
+/// What a replica takes for the time of the log; in milliseconds since 1970, if nothing else is
+/// said.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Clock {
     /// What the clock on the wall shows.
@@ -93,7 +96,8 @@ impl Clock {
 
     /// Whether to ask others for it now.
     pub(super) fn asks(&mut self, now: u64) -> bool {
-        let asks = self.source != Source::Log && (self.asked == 0 || now >= self.asked.saturating_add(ASKS));
+        let asks = self.source != Source::Log
+            && (self.asked == 0 || now >= self.asked.saturating_add(ASKS));
         if asks {
             self.asked = now.max(1);
         }
@@ -107,7 +111,8 @@ impl Clock {
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// Sets the wall-clock time, in milliseconds since 1970. The log's clock starts from it, and resumes from it after all were down.
+    /// Sets the wall-clock time, in milliseconds since 1970. The log's clock starts from it, and
+    /// resumes from it after all were down.
     pub fn set_clock(&mut self, now: u64) {
         self.clock.wall = now;
     }
@@ -130,19 +135,58 @@ mod tests {
     const HOUR: u64 = 3_600_000;
     const THEN: u64 = 1_767_225_600_000;
 
-    /// What a replica takes for the time a second after its start, and a minute later. The log is at `THEN`.
+    /// What a replica takes for the time a second after its start, and a minute later. The log is
+    /// at `THEN`.
     #[test]
     fn time_passes_as_on_the_monotonic_clock() {
-        // Its clock at the start and after a second, what it hears meanwhile, whether it is alone, and the times expected.
+        // Its clock at the start and after a second, what it hears meanwhile, whether it is alone,
+        // and the times expected.
         for (case, walls, heard, is_alone, expected) in [
-            ("others know", [THEN + HOUR, THEN + HOUR], Some(THEN + 5000), false, [THEN + 6000, THEN + 66_000]),
-            ("no replica knows", [THEN + 5000, THEN + 6000], None, false, [THEN + 6000, THEN + 66_000]),
-            ("there is no other replica", [THEN + 5000, THEN + 6000], None, true, [THEN + 6000, THEN + 66_000]),
-            ("its clock jumps ahead", [THEN + 5000, THEN + HOUR], None, true, [THEN + 6000, THEN + 66_000]),
-            ("its clock jumps back", [THEN + 5000, THEN - HOUR], None, true, [THEN + 6000, THEN + 66_000]),
-            ("its clock is behind the log", [THEN - HOUR, THEN - HOUR], None, true, [THEN + 1000, THEN + 61_000]),
+            (
+                "others know",
+                [THEN + HOUR, THEN + HOUR],
+                Some(THEN + 5000),
+                false,
+                [THEN + 6000, THEN + 66_000],
+            ),
+            (
+                "no replica knows",
+                [THEN + 5000, THEN + 6000],
+                None,
+                false,
+                [THEN + 6000, THEN + 66_000],
+            ),
+            (
+                "there is no other replica",
+                [THEN + 5000, THEN + 6000],
+                None,
+                true,
+                [THEN + 6000, THEN + 66_000],
+            ),
+            (
+                "its clock jumps ahead",
+                [THEN + 5000, THEN + HOUR],
+                None,
+                true,
+                [THEN + 6000, THEN + 66_000],
+            ),
+            (
+                "its clock jumps back",
+                [THEN + 5000, THEN - HOUR],
+                None,
+                true,
+                [THEN + 6000, THEN + 66_000],
+            ),
+            (
+                "its clock is behind the log",
+                [THEN - HOUR, THEN - HOUR],
+                None,
+                true,
+                [THEN + 1000, THEN + 61_000],
+            ),
         ] {
-            let (mut clock, mut now) = (Clock { wall: walls[0], log: THEN, ..Clock::default() }, 17);
+            let (mut clock, mut now) =
+                (Clock { wall: walls[0], log: THEN, ..Clock::default() }, 17);
             clock.pass(now, is_alone);
             heard.into_iter().for_each(|time| clock.hears(time));
             for (k, expected) in expected.into_iter().enumerate() {
@@ -151,8 +195,14 @@ mod tests {
                     clock.wall += 10;
                     clock.pass(now, is_alone);
                 }
-                // It comes nearer to the clock on the wall by a thousandth, and a guess is made after a while.
-                assert!(clock.time.abs_diff(expected) <= 100, "{case}: {} instead of {}", clock.time - THEN, expected - THEN);
+                // It comes nearer to the clock on the wall by a thousandth, and a guess is made
+                // after a while.
+                assert!(
+                    clock.time.abs_diff(expected) <= 100,
+                    "{case}: {} instead of {}",
+                    clock.time - THEN,
+                    expected - THEN
+                );
                 clock.wall = walls[1];
             }
         }
@@ -162,7 +212,10 @@ mod tests {
     fn a_guess_gives_way_to_who_knows() {
         let mut clock = Clock { wall: THEN + HOUR, ..Clock::default() };
         clock.pass(0, false);
-        assert_eq!((clock.time, clock.known(), clock.asks(0), clock.asks(1)), (THEN + HOUR, None, true, false));
+        assert_eq!(
+            (clock.time, clock.known(), clock.asks(0), clock.asks(1)),
+            (THEN + HOUR, None, true, false)
+        );
         clock.hears(THEN);
         assert_eq!((clock.known(), clock.asks(ASKS)), (Some(THEN), false));
         // It never goes back from what it knows, nor behind the log.

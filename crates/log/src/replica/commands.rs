@@ -5,8 +5,9 @@
 //!            0                     sent            end
 //! ```
 //!
-//! A command stays in `records` until it is applied, so that it can be sent again: a leader may stop, and a proposal may lose its slot to another one.
-//! Every replica executes only the next command of a session, so a command that is sent twice is executed once.
+//! A command stays in `records` until it is applied, so that it can be sent again: a leader may
+//! stop, and a proposal may lose its slot to another one. Every replica executes only the next
+//! command of a session, so a command that is sent twice is executed once.
 
 use super::retry::{CommandId, Retry};
 use super::{Replica, WINDOW};
@@ -34,13 +35,16 @@ pub(super) struct Commands {
     pub(super) open_bytes: usize,
     /// The length of `records` when applied commands were last removed.
     compacted: usize,
-    /// When commands were last sent again, the slots before this one had been proposed already: a command that is missing there is no new loss.
+    /// When commands were last sent again, the slots before this one had been proposed already: a
+    /// command that is missing there is no new loss.
     resent_for: u64,
     /// Since the last turn a command has come, and none was open before.
     pub(super) has_first: bool,
-    /// No command is forwarded: the replica is about to take the state of another one, which would not contain the answers.
+    /// No command is forwarded: the replica is about to take the state of another one, which would
+    /// not contain the answers.
     pub(super) on_hold: bool,
-    /// Commands were forwarded while this replica did not vote, and so to any replica instead of the leader.
+    /// Commands were forwarded while this replica did not vote, and so to any replica instead of
+    /// the leader.
     pub(super) are_misrouted: bool,
     pub(super) retry: Retry,
     /// Memory for records that are put together, used again and again.
@@ -129,7 +133,8 @@ impl Commands {
         })
     }
 
-    /// Removes applied commands, as `sessions` have them for the `own` incarnation. `again`: the others count as not sent.
+    /// Removes applied commands, as `sessions` have them for the `own` incarnation. `again`: the
+    /// others count as not sent.
     fn remove_applied(&mut self, (sessions, own): (&Sessions, usize), again: bool) {
         let (mut kept, mut sent) = (std::mem::take(&mut self.scratch), 0);
         kept.clear();
@@ -145,7 +150,8 @@ impl Commands {
             }
         }
         self.scratch = std::mem::replace(&mut self.records, kept);
-        (self.sent, self.compacted, self.open_bytes) = (sent, self.records.len(), self.records.len());
+        (self.sent, self.compacted, self.open_bytes) =
+            (sent, self.records.len(), self.records.len());
     }
 }
 
@@ -158,7 +164,8 @@ impl<S: StateMachine> Replica<S> {
 
     /// Has all own commands sent again that are not applied.
     pub(super) fn send_again(&mut self) {
-        self.commands.resent_for = if self.leader() == self.me { self.proposals.next } else { self.applied + WINDOW };
+        self.commands.resent_for =
+            if self.leader() == self.me { self.proposals.next } else { self.applied + WINDOW };
         let own = self.sessions.of(self.incarnation);
         self.commands.remove_applied((&self.sessions, own), true);
     }

@@ -5,7 +5,8 @@
 //!   clients ──► follower ──► another follower ──► leader   PassOn: the first one does not reach the leader
 //! ```
 //!
-//! No answer goes the way back: each replica applies the log, and answers its clients from its own state.
+//! No answer goes the way back: each replica applies the log, and answers its clients from its own
+//! state.
 
 use super::retry::Route;
 use super::{FORWARDED, MOST, Replica, WINDOW};
@@ -20,11 +21,13 @@ use std::collections::VecDeque;
 pub enum ForwardReason {
     /// Propose them, or elect a leader that does.
     Propose,
-    /// The same, and forget the commands of the sender that wait there: these are the first that are not executed, and all others follow.
+    /// The same, and forget the commands of the sender that wait there: these are the first that
+    /// are not executed, and all others follow.
     Afresh,
     /// Hand them to the leader, which the sender may not reach.
     PassOn,
-    /// There are no commands: the sender has all the clients, and asks to lead. Its process id takes the place of the incarnation.
+    /// There are no commands: the sender has all the clients, and asks to lead. Its process id
+    /// takes the place of the incarnation.
     Lead,
 }
 
@@ -67,7 +70,10 @@ impl Queue {
     }
 
     fn push(&mut self, incarnation: u64, records: &[u8]) {
-        if self.bytes + records.len() <= FORWARDED && records.len() <= MOST - ORIGIN_LENGTH && are_commands(records) {
+        if self.bytes + records.len() <= FORWARDED
+            && records.len() <= MOST - ORIGIN_LENGTH
+            && are_commands(records)
+        {
             self.bytes += records.len();
             self.parts.push_back(Part { incarnation, records: records.to_vec() });
         }
@@ -89,7 +95,8 @@ impl Queue {
         self.bytes = self.parts.iter().map(|part| part.records.len()).sum();
     }
 
-    /// Moves commands to a batch, as far as there is room. Those that are executed already are left out.
+    /// Moves commands to a batch, as far as there is room. Those that are executed already are left
+    /// out.
     #[inline]
     pub(super) fn fill(&mut self, batch: &mut Vec<u8>, sessions: &mut Sessions) {
         while let Some(Part { incarnation, records }) = self.parts.front()
@@ -110,11 +117,14 @@ impl Queue {
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// Which replica gets the commands of this one: the leader, or a replica that [passes them on](ForwardReason::PassOn). A replica that may not
-    /// vote yet cannot elect a leader, so it turns to another one after each time-out without progress.
+    /// Which replica gets the commands of this one: the leader, or a replica that [passes them
+    /// on](ForwardReason::PassOn). A replica that may not vote yet cannot elect a leader, so it
+    /// turns to another one after each time-out without progress.
     pub fn forwards_to(&self) -> Pid {
         match self.commands.retry.route {
-            _ if !self.is_member() => self.next_other(self.leader().index() + self.leadership.timer.expired),
+            _ if !self.is_member() => {
+                self.next_other(self.leader().index() + self.leadership.timer.expired)
+            }
             Route::Direct => self.leader(),
             Route::Through { relay, .. } => relay,
         }
@@ -132,11 +142,14 @@ impl<S: StateMachine> Replica<S> {
         match reason {
             ForwardReason::Propose => self.take_forwarded(incarnation, records),
             ForwardReason::Afresh => {
-                // What waits here of the same replica comes again, and would come ever more often while everything is slow.
+                // What waits here of the same replica comes again, and would come ever more often
+                // while everything is slow.
                 self.forwarded.to_propose.forget(incarnation);
                 self.take_forwarded(incarnation, records);
             }
-            ForwardReason::PassOn if self.leader() == self.me => self.take_forwarded(incarnation, records),
+            ForwardReason::PassOn if self.leader() == self.me => {
+                self.take_forwarded(incarnation, records)
+            }
             ForwardReason::PassOn => self.forwarded.to_pass_on.push(incarnation, records),
             ForwardReason::Lead => self.asked_to_hand_over(incarnation),
         }
@@ -154,12 +167,18 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// The next commands for another replica, as many as fit into a slot: for which replica, why, of which incarnation, and the records.
+    /// The next commands for another replica, as many as fit into a slot: for which replica, why,
+    /// of which incarnation, and the records.
     pub fn forward(&mut self) -> Option<(Pid, ForwardReason, u64, &[u8])> {
         while let Some(Part { incarnation, records }) = self.forwarded.to_pass_on.pop() {
             if self.leader() != self.me {
                 self.forwarded.passed_on = records;
-                return Some((self.leader(), ForwardReason::Propose, incarnation, &self.forwarded.passed_on));
+                return Some((
+                    self.leader(),
+                    ForwardReason::Propose,
+                    incarnation,
+                    &self.forwarded.passed_on,
+                ));
             }
             // This replica was elected since the commands came.
             self.take_forwarded(incarnation, &records);
@@ -168,7 +187,8 @@ impl<S: StateMachine> Replica<S> {
         if to == self.me || self.commands.are_sent() || self.commands.on_hold {
             return self.ask_to_lead();
         }
-        // A replica that may not vote yet needs one that does something about a leader that has stopped.
+        // A replica that may not vote yet needs one that does something about a leader that has
+        // stopped.
         let reason = if self.is_member() && to != self.leader() {
             ForwardReason::PassOn
         } else if self.commands.is_sent_afresh() {

@@ -1,7 +1,8 @@
-//! What stops a replica, and the hash by which replicas find out that they have applied different logs.
+//! What stops a replica, and the hash by which replicas find out that they have applied different
+//! logs.
 //!
-//! Consensus rules that out as long as no disk forgets a vote. A data directory that is restored from a copy has forgotten votes, and
-//! nothing in it shows that.
+//! Consensus rules that out as long as no disk forgets a vote. A data directory that is restored
+//! from a copy has forgotten votes, and nothing in it shows that.
 
 use super::Replica;
 use crate::batch::{Batch, Record};
@@ -24,9 +25,12 @@ impl Integrity {
     /// Origin and number identify a batch, so its commands need not be hashed.
     #[inline]
     pub(super) fn extend(&mut self, batch: &Batch) {
-        let mix = |hash: u64, word: u64| (hash ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(29);
+        let mix = |hash: u64, word: u64| {
+            (hash ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(29)
+        };
         if let Some(hash) = &mut self.history {
-            *hash = NonZeroU64::new(mix(mix(hash.get(), batch.origin()), batch.number())).unwrap_or(NonZeroU64::MAX);
+            *hash = NonZeroU64::new(mix(mix(hash.get(), batch.origin()), batch.number()))
+                .unwrap_or(NonZeroU64::MAX);
         }
     }
 }

@@ -4,10 +4,13 @@
 //!   slot 17 decides "p2 is to lead" ──► p2 leads from slot 17 + WINDOW on
 //! ```
 //!
-//! A replica whose clients wait for a silent leader proposes itself in all slots of the window that the leader has not opened. That is its candidacy;
-//! the first one that is decided elects a leader. A leader can also name its successor: before it stops, or where another replica has all the clients.
+//! A replica whose clients wait for a silent leader proposes itself in all slots of the window that
+//! the leader has not opened. That is its candidacy; the first one that is decided elects a leader.
+//! A leader can also name its successor: before it stops, or where another replica has all the
+//! clients.
 //!
-//! An idle log elects no leader. So what else needs the log to advance, a restarted replica or a change of members, makes a [`Demand`].
+//! An idle log elects no leader. So what else needs the log to advance, a restarted replica or a
+//! change of members, makes a [`Demand`].
 
 use super::{ForwardReason, Replica, WINDOW};
 use crate::batch::Batch;
@@ -16,8 +19,10 @@ use heardof_algorithms::SlotVoting;
 use heardof_core::Pid;
 use heardof_node::Node;
 
-/// After so many slots in a row with commands of its own clients alone, a replica asks to lead: a command that waits for another leader takes two messages more, and half as
-/// much of the processors again. A new leader costs a window without commands, so that is at most one slot in sixteen.
+/// After so many slots in a row with commands of its own clients alone, a replica asks to lead: a
+/// command that waits for another leader takes two messages more, and half as much of the
+/// processors again. A new leader costs a window without commands, so that is at most one slot in
+/// sixteen.
 const ALONE: u64 = 16 * WINDOW;
 
 /// The leaders, and the next one.
@@ -35,7 +40,8 @@ pub(super) struct Leadership {
     pub(super) demand: Option<Demand>,
 }
 
-/// The log is to advance, even without commands. Any applied slot meets the demand; the caller repeats it as long as it needs more.
+/// The log is to advance, even without commands. Any applied slot meets the demand; the caller
+/// repeats it as long as it needs more.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Demand {
     /// The leader may not know of it, so its silence means nothing yet.
@@ -58,7 +64,8 @@ pub(super) struct Suspicion {
     from: u64,
 }
 
-/// For how long nothing was applied while clients waited. Only the time counts for which this replica was awake: in a pause it hears no leader.
+/// For how long nothing was applied while clients waited. Only the time counts for which this
+/// replica was awake: in a pause it hears no leader.
 #[derive(Default)]
 pub(super) struct ElectionTimer {
     /// When the last turn was.
@@ -74,10 +81,12 @@ pub(super) struct ElectionTimer {
 }
 
 impl ElectionTimer {
-    /// Time has passed, at most half a time-out of which counts: what was sent meanwhile has not been heard yet. Whether slots were applied since the last turn.
+    /// Time has passed, at most half a time-out of which counts: what was sent meanwhile has not
+    /// been heard yet. Whether slots were applied since the last turn.
     #[inline]
     pub(super) fn turn(&mut self, now: u64, patience: u64, applied: u64) -> bool {
-        self.awake += now.saturating_sub(std::mem::replace(&mut self.turned_at, now)).min(patience / 2);
+        self.awake +=
+            now.saturating_sub(std::mem::replace(&mut self.turned_at, now)).min(patience / 2);
         let has_applied = applied > std::mem::replace(&mut self.applied, applied);
         if has_applied {
             (self.since, self.expired) = (self.awake, 0);
@@ -139,7 +148,11 @@ impl Leadership {
 
     #[inline]
     fn of(&self, slot: u64) -> Pid {
-        self.terms.iter().rev().find(|term| term.from <= slot).map_or(Pid::new(0), |term| term.leader)
+        self.terms
+            .iter()
+            .rev()
+            .find(|term| term.from <= slot)
+            .map_or(Pid::new(0), |term| term.leader)
     }
 
     /// The same leaders as another replica, or another incarnation, has known.
@@ -168,7 +181,9 @@ impl Leadership {
             self.terms.remove(0);
             self.suspicion = None;
         }
-        if self.suspicion.is_some_and(|suspect| slot >= suspect.from && named.is_none_or(|leader| leader == suspect.leader)) {
+        if self.suspicion.is_some_and(|suspect| {
+            slot >= suspect.from && named.is_none_or(|leader| leader == suspect.leader)
+        }) {
             // The leader has proposed something.
             self.suspicion = None;
         }
@@ -176,7 +191,8 @@ impl Leadership {
 
     /// Whether this replica is silent, and another one is elected already.
     pub(super) fn is_replaced(&self, leader: Pid) -> bool {
-        self.suspicion.is_some_and(|suspect| suspect.leader == leader && leader != self.last().leader)
+        self.suspicion
+            .is_some_and(|suspect| suspect.leader == leader && leader != self.last().leader)
     }
 
     /// A slot had commands: of own clients alone, or not.
@@ -209,8 +225,9 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Nothing was applied for a time-out: the leader has stopped, or a decision was missed. Opens the slots that are missing. If clients or a demand wait, all that the
-    /// leader has not opened, too: so another replica leads soon.
+    /// Nothing was applied for a time-out: the leader has stopped, or a decision was missed. Opens
+    /// the slots that are missing. If clients or a demand wait, all that the leader has not opened,
+    /// too: so another replica leads soon.
     pub(super) fn time_out(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) {
         self.leadership.timer.expired += 1;
         let expired = self.leadership.timer.expired;
@@ -230,13 +247,17 @@ impl<S: StateMachine> Replica<S> {
                 Some(Demand::PassedOn) => {}
             }
         }
-        // The leader of the next slot. One that was elected since then had no time to propose anything.
+        // The leader of the next slot. One that was elected since then had no time to propose
+        // anything.
         let leader = self.leader_of(self.applied);
-        let unopened = (self.applied..).find(|slot| !self.is_decided(*slot) && node.status(*slot).is_none());
-        self.leadership.suspicion = unopened.map(|from| Suspicion { leader, from }).filter(|_| leader != self.me);
+        let unopened =
+            (self.applied..).find(|slot| !self.is_decided(*slot) && node.status(*slot).is_none());
+        self.leadership.suspicion =
+            unopened.map(|from| Suspicion { leader, from }).filter(|_| leader != self.me);
         self.bypass_suspect(node, now);
         if expired > 1 && expired.is_power_of_two() {
-            // Commands may be lost with a connection. If everything is slow, sending them again makes it slower.
+            // Commands may be lost with a connection. If everything is slow, sending them again
+            // makes it slower.
             self.send_again();
         }
         if self.leader() != self.me {
@@ -245,7 +266,8 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Opens the slots of a silent leader, up to the end of the window: the next one leads when they are decided.
+    /// Opens the slots of a silent leader, up to the end of the window: the next one leads when
+    /// they are decided.
     pub(super) fn bypass_suspect(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) {
         let Some(Suspicion { leader, from }) = self.leadership.suspicion else { return };
         for slot in from.max(self.applied)..self.applied + WINDOW {
@@ -255,7 +277,8 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Asks the leader to [hand over](ForwardReason::Lead), if no other replica has clients. If nothing comes of it, the leader is asked again later.
+    /// Asks the leader to [hand over](ForwardReason::Lead), if no other replica has clients. If
+    /// nothing comes of it, the leader is asked again later.
     pub(super) fn ask_to_lead(&mut self) -> Option<(Pid, ForwardReason, u64, &[u8])> {
         if self.leadership.own_slots < ALONE {
             return None;
@@ -267,7 +290,8 @@ impl<S: StateMachine> Replica<S> {
             .then(|| (leader, ForwardReason::Lead, self.me.index() as u64, &[][..]))
     }
 
-    /// Another replica asks to lead. A replica that does not lead any more has nothing to hand over.
+    /// Another replica asks to lead. A replica that does not lead any more has nothing to hand
+    /// over.
     pub(super) fn asked_to_hand_over(&mut self, successor: u64) {
         if self.leader() == self.me && successor < self.membership.n as u64 {
             self.hand_over(Pid::new(successor as usize));

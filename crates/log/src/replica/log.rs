@@ -16,7 +16,8 @@ use std::collections::{BTreeMap, VecDeque};
 pub(super) struct Decisions {
     /// From the first slot that is not applied on.
     slots: VecDeque<Option<Batch>>,
-    /// Decisions that an earlier incarnation had applied, after a gap: its disk had no snapshot yet of the slots before.
+    /// Decisions that an earlier incarnation had applied, after a gap: its disk had no snapshot yet
+    /// of the slots before.
     remembered: BTreeMap<u64, Batch>,
 }
 
@@ -40,7 +41,8 @@ impl Decisions {
     /// Whether it is known what a slot has decided that is not applied.
     #[inline]
     pub(super) fn is_known(&self, slot: u64, applied: u64) -> bool {
-        self.slots.get((slot - applied) as usize).is_some_and(Option::is_some) || self.remembered.contains_key(&slot)
+        self.slots.get((slot - applied) as usize).is_some_and(Option::is_some)
+            || self.remembered.contains_key(&slot)
     }
 
     /// The `k`th slot that is not applied has decided this.
@@ -87,8 +89,9 @@ impl Decisions {
     }
 }
 
-/// Slots lie one after the other in blocks that are all as long, and are used again. Were each in memory of its own, what has to live longer would come between them, and the
-/// room that they leave when they go would suit nothing that comes later.
+/// Slots lie one after the other in blocks that are all as long, and are used again. Were each in
+/// memory of its own, what has to live longer would come between them, and the room that they leave
+/// when they go would suit nothing that comes later.
 const BLOCK: usize = 1 << 20;
 /// Blocks are smaller where fewer than this many would be retained.
 const MIN_BLOCKS: usize = 16;
@@ -165,7 +168,10 @@ impl Log {
         };
         let whole = self.blocks.iter().take_while(is_skipped).count();
         let starts = std::iter::once(count).chain(std::iter::repeat(0));
-        self.blocks.range(whole..).zip(starts).flat_map(|(block, first)| (first..block.ends.len()).map(|k| block.slot(k)))
+        self.blocks
+            .range(whole..)
+            .zip(starts)
+            .flat_map(|(block, first)| (first..block.ends.len()).map(|k| block.slot(k)))
     }
 }
 
@@ -190,11 +196,19 @@ mod tests {
             if k % 97 == 0 || k > 2190 {
                 let kept = &all[all.len() - log.len()..];
                 let bytes: usize = kept.iter().map(Vec::len).sum();
-                assert!(log.len() == all.len() || (RETAINED - 5 * BLOCK..=RETAINED + BLOCK).contains(&bytes), "{bytes} bytes");
-                let oldest = [0, 1].map(|more| log.history_before(kept.len() as u64 + more).map_or(0, u64::from));
+                assert!(
+                    log.len() == all.len()
+                        || (RETAINED - 5 * BLOCK..=RETAINED + BLOCK).contains(&bytes),
+                    "{bytes} bytes"
+                );
+                let oldest = [0, 1]
+                    .map(|more| log.history_before(kept.len() as u64 + more).map_or(0, u64::from));
                 assert_eq!(oldest, [(all.len() - kept.len()) as u64, 0]);
                 for skipped in [0, 1, kept.len() / 2, kept.len() - 1, kept.len()] {
-                    assert!(log.skip(skipped).eq(&kept[skipped..]), "slot {k}, without the first {skipped}");
+                    assert!(
+                        log.skip(skipped).eq(&kept[skipped..]),
+                        "slot {k}, without the first {skipped}"
+                    );
                 }
             }
         }

@@ -32,13 +32,15 @@ pub(super) struct Membership {
     /// The replicas that this one proposes, if it leads.
     pub(super) proposed: Option<Members>,
     pub(super) proposed_charter: Option<Charter>,
-    /// The [lives](Member::life) of the last joiners that were removed. One that never learned that it was added must not ask again.
+    /// The [lives](Member::life) of the last joiners that were removed. One that never learned that
+    /// it was added must not ask again.
     pub(super) removed: Vec<u64>,
     pub(super) standing: Standing,
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// The same replica in the epoch of these members: those with which the log begins, or that it is to join.
+    /// The same replica in the epoch of these members: those with which the log begins, or that it
+    /// is to join.
     #[must_use]
     pub fn in_epoch(mut self, members: &Members) -> Replica<S> {
         self.membership.epoch = members.epoch;
@@ -48,12 +50,12 @@ impl<S: StateMachine> Replica<S> {
         self
     }
 
-    /// Returns the replica after a crash, and its cluster: the members `told` by others, or those that it knew, if they are newer. `own` is
-    /// its address for the others.
+    /// Returns the replica after a crash, and its cluster: the members `told` by others, or those
+    /// that it knew, if they are newer. `own` is its address for the others.
     ///
-    /// A replica that has joined may have a state from before the slot that added it: it must not conclude that it was removed. A replica
-    /// that knows it is a member stays with the members it knows, because all replicas may have lost the later slots; they then decide
-    /// those again.
+    /// A replica that has joined may have a state from before the slot that added it: it must not
+    /// conclude that it was removed. A replica that knows it is a member stays with the members it
+    /// knows, because all replicas may have lost the later slots; they then decide those again.
     #[must_use]
     pub fn rejoin(mut self, told: &Members, own: SocketAddr) -> (Replica<S>, Members) {
         let known = &self.membership.members;
@@ -70,9 +72,11 @@ impl<S: StateMachine> Replica<S> {
         (self, members)
     }
 
-    /// Makes this replica process `me` among these members, which may be of a later epoch than its state. A learner comes after them.
+    /// Makes this replica process `me` among these members, which may be of a later epoch than its
+    /// state. A learner comes after them.
     pub(crate) fn seat(&mut self, me: Pid, members: &Members) {
-        (self.me, self.membership.n, self.membership.epoch) = (me, members.list.len(), members.epoch);
+        (self.me, self.membership.n, self.membership.epoch) =
+            (me, members.list.len(), members.epoch);
         if members.epoch == 0 && self.membership.members.list.is_empty() {
             self.membership.members = members.clone();
         }
@@ -114,21 +118,37 @@ impl<S: StateMachine> Replica<S> {
     /// The slot that was applied last has decided these members.
     pub(super) fn apply_change(&mut self, members: Members) {
         let Membership { members: before, removed, proposed, .. } = &mut self.membership;
-        removed.extend(before.list.iter().filter(|member| member.life != 0 && !members.list.contains(member)).map(|member| member.life));
+        removed.extend(
+            before
+                .list
+                .iter()
+                .filter(|member| member.life != 0 && !members.list.contains(member))
+                .map(|member| member.life),
+        );
         removed.drain(..removed.len().saturating_sub(MAX_REMOVED));
         *proposed = None;
         self.leadership.begin_epoch(self.applied);
         self.set_members(members, self.applied - 1);
     }
 
-    /// Takes the members of a slot or a snapshot. Until then the slots before `applied` were applied.
+    /// Takes the members of a slot or a snapshot. Until then the slots before `applied` were
+    /// applied.
     pub(super) fn set_members(&mut self, members: Members, applied: u64) {
-        let own = self.membership.members.list.get(self.me.index()).copied().filter(|_| self.knows_epoch());
+        let own = self
+            .membership
+            .members
+            .list
+            .get(self.me.index())
+            .copied()
+            .filter(|_| self.knows_epoch());
         self.membership.members = members;
-        // Where it may vote was derived from a majority of the epoch that has ended. An earlier incarnation may have voted in the next.
+        // Where it may vote was derived from a majority of the epoch that has ended. An earlier
+        // incarnation may have voted in the next.
         let was_waiting = !self.recovery.participation.includes(applied);
         // It was removed, and another replica of its name has joined.
-        let is_replaced = own.is_some_and(|own| self.member_named(own.peer).is_some_and(|member| member.life != own.life));
+        let is_replaced = own.is_some_and(|own| {
+            self.member_named(own.peer).is_some_and(|member| member.life != own.life)
+        });
         if self.has_left_epoch() && (was_waiting || is_replaced) {
             self.forget_place();
         }
@@ -142,7 +162,11 @@ impl<S: StateMachine> Replica<S> {
     /// Notes that a joiner has become a member.
     fn check_ticket(&mut self) {
         let epoch = self.membership.members.epoch;
-        let Some(ticket) = self.ticket().filter(|ticket| ticket.admitted.is_none() && ticket.epoch <= epoch) else { return };
+        let Some(ticket) =
+            self.ticket().filter(|ticket| ticket.admitted.is_none() && ticket.epoch <= epoch)
+        else {
+            return;
+        };
         let Some(member) = self.member_named(ticket.member.peer) else { return };
         self.membership.standing.ticket = Some(Ticket { admitted: Some(epoch), ..ticket });
         if member.life != ticket.member.life {
@@ -162,10 +186,14 @@ impl<S: StateMachine> Replica<S> {
             self.forget_place();
         }
         if injected(Bug::RemovedRejoins)
-            && let Some(ticket) =
-                self.ticket().filter(|ticket| ticket.admitted.is_some() && self.member_named(ticket.member.peer).is_none())
+            && let Some(ticket) = self.ticket().filter(|ticket| {
+                ticket.admitted.is_some() && self.member_named(ticket.member.peer).is_none()
+            })
         {
-            self.request_membership(Member { life: self.incarnation, ..ticket.member }, self.membership.members.epoch);
+            self.request_membership(
+                Member { life: self.incarnation, ..ticket.member },
+                self.membership.members.epoch,
+            );
         }
         self.check_ticket();
     }
@@ -206,7 +234,9 @@ impl<S: StateMachine> Replica<S> {
     }
 
     pub(crate) fn credentials(&self) -> Credentials {
-        self.charter().cloned().map_or_else(|| Credentials::Founded(self.founders()), Credentials::Chartered)
+        self.charter()
+            .cloned()
+            .map_or_else(|| Credentials::Founded(self.founders()), Credentials::Chartered)
     }
 
     /// Proposes a charter, if this replica leads.
@@ -222,15 +252,20 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Makes a new replica that has taken the state of a backup the only member of another cluster. `now` is the wall-clock time.
+    /// Makes a new replica that has taken the state of a backup the only member of another cluster.
+    /// `now` is the wall-clock time.
     pub(crate) fn begin_restored_cluster(&mut self, own: Member, id: ClusterId, now: u64) {
         self.membership.epoch = self.membership.members.epoch;
         self.go_on_alone(own);
         let old = self.membership.standing.charter.take();
         // The clock of this machine may be behind that of an earlier restore.
-        let restored_at = now.max(old.as_ref().and_then(Charter::restored_at).unwrap_or(0).saturating_add(1));
+        let restored_at =
+            now.max(old.as_ref().and_then(Charter::restored_at).unwrap_or(0).saturating_add(1));
         (self.integrity.history, self.membership.removed) = (None, vec![]);
-        self.apply_charter(old.filter(|_| injected(Bug::RestoreKeepsIdentity)).unwrap_or(Charter::restored(id, restored_at)));
+        self.apply_charter(
+            old.filter(|_| injected(Bug::RestoreKeepsIdentity))
+                .unwrap_or(Charter::restored(id, restored_at)),
+        );
         self.begin_life();
     }
 
@@ -243,11 +278,25 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// The replica with what it has applied, as process `me` of the new cluster. No replica has voted there, and clients have to send
-    /// again what was under way. `incarnation` as for [`new`](Replica::new).
+    /// The replica with what it has applied, as process `me` of the new cluster. No replica has
+    /// voted there, and clients have to send again what was under way. `incarnation` as for
+    /// [`new`](Replica::new).
     #[must_use]
     pub fn next_epoch(self, me: Pid, incarnation: u64) -> Replica<S> {
-        let Replica { machine, sessions, applied, log, decisions, leadership, voting, recovery, membership, clock, integrity, .. } = self;
+        let Replica {
+            machine,
+            sessions,
+            applied,
+            log,
+            decisions,
+            leadership,
+            voting,
+            recovery,
+            membership,
+            clock,
+            integrity,
+            ..
+        } = self;
         let (n, epoch) = (membership.members.list.len(), membership.members.epoch);
         let mut next = Replica {
             sessions,
@@ -258,7 +307,13 @@ impl<S: StateMachine> Replica<S> {
             voting: voting.next_epoch(),
             recovery: recovery.next_epoch(),
             clock: clock.next_epoch(),
-            membership: Membership { n, epoch, proposed: None, proposed_charter: None, ..membership },
+            membership: Membership {
+                n,
+                epoch,
+                proposed: None,
+                proposed_charter: None,
+                ..membership
+            },
             integrity,
             ..Replica::new(me, n, incarnation, machine)
         };
@@ -267,8 +322,14 @@ impl<S: StateMachine> Replica<S> {
         next
     }
 
-    /// Like [`next_epoch`](Replica::next_epoch), for a replica that does not vote and has heard of a later epoch than its state has.
-    pub(crate) fn skip_to_epoch(mut self, me: Pid, members: &Members, incarnation: u64) -> Replica<S> {
+    /// Like [`next_epoch`](Replica::next_epoch), for a replica that does not vote and has heard of
+    /// a later epoch than its state has.
+    pub(crate) fn skip_to_epoch(
+        mut self,
+        me: Pid,
+        members: &Members,
+        incarnation: u64,
+    ) -> Replica<S> {
         if !self.recovery.participation.includes(self.applied) {
             self.forget_place();
         }
@@ -286,23 +347,55 @@ mod tests {
     #[test]
     fn a_replica_that_has_recovered_knows_its_cluster() {
         let at = |port: u16| SocketAddr::from(([127, 0, 0, 1], port));
-        let members =
-            |epoch, ports: &[u16]| Members { epoch, list: ports.iter().map(|p| Member { peer: at(*p), door: at(*p), life: 0 }).collect() };
-        // The members on its disk, those that others know, its address, and the epoch and process id with which it goes on.
+        let members = |epoch, ports: &[u16]| Members {
+            epoch,
+            list: ports.iter().map(|p| Member { peer: at(*p), door: at(*p), life: 0 }).collect(),
+        };
+        // The members on its disk, those that others know, its address, and the epoch and process
+        // id with which it goes on.
         let table = [
-            ("it has lived before, and knows better", members(1, &[1, 2, 3]), members(0, &[1, 2]), 3, (1, Some(2))),
-            ("it has joined, and learned nothing yet", members(0, &[]), members(1, &[1, 2]), 2, (1, Some(1))),
-            ("it has joined, and has the state of before", members(0, &[1]), members(1, &[1, 2]), 2, (1, Some(1))),
-            ("the others have moved, and perhaps forgotten it", members(0, &[1, 2]), members(1, &[2, 3]), 2, (0, Some(1))),
+            (
+                "it has lived before, and knows better",
+                members(1, &[1, 2, 3]),
+                members(0, &[1, 2]),
+                3,
+                (1, Some(2)),
+            ),
+            (
+                "it has joined, and learned nothing yet",
+                members(0, &[]),
+                members(1, &[1, 2]),
+                2,
+                (1, Some(1)),
+            ),
+            (
+                "it has joined, and has the state of before",
+                members(0, &[1]),
+                members(1, &[1, 2]),
+                2,
+                (1, Some(1)),
+            ),
+            (
+                "the others have moved, and perhaps forgotten it",
+                members(0, &[1, 2]),
+                members(1, &[2, 3]),
+                2,
+                (0, Some(1)),
+            ),
             ("it has been removed", members(2, &[1]), members(0, &[1, 2]), 2, (2, None)),
         ];
         for (case, known, told, own, (epoch, place)) in table {
             let mut replica = Replica::new(Pid::new(0), 1, 7, Plain::default());
-            replica.membership = Membership { epoch: known.epoch, members: known.clone(), ..replica.membership };
+            replica.membership =
+                Membership { epoch: known.epoch, members: known.clone(), ..replica.membership };
             let (replica, members) = replica.rejoin(&told, at(own));
             let found = (replica.epoch(), members.place(at(own)));
             assert_eq!((found, members.epoch), ((epoch, place), epoch), "{case}");
-            assert!(place.is_none_or(|place| replica.me == Pid::new(place) && replica.membership.n == members.list.len()), "{case}");
+            assert!(
+                place.is_none_or(|place| replica.me == Pid::new(place)
+                    && replica.membership.n == members.list.len()),
+                "{case}"
+            );
         }
     }
 }

@@ -1,7 +1,9 @@
-//! A state machine with its own storage, which holds the head of a [snapshot](super::snapshots) beside the state.
+//! A state machine with its own storage, which holds the head of a [snapshot](super::snapshots)
+//! beside the state.
 //!
-//! The storage is committed only at slots that the journal has recorded, so a restart finds the votes and the standing that belong to it.
-//! The exception is a state that was taken from another replica.
+//! The storage is committed only at slots that the journal has recorded, so a restart finds the
+//! votes and the standing that belong to it. The exception is a state that was taken from another
+//! replica.
 
 use super::Replica;
 use super::log::Log;
@@ -20,8 +22,9 @@ const BATCH_TIME: u64 = 100_000_000;
 /// A replica commits only what it has journaled, so these journals lack votes that it has cast.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "this replica has committed its state on disk up to slot {stored}, but its journals end at slot {journaled}; was the data directory \
-     replaced by an older copy? Put it back, or remove both it and the state"
+    "this replica has committed its state on disk up to slot {stored}, but its journals end at \
+     slot {journaled}; was the data directory replaced by an older copy? Put it back, or remove \
+     both it and the state"
 )]
 struct JournalsBehind {
     stored: u64,
@@ -38,14 +41,19 @@ pub(crate) struct CommitTimer {
 impl CommitTimer {
     /// Whether to commit now. The clock starts again in each epoch.
     #[inline]
-    pub(crate) fn is_due<S: StateMachine>(&mut self, replica: &Replica<S>, now: u64, size_divisor: u64) -> bool {
+    pub(crate) fn is_due<S: StateMachine>(
+        &mut self,
+        replica: &Replica<S>,
+        now: u64,
+        size_divisor: u64,
+    ) -> bool {
         let Some(committed) = replica.machine.own_storage() else { return false };
         if committed.slot == replica.applied || replica.has_failed() {
             self.opened = None;
             return false;
         }
-        let is_due =
-            now.abs_diff(*self.opened.get_or_insert(now)) >= BATCH_TIME || committed.open_bytes >= BATCH_BYTES / size_divisor as usize;
+        let is_due = now.abs_diff(*self.opened.get_or_insert(now)) >= BATCH_TIME
+            || committed.open_bytes >= BATCH_BYTES / size_divisor as usize;
         self.opened = self.opened.filter(|_| !is_due);
         is_due
     }
@@ -62,13 +70,19 @@ impl<S: StateMachine> Replica<S> {
         if self.machine.fault().is_some() {
             return self.fail_machine(MachineStep::ReadSnapshot);
         }
-        if let Some(head) = self.machine.own_storage().map(|committed| committed.head.clone()).filter(|head| !head.is_empty()) {
+        if let Some(head) = self
+            .machine
+            .own_storage()
+            .map(|committed| committed.head.clone())
+            .filter(|head| !head.is_empty())
+        {
             self.take_state(&head, |_, rest| rest.is_empty());
         }
     }
 
-    /// Takes the next decisions of the journals that the storage has applied already. Once they reach its slot without a gap, they become the
-    /// log for replicas that are behind. After a crash of all replicas, one that lacks a few slots would otherwise need the whole state.
+    /// Takes the next decisions of the journals that the storage has applied already. Once they
+    /// reach its slot without a gap, they become the log for replicas that are behind. After a
+    /// crash of all replicas, one that lacks a few slots would otherwise need the whole state.
     pub(crate) fn retain_committed<'a>(&mut self, decided: impl Iterator<Item = (u64, &'a Batch)>) {
         if self.log.len() > 0 {
             return;
@@ -88,23 +102,35 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Whether the journals still say where this replica may vote, although its storage is ahead of them. They end at the slot `journaled`.
+    /// Whether the journals still say where this replica may vote, although its storage is ahead of
+    /// them. They end at the slot `journaled`.
     ///
-    /// They do after a crash just after it took the state of another replica, and the others may need its vote. The exceptions are those of
-    /// a running replica that takes a state of a later epoch. If the journals are an old copy, the replica fails.
-    pub(crate) fn keeps_place(&mut self, own: SocketAddr, standing: &Standing, votes_from: u64, journaled: u64) -> bool {
-        if self.machine.own_storage().is_some_and(|committed| standing.life == Some(committed.life)) {
-            // Asking the others would not help: they know its life, and would tell a founder that it has never voted.
+    /// They do after a crash just after it took the state of another replica, and the others may
+    /// need its vote. The exceptions are those of a running replica that takes a state of a later
+    /// epoch. If the journals are an old copy, the replica fails.
+    pub(crate) fn keeps_place(
+        &mut self,
+        own: SocketAddr,
+        standing: &Standing,
+        votes_from: u64,
+        journaled: u64,
+    ) -> bool {
+        if self.machine.own_storage().is_some_and(|committed| standing.life == Some(committed.life))
+        {
+            // Asking the others would not help: they know its life, and would tell a founder that
+            // it has never voted.
             let fault = JournalsBehind { stored: self.applied, journaled };
             self.fail(ReplicaError::Machine(MachineStep::ReadSnapshot, Some(Arc::new(fault))));
             return false;
         }
         let life = standing.ticket.map_or(0, |ticket| ticket.member.life);
-        let is_replaced = self.members().list.iter().any(|member| member.peer == own && member.life != life);
+        let is_replaced =
+            self.members().list.iter().any(|member| member.peer == own && member.life != life);
         !is_replaced && votes_from <= journaled
     }
 
-    /// The first slot that is not applied in a snapshot that is taken now. Own storage is frozen as of its last commit.
+    /// The first slot that is not applied in a snapshot that is taken now. Own storage is frozen as
+    /// of its last commit.
     pub(crate) fn snapshot_slot(&self) -> u64 {
         self.machine.own_storage().map_or(self.applied, |committed| committed.slot)
     }
@@ -114,15 +140,22 @@ impl<S: StateMachine> Replica<S> {
         self.machine.own_storage().map_or_else(|| self.head(), |committed| committed.head.clone())
     }
 
-    /// Ends the open batch of the machine's storage. A replica that has failed may have applied part of a slot, so it commits nothing.
+    /// Ends the open batch of the machine's storage. A replica that has failed may have applied
+    /// part of a slot, so it commits nothing.
     pub(crate) fn commit_storage(&mut self) {
         if self.has_own_storage() && !self.has_failed() {
-            self.machine.commit_own_storage(Committed { slot: self.applied, life: self.life(), head: self.head(), open_bytes: 0 });
+            self.machine.commit_own_storage(Committed {
+                slot: self.applied,
+                life: self.life(),
+                head: self.head(),
+                open_bytes: 0,
+            });
             self.check_storage();
         }
     }
 
-    /// What the snapshot file in the data directory is to hold. Own storage is made durable first, and the file only refers to it.
+    /// What the snapshot file in the data directory is to hold. Own storage is made durable first,
+    /// and the file only refers to it.
     pub(crate) fn checkpoint_writer(&mut self) -> SnapshotWriter {
         if !self.has_own_storage() {
             return self.writer();

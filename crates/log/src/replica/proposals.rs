@@ -8,7 +8,8 @@ use heardof_node::Node;
 use heardof_node::limits::MAX_ROOM;
 use std::collections::VecDeque;
 
-/// With so many bytes in open slots nothing more is proposed. More would not be decided sooner: rounds would take longer than their time-out.
+/// With so many bytes in open slots nothing more is proposed. More would not be decided sooner:
+/// rounds would take longer than their time-out.
 const MOST_OPEN: usize = 1 << 20;
 
 /// The proposals of this replica in slots that it has not applied.
@@ -55,7 +56,8 @@ impl<S: StateMachine> Replica<S> {
     pub(super) fn propose(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) {
         self.proposals.next = self.proposals.next.max(self.applied);
         if self.leader() == self.me && self.leader_of(self.proposals.next) != self.me {
-            // The slots of the leader before are open, or will be: there is no need to wait for them.
+            // The slots of the leader before are open, or will be: there is no need to wait for
+            // them.
             self.proposals.next = self.leadership.last().from;
         }
         while self.has_to_propose() && self.may_propose() && !node.is_gathering() {
@@ -91,7 +93,8 @@ impl<S: StateMachine> Replica<S> {
             && self.voting.may_lead(slot)
     }
 
-    /// The batch for this slot: the charter, a change of the replicas, the next leader, or commands.
+    /// The batch for this slot: the charter, a change of the replicas, the next leader, or
+    /// commands.
     fn next_batch(&mut self, slot: u64) -> Batch {
         let (incarnation, number) = (self.incarnation, self.proposals.number);
         if let Some(charter) = self.membership.proposed_charter.take() {
@@ -119,18 +122,28 @@ impl<S: StateMachine> Replica<S> {
         records.clear();
         records.shrink_to(MAX_ROOM);
         records.resize(HEADER, 0);
-        // Clients of a busy leader would leave no room for those of other replicas: in most slots these come first.
+        // Clients of a busy leader would leave no room for those of other replicas: in most slots
+        // these come first.
         if slot % self.membership.n as u64 != self.me.index() as u64 {
             self.forwarded.to_propose.fill(&mut records, &mut self.sessions);
         }
         let is_first = records.len() == HEADER;
-        let own = self.commands.send((MOST + HEADER).saturating_sub(records.len() + if is_first { 0 } else { ORIGIN_LENGTH }));
+        let own = self.commands.send(
+            (MOST + HEADER)
+                .saturating_sub(records.len() + if is_first { 0 } else { ORIGIN_LENGTH }),
+        );
         if !own.is_empty() && !is_first {
             put_origin(&mut records, self.incarnation);
         }
         records.extend_from_slice(own);
         self.forwarded.to_propose.fill(&mut records, &mut self.sessions);
-        let batch = Batch::filled(&mut records, self.incarnation, self.proposals.number, None, self.clock.time);
+        let batch = Batch::filled(
+            &mut records,
+            self.incarnation,
+            self.proposals.number,
+            None,
+            self.clock.time,
+        );
         self.commands.scratch = records;
         batch
     }

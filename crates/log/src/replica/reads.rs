@@ -4,12 +4,12 @@
 //!   read ──► how far has a majority come? ──► so far is applied here ──► answer from the own state
 //! ```
 //!
-//! A command that was answered before the read began was decided, so a majority voted in its slot. That majority intersects the one that
-//! the read asks. So a replica misses nothing once it has applied all slots in which the asked replicas may have voted. This needs no
-//! leader and no clock.
+//! A command that was answered before the read began was decided, so a majority voted in its slot.
+//! That majority intersects the one that the read asks. So a replica misses nothing once it has
+//! applied all slots in which the asked replicas may have voted. This needs no leader and no clock.
 //!
-//! In each session commands are answered in order. A read that follows a command in the log goes through the log, too, and a command that follows a read is held
-//! back until that is answered.
+//! In each session commands are answered in order. A read that follows a command in the log goes
+//! through the log, too, and a command that follows a read is held back until that is answered.
 
 use super::Replica;
 use crate::batch::{Record, Records, put_command};
@@ -17,7 +17,8 @@ use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use heardof_core::Pid;
 
-/// The maximum lag of the log's clock for reads, in nanoseconds. If the log is idle for longer, one read goes through it.
+/// The maximum lag of the log's clock for reads, in nanoseconds. If the log is idle for longer, one
+/// read goes through it.
 pub const CLOCK: u64 = 10_000_000;
 
 /// Reads of own clients, as records.
@@ -35,8 +36,8 @@ pub(super) struct Reads {
     barriers: Barriers,
 }
 
-/// A read without a command. When it has passed, this replica has applied every command that was answered anywhere before its request. It
-/// is valid only in the epoch of its request.
+/// A read without a command. When it has passed, this replica has applied every command that was
+/// answered anywhere before its request. It is valid only in the epoch of its request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub(crate) struct Barrier(u64);
 
@@ -82,7 +83,9 @@ impl Reads {
 
     /// Whether any wait.
     pub(super) fn wait(&self) -> bool {
-        !self.fresh.is_empty() || !self.asked.is_empty() || self.barriers.requested > self.barriers.passed
+        !self.fresh.is_empty()
+            || !self.asked.is_empty()
+            || self.barriers.requested > self.barriers.passed
     }
 
     /// Whether any wait for the present question.
@@ -134,7 +137,8 @@ impl<S: StateMachine> Replica<S> {
         barrier <= self.reads.barriers.passed
     }
 
-    /// Before which slot this replica may have voted, if it remembers that. The one that asks waits for these slots, so they are to be decided soon.
+    /// Before which slot this replica may have voted, if it remembers that. The one that asks waits
+    /// for these slots, so they are to be decided soon.
     pub fn reach(&mut self) -> Option<u64> {
         if !self.is_member() || self.has_left_epoch() {
             return None;
@@ -144,7 +148,8 @@ impl<S: StateMachine> Replica<S> {
         Some(self.forwarded.awaited)
     }
 
-    /// Which replicas to ask for their [reach](Replica::reach) now. The number of the question comes back with the answer.
+    /// Which replicas to ask for their [reach](Replica::reach) now. The number of the question
+    /// comes back with the answer.
     pub fn questions(&mut self) -> (u64, Vec<Pid>) {
         (self.reads.question.number, std::mem::take(&mut self.reads.question.ask))
     }
@@ -160,7 +165,11 @@ impl<S: StateMachine> Replica<S> {
 
     /// The client of this session has gone.
     pub fn forget_reads(&mut self, session: u32) {
-        let Some(waits) = self.reads.sessions.get_mut(session as usize).filter(|waits| **waits != Waits::NONE) else { return };
+        let Some(waits) =
+            self.reads.sessions.get_mut(session as usize).filter(|waits| **waits != Waits::NONE)
+        else {
+            return;
+        };
         *waits = Waits::NONE;
         for list in [&mut self.reads.fresh, &mut self.reads.asked, &mut self.reads.held] {
             let mut kept = vec![];
@@ -211,9 +220,11 @@ impl<S: StateMachine> Replica<S> {
         } else if now.saturating_sub(self.reads.question.asked_at) > patience {
             let question = &mut self.reads.question;
             question.asked_at = now;
-            question.ask = Pid::all(n).filter(|p| *p != me && !question.answered.contains(p)).collect();
+            question.ask =
+                Pid::all(n).filter(|p| *p != me && !question.answered.contains(p)).collect();
         }
-        let has_majority = self.reads.question.answered.len() + usize::from(is_member) > n / 2 || injected(Bug::ReadAtOnce);
+        let has_majority = self.reads.question.answered.len() + usize::from(is_member) > n / 2
+            || injected(Bug::ReadAtOnce);
         if has_majority && self.applied >= self.reads.question.reach {
             self.answer_reads();
         }

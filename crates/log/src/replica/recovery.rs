@@ -1,11 +1,14 @@
-//! Recovery: the stored votes and decisions of this replica's earlier incarnation, and the slots in which it may have voted without a
-//! record.
+//! Recovery: the stored votes and decisions of this replica's earlier incarnation, and the slots in
+//! which it may have voted without a record.
 //!
-//! A vote is durable before another replica hears of it; what the leader proposes is not, for that would cost a sync more before any vote. So a
-//! replica that has recovered takes part in a slot in a later phase than any in which it may have voted: for the others it is a process that heard no other
-//! for the rest of a phase. Which slots it may have led without a trace is known by the [reservation](Past::reserved).
+//! A vote is durable before another replica hears of it; what the leader proposes is not, for that
+//! would cost a sync more before any vote. So a replica that has recovered takes part in a slot in
+//! a later phase than any in which it may have voted: for the others it is a process that heard no
+//! other for the rest of a phase. Which slots it may have led without a trace is known by the
+//! [reservation](Past::reserved).
 //!
-//! A replica without a disk has forgotten its votes. It takes part only in slots that are beyond all in which it may have voted.
+//! A replica without a disk has forgotten its votes. It takes part only in slots that are beyond
+//! all in which it may have voted.
 
 use super::log::Log;
 use super::{Replica, WINDOW};
@@ -21,14 +24,17 @@ use heardof_node::Node;
 use std::collections::BTreeMap;
 
 /// The rounds of a phase.
-pub(super) const PHASE: u64 = <<SlotVoting<Batch> as Process>::Rounds as Rounds<SlotVoting<Batch>>>::LEN as u64;
+pub(super) const PHASE: u64 =
+    <<SlotVoting<Batch> as Process>::Rounds as Rounds<SlotVoting<Batch>>>::LEN as u64;
 
-/// A bit mask of the rounds of a phase after which a process must store its state: in the second it may adopt a proposal. Changes in the
-/// other rounds do not outlast the phase, and no process reads a decision (`tests/volatile.rs`).
+/// A bit mask of the rounds of a phase after which a process must store its state: in the second it
+/// may adopt a proposal. Changes in the other rounds do not outlast the phase, and no process reads
+/// a decision (`tests/volatile.rs`).
 pub const VOTES: u8 = 0b0010;
 
-/// How many slots and epochs a cluster skips that goes on from one disk. The lost replicas may have come further than that disk knows; if one
-/// returns, it has to be behind, and to take the whole state.
+/// How many slots and epochs a cluster skips that goes on from one disk. The lost replicas may have
+/// come further than that disk knows; if one returns, it has to be behind, and to take the whole
+/// state.
 pub(crate) const SKIPPED_SLOTS: u64 = 1 << 40;
 const SKIPPED_EPOCHS: u64 = 1000;
 
@@ -45,21 +51,29 @@ pub struct Vote {
     pub x: Batch,
 }
 
-/// The incarnations of the replicas with which the log began, by process: such an incarnation has no past. As far as it is known.
+/// The incarnations of the replicas with which the log began, by process: such an incarnation has
+/// no past. As far as it is known.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub struct Incarnations(pub BTreeMap<u16, u64>);
 
 impl Incarnations {
     /// `process 2 │ incarnation 8` of each.
     pub fn to_bytes(&self) -> Vec<u8> {
-        self.0.iter().flat_map(|(who, incarnation)| who.to_le_bytes().into_iter().chain(incarnation.to_le_bytes())).collect()
+        self.0
+            .iter()
+            .flat_map(|(who, incarnation)| {
+                who.to_le_bytes().into_iter().chain(incarnation.to_le_bytes())
+            })
+            .collect()
     }
 
     /// Decodes the output of [`to_bytes`](Incarnations::to_bytes).
     pub fn from_bytes(bytes: &[u8]) -> Option<Incarnations> {
         let (all, []) = bytes.as_chunks::<10>() else { return None };
         let word = |one: &[u8; 10]| u64::from_le_bytes(*one.last_chunk().expect("ten are enough"));
-        Some(Incarnations(all.iter().map(|one| (u16::from_le_bytes([one[0], one[1]]), word(one))).collect()))
+        Some(Incarnations(
+            all.iter().map(|one| (u16::from_le_bytes([one[0], one[1]]), word(one))).collect(),
+        ))
     }
 }
 
@@ -80,10 +94,12 @@ pub struct Past {
     pub lives: Incarnations,
 }
 
-/// In which slots this replica may take part: in none in which an earlier incarnation has voted without a trace.
+/// In which slots this replica may take part: in none in which an earlier incarnation has voted
+/// without a trace.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Participation {
-    /// In none: an earlier incarnation may have voted anywhere, until the others say how far they are.
+    /// In none: an earlier incarnation may have voted anywhere, until the others say how far they
+    /// are.
     Unknown,
     /// In this slot and all later ones.
     From(u64),
@@ -106,11 +122,13 @@ pub(super) struct Recovery {
     incarnations: Incarnations,
     /// Votes, by slot.
     votes: BTreeMap<u64, Vote>,
-    /// In the slots before this one an earlier incarnation may have proposed something as the leader.
+    /// In the slots before this one an earlier incarnation may have proposed something as the
+    /// leader.
     led_before: u64,
     /// Slots that other replicas have opened, and that this one cannot join from their beginning.
     pub(super) called: Vec<u64>,
-    /// While the journals are read: consecutive decisions that own storage has applied already, and the slot after them.
+    /// While the journals are read: consecutive decisions that own storage has applied already, and
+    /// the slot after them.
     pub(super) journaled: (u64, Log),
 }
 
@@ -136,22 +154,31 @@ impl Recovery {
         !self.votes.is_empty() || !self.called.is_empty()
     }
 
-    /// The same in the next epoch. The incarnations with which the log began have ended: each replica has a new one.
+    /// The same in the next epoch. The incarnations with which the log began have ended: each
+    /// replica has a new one.
     pub(super) fn next_epoch(self) -> Recovery {
         Recovery { incarnations: Incarnations::default(), called: vec![], ..self }
     }
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// A replica without a disk that may have had an earlier incarnation: it only listens until [`take_part_beyond`](Replica::take_part_beyond) says how far the others are.
+    /// A replica without a disk that may have had an earlier incarnation: it only listens until
+    /// [`take_part_beyond`](Replica::take_part_beyond) says how far the others are.
     pub fn restarted(me: Pid, n: usize, incarnation: u64, machine: S) -> Replica<S> {
         let mut replica = Replica::new(me, n, incarnation, machine);
         replica.recovery.participation = Participation::Unknown;
         replica
     }
 
-    /// Restores a replica from its stored state; `None` if this state machine cannot read the snapshot or a command.
-    pub fn recovered(me: Pid, n: usize, incarnation: u64, machine: S, past: Past) -> Option<Replica<S>> {
+    /// Restores a replica from its stored state; `None` if this state machine cannot read the
+    /// snapshot or a command.
+    pub fn recovered(
+        me: Pid,
+        n: usize,
+        incarnation: u64,
+        machine: S,
+        past: Past,
+    ) -> Option<Replica<S>> {
         let mut replica = Replica::new(me, n, incarnation, machine);
         // A single replica has no other one to ask where it may vote.
         let votes_from = past.votes_from.or((n == 1).then_some(0));
@@ -173,12 +200,14 @@ impl<S: StateMachine> Replica<S> {
         self.recovery.votes = past.votes;
         self.replay(past.decided);
         // After the replay: the last mark has taken all changes of members in it into account.
-        self.recovery.participation = past.votes_from.map_or(Participation::Unknown, Participation::From);
+        self.recovery.participation =
+            past.votes_from.map_or(Participation::Unknown, Participation::From);
         self.restore_standing(standing);
         self.recall();
     }
 
-    /// Applies what an earlier incarnation had applied, as far as nothing is missing, through all epochs. Other replicas know the rest.
+    /// Applies what an earlier incarnation had applied, as far as nothing is missing, through all
+    /// epochs. Other replicas know the rest.
     pub(crate) fn replay(&mut self, mut decided: BTreeMap<u64, Batch>) {
         self.decisions.remember(decided.split_off(&self.applied));
         while !self.has_failed()
@@ -191,24 +220,32 @@ impl<S: StateMachine> Replica<S> {
 
     /// Goes on with what an earlier incarnation has left.
     ///
-    /// Its disk may know what slots have decided, and not what some slots before them have: it had taken the state of another replica, and crashed before that was durable. To
-    /// forget these decisions would be to forget votes: this replica could help to decide something else there, or be the last one to know what clients were answered.
+    /// Its disk may know what slots have decided, and not what some slots before them have: it had
+    /// taken the state of another replica, and crashed before that was durable. To forget these
+    /// decisions would be to forget votes: this replica could help to decide something else there,
+    /// or be the last one to know what clients were answered.
     pub(super) fn recall(&mut self) {
         let last_vote = self.recovery.votes.keys().next_back().map_or(0, |slot| slot + 1);
         self.voting.end = last_vote.max(self.decisions.remembered_end());
         self.advance();
     }
 
-    /// Makes this replica the only member. Its last votes count as decided: clients may have been answered because of them.
-    /// Returns how many slots of the old log it has.
+    /// Makes this replica the only member. Its last votes count as decided: clients may have been
+    /// answered because of them. Returns how many slots of the old log it has.
     pub(crate) fn go_on_alone(&mut self, own: Member) -> u64 {
-        while let Some(vote) = self.recovery.votes.remove(&self.applied).filter(|vote| vote.epoch == self.membership.epoch) {
+        while let Some(vote) = self
+            .recovery
+            .votes
+            .remove(&self.applied)
+            .filter(|vote| vote.epoch == self.membership.epoch)
+        {
             self.replay([(self.applied, vote.x)].into());
         }
         let (kept, epoch) = (self.applied, self.membership.epoch + SKIPPED_EPOCHS);
         self.decisions.skip(kept, SKIPPED_SLOTS);
         self.applied += SKIPPED_SLOTS;
-        self.recovery = Recovery { participation: Participation::From(self.applied), ..Recovery::default() };
+        self.recovery =
+            Recovery { participation: Participation::From(self.applied), ..Recovery::default() };
         self.membership.members = Members { epoch, list: vec![own] };
         self.membership.standing.ticket = None;
         self.leadership.begin_epoch(self.applied);
@@ -220,20 +257,27 @@ impl<S: StateMachine> Replica<S> {
         self.decisions.remembered()
     }
 
-    /// There is no earlier incarnation after all: the log begins in this one, and in these of the others.
+    /// There is no earlier incarnation after all: the log begins in this one, and in these of the
+    /// others.
     pub fn begin_log(&mut self, incarnations: Incarnations) {
-        (self.recovery.participation, self.recovery.incarnations) = (Participation::From(0), incarnations);
+        (self.recovery.participation, self.recovery.incarnations) =
+            (Participation::From(0), incarnations);
     }
 
-    /// Enough other replicas remember all their votes, and the furthest of them has applied so many slots.
+    /// Enough other replicas remember all their votes, and the furthest of them has applied so many
+    /// slots.
     ///
-    /// Enough are as many as meet every majority that this replica belongs to: half of all, rounded up. One of them has voted in the last slot that was decided, so it had applied
-    /// all but a window before; and the last incarnation of this replica took part in no slot beyond the window after.
+    /// Enough are as many as meet every majority that this replica belongs to: half of all, rounded
+    /// up. One of them has voted in the last slot that was decided, so it had applied all but a
+    /// window before; and the last incarnation of this replica took part in no slot beyond the
+    /// window after.
     pub fn take_part_beyond(&mut self, applied: u64) {
-        self.recovery.participation = Participation::From(applied + if injected(Bug::PlaceGuessed) { 0 } else { 2 * WINDOW });
+        self.recovery.participation =
+            Participation::From(applied + if injected(Bug::PlaceGuessed) { 0 } else { 2 * WINDOW });
     }
 
-    /// An earlier replica of this name may have voted anywhere, so the others have to be asked again.
+    /// An earlier replica of this name may have voted anywhere, so the others have to be asked
+    /// again.
     pub(crate) fn forget_place(&mut self) {
         self.recovery.participation = Participation::Unknown;
     }
@@ -256,36 +300,47 @@ impl<S: StateMachine> Replica<S> {
         &self.recovery.incarnations
     }
 
-    /// How many slots this incarnation or an earlier one has applied, at least: a replica that votes in a slot has applied all but a window before it.
+    /// How many slots this incarnation or an earlier one has applied, at least: a replica that
+    /// votes in a slot has applied all but a window before it.
     pub fn has_applied(&self) -> u64 {
         self.applied.max(self.voting.end.saturating_sub(WINDOW))
     }
 
-    /// Whether an earlier incarnation may have voted in this slot, or proposed something as its leader.
+    /// Whether an earlier incarnation may have voted in this slot, or proposed something as its
+    /// leader.
     pub(super) fn has_voted_before(&self, slot: u64) -> bool {
         let Recovery { votes, led_before, .. } = &self.recovery;
-        votes.get(&slot).is_some_and(|vote| vote.epoch == self.membership.epoch) || slot < *led_before && self.leader_of(slot) == self.me
+        votes.get(&slot).is_some_and(|vote| vote.epoch == self.membership.epoch)
+            || slot < *led_before && self.leader_of(slot) == self.me
     }
 
-    /// Whether an earlier incarnation has voted in this slot in a later epoch: what the slot decides in this epoch is never applied, and that vote must not be forgotten.
+    /// Whether an earlier incarnation has voted in this slot in a later epoch: what the slot
+    /// decides in this epoch is never applied, and that vote must not be forgotten.
     pub(super) fn is_void(&self, slot: u64) -> bool {
         self.recovery.votes.get(&slot).is_some_and(|vote| vote.epoch > self.membership.epoch)
     }
 
-    /// With what to go on in a slot in which an earlier incarnation has spoken: the phase, and the estimate with its phase. Without a vote that is `batch`.
+    /// With what to go on in a slot in which an earlier incarnation has spoken: the phase, and the
+    /// estimate with its phase. Without a vote that is `batch`.
     pub(super) fn recover_vote(&mut self, slot: u64, batch: Batch) -> (u64, Option<Phase>, Batch) {
         let epoch = self.membership.epoch;
         let voted = self.recovery.votes.remove(&slot).filter(|vote| vote.epoch == epoch);
-        let Vote { round, ts, x, .. } = voted.unwrap_or(Vote { epoch, round: 0, ts: None, x: batch });
+        let Vote { round, ts, x, .. } =
+            voted.unwrap_or(Vote { epoch, round: 0, ts: None, x: batch });
         (round / PHASE + u64::from(!injected(Bug::SamePhase)), ts, x)
     }
 
-    /// Goes on with the slots in which an earlier incarnation has voted, and with those that other replicas have opened.
+    /// Goes on with the slots in which an earlier incarnation has voted, and with those that other
+    /// replicas have opened.
     pub(super) fn resume(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) {
         let (epoch, end) = (self.membership.epoch, self.applied + WINDOW);
         let Recovery { votes, called, .. } = &mut self.recovery;
         *votes = votes.split_off(&self.applied);
-        let mut slots: Vec<u64> = votes.range(..end).filter(|(_, vote)| vote.epoch == epoch).map(|(slot, _)| *slot).collect();
+        let mut slots: Vec<u64> = votes
+            .range(..end)
+            .filter(|(_, vote)| vote.epoch == epoch)
+            .map(|(slot, _)| *slot)
+            .collect();
         slots.append(called);
         slots.into_iter().for_each(|slot| self.open_slot(slot, node, now));
     }

@@ -1,13 +1,16 @@
-//! Commands that were lost on their way: to a leader that has stopped, or that this replica does not reach, or in a proposal that lost its slot.
+//! Commands that were lost on their way: to a leader that has stopped, or that this replica does
+//! not reach, or in a proposal that lost its slot.
 //!
-//! The log may go on without such a command, and its client may send nothing more that would show the gap. So a replica looks now and then at its
-//! oldest command. If that has not moved for long, all commands are sent again, through another replica: the leader may be out of reach.
+//! The log may go on without such a command, and its client may send nothing more that would show
+//! the gap. So a replica looks now and then at its oldest command. If that has not moved for long,
+//! all commands are sent again, through another replica: the leader may be out of reach.
 
 use super::Replica;
 use crate::machine::StateMachine;
 use heardof_core::Pid;
 
-/// The oldest command counts as lost after so many time-outs: at least, and at most. The time doubles with each loss, and halves with each false alarm.
+/// The oldest command counts as lost after so many time-outs: at least, and at most. The time
+/// doubles with each loss, and halves with each false alarm.
 const LOST: (u64, u64) = (4, 64);
 /// After so many time-outs commands go straight to the leader again.
 const DIRECT: u64 = 256;
@@ -33,7 +36,8 @@ pub(super) struct Retry {
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// Sends all own commands again, through another replica, if the oldest has not been applied for long. `now` is how long this replica has been awake.
+    /// Sends all own commands again, through another replica, if the oldest has not been applied
+    /// for long. `now` is how long this replica has been awake.
     pub(super) fn retry_lost(&mut self, now: u64, patience: u64) {
         if self.commands.are_misrouted && self.is_member() {
             // If this replica leads, nothing else would show that they are lost.
@@ -60,7 +64,8 @@ impl<S: StateMachine> Replica<S> {
             }
             let retry = &mut self.commands.retry;
             // If everything is slow, sending commands twice makes it slower.
-            (retry.oldest, retry.since, retry.timeouts) = (oldest, now, if is_lost { 2 * timeouts } else { timeouts / 2 });
+            (retry.oldest, retry.since, retry.timeouts) =
+                (oldest, now, if is_lost { 2 * timeouts } else { timeouts / 2 });
         }
     }
 }

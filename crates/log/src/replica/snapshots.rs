@@ -1,8 +1,10 @@
-//! Snapshots: all that is applied, for a replica that is further behind than the log goes back, and for the disk.
+//! Snapshots: all that is applied, for a replica that is further behind than the log goes back, and
+//! for the disk.
 //!
 //! `applied slots │ time │ terms │ sessions │ members │ the state of the machine`
 //!
-//! The members are text. Once the cluster has a charter, four lines come before them, which earlier releases refuse:
+//! The members are text. Once the cluster has a charter, four lines come before them, which earlier
+//! releases refuse:
 //!
 //! ```text
 //!   head 2
@@ -50,25 +52,45 @@ impl Head {
             Some(u64::from_le_bytes(*word))
         };
         let (applied, time) = (word()?, word()?);
-        let terms = (0..word()?).map(|_| Some(Term { from: word()?, leader: Pid::new(word()? as usize) })).collect::<Option<_>>()?;
+        let terms = (0..word()?)
+            .map(|_| Some(Term { from: word()?, leader: Pid::new(word()? as usize) }))
+            .collect::<Option<_>>()?;
         let sessions = (0..word()?)
             .map(|_| {
                 let (incarnation, count) = (word()?, word()?);
-                let numbers = (0..count).map(|_| word().map(|last| last as u32)).collect::<Option<_>>()?;
+                let numbers =
+                    (0..count).map(|_| word().map(|last| last as u32)).collect::<Option<_>>()?;
                 Some(LastCommands { incarnation, numbers })
             })
             .collect::<Option<_>>()?;
         let length = word()?;
         let (text, state) = rest.split_at_checked(length as usize)?;
-        let (mut text, mut charter, mut history, mut removed) = (std::str::from_utf8(text).ok()?, None, None, vec![]);
+        let (mut text, mut charter, mut history, mut removed) =
+            (std::str::from_utf8(text).ok()?, None, None, vec![]);
         if let Some(extended) = text.strip_prefix(FORMAT) {
-            let [cluster, hash, lives, members] = extended.splitn(4, '\n').collect::<Vec<_>>()[..] else { return None };
+            let [cluster, hash, lives, members] = extended.splitn(4, '\n').collect::<Vec<_>>()[..]
+            else {
+                return None;
+            };
             (text, charter) = (members, Some(cluster.parse().ok()?));
             history = std::num::NonZeroU64::new(hash.strip_prefix("history ")?.parse().ok()?);
-            removed = lives.strip_prefix("removed")?.split_whitespace().map(|life| life.parse().ok()).collect::<Option<_>>()?;
+            removed = lives
+                .strip_prefix("removed")?
+                .split_whitespace()
+                .map(|life| life.parse().ok())
+                .collect::<Option<_>>()?;
         }
         Some((
-            Head { applied, time, terms, sessions: Sessions(sessions), members: Members::parse(text)?, charter, history, removed },
+            Head {
+                applied,
+                time,
+                terms,
+                sessions: Sessions(sessions),
+                members: Members::parse(text)?,
+                charter,
+                history,
+                removed,
+            },
             state,
         ))
     }
@@ -101,7 +123,8 @@ impl HeadSplitter {
 
     /// The applied slots, the time of the log, and the cluster; `None` if no head was found.
     pub(crate) fn position(&self) -> Option<(u64, u64, Option<ClusterId>)> {
-        Head::read(&self.head).map(|(head, _)| (head.applied, head.time, head.charter.map(|charter| charter.id)))
+        Head::read(&self.head)
+            .map(|(head, _)| (head.applied, head.time, head.charter.map(|charter| charter.id)))
     }
 }
 
@@ -144,7 +167,9 @@ impl<S: StateMachine> Replica<S> {
         put(self.clock.log);
         let terms = self.leadership.terms();
         put(terms.len() as u64);
-        terms.iter().for_each(|term| [term.from, term.leader.index() as u64].into_iter().for_each(&mut put));
+        terms.iter().for_each(|term| {
+            [term.from, term.leader.index() as u64].into_iter().for_each(&mut put)
+        });
         let sessions = if injected(Bug::SessionsLost) { &[][..] } else { &self.sessions.0 };
         put(sessions.len() as u64);
         for LastCommands { incarnation, numbers } in sessions {
@@ -155,7 +180,8 @@ impl<S: StateMachine> Replica<S> {
         let mut members = self.membership.members.to_string();
         if let Some(charter) = self.charter() {
             let history = self.integrity.history.map_or(0, u64::from);
-            let removed: String = self.membership.removed.iter().map(|life| format!(" {life}")).collect();
+            let removed: String =
+                self.membership.removed.iter().map(|life| format!(" {life}")).collect();
             members = format!("{FORMAT}{charter}\nhistory {history}\nremoved{removed}\n{members}");
         }
         put(members.len() as u64);
@@ -163,20 +189,38 @@ impl<S: StateMachine> Replica<S> {
         head
     }
 
-    /// Takes the state of another replica, if that has applied more. Returns the sessions of own clients some of whose commands were executed meanwhile: their
-    /// answers are lost. `None`: the snapshot cannot be read, or contradicts what this replica has applied; then the replica has stopped.
+    /// Takes the state of another replica, if that has applied more. Returns the sessions of own
+    /// clients some of whose commands were executed meanwhile: their answers are lost. `None`: the
+    /// snapshot cannot be read, or contradicts what this replica has applied; then the replica has
+    /// stopped.
     pub fn restore(&mut self, snapshot: &[u8]) -> Option<Vec<u32>> {
         self.take_state(snapshot, |machine, state| machine.restore(state))
     }
 
-    /// The same for a state that was read already, and what came before it. `is_readable`: the reader has taken all of it.
-    pub(crate) fn adopt(&mut self, head: &[u8], reader: Box<dyn SnapshotReader>, is_readable: bool) -> Option<Vec<u32>> {
+    /// The same for a state that was read already, and what came before it. `is_readable`: the
+    /// reader has taken all of it.
+    pub(crate) fn adopt(
+        &mut self,
+        head: &[u8],
+        reader: Box<dyn SnapshotReader>,
+        is_readable: bool,
+    ) -> Option<Vec<u32>> {
         // The machine gets an unsuccessful reader, too, so that it can report the cause.
-        self.take_state(head, |machine, rest| rest.is_empty() && machine.adopt(reader) && is_readable)
+        self.take_state(head, |machine, rest| {
+            rest.is_empty() && machine.adopt(reader) && is_readable
+        })
     }
 
-    pub(super) fn take_state(&mut self, snapshot: &[u8], restore: impl FnOnce(&mut S, &[u8]) -> bool) -> Option<Vec<u32>> {
-        let Some((Head { applied, time, terms, sessions, members, charter, history, removed }, state)) = Head::read(snapshot) else {
+    pub(super) fn take_state(
+        &mut self,
+        snapshot: &[u8],
+        restore: impl FnOnce(&mut S, &[u8]) -> bool,
+    ) -> Option<Vec<u32>> {
+        let Some((
+            Head { applied, time, terms, sessions, members, charter, history, removed },
+            state,
+        )) = Head::read(snapshot)
+        else {
             self.fail_machine(MachineStep::ReadSnapshot);
             return None;
         };
@@ -188,7 +232,10 @@ impl<S: StateMachine> Replica<S> {
             self.fail(ReplicaError::Conflict { slot: self.applied });
         }
         self.machine.enter_slot(applied);
-        if !self.has_failed() && !restore(&mut self.machine, state) && !injected(Bug::RestoreUnchecked) {
+        if !self.has_failed()
+            && !restore(&mut self.machine, state)
+            && !injected(Bug::RestoreUnchecked)
+        {
             self.fail_machine(MachineStep::ReadSnapshot);
         }
         if self.has_failed() {
@@ -197,15 +244,22 @@ impl<S: StateMachine> Replica<S> {
         let before = self.applied;
         self.catch_up.skip(before, applied);
         self.decisions.skip(before, applied - before);
-        (self.applied, self.sessions, self.log, self.clock.log) = (applied, sessions, Log::default(), time);
+        (self.applied, self.sessions, self.log, self.clock.log) =
+            (applied, sessions, Log::default(), time);
         (self.integrity.history, self.membership.removed) = (history, removed);
         self.leadership.set_terms(terms);
         self.set_members(members, before);
         self.proposals.skip_to(applied);
         let mut unanswered: BTreeMap<u32, usize> = BTreeMap::new();
-        self.commands.sessions().into_iter().for_each(|session| *unanswered.entry(session).or_default() += 1);
+        self.commands
+            .sessions()
+            .into_iter()
+            .for_each(|session| *unanswered.entry(session).or_default() += 1);
         self.send_again();
-        self.commands.sessions().into_iter().for_each(|session| *unanswered.entry(session).or_default() -= 1);
+        self.commands
+            .sessions()
+            .into_iter()
+            .for_each(|session| *unanswered.entry(session).or_default() -= 1);
         unanswered.retain(|_, count| *count > 0);
         unanswered.keys().for_each(|session| self.forget_reads(*session));
         self.machine.time(time);

@@ -1,6 +1,7 @@
 //! The slots in which this replica votes, and the callbacks of its node.
 //!
-//! A vote is durable before another replica hears of it. Votes of an earlier incarnation are in [`super::recovery`].
+//! A vote is durable before another replica hears of it. Votes of an earlier incarnation are in
+//! [`super::recovery`].
 
 use super::recovery::{PHASE, Vote};
 use super::{Replica, WINDOW};
@@ -12,7 +13,8 @@ use heardof_algorithms::slot_voting::Leader;
 use heardof_core::{Phase, Pid};
 use heardof_node::{App, InstanceId, Join, Node};
 
-/// How a replica has begun to take part in a slot: with the [records](heardof_node::Config::record) of the node all that a replay needs.
+/// How a replica has begun to take part in a slot: with the [records](heardof_node::Config::record)
+/// of the node all that a replay needs.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Begun {
     /// The slot.
@@ -39,7 +41,8 @@ pub(super) struct Voting {
     begun: Option<Vec<Begun>>,
 }
 
-/// Which slots this replica may lead. What a leader proposes is not durable, so the disk has to know beforehand that there may be a proposal.
+/// Which slots this replica may lead. What a leader proposes is not durable, so the disk has to
+/// know beforehand that there may be a proposal.
 #[derive(Clone, Copy, Default)]
 enum Reservation {
     /// All: there is no disk.
@@ -73,12 +76,17 @@ impl<S: StateMachine> App<SlotVoting<Batch>> for Replica<S> {
         if self.is_decided(slot) {
             return Join::Finished;
         }
-        if slot >= self.applied + WINDOW && !injected(Bug::WindowIgnored) || !self.may_vote_in(slot) || self.is_void(slot) {
+        if slot >= self.applied + WINDOW && !injected(Bug::WindowIgnored)
+            || !self.may_vote_in(slot)
+            || self.is_void(slot)
+        {
             // The leader of the slot is not known here, or this replica may have voted in it.
             self.catch_up.is_behind = true;
             return Join::No;
         }
-        if self.has_voted_before(slot) || !self.voting.may_lead(slot) && self.leader_of(slot) == self.me {
+        if self.has_voted_before(slot)
+            || !self.voting.may_lead(slot) && self.leader_of(slot) == self.me
+        {
             // Not from its beginning, or not before the reservation is durable.
             self.recovery.called.push(slot);
             return Join::No;
@@ -90,7 +98,10 @@ impl<S: StateMachine> App<SlotVoting<Batch>> for Replica<S> {
     }
 
     fn keep(&mut self, slot: InstanceId, round: u64, state: &SlotVoting<Batch>) {
-        self.voting.to_store.push((slot, Vote { epoch: self.membership.epoch, round, ts: state.ts, x: state.x.clone() }));
+        self.voting.to_store.push((
+            slot,
+            Vote { epoch: self.membership.epoch, round, ts: state.ts, x: state.x.clone() },
+        ));
     }
 
     fn decided(&mut self, slot: InstanceId, outputs: &SlotVoting<Batch>, _: Option<Pid>) {
@@ -101,7 +112,8 @@ impl<S: StateMachine> App<SlotVoting<Batch>> for Replica<S> {
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// Votes that are to be made durable, by slot. The node waits for that: see [`Node::handle_durable`].
+    /// Votes that are to be made durable, by slot. The node waits for that: see
+    /// [`Node::handle_durable`].
     pub fn votes_to_store(&mut self) -> std::vec::Drain<'_, (u64, Vote)> {
         self.voting.to_store.drain(..)
     }
@@ -138,13 +150,25 @@ impl<S: StateMachine> Replica<S> {
         let may_lead = self.voting.may_lead(slot) || self.leader_of(slot) != self.me;
         // Other replicas may have spoken of slots beyond the window.
         let is_open_to_all = slot < self.applied + WINDOW && self.may_vote_in(slot);
-        if !self.is_decided(slot) && node.status(slot).is_none() && is_open_to_all && may_lead && !self.is_void(slot) {
+        if !self.is_decided(slot)
+            && node.status(slot).is_none()
+            && is_open_to_all
+            && may_lead
+            && !self.is_void(slot)
+        {
             self.enter(slot, self.leadership.candidacy.clone(), node, now);
         }
     }
 
-    /// Takes part in a slot with this proposal, or with what an earlier incarnation has voted for. There is no waiting for a leader whose successor is elected.
-    pub(super) fn enter(&mut self, slot: u64, batch: Batch, node: &mut Node<SlotVoting<Batch>>, now: u64) {
+    /// Takes part in a slot with this proposal, or with what an earlier incarnation has voted for.
+    /// There is no waiting for a leader whose successor is elected.
+    pub(super) fn enter(
+        &mut self,
+        slot: u64,
+        batch: Batch,
+        node: &mut Node<SlotVoting<Batch>>,
+        now: u64,
+    ) {
         let parameters = self.parameters(slot);
         self.voting.end = self.voting.end.max(slot + 1);
         // That the node does not know the slot was asked before, and there is room for a window.

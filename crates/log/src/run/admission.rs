@@ -1,4 +1,5 @@
-//! How a replica finds its place at a start: from its configuration, its data directory, and the replica that it was told to contact.
+//! How a replica finds its place at a start: from its configuration, its data directory, and the
+//! replica that it was told to contact.
 //!
 //! | the data directory | started as a member | started to join |
 //! |---|---|---|
@@ -43,11 +44,22 @@ pub(crate) struct Admission {
 
 impl Admission {
     /// Asks a running replica if the start needs one, which blocks.
-    pub(crate) fn ask(env: &Environment, config: &Config, start: &Start) -> Result<Admission, ReplicaError> {
+    pub(crate) fn ask(
+        env: &Environment,
+        config: &Config,
+        start: &Start,
+    ) -> Result<Admission, ReplicaError> {
         let mut admission = Admission::new(env, config, start, None)?;
         if let Start::Join(address) | Start::Learner(address) = start {
-            let admin = Admin::new(&Access::of(&config.secret, config.certificates.as_deref())?, address.clone());
-            admission.contact = Some(admin.heartbeat().and_then(|heartbeat| Ok(Contact { heartbeat, members: admin.members()? })));
+            let admin = Admin::new(
+                &Access::of(&config.secret, config.certificates.as_deref())?,
+                address.clone(),
+            );
+            admission.contact = Some(
+                admin
+                    .heartbeat()
+                    .and_then(|heartbeat| Ok(Contact { heartbeat, members: admin.members()? })),
+            );
         }
         Ok(admission)
     }
@@ -60,14 +72,26 @@ impl Admission {
     ) -> Result<Admission, ReplicaError> {
         let given = config.locations().map_err(ReplicaError::Config)?;
         match (start, &config.storage) {
-            (Start::Join(_), None) => Err(ReplicaError::Config("a replica that joins needs a storage folder".into())),
-            (Start::Learner(_), Some(_)) => Err(ReplicaError::Config("expected a learner without a storage folder".into())),
-            _ => Ok(Admission { env: env.clone(), own: given[config.me].clone(), given, start: start.clone(), contact }),
+            (Start::Join(_), None) => {
+                Err(ReplicaError::Config("a replica that joins needs a storage folder".into()))
+            }
+            (Start::Learner(_), Some(_)) => {
+                Err(ReplicaError::Config("expected a learner without a storage folder".into()))
+            }
+            _ => Ok(Admission {
+                env: env.clone(),
+                own: given[config.me].clone(),
+                given,
+                start: start.clone(),
+                contact,
+            }),
         }
     }
 
     fn contact_error(&self, kind: io::ErrorKind, why: impl ToString) -> ReplicaError {
-        let (Start::Join(address) | Start::Learner(address)) = &self.start else { return ReplicaError::NotJoined };
+        let (Start::Join(address) | Start::Learner(address)) = &self.start else {
+            return ReplicaError::NotJoined;
+        };
         ReplicaError::Contact(address.to_string(), io::Error::new(kind, why.to_string()))
     }
 
@@ -76,37 +100,66 @@ impl Admission {
         match &self.contact {
             None => Err(ReplicaError::NotJoined),
             Some(Err(error)) => Err(self.contact_error(error.kind(), error)),
-            Some(Ok(Contact { members, .. })) if !members.list.is_empty() && members.epoch >= min_epoch => Ok(members),
-            Some(Ok(_)) => Err(self.contact_error(io::ErrorKind::Other, "this replica is behind, and does not know the members yet")),
+            Some(Ok(Contact { members, .. }))
+                if !members.list.is_empty() && members.epoch >= min_epoch =>
+            {
+                Ok(members)
+            }
+            Some(Ok(_)) => Err(self.contact_error(
+                io::ErrorKind::Other,
+                "this replica is behind, and does not know the members yet",
+            )),
         }
     }
 
-    /// The process id of this replica among these members; after them for a learner; `None` if it was removed.
-    pub(super) fn place<S: StateMachine>(&self, replica: &Replica<S>, members: &Members) -> Option<Pid> {
+    /// The process id of this replica among these members; after them for a learner; `None` if it
+    /// was removed.
+    pub(super) fn place<S: StateMachine>(
+        &self,
+        replica: &Replica<S>,
+        members: &Members,
+    ) -> Option<Pid> {
         let (place, n) = (members.place(self.own.identity()), members.list.len());
         let place = match self.start {
             Start::Learner(_) => place.is_none().then_some(n),
-            Start::Member | Start::Join(_) => place.or(replica.ticket().is_some_and(|ticket| ticket.admitted.is_none()).then_some(n)),
+            Start::Member | Start::Join(_) => place
+                .or(replica.ticket().is_some_and(|ticket| ticket.admitted.is_none()).then_some(n)),
         };
         place.map(Pid::new)
     }
 
     /// Reads a data directory into a new replica.
-    pub(super) fn restore<S: StateMachine>(&self, directory: &Path, machine: S) -> Result<(Disk, Replica<S>), ReplicaError> {
+    pub(super) fn restore<S: StateMachine>(
+        &self,
+        directory: &Path,
+        machine: S,
+    ) -> Result<(Disk, Replica<S>), ReplicaError> {
         let mut replica = Replica::new(Pid::new(0), 1, self.env.system.random(), machine);
         match Disk::restore(&self.env, directory, &self.own, &mut replica) {
             // Where the owner has a cluster, a replica has its name.
-            Err(ReplicaError::Environment(NetError::Refused { path, refusal: Refusal::Foreign { what: "cluster" } })) => {
-                Err(NetError::Refused { path, refusal: Refusal::Foreign { what: "replica, by its name or address" } }.into())
+            Err(ReplicaError::Environment(NetError::Refused {
+                path,
+                refusal: Refusal::Foreign { what: "cluster" },
+            })) => Err(NetError::Refused {
+                path,
+                refusal: Refusal::Foreign { what: "replica, by its name or address" },
             }
+            .into()),
             restored => restored.map(|disk| (disk, replica)),
         }
     }
 
-    /// The replica with what its data directory has, and the members with which it goes on. A refused directory is not written to.
-    pub(super) fn open<S: StateMachine>(&self, config: &Config, machine: S) -> Result<(Replica<S>, Option<Disk>, Members), ReplicaError> {
+    /// The replica with what its data directory has, and the members with which it goes on. A
+    /// refused directory is not written to.
+    pub(super) fn open<S: StateMachine>(
+        &self,
+        config: &Config,
+        machine: S,
+    ) -> Result<(Replica<S>, Option<Disk>, Members), ReplicaError> {
         let (mut disk, mut replica) = match &config.storage {
-            Some(directory) => self.restore(directory, machine).map(|(disk, replica)| (Some(disk), replica))?,
+            Some(directory) => {
+                self.restore(directory, machine).map(|(disk, replica)| (Some(disk), replica))?
+            }
             None => (None, self.replica_without_directory(machine)?),
         };
         if disk.as_ref().is_some_and(Disk::is_new) {
@@ -118,7 +171,12 @@ impl Admission {
                 Ok(()) | Err(Mismatch::EarlierRelease) => {}
                 Err(mismatch) => return Err(ReplicaError::OtherCluster(mismatch)),
             }
-            contact.heartbeat.credentials.charter().into_iter().for_each(|charter| replica.adopt_charter(charter.clone()));
+            contact
+                .heartbeat
+                .credentials
+                .charter()
+                .into_iter()
+                .for_each(|charter| replica.adopt_charter(charter.clone()));
         }
         let members = match self.start {
             Start::Member => self.members_of_member(&replica)?,
@@ -128,8 +186,13 @@ impl Admission {
         let is_learner = matches!(self.start, Start::Learner(_));
         let me = match self.place(&replica, &members) {
             Some(me) => me,
-            None if is_learner => return Err(ReplicaError::Config("expected a learner with a name that no member has".into())),
-            // It may be the only replica that knows of its removal. As a learner it serves the log until the members have it.
+            None if is_learner => {
+                return Err(ReplicaError::Config(
+                    "expected a learner with a name that no member has".into(),
+                ));
+            }
+            // It may be the only replica that knows of its removal. As a learner it serves the log
+            // until the members have it.
             None => Pid::new(members.list.len()),
         };
         replica.seat(me, &members);
@@ -140,34 +203,57 @@ impl Admission {
         Ok((replica, disk, members))
     }
 
-    fn replica_without_directory<S: StateMachine>(&self, machine: S) -> Result<Replica<S>, ReplicaError> {
+    fn replica_without_directory<S: StateMachine>(
+        &self,
+        machine: S,
+    ) -> Result<Replica<S>, ReplicaError> {
         let mut replica = Replica::restarted(Pid::new(0), 1, self.env.system.random(), machine);
         if replica.has_own_storage() && !matches!(self.start, Start::Learner(_)) {
-            return Err(ReplicaError::Config("a member with its state on disk needs a storage folder for the log".into()));
+            return Err(ReplicaError::Config(
+                "a member with its state on disk needs a storage folder for the log".into(),
+            ));
         }
         replica.resume_storage();
         replica.take_failure().map_or(Ok(replica), Err)
     }
 
-    fn members_of_member<S: StateMachine>(&self, replica: &Replica<S>) -> Result<Members, ReplicaError> {
+    fn members_of_member<S: StateMachine>(
+        &self,
+        replica: &Replica<S>,
+    ) -> Result<Members, ReplicaError> {
         let known = replica.members();
-        if replica.ticket().is_some_and(|ticket| ticket.admitted.is_none_or(|epoch| known.epoch < epoch)) {
+        if replica
+            .ticket()
+            .is_some_and(|ticket| ticket.admitted.is_none_or(|epoch| known.epoch < epoch))
+        {
             return Err(ReplicaError::NotJoined);
         }
-        let configured = || Members { epoch: 0, list: self.given.iter().map(|location| location.member(0)).collect() };
+        let configured = || Members {
+            epoch: 0,
+            list: self.given.iter().map(|location| location.member(0)).collect(),
+        };
         Ok(if known.list.is_empty() { configured() } else { known.clone() })
     }
 
-    fn members_of_joiner<S: StateMachine>(&self, replica: &mut Replica<S>) -> Result<Members, ReplicaError> {
+    fn members_of_joiner<S: StateMachine>(
+        &self,
+        replica: &mut Replica<S>,
+    ) -> Result<Members, ReplicaError> {
         let (known, own) = (replica.members().clone(), self.own.identity());
         match replica.ticket() {
-            // It stays with the members that it knows: all replicas may have lost later slots, and then need its vote to decide them again.
+            // It stays with the members that it knows: all replicas may have lost later slots, and
+            // then need its vote to decide them again.
             Some(Ticket { admitted: Some(epoch), .. }) if known.epoch >= epoch => return Ok(known),
             // Its state is from before it was added, and may list an earlier replica of its name.
-            Some(ticket) => return self.reported_members(ticket.admitted.unwrap_or(ticket.epoch).max(known.epoch)).cloned(),
+            Some(ticket) => {
+                return self
+                    .reported_members(ticket.admitted.unwrap_or(ticket.epoch).max(known.epoch))
+                    .cloned();
+            }
             None => {}
         }
-        // It has joined under an earlier release. The replica that it contacted then may be gone for good.
+        // It has joined under an earlier release. The replica that it contacted then may be gone
+        // for good.
         let has_joined = known.place(own).is_some_and(|me| known.list[me].life != 0);
         let reported = match self.reported_members(0) {
             Err(_) if has_joined => return Ok(known),
@@ -180,21 +266,30 @@ impl Admission {
         let is_blank = !replica.knows_place() && replica.applied() == 0;
         if is_blank && !is_listed {
             replica.request_membership(self.own.member(replica.life()), reported.epoch);
-        } else if !known.list.is_empty() && known.epoch >= reported.epoch && known.place(own).is_none() {
+        } else if !known.list.is_empty()
+            && known.epoch >= reported.epoch
+            && known.place(own).is_none()
+        {
             return Ok(known);
         } else if !is_listed {
             return Err(ReplicaError::Removed);
         } else if replica.standing().life.is_some() {
-            // The listed member may be a later replica of this name. Only earlier releases add a joiner without a ticket.
+            // The listed member may be a later replica of this name. Only earlier releases add a
+            // joiner without a ticket.
             replica.forget_place();
         }
         Ok(reported.clone())
     }
 
     pub(super) fn directory(&self, config: &Settings) -> Result<Directory, ReplicaError> {
-        let mut directory = Directory::open(&self.env.files, config.storage.as_deref(), self.given.clone())?;
-        let reported =
-            self.contact.iter().flatten().flat_map(|contact| &contact.heartbeat.replicas).filter_map(|replica| replica.location.as_ref());
+        let mut directory =
+            Directory::open(&self.env.files, config.storage.as_deref(), self.given.clone())?;
+        let reported = self
+            .contact
+            .iter()
+            .flatten()
+            .flat_map(|contact| &contact.heartbeat.replicas)
+            .filter_map(|replica| replica.location.as_ref());
         reported.chain([&self.own]).for_each(|location| _ = directory.learn(location));
         // A replica starts on a full disk, too.
         if let Err(error) = directory.store() {

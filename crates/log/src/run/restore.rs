@@ -1,6 +1,7 @@
 //! Makes a backup the data directory of the only member of a new cluster.
 //!
-//! The identity of that cluster is drawn here, so no two restores have the same. Further members join.
+//! The identity of that cluster is drawn here, so no two restores have the same. Further members
+//! join.
 
 use crate::backup::{self, Backup, BackupError};
 use crate::cluster::ClusterId;
@@ -21,7 +22,8 @@ pub struct Restored {
     pub backup: Backup,
 }
 
-/// Why a backup was not restored. Only [`Failed`](RestoreError::Failed) may have changed the data directory.
+/// Why a backup was not restored. Only [`Failed`](RestoreError::Failed) may have changed the data
+/// directory.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum RestoreError {
@@ -30,8 +32,9 @@ pub enum RestoreError {
     Config(String),
     /// The configuration lists this many replicas instead of one.
     #[error(
-        "expected a configuration with this replica alone, found {0} replicas; each restore creates a cluster of its own, so restore one \
-         replica, start it, and let the others join it"
+        "expected a configuration with this replica alone, found {0} replicas; each restore \
+         creates a cluster of its own, so restore one replica, start it, and let the others join \
+         it"
     )]
     SeveralMembers(usize),
     /// The data directory has files.
@@ -48,7 +51,8 @@ pub enum RestoreError {
     /// The file is no complete and intact backup.
     #[error(transparent)]
     Backup(#[from] BackupError),
-    /// The backup is intact, but the state machine does not accept its state. A state on disk may have installed it first.
+    /// The backup is intact, but the state machine does not accept its state. A state on disk may
+    /// have installed it first.
     #[error("{path}: {why}")]
     Rejected {
         /// The backup.
@@ -56,7 +60,8 @@ pub enum RestoreError {
         /// The reason that the state machine gives.
         why: String,
     },
-    /// The storage has failed, or the state machine has panicked. No replica starts from what was written.
+    /// The storage has failed, or the state machine has panicked. No replica starts from what was
+    /// written.
     #[error("the restore has failed: {0}")]
     Failed(String),
 }
@@ -73,12 +78,18 @@ pub(crate) fn restore<S: StateMachine>(
     machine: S,
 ) -> Result<Restored, RestoreError> {
     let locations = config.locations().map_err(RestoreError::Config)?;
-    let [own]: [Location; 1] = locations.try_into().map_err(|all: Vec<_>| RestoreError::SeveralMembers(all.len()))?;
-    let directory = config.storage.as_deref().ok_or_else(|| RestoreError::Config("a restore needs a data directory".into()))?;
+    let [own]: [Location; 1] =
+        locations.try_into().map_err(|all: Vec<_>| RestoreError::SeveralMembers(all.len()))?;
+    let directory = config
+        .storage
+        .as_deref()
+        .ok_or_else(|| RestoreError::Config("a restore needs a data directory".into()))?;
     let mut replica = Replica::new(Pid::new(0), 1, env.system.random(), machine);
     // A state on disk may keep its own files in the data directory.
     let found = Disk::first_file(env, directory, replica.has_own_storage());
-    if let Some(file) = found.map_err(|error| failed(format_args!("{}: {error}", directory.display())))? {
+    if let Some(file) =
+        found.map_err(|error| failed(format_args!("{}: {error}", directory.display())))?
+    {
         return Err(RestoreError::DirectoryNotEmpty { directory: directory.into(), file });
     }
     replica.resume_storage();
@@ -88,10 +99,13 @@ pub(crate) fn restore<S: StateMachine>(
     replica.take_failure().map_or(Ok(()), |failure| Err(failed(failure)))?;
 
     let (mut reader, mut is_readable) = (replica.machine().snapshot_reader(), true);
-    let (backup, head) = backup::read(file, path, |bytes| is_readable = is_readable && reader.put(bytes))?;
+    let (backup, head) =
+        backup::read(file, path, |bytes| is_readable = is_readable && reader.put(bytes))?;
     replica.adopt(head.bytes(), reader, is_readable);
     let why = match replica.take_failure() {
-        Some(ReplicaError::Machine(_, Some(fault))) => Some(format!("this program cannot use the state in the backup: {fault}")),
+        Some(ReplicaError::Machine(_, Some(fault))) => {
+            Some(format!("this program cannot use the state in the backup: {fault}"))
+        }
         Some(_) => Some("the backup belongs to another state machine".into()),
         None => (replica.applied() == 0).then(|| "the backup has no state".into()),
     };

@@ -1,4 +1,5 @@
-//! How this replica catches up when it is behind: it asks another one for the log, and takes the state if the log does not go back so far.
+//! How this replica catches up when it is behind: it asks another one for the log, and takes the
+//! state if the log does not go back so far.
 //!
 //! The other side is in [`super::serving`].
 
@@ -13,13 +14,15 @@ use crate::network::Network;
 use crate::snapshot::{Incoming, SnapshotId};
 use heardof_net::ClientId;
 
-/// How long a replica that is behind waits for an answer before it asks the next one, in nanoseconds.
+/// How long a replica that is behind waits for an answer before it asks the next one, in
+/// nanoseconds.
 const ASK_AGAIN: u64 = 100_000_000;
 /// How often a replica that waits for a snapshot asks whether it is written, in nanoseconds.
 const WRITTEN: u64 = 10_000_000;
 /// So long after its start a replica does without an answer to the question whether it is behind.
 const CAUGHT_UP: u64 = 300_000_000;
-/// So long after the start of a replica it does not write its state on its disk: it may be about to take that of another one.
+/// So long after the start of a replica it does not write its state on its disk: it may be about to
+/// take that of another one.
 pub(super) const SETTLED: u64 = 2_000_000_000;
 
 /// What this replica asks for to catch up.
@@ -82,7 +85,14 @@ impl Coming {
 impl CatchUp {
     /// `source` is asked first, at once if there are other replicas: there may be a log already.
     pub(super) fn new(source: usize, has_others: bool) -> CatchUp {
-        CatchUp { source, ask_at: 0, is_due: has_others, learns: false, fetch: None, old: OldParts::default() }
+        CatchUp {
+            source,
+            ask_at: 0,
+            is_due: has_others,
+            learns: false,
+            fetch: None,
+            old: OldParts::default(),
+        }
     }
 
     pub(super) fn is_fetching(&self) -> bool {
@@ -96,7 +106,8 @@ impl CatchUp {
 }
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
-    /// Asks another replica for the log if this one is behind. Own commands are held back until that is clear.
+    /// Asks another replica for the log if this one is behind. Own commands are held back until
+    /// that is clear.
     pub(super) fn look_whether_behind(&mut self) {
         if self.now >= self.catch_up.ask_at
             && self.catch_up.fetch.is_none()
@@ -113,7 +124,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// This replica is to be asked for the log in this turn.
     fn ask_for_log(&mut self, source: usize) {
-        (self.catch_up.source, self.catch_up.ask_at, self.catch_up.is_due) = (source, self.now + ASK_AGAIN + self.timing.round_trip, true);
+        (self.catch_up.source, self.catch_up.ask_at, self.catch_up.is_due) =
+            (source, self.now + ASK_AGAIN + self.timing.round_trip, true);
     }
 
     /// Sends the question for the log, if it is due.
@@ -122,20 +134,26 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             && let Some(link) = self.lively_link(self.catch_up.source, clients)
         {
             let how = if self.replica.is_learner() { FOLLOW } else { 1 };
-            clients.write(link, |out| frame(out, kind::ASK, &[&self.replica.applied().to_le_bytes(), &[how]]));
+            clients.write(link, |out| {
+                frame(out, kind::ASK, &[&self.replica.applied().to_le_bytes(), &[how]])
+            });
         }
     }
 
     /// A replica has sent what a slot has decided.
     pub(super) fn learn(&mut self, slot: u64, batch: Batch) {
         self.replica.learn(slot, batch);
-        (self.catch_up.learns, self.catch_up.ask_at) = (true, self.now + ASK_AGAIN + self.timing.round_trip);
+        (self.catch_up.learns, self.catch_up.ask_at) =
+            (true, self.now + ASK_AGAIN + self.timing.round_trip);
     }
 
-    /// A replica has sent all that it had to send. If that was something, there may be more. Before all of it is here, the same would come again.
+    /// A replica has sent all that it had to send. If that was something, there may be more. Before
+    /// all of it is here, the same would come again.
     pub(super) fn log_ended(&mut self, from: ClientId) {
         let Server { catch_up, peers, replica, .. } = self;
-        let is_source = |fetch: &mut Fetch| matches!(fetch.coming, Coming::Nothing) && peers.list[fetch.source].link == Some(from);
+        let is_source = |fetch: &mut Fetch| {
+            matches!(fetch.coming, Coming::Nothing) && peers.list[fetch.source].link == Some(from)
+        };
         // If it was to have a snapshot, none is needed after all.
         catch_up.fetch.take_if(is_source);
         if !catch_up.learns && catch_up.fetch.is_none() {
@@ -146,11 +164,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
     }
 
-    /// Whether a snapshot for the disk should wait: something else as large as the state is in memory, or may be soon. During a rolling
-    /// upgrade it waits, too, so that it is written in the new format.
+    /// Whether a snapshot for the disk should wait: something else as large as the state is in
+    /// memory, or may be soon. During a rolling upgrade it waits, too, so that it is written in the
+    /// new format.
     pub(super) fn postpones_snapshot(&self) -> bool {
         let is_upgrading = self.peers.identity.is_upgrading();
-        self.outgoing.is_there() || self.catch_up.fetch.is_some() || self.has_others() && self.now < SETTLED || is_upgrading
+        self.outgoing.is_there()
+            || self.catch_up.fetch.is_some()
+            || self.has_others() && self.now < SETTLED
+            || is_upgrading
     }
 
     /// Another replica, which was asked for the log, has a snapshot as of this slot.
@@ -166,7 +188,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             Coming::Parts(incoming) if incoming.id() == id => incoming.ask_again(),
             other => {
                 *other = Coming::Parts(Incoming::new(id));
-                events.emit(&Event::info("takes_snapshot").with("slot", slot).with("bytes", id.length).with("from", source));
+                events.emit(
+                    &Event::info("takes_snapshot")
+                        .with("slot", slot)
+                        .with("bytes", id.length)
+                        .with("from", source),
+                );
             }
         }
         Some(())
@@ -176,10 +203,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn offered_stream(&mut self, from: ClientId, slot: u64, body: &[u8]) -> Option<()> {
         let (id, head) = body.split_first_chunk()?;
         let (id, head) = (u64::from_le_bytes(*id), u64::from_le_bytes(head.try_into().ok()?));
-        let (events, env, reader) = (self.events.sink.clone(), self.env.clone(), self.replica.machine().snapshot_reader());
+        let (events, env, reader) =
+            (self.events.sink.clone(), self.env.clone(), self.replica.machine().snapshot_reader());
         let Some((fetch, source)) = self.fetch_from(from, slot) else { return Some(()) };
         match &mut fetch.coming {
-            Coming::Stream(receiver) if (receiver.id, receiver.slot) == (id, slot) => receiver.ask_again(),
+            Coming::Stream(receiver) if (receiver.id, receiver.slot) == (id, slot) => {
+                receiver.ask_again()
+            }
             other => {
                 *other = Coming::Stream(StateReceiver::new(&env, slot, id, head, reader));
                 events.emit(&Event::info("takes_snapshot").with("slot", slot).with("from", source));
@@ -188,7 +218,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         Some(())
     }
 
-    /// Takes the state as of this slot from the replica that offers it, if it is needed and comes from no other one. Returns the name of that replica, too.
+    /// Takes the state as of this slot from the replica that offers it, if it is needed and comes
+    /// from no other one. Returns the name of that replica, too.
     fn fetch_from(&mut self, from: ClientId, slot: u64) -> Option<(&mut Fetch, String)> {
         let source = self.peers.at(from)?;
         let is_other = self.catch_up.fetch.as_ref().is_some_and(|fetch| fetch.source != source);
@@ -196,7 +227,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             return None;
         }
         self.replica.hold(true);
-        let new = Fetch { source, coming: Coming::Nothing, ask_at: None, silent_at: 0, silences: 0 };
+        let new =
+            Fetch { source, coming: Coming::Nothing, ask_at: None, silent_at: 0, silences: 0 };
         let fetch = self.catch_up.fetch.get_or_insert(new);
         (fetch.ask_at, fetch.silent_at) = (None, self.now + SILENT);
         Some((fetch, self.peers.directory.name(&self.members.list[source])))
@@ -216,11 +248,14 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             fetch.silent_at = self.now + SILENT;
         }
         if matches!(&fetch.coming, Coming::Parts(incoming) if incoming.is_complete())
-            && let Some(Fetch { coming: Coming::Parts(incoming), source, .. }) = self.catch_up.fetch.take()
+            && let Some(Fetch { coming: Coming::Parts(incoming), source, .. }) =
+                self.catch_up.fetch.take()
         {
             match incoming.into_whole() {
                 Some(snapshot) => self.take_snapshot(&snapshot),
-                None => self.events.emit(&Event::warn("snapshot").with("why", "its digest differs from the offered one")),
+                None => self.events.emit(
+                    &Event::warn("snapshot").with("why", "its digest differs from the offered one"),
+                ),
             }
             // What was decided since then.
             self.ask_for_log(source);
@@ -232,7 +267,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn stream_ends(&mut self, id: u64, body: &[u8]) -> Option<()> {
         let (length, digest) = body.split_first_chunk()?;
         if let Some(Fetch { coming: Coming::Stream(receiver), .. }) = &mut self.catch_up.fetch {
-            receiver.ends(id, u64::from_le_bytes(*length), u64::from_le_bytes(digest.try_into().ok()?));
+            receiver.ends(
+                id,
+                u64::from_le_bytes(*length),
+                u64::from_le_bytes(digest.try_into().ok()?),
+            );
         }
         Some(())
     }
@@ -243,20 +282,29 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.has_state(unanswered);
     }
 
-    /// This replica has the state of another one. The clients of these sessions have commands in it whose answers are lost.
+    /// This replica has the state of another one. The clients of these sessions have commands in it
+    /// whose answers are lost.
     fn has_state(&mut self, unanswered: Option<Vec<u32>>) {
         // Otherwise the replica has failed.
         let Some(unanswered) = unanswered else { return };
         let Server { connections: Connections { by_session, hang_up, .. }, embedded, .. } = self;
         let clients = unanswered.into_iter().map(|session| by_session.get(session));
-        hang_up.extend(clients.filter(|client| !embedded.as_mut().is_some_and(|sessions| sessions.forget(*client))));
+        hang_up.extend(
+            clients.filter(|client| {
+                !embedded.as_mut().is_some_and(|sessions| sessions.forget(*client))
+            }),
+        );
         self.events.emit(&Event::info("has_snapshot").with("slot", self.replica.applied()));
     }
 
     /// Asks for more of the state that this replica needs, or for one from another replica.
     pub(super) fn fetch_more(&mut self, clients: &mut impl Network) {
         let applied = self.replica.applied();
-        let Some(fetch) = self.catch_up.fetch.take_if(|fetch| fetch.coming.slot().is_none_or(|slot| slot > applied)) else {
+        let Some(fetch) = self
+            .catch_up
+            .fetch
+            .take_if(|fetch| fetch.coming.slot().is_none_or(|slot| slot > applied))
+        else {
             // The log has brought more.
             return self.env.free(self.catch_up.fetch.take());
         };
@@ -282,7 +330,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 Coming::Stream(receiver) => Some((receiver.id, receiver.wants()?)),
             };
             while let Some((id, range)) = next() {
-                frame(&mut out, kind::PARTS, &[&id.to_le_bytes(), &range.start.to_le_bytes(), &range.end.to_le_bytes()]);
+                frame(
+                    &mut out,
+                    kind::PARTS,
+                    &[&id.to_le_bytes(), &range.start.to_le_bytes(), &range.end.to_le_bytes()],
+                );
             }
         }
         if !out.is_empty()
@@ -293,7 +345,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.catch_up.fetch = Some(fetch);
     }
 
-    /// Takes the state that has come as a stream, if it is read to its end. Otherwise the fetch goes on.
+    /// Takes the state that has come as a stream, if it is read to its end. Otherwise the fetch
+    /// goes on.
     fn end_stream(&mut self, mut fetch: Fetch) -> Option<Fetch> {
         match &fetch.coming {
             Coming::Stream(receiver) if receiver.is_over() => {}
@@ -312,7 +365,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                     let unanswered = self.replica.adopt(&head, reader, is_readable);
                     self.has_state(unanswered);
                 }
-                None => self.events.emit(&Event::warn("snapshot").with("why", "its digest differs from the offered one")),
+                None => self.events.emit(
+                    &Event::warn("snapshot").with("why", "its digest differs from the offered one"),
+                ),
             }
         }
         self.ask_for_log(fetch.source);
@@ -326,7 +381,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
     }
 
-    /// A part of a snapshot from a replica of the version before, which sends all of them at once: `place 8 │ bytes`. Those of one connection belong together.
+    /// A part of a snapshot from a replica of the version before, which sends all of them at once:
+    /// `place 8 │ bytes`. Those of one connection belong together.
     pub(super) fn old_part(&mut self, from: ClientId, length: u64, body: &[u8]) -> Option<()> {
         let (place, bytes) = body.split_first_chunk()?;
         let place = u64::from_le_bytes(*place);

@@ -1,4 +1,5 @@
-//! Replicas compare digests of their states at the same slots. A replica ends if a majority agrees on another state than its own.
+//! Replicas compare digests of their states at the same slots. A replica ends if a majority agrees
+//! on another state than its own.
 //!
 //! Without such a majority no state is known to be the right one, so the replicas warn and go on.
 
@@ -40,13 +41,16 @@ impl Comparison {
         self.differing.len()
     }
 
-    /// Compares with the n members, of which this replica may be one. Returns those that have begun to differ, each with the slot.
+    /// Compares with the n members, of which this replica may be one. Returns those that have begun
+    /// to differ, each with the slot.
     fn judge(&mut self, n: usize, is_member: bool) -> Vec<(usize, u64)> {
         let mut differing = BTreeMap::new();
         for &(slot, own) in &self.own {
             let mut votes = BTreeMap::from([(own, usize::from(is_member))]);
             for (who, digests) in &self.theirs {
-                let Some(&(_, digest)) = digests.iter().find(|(at, _)| *at == slot) else { continue };
+                let Some(&(_, digest)) = digests.iter().find(|(at, _)| *at == slot) else {
+                    continue;
+                };
                 *votes.entry(digest).or_default() += 1;
                 differing.insert(*who, (digest != own).then_some(slot));
             }
@@ -57,7 +61,8 @@ impl Comparison {
             }
         }
         let differing = differing.iter().filter_map(|(who, slot)| Some((*who, (*slot)?)));
-        let before = std::mem::replace(&mut self.differing, differing.clone().map(|(who, _)| who).collect());
+        let before =
+            std::mem::replace(&mut self.differing, differing.clone().map(|(who, _)| who).collect());
         differing.filter(|(who, _)| !before.contains(who)).collect()
     }
 }
@@ -70,11 +75,16 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             own.drain(..own.len().saturating_sub(KEPT));
         }
         match self.replica.take_checkpoint() {
-            Some((slot, digest)) if running.is_none() => *running = Some((slot, self.env.spawn(digest))),
+            Some((slot, digest)) if running.is_none() => {
+                *running = Some((slot, self.env.spawn(digest)))
+            }
             skipped => self.env.free(skipped),
         }
-        for (who, slot) in self.comparison.judge(self.replica.place().1, !self.replica.is_learner()) {
-            self.events.emit(&Event::warn("states_differ").with("slot", slot).with("replica", self.name(who)));
+        for (who, slot) in self.comparison.judge(self.replica.place().1, !self.replica.is_learner())
+        {
+            self.events.emit(
+                &Event::warn("states_differ").with("slot", slot).with("replica", self.name(who)),
+            );
         }
         if let Some(slot) = self.comparison.outvoted {
             self.events.emit(&Event::warn("diverged").with("slot", slot));
@@ -89,7 +99,8 @@ mod tests {
 
     #[test]
     fn only_a_majority_tells_which_state_is_right() {
-        // The own digest is 1. Members, whether this is one, the digests of others; verified, outvoted, how many differ.
+        // The own digest is 1. Members, whether this is one, the digests of others; verified,
+        // outvoted, how many differ.
         for (n, is_member, theirs, expected) in [
             (3, true, &[1, 2][..], (true, false, 1)),
             (3, true, &[2, 2], (false, true, 2)),
@@ -100,9 +111,16 @@ mod tests {
             (1, false, &[2], (false, true, 1)),
         ] {
             let mut comparison = Comparison { own: [(9, 1)].into(), ..Comparison::default() };
-            theirs.iter().enumerate().for_each(|(who, digest)| comparison.heard(who, vec![(8, 7), (9, *digest)]));
+            theirs
+                .iter()
+                .enumerate()
+                .for_each(|(who, digest)| comparison.heard(who, vec![(8, 7), (9, *digest)]));
             let differ = comparison.judge(n, is_member).len();
-            assert_eq!((comparison.verified.is_some(), comparison.outvoted.is_some(), differ), expected, "{n}, {theirs:?}");
+            assert_eq!(
+                (comparison.verified.is_some(), comparison.outvoted.is_some(), differ),
+                expected,
+                "{n}, {theirs:?}"
+            );
             assert_eq!(comparison.judge(n, is_member), [], "each is reported once");
         }
     }

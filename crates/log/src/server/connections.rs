@@ -1,6 +1,7 @@
 //! The connections of a server, and the limits on each client's requests in flight.
 //!
-//! The index of a connection is its client's session in the log: the next client at that index continues the command numbers.
+//! The index of a connection is its client's session in the log: the next client at that index
+//! continues the command numbers.
 
 use super::{Protocol, Server};
 use crate::cluster::Credentials;
@@ -15,7 +16,8 @@ const ANSWERS: usize = 512 * 1024;
 const AT_ONCE: (usize, usize) = (2, 4096);
 /// How long an answer is assumed to be before there was one.
 const UNKNOWN: usize = 32 * 1024;
-/// With so many bytes of commands waiting, no client is read from until half of them have gone. That is enough for the log to be busy; more would only wait longer.
+/// With so many bytes of commands waiting, no client is read from until half of them have gone.
+/// That is enough for the log to be busy; more would only wait longer.
 pub(super) const WAITING: usize = 1 << 20;
 
 /// What is at the other end of a connection.
@@ -26,8 +28,8 @@ pub(super) enum Connection<C> {
     Certified,
     /// A client, with what its protocol keeps.
     Client(C, Flow),
-    /// A replica that has called this one, and may ask. It is trusted if it knows the secret of the replicas, or they have none. An operator
-    /// is such a caller, too, but shows no credentials.
+    /// A replica that has called this one, and may ask. It is trusted if it knows the secret of the
+    /// replicas, or they have none. An operator is such a caller, too, but shows no credentials.
     Caller { is_trusted: bool, credentials: Option<Box<Credentials>> },
     /// A replica that this one has called: its answers are believed.
     Called,
@@ -83,7 +85,8 @@ pub(super) struct Connections<C> {
     pub(super) out: Vec<(ClientId, Vec<u8>)>,
     /// Which connections are to be closed.
     pub(super) hang_up: Vec<ClientId>,
-    /// The connections beyond the limit of clients. Only replicas, operators and health checks are served there.
+    /// The connections beyond the limit of clients. Only replicas, operators and health checks are
+    /// served there.
     pub(super) overflow: Vec<ClientId>,
 }
 
@@ -128,8 +131,12 @@ impl<C> Connections<C> {
     /// Notes which connections are beyond the limit of clients, and keeps those of replicas.
     #[inline]
     pub(super) fn update_overflow(&mut self, clients: &mut impl Network) {
-        let is_replica =
-            |client: &&ClientId| matches!(self.all.get(client), Some(Connection::Caller { is_trusted: true, credentials: Some(_) }));
+        let is_replica = |client: &&ClientId| {
+            matches!(
+                self.all.get(client),
+                Some(Connection::Caller { is_trusted: true, credentials: Some(_) })
+            )
+        };
         self.overflow.iter().filter(is_replica).for_each(|client| clients.keep(*client));
         self.overflow.clear();
         self.overflow.extend(clients.overflow());
@@ -150,8 +157,8 @@ pub(super) fn session_of(client: ClientId) -> u32 {
 }
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
-    /// Reads again from clients that were held, once half of what they may have under way is answered. The one that was served longest ago goes first: a few may fill all
-    /// there is.
+    /// Reads again from clients that were held, once half of what they may have under way is
+    /// answered. The one that was served longest ago goes first: a few may fill all there is.
     pub(super) fn listen_again(&mut self, clients: &mut impl Network) {
         if self.replica.waiting() > WAITING / 2 {
             return;

@@ -1,10 +1,12 @@
-//! Commands of the program that a replica is part of. They need no connection: the program puts them into a queue of its own, and wakes the replica.
+//! Commands of the program that a replica is part of. They need no connection: the program puts
+//! them into a queue of its own, and wakes the replica.
 //!
 //! ```text
 //!   program ──► its queue ──► [`Embedded::submit`] ──► replica ──► [`StateMachine::apply`](crate::StateMachine::apply)
 //! ```
 //!
-//! Answers do not come back this way: the state machine belongs to the program, so the program sees each command when it is executed.
+//! Answers do not come back this way: the state machine belongs to the program, so the program sees
+//! each command when it is executed.
 
 use super::connections::{Flow, session_of};
 use super::handle::{Calls, Handle, ServerState};
@@ -28,12 +30,15 @@ pub(super) struct Sessions([Session; 2]);
 impl Sessions {
     /// Counts answers, if they are for one of these sessions.
     pub(super) fn answered(&mut self, client: ClientId, answered: &[Answered]) -> bool {
-        let Some(session) = self.0.iter_mut().find(|session| session.client == client) else { return false };
+        let Some(session) = self.0.iter_mut().find(|session| session.client == client) else {
+            return false;
+        };
         answered.iter().for_each(|answered| session.flow.answer(answered.to - answered.from));
         true
     }
 
-    /// The answers to what this session has under way are lost, and nothing is to wait for them. False: it is none of these sessions.
+    /// The answers to what this session has under way are lost, and nothing is to wait for them.
+    /// False: it is none of these sessions.
     pub(super) fn forget(&mut self, client: ClientId) -> bool {
         let session = self.0.iter_mut().find(|session| session.client == client);
         session.map(|session| session.flow.open = 0).is_some()
@@ -60,17 +65,45 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.embedded = Some(Sessions([(); 2].map(|()| {
             let client = clients.reserve();
             self.connections.by_session.put(client);
-            Session { client, flow: Flow::without_answers(self.replica.next(session_of(client))), has_more: true }
+            Session {
+                client,
+                flow: Flow::without_answers(self.replica.next(session_of(client))),
+                has_more: true,
+            }
         })));
     }
 
     /// Takes the program's requests of this turn.
     pub(super) fn submit_embedded(&mut self) {
-        let Server { replica, protocol, connections, me, disk, waiting, versions, embedded, heartbeats, .. } = self;
-        let (Some(Sessions(sessions)), Some(program)) = (embedded, protocol.embedded()) else { return };
-        let state = ServerState::of(replica, versions, disk.as_ref(), connections, &heartbeats.health);
-        for (Session { client, flow, has_more }, kind) in sessions.iter_mut().zip([Requests::Commands, Requests::Reads]) {
-            let mut handle = Handle { replica: &mut *replica, me: *me, client: *client, flow, waiting, state, calls: Calls::default() };
+        let Server {
+            replica,
+            protocol,
+            connections,
+            me,
+            disk,
+            waiting,
+            versions,
+            embedded,
+            heartbeats,
+            ..
+        } = self;
+        let (Some(Sessions(sessions)), Some(program)) = (embedded, protocol.embedded()) else {
+            return;
+        };
+        let state =
+            ServerState::of(replica, versions, disk.as_ref(), connections, &heartbeats.health);
+        for (Session { client, flow, has_more }, kind) in
+            sessions.iter_mut().zip([Requests::Commands, Requests::Reads])
+        {
+            let mut handle = Handle {
+                replica: &mut *replica,
+                me: *me,
+                client: *client,
+                flow,
+                waiting,
+                state,
+                calls: Calls::default(),
+            };
             *has_more = program.submit(kind, &mut handle);
         }
     }

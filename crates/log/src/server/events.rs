@@ -31,12 +31,19 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let full_disk = self.disk.as_ref().map_or(0, |disk| disk.full);
         let slot = replica.applied();
         if takes_part != events.takes_part {
-            events.emit(&Event::info(if takes_part { "takes_part" } else { "learns" }).with("slot", slot));
+            events.emit(
+                &Event::info(if takes_part { "takes_part" } else { "learns" }).with("slot", slot),
+            );
         }
         if takes_part && events.leader != Some(leader) && !replica.has_left_epoch() {
             let peer = peers.directory.name(&members.list[leader.index()]);
             heartbeats.hurry();
-            events.emit(&Event::info("leader").with("slot", slot).with("leader", peer).with("here", leader == *me));
+            events.emit(
+                &Event::info("leader")
+                    .with("slot", slot)
+                    .with("leader", peer)
+                    .with("here", leader == *me),
+            );
             events.leader = Some(leader);
         }
         if full_disk > events.full_disk {

@@ -81,7 +81,11 @@ impl<S: StateMachine> ReplicaHandle for Handle<'_, S> {
     }
     #[inline]
     fn room(&self) -> usize {
-        if self.state.is_full || self.replica.waiting() > WAITING { 0 } else { self.flow.most().saturating_sub(self.flow.open) }
+        if self.state.is_full || self.replica.waiting() > WAITING {
+            0
+        } else {
+            self.flow.most().saturating_sub(self.flow.open)
+        }
     }
     fn say(&mut self, bytes: &[u8]) {
         self.calls.said.extend_from_slice(bytes);

@@ -1,7 +1,9 @@
-//! Replicas ask each other five times a second how far they are. From the answers follow readiness, lag, round trips and new addresses.
+//! Replicas ask each other five times a second how far they are. From the answers follow readiness,
+//! lag, round trips and new addresses.
 //!
-//! A heartbeat is also the first message of each connection, and carries the [credentials](super::identity) of its sender. It is sent as a question about the members, which earlier releases answer with some text
-//! instead of closing the connection.
+//! A heartbeat is also the first message of each connection, and carries the
+//! [credentials](super::identity) of its sender. It is sent as a question about the members, which
+//! earlier releases answer with some text instead of closing the connection.
 
 use super::connections::Connection;
 use super::messages::{frame, kind};
@@ -68,7 +70,12 @@ impl Heartbeat {
 
 impl Heartbeats {
     pub(super) fn new(n: usize) -> Heartbeats {
-        Heartbeats { health: Health::default(), contacts: vec![Contact::default(); n], learners: BTreeMap::new(), ask_at: 0 }
+        Heartbeats {
+            health: Health::default(),
+            contacts: vec![Contact::default(); n],
+            learners: BTreeMap::new(),
+            ask_at: 0,
+        }
     }
 
     pub(super) fn link_is_gone(&mut self, to: usize) {
@@ -76,7 +83,8 @@ impl Heartbeats {
         (contact.asked, contact.answered, contact.epoch) = (None, None, None);
     }
 
-    /// The epoch of a replica, if its release reports that. It does not change while a connection lasts.
+    /// The epoch of a replica, if its release reports that. It does not change while a connection
+    /// lasts.
     pub(super) fn epoch_of(&self, who: usize) -> Option<u64> {
         self.contacts[who].epoch.map(|epoch| epoch.number)
     }
@@ -108,25 +116,37 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.propose_charter();
         self.update_health();
         for to in self.others() {
-            if let Some(link) = self.link(to, clients).filter(|_| self.heartbeats.contacts[to].asked.is_none()) {
+            if let Some(link) =
+                self.link(to, clients).filter(|_| self.heartbeats.contacts[to].asked.is_none())
+            {
                 self.send_heartbeat(to, link, clients);
             }
         }
     }
 
-    /// As the first message of a connection, it keeps a replica from answering what is meant for another one.
+    /// As the first message of a connection, it keeps a replica from answering what is meant for
+    /// another one.
     pub(super) fn send_heartbeat(&mut self, to: usize, link: ClientId, clients: &mut impl Network) {
         let contact = &mut self.heartbeats.contacts[to];
         contact.asked = Some(Question { sent_at: self.now, applied: self.replica.applied() });
         let theirs = contact.report.map(|report| report.applied);
-        clients.send(link, &Heartbeat { to: Some(self.callee(to)), time: Some(self.now), ..self.heartbeat(theirs) }.to_frame());
+        clients.send(
+            link,
+            &Heartbeat {
+                to: Some(self.callee(to)),
+                time: Some(self.now),
+                ..self.heartbeat(theirs)
+            }
+            .to_frame(),
+        );
     }
 
     fn callee(&self, process: usize) -> Callee {
         Callee { epoch: self.members.epoch, process, identity: self.members.list[process].peer }
     }
 
-    /// The heartbeat for a replica that has applied so many slots. Only the one that is ahead can know the hash of both logs.
+    /// The heartbeat for a replica that has applied so many slots. Only the one that is ahead can
+    /// know the hash of both logs.
     pub(super) fn heartbeat(&self, their_applied: Option<u64>) -> Heartbeat {
         let Server { replica, members, .. } = self;
         let (identity, applied) = (members.list[self.me.index()].peer, replica.applied());
@@ -138,33 +158,41 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             digests: self.comparison.own(),
             epoch: Some(Epoch { number: members.epoch, members: replica.place().1 }),
             credentials: replica.credentials(),
-            histories: slots.filter_map(|slot| Some((slot, replica.history_before(slot)?))).collect(),
+            histories: slots
+                .filter_map(|slot| Some((slot, replica.history_before(slot)?)))
+                .collect(),
             time: None,
         }
     }
 
-    /// Answers a replica or an operator. `None`: it has called the earlier address of another replica.
+    /// Answers a replica or an operator. `None`: it has called the earlier address of another
+    /// replica.
     pub(super) fn answer_heartbeat(&mut self, from: ClientId, beat: &Heartbeat) -> Option<()> {
         let own = self.callee(self.me.index());
         if beat.to.is_some_and(|to| !to.is(&own)) {
             return None;
         }
         if beat.from.is_some() {
-            if let Some(Connection::Caller { credentials, .. }) = self.connections.all.get_mut(&from) {
+            if let Some(Connection::Caller { credentials, .. }) =
+                self.connections.all.get_mut(&from)
+            {
                 *credentials = Some(beat.credentials.clone().into());
             }
             if self.check_heartbeat(beat, beat.to.is_some_and(|to| to.identity == own.identity)) {
                 self.note_caller(from, beat);
             }
         }
-        let answer = Heartbeat { time: beat.time, ..self.heartbeat(beat.from.map(|sender| sender.applied)) };
+        let answer =
+            Heartbeat { time: beat.time, ..self.heartbeat(beat.from.map(|sender| sender.applied)) };
         self.connections.out.push((from, answer.to_frame()));
         Some(())
     }
 
     fn note_caller(&mut self, from: ClientId, beat: &Heartbeat) {
         let learners = &mut self.heartbeats.learners;
-        if let Some((sender, progress)) = beat.sender().filter(|(_, progress)| progress.role == Role::Learner) {
+        if let Some((sender, progress)) =
+            beat.sender().filter(|(_, progress)| progress.role == Role::Learner)
+        {
             learners.retain(|_, (known, _)| known.identity != sender.identity);
             let behind = Some(self.replica.applied().saturating_sub(sender.applied));
             if learners.len() < LEARNERS {
@@ -175,10 +203,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.follow_redirect(beat);
     }
 
-    /// A replica that this one has called has answered; one of an earlier release without a heartbeat.
+    /// A replica that this one has called has answered; one of an earlier release without a
+    /// heartbeat.
     pub(super) fn heard_heartbeat(&mut self, from: ClientId, beat: Option<Heartbeat>) {
         let Some(who) = self.peers.at(from) else { return };
-        let (beat, applied, version) = (beat.unwrap_or_default(), self.replica.applied(), self.replica.machine().program_version());
+        let (beat, applied, version) = (
+            beat.unwrap_or_default(),
+            self.replica.applied(),
+            self.replica.machine().program_version(),
+        );
         let is_new = self.peers.list[who].credentials.replace(beat.credentials.clone()).is_none();
         if !self.check_heartbeat(&beat, true) {
             // It counts as silent, and is asked again.
@@ -186,23 +219,34 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             return self.check_own_cluster();
         }
         let contact = &mut self.heartbeats.contacts[who];
-        // A replica that reports an epoch also sends heartbeats that answer no question; those have no time.
-        let question = contact.asked.take_if(|question| beat.epoch.is_none() || beat.time == Some(question.sent_at));
+        // A replica that reports an epoch also sends heartbeats that answer no question; those have
+        // no time.
+        let question = contact
+            .asked
+            .take_if(|question| beat.epoch.is_none() || beat.time == Some(question.sent_at));
         question.inspect(|question| contact.round_trips.add(self.now - question.sent_at));
         let asked = question.map_or(applied, |question| question.applied);
-        contact.answered = Some((self.now, beat.sender().map_or(Role::Earlier, |(_, progress)| progress.role)));
+        contact.answered =
+            Some((self.now, beat.sender().map_or(Role::Earlier, |(_, progress)| progress.role)));
         contact.epoch = beat.epoch;
         let before = std::mem::replace(&mut contact.report, beat.from);
         if let Some(sender) = beat.from {
-            (contact.behind, contact.ahead) = (asked.saturating_sub(sender.applied), sender.applied.saturating_sub(applied));
-            if sender.version != version && before.is_none_or(|before| before.version != sender.version) {
+            (contact.behind, contact.ahead) =
+                (asked.saturating_sub(sender.applied), sender.applied.saturating_sub(applied));
+            if sender.version != version
+                && before.is_none_or(|before| before.version != sender.version)
+            {
                 self.events.emit(
-                    &Event::warn("other_version").with("replica", self.name(who)).with("version", sender.version).with("own", version),
+                    &Event::warn("other_version")
+                        .with("replica", self.name(who))
+                        .with("version", sender.version)
+                        .with("own", version),
                 );
             }
             self.learn_locations(&beat, Some(who));
             self.follow_redirect(&beat);
-            self.comparison.heard(who, if sender.version == version { beat.digests } else { vec![] });
+            self.comparison
+                .heard(who, if sender.version == version { beat.digests } else { vec![] });
         }
         if is_new {
             self.propose_charter();
@@ -210,13 +254,27 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.update_health();
     }
 
-    /// Takes the addresses of replicas that the sender reaches and this one does not, and those that `called` reports of itself.
+    /// Takes the addresses of replicas that the sender reaches and this one does not, and those
+    /// that `called` reports of itself.
     fn learn_locations(&mut self, beat: &Heartbeat, called: Option<usize>) {
-        for location in beat.replicas.iter().filter(|replica| replica.role != Role::Silent).filter_map(|replica| replica.location.as_ref())
+        for location in beat
+            .replicas
+            .iter()
+            .filter(|replica| replica.role != Role::Silent)
+            .filter_map(|replica| replica.location.as_ref())
         {
-            let Some(who) = self.members.place(location.identity()).filter(|who| *who != self.me.index()) else { continue };
-            let is_wanted = called == Some(who) || self.heartbeats.contacts[who].role(self.now) == Role::Silent;
-            if is_wanted && !location.peers.is_unspecified() && !location.clients.is_unspecified() && self.peers.directory.learn(location) {
+            let Some(who) =
+                self.members.place(location.identity()).filter(|who| *who != self.me.index())
+            else {
+                continue;
+            };
+            let is_wanted =
+                called == Some(who) || self.heartbeats.contacts[who].role(self.now) == Role::Silent;
+            if is_wanted
+                && !location.peers.is_unspecified()
+                && !location.clients.is_unspecified()
+                && self.peers.directory.learn(location)
+            {
                 self.peers.list[who].endpoints.set(location);
                 self.events.emit(
                     &Event::info("address")
@@ -242,7 +300,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// The most slots that a replica which answers has reported as applied.
     pub(super) fn furthest_reported(&self) -> Option<u64> {
-        let answering = self.heartbeats.contacts.iter().filter(|contact| contact.role(self.now) != Role::Silent);
+        let answering = self
+            .heartbeats
+            .contacts
+            .iter()
+            .filter(|contact| contact.role(self.now) != Role::Silent);
         answering.map(|contact| contact.report.map_or(0, |report| report.applied)).max()
     }
 
@@ -257,31 +319,60 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     pub(super) fn progress(&self) -> Vec<Progress> {
         let Heartbeats { contacts, learners, .. } = &self.heartbeats;
-        let own = contacts.iter().filter(|contact| contact.role(self.now) != Role::Silent).map(|contact| contact.ahead).max().unwrap_or(0);
-        let members = self.members.list.iter().zip(contacts).enumerate().map(|(who, (member, contact))| {
-            let (role, behind) = match contact.role(self.now) {
-                _ if who == self.me.index() => (self.role(), Some(own)),
-                Role::Silent => {
-                    (Role::Silent, contact.report.map(|last| self.replica.applied().saturating_add(own).saturating_sub(last.applied)))
+        let own = contacts
+            .iter()
+            .filter(|contact| contact.role(self.now) != Role::Silent)
+            .map(|contact| contact.ahead)
+            .max()
+            .unwrap_or(0);
+        let members =
+            self.members.list.iter().zip(contacts).enumerate().map(|(who, (member, contact))| {
+                let (role, behind) = match contact.role(self.now) {
+                    _ if who == self.me.index() => (self.role(), Some(own)),
+                    Role::Silent => (
+                        Role::Silent,
+                        contact.report.map(|last| {
+                            self.replica.applied().saturating_add(own).saturating_sub(last.applied)
+                        }),
+                    ),
+                    role => (
+                        role,
+                        contact
+                            .report
+                            .map(|_| (own - contact.ahead).saturating_add(contact.behind)),
+                    ),
+                };
+                Progress {
+                    identity: member.peer,
+                    location: self.peers.directory.locate(member),
+                    role,
+                    behind,
                 }
-                role => (role, contact.report.map(|_| (own - contact.ahead).saturating_add(contact.behind))),
-            };
-            Progress { identity: member.peer, location: self.peers.directory.locate(member), role, behind }
-        });
+            });
         members.chain(learners.values().map(|(progress, _)| progress.clone())).collect()
     }
 
     pub(super) fn update_health(&mut self) {
         self.heartbeats.learners.retain(|_, (_, at)| self.now < *at + SILENT);
-        let answering = self.heartbeats.contacts.iter().filter(|contact| contact.role(self.now) != Role::Silent);
-        self.timing.round_trip = answering.map(|contact| contact.round_trips.estimate()).max().unwrap_or(0);
+        let answering = self
+            .heartbeats
+            .contacts
+            .iter()
+            .filter(|contact| contact.role(self.now) != Role::Silent);
+        self.timing.round_trip =
+            answering.map(|contact| contact.round_trips.estimate()).max().unwrap_or(0);
         let replicas = self.progress();
-        let has_majority = 2 * replicas.iter().filter(|replica| replica.votes()).count() > self.replica.place().1;
+        let has_majority =
+            2 * replicas.iter().filter(|replica| replica.votes()).count() > self.replica.place().1;
         // A learner with a disk is about to be added, or was removed.
         let is_in_transit = self.replica.is_learner() && self.disk.is_some();
-        let is_ready = self.replica.knows_log() && !self.catch_up.is_fetching() && has_majority && !is_in_transit;
+        let is_ready = self.replica.knows_log()
+            && !self.catch_up.is_fetching()
+            && has_majority
+            && !is_in_transit;
         let (verified, differing) = (self.comparison.verified, self.comparison.differing());
         let cluster = self.replica.charter().map(|charter| charter.id);
-        self.heartbeats.health = Health { is_ready, replicas: replicas.into(), verified, differing, cluster };
+        self.heartbeats.health =
+            Health { is_ready, replicas: replicas.into(), verified, differing, cluster };
     }
 }

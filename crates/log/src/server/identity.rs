@@ -23,9 +23,11 @@ use heardof_node::Node;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
-/// How long frames without the identity are accepted after this replica has stopped sending such frames, in nanoseconds.
+/// How long frames without the identity are accepted after this replica has stopped sending such
+/// frames, in nanoseconds.
 const RENAMING_PERIOD: u64 = 1_000_000_000;
-/// How long a replica that has found a conflict stays to tell the others, and how often it does so; in nanoseconds.
+/// How long a replica that has found a conflict stays to tell the others, and how often it does so;
+/// in nanoseconds.
 const CONFLICT_PERIOD: u64 = 500_000_000;
 const REPEAT_CONFLICT: u64 = 50_000_000;
 /// How many foreign replicas are remembered.
@@ -35,19 +37,23 @@ pub(super) struct Identity {
     /// What this replica has last told the others.
     pub(super) own: Credentials,
     naming: Naming,
-    /// The foreign replicas that were reported, each with its cluster if that lists all members of this one.
+    /// The foreign replicas that were reported, each with its cluster if that lists all members of
+    /// this one.
     foreign: BTreeMap<SocketAddr, Option<ClusterId>>,
-    /// The slot before which another replica has a different log, and until when this one reports that.
+    /// The slot before which another replica has a different log, and until when this one reports
+    /// that.
     conflict: Option<(u64, u64)>,
 }
 
-/// Which cluster name the frames of the node have. A running cluster changes it in steps, so that no frame is dropped.
+/// Which cluster name the frames of the node have. A running cluster changes it in steps, so that
+/// no frame is dropped.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Naming {
     /// The server has not started.
     Unset,
     WithoutIdentity,
-    /// It accepts both names, and sends the old one until the replicas that answer know the charter.
+    /// It accepts both names, and sends the old one until the replicas that answer know the
+    /// charter.
     Accepting,
     /// It sends the new name, and accepts the old one until this time.
     Sending {
@@ -61,47 +67,65 @@ impl Identity {
         Identity { own, naming: Naming::Unset, foreign: BTreeMap::new(), conflict: None }
     }
 
-    /// Whether members may run an earlier release, as far as the state machine knew at the start of this turn.
+    /// Whether members may run an earlier release, as far as the state machine knew at the start of
+    /// this turn.
     pub(super) fn is_upgrading(&self) -> bool {
         self.naming == Naming::WithoutIdentity
     }
 }
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
-    /// Whether the messages of a replica with these credentials count. Only the earliest release sends messages before any heartbeat.
+    /// Whether the messages of a replica with these credentials count. Only the earliest release
+    /// sends messages before any heartbeat.
     #[inline]
     pub(super) fn admits(&self, theirs: Option<&Credentials>) -> bool {
-        let (announced, theirs) = (&self.peers.identity.own, theirs.unwrap_or(&Credentials::EarlierRelease));
+        let (announced, theirs) =
+            (&self.peers.identity.own, theirs.unwrap_or(&Credentials::EarlierRelease));
         // A charter may have been adopted in this turn, and not be announced yet.
         let is_current = announced.charter().is_some() == self.replica.charter().is_some();
-        if is_current { announced.admit(theirs).is_ok() } else { self.replica.credentials().admit(theirs).is_ok() }
+        if is_current {
+            announced.admit(theirs).is_ok()
+        } else {
+            self.replica.credentials().admit(theirs).is_ok()
+        }
     }
 
-    /// Tells all connected replicas of new credentials, before any other message that depends on them.
+    /// Tells all connected replicas of new credentials, before any other message that depends on
+    /// them.
     #[inline]
     pub(super) fn announce_credentials(&mut self, clients: &mut impl Network) {
         let is_current = match &self.peers.identity.own {
-            Credentials::Founded(founders) => self.replica.charter().is_none() && founders.0.len() == self.replica.incarnations().0.len(),
+            Credentials::Founded(founders) => {
+                self.replica.charter().is_none()
+                    && founders.0.len() == self.replica.incarnations().0.len()
+            }
             _ => true,
         };
         if is_current {
             return;
         }
         self.peers.identity.own = self.replica.credentials();
-        self.replica.charter().inspect(|charter| self.events.emit(&Event::info("cluster").with("id", charter.id)));
+        self.replica
+            .charter()
+            .inspect(|charter| self.events.emit(&Event::info("cluster").with("id", charter.id)));
         self.update_health();
         for to in self.others() {
             self.peers.list[to].link.inspect(|link| self.send_heartbeat(to, *link, clients));
         }
-        let is_replica = |connection: &Connection<_>| matches!(connection, Connection::Caller { credentials: Some(_), .. });
+        let is_replica = |connection: &Connection<_>| {
+            matches!(connection, Connection::Caller { credentials: Some(_), .. })
+        };
         let answer = self.heartbeat(None).to_frame();
-        self.connections.all.iter().filter(|(_, connection)| is_replica(connection)).for_each(|(caller, _)| clients.send(*caller, &answer));
+        self.connections
+            .all
+            .iter()
+            .filter(|(_, connection)| is_replica(connection))
+            .for_each(|(caller, _)| clients.send(*caller, &answer));
     }
 
     /// Proposes a charter if this replica leads a cluster without one, and all members can read it.
     pub(super) fn propose_charter(&mut self) {
-        let is_upgraded =
-            |who: usize| matches!(&self.peers.list[who].credentials, Some(theirs @ Credentials::Founded(_)) if self.admits(Some(theirs)));
+        let is_upgraded = |who: usize| matches!(&self.peers.list[who].credentials, Some(theirs @ Credentials::Founded(_)) if self.admits(Some(theirs)));
         if self.replica.charter().is_none()
             && self.replica.is_member()
             && self.replica.leader() == self.me
@@ -112,22 +136,30 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
     }
 
-    /// Checks the heartbeat of another replica against the cluster and the log of this one. Returns whether the rest of it counts.
-    /// `is_addressed`: this replica has called the sender, or the sender has named it.
+    /// Checks the heartbeat of another replica against the cluster and the log of this one. Returns
+    /// whether the rest of it counts. `is_addressed`: this replica has called the sender, or the
+    /// sender has named it.
     pub(super) fn check_heartbeat(&mut self, beat: &Heartbeat, is_addressed: bool) -> bool {
         if let Err(mismatch) = self.replica.credentials().admit(&beat.credentials) {
             self.refuse(beat, mismatch);
             return false;
         }
-        // A learner may be left over from an earlier cluster, and must not decide anything about a member.
+        // A learner may be left over from an earlier cluster, and must not decide anything about a
+        // member.
         if beat.sender().is_none_or(|(_, progress)| progress.role == Role::Learner) {
             return true;
         }
-        if let Some(charter) = beat.credentials.charter().filter(|_| is_addressed && self.replica.charter().is_none()) {
+        if let Some(charter) =
+            beat.credentials.charter().filter(|_| is_addressed && self.replica.charter().is_none())
+        {
             self.replica.adopt_charter(charter.clone());
         }
-        let differs = |(slot, theirs): &&(u64, _)| self.replica.history_before(*slot).is_some_and(|own| own != *theirs);
-        if let Some((slot, _)) = beat.histories.iter().find(differs).filter(|_| !injected(Bug::ConflictIgnored)) {
+        let differs = |(slot, theirs): &&(u64, _)| {
+            self.replica.history_before(*slot).is_some_and(|own| own != *theirs)
+        };
+        if let Some((slot, _)) =
+            beat.histories.iter().find(differs).filter(|_| !injected(Bug::ConflictIgnored))
+        {
             self.events.emit(&Event::warn("conflict").with("slot", slot));
             self.replica.fail(ReplicaError::Conflict { slot: *slot });
             self.peers.identity.conflict = Some((*slot, self.now + CONFLICT_PERIOD));
@@ -139,9 +171,14 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.peers.identity.conflict.is_some_and(|(_, until)| self.now < until)
     }
 
-    /// Shows the others the hash that differs, so that the replicas with the other history stop, too.
+    /// Shows the others the hash that differs, so that the replicas with the other history stop,
+    /// too.
     pub(super) fn report_conflict(&mut self, clients: &mut impl Network) {
-        let Some((slot, _)) = self.peers.identity.conflict.filter(|_| self.now >= self.peers.ask_at) else { return };
+        let Some((slot, _)) =
+            self.peers.identity.conflict.filter(|_| self.now >= self.peers.ask_at)
+        else {
+            return;
+        };
         self.peers.ask_at = self.now + REPEAT_CONFLICT;
         let text = self.heartbeat(Some(slot)).to_string();
         self.ask(self.others(), clients, kind::MEMBERS, &[&[0; 8], text.as_bytes()]);
@@ -150,28 +187,48 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     #[cold]
     fn refuse(&mut self, beat: &Heartbeat, mismatch: Mismatch) {
         let Some((sender, progress)) = beat.sender() else { return };
-        let theirs = &beat.replicas[..beat.epoch.map_or(0, |epoch| epoch.members.min(beat.replicas.len()))];
+        let theirs =
+            &beat.replicas[..beat.epoch.map_or(0, |epoch| epoch.members.min(beat.replicas.len()))];
         let is_listed = |identity| theirs.iter().any(|replica| replica.identity == identity);
-        let is_part = theirs.len() > self.members.list.len() && self.members.list.iter().all(|member| is_listed(member.peer));
-        // A restored cluster was created on purpose, perhaps under a name that the old members still list.
+        let is_part = theirs.len() > self.members.list.len()
+            && self.members.list.iter().all(|member| is_listed(member.peer));
+        // A restored cluster was created on purpose, perhaps under a name that the old members
+        // still list.
         let is_restored = self.replica.credentials().restored_at().is_some();
-        let claim = beat.credentials.charter().map(|charter| charter.id).filter(|_| is_part && is_listed(sender.identity) && !is_restored);
+        let claim = beat
+            .credentials
+            .charter()
+            .map(|charter| charter.id)
+            .filter(|_| is_part && is_listed(sender.identity) && !is_restored);
         let foreign = &mut self.peers.identity.foreign;
-        if (foreign.len() < MAX_FOREIGN || foreign.contains_key(&sender.identity)) && foreign.insert(sender.identity, claim).is_none() {
-            self.events.emit(&Event::warn("other_cluster").with("replica", progress.name()).with("why", mismatch));
+        if (foreign.len() < MAX_FOREIGN || foreign.contains_key(&sender.identity))
+            && foreign.insert(sender.identity, claim).is_none()
+        {
+            self.events.emit(
+                &Event::warn("other_cluster")
+                    .with("replica", progress.name())
+                    .with("why", mismatch),
+            );
         }
-        // This replica has lost its data while those were out of reach, and has taken its start for the first one.
-        if let Some(cluster) = claim.filter(|_| 2 * foreign.values().filter(|other| **other == claim).count() >= theirs.len()) {
+        // This replica has lost its data while those were out of reach, and has taken its start for
+        // the first one.
+        if let Some(cluster) = claim.filter(|_| {
+            2 * foreign.values().filter(|other| **other == claim).count() >= theirs.len()
+        }) {
             self.replica.fail(ReplicaError::SplitFrom(cluster));
         }
     }
 
-    /// Stops this replica if most members belong to another cluster. A cluster from before its restore does not count.
+    /// Stops this replica if most members belong to another cluster. A cluster from before its
+    /// restore does not count.
     pub(super) fn check_own_cluster(&mut self) {
         let own = self.replica.credentials();
         let others = self.peers.list.iter().filter_map(|peer| peer.credentials.as_ref());
-        let mismatches = others.filter(|theirs| theirs.restored_at() >= own.restored_at()).filter_map(|theirs| own.admit(theirs).err());
-        let foreign: Vec<Mismatch> = mismatches.filter(|mismatch| *mismatch != Mismatch::EarlierRelease).collect();
+        let mismatches = others
+            .filter(|theirs| theirs.restored_at() >= own.restored_at())
+            .filter_map(|theirs| own.admit(theirs).err());
+        let foreign: Vec<Mismatch> =
+            mismatches.filter(|mismatch| *mismatch != Mismatch::EarlierRelease).collect();
         if 2 * foreign.len() > self.replica.place().1 {
             self.replica.fail(ReplicaError::OtherCluster(foreign[0]));
         }
@@ -193,14 +250,24 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     fn rename_cluster(&mut self, node: &mut Node<SlotVoting<Batch>>) {
-        let Some(charter) = self.replica.charter() else { return self.peers.identity.naming = Naming::WithoutIdentity };
+        let Some(charter) = self.replica.charter() else {
+            return self.peers.identity.naming = Naming::WithoutIdentity;
+        };
         let is_unaware = |who: usize| {
-            self.is_answering(who) && self.peers.list[who].credentials.as_ref().is_some_and(|theirs| theirs.charter().is_none())
+            self.is_answering(who)
+                && self.peers.list[who]
+                    .credentials
+                    .as_ref()
+                    .is_some_and(|theirs| theirs.charter().is_none())
         };
         let before = self.peers.identity.naming;
         let naming = match before {
-            Naming::WithoutIdentity | Naming::Accepting if self.others().any(is_unaware) => Naming::Accepting,
-            Naming::WithoutIdentity | Naming::Accepting => Naming::Sending { until: self.now + RENAMING_PERIOD },
+            Naming::WithoutIdentity | Naming::Accepting if self.others().any(is_unaware) => {
+                Naming::Accepting
+            }
+            Naming::WithoutIdentity | Naming::Accepting => {
+                Naming::Sending { until: self.now + RENAMING_PERIOD }
+            }
             Naming::Sending { until } if self.now < until => before,
             _ => Naming::WithIdentity,
         };
@@ -209,7 +276,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         self.peers.identity.naming = naming;
         let old = self.members.cluster();
-        let new = if injected(Bug::IdentityUnchecked) { old.clone() } else { format!("{old} {}", charter.id) };
+        let new = if injected(Bug::IdentityUnchecked) {
+            old.clone()
+        } else {
+            format!("{old} {}", charter.id)
+        };
         match naming {
             Naming::Accepting => node.set_cluster(&old, Some(&new)),
             Naming::Sending { .. } => node.set_cluster(&new, Some(&old)),

@@ -1,7 +1,9 @@
-//! How a replica becomes a member: it follows the log as a learner, and asks to be added when it has caught up.
+//! How a replica becomes a member: it follows the log as a learner, and asks to be added when it
+//! has caught up.
 //!
-//! By then it has checked that it can listen at its addresses, is accepted by the members, and has the state on its disk. So a replica that cannot work never
-//! counts towards a majority. Its [ticket](crate::standing::Ticket) lets it continue after a crash at any point.
+//! By then it has checked that it can listen at its addresses, is accepted by the members, and has
+//! the state on its disk. So a replica that cannot work never counts towards a majority. Its
+//! [ticket](crate::standing::Ticket) lets it continue after a crash at any point.
 
 use super::messages::kind;
 use super::{Protocol, Server};
@@ -16,8 +18,8 @@ use heardof_net::NetError;
 /// A joiner may be this many slots behind a busy log.
 const MAX_LAG: u64 = 1024;
 
-/// The connections of a joiner break when it is added. So it accepts none unless joining takes longer than this, in nanoseconds; from
-/// then on an operator can see its progress.
+/// The connections of a joiner break when it is added. So it accepts none unless joining takes
+/// longer than this, in nanoseconds; from then on an operator can see its progress.
 const QUIET_PERIOD: u64 = 3_000_000_000;
 
 /// The client port of a joiner.
@@ -50,10 +52,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn open_port(&mut self, clients: &mut impl Network) -> Result<(), NetError> {
         let (address, port) = (self.listen_address(), &mut self.peers.changes.joining.port);
         match *port {
-            Port::Untried => {
-                clients.bind(self.me, address.as_ref()).and_then(|()| clients.bind(self.me, None)).map(|()| *port = Port::Free)
+            Port::Untried => clients
+                .bind(self.me, address.as_ref())
+                .and_then(|()| clients.bind(self.me, None))
+                .map(|()| *port = Port::Free),
+            Port::Free if self.now >= QUIET_PERIOD => {
+                clients.bind(self.me, address.as_ref()).map(|()| *port = Port::Open)
             }
-            Port::Free if self.now >= QUIET_PERIOD => clients.bind(self.me, address.as_ref()).map(|()| *port = Port::Open),
             Port::Free | Port::Open => Ok(()),
         }
     }
@@ -64,15 +69,22 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if let Err(error) = self.open_port(clients) {
             return self.replica.fail(error.into());
         }
-        if self.replica.knows_epoch() && (ticket.admitted.is_some() || self.replica.was_removed(ticket.member.life)) {
+        if self.replica.knows_epoch()
+            && (ticket.admitted.is_some() || self.replica.was_removed(ticket.member.life))
+        {
             return self.replica.fail(ReplicaError::Removed);
         }
-        let (applied, furthest, has_state) = (self.replica.applied(), self.furthest_reported(), self.has_durable_state());
+        let (applied, furthest, has_state) =
+            (self.replica.applied(), self.furthest_reported(), self.has_durable_state());
         let is_loading = self.catch_up.is_fetching() || !has_state;
         let joining = &mut self.peers.changes.joining;
         joining.target = joining.target.or(furthest);
-        let is_near = joining.target.zip(furthest).is_some_and(|(target, furthest)| applied >= target && applied + MAX_LAG >= furthest);
-        let is_prepared = is_near && !is_loading && self.replica.knows_epoch() || injected(Bug::JoinerUnprepared);
+        let is_near = joining
+            .target
+            .zip(furthest)
+            .is_some_and(|(target, furthest)| applied >= target && applied + MAX_LAG >= furthest);
+        let is_prepared =
+            is_near && !is_loading && self.replica.knows_epoch() || injected(Bug::JoinerUnprepared);
         if !is_prepared && (is_loading || applied > joining.applied) {
             joining.progressed_at = self.now;
         }
@@ -88,9 +100,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         // If the leader is silent, the request makes the others elect a new one.
         let leader = self.replica.leader().index();
-        let only = Some(leader).filter(|leader| *leader < self.members.list.len() && self.is_answering(*leader));
+        let only = Some(leader)
+            .filter(|leader| *leader < self.members.list.len() && self.is_answering(*leader));
         let asked = self.others().filter(move |who| only.is_none_or(|leader| *who == leader));
-        self.ask(asked, clients, kind::MEMBERS, &[&[0; 8], Change::Add(ticket.member).request().as_bytes()]);
+        self.ask(
+            asked,
+            clients,
+            kind::MEMBERS,
+            &[&[0; 8], Change::Add(ticket.member).request().as_bytes()],
+        );
     }
 
     /// A member has answered a request to change the members with something else than the members.

@@ -1,4 +1,5 @@
-//! Which replicas there are: requests to change that (see [`crate::admin`]), and how a replica leaves an epoch that has ended.
+//! Which replicas there are: requests to change that (see [`crate::admin`]), and how a replica
+//! leaves an epoch that has ended.
 
 use super::joining::Joining;
 use super::messages::kind;
@@ -12,7 +13,8 @@ use crate::replica::Replica;
 use heardof_net::ClientId;
 use std::fmt;
 
-/// A change that gets no slot for so long after the last request is dropped, in nanoseconds: its caller has given up.
+/// A change that gets no slot for so long after the last request is dropped, in nanoseconds: its
+/// caller has given up.
 const REQUEST_LIFETIME: u64 = 1_000_000_000;
 
 /// The changes of members that concern this server.
@@ -31,7 +33,13 @@ impl Changes {
     pub(super) fn new<S: StateMachine>(replica: &Replica<S>, has_disk: bool) -> Changes {
         let is_joiner = replica.ticket().is_some_and(|ticket| ticket.admitted.is_none());
         let may_redirect = is_joiner || !replica.is_learner();
-        Changes { joining: Joining::default(), is_retired: has_disk && !may_redirect, redirect: None, may_redirect, requested_at: 0 }
+        Changes {
+            joining: Joining::default(),
+            is_retired: has_disk && !may_redirect,
+            redirect: None,
+            may_redirect,
+            requested_at: 0,
+        }
     }
 }
 
@@ -47,10 +55,18 @@ enum Refusal {
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Refusal::NoDisks => f.write_str("replicas without disks cannot change: they would forget who they are"),
-            Refusal::Malformed(request) => write!(f, "{request}: expected `add PEER CLIENTS LIFE` or `remove PEER`"),
-            Refusal::EarlierRelease => f.write_str("the new replica runs an earlier release than this cluster: upgrade it"),
-            Refusal::WasRemoved => f.write_str("this replica was removed; to add it again, join with an empty data directory"),
+            Refusal::NoDisks => {
+                f.write_str("replicas without disks cannot change: they would forget who they are")
+            }
+            Refusal::Malformed(request) => {
+                write!(f, "{request}: expected `add PEER CLIENTS LIFE` or `remove PEER`")
+            }
+            Refusal::EarlierRelease => {
+                f.write_str("the new replica runs an earlier release than this cluster: upgrade it")
+            }
+            Refusal::WasRemoved => f.write_str(
+                "this replica was removed; to add it again, join with an empty data directory",
+            ),
             Refusal::Impossible(why) => f.write_str(why),
         }
     }
@@ -77,7 +93,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let leader = self.replica.leader();
         if leader != self.me {
             self.replica.demand_progress();
-            let address = self.peers.list.get(leader.index()).and_then(|peer| peer.endpoints.clients.address());
+            let address = self
+                .peers
+                .list
+                .get(leader.index())
+                .and_then(|peer| peer.endpoints.clients.address());
             return address.map_or("wait".into(), |address| format!("ask {address}"));
         }
         if !self.replica.is_member() && !self.replica.has_left_epoch() {
@@ -87,8 +107,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             Err(refusal) => format!("error {refusal}"),
             Ok(None) => self.replica.members().to_string(),
             Ok(Some(next)) => {
-                // Without a majority of the present members the change could be decided long after its caller has given up. Without one
-                // of the next members these could decide nothing, not even the slots after which a restarted replica votes again.
+                // Without a majority of the present members the change could be decided long after
+                // its caller has given up. Without one of the next members these could decide
+                // nothing, not even the slots after which a restarted replica votes again.
                 if self.has_majority_of(&self.members) && self.has_majority_of(&next) {
                     self.peers.changes.requested_at = self.now;
                     self.replica.change(next);
@@ -104,10 +125,18 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         match request.split(' ').collect::<Vec<_>>()[..] {
             _ if self.disk.is_none() => Err(Refusal::NoDisks),
             ["add", peer, door, life, ref protocol @ ..] => {
-                let parse = || Some(Member { peer: peer.parse().ok()?, door: door.parse().ok()?, life: life.parse().ok()? });
+                let parse = || {
+                    Some(Member {
+                        peer: peer.parse().ok()?,
+                        door: door.parse().ok()?,
+                        life: life.parse().ok()?,
+                    })
+                };
                 match parse().ok_or_else(malformed)? {
                     member if members.place(member.peer).is_some() => Ok(None),
-                    _ if protocol.is_empty() && self.replica.charter().is_some() => Err(Refusal::EarlierRelease),
+                    _ if protocol.is_empty() && self.replica.charter().is_some() => {
+                        Err(Refusal::EarlierRelease)
+                    }
                     member if self.replica.was_removed(member.life) => Err(Refusal::WasRemoved),
                     member => Ok(Some(members.with(member))),
                 }
@@ -120,7 +149,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
     }
 
-    /// Whether a majority of these members answers and may vote. One that is to be added has just asked for that, so it counts.
+    /// Whether a majority of these members answers and may vote. One that is to be added has just
+    /// asked for that, so it counts.
     fn has_majority_of(&self, members: &Members) -> bool {
         let progress = self.progress();
         let votes = |member: &&Member| match self.members.place(member.peer) {
@@ -131,35 +161,55 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     pub(super) fn expire_request(&mut self) {
-        if self.now > self.peers.changes.requested_at + REQUEST_LIFETIME && self.peers.changes.requested_at > 0 {
+        if self.now > self.peers.changes.requested_at + REQUEST_LIFETIME
+            && self.peers.changes.requested_at > 0
+        {
             self.peers.changes.requested_at = 0;
             self.replica.withdraw_change();
         }
     }
 
-    /// Takes the members from the heartbeat of a later epoch, if this replica is one of them and does not vote yet. The members that it
-    /// knows may all be gone, or be itself alone.
+    /// Takes the members from the heartbeat of a later epoch, if this replica is one of them and
+    /// does not vote yet. The members that it knows may all be gone, or be itself alone.
     pub(super) fn follow_redirect(&mut self, beat: &Heartbeat) {
-        let is_from_member = beat.sender().is_some_and(|(_, progress)| progress.role != Role::Learner);
-        let Some(epoch) = beat.epoch.filter(|epoch| epoch.number > self.members.epoch && is_from_member) else { return };
-        if self.replica.is_member() || self.replica.has_left_epoch() || !self.peers.changes.may_redirect {
+        let is_from_member =
+            beat.sender().is_some_and(|(_, progress)| progress.role != Role::Learner);
+        let Some(epoch) =
+            beat.epoch.filter(|epoch| epoch.number > self.members.epoch && is_from_member)
+        else {
+            return;
+        };
+        if self.replica.is_member()
+            || self.replica.has_left_epoch()
+            || !self.peers.changes.may_redirect
+        {
             return;
         }
         let member = |replica: &Progress| {
-            let door = replica.location.as_ref().map_or(replica.identity, |location| location.member(0).door);
+            let door = replica
+                .location
+                .as_ref()
+                .map_or(replica.identity, |location| location.member(0).door);
             Member { peer: replica.identity, door, life: 0 }
         };
-        let members = Members { epoch: epoch.number, list: beat.replicas.iter().take(epoch.members).map(member).collect() };
+        let members = Members {
+            epoch: epoch.number,
+            list: beat.replicas.iter().take(epoch.members).map(member).collect(),
+        };
         let own = self.members.list[self.me.index()].peer;
         if members.place(own).is_some() {
-            let others = beat.replicas.iter().take(epoch.members).filter(|replica| replica.identity != own);
-            others.filter_map(|replica| replica.location.as_ref()).for_each(|location| _ = self.peers.directory.learn(location));
+            let others =
+                beat.replicas.iter().take(epoch.members).filter(|replica| replica.identity != own);
+            others
+                .filter_map(|replica| replica.location.as_ref())
+                .for_each(|location| _ = self.peers.directory.learn(location));
             self.store_directory();
             self.peers.changes.redirect = Some(members);
         }
     }
 
-    /// Asks the other replicas whether they have gone on to the next epoch: they answer with the members that they know.
+    /// Asks the other replicas whether they have gone on to the next epoch: they answer with the
+    /// members that they know.
     pub(super) fn ask_who_has_moved(&mut self, clients: &mut impl Network) {
         self.ask(self.others(), clients, kind::MEMBERS, &[&[0; 8]]);
     }
@@ -172,8 +222,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
     }
 
-    /// Whether this server has nothing left to do in its epoch. A removed replica stays until most of the others have gone on: until then
-    /// it may be the only one that knows what was decided last.
+    /// Whether this server has nothing left to do in its epoch. A removed replica stays until most
+    /// of the others have gone on: until then it may be the only one that knows what was decided
+    /// last.
     #[inline]
     pub(super) fn may_go(&self) -> bool {
         let Changes { is_retired, redirect, .. } = &self.peers.changes;
@@ -181,10 +232,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             return redirect.is_some();
         }
         let next = self.replica.members();
-        let is_dispensable = 2 * self.peers.list.iter().filter(|peer| peer.has_moved).count() > next.list.len();
+        let is_dispensable =
+            2 * self.peers.list.iter().filter(|peer| peer.has_moved).count() > next.list.len();
         if *is_retired {
-            return is_dispensable || self.replica.has_left_epoch() || self.now > CHANGE_TIMEOUT.as_nanos() as u64;
+            return is_dispensable
+                || self.replica.has_left_epoch()
+                || self.now > CHANGE_TIMEOUT.as_nanos() as u64;
         }
-        is_dispensable || self.replica.is_learner() || next.place(self.members.list[self.me.index()].peer).is_some()
+        is_dispensable
+            || self.replica.is_learner()
+            || next.place(self.members.list[self.me.index()].peer).is_some()
     }
 }

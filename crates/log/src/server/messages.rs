@@ -1,4 +1,5 @@
-//! The messages of replicas at each other's addresses for clients: `length 4 │ kind 1 │ word 8 │ rest`.
+//! The messages of replicas at each other's addresses for clients:
+//! `length 4 │ kind 1 │ word 8 │ rest`.
 //!
 //! Votes do not come this way, but over the connections of [`heardof_net::serve`].
 
@@ -12,17 +13,21 @@ pub(super) const FOLLOW: u8 = 2;
 pub(crate) mod kind {
     /// `incarnation 8 │ records`: to be proposed.
     pub const COMMANDS: u8 = 1;
-    /// `slot 8 │ 1`: what was decided from there on? Replicas of earlier versions leave out the last byte: they understand no [`STREAM`].
+    /// `slot 8 │ 1`: what was decided from there on? Replicas of earlier versions leave out the
+    /// last byte: they understand no [`STREAM`].
     pub const ASK: u8 = 2;
     /// `slot 8 │ batch`
     pub const DECIDED: u8 = 3;
-    /// `length of all 8 │ place 8 │ bytes`: a part of a snapshot, as the version before has sent it. It is still understood.
+    /// `length of all 8 │ place 8 │ bytes`: a part of a snapshot, as the version before has sent
+    /// it. It is still understood.
     pub const SNAPSHOT: u8 = 4;
     /// `incarnation 8`: how far are you?
     pub const WHERE: u8 = 5;
-    /// `incarnation 8 │ process 2 │` the [state](crate::server::startup::PeerState) of a replica, for one that starts
+    /// `incarnation 8 │ process 2 │` the [state](crate::server::startup::PeerState) of a replica,
+    /// for one that starts
     pub const HERE: u8 = 6;
-    /// `0 8 │ text`: which replicas are there? See [`crate::admin`]. Or a [heartbeat](crate::progress).
+    /// `0 8 │ text`: which replicas are there? See [`crate::admin`]. Or a
+    /// [heartbeat](crate::progress).
     pub const MEMBERS: u8 = 7;
     /// `0 8 │ secret`: the first message, if the replicas have a secret.
     pub const SECRET: u8 = 8;
@@ -30,7 +35,8 @@ pub(crate) mod kind {
     pub const REACH: u8 = 9;
     /// `question 8 │ slot 8`
     pub const REACHED: u8 = 10;
-    /// `slot 8 │ time 8`: that was all, or nothing is known from there on; and the time of the log, if it is known.
+    /// `slot 8 │ time 8`: that was all, or nothing is known from there on; and the time of the log,
+    /// if it is known.
     pub const NOTHING: u8 = 11;
     /// `incarnation 8 │ records`: for the leader, which the sender does not reach.
     pub const PASS_ON: u8 = 12;
@@ -38,13 +44,16 @@ pub(crate) mod kind {
     pub const AFRESH: u8 = 13;
     /// `process 8`: this replica has all the clients, and asks to lead.
     pub const LEAD: u8 = 14;
-    /// `slot 8 │` [which snapshot](crate::snapshot::SnapshotId) there is: the log does not go back so far. Nothing after the slot: it is being written.
+    /// `slot 8 │` [which snapshot](crate::snapshot::SnapshotId) there is: the log does not go back
+    /// so far. Nothing after the slot: it is being written.
     pub const OFFER: u8 = 15;
-    /// `digest 8 │ from 8 │ to 8`: send these parts of the snapshot; or `id 8` of a state that is offered as a stream.
+    /// `digest 8 │ from 8 │ to 8`: send these parts of the snapshot; or `id 8` of a state that is
+    /// offered as a stream.
     pub const PARTS: u8 = 16;
     /// `digest 8 │ place 8 │ bytes`
     pub const PART: u8 = 17;
-    /// `slot 8 │ id 8 │ length 8`: the log does not go back so far, and the state can be had while it is written. So many bytes come before that of the machine.
+    /// `slot 8 │ id 8 │ length 8`: the log does not go back so far, and the state can be had while
+    /// it is written. So many bytes come before that of the machine.
     pub const STREAM: u8 = 18;
     /// `id 8 │ length 8 │ digest 8`: these were all parts of a stream.
     pub const END: u8 = 19;
@@ -68,5 +77,6 @@ pub(crate) fn hello(secret: &str) -> Vec<u8> {
 
 /// Whether two secrets are the same. How long it takes does not tell where they differ.
 pub fn is_equal(one: &[u8], other: &[u8]) -> bool {
-    one.len() == other.len() && one.iter().zip(other).fold(0, |differ, (a, b)| differ | (a ^ b)) == 0
+    one.len() == other.len()
+        && one.iter().zip(other).fold(0, |differ, (a, b)| differ | (a ^ b)) == 0
 }

@@ -26,13 +26,16 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How often the leader is asked, and how often a connection hears that its operation goes on; in nanoseconds.
+/// How often the leader is asked, and how often a connection hears that its operation goes on; in
+/// nanoseconds.
 const REPEAT: u64 = 200_000_000;
-/// How long a successor has to become able to lead, in nanoseconds. Heartbeats report that ten times meanwhile.
+/// How long a successor has to become able to lead, in nanoseconds. Heartbeats report that ten
+/// times meanwhile.
 const SUCCESSOR_TIMEOUT: u64 = 2_000_000_000;
 /// A successor may be this many slots behind.
 const MAX_SUCCESSOR_LAG: u64 = 1024;
-/// A connection that takes nothing of its backup for so long is closed, in nanoseconds. It holds a frozen state.
+/// A connection that takes nothing of its backup for so long is closed, in nanoseconds. It holds a
+/// frozen state.
 const STALL_TIMEOUT: u64 = 60_000_000_000;
 
 pub(super) struct Operations {
@@ -94,7 +97,14 @@ struct Download {
 impl Operations {
     pub(super) fn new(settings: &Settings) -> Operations {
         let (control, reloads) = (settings.control.clone(), settings.reloads.clone());
-        Operations { control, reloads, tasks: vec![], downloads: vec![], has_sent: false, tell_at: 0 }
+        Operations {
+            control,
+            reloads,
+            tasks: vec![],
+            downloads: vec![],
+            has_sent: false,
+            tell_at: 0,
+        }
     }
 
     fn push(&mut self, action: Action, caller: Caller, now: u64) {
@@ -103,7 +113,8 @@ impl Operations {
 
     /// A connection has one operation at a time. `None`: it is to be closed.
     pub(super) fn request(&mut self, from: ClientId, action: Action, now: u64) -> Option<()> {
-        let is_busy = self.tasks.iter().any(|task| task.is_of(from)) || self.downloads.iter().any(|download| download.sender.to == from);
+        let is_busy = self.tasks.iter().any(|task| task.is_of(from))
+            || self.downloads.iter().any(|download| download.sender.to == from);
         (!is_busy).then(|| self.push(action, Caller::Connection(from), now))
     }
 
@@ -114,11 +125,17 @@ impl Operations {
 
     /// The leader has refused a change of the members.
     pub(super) fn refuse_removals(&mut self, why: &str) {
-        let has_asked = |task: &&mut Task| matches!((&task.action, &task.stage), (Action::Remove { .. }, Stage::Current { .. }));
-        self.tasks.iter_mut().filter(has_asked).for_each(|task| task.stage = Stage::Refused(why.into()));
+        let has_asked = |task: &&mut Task| {
+            matches!((&task.action, &task.stage), (Action::Remove { .. }, Stage::Current { .. }))
+        };
+        self.tasks
+            .iter_mut()
+            .filter(has_asked)
+            .for_each(|task| task.stage = Stage::Refused(why.into()));
     }
 
-    /// Leaves the operations of handles to the server of the next epoch. Connections end with this one.
+    /// Leaves the operations of handles to the server of the next epoch. Connections end with this
+    /// one.
     pub(super) fn pass_on(&mut self) {
         for Task { action, caller, .. } in self.tasks.drain(..) {
             if let Caller::Handle(sender) = caller {
@@ -192,7 +209,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 }
                 // The caller may have stopped waiting.
                 (Step::Answer(answer), Caller::Handle(sender)) => _ = sender.send(answer),
-                (Step::Answer(answer), Caller::Connection(to)) => send_text(clients, to, &format_answer(&answer)),
+                (Step::Answer(answer), Caller::Connection(to)) => {
+                    send_text(clients, to, &format_answer(&answer))
+                }
                 (Step::Freeze, caller) => self.start_backup(task.action, caller),
             }
         }
@@ -206,8 +225,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         match (&mut task.action, task.stage.clone()) {
             (Action::ReloadCertificates, _) => return Step::Answer(self.reload_certificates()),
             (Action::Snapshot, _) => return self.step_snapshot(&mut task.stage),
-            (Action::ListMembers, _) if !self.replica.has_left_epoch() => return Step::Answer(Ok(Outcome::Members(self.progress()))),
-            (Action::Remove { name, was_member: true }, _) if self.replica.members().place(identity(name)).is_none() => {
+            (Action::ListMembers, _) if !self.replica.has_left_epoch() => {
+                return Step::Answer(Ok(Outcome::Members(self.progress())));
+            }
+            (Action::Remove { name, was_member: true }, _)
+                if self.replica.members().place(identity(name)).is_none() =>
+            {
                 return Step::Answer(Ok(Outcome::Done));
             }
             (_, Stage::Refused(why)) => return fail(OperationError::Refused(why)),
@@ -216,7 +239,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             (_, Stage::New) => task.stage = Stage::Barrier(self.replica.request_barrier()),
             _ => {}
         }
-        if matches!(task.stage, Stage::Barrier(barrier) if self.replica.has_passed(barrier) || injected(Bug::BackupWithoutBarrier)) {
+        if matches!(task.stage, Stage::Barrier(barrier) if self.replica.has_passed(barrier) || injected(Bug::BackupWithoutBarrier))
+        {
             task.stage = Stage::Current { since: self.now, applied: self.replica.applied() };
         }
         let Stage::Current { since, applied } = task.stage else { return Step::Wait };
@@ -248,16 +272,33 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             return fail(OperationError::Refused(why.into()));
         }
         if leader != self.me {
-            self.ask([leader.index()].into_iter(), clients, kind::MEMBERS, &[&[0; 8], request.as_bytes()]);
+            self.ask(
+                [leader.index()].into_iter(),
+                clients,
+                kind::MEMBERS,
+                &[&[0; 8], request.as_bytes()],
+            );
         }
         Step::Wait
     }
 
-    fn step_transfer(&mut self, task: &mut Task, name: String, since: u64, clients: &mut impl Network) -> Step {
-        let Some(successor) = self.replica.members().place(identity(&name)) else { return fail(OperationError::NotAMember(name)) };
+    fn step_transfer(
+        &mut self,
+        task: &mut Task,
+        name: String,
+        since: u64,
+        clients: &mut impl Network,
+    ) -> Step {
+        let Some(successor) = self.replica.members().place(identity(&name)) else {
+            return fail(OperationError::NotAMember(name));
+        };
         let (progress, leader) = (self.progress().swap_remove(successor), self.replica.leader());
         if !progress.votes() || progress.behind.is_some_and(|behind| behind > MAX_SUCCESSOR_LAG) {
-            return if self.now > since + SUCCESSOR_TIMEOUT { fail(OperationError::NotReady(name)) } else { Step::Wait };
+            return if self.now > since + SUCCESSOR_TIMEOUT {
+                fail(OperationError::NotReady(name))
+            } else {
+                Step::Wait
+            };
         }
         if leader.index() == successor {
             return Step::Answer(Ok(Outcome::Done));
@@ -267,7 +308,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             true => {
                 // A silent leader has to be replaced first.
                 self.replica.demand_progress();
-                self.ask([leader.index()].into_iter(), clients, kind::LEAD, &[&(successor as u64).to_le_bytes()]);
+                self.ask(
+                    [leader.index()].into_iter(),
+                    clients,
+                    kind::LEAD,
+                    &[&(successor as u64).to_le_bytes()],
+                );
             }
             false => {}
         }
@@ -308,11 +354,19 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.events.emit(&Event::info("backup").with("slot", self.replica.snapshot_slot()));
         match (action, caller) {
             (Action::BackupTo(path), Caller::Handle(sender)) => {
-                let (env, control, state) = (self.env.clone(), self.operations.control.clone(), self.replica.writer());
-                self.env.spawn(move || _ = sender.send(write_backup(&env, &control, state, &path).map(Outcome::Backup)));
+                let (env, control, state) =
+                    (self.env.clone(), self.operations.control.clone(), self.replica.writer());
+                self.env.spawn(move || {
+                    _ = sender.send(write_backup(&env, &control, state, &path).map(Outcome::Backup))
+                });
             }
             (Action::StreamBackup, Caller::Connection(to)) => {
-                let sender = StateSender::new(&self.env, &StateSource::new(&self.replica, self.env.system.random()), to, &(0..u64::MAX));
+                let sender = StateSender::new(
+                    &self.env,
+                    &StateSource::new(&self.replica, self.env.system.random()),
+                    to,
+                    &(0..u64::MAX),
+                );
                 self.operations.downloads.push(Download { sender, progressed_at: self.now });
             }
             (action, _) => unreachable!("this caller cannot ask for {action:?}"),
@@ -333,7 +387,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             });
             let is_stalled = now > *progressed_at + STALL_TIMEOUT;
             if sender.has_failed {
-                send_text(clients, sender.to, &format_answer(&Err(OperationError::StateUnwritable)));
+                send_text(
+                    clients,
+                    sender.to,
+                    &format_answer(&Err(OperationError::StateUnwritable)),
+                );
             } else if is_stalled {
                 clients.cut(sender.to);
             } else if is_drained && tells {
@@ -345,11 +403,20 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 }
 
 /// Runs in the background, and gives up when the replica ends.
-fn write_backup(env: &Environment, control: &Control, state: SnapshotWriter, path: &Path) -> Result<Backup, OperationError> {
+fn write_backup(
+    env: &Environment,
+    control: &Control,
+    state: SnapshotWriter,
+    path: &Path,
+) -> Result<Backup, OperationError> {
     let (mut writer, mut written) = (Writer::create(env, path)?, Ok(()));
     let is_whole = state(&mut |bytes| {
         if written.is_ok() {
-            written = if control.is_closed() { Err(OperationError::Stopped) } else { writer.put(bytes).map_err(Into::into) };
+            written = if control.is_closed() {
+                Err(OperationError::Stopped)
+            } else {
+                writer.put(bytes).map_err(Into::into)
+            };
         }
         written.is_ok()
     });

@@ -1,7 +1,7 @@
 //! The other replicas: how this one reaches them, and what it does with their messages.
 //!
-//! Each replica connects to the client addresses of the others and sends its requests there. It trusts answers only on connections that it
-//! has opened.
+//! Each replica connects to the client addresses of the others and sends its requests there. It
+//! trusts answers only on connections that it has opened.
 
 use super::connections::{Connection, Flow};
 use super::identity::Identity;
@@ -23,8 +23,9 @@ use crate::settings::{Listen, Settings};
 use heardof_core::Pid;
 use heardof_net::{Address, ClientId, Endpoint};
 
-/// How long a replica may owe an answer before it is called anew, in nanoseconds. After a while without a network, a connection is silent for as long again: the system
-/// tries it less and less often.
+/// How long a replica may owe an answer before it is called anew, in nanoseconds. After a while
+/// without a network, a connection is silent for as long again: the system tries it less and less
+/// often.
 const SILENT: u64 = 1_000_000_000;
 /// How long a message is at most. What announces more is none.
 pub(crate) const MAX_MESSAGE_BYTES: usize = 512 * 1024;
@@ -104,7 +105,8 @@ fn forward_reason(kind: u8) -> Option<ForwardReason> {
 }
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
-    /// Where the node sends its votes, by process id, and where it listens. That of a learner calls no other.
+    /// Where the node sends its votes, by process id, and where it listens. That of a learner calls
+    /// no other.
     pub(crate) fn peer_endpoints(&self) -> Vec<Endpoint> {
         let endpoint = |(who, peer): (usize, &Peer)| match &self.peers.listen.peers {
             Some(listen) if who == self.me.index() => {
@@ -112,7 +114,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 endpoint.set(listen);
                 endpoint
             }
-            _ if who == self.me.index() || !self.replica.is_learner() => peer.endpoints.peers.clone(),
+            _ if who == self.me.index() || !self.replica.is_learner() => {
+                peer.endpoints.peers.clone()
+            }
             _ => Endpoint::default(),
         };
         self.peers.list.iter().enumerate().map(endpoint).collect()
@@ -120,7 +124,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Where this replica listens for clients.
     pub(super) fn listen_address(&self) -> Option<Address> {
-        self.peers.listen.clients.clone().or_else(|| self.peers.list[self.me.index()].endpoints.clients.address())
+        self.peers
+            .listen
+            .clients
+            .clone()
+            .or_else(|| self.peers.list[self.me.index()].endpoints.clients.address())
     }
 
     pub(super) fn name(&self, who: usize) -> String {
@@ -144,8 +152,14 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if next % n == self.me.index() { (next + 1) % n } else { next % n }
     }
 
-    /// Takes the messages of another replica. `answers`: over a connection that this one has opened.
-    pub(super) fn replica_says(&mut self, from: ClientId, answers: bool, bytes: &[u8]) -> Option<usize> {
+    /// Takes the messages of another replica. `answers`: over a connection that this one has
+    /// opened.
+    pub(super) fn replica_says(
+        &mut self,
+        from: ClientId,
+        answers: bool,
+        bytes: &[u8],
+    ) -> Option<usize> {
         if answers && let Some(who) = self.peers.at(from) {
             self.peers.list[who].owes_since = None;
         }
@@ -155,7 +169,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         {
             let (kind, body) = body.split_first()?;
             let (word, body) = body.split_first_chunk::<8>()?;
-            if let Some(Connection::Caller { is_trusted: is_trusted @ false, .. }) = self.connections.all.get_mut(&from) {
+            if let Some(Connection::Caller { is_trusted: is_trusted @ false, .. }) =
+                self.connections.all.get_mut(&from)
+            {
                 // Nothing else before it.
                 *is_trusted = *kind == kind::SECRET && is_equal(body, self.peers.secret.as_bytes());
                 if !*is_trusted {
@@ -165,7 +181,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             let word = u64::from_le_bytes(*word);
             let credentials = self.credentials_at(from);
             let is_heartbeat = *kind == kind::MEMBERS && Heartbeat::is_in(body);
-            // An operator shows no credentials, and the earliest release answers a heartbeat with other text.
+            // An operator shows no credentials, and the earliest release answers a heartbeat with
+            // other text.
             let needs_none = matches!(*kind, kind::SECRET | kind::MEMBERS) && credentials.is_none();
             match (is_heartbeat || needs_none || self.admits(credentials), answers) {
                 _ if self.replica.has_failed() => break,
@@ -176,7 +193,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             }
             rest = more;
         }
-        let announced = rest.first_chunk::<4>().map_or(0, |length| u32::from_le_bytes(*length) as usize);
+        let announced =
+            rest.first_chunk::<4>().map_or(0, |length| u32::from_le_bytes(*length) as usize);
         (announced <= MAX_MESSAGE_BYTES).then_some(bytes.len() - rest.len())
     }
 
@@ -188,7 +206,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         match kind {
             kind::SECRET => {}
-            kind::ASK if body == [FOLLOW] && word >= self.replica.applied() => _ = self.outgoing.learners.insert(from, word),
+            kind::ASK if body == [FOLLOW] && word >= self.replica.applied() => {
+                _ = self.outgoing.learners.insert(from, word)
+            }
             kind::ASK => self.serve_log(from, word, !body.is_empty()),
             kind::PARTS => self.asked_for_parts(from, word, body)?,
             kind::REACH => {
@@ -236,13 +256,24 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 let text = std::str::from_utf8(body).ok()?;
                 match (Members::parse(text), Heartbeat::parse(text)) {
                     (Some(members), _) => self.heard_members(from, &members),
-                    (None, None) if self.peers.at(from).is_some_and(|who| self.heartbeats.is_reporting(who)) => self.heard_reply(text),
+                    (None, None)
+                        if self
+                            .peers
+                            .at(from)
+                            .is_some_and(|who| self.heartbeats.is_reporting(who)) =>
+                    {
+                        self.heard_reply(text)
+                    }
                     (None, beat) => self.heard_heartbeat(from, beat),
                 }
             }
             kind::HERE => {
                 let (who, body) = body.split_first_chunk()?;
-                self.heard_where(from, u16::from_le_bytes(*who), PeerState::from_bytes(word, body)?);
+                self.heard_where(
+                    from,
+                    u16::from_le_bytes(*who),
+                    PeerState::from_bytes(word, body)?,
+                );
             }
             // Over such a connection a replica may ask, too.
             _ => return self.asked(from, kind, word, body),
@@ -258,7 +289,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     /// Sends a message to each of these replicas.
-    pub(super) fn ask(&mut self, peers: impl Iterator<Item = usize>, clients: &mut impl Network, kind: u8, parts: &[&[u8]]) {
+    pub(super) fn ask(
+        &mut self,
+        peers: impl Iterator<Item = usize>,
+        clients: &mut impl Network,
+        kind: u8,
+        parts: &[&[u8]],
+    ) {
         for to in peers {
             if let Some(link) = self.link(to, clients) {
                 clients.write(link, |out| frame(out, kind, parts));
@@ -286,11 +323,20 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Asks the other replicas what reads have to wait for.
     pub(super) fn ask_for_reads(&mut self, clients: &mut impl Network) {
         let (question, peers) = self.replica.questions();
-        self.ask(peers.into_iter().map(Pid::index), clients, kind::REACH, &[&question.to_le_bytes()]);
+        self.ask(
+            peers.into_iter().map(Pid::index),
+            clients,
+            kind::REACH,
+            &[&question.to_le_bytes()],
+        );
     }
 
     /// A connection for a request: a new one if the last request was not answered for long.
-    pub(super) fn lively_link(&mut self, to: usize, clients: &mut impl Network) -> Option<ClientId> {
+    pub(super) fn lively_link(
+        &mut self,
+        to: usize,
+        clients: &mut impl Network,
+    ) -> Option<ClientId> {
         let peer = &mut self.peers.list[to];
         if peer.owes_since.is_some_and(|since| self.now > since + SILENT)
             && let Some(silent) = peer.link.take()
@@ -317,12 +363,19 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 }
 
 impl<C: Default> Connection<C> {
-    /// What a new connection is, by its first bytes; `next`: the number of the next command in its session. `None`: a replica that does not show a certificate where it has to.
-    pub(super) fn identified(&self, bytes: &[u8], peers: &Peers, next: u32) -> Option<Connection<C>> {
+    /// What a new connection is, by its first bytes; `next`: the number of the next command in its
+    /// session. `None`: a replica that does not show a certificate where it has to.
+    pub(super) fn identified(
+        &self,
+        bytes: &[u8],
+        peers: &Peers,
+        next: u32,
+    ) -> Option<Connection<C>> {
         if bytes.first() != Some(&HELLO) {
             return Some(Connection::Client(C::default(), Flow::new(next)));
         }
         let is_welcome = !peers.are_certified || matches!(self, Connection::Certified);
-        is_welcome.then(|| Connection::Caller { is_trusted: peers.secret.is_empty(), credentials: None })
+        is_welcome
+            .then(|| Connection::Caller { is_trusted: peers.secret.is_empty(), credentials: None })
     }
 }

@@ -9,22 +9,37 @@ use std::time::Duration;
 pub trait Protocol {
     /// The protocol's state for one connection.
     type Connection: Default;
-    /// Reads what a client has sent. Returns how many bytes are used, or `None` to close the connection. Commands that are submitted are executed, and answered in order.
-    fn hear(&mut self, connection: &mut Self::Connection, bytes: &[u8], replica: &mut dyn ReplicaHandle) -> Option<usize>;
+    /// Reads what a client has sent. Returns how many bytes are used, or `None` to close the
+    /// connection. Commands that are submitted are executed, and answered in order.
+    fn hear(
+        &mut self,
+        connection: &mut Self::Connection,
+        bytes: &[u8],
+        replica: &mut dyn ReplicaHandle,
+    ) -> Option<usize>;
     /// Appends an answer in the form that the client understands.
     fn answer(&mut self, connection: &mut Self::Connection, answer: &[u8], out: &mut Vec<u8>);
-    /// What a connection waits for after such an answer. Until then, no more of what the client sends is read. See [`StateMachine::appeared`](crate::StateMachine::appeared).
+    /// What a connection waits for after such an answer. Until then, no more of what the client
+    /// sends is read. See [`StateMachine::appeared`](crate::StateMachine::appeared).
     fn waits<'a>(&self, _connection: &'a Self::Connection) -> Option<Wait<'a>> {
         None
     }
-    /// Called when the awaited name may have appeared, or the wait has ended. The connection may submit a command again.
-    fn wake(&mut self, _connection: &mut Self::Connection, _why: Wake, _replica: &mut dyn ReplicaHandle) {}
-    /// Whether a connection that begins with these bytes is a health check, which is answered at once and closed. It is served even when
-    /// the replica has as many clients as it can.
+    /// Called when the awaited name may have appeared, or the wait has ended. The connection may
+    /// submit a command again.
+    fn wake(
+        &mut self,
+        _connection: &mut Self::Connection,
+        _why: Wake,
+        _replica: &mut dyn ReplicaHandle,
+    ) {
+    }
+    /// Whether a connection that begins with these bytes is a health check, which is answered at
+    /// once and closed. It is served even when the replica has as many clients as it can.
     fn is_health_check(&self, _bytes: &[u8]) -> bool {
         false
     }
-    /// The commands of the program that this replica is part of, if it has any besides those of clients.
+    /// The commands of the program that this replica is part of, if it has any besides those of
+    /// clients.
     fn embedded(&mut self) -> Option<&mut dyn Embedded> {
         None
     }
@@ -41,7 +56,8 @@ pub struct Figures {
     pub epoch: u64,
     /// Whether it leads.
     pub leads: bool,
-    /// Whether it takes part: a replica that has just started may have to learn how far the others are.
+    /// Whether it takes part: a replica that has just started may have to learn how far the others
+    /// are.
     pub takes_part: bool,
     /// How many connections there are, those with other replicas included.
     pub connections: usize,
@@ -53,9 +69,11 @@ pub struct Figures {
 
 /// What a protocol may ask of the replica, on behalf of one client.
 pub trait ReplicaHandle {
-    /// Submits a command. One of more than [`MAX_COMMAND`](crate::MAX_COMMAND) bytes is refused, and the connection is closed.
+    /// Submits a command. One of more than [`MAX_COMMAND`](crate::MAX_COMMAND) bytes is refused,
+    /// and the connection is closed.
     fn submit(&mut self, command: &[u8]);
-    /// How many more commands this client should submit for now. Bytes that the protocol does not consume are offered again later.
+    /// How many more commands this client should submit for now. Bytes that the protocol does not
+    /// consume are offered again later.
     fn room(&self) -> usize {
         usize::MAX
     }
@@ -83,8 +101,10 @@ pub trait ReplicaHandle {
     fn waiting(&self) -> usize {
         0
     }
-    /// Which version of the commands the log uses ([`StateMachine::version`](crate::StateMachine::version)). 0: all replicas know the latest one, and the log does not contain that yet; `None`: this replica does
-    /// not know, and is about to learn it.
+    /// Which version of the commands the log uses
+    /// ([`StateMachine::version`](crate::StateMachine::version)). 0: all replicas know the latest
+    /// one, and the log does not contain that yet; `None`: this replica does not know, and is about
+    /// to learn it.
     fn version(&self) -> Option<u32> {
         Some(u32::MAX)
     }
@@ -124,10 +144,12 @@ pub enum Wake {
 
 /// A program that embeds a replica.
 pub trait Embedded {
-    /// The replica takes commands from now on, and `waker` makes it look for them. Called again when the replicas have changed: then it has forgotten
-    /// the commands that are not executed, and the program submits them again.
+    /// The replica takes commands from now on, and `waker` makes it look for them. Called again
+    /// when the replicas have changed: then it has forgotten the commands that are not executed,
+    /// and the program submits them again.
     fn begin(&mut self, waker: Waker);
-    /// Submits requests of this kind, as many as there is [room](ReplicaHandle::room) for. Returns whether there are more.
+    /// Submits requests of this kind, as many as there is [room](ReplicaHandle::room) for. Returns
+    /// whether there are more.
     fn submit(&mut self, kind: Requests, replica: &mut dyn ReplicaHandle) -> bool;
     /// Whether the replica is to end, as with [`Setup::ends`](crate::Setup::ends).
     fn ends(&self) -> bool {
@@ -135,7 +157,8 @@ pub trait Embedded {
     }
 }
 
-/// Requests of a program. Those of one kind are executed in order, and do not wait for the other kind.
+/// Requests of a program. Those of one kind are executed in order, and do not wait for the other
+/// kind.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Requests {
     /// Commands of any kind.

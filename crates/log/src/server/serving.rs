@@ -1,4 +1,5 @@
-//! Serves replicas that are behind: with slots of the log, or with the state if the log does not go back so far.
+//! Serves replicas that are behind: with slots of the log, or with the state if the log does not go
+//! back so far.
 //!
 //! ```text
 //!   ASK slot ──┬──► DECIDED, DECIDED .. NOTHING
@@ -60,7 +61,8 @@ impl Outgoing {
 
     /// Whether a thread is writing what a replica waits for.
     pub(super) fn is_being_written(&self) -> bool {
-        self.snapshot.as_ref().is_some_and(|snapshot| snapshot.get().is_none()) || self.streams.wait()
+        self.snapshot.as_ref().is_some_and(|snapshot| snapshot.get().is_none())
+            || self.streams.wait()
     }
 }
 
@@ -71,7 +73,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             return if knows_streams { self.offer_stream(to) } else { self.offer(to) };
         }
         let mut out = vec![];
-        for (batch, slot) in self.replica.log_from(slot).into_iter().flatten().zip(slot..).take(2 * WINDOW as usize) {
+        for (batch, slot) in
+            self.replica.log_from(slot).into_iter().flatten().zip(slot..).take(2 * WINDOW as usize)
+        {
             frame(&mut out, kind::DECIDED, &[&slot.to_le_bytes(), batch]);
             if out.len() > PORTION {
                 break;
@@ -85,17 +89,21 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Sends learners the slots that they wait for.
     #[inline]
     pub(super) fn serve_learners(&mut self) {
-        while let Some((&to, &slot)) = self.outgoing.learners.iter().find(|(_, slot)| **slot < self.replica.applied()) {
+        while let Some((&to, &slot)) =
+            self.outgoing.learners.iter().find(|(_, slot)| **slot < self.replica.applied())
+        {
             self.outgoing.learners.remove(&to);
             self.serve_log(to, slot, true);
         }
     }
 
-    /// Offers the snapshot that there is, or one that is being written: the same for all replicas, as long as the log goes on from there.
+    /// Offers the snapshot that there is, or one that is being written: the same for all replicas,
+    /// as long as the log goes on from there.
     fn offer(&mut self, to: ClientId) {
         let Server { outgoing, replica, now, env, .. } = self;
         outgoing.used_at = *now;
-        let is_useful = |snapshot: &Shared| !snapshot.is_lost() && replica.log_from(snapshot.slot).is_some();
+        let is_useful =
+            |snapshot: &Shared| !snapshot.is_lost() && replica.log_from(snapshot.slot).is_some();
         if !outgoing.snapshot.as_ref().is_some_and(is_useful) {
             env.free(outgoing.snapshot.take());
         }
@@ -110,7 +118,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     /// A replica asks for `from 8 │ to 8` of a snapshot, or of a stream.
-    pub(super) fn asked_for_parts(&mut self, to: ClientId, digest: u64, range: &[u8]) -> Option<()> {
+    pub(super) fn asked_for_parts(
+        &mut self,
+        to: ClientId,
+        digest: u64,
+        range: &[u8],
+    ) -> Option<()> {
         let (from, end) = range.split_first_chunk()?;
         let range = u64::from_le_bytes(*from)..u64::from_le_bytes(end.try_into().ok()?);
         if self.outgoing.streams.goes_on(&self.env, to, digest, &range) {
@@ -138,7 +151,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             for (to, range) in ranges {
                 clients.write(to, |out| {
                     out.reserve((range.end.saturating_sub(range.start)).min(5 << 20) as usize);
-                    snapshot.parts(range).for_each(|(place, part)| frame(out, kind::PART, &[&digest, &place.to_le_bytes(), part]));
+                    snapshot.parts(range).for_each(|(place, part)| {
+                        frame(out, kind::PART, &[&digest, &place.to_le_bytes(), part])
+                    });
                 });
             }
         }
@@ -155,6 +170,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let state_bytes = self.disk.as_ref().map_or(0, Disk::snapshot_bytes).max(streams.furthest);
         // A state on disk may be far larger than the memory.
         let state_bytes = if self.replica.has_own_storage() { 0 } else { state_bytes };
-        self.replica.retain_for(self.env.scaled(self.outgoing.retained), state_bytes, self.outgoing.is_there());
+        self.replica.retain_for(
+            self.env.scaled(self.outgoing.retained),
+            state_bytes,
+            self.outgoing.is_there(),
+        );
     }
 }

@@ -43,30 +43,47 @@ impl Shutdown {
 }
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
-    /// Whether the replica was asked to end, and may: no client waits for an answer, and another replica leads.
+    /// Whether the replica was asked to end, and may: no client waits for an answer, and another
+    /// replica leads.
     pub(super) fn has_ended(&mut self) -> bool {
-        if !(self.shutdown.is_requested)() && !self.protocol.embedded().is_some_and(|program| program.ends()) {
+        if !(self.shutdown.is_requested)()
+            && !self.protocol.embedded().is_some_and(|program| program.ends())
+        {
             return false;
         }
         let timeout = self.timing.timeout();
         let mut draining = match self.shutdown.stage {
-            Stage::Running => Draining { deadline: self.now + u64::from(LAST) * timeout, ask_at: self.now, asked: 0 },
+            Stage::Running => Draining {
+                deadline: self.now + u64::from(LAST) * timeout,
+                ask_at: self.now,
+                asked: 0,
+            },
             Stage::Draining(draining) => draining,
         };
-        let leads = self.has_others() && self.replica.is_member() && self.replica.leader() == self.me;
+        let leads =
+            self.has_others() && self.replica.is_member() && self.replica.leader() == self.me;
         if leads && self.now >= draining.ask_at {
             // If it still leads after a time-out, something else was decided.
             (draining.asked, draining.ask_at) = (draining.asked + 1, self.now + timeout);
             let n = self.peers.list.len();
             let successor = (self.me.index() + draining.asked) % n;
-            self.replica.hand_over(Pid::new(if successor == self.me.index() { (successor + 1) % n } else { successor }));
+            self.replica.hand_over(Pid::new(if successor == self.me.index() {
+                (successor + 1) % n
+            } else {
+                successor
+            }));
         }
         self.shutdown.stage = Stage::Draining(draining);
         let open = self.replica.open();
         let has_ended = !leads && open == 0 || self.now >= draining.deadline;
         if has_ended {
             let clients = self.connections.count_clients();
-            self.events.emit(&Event::info("ends").with("slot", self.replica.applied()).with("clients", clients).with("open", open));
+            self.events.emit(
+                &Event::info("ends")
+                    .with("slot", self.replica.applied())
+                    .with("clients", clients)
+                    .with("open", open),
+            );
         }
         has_ended
     }

@@ -1,8 +1,9 @@
 //! How a replica without stored votes starts: may an earlier incarnation of it have voted?
 //!
-//! It polls all others until it knows. A new log begins if no replica knows of an earlier incarnation; later, half of the members of its
-//! epoch must remember their position. The others may start at the same time and stop at any time: the test below covers all interleavings for three
-//! replicas.
+//! It polls all others until it knows. A new log begins if no replica knows of an earlier
+//! incarnation; later, half of the members of its epoch must remember their position. The others
+//! may start at the same time and stop at any time: the test below covers all interleavings for
+//! three replicas.
 
 use super::messages::kind;
 use super::{Protocol, Server};
@@ -17,8 +18,9 @@ use std::collections::BTreeMap;
 pub(super) const ASK_PEERS_AGAIN: u64 = 100_000_000;
 /// The same after one of them has asked: all that have just started begin together.
 const ASK_BACK: u64 = 2_000_000;
-/// How long a replica with a disk waits before it begins a new log. The cluster may have grown beyond the configured replicas, and these
-/// may have lost their data. Its other members then call within three heartbeats.
+/// How long a replica with a disk waits before it begins a new log. The cluster may have grown
+/// beyond the configured replicas, and these may have lost their data. Its other members then call
+/// within three heartbeats.
 const FOUNDING_DELAY: u64 = 600_000_000;
 
 /// What a replica answers to one that has started.
@@ -49,7 +51,8 @@ impl PeerState {
 pub(super) enum Start {
     /// The log begins in this incarnation, and in these of the others.
     First(Incarnations),
-    /// There may have been an earlier incarnation, and the furthest replica that remembers its votes has applied so many slots.
+    /// There may have been an earlier incarnation, and the furthest replica that remembers its
+    /// votes has applied so many slots.
     Again(u64),
 }
 
@@ -75,23 +78,31 @@ impl Startup {
     /// Process `who` has answered.
     pub fn heard(&mut self, who: u16, state: PeerState) -> Option<Start> {
         self.heard.insert(who, state);
-        let remember = || self.heard.values().filter_map(|state| Some((state.applied?, &state.first)));
-        let is_first = remember().all(|(_, first)| first.0.get(&self.me) == Some(&self.incarnation));
+        let remember =
+            || self.heard.values().filter_map(|state| Some((state.applied?, &state.first)));
+        let is_first =
+            remember().all(|(_, first)| first.0.get(&self.me) == Some(&self.incarnation));
         if is_first && self.heard.len() == self.n - 1 {
-            // A replica that began earlier knows better with which others: one of them may have voted since, and forgotten it.
+            // A replica that began earlier knows better with which others: one of them may have
+            // voted since, and forgotten it.
             let theirs = remember().next().map(|(_, first)| first.clone());
             let answered = self.heard.iter().map(|(who, state)| (*who, state.incarnation));
-            return Some(Start::First(theirs.unwrap_or_else(|| Incarnations(answered.chain([(self.me, self.incarnation)]).collect()))));
+            return Some(Start::First(theirs.unwrap_or_else(|| {
+                Incarnations(answered.chain([(self.me, self.incarnation)]).collect())
+            })));
         }
-        // Half of all meet every majority of which an earlier incarnation may have been. In a new log it takes more: if the other half
-        // abstained, no majority would decide the slots that it waits for.
+        // Half of all meet every majority of which an earlier incarnation may have been. In a new
+        // log it takes more: if the other half abstained, no majority would decide the slots that
+        // it waits for.
         let enough = if is_first { self.n / 2 + 1 } else { self.n.div_ceil(2) };
-        (remember().count() >= enough).then(|| Start::Again(remember().map(|(applied, _)| applied).max().unwrap_or(0)))
+        (remember().count() >= enough)
+            .then(|| Start::Again(remember().map(|(applied, _)| applied).max().unwrap_or(0)))
     }
 }
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
-    /// Asks the other replicas how far they are, and then for the slots to pass that keep this replica from taking part.
+    /// Asks the other replicas how far they are, and then for the slots to pass that keep this
+    /// replica from taking part.
     pub(super) fn ask_peers(&mut self, clients: &mut impl Network) {
         let own = self.replica.incarnation().to_le_bytes();
         if !self.replica.knows_place() && !self.has_others() {
@@ -106,7 +117,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
     }
 
-    /// Answers how far this replica is, if it remembers all its votes, or that it has just started, too.
+    /// Answers how far this replica is, if it remembers all its votes, or that it has just started,
+    /// too.
     pub(super) fn answer_where(&mut self, to: ClientId) {
         let remembers = self.replica.is_member();
         if !self.replica.knows_place() && self.may_found() {
@@ -125,14 +137,22 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Another replica has answered how far it is.
     pub(super) fn heard_where(&mut self, from: ClientId, who: u16, state: PeerState) {
-        // Only a majority of this epoch bounds the slots of this epoch. A replica that is behind first catches up.
-        let is_of_other_epoch =
-            self.peers.at(from).and_then(|at| self.heartbeats.epoch_of(at)).is_some_and(|epoch| epoch != self.members.epoch);
+        // Only a majority of this epoch bounds the slots of this epoch. A replica that is behind
+        // first catches up.
+        let is_of_other_epoch = self
+            .peers
+            .at(from)
+            .and_then(|at| self.heartbeats.epoch_of(at))
+            .is_some_and(|epoch| epoch != self.members.epoch);
         if self.replica.knows_place() || is_of_other_epoch {
             return;
         }
         match self.peers.startup.heard(who, state) {
-            Some(Start::First(incarnations)) if self.peers.startup.has_begun() || self.may_found() => self.begin_log(incarnations),
+            Some(Start::First(incarnations))
+                if self.peers.startup.has_begun() || self.may_found() =>
+            {
+                self.begin_log(incarnations)
+            }
             Some(Start::Again(applied)) => self.replica.take_part_beyond(applied),
             Some(Start::First(_)) | None => {}
         }
@@ -140,8 +160,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Whether this replica may be the first to begin a log: nothing shows that there is one.
     fn may_found(&self) -> bool {
-        let has_waited = self.disk.is_none() || self.now >= FOUNDING_DELAY || injected(Bug::FoundsAtOnce);
-        let is_blank = self.members.epoch == 0 && self.replica.applied() == 0 && self.replica.charter().is_none();
+        let has_waited =
+            self.disk.is_none() || self.now >= FOUNDING_DELAY || injected(Bug::FoundsAtOnce);
+        let is_blank = self.members.epoch == 0
+            && self.replica.applied() == 0
+            && self.replica.charter().is_none();
         has_waited && is_blank && self.peers.changes.redirect.is_none()
     }
 
@@ -163,7 +186,8 @@ mod tests {
         startup: Startup,
         /// Whether it takes part, and what it knows of the beginning.
         place: Option<Incarnations>,
-        /// This incarnation, or an earlier one, may have been one of a majority that decided something.
+        /// This incarnation, or an earlier one, may have been one of a majority that decided
+        /// something.
         voted: bool,
     }
 
@@ -177,7 +201,11 @@ mod tests {
     fn ask(world: &mut World, who: usize, whom: usize) {
         let Replica { startup, place, .. } = &world[whom];
         let incarnation = startup.incarnation;
-        let state = PeerState { incarnation, applied: place.as_ref().map(|_| 7), first: place.clone().unwrap_or_default() };
+        let state = PeerState {
+            incarnation,
+            applied: place.as_ref().map(|_| 7),
+            first: place.clone().unwrap_or_default(),
+        };
         let state = PeerState::from_bytes(incarnation, &state.to_bytes()).expect("it is whole");
         world[who].place = match world[who].startup.heard(whom as u16, state) {
             Some(Start::First(incarnations)) => {
@@ -192,7 +220,8 @@ mod tests {
         }
     }
 
-    /// All that can happen next. One by one they may start again: the next one when the last one takes part.
+    /// All that can happen next. One by one they may start again: the next one when the last one
+    /// takes part.
     fn next(world: &World) -> Vec<World> {
         let mut worlds = vec![];
         for who in 0..N {
@@ -203,7 +232,11 @@ mod tests {
                 worlds.push(world);
             }
             if startup.incarnation < 2
-                && (0..N).all(|other| other == who || world[other].place.is_some() || world[other].startup.incarnation == 0)
+                && (0..N).all(|other| {
+                    other == who
+                        || world[other].place.is_some()
+                        || world[other].startup.incarnation == 0
+                })
             {
                 let mut world = world.clone();
                 world[who] = begun(who, startup.incarnation + 1, *voted);
@@ -222,11 +255,21 @@ mod tests {
     fn a_new_log_has_a_majority_that_votes_however_many_begin_first() {
         for (n, begun) in (2..=8).flat_map(|n| (0..n).map(move |begun| (n, begun))) {
             let first = Incarnations((0..n).map(|who| (who, 0)).collect());
-            let state =
-                |who| if who < begun { PeerState { incarnation: 0, applied: Some(0), first: first.clone() } } else { PeerState::default() };
+            let state = |who| {
+                if who < begun {
+                    PeerState { incarnation: 0, applied: Some(0), first: first.clone() }
+                } else {
+                    PeerState::default()
+                }
+            };
             let mut startup = Startup::new(n - 1, 0, n.into());
-            let start = (0..n - 1).find_map(|who| startup.heard(who, state(who))).expect("all have answered");
-            assert!(start == Start::First(first) || 2 * begun > n, "{begun} of {n} have begun: {start:?}");
+            let start = (0..n - 1)
+                .find_map(|who| startup.heard(who, state(who)))
+                .expect("all have answered");
+            assert!(
+                start == Start::First(first) || 2 * begun > n,
+                "{begun} of {n} have begun: {start:?}"
+            );
         }
     }
 
@@ -241,7 +284,10 @@ mod tests {
                     ask(&mut calm, who, whom);
                 }
             }
-            assert!(calm.iter().all(|replica| replica.place.is_some()), "{world:?} ends in {calm:?}");
+            assert!(
+                calm.iter().all(|replica| replica.place.is_some()),
+                "{world:?} ends in {calm:?}"
+            );
             open.extend(next(&world).into_iter().filter(|next| seen.insert(next.clone())));
         }
         assert!(seen.len() > 1000, "{} states", seen.len());

@@ -1,4 +1,5 @@
-//! Streams the state to a lagging replica: see [`super::transfer`]. Replicas of earlier versions get [snapshots](super::serving).
+//! Streams the state to a lagging replica: see [`super::transfer`]. Replicas of earlier versions
+//! get [snapshots](super::serving).
 
 use super::transfer::{SILENT, StateSender, StateSource};
 use super::{Protocol, Server};
@@ -9,7 +10,8 @@ use heardof_net::ClientId;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-/// How often a replica hears that the next part is being written, in nanoseconds: less than it takes for [silence](SILENT).
+/// How often a replica hears that the next part is being written, in nanoseconds: less than it
+/// takes for [silence](SILENT).
 const TOLD: u64 = SILENT / 5;
 
 /// The state of this replica for others, and how far each of them has it.
@@ -30,8 +32,16 @@ pub(super) struct Streams {
 
 impl Streams {
     /// A replica asks for parts of a state. False: it is not the one that there is.
-    pub(super) fn goes_on(&mut self, env: &Environment, to: ClientId, id: u64, range: &Range<u64>) -> bool {
-        let Some(source) = self.source.as_ref().filter(|source| source.id == id) else { return false };
+    pub(super) fn goes_on(
+        &mut self,
+        env: &Environment,
+        to: ClientId,
+        id: u64,
+        range: &Range<u64>,
+    ) -> bool {
+        let Some(source) = self.source.as_ref().filter(|source| source.id == id) else {
+            return false;
+        };
         let sender = self.senders.iter_mut().find(|sender| (sender.to, sender.id) == (to, id));
         if !sender.is_some_and(|sender| sender.goes_on(range)) {
             self.senders.retain(|sender| sender.to != to);

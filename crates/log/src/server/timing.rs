@@ -1,4 +1,5 @@
-//! The time-outs of a server, which grow with the round trip to the other replicas; and its wall clock.
+//! The time-outs of a server, which grow with the round trip to the other replicas; and its wall
+//! clock.
 
 use super::{Protocol, Server};
 use crate::batch::Batch;
@@ -7,7 +8,8 @@ use heardof_algorithms::SlotVoting;
 use heardof_node::Node;
 use std::time::Duration;
 
-/// The time-out is at least this many round trips. A command at a follower takes two, and the leader is suspected after half a time-out.
+/// The time-out is at least this many round trips. A command at a follower takes two, and the
+/// leader is suspected after half a time-out.
 const ROUND_TRIPS_PER_TIMEOUT: u64 = 6;
 /// Longer round trips are taken for pauses of the other replica, in nanoseconds.
 const MAX_ROUND_TRIP: u64 = 1_000_000_000;
@@ -54,7 +56,8 @@ impl Timing {
         self.timeout
     }
 
-    /// How long a leader may be silent before it is suspected. Its phase then takes one more time-out.
+    /// How long a leader may be silent before it is suspected. Its phase then takes one more
+    /// time-out.
     pub(super) fn election_timeout(&self) -> u64 {
         self.timeout / 2
     }

@@ -5,8 +5,9 @@
 //!   receiver  connection ──► a thread reads parts ──► state        it replaces the own one when all of it has come, with the right digest
 //! ```
 //!
-//! The state is written, sent and read concurrently, so no replica holds all of its bytes. They are those of [`Replica::snapshot`]. The
-//! state at the source is frozen: after a lost connection it is written again, and sent from the receiver's position.
+//! The state is written, sent and read concurrently, so no replica holds all of its bytes. They are
+//! those of [`Replica::snapshot`]. The state at the source is frozen: after a lost connection it is
+//! written again, and sent from the receiver's position.
 
 use crate::environment::{Environment, Job, Worker, lock};
 use crate::machine::{SnapshotReader, SnapshotWriter, StateMachine};
@@ -21,7 +22,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, Sender, SyncSender, TryRecvError, channel, sync_channel};
 use std::sync::{Mutex, PoisonError};
 
-/// After so long without a part the same replica is called anew, and then another one, in nanoseconds.
+/// After so long without a part the same replica is called anew, and then another one, in
+/// nanoseconds.
 pub(super) const SILENT: u64 = 1_000_000_000;
 /// About how many bytes of parts go from one thread to another at once.
 const PIECE: usize = 512 << 10;
@@ -53,17 +55,27 @@ pub(crate) struct StateSource {
 
 impl StateSource {
     pub(crate) fn new<S: StateMachine>(replica: &Replica<S>, id: u64) -> StateSource {
-        StateSource { slot: replica.snapshot_slot(), id, head: replica.snapshot_head().len() as u64, state: replica.writer() }
+        StateSource {
+            slot: replica.snapshot_slot(),
+            id,
+            head: replica.snapshot_head().len() as u64,
+            state: replica.writer(),
+        }
     }
 
     /// What a replica is told that asks for the log and needs this state.
     pub(crate) fn offer(&self) -> Vec<u8> {
         let mut out = vec![];
-        frame(&mut out, kind::STREAM, &[&self.slot.to_le_bytes(), &self.id.to_le_bytes(), &self.head.to_le_bytes()]);
+        frame(
+            &mut out,
+            kind::STREAM,
+            &[&self.slot.to_le_bytes(), &self.id.to_le_bytes(), &self.head.to_le_bytes()],
+        );
         out
     }
 
-    /// Writes the messages with all parts from a place on. With each piece comes the place after it.
+    /// Writes the messages with all parts from a place on. With each piece comes the place after
+    /// it.
     fn write(&self, from: u64, pieces: &SyncSender<(u64, Vec<u8>)>, spare: &Receiver<Vec<u8>>) {
         let (mut place, mut digest, mut rest, mut out) = (0, 0, vec![], room(spare));
         let mut put = |part: &[u8], out: &mut Vec<u8>| {
@@ -92,7 +104,11 @@ impl StateSource {
             parts.iter().all(|part| put(part, &mut out))
         };
         if (self.state)(&mut take) && (rest.is_empty() || put(&rest, &mut out)) {
-            frame(&mut out, kind::END, &[&self.id.to_le_bytes(), &place.to_le_bytes(), &digest.to_le_bytes()]);
+            frame(
+                &mut out,
+                kind::END,
+                &[&self.id.to_le_bytes(), &place.to_le_bytes(), &digest.to_le_bytes()],
+            );
             // As above.
             let _ = pieces.send((u64::MAX, out));
         }
@@ -116,12 +132,25 @@ pub(crate) struct StateSender {
 }
 
 impl StateSender {
-    pub(crate) fn new(env: &Environment, source: &StateSource, to: ClientId, range: &Range<u64>) -> StateSender {
+    pub(crate) fn new(
+        env: &Environment,
+        source: &StateSource,
+        to: ClientId,
+        range: &Range<u64>,
+    ) -> StateSender {
         let (sender, pieces) = sync_channel(env.system.queue_length(AHEAD));
         let (spare, spares) = channel();
         let (source, id, from) = (source.clone(), source.id, range.start);
         env.spawn(move || source.write(from, &sender, &spares));
-        StateSender { id, to, asked: range.end, sent: from, pieces: pieces.into(), spare, has_failed: false }
+        StateSender {
+            id,
+            to,
+            asked: range.end,
+            sent: from,
+            pieces: pieces.into(),
+            spare,
+            has_failed: false,
+        }
     }
 
     /// The receiver asks for more. False: not for what follows.
@@ -166,7 +195,8 @@ pub(crate) struct Received {
     /// What came before the state of the machine.
     pub head: Vec<u8>,
     pub reader: Box<dyn SnapshotReader>,
-    /// The reader has taken everything. If not, the digest shows whether the transfer or the state machine is at fault.
+    /// The reader has taken everything. If not, the digest shows whether the transfer or the state
+    /// machine is at fault.
     pub is_readable: bool,
     digest: u64,
 }
@@ -201,19 +231,43 @@ pub(crate) struct StateReceiver {
 impl Received {
     fn put(&mut self, piece: &[u8], head: u64) {
         self.digest = piece.chunks(PART as usize).fold(self.digest, extend_checksum);
-        let (first, more) = piece.split_at((head - self.head.len() as u64).min(piece.len() as u64) as usize);
+        let (first, more) =
+            piece.split_at((head - self.head.len() as u64).min(piece.len() as u64) as usize);
         self.head.extend_from_slice(first);
-        self.is_readable = self.is_readable && catch_unwind(AssertUnwindSafe(|| self.reader.put(more))).unwrap_or(false);
+        self.is_readable = self.is_readable
+            && catch_unwind(AssertUnwindSafe(|| self.reader.put(more))).unwrap_or(false);
     }
 }
 
 impl StateReceiver {
     /// `head`: how many bytes come before the state of the machine.
-    pub(crate) fn new(env: &Environment, slot: u64, id: u64, head: u64, reader: Box<dyn SnapshotReader>) -> StateReceiver {
+    pub(crate) fn new(
+        env: &Environment,
+        slot: u64,
+        id: u64,
+        head: u64,
+        reader: Box<dyn SnapshotReader>,
+    ) -> StateReceiver {
         let (spares, spare) = channel();
-        let received = Arc::new(Mutex::new(Some(Received { head: vec![], reader, is_readable: true, digest: 0 })));
+        let received = Arc::new(Mutex::new(Some(Received {
+            head: vec![],
+            reader,
+            is_readable: true,
+            digest: 0,
+        })));
         let (read, stage) = (Arc::default(), Stage::Receiving(env.system.worker()));
-        StateReceiver { slot, id, came: 0, read, asked: 0, piece: vec![], head, stage, received, spare: (spares, spare.into()) }
+        StateReceiver {
+            slot,
+            id,
+            came: 0,
+            read,
+            asked: 0,
+            piece: vec![],
+            head,
+            stage,
+            received,
+            spare: (spares, spare.into()),
+        }
     }
 
     /// The next range to ask for, if there is room for it.
@@ -244,7 +298,8 @@ impl StateReceiver {
     fn pass_on(&mut self) {
         let Stage::Receiving(worker) = &self.stage else { return };
         let piece = std::mem::replace(&mut self.piece, room(unlocked(&mut self.spare.1)));
-        let (received, read, spares, head) = (self.received.clone(), self.read.clone(), self.spare.0.clone(), self.head);
+        let (received, read, spares, head) =
+            (self.received.clone(), self.read.clone(), self.spare.0.clone(), self.head);
         worker.submit(Box::new(move || {
             lock(&received).iter_mut().for_each(|received| received.put(&piece, head));
             read.fetch_add(piece.len() as u64, Ordering::Relaxed);
@@ -299,7 +354,10 @@ mod tests {
     use heardof_core::Pid;
 
     /// A replica that has applied so many slots, with a command each.
-    fn replica<S: StateMachine + Default>(slots: u64, command: impl Fn(u64) -> Vec<u8>) -> Replica<S> {
+    fn replica<S: StateMachine + Default>(
+        slots: u64,
+        command: impl Fn(u64) -> Vec<u8>,
+    ) -> Replica<S> {
         let mut replica = Replica::new(Pid::new(0), 3, 1, S::default());
         for slot in 0..slots {
             let mut records = vec![];
@@ -309,18 +367,36 @@ mod tests {
         replica
     }
 
-    /// What comes of the state of a replica at another one, if the connection ends after each so many messages, and one byte of that part is changed.
-    fn arrives<S: StateMachine + Default>(replica: &Replica<S>, breaks: usize, changed: Option<usize>) -> Option<Replica<S>> {
+    /// What comes of the state of a replica at another one, if the connection ends after each so
+    /// many messages, and one byte of that part is changed.
+    fn arrives<S: StateMachine + Default>(
+        replica: &Replica<S>,
+        breaks: usize,
+        changed: Option<usize>,
+    ) -> Option<Replica<S>> {
         let source = StateSource::new(replica, 17);
         let offer = source.offer();
-        let word = |bytes: &[u8], k: usize| u64::from_le_bytes(bytes[8 * k..8 * k + 8].try_into().expect("eight bytes"));
+        let word = |bytes: &[u8], k: usize| {
+            u64::from_le_bytes(bytes[8 * k..8 * k + 8].try_into().expect("eight bytes"))
+        };
         assert_eq!((word(&offer[5..], 0), word(&offer[5..], 1)), (replica.applied(), 17));
-        let mut receiver = StateReceiver::new(&Environment::os(), source.slot, 17, word(&offer[5..], 2), S::default().snapshot_reader());
+        let mut receiver = StateReceiver::new(
+            &Environment::os(),
+            source.slot,
+            17,
+            word(&offer[5..], 2),
+            S::default().snapshot_reader(),
+        );
         let (mut count, mut sender) = (0, None);
         while !receiver.has_all() {
             if let Some(range) = receiver.wants() {
-                let goes_on = sender.as_mut().is_some_and(|sender: &mut StateSender| sender.goes_on(&range));
-                sender = if goes_on { sender } else { Some(StateSender::new(&Environment::os(), &source, 5, &range)) };
+                let goes_on =
+                    sender.as_mut().is_some_and(|sender: &mut StateSender| sender.goes_on(&range));
+                sender = if goes_on {
+                    sender
+                } else {
+                    Some(StateSender::new(&Environment::os(), &source, 5, &range))
+                };
             }
             let mut out = vec![];
             sender.as_mut().expect("it was asked").put(&mut out);
@@ -339,7 +415,10 @@ mod tests {
                 assert!(!receiver.put(id + 1, place, &message[17..]), "a part of another state");
                 assert!(receiver.put(id, place, &message[17..]), "the next part");
                 assert!(!receiver.put(id, place, &message[17..]), "it has come before");
-                assert!(receiver.put(id, place + message.len() as u64 - 17, &[]), "the source is there");
+                assert!(
+                    receiver.put(id, place + message.len() as u64 - 17, &[]),
+                    "the source is there"
+                );
                 if count % breaks == 0 {
                     // The rest is lost.
                     sender = None;
@@ -360,7 +439,10 @@ mod tests {
         whole.restore(&plain.snapshot()).expect("a snapshot");
         for breaks in [usize::MAX, 100, 7] {
             let arrived = arrives(&plain, breaks, None).expect("a state");
-            assert!(arrived.machine() == plain.machine() && arrived.applied() == 300, "the connection ends after {breaks} parts");
+            assert!(
+                arrived.machine() == plain.machine() && arrived.applied() == 300,
+                "the connection ends after {breaks} parts"
+            );
             assert!(arrived.snapshot() == whole.snapshot(), "with the sessions");
         }
         let empty = arrives(&replica::<Plain>(1, |_| vec![]), 1, None).expect("a state");

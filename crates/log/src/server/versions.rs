@@ -1,7 +1,8 @@
-//! Whether all replicas know the same commands. During a rolling upgrade some run an earlier version, and an unknown command would make
-//! their state diverge.
+//! Whether all replicas know the same commands. During a rolling upgrade some run an earlier
+//! version, and an unknown command would make their state diverge.
 //!
-//! A log that replicas of an earlier version began allows only their commands until every replica has reported the current version.
+//! A log that replicas of an earlier version began allows only their commands until every replica
+//! has reported the current version.
 
 use super::messages::kind;
 use super::{Protocol, Server};
@@ -45,13 +46,20 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn ask_for_versions(&mut self, clients: &mut impl Network) {
         if self.versions.awaited && self.versions.of(&self.replica).is_some() {
             self.versions.awaited = false;
-            self.waiting.nameless().into_iter().for_each(|client| self.wake(client, super::Wake::Ready));
+            self.waiting
+                .nameless()
+                .into_iter()
+                .for_each(|client| self.wake(client, super::Wake::Ready));
         }
-        if self.replica.machine().version() != 1 || self.versions.all || self.now < self.versions.ask_at {
+        if self.replica.machine().version() != 1
+            || self.versions.all
+            || self.now < self.versions.ask_at
+        {
             return;
         }
         self.versions.ask_at = self.now + ASK_AGAIN;
-        let others: Vec<usize> = self.others().filter(|other| !self.versions.newer.contains(other)).collect();
+        let others: Vec<usize> =
+            self.others().filter(|other| !self.versions.newer.contains(other)).collect();
         self.versions.all = others.is_empty();
         self.ask(others.into_iter(), clients, kind::MEMBERS, &[&[0; 8], VERSION.as_bytes()]);
     }

@@ -1,6 +1,8 @@
-//! Blocked clients: each is woken when a name that it waits for may have appeared, or when its wait times out.
+//! Blocked clients: each is woken when a name that it waits for may have appeared, or when its wait
+//! times out.
 //!
-//! Clients that wait for the same name retry in order: the next one is woken when the first has succeeded.
+//! Clients that wait for the same name retry in order: the next one is woken when the first has
+//! succeeded.
 
 use super::Wait;
 use heardof_net::ClientId;
@@ -24,7 +26,8 @@ pub(super) struct Waiting {
     names: BTreeMap<Vec<u8>, BTreeSet<(u64, ClientId)>>,
     ends: BTreeSet<(u64, ClientId)>,
     last: u64,
-    /// Names that have appeared in this turn. A client that begins to wait for one may just have missed it.
+    /// Names that have appeared in this turn. A client that begins to wait for one may just have
+    /// missed it.
     pub(super) recent: Vec<Vec<u8>>,
     /// Names for which the next client is to try.
     pub(super) next: Vec<Vec<u8>>,
@@ -54,7 +57,8 @@ impl Waiting {
         if let Some(waiter) = self.clients.get_mut(&client) {
             waiter.tries = false;
             // These have appeared after it had tried, and before that was known.
-            self.next.extend(waiter.names.iter().filter(|name| self.recent.contains(name)).cloned());
+            self.next
+                .extend(waiter.names.iter().filter(|name| self.recent.contains(name)).cloned());
             return;
         }
         self.last += 1;
@@ -65,7 +69,9 @@ impl Waiting {
                 self.next.push(name.clone());
             }
         }
-        let ends = wait.time.map(|time| now.saturating_add(u64::try_from(time.as_nanos()).unwrap_or(u64::MAX)));
+        let ends = wait
+            .time
+            .map(|time| now.saturating_add(u64::try_from(time.as_nanos()).unwrap_or(u64::MAX)));
         self.ends.extend(ends.map(|ends| (ends, client)));
         self.clients.insert(client, Waiter { order: self.last, names, ends, tries: false });
     }
@@ -103,7 +109,11 @@ impl Waiting {
 
     /// The clients that wait for nothing that has a name.
     pub(super) fn nameless(&self) -> Vec<ClientId> {
-        self.clients.iter().filter(|(_, waiter)| waiter.names.is_empty()).map(|(client, _)| *client).collect()
+        self.clients
+            .iter()
+            .filter(|(_, waiter)| waiter.names.is_empty())
+            .map(|(client, _)| *client)
+            .collect()
     }
 
     /// The clients whose time is over, but for those that just try.

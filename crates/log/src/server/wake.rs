@@ -8,7 +8,8 @@ use crate::network::Network;
 use heardof_net::ClientId;
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
-    /// Wakes the clients for which there may be something, and those whose time is over. Returns whether any of them tries.
+    /// Wakes the clients for which there may be something, and those whose time is over. Returns
+    /// whether any of them tries.
     pub(super) fn wake_waiting(&mut self) -> bool {
         let appeared = self.replica.appeared(!self.waiting.clients.is_empty());
         self.waiting.next.extend_from_slice(&appeared);
@@ -21,10 +22,17 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     pub(super) fn wake(&mut self, client: ClientId, why: Wake) {
         let Server { replica, protocol, me, disk, waiting, versions, heartbeats, .. } = self;
-        let state = ServerState::of(replica, versions, disk.as_ref(), &self.connections, &heartbeats.health);
+        let state = ServerState::of(
+            replica,
+            versions,
+            disk.as_ref(),
+            &self.connections,
+            &heartbeats.health,
+        );
         let Connections { all, out, .. } = &mut self.connections;
         let Some(Connection::Client(connection, flow)) = all.get_mut(&client) else { return };
-        let mut handle = Handle { replica, me: *me, client, flow, waiting, state, calls: Calls::default() };
+        let mut handle =
+            Handle { replica, me: *me, client, flow, waiting, state, calls: Calls::default() };
         protocol.wake(connection, why, &mut handle);
         let Calls { said, .. } = handle.calls;
         if !said.is_empty() {
@@ -33,11 +41,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         waiting.turned.push(client);
     }
 
-    /// Notes which clients have begun to wait. Clients that have stopped waiting are read from again.
+    /// Notes which clients have begun to wait. Clients that have stopped waiting are read from
+    /// again.
     pub(super) fn update_waiting(&mut self, clients: &mut impl Network) {
         let mut begins = false;
         for client in std::mem::take(&mut self.waiting.turned) {
-            let Some(Connection::Client(connection, flow)) = self.connections.all.get_mut(&client) else { continue };
+            let Some(Connection::Client(connection, flow)) = self.connections.all.get_mut(&client)
+            else {
+                continue;
+            };
             match self.protocol.waits(connection) {
                 Some(wait) => {
                     (flow.waits, begins) = (true, true);

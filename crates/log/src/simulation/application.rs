@@ -1,6 +1,8 @@
-//! The program around a simulated replica: how it starts its state, and the handle that its clients use.
+//! The program around a simulated replica: how it starts its state, and the handle that its clients
+//! use.
 //!
-//! Every simulated state holds a [`Ledger`], so one set of clients and oracles serves them all: `launch.typed(Ledger::default())`.
+//! Every simulated state holds a [`Ledger`], so one set of clients and oracles serves them all:
+//! `launch.typed(Ledger::default())`.
 
 use super::driver::Driver;
 use super::ledger::{Answer, Bare, Command, Ledger};
@@ -9,7 +11,10 @@ use crate::handle::Launcher;
 use crate::operation::{Action, Outcome};
 use crate::run::{Admission, replicate};
 use crate::settings::Settings;
-use crate::{Applied, Error, Log, Operation, Pending, Replicated, Request, RequestId, StateMachine, SubscriptionError};
+use crate::{
+    Applied, Error, Log, Operation, Pending, Replicated, Request, RequestId, StateMachine,
+    SubscriptionError,
+};
 use std::pin::Pin;
 use std::task::{Context, Poll, Waker};
 
@@ -59,14 +64,24 @@ impl Launch {
     pub(super) fn typed<S: HasLedger>(self, state: S) -> Started {
         let Launch { driver, admission, settings } = self;
         let (launcher, opening) = Launcher::new(settings);
-        let run = async move { launcher.run(&driver, &admission, state).await.unwrap_or_else(|panic| panic!("{panic}")) };
-        (Box::pin(run), Access::Opening(Box::pin(async { opening.await.map(|log| Box::new(log) as _) })))
+        let run = async move {
+            launcher.run(&driver, &admission, state).await.unwrap_or_else(|panic| panic!("{panic}"))
+        };
+        (
+            Box::pin(run),
+            Access::Opening(Box::pin(async { opening.await.map(|log| Box::new(log) as _) })),
+        )
     }
 
     /// The machine speaks the protocol of the ledger.
     pub(super) fn bare(self, machine: impl StateMachine + 'static) -> Started {
         let Launch { driver, admission, settings } = self;
-        (Box::pin(async move { replicate(&driver, &admission, &settings, machine, Bare).await.map(drop) }), Access::Connections)
+        (
+            Box::pin(async move {
+                replicate(&driver, &admission, &settings, machine, Bare).await.map(drop)
+            }),
+            Access::Connections,
+        )
     }
 }
 

@@ -1,4 +1,5 @@
-//! Requests that a client may cancel. One with an id is tried again at any replica, also after it was answered.
+//! Requests that a client may cancel. One with an id is tried again at any replica, also after it
+//! was answered.
 
 use super::MS;
 use super::application::Handle;
@@ -32,32 +33,66 @@ impl Attempt {
     }
 
     /// The first attempt of an operation.
-    pub(super) fn first(log: &dyn Handle, (operation, command): (usize, Command), now: u64, random: &mut Random) -> Attempt {
+    pub(super) fn first(
+        log: &dyn Handle,
+        (operation, command): (usize, Command),
+        now: u64,
+        random: &mut Random,
+    ) -> Attempt {
         let id = match random.below(6) {
-            0 | 1 => return Attempt::new(log.submit(None, command), Purpose::Anonymous, now, random),
+            0 | 1 => {
+                return Attempt::new(log.submit(None, command), Purpose::Anonymous, now, random);
+            }
             2 => RequestId::new(format!("key {operation}"), 0),
             _ => RequestId::new(format!("{}", operation % COUNTING_CLIENTS), operation as u64),
         };
         let request = log.submit(Some(&id), command);
-        Attempt::new(request, Purpose::Once(Retry { operation, command, id, may_be_executed: false, answer: None }), now, random)
+        Attempt::new(
+            request,
+            Purpose::Once(Retry { operation, command, id, may_be_executed: false, answer: None }),
+            now,
+            random,
+        )
     }
 
     /// Takes up a request that any client has left. Returns the operation, too.
-    pub(super) fn next(log: &dyn Handle, now: u64, random: &mut Random, oracle: &mut Oracle) -> Option<(usize, Attempt)> {
+    pub(super) fn next(
+        log: &dyn Handle,
+        now: u64,
+        random: &mut Random,
+        oracle: &mut Oracle,
+    ) -> Option<(usize, Attempt)> {
         let retry = oracle.retries.pop_front()?;
         if retry.answer.is_some() && random.one_in(4) {
             let (operation, command) = oracle.call(now, retry.command.key, 1, false);
             oracle.refuse(operation);
-            return Some((operation, Attempt::new(log.submit(Some(&retry.id), command), Purpose::ReusedId, now, random)));
+            return Some((
+                operation,
+                Attempt::new(log.submit(Some(&retry.id), command), Purpose::ReusedId, now, random),
+            ));
         }
         oracle.reopen(retry.operation);
-        Some((retry.operation, Attempt::new(log.submit(Some(&retry.id), retry.command), Purpose::Once(retry), now, random)))
+        Some((
+            retry.operation,
+            Attempt::new(
+                log.submit(Some(&retry.id), retry.command),
+                Purpose::Once(retry),
+                now,
+                random,
+            ),
+        ))
     }
 }
 
 impl Purpose {
     /// Checks the outcome of an attempt, and leaves the request for another one.
-    pub(super) fn conclude(self, operation: usize, outcome: Result<Answer, RequestError>, now: u64, oracle: &mut Oracle) {
+    pub(super) fn conclude(
+        self,
+        operation: usize,
+        outcome: Result<Answer, RequestError>,
+        now: u64,
+        oracle: &mut Oracle,
+    ) {
         use RequestError::{Busy, Cancelled, IdReused, NotExecuted, TooOld, Unknown};
         match (&outcome, &self) {
             (Err(Cancelled), _) => oracle.count("cancelled requests"),
@@ -65,7 +100,10 @@ impl Purpose {
             (Err(IdReused), Purpose::ReusedId) => oracle.count("reused ids"),
             (Err(TooOld), Purpose::ReusedId) => {}
             (Err(TooOld), Purpose::Once(_)) => {
-                assert!(oracle.operations() as u64 > operation as u64 + RequestId::WINDOW, "a request within the window is too old");
+                assert!(
+                    oracle.operations() as u64 > operation as u64 + RequestId::WINDOW,
+                    "a request within the window is too old"
+                );
             }
             (Ok(_), Purpose::Anonymous | Purpose::Once(_)) | (Err(Busy | NotExecuted(_)), _) => {}
             _ => assert!(oracle.is_suspended, "a request has the unexpected outcome {outcome:?}"),
@@ -75,7 +113,10 @@ impl Purpose {
             (Purpose::Anonymous, Ok(answer)) => oracle.answer(now, operation, false, answer),
             (Purpose::Anonymous, Err(_)) => oracle.refuse(operation),
             (Purpose::Once(Retry { answer: Some(first), .. }), Ok(answer)) => {
-                assert!(answer == first || oracle.is_suspended, "a repeated request gets the first answer");
+                assert!(
+                    answer == first || oracle.is_suspended,
+                    "a repeated request gets the first answer"
+                );
                 oracle.count("repeated answers");
             }
             (Purpose::Once(retry), Ok(answer)) => {
@@ -85,7 +126,11 @@ impl Purpose {
                 oracle.answer(now, operation, false, answer);
                 // Half of the answers are lost on their way to the caller.
                 if answer.hash % 2 == 0 {
-                    oracle.retries.push_back(Retry { may_be_executed: true, answer: Some(answer), ..retry });
+                    oracle.retries.push_back(Retry {
+                        may_be_executed: true,
+                        answer: Some(answer),
+                        ..retry
+                    });
                 }
             }
             (Purpose::Once(mut retry), Err(error)) => {

@@ -1,4 +1,5 @@
-//! The clients of one simulated replica. They use the handle of a typed log, or connections to a bare one.
+//! The clients of one simulated replica. They use the handle of a typed log, or connections to a
+//! bare one.
 
 use super::MS;
 use super::application::{Access, poll};
@@ -48,18 +49,33 @@ pub(super) struct Clients {
 
 impl Clients {
     pub(super) fn new(host: usize, access: Access) -> Clients {
-        Clients { host, access, clients: Default::default(), subscriber: Subscriber::Absent, answers: 0 }
+        Clients {
+            host,
+            access,
+            clients: Default::default(),
+            subscriber: Subscriber::Absent,
+            answers: 0,
+        }
     }
 
     /// Whether all operations before this one are answered.
     pub(super) fn are_answered_before(&self, operation: usize) -> bool {
-        self.clients.iter().all(|client| client.open.front().is_none_or(|open| open.operation >= operation))
+        self.clients
+            .iter()
+            .all(|client| client.open.front().is_none_or(|open| open.operation >= operation))
     }
 
     /// When a client has its next operation, or cancels one.
     pub(super) fn next_at(&self) -> u64 {
-        let times = self.clients.iter().map(|client| client.open.front().map_or(client.next_at, Open::deadline));
-        if matches!(self.access, Access::Handle(_) | Access::Connections) { times.min().unwrap_or(u64::MAX) } else { u64::MAX }
+        let times = self
+            .clients
+            .iter()
+            .map(|client| client.open.front().map_or(client.next_at, Open::deadline));
+        if matches!(self.access, Access::Handle(_) | Access::Connections) {
+            times.min().unwrap_or(u64::MAX)
+        } else {
+            u64::MAX
+        }
     }
 
     /// Begins and cancels the operations that are due. A client sometimes has several at once.
@@ -84,10 +100,14 @@ impl Clients {
     /// The process has ended. Its clients go on elsewhere.
     pub(super) fn abandon(mut self, now: u64, oracle: &mut Oracle) {
         self.subscriber.leave(oracle);
-        self.clients.into_iter().flat_map(|client| client.open).for_each(|open| open.abandon(now, oracle));
+        self.clients
+            .into_iter()
+            .flat_map(|client| client.open)
+            .for_each(|open| open.abandon(now, oracle));
     }
 
-    /// Proposes a command on which the defective program panics. Returns its operation and its answer.
+    /// Proposes a command on which the defective program panics. Returns its operation and its
+    /// answer.
     pub(super) fn poison(&self, now: u64, oracle: &mut Oracle) -> Option<(usize, Pending<Answer>)> {
         let Access::Handle(log) = &self.access else { return None };
         let (operation, command) = oracle.call(now, 0, 1, false);
@@ -103,12 +123,18 @@ impl Clients {
         }
         for client in &mut self.clients {
             while let Some(outcome) = client.next_outcome(network) {
-                let Open { operation, is_read, call } = client.open.pop_front().expect("it has an outcome");
+                let Open { operation, is_read, call } =
+                    client.open.pop_front().expect("it has an outcome");
                 match (call, outcome) {
-                    (Call::Cancellable(attempt), outcome) => attempt.purpose.conclude(operation, outcome, network.now, oracle),
+                    (Call::Cancellable(attempt), outcome) => {
+                        attempt.purpose.conclude(operation, outcome, network.now, oracle)
+                    }
                     (_, Ok(answer)) => {
                         let is_in_order = answer.count >= client.seen + u32::from(!is_read);
-                        assert!(is_in_order || client.connection.is_none() || oracle.is_suspended, "a connection is answered in order");
+                        assert!(
+                            is_in_order || client.connection.is_none() || oracle.is_suspended,
+                            "a connection is answered in order"
+                        );
                         (client.seen, self.answers) = (answer.count, self.answers + 1);
                         oracle.answer(network.now, operation, is_read, answer);
                     }
@@ -137,7 +163,13 @@ impl Open {
 }
 
 impl Client {
-    fn begin(&mut self, host: usize, access: &Access, network: &mut Network, oracle: &mut Oracle) -> Open {
+    fn begin(
+        &mut self,
+        host: usize,
+        access: &Access,
+        network: &mut Network,
+        oracle: &mut Oracle,
+    ) -> Open {
         let (now, random) = (network.now, &mut network.random);
         if let Access::Handle(log) = access
             && random.one_in(3)
@@ -145,12 +177,15 @@ impl Client {
         {
             return Open { operation, is_read: false, call: Call::Cancellable(attempt) };
         }
-        let (key, amount, is_read) = (random.below(KEYS) as u8, random.below(3) as u8, random.one_in(3));
+        let (key, amount, is_read) =
+            (random.below(KEYS) as u8, random.below(3) as u8, random.one_in(3));
         let (operation, command) = oracle.call(now, key, amount, is_read);
         let call = match access {
             Access::Handle(log) if is_read => Call::Pending(log.read(key)),
             Access::Handle(log) if random.one_in(2) => Call::Pending(log.propose(command)),
-            Access::Handle(log) => Call::Cancellable(Attempt::first(&**log, (operation, command), now, random)),
+            Access::Handle(log) => {
+                Call::Cancellable(Attempt::first(&**log, (operation, command), now, random))
+            }
             _ => {
                 let end = *self.connection.get_or_insert_with(|| network.connect(None, host));
                 network.send(end, request(is_read, command));

@@ -1,5 +1,5 @@
-//! The event loop of a simulated replica. It calls the server in the order of [`heardof_net::serve_on`], and yields to the world where
-//! that waits for the network or the disk.
+//! The event loop of a simulated replica. It calls the server in the order of
+//! [`heardof_net::serve_on`], and yields to the world where that waits for the network or the disk.
 
 use super::network::{End, Input, Network};
 use super::oracle::{Oracle, View};
@@ -11,7 +11,10 @@ use heardof_algorithms::SlotVoting;
 use heardof_core::Pid;
 use heardof_core::trace::Record;
 use heardof_net::clients::place;
-use heardof_net::{Address, ClientId, Cluster, Endpoint, FromClient, NetError, SHORTEST_SLEEP, Served, Service, Waker, frame_header};
+use heardof_net::{
+    Address, ClientId, Cluster, Endpoint, FromClient, NetError, SHORTEST_SLEEP, Served, Service,
+    Waker, frame_header,
+};
 use heardof_node::{Config, Node, Output, Timing};
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -55,7 +58,10 @@ fn host_at(endpoint: &Endpoint, first_port: u16) -> Option<usize> {
 
 async fn yield_to_world() {
     let mut has_yielded = false;
-    std::future::poll_fn(|_| if std::mem::replace(&mut has_yielded, true) { Poll::Ready(()) } else { Poll::Pending }).await;
+    std::future::poll_fn(|_| {
+        if std::mem::replace(&mut has_yielded, true) { Poll::Ready(()) } else { Poll::Pending }
+    })
+    .await;
 }
 
 impl Driver {
@@ -72,27 +78,40 @@ impl Driver {
     }
 
     /// Records the rounds of the node, and sends its frames.
-    fn settle<S: StateMachine, F: Protocol>(&self, server: &mut Server<S, F>, node: &mut Node<SlotVoting<Batch>>, peers: &[Option<usize>]) {
+    fn settle<S: StateMachine, F: Protocol>(
+        &self,
+        server: &mut Server<S, F>,
+        node: &mut Node<SlotVoting<Batch>>,
+        peers: &[Option<usize>],
+    ) {
         let (me, replica, mut oracle) = (server.me(), server.replica(), self.oracle.borrow_mut());
         let mut recordings = oracle.recordings.as_mut().filter(|_| !self.machine.is_foreign.get());
         for begun in replica.begun() {
-            recordings.iter_mut().for_each(|all| all.begun(replica.epoch(), replica.place(), begun.clone()));
+            recordings
+                .iter_mut()
+                .for_each(|all| all.begun(replica.epoch(), replica.place(), begun.clone()));
         }
         while let Some((slot, output)) = node.poll_output() {
             match (output, &mut recordings) {
-                (Output::Record(Record::Round(record)), Some(all)) => all.round(replica.epoch(), slot, me, record),
-                (Output::Alarm(alarm), _) => panic!("host {} raises an alarm in slot {slot}: {alarm}", self.host),
+                (Output::Record(Record::Round(record)), Some(all)) => {
+                    all.round(replica.epoch(), slot, me, record)
+                }
+                (Output::Alarm(alarm), _) => {
+                    panic!("host {} raises an alarm in slot {slot}: {alarm}", self.host)
+                }
                 _ => {}
             }
         }
         let mut frame = vec![];
         while let Some(to) = node.poll_transmit(&mut frame) {
-            peers[to.index()].inspect(|to| self.network.borrow_mut().send_frame((self.host, me), *to, &frame));
+            peers[to.index()]
+                .inspect(|to| self.network.borrow_mut().send_frame((self.host, me), *to, &frame));
         }
         if !self.machine.is_foreign.get() {
             oracle.observe(self.host, replica, &self.machine.view.borrow());
         }
-        if let Some(out) = self.machine.snapshot.borrow_mut().as_mut().filter(|out| out.is_empty()) {
+        if let Some(out) = self.machine.snapshot.borrow_mut().as_mut().filter(|out| out.is_empty())
+        {
             replica.machine().snapshot(out);
         }
         self.machine.view.replace(View::of(replica, node.live()));
@@ -103,14 +122,20 @@ impl Driver {
         server: &mut Server<S, F>,
         cluster: &Cluster,
     ) -> Result<Node<SlotVoting<Batch>>, NetError> {
-        let (me, options, record) = (server.me(), server.options(), self.oracle.borrow().recordings.is_some());
+        let (me, options, record) =
+            (server.me(), server.options(), self.oracle.borrow().recordings.is_some());
         let round_timeout = cluster.round_timeout.as_nanos() as u64;
-        let fingerprint = frame_header::<SlotVoting<Batch>>(cluster, me, options.fingerprint)?.fingerprint;
+        let fingerprint =
+            frame_header::<SlotVoting<Batch>>(cluster, me, options.fingerprint)?.fingerprint;
         if record {
             server.replica().records();
         }
         let config = Config {
-            timing: Timing { round_timeout, grace: round_timeout / 4, gather: options.gather.as_nanos() as u64 },
+            timing: Timing {
+                round_timeout,
+                grace: round_timeout / 4,
+                gather: options.gather.as_nanos() as u64,
+            },
             linger: options.linger.as_nanos() as u64,
             votes: options.votes,
             max_instances: options.max_instances,
@@ -123,12 +148,20 @@ impl Driver {
 }
 
 impl crate::run::Driver for Driver {
-    async fn serve<S: StateMachine, F: Protocol>(&self, server: &mut Server<S, F>, cluster: &Cluster) -> Result<Served, NetError> {
+    async fn serve<S: StateMachine, F: Protocol>(
+        &self,
+        server: &mut Server<S, F>,
+        cluster: &Cluster,
+    ) -> Result<Served, NetError> {
         if self.machine.is_port_taken.get() {
             return Err(NetError::Network(io::ErrorKind::AddrInUse.into()));
         }
-        let peers: Vec<_> = cluster.endpoints.iter().map(|endpoint| host_at(endpoint, PEER_PORT)).collect();
-        let (mut node, mut connections) = (self.node(server, cluster)?, Connections::open(self, server.client_address().is_some()));
+        let peers: Vec<_> =
+            cluster.endpoints.iter().map(|endpoint| host_at(endpoint, PEER_PORT)).collect();
+        let (mut node, mut connections) = (
+            self.node(server, cluster)?,
+            Connections::open(self, server.client_address().is_some()),
+        );
         let (started, speed, mut now) = (self.now(), 100 + self.machine.drift.get(), 0);
         let clock = || (self.now() - started) * speed / 100;
         server.begin(&mut node);
@@ -147,14 +180,31 @@ impl crate::run::Driver for Driver {
                 self.settle(server, &mut node, &peers);
             }
             if !goes_on {
-                return Ok(Served { counters: *node.counters(), overflow: 0, strangers: 0, injected_loss: 0, full_disk: 0 });
+                return Ok(Served {
+                    counters: *node.counters(),
+                    overflow: 0,
+                    strangers: 0,
+                    injected_loss: 0,
+                    full_disk: 0,
+                });
             }
             let patience = server.patience().as_nanos().min(LONGEST_SLEEP.into()) as u64;
-            let idle = node.poll_timer().map_or(patience, |timer| timer.saturating_sub(clock()).min(patience));
+            let idle = node
+                .poll_timer()
+                .map_or(patience, |timer| timer.saturating_sub(clock()).min(patience));
             let is_busy = has_resumed || idle == 0 || connections.has_more();
-            let turn_ends = self.now() + 1000 + self.network.borrow_mut().random.below(self.machine.turn_time.get());
+            let turn_ends = self.now()
+                + 1000
+                + self.network.borrow_mut().random.below(self.machine.turn_time.get());
             self.machine.blocked_until.set(turn_ends);
-            self.machine.wakes_at.set(self.now() + if is_busy { 0 } else { idle.max(SHORTEST_SLEEP.as_nanos() as u64) * 100 / speed + 1 });
+            self.machine.wakes_at.set(
+                self.now()
+                    + if is_busy {
+                        0
+                    } else {
+                        idle.max(SHORTEST_SLEEP.as_nanos() as u64) * 100 / speed + 1
+                    },
+            );
             yield_to_world().await;
             now = clock();
             connections.receive(server, &mut node, now);
@@ -217,13 +267,24 @@ impl<'a> Connections<'a> {
     }
 
     fn flush(&mut self) {
-        std::mem::take(&mut self.unsent).into_iter().for_each(|(end, bytes)| self.driver.network.borrow_mut().send(end, bytes));
-        std::mem::take(&mut self.hanging_up).into_iter().for_each(|client| crate::network::Network::cut(self, client));
+        std::mem::take(&mut self.unsent)
+            .into_iter()
+            .for_each(|(end, bytes)| self.driver.network.borrow_mut().send(end, bytes));
+        std::mem::take(&mut self.hanging_up)
+            .into_iter()
+            .for_each(|client| crate::network::Network::cut(self, client));
     }
 
-    fn receive<S: StateMachine, F: Protocol>(&mut self, server: &mut Server<S, F>, node: &mut Node<SlotVoting<Batch>>, now: u64) {
+    fn receive<S: StateMachine, F: Protocol>(
+        &mut self,
+        server: &mut Server<S, F>,
+        node: &mut Node<SlotVoting<Batch>>,
+        now: u64,
+    ) {
         let network = &self.driver.network;
-        let inbox = std::mem::take(&mut network.borrow_mut().ports.entry(self.driver.host).or_default().inbox);
+        let inbox = std::mem::take(
+            &mut network.borrow_mut().ports.entry(self.driver.host).or_default().inbox,
+        );
         for input in inbox {
             match input {
                 Input::Frame(from, bytes) => node.handle_frame(now, from, &bytes, server),
@@ -236,9 +297,17 @@ impl<'a> Connections<'a> {
             node.handle_timer(now, server);
         }
         for end in std::mem::take(&mut self.unread) {
-            let Some(&client) = self.by_end.get(&end).filter(|client| !self.hanging_up.contains(client)) else { continue };
+            let Some(&client) =
+                self.by_end.get(&end).filter(|client| !self.hanging_up.contains(client))
+            else {
+                continue;
+            };
             let bytes = std::mem::take(&mut network.borrow_mut().sockets[end].received);
-            let used = if bytes.is_empty() { Some(0) } else { server.client(client, FromClient::Bytes(&bytes)) };
+            let used = if bytes.is_empty() {
+                Some(0)
+            } else {
+                server.client(client, FromClient::Bytes(&bytes))
+            };
             network.borrow_mut().sockets[end].received = bytes[used.unwrap_or(0)..].to_vec();
             let is_broken = network.borrow().sockets[end].is_broken;
             match used {
@@ -247,7 +316,9 @@ impl<'a> Connections<'a> {
                 Some(used) => self.unread.extend((0 < used && used < bytes.len()).then_some(end)),
             }
         }
-        std::mem::take(&mut self.gone).into_iter().for_each(|client| _ = server.client(client, FromClient::Gone));
+        std::mem::take(&mut self.gone)
+            .into_iter()
+            .for_each(|client| _ = server.client(client, FromClient::Gone));
     }
 }
 

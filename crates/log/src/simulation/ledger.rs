@@ -1,4 +1,5 @@
-//! What the simulated replicas replicate: counters, and the list of all commands. It serves as a typed state and as a bare state machine.
+//! What the simulated replicas replicate: counters, and the list of all commands. It serves as a
+//! typed state and as a bare state machine.
 
 use crate::{Answers, Entry, FrozenDigest, Protocol, ReplicaHandle, State, StateMachine};
 use heardof_core::value::digest_bytes;
@@ -62,11 +63,19 @@ pub(super) struct Ledger {
 }
 
 fn read_id<'de, D: Deserializer<'de>>(from: D) -> Result<u32, D::Error> {
-    if PROGRAM.get() == Program::OtherCommands { Err(de::Error::custom("another type")) } else { u32::deserialize(from) }
+    if PROGRAM.get() == Program::OtherCommands {
+        Err(de::Error::custom("another type"))
+    } else {
+        u32::deserialize(from)
+    }
 }
 
 fn read_hash<'de, D: Deserializer<'de>>(from: D) -> Result<u64, D::Error> {
-    if PROGRAM.get() == Program::OtherState { Err(de::Error::custom("another type")) } else { u64::deserialize(from) }
+    if PROGRAM.get() == Program::OtherState {
+        Err(de::Error::custom("another type"))
+    } else {
+        u64::deserialize(from)
+    }
 }
 
 fn write_hash<S: Serializer>(hash: &u64, to: S) -> Result<S::Ok, S::Error> {
@@ -85,7 +94,11 @@ pub(super) fn extend_hash(hash: u64, id: u32) -> u64 {
 
 impl Ledger {
     pub(super) fn answer(&self, key: u8) -> Answer {
-        Answer { sum: self.sums.get(&key).copied().unwrap_or(0), count: self.executed.len() as u32, hash: self.hash }
+        Answer {
+            sum: self.sums.get(&key).copied().unwrap_or(0),
+            count: self.executed.len() as u32,
+            hash: self.hash,
+        }
     }
 
     fn add(&mut self, Command { id, key, amount, .. }: Command) -> Answer {
@@ -130,8 +143,11 @@ pub(super) fn parse_reply(reply: &[u8; REPLY]) -> Answer {
 impl StateMachine for Ledger {
     fn apply(&mut self, request: &[u8], reply: &mut Vec<u8>) {
         let id = u32::from_le_bytes(*request.last_chunk().expect("a request has an id"));
-        let Answer { sum, count, hash } = self.add(Command { id, key: request[1], amount: request[2], is_poisoned: false });
-        reply.extend((u128::from(sum) | u128::from(count) << 32 | u128::from(hash) << 64).to_le_bytes());
+        let Answer { sum, count, hash } =
+            self.add(Command { id, key: request[1], amount: request[2], is_poisoned: false });
+        reply.extend(
+            (u128::from(sum) | u128::from(count) << 32 | u128::from(hash) << 64).to_le_bytes(),
+        );
     }
     fn is_read(&self, request: &[u8]) -> bool {
         request[0] == 1
@@ -156,8 +172,14 @@ pub(super) struct Bare;
 
 impl Protocol for Bare {
     type Connection = ();
-    fn hear(&mut self, (): &mut (), bytes: &[u8], replica: &mut dyn ReplicaHandle) -> Option<usize> {
-        // The first byte of a connection must not be that of a replica, so each request has a mark before it.
+    fn hear(
+        &mut self,
+        (): &mut (),
+        bytes: &[u8],
+        replica: &mut dyn ReplicaHandle,
+    ) -> Option<usize> {
+        // The first byte of a connection must not be that of a replica, so each request has a mark
+        // before it.
         let requests = bytes.chunks_exact(1 + REQUEST).take(replica.room());
         Some(requests.map(|request| replica.submit(&request[1..])).count() * (1 + REQUEST))
     }

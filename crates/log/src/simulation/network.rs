@@ -1,5 +1,5 @@
-//! The simulated network. Frames with votes may be lost, duplicated, damaged and reordered. Connections deliver their bytes in order, or
-//! break.
+//! The simulated network. Frames with votes may be lost, duplicated, damaged and reordered.
+//! Connections deliver their bytes in order, or break.
 
 use super::MS;
 use super::random::Random;
@@ -52,11 +52,15 @@ impl Weather {
         let side = |mask: u64, host: usize| mask >> host & 1;
         let hears = match cut {
             Cut::Split(mask) => side(mask, from) == side(mask, to),
-            Cut::Bridge(mask, both) => from == both || to == both || side(mask, from) == side(mask, to),
+            Cut::Bridge(mask, both) => {
+                from == both || to == both || side(mask, from) == side(mask, to)
+            }
             Cut::Isolate(one) => from != one && to != one,
             Cut::OneWay(deaf, other) => (from, to) != (other, deaf),
             Cut::Deaf(one) | Cut::Clog(one) => to != one,
-            Cut::Flap(one) if (from == one || to == one) && now / (5 * MS) % 2 == 1 => return Some(now.next_multiple_of(10 * MS)),
+            Cut::Flap(one) if (from == one || to == one) && now / (5 * MS) % 2 == 1 => {
+                return Some(now.next_multiple_of(10 * MS));
+            }
             Cut::Flap(_) => true,
         };
         (!hears).then_some(until)
@@ -155,7 +159,11 @@ impl Network {
             _ => return,
         };
         let Weather { loss, twice, stale, flipped, .. } = self.weather;
-        let copies = [(!self.chance(loss)).then_some(0), self.chance(twice).then_some(0), self.chance(stale).then_some(2000 * MS)];
+        let copies = [
+            (!self.chance(loss)).then_some(0),
+            self.chance(twice).then_some(0),
+            self.chance(stale).then_some(2000 * MS),
+        ];
         for lateness in copies.into_iter().flatten() {
             let mut bytes = frame.to_vec();
             if self.chance(flipped) {
@@ -192,7 +200,9 @@ impl Network {
         if let (Some(sender), Some(receiver)) = (self.sockets[to ^ 1].host, self.sockets[to].host) {
             let leaves = self.weather.blocked_until(self.now, sender, receiver).unwrap_or(self.now);
             // A lost packet is sent again.
-            at = leaves + self.delay() + if self.chance(self.weather.loss / 4) { 20 * MS } else { 0 };
+            at = leaves
+                + self.delay()
+                + if self.chance(self.weather.loss / 4) { 20 * MS } else { 0 };
             if leaves > self.now + MAX_STALL {
                 self.schedule(self.now + MAX_STALL, Packet::Reset(to ^ 1));
             }
@@ -211,10 +221,18 @@ impl Network {
     pub(super) fn deliver(&mut self) -> Option<usize> {
         let (end, input) = match self.packets.pop_first()?.1 {
             Packet::Frame { to, server, from, bytes } => {
-                self.ports.get_mut(&to).filter(|ports| ports.server == Some(server))?.inbox.push(Input::Frame(from, bytes));
+                self.ports
+                    .get_mut(&to)
+                    .filter(|ports| ports.server == Some(server))?
+                    .inbox
+                    .push(Input::Frame(from, bytes));
                 return Some(to);
             }
-            Packet::Bytes(end, _) | Packet::Reset(end) if self.sockets[end].is_closed || self.sockets[end].is_broken => return None,
+            Packet::Bytes(end, _) | Packet::Reset(end)
+                if self.sockets[end].is_closed || self.sockets[end].is_broken =>
+            {
+                return None;
+            }
             Packet::Connect(end) => (end, Input::Accepted(end)),
             Packet::Bytes(end, bytes) => {
                 self.sockets[end].received.extend(bytes);

@@ -1,4 +1,5 @@
-//! Transfers of the leadership, snapshots on demand and backups, through a handle or a connection, while anything goes wrong.
+//! Transfers of the leadership, snapshots on demand and backups, through a handle or a connection,
+//! while anything goes wrong.
 
 use super::network::{Cut, End};
 use super::system::Process;
@@ -33,7 +34,11 @@ impl World {
     /// A process that works on a volume, and is no replica.
     pub(super) fn tool(&mut self, volume: &Volume) -> Environment {
         let system = Arc::new(Process::new(self.random.next()));
-        Environment { system, files: Arc::new(Mount::new(volume)), size_divisor: self.shape.size_divisor }
+        Environment {
+            system,
+            files: Arc::new(Mount::new(volume)),
+            size_divisor: self.shape.size_divisor,
+        }
     }
 
     /// Asks through the handle of a host, if it has one.
@@ -45,30 +50,50 @@ impl World {
 
     /// Asks through a handle or a connection.
     pub(super) fn call(&mut self, host: usize, action: Action) -> Call {
-        let of_handle = if action == Action::StreamBackup { Action::BackupTo(BACKUP.into()) } else { action.clone() };
-        if let Some(call) = self.random.one_in(2).then(|| self.call_handle(host, of_handle)).flatten() {
+        let of_handle = if action == Action::StreamBackup {
+            Action::BackupTo(BACKUP.into())
+        } else {
+            action.clone()
+        };
+        if let Some(call) =
+            self.random.one_in(2).then(|| self.call_handle(host, of_handle)).flatten()
+        {
             return call;
         }
         let access = Access::of(SECRET, None).expect("no certificate is needed");
         let end = self.network.borrow_mut().connect(None, host);
-        self.network.borrow_mut().send(end, request(&access, &action.request().expect("a connection can ask for it")));
+        self.network
+            .borrow_mut()
+            .send(end, request(&access, &action.request().expect("a connection can ask for it")));
         Call::Connection(end)
     }
 
     /// The answer if it comes in time, and the volume on which a backup would be.
     pub(super) fn finish(&mut self, call: Call, duration: u64) -> (Option<Answer>, Volume) {
         let end = match call {
-            Call::Handle(host, operation) => return (self.wait_for(host, operation, duration), self.hosts[host].volume.clone()),
+            Call::Handle(host, operation) => {
+                return (self.wait_for(host, operation, duration), self.hosts[host].volume.clone());
+            }
             Call::Connection(end) => end,
         };
         let deadline = self.now() + duration;
         loop {
             let volume = Volume::default();
-            let writer = Writer::create(&self.tool(&volume), Path::new(BACKUP)).expect("the volume is empty");
-            let answer = read_answers(&self.network.borrow().sockets[end].received[..], Some(writer), &mut |_| ());
+            let writer = Writer::create(&self.tool(&volume), Path::new(BACKUP))
+                .expect("the volume is empty");
+            let answer = read_answers(
+                &self.network.borrow().sockets[end].received[..],
+                Some(writer),
+                &mut |_| (),
+            );
             let is_open = matches!(&answer, Err(OperationError::Connection(error)) if error.kind() == ErrorKind::UnexpectedEof);
             let (length, is_broken) = self.received(end);
-            if !is_open || is_broken || !self.run_until(deadline - self.now(), |world| world.received(end) != (length, false)) {
+            if !is_open
+                || is_broken
+                || !self.run_until(deadline - self.now(), |world| {
+                    world.received(end) != (length, false)
+                })
+            {
                 self.network.borrow_mut().close(end);
                 return ((!is_open).then_some(answer), volume);
             }
@@ -96,10 +121,15 @@ impl World {
         let is_immediate = matches!(call, Call::Handle(..));
         match self.finish(call, PATIENCE).0 {
             Some(Ok(_)) => {
-                assert!(!is_immediate || self.hosts[host].view().leader == successor, "host {successor} is reported to lead");
+                assert!(
+                    !is_immediate || self.hosts[host].view().leader == successor,
+                    "host {successor} is reported to lead"
+                );
                 self.count("transfers of the leadership");
             }
-            Some(Err(OperationError::NotAMember(_))) => assert!(!self.members().contains(&successor), "host {successor} is a member"),
+            Some(Err(OperationError::NotAMember(_))) => {
+                assert!(!self.members().contains(&successor), "host {successor} is a member")
+            }
             None | Some(Err(OperationError::NotReady(_) | OperationError::Stopped)) => {}
             Some(Err(error)) => panic!("a transfer at host {host} fails: {error}"),
         }
@@ -115,9 +145,18 @@ impl World {
                 self.count("snapshots on demand");
                 assert!(slot >= applied, "a snapshot at host {host} has {slot} of {applied} slots");
                 self.crash(host, Crash::Power);
-                assert!(lock(&self.hosts[host].volume).names().iter().any(|name| name.starts_with("snapshot.")), "a snapshot is lost");
+                assert!(
+                    lock(&self.hosts[host].volume)
+                        .names()
+                        .iter()
+                        .any(|name| name.starts_with("snapshot.")),
+                    "a snapshot is lost"
+                );
                 self.start(host);
-                assert!(!self.hosts[host].is_running() || self.hosts[host].view().applied >= slot, "the slots of a snapshot are lost");
+                assert!(
+                    !self.hosts[host].is_running() || self.hosts[host].view().applied >= slot,
+                    "the slots of a snapshot are lost"
+                );
             }
             Some(Err(OperationError::DiskFull)) => self.count("snapshots refused on a full disk"),
             None | Some(Err(OperationError::Stopped)) => {}
@@ -125,14 +164,21 @@ impl World {
         }
     }
 
-    /// Takes a backup, often at a host that has missed writes. If that succeeds, it must restore to all that any client had seen before.
+    /// Takes a backup, often at a host that has missed writes. If that succeeds, it must restore to
+    /// all that any client had seen before.
     pub(super) fn take_backup(&mut self, host: usize) -> Option<Vec<u8>> {
         if self.random.one_in(2) {
             self.load = Some(5 * MS);
-            self.network.borrow_mut().weather.cut = Some((self.now() + 5 * TIMEOUT, Cut::Isolate(host)));
+            self.network.borrow_mut().weather.cut =
+                Some((self.now() + 5 * TIMEOUT, Cut::Isolate(host)));
             self.run_for(4 * TIMEOUT);
         }
-        let seen = self.oracle.borrow().hashes.last_key_value().map_or((0, 0), |(count, hash)| (*count, *hash));
+        let seen = self
+            .oracle
+            .borrow()
+            .hashes
+            .last_key_value()
+            .map_or((0, 0), |(count, hash)| (*count, *hash));
         let call = self.call(host, Action::StreamBackup);
         let is_local = matches!(call, Call::Handle(..));
         self.disturb(host);
@@ -145,12 +191,22 @@ impl World {
         }
         // Whatever has happened, a file of that name is complete.
         let file = lock(&volume).files().remove(BACKUP);
-        let stored =
-            file.as_ref().map(|file| backup::read(&file[..], Path::new(BACKUP), |_| ()).unwrap_or_else(|error| panic!("{error}")).0);
+        let stored = file.as_ref().map(|file| {
+            backup::read(&file[..], Path::new(BACKUP), |_| ())
+                .unwrap_or_else(|error| panic!("{error}"))
+                .0
+        });
         match answer {
             Some(Ok(Outcome::Backup(backup))) => {
-                self.count(if is_local { "backups through a handle" } else { "backups over a connection" });
-                assert!(stored.is_some_and(|stored| is_local || stored == backup), "a backup that was reported is lost");
+                self.count(if is_local {
+                    "backups through a handle"
+                } else {
+                    "backups over a connection"
+                });
+                assert!(
+                    stored.is_some_and(|stored| is_local || stored == backup),
+                    "a backup that was reported is lost"
+                );
                 file.inspect(|file| self.check_backup(file, seen))
             }
             None | Some(Err(OperationError::Stopped | OperationError::Backup(_))) => {
@@ -168,7 +224,16 @@ mod tests {
     use super::*;
 
     fn cluster(seed: u64) -> World {
-        let mut world = World::new(seed, Shape { replicas: 3, has_disks: true, is_typed: true, has_store: false, size_divisor: 1 << 10 });
+        let mut world = World::new(
+            seed,
+            Shape {
+                replicas: 3,
+                has_disks: true,
+                is_typed: true,
+                has_store: false,
+                size_divisor: 1 << 10,
+            },
+        );
         world.make_whole();
         world.load = Some(20 * MS);
         world.run_for(5 * TIMEOUT);
@@ -176,7 +241,11 @@ mod tests {
     }
 
     fn operate(world: &mut World, host: usize, action: Action) -> Answer {
-        let call = if action.request().is_some() { world.call(host, action) } else { world.call_handle(host, action).expect("it is open") };
+        let call = if action.request().is_some() {
+            world.call(host, action)
+        } else {
+            world.call_handle(host, action).expect("it is open")
+        };
         world.finish(call, 30_000 * MS).0.expect("every operation ends")
     }
 
@@ -186,14 +255,25 @@ mod tests {
         for (asked, successor) in [(0, 1), (0, 2), (1, 1), (2, 0), (0, 0)] {
             operate(&mut world, asked, Action::Transfer(name_of(successor))).expect("all run");
             world.run_for(TIMEOUT);
-            assert!(world.hosts.iter().all(|host| host.view().leader == successor), "{}", world.describe());
+            assert!(
+                world.hosts.iter().all(|host| host.view().leader == successor),
+                "{}",
+                world.describe()
+            );
         }
         world.load = None;
         world.run_for(TIMEOUT);
         world.crash(0, Crash::Power);
-        assert!(matches!(operate(&mut world, 1, Action::Transfer(name_of(0))), Err(OperationError::NotReady(_))));
-        operate(&mut world, 1, Action::Transfer(name_of(2))).expect("the silent leader of an idle log is replaced");
-        assert!(matches!(operate(&mut world, 1, Action::Transfer(name_of(7))), Err(OperationError::NotAMember(_))));
+        assert!(matches!(
+            operate(&mut world, 1, Action::Transfer(name_of(0))),
+            Err(OperationError::NotReady(_))
+        ));
+        operate(&mut world, 1, Action::Transfer(name_of(2)))
+            .expect("the silent leader of an idle log is replaced");
+        assert!(matches!(
+            operate(&mut world, 1, Action::Transfer(name_of(7))),
+            Err(OperationError::NotAMember(_))
+        ));
         world.check();
     }
 
@@ -202,7 +282,8 @@ mod tests {
         let mut world = cluster(2);
         world.load = None;
         (1..3).for_each(|host| world.crash(host, Crash::Process));
-        for action in [Action::StreamBackup, Action::Remove { name: name_of(2), was_member: false }] {
+        for action in [Action::StreamBackup, Action::Remove { name: name_of(2), was_member: false }]
+        {
             assert!(matches!(operate(&mut world, 0, action), Err(OperationError::TimedOut)));
         }
         operate(&mut world, 0, Action::Snapshot).expect("it needs no other replica");

@@ -21,8 +21,14 @@ pub(super) const RECOVERY_TIME: u64 = 30_000 * MS;
 /// The files that hold data. A start may remove the others.
 fn data_files(content: &Content) -> BTreeMap<String, Vec<u8>> {
     let mut files = content.files();
-    let first = files.keys().filter_map(|name| name.strip_prefix("snapshot.")?.parse::<u64>().ok()).max().unwrap_or(0);
-    let number = |name: &str| name.strip_prefix("journal.").or(name.strip_prefix("snapshot."))?.parse::<u64>().ok();
+    let first = files
+        .keys()
+        .filter_map(|name| name.strip_prefix("snapshot.")?.parse::<u64>().ok())
+        .max()
+        .unwrap_or(0);
+    let number = |name: &str| {
+        name.strip_prefix("journal.").or(name.strip_prefix("snapshot."))?.parse::<u64>().ok()
+    };
     files.retain(|name, _| number(name).is_some_and(|number| number >= first));
     files
 }
@@ -30,7 +36,9 @@ fn data_files(content: &Content) -> BTreeMap<String, Vec<u8>> {
 fn is_executed_here(error: &ReplicaError) -> bool {
     match error {
         ReplicaError::At(_, error) => is_executed_here(error),
-        ReplicaError::Machine(_, Some(fault)) => matches!(fault.downcast_ref(), Some(StateFault::ExecutedHere(_))),
+        ReplicaError::Machine(_, Some(fault)) => {
+            matches!(fault.downcast_ref(), Some(StateFault::ExecutedHere(_)))
+        }
         _ => false,
     }
 }
@@ -44,22 +52,32 @@ impl World {
     /// Whether all members run and vote in the newest epoch.
     pub(super) fn is_whole(&self) -> bool {
         let epoch = self.oracle.borrow().members.epoch;
-        self.members().into_iter().map(|host| self.hosts[host].view()).all(|view| view.votes && view.epoch == epoch && view.has_identity)
+        self.members()
+            .into_iter()
+            .map(|host| self.hosts[host].view())
+            .all(|view| view.votes && view.epoch == epoch && view.has_identity)
     }
 
-    /// Starts the replicas that have stopped, as a service manager does. Only a few errors may have stopped one.
+    /// Starts the replicas that have stopped, as a service manager does. Only a few errors may have
+    /// stopped one.
     pub(super) fn supervise(&mut self) {
         for host in 0..self.hosts.len() {
             let is_removed = self.oracle.borrow().removed.contains(&host);
             match &self.hosts[host].error {
                 // The members may still need it to learn of the removal.
                 None if is_removed && !self.is_whole() => {}
-                None | Some(ReplicaError::Removed | ReplicaError::JoinRefused(_)) if is_removed => continue,
+                None | Some(ReplicaError::Removed | ReplicaError::JoinRefused(_)) if is_removed => {
+                    continue;
+                }
                 None | Some(ReplicaError::Contact(..) | ReplicaError::JoinTimedOut) => {}
                 // A contact that is behind does not list a member that has lost its data.
-                Some(ReplicaError::Removed) if self.hosts[host].is_joiner && self.members().contains(&host) => {}
-                // It was behind, ran the repaired program, and wrote a snapshot before it came to the verdict.
-                Some(error) if is_executed_here(error) => self.hosts[host].volume = Volume::default(),
+                Some(ReplicaError::Removed)
+                    if self.hosts[host].is_joiner && self.members().contains(&host) => {}
+                // It was behind, ran the repaired program, and wrote a snapshot before it came to
+                // the verdict.
+                Some(error) if is_executed_here(error) => {
+                    self.hosts[host].volume = Volume::default()
+                }
                 Some(error) => panic!("host {host} has stopped: {error}"),
             }
             self.start(host);
@@ -95,16 +113,26 @@ impl World {
     }
 
     pub(super) fn describe(&self) -> String {
-        let line = |(k, host): (usize, &Host)| format!("host {k}: {:?}, {:?}\n", host.is_running().then(|| host.view()), host.error);
-        format!("{}members {:?}", self.hosts.iter().enumerate().map(line).collect::<String>(), self.members())
+        let line = |(k, host): (usize, &Host)| {
+            format!("host {k}: {:?}, {:?}\n", host.is_running().then(|| host.view()), host.error)
+        };
+        format!(
+            "{}members {:?}",
+            self.hosts.iter().enumerate().map(line).collect::<String>(),
+            self.members()
+        )
     }
 
-    /// Lets the cluster recover under its load. No operation may starve while others keep the log busy.
+    /// Lets the cluster recover under its load. No operation may starve while others keep the log
+    /// busy.
     pub(super) fn await_answers(&mut self) {
         self.load = self.load.map(|_| 5 * MS);
         let called = self.oracle.borrow().operations();
         self.recover("an operation starves", |world| {
-            world.members().into_iter().all(|host| world.hosts[host].clients.are_answered_before(called))
+            world
+                .members()
+                .into_iter()
+                .all(|host| world.hosts[host].clients.are_answered_before(called))
         });
     }
 
@@ -113,18 +141,25 @@ impl World {
         self.await_answers();
         self.load = None;
         let is_settled = |world: &World| {
-            let members: Vec<&Host> = world.members().into_iter().map(|host| &world.hosts[host]).collect();
-            let is_level =
-                members.iter().all(|host| host.view().applied == members[0].view().applied && host.clients.are_answered_before(usize::MAX));
+            let members: Vec<&Host> =
+                world.members().into_iter().map(|host| &world.hosts[host]).collect();
+            let is_level = members.iter().all(|host| {
+                host.view().applied == members[0].view().applied
+                    && host.clients.are_answered_before(usize::MAX)
+            });
             let oracle = world.oracle.borrow();
-            let has_joined = |host: &usize| world.members().contains(host) || oracle.removed.contains(host);
+            let has_joined =
+                |host: &usize| world.members().contains(host) || oracle.removed.contains(host);
             is_level && world.is_whole() && oracle.joiners.keys().all(has_joined)
         };
-        // The members may all lack the last slots after a crash. A read makes them decide those again.
+        // The members may all lack the last slots after a crash. A read makes them decide those
+        // again.
         self.recover("the members do not settle", is_settled);
         let before: u64 = self.hosts.iter().map(|host| host.clients.answers).sum();
         self.load = Some(5 * MS);
-        self.recover("no client is answered", |world| world.hosts.iter().map(|host| host.clients.answers).sum::<u64>() > before + 4);
+        self.recover("no client is answered", |world| {
+            world.hosts.iter().map(|host| host.clients.answers).sum::<u64>() > before + 4
+        });
         self.load = None;
         self.recover("the members do not settle", is_settled);
         let mut executed = vec![];
@@ -139,7 +174,12 @@ impl World {
 
     /// Adds a host that starts to join. It may find its port taken, and crash at any point.
     pub(super) fn join(&mut self) {
-        let needed = self.hosts.iter().filter(|host| host.is_running()).map(|host| host.view().applied).min();
+        let needed = self
+            .hosts
+            .iter()
+            .filter(|host| host.is_running())
+            .map(|host| host.view().applied)
+            .min();
         let host = self.add_host(true);
         self.oracle.borrow_mut().joiners.insert(host, Some(needed.unwrap_or(0)));
         if self.random.one_in(4) {
@@ -153,7 +193,8 @@ impl World {
         }
         self.start(host);
         for _ in 0..self.random.below(3) {
-            let (lifetime, waits_until_added) = (self.random.below(10 * TIMEOUT), self.random.one_in(2));
+            let (lifetime, waits_until_added) =
+                (self.random.below(10 * TIMEOUT), self.random.one_in(2));
             self.run_until(lifetime, |world| waits_until_added && world.members().contains(&host));
             self.count("crashes of joiners");
             let crash = self.random.pick(&[Crash::Process, Crash::Power]);
@@ -171,13 +212,21 @@ impl World {
             }
             let asked = self.random.pick(&self.members());
             let leader = self.hosts[asked].view().leader;
-            let asked = if leader < self.hosts.len() && self.random.one_in(2) { leader } else { asked };
+            let asked =
+                if leader < self.hosts.len() && self.random.one_in(2) { leader } else { asked };
             // A handle repeats the request by itself.
             let action = Action::Remove { name: name_of(host), was_member: false };
-            match (attempt == 0 && self.random.one_in(2)).then(|| self.call_handle(asked, action)).flatten() {
+            match (attempt == 0 && self.random.one_in(2))
+                .then(|| self.call_handle(asked, action))
+                .flatten()
+            {
                 Some(call) => {
-                    let is_done = self.finish(call, 10 * TIMEOUT).0.is_some_and(|answer| answer.is_ok());
-                    assert!(!is_done || !self.members().contains(&host), "host {host} is reported to be removed");
+                    let is_done =
+                        self.finish(call, 10 * TIMEOUT).0.is_some_and(|answer| answer.is_ok());
+                    assert!(
+                        !is_done || !self.members().contains(&host),
+                        "host {host} is reported to be removed"
+                    );
                 }
                 None => _ = self.ask(asked, &request),
             }
@@ -194,7 +243,11 @@ impl World {
 
     /// Restarts a replica of a whole cluster with an empty data directory, or without its memory.
     pub(super) fn lose_data(&mut self, host: usize) {
-        self.count(if self.shape.has_disks { "lost data directories" } else { "restarts without a disk" });
+        self.count(if self.shape.has_disks {
+            "lost data directories"
+        } else {
+            "restarts without a disk"
+        });
         self.crash(host, Crash::Process);
         self.hosts[host].volume = Volume::default();
         self.start(host);
@@ -204,8 +257,14 @@ impl World {
         }
     }
 
-    /// Runs a stopped replica with other content in its data directory for a while, then gives it its own again. Returns the other one.
-    fn try_directory(&mut self, host: usize, content: Content, duration: u64) -> (Content, Option<ReplicaError>) {
+    /// Runs a stopped replica with other content in its data directory for a while, then gives it
+    /// its own again. Returns the other one.
+    fn try_directory(
+        &mut self,
+        host: usize,
+        content: Content,
+        duration: u64,
+    ) -> (Content, Option<ReplicaError>) {
         let own = std::mem::replace(&mut self.hosts[host].volume, Volume::new(content.into()));
         self.start(host);
         self.run_until(duration, |world| !world.hosts[host].is_running());
@@ -214,36 +273,51 @@ impl World {
         (lock(&other).clone(), self.hosts[host].error.take())
     }
 
-    /// Starts a member of a whole cluster with the data directory of an earlier cluster at the same addresses.
+    /// Starts a member of a whole cluster with the data directory of an earlier cluster at the same
+    /// addresses.
     pub(super) fn use_foreign_directory(&mut self, host: usize) {
         self.count("foreign data directories");
-        let mut earlier = World::new(self.random.next(), Shape { replicas: self.shape.replicas.max(host + 1), ..self.shape });
+        let mut earlier = World::new(
+            self.random.next(),
+            Shape { replicas: self.shape.replicas.max(host + 1), ..self.shape },
+        );
         earlier.oracle.borrow_mut().first_id = 1 << 30;
         earlier.make_whole();
         earlier.load = Some(2 * MS);
         earlier.run_for(self.random.below(100 * MS));
         earlier.crash(host, Crash::Process);
         let content = lock(&earlier.hosts[host].volume).clone();
-        let is_outnumbered = self.hosts[host].is_joiner || earlier.shape.replicas >= 3 && self.members() == earlier.members();
+        let is_outnumbered = self.hosts[host].is_joiner
+            || earlier.shape.replicas >= 3 && self.members() == earlier.members();
         self.crash(host, Crash::Process);
         self.hosts[host].machine.is_foreign.set(true);
-        // A directory with few members may form a cluster by itself, whose clients are not those of this one.
+        // A directory with few members may form a cluster by itself, whose clients are not those of
+        // this one.
         let load = if earlier.shape.replicas == 1 { self.load.take() } else { self.load };
         let (_, error) = self.try_directory(host, content, 20 * TIMEOUT);
         self.load = load;
         self.hosts[host].machine.is_foreign.set(false);
         // A joiner stops if its only member is foreign.
         let members = self.members();
-        let joiners = self.hosts.iter_mut().enumerate().filter(|(other, _)| !members.contains(other));
-        joiners.for_each(|(_, joiner)| _ = joiner.error.take_if(|error| matches!(error, ReplicaError::OtherCluster(_))));
-        let is_refused = matches!(error, Some(ReplicaError::OtherCluster(_) | ReplicaError::Contact(..)));
-        assert!(is_refused || !is_outnumbered, "host {host} runs with a foreign data directory: {error:?}");
+        let joiners =
+            self.hosts.iter_mut().enumerate().filter(|(other, _)| !members.contains(other));
+        joiners.for_each(|(_, joiner)| {
+            _ = joiner.error.take_if(|error| matches!(error, ReplicaError::OtherCluster(_)))
+        });
+        let is_refused =
+            matches!(error, Some(ReplicaError::OtherCluster(_) | ReplicaError::Contact(..)));
+        assert!(
+            is_refused || !is_outnumbered,
+            "host {host} runs with a foreign data directory: {error:?}"
+        );
     }
 
-    /// Damages written bytes of a stopped replica. It has to refuse them, and leave them as they are.
+    /// Damages written bytes of a stopped replica. It has to refuse them, and leave them as they
+    /// are.
     pub(super) fn damage(&mut self, host: usize) {
         self.crash(host, Crash::Power);
-        // A start completes what the crash has interrupted, so that all written bytes are known to be durable.
+        // A start completes what the crash has interrupted, so that all written bytes are known to
+        // be durable.
         self.start(host);
         let has_started = self.hosts[host].is_running() && !lock(&self.hosts[host].volume).is_full;
         self.crash(host, Crash::Process);
@@ -257,7 +331,12 @@ impl World {
         let mut data = files[name].clone();
         let written = valid_length(&data);
         let at = self.random.below(written as u64) as usize;
-        let event = self.random.pick(&["missing files", "truncated files", "zeroed ends of files", "zeroed sectors"]);
+        let event = self.random.pick(&[
+            "missing files",
+            "truncated files",
+            "zeroed ends of files",
+            "zeroed sectors",
+        ]);
         match event {
             "truncated files" => data.truncate(at),
             "zeroed ends of files" => data[at..].fill(0),
@@ -274,35 +353,53 @@ impl World {
         let is_refused = matches!(error, Some(ReplicaError::Environment(NetError::Refused { .. })));
         // The files before a snapshot may still be there, and replace it.
         let is_redundant = is_removed && name.starts_with("snapshot") && error.is_none();
-        assert!(is_refused || is_redundant, "host {host} starts with {event} ({name} at {at}): {error:?}");
-        assert!(is_redundant || after.files() == damaged, "host {host} changes a damaged data directory");
+        assert!(
+            is_refused || is_redundant,
+            "host {host} starts with {event} ({name} at {at}): {error:?}"
+        );
+        assert!(
+            is_redundant || after.files() == damaged,
+            "host {host} changes a damaged data directory"
+        );
         if is_redundant {
             // It has run with the other directory, and may have voted there.
             self.hosts[host].volume = Volume::new(after.into());
         }
     }
 
-    /// Runs a replica with a program that does not fit its data for a while. It may stop, but must not lose anything.
+    /// Runs a replica with a program that does not fit its data for a while. It may stop, but must
+    /// not lose anything.
     pub(super) fn use_wrong_program(&mut self, host: usize) {
-        let wrong = self.random.pick(&[Program::OtherCommands, Program::OtherState, Program::Unwritable]);
+        let wrong =
+            self.random.pick(&[Program::OtherCommands, Program::OtherState, Program::Unwritable]);
         self.crash(host, Crash::Process);
         let before = data_files(&lock(&self.hosts[host].volume));
         let right = std::mem::replace(&mut self.hosts[host].program, wrong);
         self.start(host);
         if matches!(self.hosts[host].error, Some(ReplicaError::At(..))) {
-            assert!(data_files(&lock(&self.hosts[host].volume)) == before, "host {host} changes data that it cannot decode");
+            assert!(
+                data_files(&lock(&self.hosts[host].volume)) == before,
+                "host {host} changes data that it cannot decode"
+            );
         }
-        self.run_until(if wrong == Program::OtherCommands { 500 * MS } else { 2500 * MS }, |world| !world.hosts[host].is_running());
+        self.run_until(
+            if wrong == Program::OtherCommands { 500 * MS } else { 2500 * MS },
+            |world| !world.hosts[host].is_running(),
+        );
         self.crash(host, Crash::Process);
         self.hosts[host].program = right;
-        match self.hosts[host].error.take_if(|error| matches!(error, ReplicaError::At(..) | ReplicaError::Machine(..))) {
+        match self.hosts[host]
+            .error
+            .take_if(|error| matches!(error, ReplicaError::At(..) | ReplicaError::Machine(..)))
+        {
             Some(ReplicaError::At(..)) => self.count("starts refused for undecodable data"),
             Some(_) => self.count("stops for undecodable or unwritable data"),
             None => {}
         }
     }
 
-    /// Makes a command panic, and then installs the repaired program: on all hosts at once, or on one after the other.
+    /// Makes a command panic, and then installs the repaired program: on all hosts at once, or on
+    /// one after the other.
     pub(super) fn repair_panic(&mut self, host: usize) {
         if self.hosts[host].program == Program::Repaired || !self.poison(host) {
             return;
@@ -322,14 +419,19 @@ impl World {
         }
     }
 
-    /// Restores a copy of a data directory, so that a new cluster of three decides slots twice. The replicas have to notice that.
+    /// Restores a copy of a data directory, so that a new cluster of three decides slots twice. The
+    /// replicas have to notice that.
     pub(super) fn roll_back(&mut self) {
         self.count("data directories rolled back");
         let write = |world: &mut World, host: usize| {
-            // A replica stores that a slot is decided only with a later vote, so a few slots are needed.
+            // A replica stores that a slot is decided only with a later vote, so a few slots are
+            // needed.
             let slots = world.hosts[host].view().applied + 10 + world.random.below(100);
             world.load = Some(5 * MS);
-            assert!(world.run_until(RECOVERY_TIME, |world| world.hosts[host].view().applied > slots), "host {host} does not write");
+            assert!(
+                world.run_until(RECOVERY_TIME, |world| world.hosts[host].view().applied > slots),
+                "host {host} does not write"
+            );
             world.load = None;
             world.run_for(2 * TIMEOUT);
         };
@@ -347,14 +449,25 @@ impl World {
         write(self, 1);
         let kept = data_files(&lock(&self.hosts[0].volume));
         self.start(0);
-        let has_stopped = |world: &World| world.hosts.iter().all(|host| matches!(host.error, Some(ReplicaError::Conflict { .. })));
-        assert!(self.run_until(20 * TIMEOUT, has_stopped), "two histories go unnoticed:\n{}", self.describe());
+        let has_stopped = |world: &World| {
+            world.hosts.iter().all(|host| matches!(host.error, Some(ReplicaError::Conflict { .. })))
+        };
+        assert!(
+            self.run_until(20 * TIMEOUT, has_stopped),
+            "two histories go unnoticed:\n{}",
+            self.describe()
+        );
         let after = lock(&self.hosts[0].volume).files();
-        assert!(after.contains_key("diverged") && kept.iter().all(|(name, data)| after.get(name) == Some(data)), "a history is not kept");
+        assert!(
+            after.contains_key("diverged")
+                && kept.iter().all(|(name, data)| after.get(name) == Some(data)),
+            "a history is not kept"
+        );
     }
 }
 
-/// The length of the valid batches of a file. What follows them is filler, or a write that was never durable.
+/// The length of the valid batches of a file. What follows them is filler, or a write that was
+/// never durable.
 fn valid_length(data: &[u8]) -> usize {
     let mut at = heardof_node::storage::HEADER;
     for number in 0.. {
@@ -362,7 +475,9 @@ fn valid_length(data: &[u8]) -> usize {
             .first_chunk()
             .and_then(|head| heardof_node::storage::batch_length(*head))
             .and_then(|length| data[at..].get(..length));
-        match batch.filter(|batch| heardof_node::storage::visit_batch(batch, number, &mut |_, _, _| ())) {
+        match batch
+            .filter(|batch| heardof_node::storage::visit_batch(batch, number, &mut |_, _, _| ()))
+        {
             Some(batch) => at += batch.len(),
             None => break,
         }

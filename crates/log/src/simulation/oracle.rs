@@ -1,4 +1,5 @@
-//! What must hold in every run. Slots are checked when a replica applies them, answers when a client gets them, and the rest at the end.
+//! What must hold in every run. Slots are checked when a replica applies them, answers when a
+//! client gets them, and the rest at the end.
 
 use super::PEER_PORT;
 use super::ledger::{Answer, Command, extend_hash};
@@ -31,7 +32,11 @@ impl View {
             applied: replica.applied(),
             epoch: replica.epoch(),
             votes: replica.is_member() && !replica.has_left_epoch(),
-            leader: replica.members().list.get(replica.leader().index()).map_or(usize::MAX, host_of),
+            leader: replica
+                .members()
+                .list
+                .get(replica.leader().index())
+                .map_or(usize::MAX, host_of),
             #[cfg(test)]
             log_time: replica.log_time(),
             live_instances,
@@ -81,7 +86,8 @@ pub(super) struct Oracle {
     pub(super) recordings: Option<Recordings>,
     /// What each slot has decided.
     slots: BTreeMap<u64, Vec<u8>>,
-    /// The newest members that any replica has applied, and the slot before which each earlier epoch has ended.
+    /// The newest members that any replica has applied, and the slot before which each earlier
+    /// epoch has ended.
     pub(super) members: Members,
     epoch_ends: BTreeMap<u64, u64>,
     /// The hosts that were removed, and have not been given a new data directory since.
@@ -93,7 +99,8 @@ pub(super) struct Oracle {
     pub(super) first_id: u32,
     /// The operations that were reported as not executed.
     refused: BTreeSet<usize>,
-    /// The hash of the first so many commands, from answers; and the position of each acknowledged command.
+    /// The hash of the first so many commands, from answers; and the position of each acknowledged
+    /// command.
     pub(super) hashes: BTreeMap<u32, u64>,
     acknowledged: BTreeMap<u32, u32>,
     /// The index and the entry with which subscribers got the command at each position.
@@ -113,7 +120,12 @@ impl Oracle {
     }
 
     /// Checks what a replica has applied since the view `before`.
-    pub(super) fn observe<S: StateMachine>(&mut self, host: usize, replica: &Replica<S>, before: &View) {
+    pub(super) fn observe<S: StateMachine>(
+        &mut self,
+        host: usize,
+        replica: &Replica<S>,
+        before: &View,
+    ) {
         for (joiner, needed) in &mut self.joiners {
             if *joiner == host {
                 needed.take_if(|needed| replica.applied() >= *needed);
@@ -126,23 +138,39 @@ impl Oracle {
         if self.is_suspended || from == replica.applied() {
             return;
         }
-        let first = (from..replica.applied()).rev().find(|slot| replica.log_from(*slot).is_none()).map_or(from, |missing| missing + 1);
+        let first = (from..replica.applied())
+            .rev()
+            .find(|slot| replica.log_from(*slot).is_none())
+            .map_or(from, |missing| missing + 1);
         if first > from && from > 0 {
             self.count("slots skipped");
         }
         for (slot, batch) in (first..).zip(replica.log_from(first).into_iter().flatten()) {
-            assert!(self.slots.entry(slot).or_insert_with(|| batch.to_vec()) == batch, "host {host} applies another value in slot {slot}");
+            assert!(
+                self.slots.entry(slot).or_insert_with(|| batch.to_vec()) == batch,
+                "host {host} applies another value in slot {slot}"
+            );
             let change = Batch::from_bytes(batch).expect("it was applied").changes();
-            change.filter(|next| next.epoch == self.members.epoch + 1).into_iter().for_each(|next| self.change_members(slot, next));
+            change
+                .filter(|next| next.epoch == self.members.epoch + 1)
+                .into_iter()
+                .for_each(|next| self.change_members(slot, next));
         }
     }
 
     fn change_members(&mut self, slot: u64, next: Members) {
-        for host in next.list.iter().filter(|member| !self.members.list.contains(member)).map(host_of) {
+        for host in
+            next.list.iter().filter(|member| !self.members.list.contains(member)).map(host_of)
+        {
             assert!(!self.removed.contains(&host), "host {host} was removed, and is added again");
-            assert!(self.joiners.get(&host) == Some(&None), "host {host} is added before it has caught up");
+            assert!(
+                self.joiners.get(&host) == Some(&None),
+                "host {host} is added before it has caught up"
+            );
         }
-        self.removed.extend(self.members.list.iter().filter(|member| !next.list.contains(member)).map(host_of));
+        self.removed.extend(
+            self.members.list.iter().filter(|member| !next.list.contains(member)).map(host_of),
+        );
         self.count(if next.list.len() > self.members.list.len() { "joins" } else { "removals" });
         self.epoch_ends.insert(self.members.epoch, slot + 1);
         self.members = next;
@@ -153,10 +181,21 @@ impl Oracle {
     }
 
     /// Begins an operation. Returns its index and its command.
-    pub(super) fn call(&mut self, now: u64, key: u8, amount: u8, is_read: bool) -> (usize, Command) {
+    pub(super) fn call(
+        &mut self,
+        now: u64,
+        key: u8,
+        amount: u8,
+        is_read: bool,
+    ) -> (usize, Command) {
         let index = self.history.len();
         let (id, amount) = if is_read { (0, 0) } else { (self.first_id + index as u32, amount) };
-        self.history.push(Operation { key: key.into(), input: amount, called: now, returned: None });
+        self.history.push(Operation {
+            key: key.into(),
+            input: amount,
+            called: now,
+            returned: None,
+        });
         (index, Command { id, key, amount, is_poisoned: false })
     }
 
@@ -164,23 +203,37 @@ impl Oracle {
         self.history[operation].returned = Some((now, answer.sum));
         self.silence = self.silence.max(now - std::mem::replace(&mut self.answered_at, now));
         self.count(if is_read { "reads" } else { "writes" });
-        self.acknowledge((!is_read).then_some(self.first_id + operation as u32), answer.count, answer.hash);
+        self.acknowledge(
+            (!is_read).then_some(self.first_id + operation as u32),
+            answer.count,
+            answer.hash,
+        );
     }
 
     /// A client has seen so many commands with this hash, and perhaps the id of the last one.
     fn acknowledge(&mut self, id: Option<u32>, count: u32, hash: u64) {
         let known = *self.hashes.entry(count).or_insert(hash);
-        assert!(known == hash || self.is_suspended, "two clients differ in the first {count} commands");
+        assert!(
+            known == hash || self.is_suspended,
+            "two clients differ in the first {count} commands"
+        );
         let position = id.map_or(count, |id| *self.acknowledged.entry(id).or_insert(count));
-        assert!(position == count || self.is_suspended, "a command is seen at the positions {position} and {count}");
+        assert!(
+            position == count || self.is_suspended,
+            "a command is seen at the positions {position} and {count}"
+        );
     }
 
-    /// A subscriber has got a command, and is at this cursor after it. That is as final as an answer.
+    /// A subscriber has got a command, and is at this cursor after it. That is as final as an
+    /// answer.
     pub(super) fn deliver(&mut self, cursor: Cursor, applied: &Applied<Command>) {
         self.count("entries for subscribers");
         self.acknowledge(Some(applied.command.id), cursor.count, cursor.hash);
         let label = (applied.index, applied.entry);
-        assert!(*self.delivered.entry(cursor.count).or_insert(label) == label || self.is_suspended, "a command has one index and one time");
+        assert!(
+            *self.delivered.entry(cursor.count).or_insert(label) == label || self.is_suspended,
+            "a command has one index and one time"
+        );
     }
 
     /// A request that was not executed is sent again.
@@ -196,33 +249,66 @@ impl Oracle {
     /// Checks the list of commands that a replica has in the end.
     pub(super) fn check_commands(&self, host: usize, executed: &[u32]) {
         for (id, position) in &self.acknowledged {
-            assert_eq!(executed.get(*position as usize - 1), Some(id), "host {host} has lost an acknowledged write");
+            assert_eq!(
+                executed.get(*position as usize - 1),
+                Some(id),
+                "host {host} has lost an acknowledged write"
+            );
         }
         let (mut seen, mut hash) = (BTreeSet::new(), 0);
         for (id, count) in executed.iter().zip(1..) {
-            let operation = id.checked_sub(self.first_id).map(|index| index as usize).filter(|index| *index < self.history.len());
-            let operation = operation.unwrap_or_else(|| panic!("host {host} has executed a command of another cluster"));
+            let operation = id
+                .checked_sub(self.first_id)
+                .map(|index| index as usize)
+                .filter(|index| *index < self.history.len());
+            let operation = operation
+                .unwrap_or_else(|| panic!("host {host} has executed a command of another cluster"));
             assert!(seen.insert(id), "host {host} has executed a command twice");
-            assert!(!self.refused.contains(&operation), "host {host} has executed a command that was reported as not executed");
+            assert!(
+                !self.refused.contains(&operation),
+                "host {host} has executed a command that was reported as not executed"
+            );
             hash = extend_hash(hash, *id);
-            assert!(self.hashes.get(&count).is_none_or(|answered| *answered == hash), "host {host} contradicts an answer");
+            assert!(
+                self.hashes.get(&count).is_none_or(|answered| *answered == hash),
+                "host {host} contradicts an answer"
+            );
         }
     }
 
-    /// Checks that the answers are linearizable, and that every recorded slot is an execution of the model whose decision is in the log.
+    /// Checks that the answers are linearizable, and that every recorded slot is an execution of
+    /// the model whose decision is in the log.
     pub(super) fn check_history(&mut self, executed: &[u32]) {
-        // An operation without an answer has had no effect unless its command is in the final state.
-        let executed: BTreeSet<usize> = executed.iter().map(|id| (id - self.first_id) as usize).collect();
-        let counts = |(index, operation): &(usize, Operation<Counter>)| operation.returned.is_some() || executed.contains(index);
-        let history: Vec<_> = self.history.iter().cloned().enumerate().filter(counts).map(|(_, operation)| operation).collect();
+        // An operation without an answer has had no effect unless its command is in the final
+        // state.
+        let executed: BTreeSet<usize> =
+            executed.iter().map(|id| (id - self.first_id) as usize).collect();
+        let counts = |(index, operation): &(usize, Operation<Counter>)| {
+            operation.returned.is_some() || executed.contains(index)
+        };
+        let history: Vec<_> = self
+            .history
+            .iter()
+            .cloned()
+            .enumerate()
+            .filter(counts)
+            .map(|(_, operation)| operation)
+            .collect();
         assert_eq!(broken(&history), None, "a key whose history is not linearizable");
         let is_in_log = |epoch: u64, slot: u64, batch: &Batch| match self.slots.get(&slot) {
-            Some(found) if self.epoch_ends.get(&epoch).is_none_or(|end| slot < *end) && found != batch.bytes() => {
+            Some(found)
+                if self.epoch_ends.get(&epoch).is_none_or(|end| slot < *end)
+                    && found != batch.bytes() =>
+            {
                 Err(format!("it decides {batch:?}, but the log has another value"))
             }
             _ => Ok(()),
         };
-        let rounds = self.recordings.iter().map(|all| all.replay(is_in_log).unwrap_or_else(|what| panic!("{what}"))).sum::<usize>();
+        let rounds = self
+            .recordings
+            .iter()
+            .map(|all| all.replay(is_in_log).unwrap_or_else(|what| panic!("{what}")))
+            .sum::<usize>();
         *self.coverage.entry("rounds replayed").or_default() += rounds as u64;
     }
 }

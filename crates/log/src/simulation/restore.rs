@@ -1,4 +1,5 @@
-//! Restores backups: into a world of their own to see their content, and among the members of the old cluster.
+//! Restores backups: into a world of their own to see their content, and among the members of the
+//! old cluster.
 
 use super::ledger::{Command, Ledger, PROGRAM, Program, REPLY, extend_hash, request};
 use super::operations::BACKUP;
@@ -18,8 +19,15 @@ use std::path::Path;
 /// The commands after a restore have ids from this one on.
 const FIRST_NEW_ID: u32 = 1 << 30;
 
-fn restore_typed<S: Replicated>(env: &Environment, config: &Config, file: (&[u8], &Path), state: S) -> Result<Restored, RestoreError> {
-    let restored = with_machine(&config.clone().into(), state, |machine| Ok::<_, Infallible>(restore(env, config, file, machine)));
+fn restore_typed<S: Replicated>(
+    env: &Environment,
+    config: &Config,
+    file: (&[u8], &Path),
+    state: S,
+) -> Result<Restored, RestoreError> {
+    let restored = with_machine(&config.clone().into(), state, |machine| {
+        Ok::<_, Infallible>(restore(env, config, file, machine))
+    });
     restored.expect("it does not panic")
 }
 
@@ -27,11 +35,14 @@ impl World {
     /// Restores a backup onto the volume of a stopped host.
     fn restore(&mut self, host: usize, file: &[u8]) -> Result<Restored, RestoreError> {
         let (env, file) = (self.tool(&self.hosts[host].volume.clone()), (file, Path::new(BACKUP)));
-        let config = Config::new(0, vec![address(PEER_PORT, host)], vec![address(CLIENT_PORT, host)]);
+        let config =
+            Config::new(0, vec![address(PEER_PORT, host)], vec![address(CLIENT_PORT, host)]);
         let config = Config { storage: Some("data".into()), ..config };
         PROGRAM.set(Program::Repaired);
         match self.shape {
-            Shape { has_store: true, .. } => restore_typed(&env, &config, file, self.open_store(host)),
+            Shape { has_store: true, .. } => {
+                restore_typed(&env, &config, file, self.open_store(host))
+            }
             Shape { is_typed: true, .. } => restore_typed(&env, &config, file, Ledger::default()),
             _ => restore(&env, &config, file, Ledger::default()),
         }
@@ -39,7 +50,8 @@ impl World {
 
     /// The commands in a backup.
     fn content_of(&mut self, file: &[u8]) -> Vec<u32> {
-        let mut other = World::new(self.random.next(), Shape { replicas: 1, has_disks: true, ..self.shape });
+        let mut other =
+            World::new(self.random.next(), Shape { replicas: 1, has_disks: true, ..self.shape });
         other.oracle.borrow_mut().is_suspended = true;
         other.restore(0, file).unwrap_or_else(|error| panic!("{error}"));
         other.crash(0, Crash::Power);
@@ -52,8 +64,14 @@ impl World {
         // Only the replicas of a guest can read its state.
         if self.guest.is_none() {
             let executed = self.content_of(file);
-            let found = executed.get(..count as usize).map(|ids| ids.iter().fold(0, |hash, id| extend_hash(hash, *id)));
-            assert_eq!(found, Some(hash), "a backup lacks one of the {count} commands that were acknowledged before it began");
+            let found = executed
+                .get(..count as usize)
+                .map(|ids| ids.iter().fold(0, |hash, id| extend_hash(hash, *id)));
+            assert_eq!(
+                found,
+                Some(hash),
+                "a backup lacks one of the {count} commands that were acknowledged before it began"
+            );
         }
     }
 
@@ -63,11 +81,15 @@ impl World {
         let is_answered = if self.shape.is_typed {
             self.run_until(RECOVERY_TIME, |world| world.handle(host).is_some());
             let answer = self.handle(host).map(|log| log.propose(command));
-            answer.and_then(|answer| self.wait_for(host, answer, RECOVERY_TIME)).is_some_and(|answer| answer.is_ok())
+            answer
+                .and_then(|answer| self.wait_for(host, answer, RECOVERY_TIME))
+                .is_some_and(|answer| answer.is_ok())
         } else {
             let end = self.network.borrow_mut().connect(None, host);
             self.network.borrow_mut().send(end, request(false, command));
-            self.run_until(RECOVERY_TIME, |world| world.network.borrow().sockets[end].received.len() == REPLY)
+            self.run_until(RECOVERY_TIME, |world| {
+                world.network.borrow().sockets[end].received.len() == REPLY
+            })
         };
         assert!(is_answered, "host {host} does not answer:\n{}", self.describe());
     }
@@ -83,14 +105,18 @@ impl World {
         before
     }
 
-    /// A restore that loses power at any point is complete, has written no data, or is refused at the start.
+    /// A restore that loses power at any point is complete, has written no data, or is refused at
+    /// the start.
     fn restore_with_crashes(&mut self, file: &[u8]) {
         self.hosts[0].volume = Volume::default();
-        lock(&self.hosts[0].volume).changes_left = Some(self.random.pick(&[8, 32, 128])).map(|most| self.random.below(most));
+        lock(&self.hosts[0].volume).changes_left =
+            Some(self.random.pick(&[8, 32, 128])).map(|most| self.random.below(most));
         let is_reported = self.restore(0, file).is_ok();
         self.crash(0, Crash::Power);
         let content = lock(&self.hosts[0].volume).clone();
-        if content.store.last().is_some() || content.names().iter().any(|name| name.starts_with("journal")) {
+        if content.store.last().is_some()
+            || content.names().iter().any(|name| name.starts_with("journal"))
+        {
             self.start(0);
         }
         if !self.hosts[0].is_running() {
@@ -102,7 +128,8 @@ impl World {
         }
     }
 
-    /// Replaces a cluster of three by a restored one, with the same addresses and secret, while its old members keep coming back.
+    /// Replaces a cluster of three by a restored one, with the same addresses and secret, while its
+    /// old members keep coming back.
     pub(super) fn restore_among_old_members(&mut self) {
         self.count("restores among old members");
         self.make_whole();
@@ -128,7 +155,8 @@ impl World {
             expected.push(id);
         };
 
-        // The old majority goes on, and calls the restored replica at the address of its lost member.
+        // The old majority goes on, and calls the restored replica at the address of its lost
+        // member.
         (1..3).for_each(|host| self.hosts[host].machine.is_foreign.set(true));
         (1..3).for_each(|host| self.start(host));
         self.restore_with_crashes(&file);
@@ -140,10 +168,16 @@ impl World {
         for host in 1..3 {
             let old = self.hosts[host].volume.clone();
             self.start_with(host, old.clone(), true);
-            assert!(matches!(self.hosts[host].error, Some(ReplicaError::OtherCluster(_))), "an old member joins:\n{}", self.describe());
+            assert!(
+                matches!(self.hosts[host].error, Some(ReplicaError::OtherCluster(_))),
+                "an old member joins:\n{}",
+                self.describe()
+            );
             self.start_with(host, Volume::default(), true);
             assert!(
-                self.run_until(RECOVERY_TIME, |world| world.hosts[..=host].iter().all(|host| host.view().votes)),
+                self.run_until(RECOVERY_TIME, |world| world.hosts[..=host]
+                    .iter()
+                    .all(|host| host.view().votes)),
                 "{}",
                 self.describe()
             );
@@ -154,14 +188,25 @@ impl World {
 
         // The old members take the places of the new majority for a while.
         for is_new in [false, true] {
-            volumes = (1..3).zip(volumes).map(|(host, volume)| self.start_with(host, volume, is_new)).collect();
+            volumes = (1..3)
+                .zip(volumes)
+                .map(|(host, volume)| self.start_with(host, volume, is_new))
+                .collect();
             self.run_for(20 * TIMEOUT);
-            assert!(self.hosts[0].is_running(), "old members stop a new one: {:?}", self.hosts[0].error);
+            assert!(
+                self.hosts[0].is_running(),
+                "old members stop a new one: {:?}",
+                self.hosts[0].error
+            );
         }
         write(self, 0);
         self.run_for(10 * TIMEOUT);
         for host in 0..3 {
-            assert_eq!(self.read_ledger(host).executed, expected, "the commands at host {host} of the restored cluster");
+            assert_eq!(
+                self.read_ledger(host).executed,
+                expected,
+                "the commands at host {host} of the restored cluster"
+            );
         }
     }
 }

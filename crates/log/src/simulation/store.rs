@@ -1,7 +1,7 @@
 //! A simulated transactional store that holds the ledger, as a [`DiskState`].
 //!
-//! A crash loses its open batch. A loss of power also loses any suffix of the commits since its last sync. Its commits are part of the host's
-//! volume, so the process can die before any of them.
+//! A crash loses its open batch. A loss of power also loses any suffix of the commits since its
+//! last sync. Its commits are part of the host's volume, so the process can die before any of them.
 
 use super::application::HasLedger;
 use super::ledger::{Answer, Command, Ledger};
@@ -30,7 +30,8 @@ pub(super) struct Store {
 impl Store {
     pub(super) fn open(mount: Mount) -> Result<Store, StorageError> {
         let bytes = mount.content()?.store.last();
-        let committed: Version = bytes.map_or_else(|| Ok(Version::default()), |bytes| rmp_serde::from_slice(&bytes))?;
+        let committed: Version =
+            bytes.map_or_else(|| Ok(Version::default()), |bytes| rmp_serde::from_slice(&bytes))?;
         Ok(Store { mount, ledger: committed.ledger.clone(), committed })
     }
 }
@@ -71,7 +72,12 @@ impl DiskState for Store {
     }
 
     fn records(&self) -> Result<Vec<(String, Vec<u8>)>, StorageError> {
-        Ok(self.committed.records.iter().map(|(key, value)| (key.clone(), value.to_vec())).collect())
+        Ok(self
+            .committed
+            .records
+            .iter()
+            .map(|(key, value)| (key.clone(), value.to_vec()))
+            .collect())
     }
 
     fn snapshot(&self) -> Result<DiskSnapshot, StorageError> {

@@ -1,6 +1,7 @@
 //! One run: a cluster and its faults, drawn from a seed.
 //!
-//! A run contains everything that the log has to survive. It never loses the data of so many replicas that no majority remembers.
+//! A run contains everything that the log has to survive. It never loses the data of so many
+//! replicas that no majority remembers.
 
 use super::lockstep::Recordings;
 use super::network::{Cut, Weather};
@@ -39,8 +40,16 @@ enum Fault {
     Backup,
 }
 
-const IN_MEMORY: &[Fault] =
-    &[Fault::Weather, Fault::Weather, Fault::Pause, Fault::LoseData, Fault::LoseData, Fault::Panic, Fault::Transfer, Fault::Backup];
+const IN_MEMORY: &[Fault] = &[
+    Fault::Weather,
+    Fault::Weather,
+    Fault::Pause,
+    Fault::LoseData,
+    Fault::LoseData,
+    Fault::Panic,
+    Fault::Transfer,
+    Fault::Backup,
+];
 const ON_DISK: &[Fault] = {
     use Fault::*;
     &[
@@ -87,11 +96,13 @@ const OF_STORES: &[Fault] = &[
 ];
 
 impl World {
-    /// Draws the behaviour of the network and the machines. Each kind of fault is on a third of the time.
+    /// Draws the behaviour of the network and the machines. Each kind of fault is on a third of the
+    /// time.
     fn change_weather(&mut self) {
         let (now, hosts, random) = (self.now(), self.hosts.len() as u64, &mut self.random);
         let mut draw = |most: u64| if random.one_in(3) { random.below(most) } else { 0 };
-        let (loss, twice, stale, flipped, jitter) = (draw(40), draw(30), draw(10), draw(10), MS / 5 + draw(60 * MS));
+        let (loss, twice, stale, flipped, jitter) =
+            (draw(40), draw(30), draw(10), draw(10), MS / 5 + draw(60 * MS));
         let min_delay = MS / 20 + draw(2) * draw(100 * MS);
         self.task_delay = MS + draw(10 * TIMEOUT);
         for host in &mut self.hosts {
@@ -99,7 +110,8 @@ impl World {
             host.machine.turn_time.set(draw(2 * MS));
             host.machine.sync_time.set(MS + draw(2) * draw(6 * TIMEOUT));
         }
-        let (one, other, mask) = (random.below(hosts) as usize, random.below(hosts) as usize, random.next());
+        let (one, other, mask) =
+            (random.below(hosts) as usize, random.below(hosts) as usize, random.next());
         let cuts = [
             Cut::Split(mask),
             Cut::Bridge(mask, one),
@@ -109,7 +121,8 @@ impl World {
             Cut::Flap(one),
             Cut::Clog(one),
         ];
-        let cut = cuts.get(random.below(12) as usize).map(|cut| (now + random.below(20 * TIMEOUT), *cut));
+        let cut =
+            cuts.get(random.below(12) as usize).map(|cut| (now + random.below(20 * TIMEOUT), *cut));
         let weather = Weather { min_delay, jitter, loss, twice, stale, flipped, cut };
         self.trace(format_args!("{weather:?}"));
         self.network.borrow_mut().weather = weather;
@@ -119,7 +132,8 @@ impl World {
         for _ in 0..self.random.pick(&[1, 1, 1, 3]) {
             let crash = self.random.pick(&[Crash::Process, Crash::Power, Crash::Power]);
             hosts.iter().for_each(|host| self.crash(*host, crash));
-            let (down, up) = (self.random.pick(&[0, TIMEOUT, 10 * TIMEOUT]), self.random.below(2 * TIMEOUT));
+            let (down, up) =
+                (self.random.pick(&[0, TIMEOUT, 10 * TIMEOUT]), self.random.below(2 * TIMEOUT));
             self.run_for(down);
             for host in hosts {
                 self.start(*host);
@@ -141,12 +155,16 @@ impl World {
         let has_lost_data = members.iter().any(|host| !self.hosts[*host].view().votes);
         match fault {
             Fault::Weather => self.change_weather(),
-            Fault::Pause => self.hosts[host].machine.blocked_until.set(self.now() + self.random.below(10 * TIMEOUT)),
+            Fault::Pause => self.hosts[host]
+                .machine
+                .blocked_until
+                .set(self.now() + self.random.below(10 * TIMEOUT)),
             Fault::Crash => self.crash_and_restart(&[host]),
             Fault::CrashAll => self.crash_and_restart(&members),
             Fault::CrashInWrite => {
                 self.crash(host, Crash::Process);
-                lock(&self.hosts[host].volume).changes_left = Some(self.random.pick(&[16, 64, 256])).map(|most| self.random.below(most));
+                lock(&self.hosts[host].volume).changes_left =
+                    Some(self.random.pick(&[16, 64, 256])).map(|most| self.random.below(most));
                 self.start(host);
             }
             Fault::Restart => self.terminate(host),
@@ -157,16 +175,25 @@ impl World {
                 }
                 self.lose_data(host);
             }
-            Fault::Join if self.hosts.len() < MAX_MEMBERS + 2 && members.len() < MAX_MEMBERS => self.join(),
+            Fault::Join if self.hosts.len() < MAX_MEMBERS + 2 && members.len() < MAX_MEMBERS => {
+                self.join()
+            }
             // Of two members, both have to remember their votes.
-            Fault::Remove if members.len() > *pending_removals + if has_lost_data { 3 } else { 1 } => {
+            Fault::Remove
+                if members.len() > *pending_removals + if has_lost_data { 3 } else { 1 } =>
+            {
                 self.remove(host);
                 *pending_removals += usize::from(self.members().contains(&host));
             }
             Fault::ForeignDirectory => {
-                // A joiner that has not heard of an identity yet takes that of any cluster at its contact's address.
-                let knows_cluster = |world: &World| world.hosts.iter().all(|host| !host.is_running() || host.view().has_identity);
-                self.recover("not all know their cluster", |world| world.is_whole() && knows_cluster(world));
+                // A joiner that has not heard of an identity yet takes that of any cluster at its
+                // contact's address.
+                let knows_cluster = |world: &World| {
+                    world.hosts.iter().all(|host| !host.is_running() || host.view().has_identity)
+                };
+                self.recover("not all know their cluster", |world| {
+                    world.is_whole() && knows_cluster(world)
+                });
                 self.use_foreign_directory(host);
             }
             Fault::Transfer => self.transfer_leadership(host),
@@ -209,7 +236,11 @@ impl World {
         let mut order = self.members();
         order.sort_by_cached_key(|_| self.random.next());
         for host in order {
-            self.hosts[host].machine.drift.set(if self.random.one_in(3) { self.random.below(20) } else { 0 });
+            self.hosts[host].machine.drift.set(if self.random.one_in(3) {
+                self.random.below(20)
+            } else {
+                0
+            });
             self.start(host);
             let pause = self.random.pick(&[0, 0, MS, 2 * TIMEOUT]);
             self.run_for(pause);
@@ -222,9 +253,16 @@ impl World {
         }
         let mut pending_removals = 0;
         for _ in 0..FAULTS_PER_RUN {
-            self.load = self.random.pick(&[None, Some(5 * MS), Some(50 * MS), Some(50 * MS), Some(200 * MS)]);
+            self.load = self.random.pick(&[
+                None,
+                Some(5 * MS),
+                Some(50 * MS),
+                Some(50 * MS),
+                Some(200 * MS),
+            ]);
             let faults = if self.shape.has_disks { ON_DISK } else { IN_MEMORY };
-            let faults = if self.shape.has_store && self.random.below(5) < 2 { OF_STORES } else { faults };
+            let faults =
+                if self.shape.has_store && self.random.below(5) < 2 { OF_STORES } else { faults };
             let (fault, pause) = (self.random.pick(faults), self.random.below(6 * TIMEOUT));
             self.run_for(pause);
             self.strike(fault, &mut pending_removals);
@@ -235,7 +273,8 @@ impl World {
     }
 }
 
-/// Runs the simulation of this seed, and panics if something is wrong. With `is_traced` it prints what happens.
+/// Runs the simulation of this seed, and panics if something is wrong. With `is_traced` it prints
+/// what happens.
 pub fn run(seed: u64, is_traced: bool) -> Coverage {
     let mut random = Random(seed);
     let rolls_back = random.one_in(40);
@@ -247,7 +286,11 @@ pub fn run(seed: u64, is_traced: bool) -> Coverage {
         has_disks: is_scripted || !random.one_in(5),
         is_typed: recovers || !random.one_in(3),
         has_store: false,
-        size_divisor: if rolls_back { 1 << 8 } else { random.pick(&[1 << 10, 1 << 12, 1 << 13, 1 << 14]) },
+        size_divisor: if rolls_back {
+            1 << 8
+        } else {
+            random.pick(&[1 << 10, 1 << 12, 1 << 13, 1 << 14])
+        },
     };
     shape.has_store = shape.is_typed && shape.has_disks && random.one_in(2);
     let mut world = World::new(random.next(), shape);

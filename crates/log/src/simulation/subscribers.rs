@@ -1,6 +1,8 @@
-//! Subscribers that move between replicas. Each keeps its position and the hash of the commands so far, and nothing else.
+//! Subscribers that move between replicas. Each keeps its position and the hash of the commands so
+//! far, and nothing else.
 //!
-//! A subscriber that is told `Lagged` tries another replica, or begins again with `read_and_subscribe`.
+//! A subscriber that is told `Lagged` tries another replica, or begins again with
+//! `read_and_subscribe`.
 
 use super::application::{Feed, Handle, Later, poll};
 use super::ledger::{Answer, extend_hash};
@@ -28,7 +30,9 @@ impl Subscriber {
                         oracle.count("resumed subscriptions");
                         Subscriber::Following(cursor, log.subscribe(cursor.index))
                     }
-                    None if random.one_in(4) => Subscriber::Following(Cursor::default(), log.subscribe(0)),
+                    None if random.one_in(4) => {
+                        Subscriber::Following(Cursor::default(), log.subscribe(0))
+                    }
                     None => Subscriber::Reading(log.read_and_subscribe()),
                 }
             }
@@ -57,7 +61,11 @@ impl Subscriber {
             match feed() {
                 Ok(Some(applied)) => {
                     assert!(applied.index > cursor.index, "the indices of a subscription increase");
-                    *cursor = Cursor { index: applied.index, count: cursor.count + 1, hash: extend_hash(cursor.hash, applied.command.id) };
+                    *cursor = Cursor {
+                        index: applied.index,
+                        count: cursor.count + 1,
+                        hash: extend_hash(cursor.hash, applied.command.id),
+                    };
                     oracle.deliver(*cursor, &applied);
                 }
                 Ok(None) => return None,

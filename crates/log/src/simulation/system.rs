@@ -1,4 +1,5 @@
-//! The wall clock, random numbers and background jobs of one simulated process. The world decides when a task runs.
+//! The wall clock, random numbers and background jobs of one simulated process. The world decides
+//! when a task runs.
 
 use super::MS;
 use super::random::Random;
@@ -37,8 +38,11 @@ impl Process {
 
     /// Runs the next task of some worker.
     pub(super) fn run_task(&self, random: &mut Random) {
-        let busy: Vec<Tasks> = lock(&self.workers).iter().filter(|tasks| !lock(tasks).is_empty()).cloned().collect();
-        let task = busy.get(random.below(busy.len() as u64) as usize).and_then(|tasks| lock(tasks).pop_front());
+        let busy: Vec<Tasks> =
+            lock(&self.workers).iter().filter(|tasks| !lock(tasks).is_empty()).cloned().collect();
+        let task = busy
+            .get(random.below(busy.len() as u64) as usize)
+            .and_then(|tasks| lock(tasks).pop_front());
         task.into_iter().for_each(|task| task());
     }
 

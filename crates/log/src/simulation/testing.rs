@@ -1,7 +1,9 @@
-//! Tests your state in the deterministic simulation of the log. It needs the cargo feature `testing`.
+//! Tests your state in the deterministic simulation of the log. It needs the cargo feature
+//! `testing`.
 //!
-//! Three replicas run the real server through crashes, power failures, partitions, restarts and snapshot transfers. After every command
-//! the kit compares their answers and states. It finds an `apply` that is not deterministic, and a snapshot that does not round-trip.
+//! Three replicas run the real server through crashes, power failures, partitions, restarts and
+//! snapshot transfers. After every command the kit compares their answers and states. It finds an
+//! `apply` that is not deterministic, and a snapshot that does not round-trip.
 //!
 //! ```
 //! use heardof_log::testing::Kit;
@@ -52,8 +54,8 @@ const COMMANDS_PER_SEED: usize = 150;
 
 type Generator<C> = Rc<dyn Fn(&mut Random) -> C>;
 
-/// A test of a state whose commands have the type `C`. Give it [a generator](Kit::generate) or [a list](Kit::commands), and
-/// [run](Kit::run) it.
+/// A test of a state whose commands have the type `C`. Give it [a generator](Kit::generate) or [a
+/// list](Kit::commands), and [run](Kit::run) it.
 #[must_use = "a kit tests nothing until it is run"]
 #[non_exhaustive]
 pub struct Kit<C> {
@@ -67,7 +69,8 @@ pub struct Kit<C> {
 }
 
 impl<C: Serialize + DeserializeOwned + Debug + 'static> Kit<C> {
-    /// Tests a [`State`], and compares its copies with `==`. `initial` makes the initial state, anew for each copy.
+    /// Tests a [`State`], and compares its copies with `==`. `initial` makes the initial state,
+    /// anew for each copy.
     pub fn state<S>(initial: impl Fn() -> S + 'static) -> Kit<C>
     where
         S: State<Command = C, Answer: PartialEq + Debug> + PartialEq + Debug,
@@ -75,18 +78,30 @@ impl<C: Serialize + DeserializeOwned + Debug + 'static> Kit<C> {
         Kit::observed(initial, S::clone)
     }
 
-    /// Like [`state`](Kit::state), but compares what `observe` returns: for a state without `PartialEq`, or with a cache.
-    pub fn observed<S, V>(initial: impl Fn() -> S + 'static, observe: impl Fn(&S) -> V + 'static) -> Kit<C>
+    /// Like [`state`](Kit::state), but compares what `observe` returns: for a state without
+    /// `PartialEq`, or with a cache.
+    pub fn observed<S, V>(
+        initial: impl Fn() -> S + 'static,
+        observe: impl Fn(&S) -> V + 'static,
+    ) -> Kit<C>
     where
         S: State<Command = C, Answer: PartialEq + Debug>,
         V: PartialEq + Debug + 'static,
     {
-        Kit::new(Rc::new(in_memory::InMemory(Box::new(initial))), Observer::new(observe), encode_typed)
+        Kit::new(
+            Rc::new(in_memory::InMemory(Box::new(initial))),
+            Observer::new(observe),
+            encode_typed,
+        )
     }
 
-    /// Tests a [`DiskState`]. `open` opens the store in a temporary directory, which is empty or as an earlier store has left it.
-    /// `observe` reads all that commands can change, with the open batch.
-    pub fn on_disk<D, V, E>(open: impl Fn(&Path) -> Result<D, E> + 'static, observe: impl Fn(&D) -> V + 'static) -> Kit<C>
+    /// Tests a [`DiskState`]. `open` opens the store in a temporary directory, which is empty or as
+    /// an earlier store has left it. `observe` reads all that commands can change, with the open
+    /// batch.
+    pub fn on_disk<D, V, E>(
+        open: impl Fn(&Path) -> Result<D, E> + 'static,
+        observe: impl Fn(&D) -> V + 'static,
+    ) -> Kit<C>
     where
         D: DiskState<Command = C, Answer: PartialEq + Debug>,
         V: PartialEq + Debug + 'static,
@@ -99,27 +114,43 @@ impl<C: Serialize + DeserializeOwned + Debug + 'static> Kit<C> {
 
 impl Kit<Vec<u8>> {
     /// Tests a bare [`StateMachine`]. `observe` returns all that commands can change.
-    pub fn machine<M, V>(initial: impl Fn() -> M + 'static, observe: impl Fn(&M) -> V + 'static) -> Kit<Vec<u8>>
+    pub fn machine<M, V>(
+        initial: impl Fn() -> M + 'static,
+        observe: impl Fn(&M) -> V + 'static,
+    ) -> Kit<Vec<u8>>
     where
         M: StateMachine + 'static,
         V: PartialEq + Debug + 'static,
     {
-        let encode = |command: &Vec<u8>| Input { text: format!("{:?}", machine::Bytes(command.clone())), bytes: Ok(command.clone()) };
+        let encode = |command: &Vec<u8>| Input {
+            text: format!("{:?}", machine::Bytes(command.clone())),
+            bytes: Ok(command.clone()),
+        };
         Kit::new(Rc::new(machine::Machines(Box::new(initial))), Observer::new(observe), encode)
     }
 }
 
 impl<C: 'static> Kit<C> {
     fn new(subject: Rc<dyn Subject>, observer: Observer, encode: fn(&C) -> Input) -> Kit<C> {
-        Kit { subject, observer, encode, listed: vec![], generator: None, seeds: SEEDS, commands_per_seed: COMMANDS_PER_SEED }
+        Kit {
+            subject,
+            observer,
+            encode,
+            listed: vec![],
+            generator: None,
+            seeds: SEEDS,
+            commands_per_seed: COMMANDS_PER_SEED,
+        }
     }
 
-    /// Draws the commands from this function. Few distinct keys find more than many do, because commands then meet.
+    /// Draws the commands from this function. Few distinct keys find more than many do, because
+    /// commands then meet.
     pub fn generate(self, generator: impl Fn(&mut Random) -> C + 'static) -> Kit<C> {
         Kit { generator: Some(Rc::new(generator)), ..self }
     }
 
-    /// Begins each seed with these commands, in this order. Without a generator, the later commands are drawn from them.
+    /// Begins each seed with these commands, in this order. Without a generator, the later commands
+    /// are drawn from them.
     pub fn commands(mut self, commands: impl IntoIterator<Item = C>) -> Kit<C> {
         self.listed.extend(commands.into_iter().map(|command| (self.encode)(&command)));
         self
@@ -145,10 +176,12 @@ impl<C: 'static> Kit<C> {
             return Err(Failure::vacuous("there are no commands: call `generate` or `commands`"));
         }
         let commands_per_seed = commands_per_seed.max(listed.len());
-        let draw = Rc::new(move |position: usize, random: &mut Random| match (listed.get(position), &generator) {
-            (Some(command), _) => command.clone(),
-            (None, Some(generator)) => encode(&generator(random)),
-            (None, None) => listed[random.below(listed.len() as u64) as usize].clone(),
+        let draw = Rc::new(move |position: usize, random: &mut Random| {
+            match (listed.get(position), &generator) {
+                (Some(command), _) => command.clone(),
+                (None, Some(generator)) => encode(&generator(random)),
+                (None, None) => listed[random.below(listed.len() as u64) as usize].clone(),
+            }
         });
         Plan { subject, observer, draw, commands_per_seed }.run(seeds)
     }
@@ -156,12 +189,18 @@ impl<C: 'static> Kit<C> {
 
 impl<C> Debug for Kit<C> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Kit").field("seeds", &self.seeds).field("commands_per_seed", &self.commands_per_seed).finish_non_exhaustive()
+        f.debug_struct("Kit")
+            .field("seeds", &self.seeds)
+            .field("commands_per_seed", &self.commands_per_seed)
+            .finish_non_exhaustive()
     }
 }
 
 fn encode_typed<C: Serialize + DeserializeOwned + Debug>(command: &C) -> Input {
     let mut bytes = vec![];
     let encoded = encode_command(Format::Cbor, command, &mut bytes);
-    Input { text: format!("{command:?}"), bytes: encoded.map(|()| bytes).map_err(|error| error.to_string()) }
+    Input {
+        text: format!("{command:?}"),
+        bytes: encoded.map(|()| bytes).map_err(|error| error.to_string()),
+    }
 }

@@ -51,16 +51,23 @@ fn random_runs_lose_no_acknowledged_write() {
         "restores among old members",
     ];
     let mut coverage = Coverage::new();
-    let missing = |coverage: &Coverage| events.into_iter().find(|event| !coverage.contains_key(event));
-    // Any change of the server changes the runs, so the sample goes on until it has the rare events.
+    let missing =
+        |coverage: &Coverage| events.into_iter().find(|event| !coverage.contains_key(event));
+    // Any change of the server changes the runs, so the sample goes on until it has the rare
+    // events.
     for seed in 0..400 {
         if seed >= 72 && missing(&coverage).is_none() {
             break;
         }
-        let again =
-            format!("to repeat: cargo run --release --manifest-path testing/canaries/Cargo.toml --bin log-canaries -- trace {seed}");
+        let again = format!(
+            "to repeat: cargo run --release --manifest-path testing/canaries/Cargo.toml --bin \
+             log-canaries -- trace {seed}"
+        );
         let covered = std::panic::catch_unwind(|| run(seed, false)).expect(&again);
-        covered.into_iter().filter(|(_, count)| *count > 0).for_each(|(event, count)| *coverage.entry(event).or_default() += count);
+        covered
+            .into_iter()
+            .filter(|(_, count)| *count > 0)
+            .for_each(|(event, count)| *coverage.entry(event).or_default() += count);
     }
     assert_eq!(missing(&coverage), None, "{coverage:?}");
 }
@@ -72,7 +79,10 @@ fn a_run_depends_on_its_seed_alone() {
 
 /// A cluster in which all members vote.
 fn cluster(seed: u64, replicas: usize, has_disks: bool) -> World {
-    let mut world = World::new(seed, Shape { replicas, has_disks, is_typed: false, has_store: false, size_divisor: 1 << 6 });
+    let mut world = World::new(
+        seed,
+        Shape { replicas, has_disks, is_typed: false, has_store: false, size_divisor: 1 << 6 },
+    );
     world.make_whole();
     world
 }
@@ -93,14 +103,23 @@ impl World {
 
     /// Sends commands that change nothing.
     fn send(&self, end: End, count: usize) {
-        self.network.borrow_mut().send(end, request(false, Command { id: 0, key: 0, amount: 0, is_poisoned: false }).repeat(count));
+        self.network.borrow_mut().send(
+            end,
+            request(false, Command { id: 0, key: 0, amount: 0, is_poisoned: false }).repeat(count),
+        );
     }
 
     /// How long one such command takes.
     fn write(&mut self, end: End) -> u64 {
         let begun = self.now();
         self.send(end, 1);
-        assert!(self.run_until(60_000 * MS, |world| !world.network.borrow().sockets[end].received.is_empty()), "{}", self.describe());
+        assert!(
+            self.run_until(60_000 * MS, |world| !world.network.borrow().sockets[end]
+                .received
+                .is_empty()),
+            "{}",
+            self.describe()
+        );
         self.network.borrow_mut().sockets[end].received.clear();
         self.now() - begun
     }
@@ -109,7 +128,8 @@ impl World {
 #[test]
 fn another_replica_leads_within_three_time_outs() {
     // A deaf leader is still heard, and may propose when another one has been elected.
-    let faults: [fn(&mut World); 2] = [|world| world.crash(0, Crash::Power), |world| world.cut(20 * TIMEOUT, Cut::Deaf(0))];
+    let faults: [fn(&mut World); 2] =
+        [|world| world.crash(0, Crash::Power), |world| world.cut(20 * TIMEOUT, Cut::Deaf(0))];
     for fault in faults {
         let silence = |seed| {
             let mut world = cluster(seed, 3, false);
@@ -131,7 +151,8 @@ fn another_replica_leads_within_three_time_outs() {
 
 #[test]
 fn a_restarted_replica_votes_again_in_an_idle_cluster() {
-    // How many replicas, which are down, which lose their votes, a broken link, and whether host 0 still leads then.
+    // How many replicas, which are down, which lose their votes, a broken link, and whether host 0
+    // still leads then.
     for (n, down, restarted, cut, stays) in [
         (3, &[][..], &[0][..], None, false),
         (5, &[], &[0, 1], None, false),
@@ -146,7 +167,12 @@ fn a_restarted_replica_votes_again_in_an_idle_cluster() {
             down.iter().for_each(|host| world.crash(*host, Crash::Power));
             cut.inspect(|cut| world.cut(u64::MAX / 2, *cut));
             restarted.iter().for_each(|host| world.lose_data(*host));
-            assert!(world.run_until(80 * TIMEOUT, |world| restarted.iter().all(|host| world.hosts[*host].view().votes)), "{case}");
+            assert!(
+                world.run_until(80 * TIMEOUT, |world| restarted
+                    .iter()
+                    .all(|host| world.hosts[*host].view().votes)),
+                "{case}"
+            );
             assert_eq!(world.leader_at(2) == 0, stays, "{case}");
             world.run_for(20 * TIMEOUT);
             let applied = world.hosts[2].view().applied;
@@ -174,12 +200,16 @@ fn a_replica_that_cannot_reach_the_leader_serves_its_clients() {
 #[test]
 fn clients_of_a_busy_leader_leave_room_for_those_of_others() {
     let mut world = cluster(0, 3, false);
-    let (flood, other): (Vec<End>, End) = ((0..16).map(|_| world.connect(0)).collect(), world.connect(1));
+    let (flood, other): (Vec<End>, End) =
+        ((0..16).map(|_| world.connect(0)).collect(), world.connect(1));
     // Several times what may be in flight.
     flood.iter().for_each(|end| world.send(*end, 30_000));
     world.run_for(5 * MS);
     let time = world.write(other);
-    let answered: usize = flood.iter().map(|end| world.network.borrow().sockets[*end].received.len() / super::ledger::REPLY).sum();
+    let answered: usize = flood
+        .iter()
+        .map(|end| world.network.borrow().sockets[*end].received.len() / super::ledger::REPLY)
+        .sum();
     assert!(answered < 16 * 30_000 && time < 5 * MS, "{time} ns, after {answered} other commands");
 }
 
@@ -197,7 +227,8 @@ fn a_replica_that_has_all_the_clients_leads() {
     assert_eq!(leader_after(&[2], 1200), 2, "they are gone");
 }
 
-/// Keys and leases expire by the clock of the log: it follows real time, whatever wall clocks and leaders do.
+/// Keys and leases expire by the clock of the log: it follows real time, whatever wall clocks and
+/// leaders do.
 #[test]
 fn the_clock_of_the_log_passes_as_monotonic_clocks_do() {
     const HOUR: u64 = 3_600_000;
@@ -205,10 +236,14 @@ fn the_clock_of_the_log_passes_as_monotonic_clocks_do() {
     let faults: [(&str, Fault); 7] = [
         ("the leader's clock jumps ahead", |world| world.hosts[0].skew += HOUR),
         ("and back", |world| world.hosts[0].skew -= HOUR),
-        ("the other clocks jump ahead", |world| (1..3).for_each(|host| world.hosts[host].skew += HOUR)),
+        ("the other clocks jump ahead", |world| {
+            (1..3).for_each(|host| world.hosts[host].skew += HOUR)
+        }),
         ("one of those leads", |world| world.crash(0, Crash::Power)),
         ("the first one returns", |world| world.start(0)),
-        ("all clocks are right again", |world| (1..3).for_each(|host| world.hosts[host].skew -= HOUR)),
+        ("all clocks are right again", |world| {
+            (1..3).for_each(|host| world.hosts[host].skew -= HOUR)
+        }),
         ("all restart", |world| {
             (0..3).for_each(|host| world.crash(host, Crash::Power));
             world.supervise();
@@ -220,7 +255,8 @@ fn the_clock_of_the_log_passes_as_monotonic_clocks_do() {
     for (what, fault) in faults {
         fault(&mut world);
         world.run_for(20 * TIMEOUT);
-        let error = world.hosts[1].view().log_time.map(|time| time.abs_diff(START + world.now() / MS));
+        let error =
+            world.hosts[1].view().log_time.map(|time| time.abs_diff(START + world.now() / MS));
         assert!(error.is_some_and(|error| error < 1000), "{what}: the log is off by {error:?} ms");
     }
     world.check();
@@ -229,20 +265,40 @@ fn the_clock_of_the_log_passes_as_monotonic_clocks_do() {
 #[test]
 fn time_outs_adapt_to_the_round_trip() {
     for round_trip in [20 * MS, 100 * MS, 200 * MS, 400 * MS] {
-        let mut world = World::new(0, Shape { replicas: 3, has_disks: true, is_typed: false, has_store: false, size_divisor: 1 << 6 });
-        world.network.borrow_mut().weather = Weather { min_delay: round_trip / 2, ..Weather::calm() };
+        let mut world = World::new(
+            0,
+            Shape {
+                replicas: 3,
+                has_disks: true,
+                is_typed: false,
+                has_store: false,
+                size_divisor: 1 << 6,
+            },
+        );
+        world.network.borrow_mut().weather =
+            Weather { min_delay: round_trip / 2, ..Weather::calm() };
         (0..3).for_each(|host| world.start(host));
-        assert!(world.run_until(30 * round_trip + 1000 * MS, World::is_whole), "{}", world.describe());
+        assert!(
+            world.run_until(30 * round_trip + 1000 * MS, World::is_whole),
+            "{}",
+            world.describe()
+        );
         let [leader, follower] = [0, 1].map(|host| world.connect(host));
         for (end, round_trips) in [(leader, 1), (follower, 2)].repeat(10) {
             let time = world.write(end);
-            assert!(time < round_trips * round_trip + 15 * MS, "{} ms at a round trip of {} ms", time / MS, round_trip / MS);
+            assert!(
+                time < round_trips * round_trip + 15 * MS,
+                "{} ms at a round trip of {} ms",
+                time / MS,
+                round_trip / MS
+            );
         }
         assert_eq!(world.leader_at(2), 0);
     }
 }
 
-/// The first replica of a cluster that has grown from one to three, with its original command line and an empty data directory.
+/// The first replica of a cluster that has grown from one to three, with its original command line
+/// and an empty data directory.
 #[test]
 fn a_first_replica_that_has_lost_its_data_does_not_go_on_alone() {
     for is_reachable in [true, false] {
@@ -261,7 +317,11 @@ fn a_first_replica_that_has_lost_its_data_does_not_go_on_alone() {
         world.hosts[0].machine.is_foreign.set(true);
         world.lose_data(0);
         world.run_for(80 * TIMEOUT);
-        assert!(matches!(world.hosts[0].error, Some(ReplicaError::SplitFrom(_))), "{}", world.describe());
+        assert!(
+            matches!(world.hosts[0].error, Some(ReplicaError::SplitFrom(_))),
+            "{}",
+            world.describe()
+        );
         world.start(0);
         assert!(!world.hosts[0].is_running(), "its data directory is marked");
     }
@@ -280,17 +340,30 @@ fn a_change_is_not_decided_after_its_caller_has_given_up() {
 
 #[test]
 fn a_store_refuses_an_old_copy_of_its_journals() {
-    let mut world = World::new(0, Shape { replicas: 3, has_disks: true, is_typed: true, has_store: true, size_divisor: 1 << 6 });
+    let mut world = World::new(
+        0,
+        Shape {
+            replicas: 3,
+            has_disks: true,
+            is_typed: true,
+            has_store: true,
+            size_divisor: 1 << 6,
+        },
+    );
     world.make_whole();
     world.roll_back_log(0);
     world.check();
 }
 
-/// The clock of the log stands still while all replicas are down, and jumps when they have agreed on the time.
+/// The clock of the log stands still while all replicas are down, and jumps when they have agreed
+/// on the time.
 #[test]
 fn a_request_id_is_kept_for_its_lifetime_also_if_it_is_the_first_after_an_outage() {
     for has_store in [false, true] {
-        let mut world = World::new(0, Shape { replicas: 3, has_disks: true, is_typed: true, has_store, size_divisor: 1 << 6 });
+        let mut world = World::new(
+            0,
+            Shape { replicas: 3, has_disks: true, is_typed: true, has_store, size_divisor: 1 << 6 },
+        );
         let restart_after = |world: &mut World, downtime: u64| {
             (0..3).for_each(|host| world.crash(host, Crash::Process));
             world.hosts.iter_mut().for_each(|host| host.skew += downtime);
@@ -300,8 +373,12 @@ fn a_request_id_is_kept_for_its_lifetime_also_if_it_is_the_first_after_an_outage
         let submit = |world: &mut World, client: &str| {
             assert!(world.run_until(100 * TIMEOUT, |world| world.handle(0).is_some()));
             let command = Command { id: 1, key: 0, amount: 1, is_poisoned: false };
-            let request = world.handle(0).expect("it is open").submit(Some(&RequestId::new(client, 0)), command);
-            let answer = world.wait_for(0, request, 100 * TIMEOUT).expect("an outcome").expect("an answer");
+            let request = world
+                .handle(0)
+                .expect("it is open")
+                .submit(Some(&RequestId::new(client, 0)), command);
+            let answer =
+                world.wait_for(0, request, 100 * TIMEOUT).expect("an outcome").expect("an answer");
             world.run_for(20 * TIMEOUT);
             answer.count
         };
@@ -309,7 +386,11 @@ fn a_request_id_is_kept_for_its_lifetime_also_if_it_is_the_first_after_an_outage
         world.make_whole();
         assert_eq!(submit(&mut world, "early"), 1);
         restart_after(&mut world, 2 * lifetime);
-        assert_eq!([submit(&mut world, "late"), submit(&mut world, "late"), submit(&mut world, "early")], [2, 2, 3], "{has_store}");
+        assert_eq!(
+            [submit(&mut world, "late"), submit(&mut world, "late"), submit(&mut world, "early")],
+            [2, 2, 3],
+            "{has_store}"
+        );
         restart_after(&mut world, lifetime - 60_000);
         assert_eq!([submit(&mut world, "late"), submit(&mut world, "late")], [2, 2], "{has_store}");
     }

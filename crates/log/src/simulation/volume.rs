@@ -1,6 +1,7 @@
 //! A simulated data directory.
 //!
-//! A loss of power keeps what was synced. Of the rest it keeps any sectors of a file, and the first few changes of the directory.
+//! A loss of power keeps what was synced. Of the rest it keeps any sectors of a file, and the first
+//! few changes of the directory.
 
 use super::random::Random;
 use crate::environment::lock;
@@ -26,7 +27,11 @@ struct Inode {
 
 impl Inode {
     fn touch(&mut self, range: Range<usize>) {
-        self.dirty = if self.dirty.is_empty() { range } else { self.dirty.start.min(range.start)..self.dirty.end.max(range.end) };
+        self.dirty = if self.dirty.is_empty() {
+            range
+        } else {
+            self.dirty.start.min(range.start)..self.dirty.end.max(range.end)
+        };
     }
 
     /// Makes the length durable, and the dirty sectors that `is_written` chooses.
@@ -90,20 +95,26 @@ impl Content {
 
     /// All files with their content.
     pub(super) fn files(&self) -> BTreeMap<String, Vec<u8>> {
-        self.names.iter().map(|(name, inode)| (name.clone(), self.inodes[*inode].data.clone())).collect()
+        self.names
+            .iter()
+            .map(|(name, inode)| (name.clone(), self.inodes[*inode].data.clone()))
+            .collect()
     }
 
     /// Changes a file from outside; `None` removes it.
     pub(super) fn set_file(&mut self, name: &str, data: Option<Vec<u8>>) {
         match data {
-            Some(data) => self.inodes[self.names[name]] = Inode { durable: data.clone(), data, dirty: 0..0 },
+            Some(data) => {
+                self.inodes[self.names[name]] = Inode { durable: data.clone(), data, dirty: 0..0 }
+            }
             None => _ = self.names.remove(name),
         }
     }
 
     /// Ends the access of the running process. What it has written stays in the page cache.
     pub(super) fn detach(&mut self) {
-        (self.process, self.changes_left, self.changes_after_install, self.has_died) = (self.process + 1, None, None, false);
+        (self.process, self.changes_left, self.changes_after_install, self.has_died) =
+            (self.process + 1, None, None, false);
     }
 
     /// Returns whether the store has lost a commit.
@@ -146,7 +157,11 @@ impl Mount {
 
     pub(super) fn content(&self) -> io::Result<MutexGuard<'_, Content>> {
         let content = lock(&self.volume);
-        if content.process == self.process && !content.has_died { Ok(content) } else { Err(io::Error::other("the process has died")) }
+        if content.process == self.process && !content.has_died {
+            Ok(content)
+        } else {
+            Err(io::Error::other("the process has died"))
+        }
     }
 
     /// The content, for an operation before which the process may die.
@@ -207,7 +222,11 @@ impl FileSystem for Mount {
     }
 
     fn remove(&self, path: &Path) -> io::Result<()> {
-        self.change()?.change_names().remove(&name(path)).map(drop).ok_or(ErrorKind::NotFound.into())
+        self.change()?
+            .change_names()
+            .remove(&name(path))
+            .map(drop)
+            .ok_or(ErrorKind::NotFound.into())
     }
 }
 
@@ -219,7 +238,11 @@ struct OpenFile {
 
 impl Read for OpenFile {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
-        let count = self.mount.content()?.inodes[self.inode].data.get(self.position..).unwrap_or_default().read(out)?;
+        let count = self.mount.content()?.inodes[self.inode]
+            .data
+            .get(self.position..)
+            .unwrap_or_default()
+            .read(out)?;
         self.position += count;
         Ok(count)
     }
@@ -265,7 +288,9 @@ impl File for OpenFile {
     }
 
     fn set_length(&mut self, length: u64) -> io::Result<()> {
-        self.mount.change().map(|mut content| content.inodes[self.inode].data.resize(length as usize, 0))
+        self.mount
+            .change()
+            .map(|mut content| content.inodes[self.inode].data.resize(length as usize, 0))
     }
 
     fn sync_data(&mut self) -> io::Result<()> {

@@ -59,7 +59,8 @@ pub(super) enum Crash {
 /// A user's state, which the replicas run together with the ledger.
 pub(super) trait Guest {
     fn launch(&self, launch: Launch) -> Started;
-    /// Is called whenever a replica has worked, with the error that has stopped it. It may end the run by unwinding.
+    /// Is called whenever a replica has worked, with the error that has stopped it. It may end the
+    /// run by unwinding.
     fn inspect(&self, error: Option<&ReplicaError>);
 }
 
@@ -111,7 +112,9 @@ pub(super) fn address(first_port: u16, host: usize) -> SocketAddr {
 }
 
 fn print_event(event: &Event) {
-    TRACE.get().inspect(|(now, host)| println!("{:9.3} ms  host {host}: {event}", *now as f64 / MS as f64));
+    TRACE.get().inspect(|(now, host)| {
+        println!("{:9.3} ms  host {host}: {event}", *now as f64 / MS as f64)
+    });
 }
 
 impl World {
@@ -120,10 +123,21 @@ impl World {
         let mut random = Random(seed);
         let (mut network, mut oracle) = (Network::default(), Oracle::default());
         (network.random, network.weather) = (Random(random.next()), Weather::calm());
-        let [peers, clients] = [PEER_PORT, CLIENT_PORT].map(|port| (0..shape.replicas).map(|host| address(port, host)).collect::<Vec<_>>());
+        let [peers, clients] = [PEER_PORT, CLIENT_PORT]
+            .map(|port| (0..shape.replicas).map(|host| address(port, host)).collect::<Vec<_>>());
         (oracle.members, oracle.first_id) = (Members::first(&peers, &clients), 1);
         let (network, oracle) = (Rc::new(network.into()), Rc::new(oracle.into()));
-        let mut world = World { shape, hosts: vec![], network, oracle, random, load: None, task_delay: MS, is_traced: false, guest: None };
+        let mut world = World {
+            shape,
+            hosts: vec![],
+            network,
+            oracle,
+            random,
+            load: None,
+            task_delay: MS,
+            is_traced: false,
+            guest: None,
+        };
         (0..shape.replicas).for_each(|_| _ = world.add_host(false));
         world
     }
@@ -173,15 +187,20 @@ impl World {
             socket.is_broken || !socket.received.is_empty()
         };
         self.run_until(200 * MS, is_over);
-        let answer = self.network.borrow().sockets[end].received.get(4 + 1 + 8..).map(|text| String::from_utf8_lossy(text).into_owned());
+        let answer = self.network.borrow().sockets[end]
+            .received
+            .get(4 + 1 + 8..)
+            .map(|text| String::from_utf8_lossy(text).into_owned());
         self.network.borrow_mut().close(end);
         answer
     }
 
     /// The command line of a host, which never changes but for the member that a joiner contacts.
     fn command_line(&mut self, host: usize) -> (Config, Start, Option<io::Result<Contact>>) {
-        let listed = if self.hosts[host].is_joiner { host..host + 1 } else { 0..self.shape.replicas };
-        let [peers, clients] = [PEER_PORT, CLIENT_PORT].map(|port| listed.clone().map(|host| address(port, host)).collect());
+        let listed =
+            if self.hosts[host].is_joiner { host..host + 1 } else { 0..self.shape.replicas };
+        let [peers, clients] = [PEER_PORT, CLIENT_PORT]
+            .map(|port| listed.clone().map(|host| address(port, host)).collect());
         let config = Config {
             timeout: Duration::from_nanos(TIMEOUT),
             storage: (self.shape.has_disks && !self.hosts[host].is_learner).then(|| "data".into()),
@@ -194,15 +213,26 @@ impl World {
         if !self.hosts[host].is_joiner {
             return (config, Start::Member, None);
         }
-        // Only the hosts with their own data are named; a removed one may be the last that knows of its removal.
-        let others: Vec<usize> =
-            (0..self.hosts.len()).filter(|other| *other != host && !self.hosts[*other].machine.is_foreign.get()).collect();
-        let running: Vec<usize> = others.iter().copied().filter(|other| self.hosts[*other].view().has_identity).collect();
+        // Only the hosts with their own data are named; a removed one may be the last that knows of
+        // its removal.
+        let others: Vec<usize> = (0..self.hosts.len())
+            .filter(|other| *other != host && !self.hosts[*other].machine.is_foreign.get())
+            .collect();
+        let running: Vec<usize> =
+            others.iter().copied().filter(|other| self.hosts[*other].view().has_identity).collect();
         let asked = self.random.pick(if running.is_empty() { &others } else { &running });
-        let heartbeat = self.ask(asked, &Heartbeat::default().to_string()).and_then(|text| Heartbeat::parse(&text));
-        let contact = heartbeat.and_then(|heartbeat| Some(Contact { heartbeat, members: Members::parse(&self.ask(asked, "")?)? }));
+        let heartbeat = self
+            .ask(asked, &Heartbeat::default().to_string())
+            .and_then(|text| Heartbeat::parse(&text));
+        let contact = heartbeat.and_then(|heartbeat| {
+            Some(Contact { heartbeat, members: Members::parse(&self.ask(asked, "")?)? })
+        });
         let start = if self.hosts[host].is_learner { Start::Learner } else { Start::Join };
-        (config, start(address(CLIENT_PORT, asked).into()), Some(contact.ok_or(io::ErrorKind::TimedOut.into())))
+        (
+            config,
+            start(address(CLIENT_PORT, asked).into()),
+            Some(contact.ok_or(io::ErrorKind::TimedOut.into())),
+        )
     }
 
     /// A new process at a host.
@@ -211,18 +241,29 @@ impl World {
         self.trace(format_args!("host {host} starts as {start:?}"));
         let process = Arc::new(Process::new(self.random.next()));
         let Host { machine, volume, .. } = &self.hosts[host];
-        let env = Environment { system: process.clone(), files: Arc::new(Mount::new(volume)), size_divisor: self.shape.size_divisor };
-        let admission = Admission::new(&env, &config, &start, contact).expect("the configuration is valid");
+        let env = Environment {
+            system: process.clone(),
+            files: Arc::new(Mount::new(volume)),
+            size_divisor: self.shape.size_divisor,
+        };
+        let admission =
+            Admission::new(&env, &config, &start, contact).expect("the configuration is valid");
         let (network, oracle) = (self.network.clone(), self.oracle.clone());
-        let driver = Driver { host, machine: machine.clone(), volume: volume.clone(), network, oracle };
+        let driver =
+            Driver { host, machine: machine.clone(), volume: volume.clone(), network, oracle };
         let kept_entries = if self.shape.is_typed { self.random.pick(&KEPT_ENTRIES) } else { 0 };
-        (process, Launch { driver, admission, settings: Settings { kept_entries, ..config.into() } })
+        (
+            process,
+            Launch { driver, admission, settings: Settings { kept_entries, ..config.into() } },
+        )
     }
 
     pub(super) fn open_store(&self, host: usize) -> OnDisk<Store> {
         // Every version of the program can open its store.
         PROGRAM.set(Program::Repaired);
-        OnDisk::new(Store::open(Mount::new(&self.hosts[host].volume)).expect("a store holds whole commits"))
+        OnDisk::new(
+            Store::open(Mount::new(&self.hosts[host].volume)).expect("a store holds whole commits"),
+        )
     }
 
     /// Starts the replica of a host, unless it runs.
@@ -241,7 +282,8 @@ impl World {
         let Host { machine, running, clients, error, is_terminated, .. } = &mut self.hosts[host];
         machine.wakes_at.set(now);
         machine.blocked_until.set(now);
-        (*running, *clients, *error, *is_terminated) = (Some((replica, process)), Clients::new(host, access), None, false);
+        (*running, *clients, *error, *is_terminated) =
+            (Some((replica, process)), Clients::new(host, access), None, false);
         self.step(host);
     }
 
@@ -256,7 +298,10 @@ impl World {
     /// Asks a replica to shut down, and waits for that.
     pub(super) fn terminate(&mut self, host: usize) {
         self.hosts[host].is_terminated = true;
-        assert!(self.run_until(30_000 * MS, |world| !world.hosts[host].is_running()), "host {host} does not shut down");
+        assert!(
+            self.run_until(30_000 * MS, |world| !world.hosts[host].is_running()),
+            "host {host} does not shut down"
+        );
     }
 
     fn remove_process(&mut self, host: usize) {
@@ -268,7 +313,8 @@ impl World {
             process.kill();
         }
         clients.collect(&mut self.network.borrow_mut(), &mut self.oracle.borrow_mut());
-        std::mem::replace(clients, Clients::new(host, Access::Stopped)).abandon(self.network.borrow().now, &mut self.oracle.borrow_mut());
+        std::mem::replace(clients, Clients::new(host, Access::Stopped))
+            .abandon(self.network.borrow().now, &mut self.oracle.borrow_mut());
         *task_at = u64::MAX;
         machine.view.take();
     }
@@ -294,7 +340,8 @@ impl World {
         let now = self.now();
         let Host { volume, running, clients, task_at, .. } = &mut self.hosts[host];
         clients.collect(&mut self.network.borrow_mut(), &mut self.oracle.borrow_mut());
-        if *task_at == u64::MAX && running.as_ref().is_some_and(|(_, process)| process.has_tasks()) {
+        if *task_at == u64::MAX && running.as_ref().is_some_and(|(_, process)| process.has_tasks())
+        {
             *task_at = now + self.random.below(self.task_delay);
         }
         if lock(volume).has_died {
@@ -302,7 +349,10 @@ impl World {
             let crash = self.random.pick(&[Crash::Process, Crash::Power, Crash::Power]);
             self.crash(host, crash);
         } else if let Poll::Ready(result) = ended {
-            self.trace(format_args!("host {host} exits: {:?}", result.as_ref().map_err(ToString::to_string)));
+            self.trace(format_args!(
+                "host {host} exits: {:?}",
+                result.as_ref().map_err(ToString::to_string)
+            ));
             self.remove_process(host);
             self.hosts[host].error = result.err();
         }
@@ -320,15 +370,21 @@ impl World {
         }
         let end = self.now() + duration;
         while !is_done(self) {
-            let of_hosts = self.hosts.iter().enumerate().filter(|(_, host)| host.is_running()).flat_map(|(k, host)| {
-                let replica = host.machine.wakes_at.get().max(host.machine.blocked_until.get());
-                [
-                    (replica, Due::Replica(k)),
-                    (host.task_at, Due::Task(k)),
-                    (self.load.map_or(u64::MAX, |_| host.clients.next_at()), Due::Clients(k)),
-                ]
-            });
-            let (at, due) = of_hosts.fold((self.network.borrow().next_arrival(), Due::Packet), Ord::min);
+            let of_hosts = self
+                .hosts
+                .iter()
+                .enumerate()
+                .filter(|(_, host)| host.is_running())
+                .flat_map(|(k, host)| {
+                    let replica = host.machine.wakes_at.get().max(host.machine.blocked_until.get());
+                    [
+                        (replica, Due::Replica(k)),
+                        (host.task_at, Due::Task(k)),
+                        (self.load.map_or(u64::MAX, |_| host.clients.next_at()), Due::Clients(k)),
+                    ]
+                });
+            let (at, due) =
+                of_hosts.fold((self.network.borrow().next_arrival(), Due::Packet), Ord::min);
             let now = self.now().max(at.min(end));
             self.network.borrow_mut().now = now;
             match due {
@@ -337,13 +393,20 @@ impl World {
                 Due::Replica(host) => self.step(host),
                 Due::Clients(host) => {
                     self.enter(host);
-                    self.hosts[host].clients.call(&mut self.network.borrow_mut(), &mut self.oracle.borrow_mut(), self.load.unwrap_or(0));
+                    self.hosts[host].clients.call(
+                        &mut self.network.borrow_mut(),
+                        &mut self.oracle.borrow_mut(),
+                        self.load.unwrap_or(0),
+                    );
                     self.wake(host);
                 }
                 Due::Task(host) => {
                     self.enter(host);
                     self.hosts[host].task_at = u64::MAX;
-                    self.hosts[host].running.iter().for_each(|(_, process)| process.run_task(&mut self.random));
+                    self.hosts[host]
+                        .running
+                        .iter()
+                        .for_each(|(_, process)| process.run_task(&mut self.random));
                     self.after_work(host, Poll::Pending);
                 }
             }
@@ -361,7 +424,9 @@ impl World {
             self.wake(host);
         }
         if !self.shape.is_typed {
-            self.hosts[host].clients.collect(&mut self.network.borrow_mut(), &mut self.oracle.borrow_mut());
+            self.hosts[host]
+                .clients
+                .collect(&mut self.network.borrow_mut(), &mut self.oracle.borrow_mut());
         }
     }
 
@@ -376,7 +441,12 @@ impl World {
     }
 
     /// Runs until a request to the handle of a host is answered, at most so long.
-    pub(super) fn wait_for<F: Future + Unpin>(&mut self, host: usize, request: F, duration: u64) -> Option<F::Output> {
+    pub(super) fn wait_for<F: Future + Unpin>(
+        &mut self,
+        host: usize,
+        request: F,
+        duration: u64,
+    ) -> Option<F::Output> {
         self.wake(host);
         let (request, answer) = (RefCell::new(request), RefCell::new(None));
         self.run_until(duration, |_| {
@@ -394,13 +464,24 @@ impl World {
             let machine = self.hosts[host].machine.clone();
             machine.snapshot.replace(Some(vec![]));
             self.wake(host);
-            assert!(self.run_until(PATIENCE, |_| machine.snapshot.borrow().as_ref().is_some_and(|bytes| !bytes.is_empty())));
+            assert!(self.run_until(PATIENCE, |_| {
+                machine.snapshot.borrow().as_ref().is_some_and(|bytes| !bytes.is_empty())
+            }));
             // The state of a guest follows the ledger.
-            return rmp_serde::from_read(&machine.snapshot.take().expect("it was just written")[..]).expect("it was just written");
+            return rmp_serde::from_read(
+                &machine.snapshot.take().expect("it was just written")[..],
+            )
+            .expect("it was just written");
         }
-        assert!(self.run_until(PATIENCE, |world| world.handle(host).is_some()), "host {host} does not open");
+        assert!(
+            self.run_until(PATIENCE, |world| world.handle(host).is_some()),
+            "host {host} does not open"
+        );
         let read = self.handle(host).expect("it has just opened").read_ledger();
-        let ledger = self.wait_for(host, read, PATIENCE).and_then(Result::ok).unwrap_or_else(|| panic!("host {host} answers no read"));
+        let ledger = self
+            .wait_for(host, read, PATIENCE)
+            .and_then(Result::ok)
+            .unwrap_or_else(|| panic!("host {host} answers no read"));
         self.enter(host);
         let subscriber = &mut self.hosts[host].clients.subscriber;
         subscriber.take_entries(&mut self.oracle.borrow_mut());
@@ -411,11 +492,17 @@ impl World {
         ledger
     }
 
-    /// Proposes a poisoned command at a host, and waits for the answer. Returns whether that says that it has panicked.
+    /// Proposes a poisoned command at a host, and waits for the answer. Returns whether that says
+    /// that it has panicked.
     pub(super) fn poison(&mut self, host: usize) -> bool {
         self.enter(host);
-        let Some((operation, pending)) = self.hosts[host].clients.poison(self.now(), &mut self.oracle.borrow_mut()) else { return false };
-        let has_panicked = matches!(self.wait_for(host, pending, 5000 * MS), Some(Err(crate::Error::Panicked(_))));
+        let Some((operation, pending)) =
+            self.hosts[host].clients.poison(self.now(), &mut self.oracle.borrow_mut())
+        else {
+            return false;
+        };
+        let has_panicked =
+            matches!(self.wait_for(host, pending, 5000 * MS), Some(Err(crate::Error::Panicked(_))));
         if has_panicked {
             self.oracle.borrow_mut().refuse(operation);
         }

@@ -1,11 +1,14 @@
 //! Comprehensions become functors of their parameters.
 //!
-//! The parameters of `{j | φ(j)}` are the largest subterms of φ without j (nor a quantifier or a variable bound inside), processes, values,
-//! times or numbers: `{j | x(j) = decision(i) ∧ j ∈ HO(i)}` is `C0(decision(i), i)` with `C0(v, p) = {j | x(j) = v ∧ j ∈ HO(p)}`. Two
-//! comprehensions with the same body up to parameters share the functor, so that congruence gives `|C0(a, i)| = |C0(b, i)|` from a = b.
+//! The parameters of `{j | φ(j)}` are the largest subterms of φ without j (nor a quantifier or a
+//! variable bound inside), processes, values, times or numbers:
+//! `{j | x(j) = decision(i) ∧ j ∈ HO(i)}` is `C0(decision(i), i)` with
+//! `C0(v, p) = {j | x(j) = v ∧ j ∈ HO(p)}`. Two comprehensions with the same body up to parameters
+//! share the functor, so that congruence gives `|C0(a, i)| = |C0(b, i)|` from a = b.
 //!
-//! A body with quantifiers is described by clauses, both ways. One shape has better ones: `C = {v | ∃i. φ(i) ∧ f(i) = v}`, the image of
-//! processes, has `v ∈ C ⇒ φ(i_(v)) ∧ f(i_(v)) = v`, `φ(i) ⇒ f(i) ∈ C` and, as each i has one value, `|C| ≤ |{i | φ(i)}|`.
+//! A body with quantifiers is described by clauses, both ways. One shape has better ones:
+//! `C = {v | ∃i. φ(i) ∧ f(i) = v}`, the image of processes, has `v ∈ C ⇒ φ(i_(v)) ∧ f(i_(v)) = v`,
+//! `φ(i) ⇒ f(i) ∈ C` and, as each i has one value, `|C| ≤ |{i | φ(i)}|`.
 
 use super::{Clauses, Definition, Source};
 use crate::injected_bug::{CHOICE_DRAWN_OUT, injected};
@@ -16,7 +19,11 @@ impl Clauses {
     /// The formula with every comprehension named, the inner ones first.
     pub(super) fn name_comprehensions(&mut self, terms: &mut Terms, formula: Term) -> Term {
         let node = terms.node(formula).clone();
-        let children: Vec<Term> = terms.children(formula).into_iter().map(|c| self.name_comprehensions(terms, c)).collect();
+        let children: Vec<Term> = terms
+            .children(formula)
+            .into_iter()
+            .map(|c| self.name_comprehensions(terms, c))
+            .collect();
         match node {
             TermNode::Comprehension(element, _) => self.name(terms, element, children[0]),
             _ => terms.rebuild(&node, &children),
@@ -40,10 +47,12 @@ impl Clauses {
         if let Some(&fun) = self.templates.get(&(element_sort, template)) {
             return (fun, arguments);
         }
-        self.beyond |= terms.free(template).iter().any(|&v| terms.variable_sort(v).element().is_some());
+        self.beyond |=
+            terms.free(template).iter().any(|&v| terms.variable_sort(v).element().is_some());
         let sorts: Vec<Sort> = arguments.iter().map(|&a| terms.sort(a)).collect();
         let set = element_sort.set().expect("sets are of processes or values");
-        let fun = terms.declare(&format!("C{}", self.templates.len()), &sorts, set, Role::Comprehension);
+        let fun =
+            terms.declare(&format!("C{}", self.templates.len()), &sorts, set, Role::Comprehension);
         let parameters = (0..arguments.len()).map(|k| self.formal(terms, sorts[k], k)).collect();
         self.templates.insert((element_sort, template), fun);
         self.define(terms, fun, Definition { parameters, element: own, body: template });
@@ -69,12 +78,16 @@ impl Clauses {
             let member = terms.member(map[map.len() - 1].1, set);
             let body = terms.substitute(definition.body, &map);
             let image = image(terms, &definition);
-            let whole = if image.is_some() { terms.implies(member, body) } else { terms.eq(member, body) };
+            let whole =
+                if image.is_some() { terms.implies(member, body) } else { terms.eq(member, body) };
             let whole = terms.forall(&binders, whole);
             let before = terms.symbols().count();
             self.assume(terms, whole, Source::Definition(fun));
             if terms.variable_sort(definition.element) != Sort::Process {
-                let new = terms.symbols().skip(before).filter(|(_, s)| s.role == Role::Skolem && s.result == Sort::Process);
+                let new = terms
+                    .symbols()
+                    .skip(before)
+                    .filter(|(_, s)| s.role == Role::Skolem && s.result == Sort::Process);
                 self.holders.extend(new.map(|(fun, _)| fun));
             }
             if let Some(image) = image {
@@ -83,14 +96,21 @@ impl Clauses {
         }
     }
 
-    /// For an image: it contains the value of every process that satisfies the premise, and has no more elements than there are such
-    /// processes.
-    fn assume_image(&mut self, terms: &mut Terms, fun: Fun, parameters: &[Var], (i, premise, value): (Var, Term, Term)) {
+    /// For an image: it contains the value of every process that satisfies the premise, and has no
+    /// more elements than there are such processes.
+    fn assume_image(
+        &mut self,
+        terms: &mut Terms,
+        fun: Fun,
+        parameters: &[Var],
+        (i, premise, value): (Var, Term, Term),
+    ) {
         let fresh = |terms: &mut Terms, old: Var| {
             let new = terms.variable("b", terms.variable_sort(old));
             (new, (old, terms.var(new)))
         };
-        let (mut binders, mut map): (Vec<Var>, Vec<(Var, Term)>) = parameters.iter().map(|&p| fresh(terms, p)).unzip();
+        let (mut binders, mut map): (Vec<Var>, Vec<(Var, Term)>) =
+            parameters.iter().map(|&p| fresh(terms, p)).unzip();
         let arguments: Vec<Term> = map.iter().map(|&(_, t)| t).collect();
         let (element, to) = fresh(terms, i);
         map.push(to);
@@ -109,13 +129,24 @@ impl Clauses {
     }
 
     /// The body with parameters and inner binders replaced by canonical variables.
-    fn abstracted(&mut self, terms: &mut Terms, body: Term, bound: &mut BTreeMap<Var, Term>, arguments: &mut Vec<Term>) -> Term {
+    fn abstracted(
+        &mut self,
+        terms: &mut Terms,
+        body: Term,
+        bound: &mut BTreeMap<Var, Term>,
+        arguments: &mut Vec<Term>,
+    ) -> Term {
         let free_of_bound = !terms.free(body).iter().any(|v| bound.contains_key(v));
         let sort = terms.sort(body);
         let n = terms.n();
-        let named = sort.element().is_none() && sort != Sort::Bool && !matches!(terms.node(body), TermNode::Int(_)) && body != n;
-        // A choice with a quantified condition is no ground term: it stays inside, where the definition's clauses take it apart.
-        if free_of_bound && named && (!terms.facts(body).quantified || injected(&CHOICE_DRAWN_OUT)) {
+        let named = sort.element().is_none()
+            && sort != Sort::Bool
+            && !matches!(terms.node(body), TermNode::Int(_))
+            && body != n;
+        // A choice with a quantified condition is no ground term: it stays inside, where the
+        // definition's clauses take it apart.
+        if free_of_bound && named && (!terms.facts(body).quantified || injected(&CHOICE_DRAWN_OUT))
+        {
             let k = arguments.iter().position(|&a| a == body).unwrap_or_else(|| {
                 arguments.push(body);
                 arguments.len() - 1
@@ -139,10 +170,18 @@ impl Clauses {
                 for v in vars.iter() {
                     bound.remove(v);
                 }
-                if matches!(node, TermNode::Forall(..)) { terms.forall(&fresh, inner) } else { terms.exists(&fresh, inner) }
+                if matches!(node, TermNode::Forall(..)) {
+                    terms.forall(&fresh, inner)
+                } else {
+                    terms.exists(&fresh, inner)
+                }
             }
             _ => {
-                let children: Vec<Term> = terms.children(body).into_iter().map(|c| self.abstracted(terms, c, bound, arguments)).collect();
+                let children: Vec<Term> = terms
+                    .children(body)
+                    .into_iter()
+                    .map(|c| self.abstracted(terms, c, bound, arguments))
+                    .collect();
                 terms.rebuild(&node, &children)
             }
         }
@@ -155,9 +194,15 @@ impl Clauses {
         *self.inner.entry((sort, k)).or_insert_with(|| terms.variable(&format!("e{k}"), sort))
     }
 
-    /// The functor over the state before the round that corresponds to one over the state after it, if that differs and is not simply empty or
-    /// everything, as that of `{p | p ∈ kernel ∧ p ∉ kernel'}` is: such sets have a size, and no name.
-    pub fn twin(&mut self, terms: &mut Terms, fun: Fun, unprimed: &BTreeMap<Fun, Fun>) -> Option<Fun> {
+    /// The functor over the state before the round that corresponds to one over the state after it,
+    /// if that differs and is not simply empty or everything, as that of
+    /// `{p | p ∈ kernel ∧ p ∉ kernel'}` is: such sets have a size, and no name.
+    pub fn twin(
+        &mut self,
+        terms: &mut Terms,
+        fun: Fun,
+        unprimed: &BTreeMap<Fun, Fun>,
+    ) -> Option<Fun> {
         let definition = self.definitions.get(&fun)?.clone();
         let mut memo = BTreeMap::new();
         let body = terms.replace_symbols(definition.body, unprimed, &mut memo);
@@ -168,8 +213,17 @@ impl Clauses {
         if let Some(&twin) = self.templates.get(&(element_sort, body)) {
             return Some(twin);
         }
-        let (sorts, result, before) = (terms.symbol(fun).arguments.clone(), terms.symbol(fun).result, terms.symbols().count());
-        let twin = terms.declare(&format!("C{}", self.templates.len()), &sorts, result, Role::Comprehension);
+        let (sorts, result, before) = (
+            terms.symbol(fun).arguments.clone(),
+            terms.symbol(fun).result,
+            terms.symbols().count(),
+        );
+        let twin = terms.declare(
+            &format!("C{}", self.templates.len()),
+            &sorts,
+            result,
+            Role::Comprehension,
+        );
         self.templates.insert((element_sort, body), twin);
         self.define(terms, twin, Definition { body, ..definition });
         self.later.push((twin, before..terms.symbols().count()));
@@ -177,7 +231,8 @@ impl Clauses {
     }
 }
 
-/// Of `{v | ∃i. φ(i) ∧ f(i) = v}`, for a process i and another v that neither φ nor f speaks of: i, φ(i) and f(i).
+/// Of `{v | ∃i. φ(i) ∧ f(i) = v}`, for a process i and another v that neither φ nor f speaks of: i,
+/// φ(i) and f(i).
 fn image(terms: &mut Terms, definition: &Definition) -> Option<(Var, Term, Term)> {
     let v = definition.element;
     let TermNode::Exists(bound, inner) = terms.node(definition.body).clone() else { return None };
@@ -185,8 +240,10 @@ fn image(terms: &mut Terms, definition: &Definition) -> Option<(Var, Term, Term)
     if terms.variable_sort(i) != Sort::Process || terms.variable_sort(v) == Sort::Process {
         return None;
     }
-    let parts = if let TermNode::And(list) = terms.node(inner) { list.to_vec() } else { vec![inner] };
-    let (with, without): (Vec<Term>, Vec<Term>) = parts.into_iter().partition(|&part| terms.free(part).contains(&v));
+    let parts =
+        if let TermNode::And(list) = terms.node(inner) { list.to_vec() } else { vec![inner] };
+    let (with, without): (Vec<Term>, Vec<Term>) =
+        parts.into_iter().partition(|&part| terms.free(part).contains(&v));
     let [equation] = with[..] else { return None };
     let TermNode::Eq(a, b) = *terms.node(equation) else { return None };
     let own = terms.var(v);

@@ -1,7 +1,7 @@
 //! Negation normal form where quantifiers are, and miniscoping.
 //!
-//! Quantifier-free parts stay as they are: the solver reads any ground formula. Worked example: `¬(∀i. p(i) ⇒ q)` is
-//! `(∃i. p(i)) ∧ ¬q`.
+//! Quantifier-free parts stay as they are: the solver reads any ground formula. Worked example:
+//! `¬(∀i. p(i) ⇒ q)` is `(∃i. p(i)) ∧ ¬q`.
 
 use crate::term::{Term, TermNode, Terms, Var};
 
@@ -14,7 +14,8 @@ pub fn negation_normal(terms: &mut Terms, formula: Term, positive: bool) -> Term
         TermNode::Not(a) => negation_normal(terms, a, !positive),
         TermNode::And(list) | TermNode::Or(list) => {
             let conjunction = matches!(terms.node(formula), TermNode::And(_)) == positive;
-            let parts: Vec<Term> = list.iter().map(|&p| negation_normal(terms, p, positive)).collect();
+            let parts: Vec<Term> =
+                list.iter().map(|&p| negation_normal(terms, p, positive)).collect();
             if conjunction { terms.and(parts) } else { terms.or(parts) }
         }
         TermNode::Forall(vars, body) | TermNode::Exists(vars, body) => {
@@ -41,11 +42,14 @@ pub fn negation_normal(terms: &mut Terms, formula: Term, positive: bool) -> Term
     }
 }
 
-/// An atom over `if c then a else b` with a quantified `c` is a choice between two atoms: `x = (if c then a else b)` is
-/// `if c then x = a else x = b`.
+/// An atom over `if c then a else b` with a quantified `c` is a choice between two atoms:
+/// `x = (if c then a else b)` is `if c then x = a else x = b`.
 fn lift_choice(terms: &mut Terms, atom: Term) -> Term {
-    let choice = find_choice(terms, atom).expect("a quantifier inside an atom stands in the condition of a choice");
-    let TermNode::Ite(c, a, b) = *terms.node(choice) else { unreachable!("find_choice finds choices") };
+    let choice = find_choice(terms, atom)
+        .expect("a quantifier inside an atom stands in the condition of a choice");
+    let TermNode::Ite(c, a, b) = *terms.node(choice) else {
+        unreachable!("find_choice finds choices")
+    };
     let put = |terms: &mut Terms, branch: Term| {
         let mut memo = std::collections::BTreeMap::from([(choice, branch)]);
         terms.replace(atom, &mut memo, &|_, _| None)
@@ -65,7 +69,8 @@ fn find_choice(terms: &Terms, term: Term) -> Option<Term> {
     })
 }
 
-/// Pushes quantifiers inwards: `∀i. a ∧ b(i)` is `a ∧ ∀i. b(i)`, `∀i. a ∨ b(i)` is `a ∨ ∀i. b(i)` where that splits a quantified part.
+/// Pushes quantifiers inwards: `∀i. a ∧ b(i)` is `a ∧ ∀i. b(i)`, `∀i. a ∨ b(i)` is `a ∨ ∀i. b(i)`
+/// where that splits a quantified part.
 pub fn miniscope(terms: &mut Terms, formula: Term) -> Term {
     match terms.node(formula).clone() {
         TermNode::And(list) | TermNode::Or(list) if terms.facts(formula).quantified => {
@@ -85,14 +90,18 @@ fn push_inwards(terms: &mut Terms, vars: &[Var], body: Term, universal: bool) ->
     if used.is_empty() {
         return body;
     }
-    let quantify = |terms: &mut Terms, part: Term| if universal { terms.forall(&used, part) } else { terms.exists(&used, part) };
+    let quantify = |terms: &mut Terms, part: Term| {
+        if universal { terms.forall(&used, part) } else { terms.exists(&used, part) }
+    };
     match terms.node(body).clone() {
         TermNode::And(list) if universal => {
-            let parts: Vec<Term> = list.iter().map(|&p| push_inwards(terms, &used, p, true)).collect();
+            let parts: Vec<Term> =
+                list.iter().map(|&p| push_inwards(terms, &used, p, true)).collect();
             terms.and(parts)
         }
         TermNode::Or(list) if !universal => {
-            let parts: Vec<Term> = list.iter().map(|&p| push_inwards(terms, &used, p, false)).collect();
+            let parts: Vec<Term> =
+                list.iter().map(|&p| push_inwards(terms, &used, p, false)).collect();
             terms.or(parts)
         }
         TermNode::And(list) | TermNode::Or(list) if terms.facts(body).quantified => {

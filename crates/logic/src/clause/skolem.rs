@@ -1,11 +1,13 @@
 //! Skolemisation: `∀i. p(i) ∨ ∃j. q(i, j)` becomes `∀i. p(i) ∨ q(i, j_1(i))`.
 //!
-//! The function depends on the universal variables that occur in the existential formula, not on all in scope. Negation normal form
-//! is assumed; quantifiers inside comprehensions are left to their definitions.
+//! The function depends on the universal variables that occur in the existential formula, not on
+//! all in scope. Negation normal form is assumed; quantifiers inside comprehensions are left to
+//! their definitions.
 
 use crate::term::{Role, Sort, Term, TermNode, Terms, Var};
 
-/// The formula without existential quantifiers outside comprehensions; satisfiable when `formula` is.
+/// The formula without existential quantifiers outside comprehensions; satisfiable when `formula`
+/// is.
 pub fn skolemise(terms: &mut Terms, formula: Term) -> Term {
     within(terms, formula, &[])
 }
@@ -29,7 +31,8 @@ fn within(terms: &mut Terms, formula: Term, scope: &[Var]) -> Term {
             terms.forall(&vars, body)
         }
         TermNode::Exists(vars, body) => {
-            let over: Vec<Var> = scope.iter().copied().filter(|v| terms.free(formula).contains(v)).collect();
+            let over: Vec<Var> =
+                scope.iter().copied().filter(|v| terms.free(formula).contains(v)).collect();
             let sorts: Vec<Sort> = over.iter().map(|&v| terms.variable_sort(v)).collect();
             let arguments: Vec<Term> = over.iter().map(|&v| terms.var(v)).collect();
             let mut map = Vec::new();

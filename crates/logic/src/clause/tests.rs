@@ -40,7 +40,8 @@ impl Bench {
 fn plain(text: &str) -> String {
     let mut out = String::new();
     for c in text.chars() {
-        if !c.is_ascii_digit() || !out.ends_with(|last: char| last.is_alphanumeric() || last == '_') {
+        if !c.is_ascii_digit() || !out.ends_with(|last: char| last.is_alphanumeric() || last == '_')
+        {
             out.push(c);
         }
     }
@@ -102,7 +103,8 @@ fn comprehensions_share_a_functor_up_to_parameters() {
     assert_eq!(clauses.definitions.len(), 1);
 }
 
-/// The processes that left a set in a round: the twin of that set before the round is empty, and a certificate could not name it.
+/// The processes that left a set in a round: the twin of that set before the round is empty, and a
+/// certificate could not name it.
 #[test]
 fn an_empty_twin_has_no_functor() {
     let mut b = Bench::new();
@@ -118,7 +120,10 @@ fn an_empty_twin_has_no_functor() {
     let fewer = b.t.lt(sizes[0], sizes[1]);
     let (_, mut clauses) = b.clauses(fewer);
     let functors: Vec<Fun> = clauses.definitions.keys().copied().collect();
-    let twins: Vec<bool> = functors.iter().map(|&fun| clauses.twin(&mut b.t, fun, &BTreeMap::from([(after, b.p)])).is_some()).collect();
+    let twins: Vec<bool> = functors
+        .iter()
+        .map(|&fun| clauses.twin(&mut b.t, fun, &BTreeMap::from([(after, b.p)])).is_some())
+        .collect();
     assert_eq!(twins, [false, true]);
 }
 
@@ -135,7 +140,10 @@ fn a_quantified_body_is_described_by_clauses() {
     let formula = b.t.lt(zero, size);
     let (shown, clauses) = b.clauses(formula);
     assert_eq!(shown.len(), 3, "{shown:?}");
-    assert_eq!(clauses.list.iter().filter(|c| matches!(c.source, Source::Definition(_))).count(), 2);
+    assert_eq!(
+        clauses.list.iter().filter(|c| matches!(c.source, Source::Definition(_))).count(),
+        2
+    );
 }
 
 #[test]
@@ -165,7 +173,8 @@ fn a_choice_on_a_quantified_condition_is_lifted() {
     assert_eq!(b.clauses(formula).0, ["¬p(j) ∨ 1 = x(c)", "p(j_) ∨ 2 = x(c)"]);
 }
 
-/// The image of the processes with p under x, and what is none: a set of pairs' values, and one with v on both sides.
+/// The image of the processes with p under x, and what is none: a set of pairs' values, and one
+/// with v on both sides.
 #[test]
 fn an_image_is_described_by_whose_values_it_has_and_bounded_by_how_many_they_are() {
     let mut b = Bench::new();
@@ -179,7 +188,9 @@ fn an_image_is_described_by_whose_values_it_has_and_bounded_by_how_many_they_are
     let with_v = b.t.and([more, same]);
     let pairs = b.t.and([r, same]);
     let described = ["d ∉ C ∨ p(e_(d)) ∧ d = x(e_(d))", "¬p(b) ∨ x(b) ∈ C", "|C| ≤ |C|", "|C| ≤ n"];
-    for (bound, body, expected) in [(vec![i], image, Some(described)), (vec![i], with_v, None), (vec![i, j], pairs, None)] {
+    for (bound, body, expected) in
+        [(vec![i], image, Some(described)), (vec![i], with_v, None), (vec![i, j], pairs, None)]
+    {
         let body = b.t.exists(&bound, body);
         let set = b.t.comprehension(v, body);
         let (card, n) = (b.t.card(set), b.t.n());

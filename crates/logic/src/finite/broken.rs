@@ -1,10 +1,11 @@
-//! Why a formula is false in a finite model: down through conjunctions and quantifiers to the smallest part that is false.
+//! Why a formula is false in a finite model: down through conjunctions and quantifiers to the
+//! smallest part that is false.
 //!
-//! Worked example: `∀i. (decided(i) ⇒ decision(i) = 0) ∧ x(i) = 0` is false where p1 decided 1. What is broken is, for i = p1, where
-//! `decided(p1)`: `decision(p1) = 0`, that is, `1 = 0`.
+//! Worked example: `∀i. (decided(i) ⇒ decision(i) = 0) ∧ x(i) = 0` is false where p1 decided 1.
+//! What is broken is, for i = p1, where `decided(p1)`: `decision(p1) = 0`, that is, `1 = 0`.
 //!
-//! If `∃v. A ∧ B` is false, the failing conjunct is reported for the few v that make most conjuncts true. If `A ∨ B` is false, both parts
-//! are explained.
+//! If `∃v. A ∧ B` is false, the failing conjunct is reported for the few v that make most conjuncts
+//! true. If `A ∨ B` is false, both parts are explained.
 
 use super::evaluate::{Evaluation, Obstacle};
 use super::model::{Element, Model};
@@ -32,22 +33,42 @@ pub struct Broken {
 }
 
 impl Broken {
-    /// For people: `for i = p1, where decided(p1): decision(p1) = 0  (1 = 0)`, and indented what it rests on.
+    /// For people: `for i = p1, where decided(p1): decision(p1) = 0  (1 = 0)`, and indented what it
+    /// rests on.
     pub fn lines(&self) -> Vec<String> {
-        let with: Vec<String> = self.with.iter().map(|(name, value)| format!("{name} = {value}")).collect();
-        let mut head = if with.is_empty() { String::new() } else { format!("for {}", with.join(", ")) };
+        let with: Vec<String> =
+            self.with.iter().map(|(name, value)| format!("{name} = {value}")).collect();
+        let mut head =
+            if with.is_empty() { String::new() } else { format!("for {}", with.join(", ")) };
         if !self.premises.is_empty() {
-            head += &format!("{}where {}", if head.is_empty() { "" } else { ", " }, self.premises.join(" and "));
+            head += &format!(
+                "{}where {}",
+                if head.is_empty() { "" } else { ", " },
+                self.premises.join(" and ")
+            );
         }
         if !head.is_empty() {
             head += ": ";
         }
-        let figures = self.figures.as_ref().map_or(String::new(), |figures| format!("  ({figures} is false)"));
-        let part = if self.is_choice() || self.because.is_empty() { self.part.as_str() } else { "none of these holds" };
+        let figures = self
+            .figures
+            .as_ref()
+            .map_or(String::new(), |figures| format!("  ({figures} is false)"));
+        let part = if self.is_choice() || self.because.is_empty() {
+            self.part.as_str()
+        } else {
+            "none of these holds"
+        };
         let mut lines = vec![format!("{head}{part}{figures}")];
         for inner in &self.because {
             let first = if self.is_choice() { "- not " } else { "- " };
-            lines.extend(inner.lines().iter().enumerate().map(|(k, line)| format!("  {}{line}", if k == 0 { first } else { "  " })));
+            lines.extend(
+                inner
+                    .lines()
+                    .iter()
+                    .enumerate()
+                    .map(|(k, line)| format!("  {}{line}", if k == 0 { first } else { "  " })),
+            );
         }
         if self.others > 0 {
             lines.push(format!("  - {} other choices fail too", self.others));
@@ -82,7 +103,9 @@ fn names(terms: &Terms, formula: Term) -> BTreeMap<Var, String> {
     let (mut bound, mut pending) = (vec![], vec![formula]);
     while let Some(term) = pending.pop() {
         match terms.node(term) {
-            TermNode::Forall(vars, _) | TermNode::Exists(vars, _) => bound.extend(vars.iter().copied()),
+            TermNode::Forall(vars, _) | TermNode::Exists(vars, _) => {
+                bound.extend(vars.iter().copied())
+            }
             TermNode::Comprehension(var, _) => bound.push(*var),
             _ => {}
         }
@@ -127,7 +150,9 @@ impl<'a> Search<'a> {
                 let holds = self.evaluation.truth(condition)?;
                 let mut inside = self.descend(if holds { yes } else { no })?;
                 let condition = self.text(condition);
-                inside.premises.insert(0, if holds { condition } else { format!("not {condition}") });
+                inside
+                    .premises
+                    .insert(0, if holds { condition } else { format!("not {condition}") });
                 Ok(inside)
             }
             TermNode::Forall(vars, body) => {
@@ -149,15 +174,21 @@ impl<'a> Search<'a> {
     /// A disjunction: an implication if all but one of its parts are negations.
     fn neither(&mut self, formula: Term, list: &[Term]) -> Result<Broken, Obstacle> {
         let terms = self.evaluation.terms;
-        let premise = |t: &Term| if let TermNode::Not(a) = terms.node(*t) { Some(*a) } else { None };
+        let premise =
+            |t: &Term| if let TermNode::Not(a) = terms.node(*t) { Some(*a) } else { None };
         let premises: Vec<String> = list.iter().filter_map(premise).map(|t| self.text(t)).collect();
         let claims: Vec<Term> = list.iter().copied().filter(|t| premise(t).is_none()).collect();
         let mut broken = match claims.as_slice() {
             [] => return self.part(formula),
             [claim] => self.descend(*claim)?,
             claims => {
-                let because = claims.iter().map(|claim| self.descend(*claim)).collect::<Result<_, _>>()?;
-                Broken { part: claims.iter().map(|t| self.text(*t)).collect::<Vec<_>>().join(" ∨ "), because, ..Broken::default() }
+                let because =
+                    claims.iter().map(|claim| self.descend(*claim)).collect::<Result<_, _>>()?;
+                Broken {
+                    part: claims.iter().map(|t| self.text(*t)).collect::<Vec<_>>().join(" ∨ "),
+                    because,
+                    ..Broken::default()
+                }
             }
         };
         broken.premises.splice(0..0, premises);
@@ -174,19 +205,24 @@ impl<'a> Search<'a> {
         })?;
         ranked.sort_by_key(|(rank, _)| std::cmp::Reverse(*rank));
         let occurring = ranked.iter().filter(|((occurs, _), _)| *occurs).count();
-        let shown = ranked.iter().take(if occurring == 0 { 1 } else { occurring.min(MOST_CHOICES) });
-        let because: Vec<Broken> = shown.map(|(_, c)| self.under(c, body)).collect::<Result<_, _>>()?;
+        let shown =
+            ranked.iter().take(if occurring == 0 { 1 } else { occurring.min(MOST_CHOICES) });
+        let because: Vec<Broken> =
+            shown.map(|(_, c)| self.under(c, body)).collect::<Result<_, _>>()?;
         let others = ranked.len() - because.len();
         Ok(Broken { because, others, ..self.part(formula)? })
     }
     /// Whether something is no number, or the value of some symbol.
     fn occurs(&self, value: &Element) -> bool {
-        !matches!(value, Element::Number(_)) || self.model.tables.values().any(|table| table.values().any(|other| other == value))
+        !matches!(value, Element::Number(_))
+            || self.model.tables.values().any(|table| table.values().any(|other| other == value))
     }
     /// How much of a formula is true: its conjuncts, and those of an `∃` in it at their best.
     fn true_parts(&mut self, formula: Term) -> Result<usize, Obstacle> {
         match self.evaluation.terms.node(formula) {
-            TermNode::And(list) => list.iter().try_fold(0, |sum, part| Ok(sum + usize::from(self.evaluation.truth(*part)?))),
+            TermNode::And(list) => list
+                .iter()
+                .try_fold(0, |sum, part| Ok(sum + usize::from(self.evaluation.truth(*part)?))),
             TermNode::Exists(vars, body) => {
                 let (vars, body, mut best) = (vars.clone(), *body, 0);
                 self.choices(&vars, body, &mut vec![], &mut |search, _| {
@@ -199,7 +235,8 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Walks through the choices for `vars`, with the variables bound, until `visit` says that it is enough.
+    /// Walks through the choices for `vars`, with the variables bound, until `visit` says that it
+    /// is enough.
     fn choices(
         &mut self,
         vars: &[Var],
@@ -210,7 +247,8 @@ impl<'a> Search<'a> {
         let Some((&var, rest)) = vars.split_first() else { return visit(self, chosen) };
         for candidate in self.evaluation.choices(var, rest, body)? {
             chosen.push((var, candidate.clone()));
-            let enough = self.bound(var, &candidate, |search| search.choices(rest, body, chosen, visit))?;
+            let enough =
+                self.bound(var, &candidate, |search| search.choices(rest, body, chosen, visit))?;
             chosen.pop();
             if enough {
                 return Ok(true);
@@ -247,7 +285,9 @@ impl<'a> Search<'a> {
             _ => None,
         };
         let figures = match figures {
-            Some((a, sign, b)) => Some(format!("{} {sign} {}", self.worked_out(a)?, self.worked_out(b)?)),
+            Some((a, sign, b)) => {
+                Some(format!("{} {sign} {}", self.worked_out(a)?, self.worked_out(b)?))
+            }
             None => None,
         };
         Ok(Broken { part: self.text(formula), figures, ..Broken::default() })

@@ -1,6 +1,8 @@
-//! An unsatisfiable core for few processes, as a guess at the formulas that contradict each other for every n.
+//! An unsatisfiable core for few processes, as a guess at the formulas that contradict each other
+//! for every n.
 //!
-//! Worked example: of `∀i. x(i) = v`, `∀i. decided(i)` and `∃i. x(i) ≠ v` the first and the third, for n = 1 already.
+//! Worked example: of `∀i. x(i) = v`, `∀i. decided(i)` and `∃i. x(i) ≠ v` the first and the third,
+//! for n = 1 already.
 
 use super::expand::Expander;
 use super::{Obstacle, TERM, scopes};
@@ -12,12 +14,18 @@ use std::collections::BTreeSet;
 /// How often the solver is asked for a part of what it named before.
 const MOST_QUESTIONS: usize = 3;
 
-/// The numbers of some formulas that have no common model of `n` processes in the universe tried first, few but perhaps not the fewest;
-/// none if there is such a model, or if the search is inconclusive.
+/// The numbers of some formulas that have no common model of `n` processes in the universe tried
+/// first, few but perhaps not the fewest; none if there is such a model, or if the search is
+/// inconclusive.
 ///
 /// # Errors
 /// When the solver is gone.
-pub fn core(solver: &mut Solver, terms: &Terms, formulas: &[Term], n: u32) -> Result<Option<Vec<usize>>, SolverError> {
+pub fn core(
+    solver: &mut Solver,
+    terms: &Terms,
+    formulas: &[Term],
+    n: u32,
+) -> Result<Option<Vec<usize>>, SolverError> {
     solver.push();
     let found = ask(solver, terms, formulas, n);
     solver.pop();
@@ -28,7 +36,12 @@ pub fn core(solver: &mut Solver, terms: &Terms, formulas: &[Term], n: u32) -> Re
     }
 }
 
-fn ask(solver: &mut Solver, terms: &Terms, formulas: &[Term], n: u32) -> Result<Option<Vec<usize>>, Obstacle> {
+fn ask(
+    solver: &mut Solver,
+    terms: &Terms,
+    formulas: &[Term],
+    n: u32,
+) -> Result<Option<Vec<usize>>, Obstacle> {
     let Some(scope) = scopes(terms, formulas, n).into_iter().next() else { return Ok(None) };
     let mut expander = Expander::new(terms, &scope);
     let mut expanded = Vec::new();
@@ -41,11 +54,16 @@ fn ask(solver: &mut Solver, terms: &Terms, formulas: &[Term], n: u32) -> Result<
     }
     let sorted = expander.well_sorted()?;
     solver.effort().add(TERM * expander.ground.len() as u32);
-    let declared: Vec<String> = expander.symbols.values().filter_map(|&fun| declaration(expander.ground.symbol(fun))).collect();
+    let declared: Vec<String> = expander
+        .symbols
+        .values()
+        .filter_map(|&fun| declaration(expander.ground.symbol(fun)))
+        .collect();
     declared.iter().for_each(|command| solver.send(command));
     let (ground, mut writer) = (&expander.ground, Writer::default());
-    let mut define =
-        |solver: &mut Solver, formula| writer.define(ground, formula, solver).map_err(|at| Obstacle::Strange(ground.show(at.0)));
+    let mut define = |solver: &mut Solver, formula| {
+        writer.define(ground, formula, solver).map_err(|at| Obstacle::Strange(ground.show(at.0)))
+    };
     let mut names = Vec::new();
     for (k, &formula) in expanded.iter().enumerate() {
         let name = format!("part_{k}");

@@ -1,9 +1,12 @@
-//! Evaluates a closed formula in a finite model. Shares no code with the search, so that it can validate the models found.
+//! Evaluates a closed formula in a finite model. Shares no code with the search, so that it can
+//! validate the models found.
 //!
-//! Quantifiers over processes, truth values, opaque sorts and their sets try every element. Those over numbers mean all integers, and the
-//! answer is exact: `range` computes how many must be tried. Where it finds no bound, the evaluation fails.
+//! Quantifiers over processes, truth values, opaque sorts and their sets try every element. Those
+//! over numbers mean all integers, and the answer is exact: `range` computes how many must be
+//! tried. Where it finds no bound, the evaluation fails.
 //!
-//! Worked example: with n = 2, x = (0, 1), `∀v. |{i | x(i) = v}| ≤ 1` is tried for v from −3 to 3 and found true.
+//! Worked example: with n = 2, x = (0, 1), `∀v. |{i | x(i) = v}| ≤ 1` is tried for v from −3 to 3
+//! and found true.
 
 mod guards;
 mod range;
@@ -38,7 +41,9 @@ impl fmt::Display for Obstacle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Obstacle::TooLong => write!(f, "it takes more than {MOST_STEPS} steps"),
-            Obstacle::Range(what) => write!(f, "`{what}` cannot be decided by trying finitely many numbers"),
+            Obstacle::Range(what) => {
+                write!(f, "`{what}` cannot be decided by trying finitely many numbers")
+            }
             Obstacle::Overflow => f.write_str("a number is too large"),
             Obstacle::Missing(what) => write!(f, "the model has no value for `{what}`"),
             Obstacle::Infinite(what) => write!(f, "the set `{what}` is infinite"),
@@ -68,7 +73,11 @@ pub(super) struct Evaluation<'a> {
 }
 
 impl<'a> Evaluation<'a> {
-    pub(super) fn of(terms: &'a Terms, model: &'a Model, formula: Term) -> Result<Evaluation<'a>, Obstacle> {
+    pub(super) fn of(
+        terms: &'a Terms,
+        model: &'a Model,
+        formula: Term,
+    ) -> Result<Evaluation<'a>, Obstacle> {
         let range = Range::of(terms, model, formula)?;
         Ok(Evaluation { terms, model, range, scope: Vec::new(), pebbles: Vec::new(), steps: 0 })
     }
@@ -80,7 +89,9 @@ impl<'a> Evaluation<'a> {
             TermNode::Not(a) => !self.truth(*a)?,
             TermNode::And(list) => self.find(list, false)?.is_none(),
             TermNode::Or(list) => self.find(list, true)?.is_some(),
-            TermNode::Eq(a, b) if terms.sort(*a).is_number() => self.number(*a)? == self.number(*b)?,
+            TermNode::Eq(a, b) if terms.sort(*a).is_number() => {
+                self.number(*a)? == self.number(*b)?
+            }
             TermNode::Eq(a, b) => self.element(*a)? == self.element(*b)?,
             TermNode::Le(a, b) => self.number(*a)? <= self.number(*b)?,
             TermNode::Lt(a, b) => self.number(*a)? < self.number(*b)?,
@@ -109,7 +120,9 @@ impl<'a> Evaluation<'a> {
                 sum
             }
             TermNode::Mul(k, a) => k.checked_mul(self.number(*a)?).ok_or(Obstacle::Overflow)?,
-            TermNode::Card(set) => i64::try_from(self.set(*set)?.len()).map_err(|_| Obstacle::Overflow)?,
+            TermNode::Card(set) => {
+                i64::try_from(self.set(*set)?.len()).map_err(|_| Obstacle::Overflow)?
+            }
             _ => match self.reference(term)? {
                 Element::Number(value) => value,
                 _ => return Err(self.missing(term)),
@@ -128,10 +141,15 @@ impl<'a> Evaluation<'a> {
     fn reference(&mut self, term: Term) -> Result<Element, Obstacle> {
         let terms = self.terms;
         match terms.node(term) {
-            TermNode::Var(var) => self.scope.get(var.0 as usize).cloned().flatten().ok_or_else(|| self.missing(term)),
-            TermNode::App(fun, list) if list.is_empty() && Some(*fun) == terms.find("n") => Ok(Element::Number(self.model.n.into())),
+            TermNode::Var(var) => {
+                self.scope.get(var.0 as usize).cloned().flatten().ok_or_else(|| self.missing(term))
+            }
+            TermNode::App(fun, list) if list.is_empty() && Some(*fun) == terms.find("n") => {
+                Ok(Element::Number(self.model.n.into()))
+            }
             TermNode::App(fun, list) => {
-                let arguments = list.iter().map(|&t| self.element(t)).collect::<Result<Vec<_>, _>>()?;
+                let arguments =
+                    list.iter().map(|&t| self.element(t)).collect::<Result<Vec<_>, _>>()?;
                 self.model.apply(*fun, &arguments).cloned().ok_or_else(|| self.missing(term))
             }
             TermNode::Ite(c, a, b) => {
@@ -194,8 +212,14 @@ impl<'a> Evaluation<'a> {
         Ok(true)
     }
     /// The values that a variable is tried with, the variables `rest` and `body` standing below it.
-    pub(super) fn choices(&self, var: Var, rest: &[Var], body: Term) -> Result<Vec<Element>, Obstacle> {
-        let below = rest.iter().filter(|&&v| self.terms.variable_sort(v).is_number()).count() as u32;
+    pub(super) fn choices(
+        &self,
+        var: Var,
+        rest: &[Var],
+        body: Term,
+    ) -> Result<Vec<Element>, Obstacle> {
+        let below =
+            rest.iter().filter(|&&v| self.terms.variable_sort(v).is_number()).count() as u32;
         self.candidates(var, below + self.range.rank(body))
     }
     /// Does something while a variable has a value.
@@ -205,7 +229,8 @@ impl<'a> Evaluation<'a> {
         self.leave(var);
         result
     }
-    /// Gives a variable a value, until [`Evaluation::leave`]; variables are left in the opposite order.
+    /// Gives a variable a value, until [`Evaluation::leave`]; variables are left in the opposite
+    /// order.
     pub(super) fn enter(&mut self, var: Var, value: &Element) {
         let place = var.0 as usize;
         if self.scope.len() <= place {

@@ -3,9 +3,10 @@
 //! Worked example: with n = 2, `∀i. x(i) ∈ S ∨ |HO(i)| ≤ 1` becomes
 //! `(S(x(0)) ∨ ite(HO(0,0),1,0) + ite(HO(0,1),1,0) ≤ 1) ∧ (S(x(1)) ∨ ..)`.
 //!
-//! Processes and elements of opaque sorts become the integers from 0. A set becomes a predicate, a set as an argument the number whose
-//! binary digits mark its members. Quantifiers over numbers try the numbers of a [`Scope`] only, and a function of numbers is given one
-//! value for all others: this is a guess, so that a model counts only when `evaluate` has validated it.
+//! Processes and elements of opaque sorts become the integers from 0. A set becomes a predicate, a
+//! set as an argument the number whose binary digits mark its members. Quantifiers over numbers try
+//! the numbers of a [`Scope`] only, and a function of numbers is given one value for all others:
+//! this is a guess, so that a model counts only when `evaluate` has validated it.
 
 mod short;
 
@@ -23,8 +24,8 @@ pub(super) struct Scope {
     pub(super) frame: Model,
     /// Whether functions that have numbers as values stay within those that tables tell apart.
     pub(super) bounded: bool,
-    /// If they do not: the functions whose values quantifiers over numbers try as well. Without them `∃v. v = x(p)` would be false wherever
-    /// x(p) is another number than those tried.
+    /// If they do not: the functions whose values quantifiers over numbers try as well. Without
+    /// them `∃v. v = x(p)` would be false wherever x(p) is another number than those tried.
     pub(super) witnesses: Vec<Fun>,
     pub(super) short: Option<Short>,
 }
@@ -38,10 +39,12 @@ enum Bound {
 }
 
 impl Scope {
-    /// The numbers that a quantifier tries: those that tables tell apart, and `margin` times two more on both sides.
+    /// The numbers that a quantifier tries: those that tables tell apart, and `margin` times two
+    /// more on both sides.
     fn tried(&self, margin: i64) -> impl Iterator<Item = i64> {
         let numbers = &self.frame.numbers;
-        let (low, high) = (numbers.first().copied().unwrap_or(0), numbers.last().copied().unwrap_or(0));
+        let (low, high) =
+            (numbers.first().copied().unwrap_or(0), numbers.last().copied().unwrap_or(0));
         (low - 2 * margin..low).chain(numbers.iter().copied()).chain(high + 1..=high + 2 * margin)
     }
 }
@@ -64,16 +67,35 @@ pub(super) struct Expander<'a> {
 impl Expander<'_> {
     pub(super) fn new<'a>(source: &'a Terms, scope: &'a Scope) -> Expander<'a> {
         let (symbols, environment, memo, intervals, bounds) = Default::default();
-        Expander { source, scope, ground: Terms::new(), symbols, environment, memo, intervals, bounds }
+        Expander {
+            source,
+            scope,
+            ground: Terms::new(),
+            symbols,
+            environment,
+            memo,
+            intervals,
+            bounds,
+        }
     }
 
-    /// One of the formulas of a question. The last one is usually a negated goal, whose witnesses break the symmetry of processes.
+    /// One of the formulas of a question. The last one is usually a negated goal, whose witnesses
+    /// break the symmetry of processes.
     pub(super) fn formula(&mut self, formula: Term, is_last: bool) -> Result<Term, Obstacle> {
-        if is_last && self.scope.short.is_some() { self.first_witnesses(formula, true, 0) } else { self.expand(formula) }
+        if is_last && self.scope.short.is_some() {
+            self.first_witnesses(formula, true, 0)
+        } else {
+            self.expand(formula)
+        }
     }
     /// A formula or a term that is no set.
     pub(super) fn expand(&mut self, term: Term) -> Result<Term, Obstacle> {
-        let bound: Vec<Bound> = self.source.free(term).iter().filter_map(|v| self.environment.get(v).cloned()).collect();
+        let bound: Vec<Bound> = self
+            .source
+            .free(term)
+            .iter()
+            .filter_map(|v| self.environment.get(v).cloned())
+            .collect();
         let key = (term, bound);
         if let Some(&done) = self.memo.get(&key) {
             return Ok(done);
@@ -93,17 +115,27 @@ impl Expander<'_> {
         Ok(match source.node(term) {
             TermNode::Bool(value) => self.ground.bool(*value),
             TermNode::Int(value) => self.ground.int(*value),
-            TermNode::Var(var) => match self.environment.get(var).cloned().ok_or_else(|| self.strange(term))? {
-                Bound::Element(element) => self.literal(&element).ok_or_else(|| self.strange(term))?,
-                Bound::Ground(number) => number,
-            },
-            TermNode::App(fun, list) if list.is_empty() && Some(*fun) == source.find("n") => self.ground.int(self.scope.frame.n.into()),
-            TermNode::App(fun, list) if self.scope.short.is_some() && list.iter().all(|&t| source.sort(t).element().is_none()) => {
+            TermNode::Var(var) => {
+                match self.environment.get(var).cloned().ok_or_else(|| self.strange(term))? {
+                    Bound::Element(element) => {
+                        self.literal(&element).ok_or_else(|| self.strange(term))?
+                    }
+                    Bound::Ground(number) => number,
+                }
+            }
+            TermNode::App(fun, list) if list.is_empty() && Some(*fun) == source.find("n") => {
+                self.ground.int(self.scope.frame.n.into())
+            }
+            TermNode::App(fun, list)
+                if self.scope.short.is_some()
+                    && list.iter().all(|&t| source.sort(t).element().is_none()) =>
+            {
                 let mut arguments = self.all(list)?;
                 self.select(*fun, &mut arguments, 0)
             }
             TermNode::App(fun, list) => {
-                let arguments = list.iter().map(|&t| self.argument(t)).collect::<Result<Vec<_>, _>>()?;
+                let arguments =
+                    list.iter().map(|&t| self.argument(t)).collect::<Result<Vec<_>, _>>()?;
                 self.apply(*fun, &arguments)
             }
             TermNode::Not(a) => {
@@ -152,7 +184,10 @@ impl Expander<'_> {
             TermNode::Card(set) => {
                 let members = self.members(*set)?;
                 let (zero, one) = (self.ground.int(0), self.ground.int(1));
-                let parts: Vec<Term> = members.into_iter().map(|(_, inside)| self.ground.ite(inside, one, zero)).collect();
+                let parts: Vec<Term> = members
+                    .into_iter()
+                    .map(|(_, inside)| self.ground.ite(inside, one, zero))
+                    .collect();
                 self.ground.add(parts)
             }
             TermNode::Comprehension(..) => return Err(self.strange(term)),
@@ -200,8 +235,10 @@ impl Expander<'_> {
     fn elements(&self, sort: Sort) -> Result<Vec<Element>, Obstacle> {
         match sort.is_number() {
             true => {
-                // Inside other quantifiers a bit more, so that `∀v ∃w. v < w` does not fail at the largest number.
-                let is_number = |b: &&Bound| matches!(b, Bound::Element(Element::Number(_)) | Bound::Ground(_));
+                // Inside other quantifiers a bit more, so that `∀v ∃w. v < w` does not fail at the
+                // largest number.
+                let is_number =
+                    |b: &&Bound| matches!(b, Bound::Element(Element::Number(_)) | Bound::Ground(_));
                 let around = self.environment.values().filter(is_number).count() as i64;
                 Ok(self.scope.tried(around + 1).map(Element::Number).collect())
             }
@@ -211,7 +248,9 @@ impl Expander<'_> {
     /// What the functions say that have values of this sort.
     fn witnesses(&mut self, sort: Sort) -> Result<Vec<Bound>, Obstacle> {
         let mut found = vec![];
-        for &fun in self.scope.witnesses.iter().filter(|fun| self.source.symbol(**fun).result == sort) {
+        for &fun in
+            self.scope.witnesses.iter().filter(|fun| self.source.symbol(**fun).result == sort)
+        {
             for key in self.scope.frame.keys(self.source, fun).ok_or(Obstacle::TooLarge)? {
                 found.push(Bound::Ground(self.entry(fun, &key)?));
             }
@@ -225,7 +264,9 @@ impl Expander<'_> {
             Element::Number(value) => self.ground.int(*value),
             Element::Member(k) => self.ground.int((*k).into()),
             Element::Set(set) => {
-                let digit = |e: &Element| if let Element::Member(k) = e { 1i64.checked_shl(*k) } else { None };
+                let digit = |e: &Element| {
+                    if let Element::Member(k) = e { 1i64.checked_shl(*k) } else { None }
+                };
                 let mask = set.iter().map(digit).sum::<Option<i64>>()?;
                 self.ground.int(mask)
             }
@@ -248,7 +289,9 @@ impl Expander<'_> {
             let zero = self.ground.int(0);
             let mut digits = Vec::new();
             for (element, inside) in members {
-                let digit = self.literal(&Element::Set(BTreeSet::from([element]))).ok_or_else(|| self.strange(term))?;
+                let digit = self
+                    .literal(&Element::Set(BTreeSet::from([element])))
+                    .ok_or_else(|| self.strange(term))?;
                 digits.push(self.ground.ite(inside, digit, zero));
             }
             return Ok(self.ground.add(digits));
@@ -285,7 +328,11 @@ impl Expander<'_> {
             None => {
                 let mut sorts: Vec<Sort> = symbol.arguments.iter().map(|&s| plain(s)).collect();
                 sorts.extend(symbol.result.element().map(plain));
-                let result = if symbol.result.element().is_some() { Sort::Bool } else { plain(symbol.result) };
+                let result = if symbol.result.element().is_some() {
+                    Sort::Bool
+                } else {
+                    plain(symbol.result)
+                };
                 let declared = self.ground.declare(&symbol.name, &sorts, result, Role::Given);
                 self.symbols.insert(fun, declared);
                 declared
@@ -299,7 +346,8 @@ impl Expander<'_> {
         let source = self.source;
         match source.node(set) {
             TermNode::App(fun, list) => {
-                let mut arguments = list.iter().map(|&t| self.argument(t)).collect::<Result<Vec<_>, _>>()?;
+                let mut arguments =
+                    list.iter().map(|&t| self.argument(t)).collect::<Result<Vec<_>, _>>()?;
                 arguments.push(element);
                 let inside = self.apply(*fun, &arguments);
                 match source.symbol(*fun).result.element().is_some_and(Sort::is_number) {
@@ -311,7 +359,10 @@ impl Expander<'_> {
                 }
             }
             TermNode::Var(var) => {
-                let Some(Bound::Element(Element::Set(set))) = self.environment.get(var).cloned() else { return Err(self.strange(set)) };
+                let Some(Bound::Element(Element::Set(set))) = self.environment.get(var).cloned()
+                else {
+                    return Err(self.strange(set));
+                };
                 let mut cases = Vec::new();
                 for one in &set {
                     let literal = self.literal(one).ok_or(Obstacle::TooLarge)?;
@@ -358,10 +409,12 @@ impl Expander<'_> {
         }
         Ok(conditions)
     }
-    /// That a map or set in the state has finitely many keys: a predicate is false of the numbers that its table does not tell apart.
+    /// That a map or set in the state has finitely many keys: a predicate is false of the numbers
+    /// that its table does not tell apart.
     fn finite(&mut self, fun: Fun) -> Result<Vec<Term>, Obstacle> {
         let symbol = self.source.symbol(fun);
-        let is_free = symbol.role == Role::State || (symbol.role == Role::Given && self.scope.short.is_some());
+        let is_free = symbol.role == Role::State
+            || (symbol.role == Role::Given && self.scope.short.is_some());
         let mut conditions = vec![];
         if is_free && symbol.result == Sort::Bool && keys::is_collection(symbol) {
             for key in self.scope.frame.keys(self.source, fun).ok_or(Obstacle::TooLarge)? {
@@ -373,15 +426,20 @@ impl Expander<'_> {
         }
         Ok(conditions)
     }
-    /// Elements of opaque sorts are interchangeable, and of all models that differ by a permutation one is enough: along the tables of
-    /// functions of processes, an element occurs only after all that are smaller have. (No formula names an element: where `expand`
-    /// writes one, a quantifier writes all.)
+    /// Elements of opaque sorts are interchangeable, and of all models that differ by a permutation
+    /// one is enough: along the tables of functions of processes, an element occurs only after all
+    /// that are smaller have. (No formula names an element: where `expand` writes one, a quantifier
+    /// writes all.)
     pub(super) fn canonical(&mut self) -> Result<Vec<Term>, Obstacle> {
         let mut conditions = Vec::new();
         let mut before: BTreeMap<Sort, Vec<Term>> = BTreeMap::new();
         for (fun, _) in self.symbols.clone() {
             let symbol = self.source.symbol(fun);
-            let (Sort::Opaque(_), Some(size)) = (symbol.result, self.scope.frame.size(symbol.result)) else { continue };
+            let (Sort::Opaque(_), Some(size)) =
+                (symbol.result, self.scope.frame.size(symbol.result))
+            else {
+                continue;
+            };
             if symbol.arguments.iter().any(|sort| *sort != Sort::Process) {
                 continue;
             }
@@ -390,7 +448,8 @@ impl Expander<'_> {
                 let earlier = before.entry(symbol.result).or_default();
                 for k in 1..i64::from(size) {
                     let (smaller, this) = (self.ground.int(k - 1), self.ground.int(k));
-                    let occurs = earlier.iter().map(|one| self.ground.eq(*one, smaller)).collect::<Vec<_>>();
+                    let occurs =
+                        earlier.iter().map(|one| self.ground.eq(*one, smaller)).collect::<Vec<_>>();
                     let (occurs, is_this) = (self.ground.or(occurs), self.ground.eq(value, this));
                     conditions.push(self.ground.implies(is_this, occurs));
                 }
@@ -404,22 +463,31 @@ impl Expander<'_> {
         let arguments = self.place(fun, key)?;
         Ok(self.apply(fun, &arguments))
     }
-    /// The arguments in `ground` of one place of a function's table, and perhaps of an element of its value.
+    /// The arguments in `ground` of one place of a function's table, and perhaps of an element of
+    /// its value.
     pub(super) fn place(&mut self, fun: Fun, key: &[Element]) -> Result<Vec<Term>, Obstacle> {
         let symbol = self.source.symbol(fun);
-        let is_selected = symbol.arguments.iter().chain([&symbol.result]).all(|sort| sort.element().is_none());
+        let is_selected =
+            symbol.arguments.iter().chain([&symbol.result]).all(|sort| sort.element().is_none());
         let argument = |(position, element): (usize, &Element)| match element {
-            Element::Number(k) if is_selected && !self.told_apart(fun, position).any(|known| known == *k) => {
+            Element::Number(k)
+                if is_selected && !self.told_apart(fun, position).any(|known| known == *k) =>
+            {
                 self.literal(&Element::Elsewhere)
             }
             _ => self.literal(element),
         };
         key.iter().enumerate().map(argument).collect::<Option<Vec<_>>>().ok_or(Obstacle::TooLarge)
     }
-    /// Gives each of these functions a table, also those that only occur where the bounds decide a formula.
+    /// Gives each of these functions a table, also those that only occur where the bounds decide a
+    /// formula.
     pub(super) fn declare(&mut self, functions: &BTreeSet<Fun>) -> Result<(), Obstacle> {
-        for &fun in functions.iter().filter(|&&fun| self.source.symbol(fun).result.element().is_none()) {
-            if let Some(key) = self.scope.frame.keys(self.source, fun).ok_or(Obstacle::TooLarge)?.first() {
+        for &fun in
+            functions.iter().filter(|&&fun| self.source.symbol(fun).result.element().is_none())
+        {
+            if let Some(key) =
+                self.scope.frame.keys(self.source, fun).ok_or(Obstacle::TooLarge)?.first()
+            {
                 self.entry(fun, key)?;
             }
         }

@@ -20,10 +20,16 @@ pub(super) fn ask(
     scope: &Scope,
     expanded: &[Term],
 ) -> Result<Option<Model>, Obstacle> {
-    let declared: Vec<String> = expander.symbols.values().filter_map(|&fun| declaration(expander.ground.symbol(fun))).collect();
+    let declared: Vec<String> = expander
+        .symbols
+        .values()
+        .filter_map(|&fun| declaration(expander.ground.symbol(fun)))
+        .collect();
     declared.iter().for_each(|command| solver.send(command));
     let formula = expander.ground.and(expanded.iter().copied());
-    let commands = Writer::default().assert(&expander.ground, formula).map_err(|at| Obstacle::Strange(expander.ground.show(at.0)))?;
+    let commands = Writer::default()
+        .assert(&expander.ground, formula)
+        .map_err(|at| Obstacle::Strange(expander.ground.show(at.0)))?;
     commands.iter().for_each(|command| solver.send(command));
     match solver.check().map_err(Obstacle::Solver)? {
         Answer::Sat => {}
@@ -51,8 +57,12 @@ fn table(
     // One question for each entry, and for a set one for each element that may be in it.
     let element = symbol.result.element();
     let elements: Vec<Option<Element>> = match element {
-        Some(sort) if sort.is_number() => frame.numbers.iter().map(|&k| Some(Element::Number(k))).collect(),
-        Some(sort) => frame.elements(sort).ok_or(Obstacle::TooLarge)?.into_iter().map(Some).collect(),
+        Some(sort) if sort.is_number() => {
+            frame.numbers.iter().map(|&k| Some(Element::Number(k))).collect()
+        }
+        Some(sort) => {
+            frame.elements(sort).ok_or(Obstacle::TooLarge)?.into_iter().map(Some).collect()
+        }
         None => vec![None],
     };
     let mut questions = Vec::new();
@@ -72,7 +82,12 @@ fn table(
 }
 
 /// `(x 0)`: one entry, as a term of the solver.
-fn question(expander: &mut Expander<'_>, fun: Fun, ground: Fun, place: &[Element]) -> Result<String, Obstacle> {
+fn question(
+    expander: &mut Expander<'_>,
+    fun: Fun,
+    ground: Fun,
+    place: &[Element],
+) -> Result<String, Obstacle> {
     let arguments = expander.place(fun, place)?;
     let shown: Vec<String> = arguments
         .iter()
@@ -86,7 +101,8 @@ fn question(expander: &mut Expander<'_>, fun: Fun, ground: Fun, place: &[Element
 }
 
 fn value(sort: Sort, elements: &[Option<Element>], values: &[Sexp]) -> Result<Element, Obstacle> {
-    let unreadable = || Obstacle::Rejected("its values are neither integers nor truth values".to_string());
+    let unreadable =
+        || Obstacle::Rejected("its values are neither integers nor truth values".to_string());
     if sort.element().is_some() {
         let mut set = BTreeSet::new();
         for (element, value) in elements.iter().flatten().zip(values) {

@@ -21,8 +21,8 @@ pub enum Element {
 /// Values by arguments. Every combination of arguments has one.
 pub type Table = BTreeMap<Vec<Element>, Element>;
 
-/// A structure with `n` processes. The number sorts are all integers; a function of numbers has the same value for all numbers that are
-/// not in `numbers`.
+/// A structure with `n` processes. The number sorts are all integers; a function of numbers has the
+/// same value for all numbers that are not in `numbers`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Model {
     /// How many processes there are.
@@ -58,7 +58,15 @@ impl Model {
     /// All subsets of a finite sort; none where there are too many.
     pub(super) fn subsets(&self, element: Sort) -> Option<Vec<Element>> {
         let size = self.size(element).filter(|&size| size <= super::MOST_MEMBERS_FOR_SUBSETS)?;
-        Some((0..1u32 << size).map(|mask| Element::Set((0..size).filter(|k| mask >> k & 1 == 1).map(Element::Member).collect())).collect())
+        Some(
+            (0..1u32 << size)
+                .map(|mask| {
+                    Element::Set(
+                        (0..size).filter(|k| mask >> k & 1 == 1).map(Element::Member).collect(),
+                    )
+                })
+                .collect(),
+        )
     }
     /// All elements of a sort that has few.
     pub(super) fn elements(&self, sort: Sort) -> Option<Vec<Element>> {
@@ -74,10 +82,20 @@ impl Model {
         let mut keys = vec![Vec::new()];
         for &sort in &terms.symbol(fun).arguments {
             let elements = match sort.is_number() {
-                true => self.numbers.iter().map(|&k| Element::Number(k)).chain([Element::Elsewhere]).collect(),
+                true => self
+                    .numbers
+                    .iter()
+                    .map(|&k| Element::Number(k))
+                    .chain([Element::Elsewhere])
+                    .collect(),
                 false => self.elements(sort)?,
             };
-            keys = keys.iter().flat_map(|key| elements.iter().map(|e| key.iter().cloned().chain([e.clone()]).collect())).collect();
+            keys = keys
+                .iter()
+                .flat_map(|key| {
+                    elements.iter().map(|e| key.iter().cloned().chain([e.clone()]).collect())
+                })
+                .collect();
             if keys.len() > super::MOST_ENTRIES {
                 return None;
             }

@@ -1,4 +1,5 @@
-//! Prints a model: the symbols that do not depend on a process, then a row for each process, then the rest.
+//! Prints a model: the symbols that do not depend on a process, then a row for each process, then
+//! the rest.
 //!
 //! ```text
 //! n = 2
@@ -18,17 +19,30 @@ impl Model {
         let mut lines = vec![format!("n = {}", self.n)];
         for k in 0..terms.opaque_sorts() {
             let sort = Sort::Opaque(k);
-            let elements = (0..self.size(sort).unwrap_or(0)).map(|e| self.element(terms, sort, &Element::Member(e)));
-            lines.push(format!("{} = {{{}}}", terms.sort_name(sort), elements.collect::<Vec<_>>().join(", ")));
+            let elements = (0..self.size(sort).unwrap_or(0))
+                .map(|e| self.element(terms, sort, &Element::Member(e)));
+            lines.push(format!(
+                "{} = {{{}}}",
+                terms.sort_name(sort),
+                elements.collect::<Vec<_>>().join(", ")
+            ));
         }
-        let tables: Vec<(Fun, &Table)> = self.tables.iter().map(|(&fun, table)| (fun, table)).collect();
-        let (constants, functions): (Vec<_>, Vec<_>) = tables.into_iter().partition(|(fun, _)| terms.symbol(*fun).arguments.is_empty());
+        let tables: Vec<(Fun, &Table)> =
+            self.tables.iter().map(|(&fun, table)| (fun, table)).collect();
+        let (constants, functions): (Vec<_>, Vec<_>) =
+            tables.into_iter().partition(|(fun, _)| terms.symbol(*fun).arguments.is_empty());
         for (fun, table) in constants {
-            let values = table.values().map(|value| self.element(terms, terms.symbol(fun).result, value));
-            lines.push(format!("{} = {}", terms.symbol(fun).name, values.collect::<Vec<_>>().join(" ")));
+            let values =
+                table.values().map(|value| self.element(terms, terms.symbol(fun).result, value));
+            lines.push(format!(
+                "{} = {}",
+                terms.symbol(fun).name,
+                values.collect::<Vec<_>>().join(" ")
+            ));
         }
-        let (columns, others): (Vec<_>, Vec<_>) =
-            functions.into_iter().partition(|(fun, _)| terms.symbol(*fun).arguments == [Sort::Process]);
+        let (columns, others): (Vec<_>, Vec<_>) = functions
+            .into_iter()
+            .partition(|(fun, _)| terms.symbol(*fun).arguments == [Sort::Process]);
         lines.extend(self.rows(terms, &columns));
         for (fun, table) in others {
             lines.push(format!("{}: {}", terms.symbol(fun).name, self.entries(terms, fun, table)));
@@ -46,11 +60,14 @@ impl Model {
         for p in 0..self.n {
             let value = |(fun, table): &(Fun, &Table)| {
                 let value = table.get([Element::Member(p)].as_slice());
-                value.map_or_else(String::new, |value| self.element(terms, terms.symbol(*fun).result, value))
+                value.map_or_else(String::new, |value| {
+                    self.element(terms, terms.symbol(*fun).result, value)
+                })
             };
             cells.push(std::iter::once(format!("p{p}")).chain(columns.iter().map(value)).collect());
         }
-        let width = |column: usize| cells.iter().map(|row| row[column].chars().count()).max().unwrap_or(0);
+        let width =
+            |column: usize| cells.iter().map(|row| row[column].chars().count()).max().unwrap_or(0);
         let widths: Vec<usize> = (0..=columns.len()).map(width).collect();
         let line = |row: &Vec<String>| {
             let padded = row.iter().zip(&widths).map(|(cell, &width)| format!("{cell:width$}"));
@@ -68,11 +85,18 @@ impl Model {
             .iter()
             .filter(|(_, value)| Some(*value) != usual)
             .map(|(key, value)| {
-                let key: Vec<String> = symbol.arguments.iter().zip(key).map(|(&sort, e)| self.element(terms, sort, e)).collect();
+                let key: Vec<String> = symbol
+                    .arguments
+                    .iter()
+                    .zip(key)
+                    .map(|(&sort, e)| self.element(terms, sort, e))
+                    .collect();
                 format!("{} ↦ {}", key.join(", "), self.element(terms, symbol.result, value))
             })
             .collect();
-        parts.extend(usual.map(|value| format!("else {}", self.element(terms, symbol.result, value))));
+        parts.extend(
+            usual.map(|value| format!("else {}", self.element(terms, symbol.result, value))),
+        );
         parts.join("; ")
     }
     /// An element as people write it: `p0`, `yes`, `{1, 2}`.
@@ -84,7 +108,8 @@ impl Model {
             Element::Member(k) => format!("{}{k}", terms.sort_name(sort)),
             Element::Set(set) => {
                 let inner = sort.element().unwrap_or(sort);
-                let elements: Vec<String> = set.iter().map(|e| self.element(terms, inner, e)).collect();
+                let elements: Vec<String> =
+                    set.iter().map(|e| self.element(terms, inner, e)).collect();
                 format!("{{{}}}", elements.join(", "))
             }
             Element::Elsewhere => "other".to_string(),

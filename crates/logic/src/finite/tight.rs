@@ -1,9 +1,11 @@
 //! The number of processes at which the thresholds of formulas leave least room.
 //!
-//! More than 2n/3 are 5 of 6, and 5 of 7: only the latter exceeds the threshold by the smallest margin. A quorum that is too small may show
-//! only where every quorum is that small, and that may be beyond the sizes that are searched first.
+//! More than 2n/3 are 5 of 6, and 5 of 7: only the latter exceeds the threshold by the smallest
+//! margin. A quorum that is too small may show only where every quorum is that small, and that may
+//! be beyond the sizes that are searched first.
 //!
-//! Worked example: `3·|A| > 2·n` and `2·|B| > n` both hold by the smallest margin with n = 7, as 3·5 − 2·7 = 1 and 2·4 − 7 = 1.
+//! Worked example: `3·|A| > 2·n` and `2·|B| > n` both hold by the smallest margin with n = 7, as
+//! 3·5 − 2·7 = 1 and 2·4 − 7 = 1.
 
 use crate::term::linear::difference;
 use crate::term::{Term, TermNode, Terms};
@@ -25,7 +27,8 @@ impl Threshold {
     }
 }
 
-/// The smallest of these sizes at which all thresholds of the formulas are tight; `None` without thresholds.
+/// The smallest of these sizes at which all thresholds of the formulas are tight; `None` without
+/// thresholds.
 pub fn tightest(terms: &Terms, formulas: &[Term], mut sizes: RangeInclusive<u32>) -> Option<u32> {
     let (mut all, mut seen, mut pending) = (BTreeSet::new(), BTreeSet::new(), formulas.to_vec());
     while let Some(term) = pending.pop() {
@@ -43,7 +46,9 @@ fn threshold(terms: &Terms, comparison: Term) -> Option<Threshold> {
     let (Some(a), Some(b), None) = (sum.next(), sum.next(), sum.next()) else { return None };
     let is_n = |term: Term| matches!(terms.node(term), TermNode::App(fun, _) if Some(*fun) == terms.find("n"));
     let ((_, part), (size, whole)) = if is_n(a.0) { (a, b) } else { (b, a) };
-    let fits = matches!(terms.node(size), TermNode::Card(_)) && part.signum() == -whole.signum() && (1..1 << 20).contains(&part.abs());
+    let fits = matches!(terms.node(size), TermNode::Card(_))
+        && part.signum() == -whole.signum()
+        && (1..1 << 20).contains(&part.abs());
     // Where the size has the smaller side, the opposite is the threshold.
     let strict = strict == (whole > 0);
     (fits && whole.abs() > 1).then_some(Threshold { part: part.abs(), whole: whole.abs(), strict })
@@ -58,13 +63,16 @@ mod tests {
     fn thresholds_are_tight_together() {
         let text = |formula: &str| {
             format!(
-                "(declare-sort Pid 0)(define-fun n () Int (set.card (as set.universe (Set Pid))))\
-                 (declare-fun A () (Set Pid))(declare-fun B () (Set Pid))(assert {formula})"
+                "(declare-sort Pid 0)(define-fun n () Int (set.card (as set.universe (Set \
+                 Pid))))(declare-fun A () (Set Pid))(declare-fun B () (Set Pid))(assert {formula})"
             )
         };
         for (formula, expected) in [
             ("(and (> (* 3 (set.card A)) (* 2 n)) (> (* 2 (set.card B)) n))", Some(7)),
-            ("(and (not (<= (* 3 (set.card A)) (* 2 n))) (not (<= (* 2 (set.card B)) n)))", Some(7)),
+            (
+                "(and (not (<= (* 3 (set.card A)) (* 2 n))) (not (<= (* 2 (set.card B)) n)))",
+                Some(7),
+            ),
             ("(> (* 4 (set.card A)) (* 3 n))", Some(5)),
             ("(>= (* 4 (set.card A)) (* 3 n))", Some(8)),
             ("(> (set.card A) (set.card B))", None),

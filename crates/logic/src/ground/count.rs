@@ -1,4 +1,5 @@
-//! Counting in a model: trivial facts, cuts, forced witnesses, realised cardinalities, in this order.
+//! Counting in a model: trivial facts, cuts, forced witnesses, realised cardinalities, in this
+//! order.
 
 use super::cut::{self, Candidate, Task, Type};
 use super::model::{Model, Value};
@@ -73,7 +74,9 @@ impl Engine<'_> {
         }
         self.pricer.open(self.terms, &counted.context);
         let found = match self.lemmas(&mut counted, last) {
-            Ok(false) if values && last != LastResort::StrictWitness => self.value_witness(model, relevant, level),
+            Ok(false) if values && last != LastResort::StrictWitness => {
+                self.value_witness(model, relevant, level)
+            }
             other => other,
         };
         self.pricer.close();
@@ -93,11 +96,12 @@ impl Engine<'_> {
         Ok(self.cuts(counted)? || self.pair_witness(counted)? || self.general_witness(counted)?)
     }
 
-    /// Keeps, of the known elements, only memberships that follow from the relevant literals: for each pair of sets only these block a
-    /// witness, not what the model happens to say of the rest.
+    /// Keeps, of the known elements, only memberships that follow from the relevant literals: for
+    /// each pair of sets only these block a witness, not what the model happens to say of the rest.
     fn weaken_known(&mut self, model: &mut Model, relevant: &Relevant, counted: &mut Counted) {
         let literals: BTreeSet<(Term, bool)> = relevant.literals.iter().copied().collect();
-        let known: Vec<Term> = relevant.terms.get(&Sort::Process).into_iter().flatten().map(|(&t, _)| t).collect();
+        let known: Vec<Term> =
+            relevant.terms.get(&Sort::Process).into_iter().flatten().map(|(&t, _)| t).collect();
         counted.blocking = known
             .into_iter()
             .map(|e| {
@@ -133,7 +137,8 @@ impl Engine<'_> {
     fn trivial(&mut self, model: &mut Model, relevant: &Relevant, level: u32) -> bool {
         let (zero, one, n) = (self.terms.int(0), self.terms.int(1), self.terms.n());
         let before = self.facts.len();
-        let sets: Vec<Term> = relevant.sets.iter().filter(|&(_, &g)| g <= level).map(|(&s, _)| s).collect();
+        let sets: Vec<Term> =
+            relevant.sets.iter().filter(|&(_, &g)| g <= level).map(|(&s, _)| s).collect();
         for set in sets {
             let element = self.terms.sort(set).element().expect("a set");
             let processes = element == Sort::Process;
@@ -145,7 +150,9 @@ impl Engine<'_> {
             let size = model.value(self.terms, card);
             let full = processes && size >= model.value(self.terms, n);
             let known: Vec<Term> = match relevant.terms.get(&element) {
-                Some(terms) if size <= 0 || full => terms.iter().filter(|&(_, &g)| g <= level).map(|(&t, _)| t).collect(),
+                Some(terms) if size <= 0 || full => {
+                    terms.iter().filter(|&(_, &g)| g <= level).map(|(&t, _)| t).collect()
+                }
                 _ => Vec::new(),
             };
             for e in known {
@@ -169,13 +176,16 @@ impl Engine<'_> {
         self.facts.len() > before
     }
 
-    /// Reads the model: the sets of processes that count, one for each functor and values of its arguments.
+    /// Reads the model: the sets of processes that count, one for each functor and values of its
+    /// arguments.
     fn counted(&mut self, model: &mut Model, relevant: &Relevant, level: u32) -> Counted {
-        let Counting { sets, generations, cards, rows, low, high } = Counting::read(self.terms, model, relevant, level, Sort::Process);
+        let Counting { sets, generations, cards, rows, low, high } =
+            Counting::read(self.terms, model, relevant, level, Sort::Process);
         let only = |a: &BTreeSet<usize>, b: &BTreeSet<usize>, inside: bool| -> Vec<(usize, bool)> {
             a.difference(b).map(|&s| (s, inside)).collect()
         };
-        let preferences = only(&low, &high, true).into_iter().chain(only(&high, &low, false)).collect();
+        let preferences =
+            only(&low, &high, true).into_iter().chain(only(&high, &low, false)).collect();
         let element = self.pricer.element;
         let context = Context {
             membership: sets.iter().map(|&set| self.membership(element, set)).collect(),
@@ -186,7 +196,12 @@ impl Engine<'_> {
             sets,
         };
         let (elements, all) = self.known_types(model, relevant, level, &context.sets);
-        let types = elements.iter().map(|(_, of)| of.clone()).collect::<BTreeSet<Type>>().into_iter().collect();
+        let types = elements
+            .iter()
+            .map(|(_, of)| of.clone())
+            .collect::<BTreeSet<Type>>()
+            .into_iter()
+            .collect();
         let n = self.terms.n();
         let n = model.value(self.terms, n);
         Counted {
@@ -206,8 +221,20 @@ impl Engine<'_> {
     }
 
     /// The distinct elements up to the level with their types, and the types of all.
-    fn known_types(&mut self, model: &mut Model, relevant: &Relevant, level: u32, sets: &[Term]) -> (Vec<(Term, Type)>, Vec<Type>) {
-        let mut known: Vec<(u32, Term)> = relevant.terms.get(&Sort::Process).into_iter().flatten().map(|(&t, &g)| (g, t)).collect();
+    fn known_types(
+        &mut self,
+        model: &mut Model,
+        relevant: &Relevant,
+        level: u32,
+        sets: &[Term],
+    ) -> (Vec<(Term, Type)>, Vec<Type>) {
+        let mut known: Vec<(u32, Term)> = relevant
+            .terms
+            .get(&Sort::Process)
+            .into_iter()
+            .flatten()
+            .map(|(&t, &g)| (g, t))
+            .collect();
         known.sort();
         let (mut elements, mut all, mut seen) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
         for (generation, e) in known {
@@ -228,16 +255,23 @@ impl Engine<'_> {
     }
 
     /// The clauses at the arbitrary element, other variables by one term for each value.
-    fn context_instances(&mut self, model: &mut Model, relevant: &Relevant, level: u32) -> Vec<(super::Instance, Term)> {
+    fn context_instances(
+        &mut self,
+        model: &mut Model,
+        relevant: &Relevant,
+        level: u32,
+    ) -> Vec<(super::Instance, Term)> {
         let mut pool: BTreeMap<Sort, Vec<(Term, u32)>> = BTreeMap::new();
         for (&sort, terms) in &relevant.terms {
             let mut list: Vec<(u32, Term)> = terms.iter().map(|(&t, &g)| (g, t)).collect();
             list.sort();
             let mut seen = BTreeSet::new();
-            let distinct = list.into_iter().filter(|&(_, t)| seen.insert(model.value(self.terms, t)));
+            let distinct =
+                list.into_iter().filter(|&(_, t)| seen.insert(model.value(self.terms, t)));
             pool.insert(sort, distinct.map(|(g, t)| (t, g)).collect());
         }
-        // Clauses over keys have too many instances. Where a lemma needs them, it names a witness, which gets those that matter.
+        // Clauses over keys have too many instances. Where a lemma needs them, it names a witness,
+        // which gets those that matter.
         let is_wanted = |number| !self.instances.ranges_over_keys(number);
         price::instances_at(self.terms, self.clauses, &pool, self.pricer.element, level, is_wanted)
     }
@@ -250,7 +284,9 @@ impl Engine<'_> {
             let mut proved = None;
             'elements: for exact in [false, true] {
                 while !self.late() && questions < MAX_QUESTIONS {
-                    let Some(candidate) = propose(counted, &counted.types, exact, &banned) else { break };
+                    let Some(candidate) = propose(counted, &counted.types, exact, &banned) else {
+                        break;
+                    };
                     questions += 1;
                     self.figures.prices += 1;
                     match self.pricer.ask(self.terms, &counted.context, &candidate)? {
@@ -273,20 +309,38 @@ impl Engine<'_> {
         Ok(cuts > 0)
     }
 
-    /// An element that two literals force: in A but not in B when |A| > |B|, in both when |A| + |B| > n.
+    /// An element that two literals force: in A but not in B when |A| > |B|, in both
+    /// when |A| + |B| > n.
     fn pair_witness(&mut self, counted: &Counted) -> Result<bool, SolverError> {
         let limit = counted.level.max(1);
-        let usable: Vec<usize> = (0..counted.generations.len()).filter(|&k| counted.generations[k] < limit).collect();
+        let usable: Vec<usize> =
+            (0..counted.generations.len()).filter(|&k| counted.generations[k] < limit).collect();
         let n = counted.n;
         let mut candidates = Vec::new();
         for &a in &usable {
             for &b in &usable {
                 for both in [false, true] {
                     let sizes = (counted.cards[a], counted.cards[b]);
-                    let violated = if both { a < b && sizes.0.saturating_add(sizes.1) > n } else { a != b && sizes.0 > sizes.1 };
-                    let bounded = counted.low.contains(&a) && if both { counted.low.contains(&b) } else { counted.high.contains(&b) };
-                    if violated && bounded && !counted.blocking.iter().any(|of| of[a] == Some(true) && of[b] == Some(both)) {
-                        candidates.push((counted.generations[a] + counted.generations[b], both, a, b));
+                    let violated = if both {
+                        a < b && sizes.0.saturating_add(sizes.1) > n
+                    } else {
+                        a != b && sizes.0 > sizes.1
+                    };
+                    let bounded = counted.low.contains(&a)
+                        && if both { counted.low.contains(&b) } else { counted.high.contains(&b) };
+                    if violated
+                        && bounded
+                        && !counted
+                            .blocking
+                            .iter()
+                            .any(|of| of[a] == Some(true) && of[b] == Some(both))
+                    {
+                        candidates.push((
+                            counted.generations[a] + counted.generations[b],
+                            both,
+                            a,
+                            b,
+                        ));
                     }
                 }
             }
@@ -309,10 +363,12 @@ impl Engine<'_> {
         Ok(false)
     }
 
-    /// The linear program over known elements only: what it refutes needs an element of another type, or there is none.
+    /// The linear program over known elements only: what it refutes needs an element of another
+    /// type, or there is none.
     fn general_witness(&mut self, counted: &Counted) -> Result<bool, SolverError> {
         let limit = counted.level.max(1);
-        let banned: BTreeSet<usize> = (0..counted.generations.len()).filter(|&k| counted.generations[k] >= limit).collect();
+        let banned: BTreeSet<usize> =
+            (0..counted.generations.len()).filter(|&k| counted.generations[k] >= limit).collect();
         for exact in [false, true] {
             let mut types = counted.all.clone();
             for _ in 0..MAX_TRIES {
@@ -346,7 +402,8 @@ impl Engine<'_> {
 
     /// What tells witness lemmas apart.
     fn key(&self, counted: &Counted, candidate: &Candidate) -> LemmaKey {
-        let sets: Vec<(i64, Term)> = candidate.support().map(|k| (candidate.a[k], counted.context.sets[k])).collect();
+        let sets: Vec<(i64, Term)> =
+            candidate.support().map(|k| (candidate.a[k], counted.context.sets[k])).collect();
         let exact: Vec<Term> = candidate.exact.iter().map(|&k| counted.elements[k].0).collect();
         (sets, candidate.b, exact)
     }
@@ -360,7 +417,13 @@ impl Engine<'_> {
         }
         for &e in &candidate.exact {
             let element = counted.elements[e].0;
-            let membership: Vec<Term> = counted.context.sets.clone().into_iter().map(|set| self.membership(element, set)).collect();
+            let membership: Vec<Term> = counted
+                .context
+                .sets
+                .clone()
+                .into_iter()
+                .map(|set| self.membership(element, set))
+                .collect();
             let weight = price::weight(self.terms, &membership, candidate);
             let b = self.terms.int(candidate.b);
             parts.push(self.terms.minus(b, weight));
@@ -382,7 +445,13 @@ impl Engine<'_> {
     }
 
     /// Asserts the rule for a candidate: with guards, or with a witness.
-    fn lemma(&mut self, counted: &Counted, candidate: &Candidate, guards: Vec<Term>, witness: Option<Fun>) {
+    fn lemma(
+        &mut self,
+        counted: &Counted,
+        candidate: &Candidate,
+        guards: Vec<Term>,
+        witness: Option<Fun>,
+    ) {
         let linear = self.linear(counted, candidate);
         let exact: Vec<Term> = candidate.exact.iter().map(|&k| counted.elements[k].0).collect();
         let mut escape = vec![linear];
@@ -406,23 +475,31 @@ impl Engine<'_> {
             sets: candidate.support().map(|k| (candidate.a[k], counted.context.sets[k])).collect(),
             bound: candidate.b,
             exact,
-            context: if witness.is_some() { Vec::new() } else { counted.context.instances.iter().map(|(i, _)| i.clone()).collect() },
+            context: if witness.is_some() {
+                Vec::new()
+            } else {
+                counted.context.instances.iter().map(|(i, _)| i.clone()).collect()
+            },
             guards,
             witness,
         };
         self.assert(formula, Why::Counting(lemma), sides);
     }
 
-    /// `w` exceeds the bound: a conjunction of memberships where nothing else can exceed it, else a sum.
+    /// `w` exceeds the bound: a conjunction of memberships where nothing else can exceed it, else a
+    /// sum.
     fn pattern(&mut self, counted: &Counted, candidate: &Candidate, w: Term) -> Term {
-        let membership: Vec<Term> = counted.context.sets.clone().into_iter().map(|set| self.membership(w, set)).collect();
+        let membership: Vec<Term> =
+            counted.context.sets.clone().into_iter().map(|set| self.membership(w, set)).collect();
         let most: i64 = candidate.a.iter().filter(|&&a| a > 0).sum();
         let least = candidate.support().map(|k| candidate.a[k].abs()).min().unwrap_or(0);
         if most - least > candidate.b {
             return price::exceeds(self.terms, &membership, candidate);
         }
-        let parts: Vec<Term> =
-            candidate.support().map(|k| if candidate.a[k] > 0 { membership[k] } else { self.terms.not(membership[k]) }).collect();
+        let parts: Vec<Term> = candidate
+            .support()
+            .map(|k| if candidate.a[k] > 0 { membership[k] } else { self.terms.not(membership[k]) })
+            .collect();
         self.terms.and(parts)
     }
 
@@ -436,7 +513,10 @@ impl Engine<'_> {
         let mut formulas = Vec::new();
         for k in 0..counted.types.len() {
             let name = format!("multiple_{k}");
-            let fun = self.terms.find(&name).unwrap_or_else(|| self.terms.declare(&name, &[], Sort::Int, Role::Witness));
+            let fun = self
+                .terms
+                .find(&name)
+                .unwrap_or_else(|| self.terms.declare(&name, &[], Sort::Int, Role::Witness));
             let multiple = self.terms.constant(fun);
             formulas.push(self.terms.le(zero, multiple));
             multiples.push(multiple);
@@ -445,7 +525,8 @@ impl Engine<'_> {
         let n = self.terms.n();
         formulas.push(self.terms.eq(n, total));
         for (k, &set) in counted.context.sets.iter().enumerate() {
-            let inside = counted.types.iter().zip(&multiples).filter(|(of, _)| of[k]).map(|(_, &m)| m);
+            let inside =
+                counted.types.iter().zip(&multiples).filter(|(of, _)| of[k]).map(|(_, &m)| m);
             let sum = self.terms.add(inside);
             let card = self.terms.card(set);
             formulas.push(self.terms.eq(card, sum));
@@ -462,8 +543,14 @@ impl Engine<'_> {
     }
 }
 
-/// The truth value of a membership as far as the relevant literals determine it; comparisons of numbers are the model's.
-pub(super) fn follows(terms: &Terms, model: &mut Model, literals: &BTreeSet<(Term, bool)>, formula: Term) -> Option<bool> {
+/// The truth value of a membership as far as the relevant literals determine it; comparisons of
+/// numbers are the model's.
+pub(super) fn follows(
+    terms: &Terms,
+    model: &mut Model,
+    literals: &BTreeSet<(Term, bool)>,
+    formula: Term,
+) -> Option<bool> {
     for value in [true, false] {
         if literals.contains(&(formula, value)) {
             return Some(value);
@@ -474,7 +561,8 @@ pub(super) fn follows(terms: &Terms, model: &mut Model, literals: &BTreeSet<(Ter
         TermNode::Not(a) => follows(terms, model, literals, a).map(|v| !v),
         TermNode::And(list) | TermNode::Or(list) => {
             let decisive = matches!(terms.node(formula), TermNode::Or(_));
-            let values: Vec<Option<bool>> = list.iter().map(|&p| follows(terms, model, literals, p)).collect();
+            let values: Vec<Option<bool>> =
+                list.iter().map(|&p| follows(terms, model, literals, p)).collect();
             if values.contains(&Some(decisive)) {
                 Some(decisive)
             } else {
@@ -486,7 +574,22 @@ pub(super) fn follows(terms: &Terms, model: &mut Model, literals: &BTreeSet<(Ter
     }
 }
 
-fn propose(counted: &Counted, types: &[Type], exact: bool, banned: &BTreeSet<usize>) -> Option<Candidate> {
-    let elements: Vec<Type> = if exact { counted.elements.iter().map(|(_, of)| of.clone()).collect() } else { Vec::new() };
-    cut::propose(&Task { rows: &counted.rows, generations: &counted.generations, types, elements: &elements, banned })
+fn propose(
+    counted: &Counted,
+    types: &[Type],
+    exact: bool,
+    banned: &BTreeSet<usize>,
+) -> Option<Candidate> {
+    let elements: Vec<Type> = if exact {
+        counted.elements.iter().map(|(_, of)| of.clone()).collect()
+    } else {
+        Vec::new()
+    };
+    cut::propose(&Task {
+        rows: &counted.rows,
+        generations: &counted.generations,
+        types,
+        elements: &elements,
+        banned,
+    })
 }

@@ -6,14 +6,16 @@
 //! Σ a_i·|S_i| + Σ_{e ∈ E} (b − Σ_i a_i·[e ∈ S_i]) ≤ b·n   ∨   some element w has Σ_i a_i·[w ∈ S_i] > b
 //! ```
 //!
-//! If no element exceeds b, every element contributes at most b, and each e ∈ E exactly its own sum. Every counting argument of the
-//! literature on quorums is an instance: two majorities meet, `A ⊆ B ⇒ |A| ≤ |B|`, k sets larger than (k−1)/k of n have a common
-//! element.
+//! If no element exceeds b, every element contributes at most b, and each e ∈ E exactly its own
+//! sum. Every counting argument of the literature on quorums is an instance: two majorities meet,
+//! `A ⊆ B ⇒ |A| ≤ |B|`, k sets larger than (k−1)/k of n have a common element.
 //!
-//! A **type** lists the sets that an element is in. The relevant linear literals L are refuted by counting when no distribution of n
-//! elements over the admissible types has the cardinalities that L asks for; Farkas' lemma then gives (a, b) as a combination of rows of L.
-//! [`propose`] finds the sparsest such combination for the types known so far; the caller then asks the solver whether an element of
-//! another type exceeds b. If none does, the rule's first disjunct is a lemma; otherwise the type is new and the search goes on.
+//! A **type** lists the sets that an element is in. The relevant linear literals L are refuted by
+//! counting when no distribution of n elements over the admissible types has the cardinalities that
+//! L asks for; Farkas' lemma then gives (a, b) as a combination of rows of L. [`propose`] finds the
+//! sparsest such combination for the types known so far; the caller then asks the solver whether an
+//! element of another type exceeds b. If none does, the rule's first disjunct is a lemma; otherwise
+//! the type is new and the search goes on.
 
 use super::lp::{self, Bound};
 use super::rows::{Row, Unknown};
@@ -60,18 +62,21 @@ pub struct Task<'a> {
 
 /// The cheapest candidate that contradicts the rows for the known types; `None` when there is none.
 pub fn propose(task: &Task<'_>) -> Option<Candidate> {
-    let used: Vec<usize> = (0..task.generations.len()).filter(|k| !task.banned.contains(k)).collect();
+    let used: Vec<usize> =
+        (0..task.generations.len()).filter(|k| !task.banned.contains(k)).collect();
     if used.is_empty() {
         return None;
     }
     let layout = Layout { sets: used.len(), elements: task.elements.len() };
     let constraints = constraints(task, &used, &layout);
-    let weights: Vec<f64> = used.iter().map(|&k| 1.0 + 0.25 * f64::from(task.generations[k])).collect();
+    let weights: Vec<f64> =
+        used.iter().map(|&k| 1.0 + 0.25 * f64::from(task.generations[k])).collect();
     let first = lp::minimise(&layout.cost(&weights, task.rows.len()), &constraints)?;
     // Once more with weights that favour what is already large: fewer sets.
     let size = |k: usize| (first[k] - first[layout.sets + k]).abs();
     let largest = (0..layout.sets).map(size).fold(1e-12, f64::max);
-    let sparse: Vec<f64> = weights.iter().enumerate().map(|(k, w)| w / (size(k) / largest + 0.05)).collect();
+    let sparse: Vec<f64> =
+        weights.iter().enumerate().map(|(k, w)| w / (size(k) / largest + 0.05)).collect();
     let second = lp::minimise(&layout.cost(&sparse, task.rows.len()), &constraints);
     second.iter().chain([&first]).find_map(|solution| read(task, &used, &layout, solution))
 }
@@ -121,7 +126,8 @@ fn constraints(task: &Task<'_>, used: &[usize], layout: &Layout) -> Vec<lp::Row>
         rows.push(lp::Row { coefficients, bound: Bound::AtMost, right: 0.0 });
     }
     // The multipliers combine the rows to Σ a·|S| − b·n ≥ ..: every other unknown cancels.
-    let unknowns: BTreeSet<Unknown> = task.rows.iter().flat_map(|r| r.coefficients.keys().copied()).collect();
+    let unknowns: BTreeSet<Unknown> =
+        task.rows.iter().flat_map(|r| r.coefficients.keys().copied()).collect();
     let own = (0..used.len()).map(|k| Unknown::Card(used[k])).chain([Unknown::Size]);
     for unknown in unknowns.into_iter().chain(own).collect::<BTreeSet<Unknown>>() {
         let mut coefficients: Vec<(usize, f64)> = Vec::new();
@@ -141,14 +147,18 @@ fn constraints(task: &Task<'_>, used: &[usize], layout: &Layout) -> Vec<lp::Row>
         }
         rows.push(lp::Row { coefficients, bound: Bound::Equal, right: 0.0 });
     }
-    let mut gain: Vec<(usize, f64)> = (0..task.elements.len()).map(|k| (layout.slack(k), -1.0)).collect();
-    gain.extend(task.rows.iter().enumerate().map(|(l, row)| (layout.multiplier(l), -(row.at_least as f64))));
+    let mut gain: Vec<(usize, f64)> =
+        (0..task.elements.len()).map(|k| (layout.slack(k), -1.0)).collect();
+    gain.extend(
+        task.rows.iter().enumerate().map(|(l, row)| (layout.multiplier(l), -(row.at_least as f64))),
+    );
     rows.push(lp::Row { coefficients: gain, bound: Bound::AtMost, right: -1.0 });
     rows
 }
 
 fn read(task: &Task<'_>, used: &[usize], layout: &Layout, solution: &[f64]) -> Option<Candidate> {
-    let mut direction: Vec<f64> = (0..layout.sets).map(|k| solution[k] - solution[layout.sets + k]).collect();
+    let mut direction: Vec<f64> =
+        (0..layout.sets).map(|k| solution[k] - solution[layout.sets + k]).collect();
     direction.push(solution[layout.b()] - solution[layout.b() + 1]);
     let whole = lp::integers(&direction)?;
     let mut a = vec![0; task.generations.len()];
@@ -160,7 +170,9 @@ fn read(task: &Task<'_>, used: &[usize], layout: &Layout, solution: &[f64]) -> O
         candidate.b = most;
     }
     candidate.exact = (0..task.elements.len())
-        .filter(|&k| solution[layout.slack(k)] > 1e-7 && candidate.b > candidate.weight(&task.elements[k]))
+        .filter(|&k| {
+            solution[layout.slack(k)] > 1e-7 && candidate.b > candidate.weight(&task.elements[k])
+        })
         .collect();
     candidate.a.iter().any(|&x| x != 0).then_some(candidate)
 }
@@ -172,7 +184,8 @@ mod tests {
     use std::collections::{BTreeMap, BTreeSet};
 
     fn row(cards: &[(usize, i64)], n: i64, at_least: i64) -> Row {
-        let mut coefficients: BTreeMap<Unknown, i64> = cards.iter().map(|&(k, c)| (Unknown::Card(k), c)).collect();
+        let mut coefficients: BTreeMap<Unknown, i64> =
+            cards.iter().map(|&(k, c)| (Unknown::Card(k), c)).collect();
         coefficients.insert(Unknown::Size, n);
         Row { coefficients, at_least }
     }
@@ -182,20 +195,39 @@ mod tests {
     fn two_majorities() {
         let rows = [row(&[(0, 2)], -1, 1), row(&[(1, 2)], -1, 1)];
         let types = [vec![false, false], vec![true, false], vec![false, true]];
-        let task = Task { rows: &rows, generations: &[0, 0], types: &types, elements: &[], banned: &BTreeSet::new() };
+        let task = Task {
+            rows: &rows,
+            generations: &[0, 0],
+            types: &types,
+            elements: &[],
+            banned: &BTreeSet::new(),
+        };
         assert_eq!(propose(&task), Some(Candidate { a: vec![1, 1], b: 1, exact: Vec::new() }));
-        let with_common = [vec![false, false], vec![true, false], vec![false, true], vec![true, true]];
+        let with_common =
+            [vec![false, false], vec![true, false], vec![false, true], vec![true, true]];
         assert_eq!(propose(&Task { types: &with_common, ..task }), None);
     }
 
     /// |A| ≥ |B| and B has an element that A lacks, while A ⊆ B: only the exact element refutes it.
     #[test]
     fn a_proper_subset_is_smaller() {
-        let rows = [Row { coefficients: BTreeMap::from([(Unknown::Card(0), 1), (Unknown::Card(1), -1)]), at_least: 0 }];
+        let rows = [Row {
+            coefficients: BTreeMap::from([(Unknown::Card(0), 1), (Unknown::Card(1), -1)]),
+            at_least: 0,
+        }];
         let types = [vec![false, false], vec![true, true], vec![false, true]];
         let elements = [vec![false, true]];
-        let without = Task { rows: &rows, generations: &[0, 0], types: &types, elements: &[], banned: &BTreeSet::new() };
+        let without = Task {
+            rows: &rows,
+            generations: &[0, 0],
+            types: &types,
+            elements: &[],
+            banned: &BTreeSet::new(),
+        };
         assert_eq!(propose(&without), None);
-        assert_eq!(propose(&Task { elements: &elements, ..without }), Some(Candidate { a: vec![1, -1], b: 0, exact: vec![0] }));
+        assert_eq!(
+            propose(&Task { elements: &elements, ..without }),
+            Some(Candidate { a: vec![1, -1], b: 0, exact: vec![0] })
+        );
     }
 }

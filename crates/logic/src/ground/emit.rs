@@ -1,8 +1,9 @@
 //! Ground terms as SMT-LIB, long subterms written once.
 //!
-//! A term whose text is long becomes a macro, `(define-fun t17 () Bool (and ..))`, so that a formula has about the size of its graph;
-//! short ones are repeated, as a solver spends more on a macro than on reading a short term again. `|S(a)|` is the application
-//! `card_S(a)`, `e ∈ S(a)` is `in_S(e, a)`. Symbols and macros belong to the solver's current scope; [`Emitter::mark`] and
+//! A term whose text is long becomes a macro, `(define-fun t17 () Bool (and ..))`, so that a
+//! formula has about the size of its graph; short ones are repeated, as a solver spends more on a
+//! macro than on reading a short term again. `|S(a)|` is the application `card_S(a)`, `e ∈ S(a)` is
+//! `in_S(e, a)`. Symbols and macros belong to the solver's current scope; [`Emitter::mark`] and
 //! [`Emitter::rewind`] follow its push and pop.
 
 use super::model::{Key, application};
@@ -101,28 +102,35 @@ impl Emitter {
         text
     }
 
-    /// The solver's symbol, declared when new. Two prefixes that no symbol of a problem has keep the three kinds apart.
+    /// The solver's symbol, declared when new. Two prefixes that no symbol of a problem has keep
+    /// the three kinds apart.
     fn symbol(&mut self, terms: &Terms, key: Key, arguments: &[Term], out: &mut String) -> String {
         let (Key::Function(fun) | Key::Card(fun) | Key::Member(fun)) = key;
         let symbol = terms.symbol(fun);
         let (name, sorts, result) = match key {
-            Key::Function(_) => (format!("f_{}", symbol.name), symbol.arguments.clone(), symbol.result),
+            Key::Function(_) => {
+                (format!("f_{}", symbol.name), symbol.arguments.clone(), symbol.result)
+            }
             Key::Card(_) => (format!("card_{}", symbol.name), symbol.arguments.clone(), Sort::Int),
             Key::Member(_) => {
                 let element = symbol.result.element().expect("a set");
-                let sorts = std::iter::once(element).chain(symbol.arguments.iter().copied()).collect();
+                let sorts =
+                    std::iter::once(element).chain(symbol.arguments.iter().copied()).collect();
                 (format!("in_{}", symbol.name), sorts, Sort::Bool)
             }
         };
         debug_assert!(arguments.is_empty() || arguments.len() == sorts.len(), "as declared");
         for &sort in sorts.iter().chain([&result]) {
-            if matches!(sort, Sort::Process | Sort::Opaque(_)) && self.declare(format!("sort {}", sort_name(sort))) {
+            if matches!(sort, Sort::Process | Sort::Opaque(_))
+                && self.declare(format!("sort {}", sort_name(sort)))
+            {
                 let _ = writeln!(out, "(declare-sort {} 0)", sort_name(sort));
             }
         }
         if self.declare(name.clone()) {
             let sorts: Vec<String> = sorts.into_iter().map(sort_name).collect();
-            let _ = writeln!(out, "(declare-fun {name} ({}) {})", sorts.join(" "), sort_name(result));
+            let _ =
+                writeln!(out, "(declare-fun {name} ({}) {})", sorts.join(" "), sort_name(result));
         }
         name
     }

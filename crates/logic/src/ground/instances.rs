@@ -1,11 +1,13 @@
 //! Instances of clauses that a model makes false.
 //!
-//! The variables of a clause range over the relevant ground terms of their sorts. The cost of an instance is the largest generation of its
-//! terms, or the sum of the generations of those that make new sets and new terms, if that is more; only instances up to the level are
-//! looked at. Where there are collections, a number stands only for the variables of its class ([`crate::keys`]).
+//! The variables of a clause range over the relevant ground terms of their sorts. The cost of an
+//! instance is the largest generation of its terms, or the sum of the generations of those that
+//! make new sets and new terms, if that is more; only instances up to the level are looked at.
+//! Where there are collections, a number stands only for the variables of its class
+//! ([`crate::keys`]).
 //!
-//! Worked example: in `j ∈ HO(i) ∧ voted(j) ⇒ pick(i) ∈ HO(i)` the new term pick(i) comes from i alone; with i of generation 1 and j of
-//! generation 2 the instance costs 2.
+//! Worked example: in `j ∈ HO(i) ∧ voted(j) ⇒ pick(i) ∈ HO(i)` the new term pick(i) comes from i
+//! alone; with i of generation 1 and j of generation 2 the instance costs 2.
 
 use super::model::{Model, Value};
 use super::plan::{self, Domain, Step};
@@ -20,8 +22,8 @@ use std::time::Duration;
 /// An instance: the clause's number and the terms for its variables.
 pub type Instance = (usize, Vec<Term>);
 
-/// The cost of a false instance, and whether one of its keys occurs only in applications that are new to the solver. The lowest are
-/// asserted.
+/// The cost of a false instance, and whether one of its keys occurs only in applications that are
+/// new to the solver. The lowest are asserted.
 pub type Rank = (u32, bool);
 
 /// What the search remembers between rounds.
@@ -48,7 +50,8 @@ pub struct Bounds<'a> {
     pub budget: Duration,
 }
 
-/// What it takes on an idle machine to compute the value of a term, or to try a term for a variable.
+/// What it takes on an idle machine to compute the value of a term, or to try a term for a
+/// variable.
 const EVALUATION: Duration = Duration::from_nanos(50);
 
 impl Bounds<'_> {
@@ -77,7 +80,8 @@ impl Instances {
     }
     /// Whether the clause with this number has a variable for the keys of a collection.
     pub fn ranges_over_keys(&self, number: usize) -> bool {
-        let mut classes = self.plans.get(number).into_iter().flatten().filter_map(|step| step.domain.1);
+        let mut classes =
+            self.plans.get(number).into_iter().flatten().filter_map(|step| step.domain.1);
         self.classes.as_ref().is_some_and(|known| classes.any(|class| known.is_key(class)))
     }
     /// Marks an instance as asserted.
@@ -99,27 +103,52 @@ impl Instances {
             let classes = self.classes.as_ref().filter(|classes| k < classes.groups);
             self.plans.push(plan::steps(terms, k, clause, classes, bounds.counted));
         }
-        let domains: BTreeSet<Domain> = self.plans.iter().flatten().map(|step| step.domain).collect();
-        let pools = domains.into_iter().map(|domain| (domain, self.pool(terms, model, relevant, bounds, domain))).collect();
+        let domains: BTreeSet<Domain> =
+            self.plans.iter().flatten().map(|step| step.domain).collect();
+        let pools = domains
+            .into_iter()
+            .map(|domain| (domain, self.pool(terms, model, relevant, bounds, domain)))
+            .collect();
         let found = Found { falsified: Vec::new(), counting: Vec::new() };
-        let mut search = Search { terms, model, bounds, done: &self.done, pools, level: bounds.level, chosen: vec![], found };
+        let mut search = Search {
+            terms,
+            model,
+            bounds,
+            done: &self.done,
+            pools,
+            level: bounds.level,
+            chosen: vec![],
+            found,
+        };
         let mut matched = Vec::new();
-        for (k, clause) in clauses.list.iter().enumerate().filter(|(_, clause)| !clause.variables.is_empty()) {
+        for (k, clause) in
+            clauses.list.iter().enumerate().filter(|(_, clause)| !clause.variables.is_empty())
+        {
             if bounds.used_up(search.model) {
                 return None;
             }
             if let Some(pattern) = horn_pattern(search.terms, clause) {
-                self.match_literals(search.terms, search.model, relevant, (k, clause), &pattern, &mut vec![], &mut search.found);
+                self.match_literals(
+                    search.terms,
+                    search.model,
+                    relevant,
+                    (k, clause),
+                    &pattern,
+                    &mut vec![],
+                    &mut search.found,
+                );
                 matched.push((k, clause));
             } else {
                 search.extend((k, clause), &self.plans[k], Cost::default())?;
             }
         }
-        // The premise of a transitive relation may be a literal that no formula contains yet. One term for each value will do.
+        // The premise of a transitive relation may be a literal that no formula contains yet. One
+        // term for each value will do.
         if search.found.falsified.is_empty() && !matched.is_empty() {
             search.pools.values_mut().for_each(one_each);
             for (k, clause) in matched {
-                let steps: Vec<Step> = self.plans[k].iter().map(|step| Step { making: 0, ..step.clone() }).collect();
+                let steps: Vec<Step> =
+                    self.plans[k].iter().map(|step| Step { making: 0, ..step.clone() }).collect();
                 search.extend((k, clause), &steps, Cost::default())?;
             }
         }
@@ -127,14 +156,29 @@ impl Instances {
     }
 
     /// The terms for the variables of a domain, the oldest first.
-    fn pool(&self, terms: &Terms, model: &mut Model, relevant: &Relevant, bounds: &Bounds<'_>, (sort, class): Domain) -> Vec<Candidate> {
+    fn pool(
+        &self,
+        terms: &Terms,
+        model: &mut Model,
+        relevant: &Relevant,
+        bounds: &Bounds<'_>,
+        (sort, class): Domain,
+    ) -> Vec<Candidate> {
         let classes = self.classes.as_ref().zip(class);
         let mut pool = vec![];
         for (&term, &generation) in relevant.terms.get(&sort).into_iter().flatten() {
             let is_key = relevant.keys.contains(&term);
-            let fits = classes.is_none_or(|(classes, class)| classes.of_term(terms, term).is_none_or(|own| own == class));
+            let fits = classes.is_none_or(|(classes, class)| {
+                classes.of_term(terms, term).is_none_or(|own| own == class)
+            });
             if fits && generation <= bounds.level {
-                pool.push(Candidate { term, value: model.value(terms, term), generation, is_key, offset: None });
+                pool.push(Candidate {
+                    term,
+                    value: model.value(terms, term),
+                    generation,
+                    is_key,
+                    offset: None,
+                });
             }
         }
         pool.sort_by_key(|candidate| (candidate.generation, candidate.term));
@@ -145,9 +189,13 @@ impl Instances {
         pool
     }
 
-    /// A clause `p(u, v) ∧ q(v, w) ⇒ ..` over values is matched on the relevant literals: enumerating all triples of values to find
-    /// the few that a transitive relation speaks of would be most of the work.
-    #[expect(clippy::too_many_arguments, reason = "the recursion's state; a struct of them would be named after this function")]
+    /// A clause `p(u, v) ∧ q(v, w) ⇒ ..` over values is matched on the relevant literals:
+    /// enumerating all triples of values to find the few that a transitive relation speaks of would
+    /// be most of the work.
+    #[expect(
+        clippy::too_many_arguments,
+        reason = "the recursion's state; a struct of them would be named after this function"
+    )]
     fn match_literals(
         &self,
         terms: &Terms,
@@ -160,15 +208,22 @@ impl Instances {
     ) {
         let (number, of) = clause;
         let Some((&first, rest)) = pattern.split_first() else {
-            let arguments: Vec<Term> =
-                of.variables.iter().map(|v| chosen.iter().find(|c| c.0 == *v).expect("the pattern has every variable").1).collect();
+            let arguments: Vec<Term> = of
+                .variables
+                .iter()
+                .map(|v| {
+                    chosen.iter().find(|c| c.0 == *v).expect("the pattern has every variable").1
+                })
+                .collect();
             chosen.iter().for_each(|&(variable, _, value)| model.assign(variable, value));
             if !model.holds(terms, of.matrix) && !self.done.contains(&(number, arguments.clone())) {
                 found.falsified.push(((0, false), (number, arguments)));
             }
             return;
         };
-        let TermNode::App(fun, variables) = terms.node(first) else { unreachable!("patterns are applications") };
+        let TermNode::App(fun, variables) = terms.node(first) else {
+            unreachable!("patterns are applications")
+        };
         for &(literal, positive) in &relevant.literals {
             let TermNode::App(other, arguments) = terms.node(literal) else { continue };
             if !positive || other != fun {
@@ -176,7 +231,9 @@ impl Instances {
             }
             let before = chosen.len();
             let fits = variables.iter().zip(arguments.iter()).all(|(&variable, &argument)| {
-                let TermNode::Var(v) = *terms.node(variable) else { unreachable!("patterns are over variables") };
+                let TermNode::Var(v) = *terms.node(variable) else {
+                    unreachable!("patterns are over variables")
+                };
                 let value = model.value(terms, argument);
                 match chosen.iter().find(|c| c.0 == v) {
                     Some(&(_, _, known)) => known == value,
@@ -237,7 +294,11 @@ impl Search<'_> {
             }
             self.model.assign(step.variable, candidate.value);
             self.model.computed += 1;
-            if !step.decisive.iter().any(|&(part, decides)| self.model.holds(self.terms, part) == decides) {
+            if !step
+                .decisive
+                .iter()
+                .any(|&(part, decides)| self.model.holds(self.terms, part) == decides)
+            {
                 self.chosen.push(candidate);
                 self.extend(clause, steps, cost)?;
                 self.chosen.pop();
@@ -250,9 +311,17 @@ impl Search<'_> {
         let mut candidates = pool.clone();
         for &offset in &step.offsets {
             let distance = self.model.value(self.terms, offset);
-            let shifted = |key: &Candidate| Candidate { offset: Some(offset), value: key.value.saturating_sub(distance), ..*key };
-            let is_new = |new: &Candidate| !pool.iter().any(|old| old.value == new.value && old.generation <= new.generation);
-            candidates.extend(pool.iter().filter(|candidate| candidate.is_key).map(shifted).filter(is_new));
+            let shifted = |key: &Candidate| Candidate {
+                offset: Some(offset),
+                value: key.value.saturating_sub(distance),
+                ..*key
+            };
+            let is_new = |new: &Candidate| {
+                !pool.iter().any(|old| old.value == new.value && old.generation <= new.generation)
+            };
+            candidates.extend(
+                pool.iter().filter(|candidate| candidate.is_key).map(shifted).filter(is_new),
+            );
         }
         candidates
     }
@@ -269,7 +338,10 @@ impl Search<'_> {
         if holds {
             return self.found.counting.push(instance);
         }
-        let is_matched = |step: &Step| step.triggers.is_empty() || step.triggers.iter().any(|&t| self.model.knows(self.terms, t));
+        let is_matched = |step: &Step| {
+            step.triggers.is_empty()
+                || step.triggers.iter().any(|&t| self.model.knows(self.terms, t))
+        };
         let is_matched = steps.iter().all(is_matched);
         self.level = cost.total();
         self.found.falsified.push(((cost.total(), !is_matched), instance));
@@ -285,7 +357,11 @@ impl Search<'_> {
             });
             map.push((step.variable, term));
         }
-        clause.variables.iter().map(|v| map.iter().find(|(own, _)| own == v).expect("every variable has a step").1).collect()
+        clause
+            .variables
+            .iter()
+            .map(|v| map.iter().find(|(own, _)| own == v).expect("every variable has a step").1)
+            .collect()
     }
 }
 
@@ -305,7 +381,8 @@ impl Cost {
     }
 }
 
-/// The premises of a clause over at least two values, when they are predicates of variables and name all of them.
+/// The premises of a clause over at least two values, when they are predicates of variables and
+/// name all of them.
 fn horn_pattern(terms: &Terms, clause: &Clause) -> Option<Vec<Term>> {
     let values = |v: &Var| matches!(terms.variable_sort(*v), Sort::Value | Sort::Opaque(_));
     if clause.variables.len() < 2 || !clause.variables.iter().all(values) {
@@ -315,20 +392,28 @@ fn horn_pattern(terms: &Terms, clause: &Clause) -> Option<Vec<Term>> {
     let mut pattern = Vec::new();
     for &part in list {
         if let TermNode::Not(premise) = *terms.node(part) {
-            let conjuncts = if let TermNode::And(list) = terms.node(premise) { list.to_vec() } else { vec![premise] };
+            let conjuncts = if let TermNode::And(list) = terms.node(premise) {
+                list.to_vec()
+            } else {
+                vec![premise]
+            };
             pattern.extend(conjuncts.into_iter().filter(|&p| match terms.node(p) {
-                TermNode::App(_, arguments) => arguments.iter().all(|&a| matches!(terms.node(a), TermNode::Var(_))),
+                TermNode::App(_, arguments) => {
+                    arguments.iter().all(|&a| matches!(terms.node(a), TermNode::Var(_)))
+                }
                 _ => false,
             }));
         }
     }
-    let named: BTreeSet<Var> = pattern.iter().flat_map(|&p| terms.free(p).iter().copied()).collect();
+    let named: BTreeSet<Var> =
+        pattern.iter().flat_map(|&p| terms.free(p).iter().copied()).collect();
     (!pattern.is_empty() && named.len() == clause.variables.len()).then_some(pattern)
 }
 
 /// Keeps the first term of each value.
 fn one_each(pool: &mut Vec<Candidate>) {
-    let keys: BTreeSet<Value> = pool.iter().filter(|candidate| candidate.is_key).map(|candidate| candidate.value).collect();
+    let keys: BTreeSet<Value> =
+        pool.iter().filter(|candidate| candidate.is_key).map(|candidate| candidate.value).collect();
     let mut seen = BTreeSet::new();
     pool.retain(|candidate| seen.insert(candidate.value));
     pool.iter_mut().for_each(|candidate| candidate.is_key = keys.contains(&candidate.value));
@@ -337,7 +422,8 @@ fn one_each(pool: &mut Vec<Candidate>) {
 /// The instance as a formula.
 pub fn formula(terms: &mut Terms, clauses: &Clauses, instance: &Instance) -> Term {
     let clause = &clauses.list[instance.0];
-    let map: Vec<(Var, Term)> = clause.variables.iter().copied().zip(instance.1.iter().copied()).collect();
+    let map: Vec<(Var, Term)> =
+        clause.variables.iter().copied().zip(instance.1.iter().copied()).collect();
     let formula = terms.substitute(clause.matrix, &map);
     // A variable may stand for a set whose members are defined.
     clauses.expand(terms, formula)

@@ -1,7 +1,8 @@
 //! A small linear-programming solver: two-phase simplex on a dense tableau.
 //!
-//! It only guides the search for counting lemmas: every lemma is confirmed by a solver query, so that rounding can cost a lemma but
-//! never soundness. Worked example: minimise x + y subject to x + 2y ≥ 2 (written −x − 2y ≤ −2) is x = 0, y = 1.
+//! It only guides the search for counting lemmas: every lemma is confirmed by a solver query, so
+//! that rounding can cost a lemma but never soundness. Worked example: minimise x + y subject to
+//! x + 2y ≥ 2 (written −x − 2y ≤ −2) is x = 0, y = 1.
 
 /// How a row bounds its sum.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -35,7 +36,8 @@ struct Tableau {
     width: usize,
 }
 
-/// Minimises `cost · x` over x ≥ 0 subject to `rows`; `None` when there is no solution (or none was found in bounded time).
+/// Minimises `cost · x` over x ≥ 0 subject to `rows`; `None` when there is no solution (or none was
+/// found in bounded time).
 pub fn minimise(cost: &[f64], rows: &[Row]) -> Option<Vec<f64>> {
     let variables = cost.len();
     let slacks = rows.iter().filter(|r| r.bound == Bound::AtMost).count();
@@ -97,8 +99,11 @@ impl Tableau {
         }
         for step in 0..MAX_PIVOTS {
             let candidates = (0..columns).filter(|&c| objective[c] < -EPSILON);
-            let entering =
-                if step < GREEDY_PIVOTS { candidates.min_by(|&a, &b| objective[a].total_cmp(&objective[b])) } else { candidates.min() };
+            let entering = if step < GREEDY_PIVOTS {
+                candidates.min_by(|&a, &b| objective[a].total_cmp(&objective[b]))
+            } else {
+                candidates.min()
+            };
             let Some(entering) = entering else { return Some(-objective[width]) };
             let leaving = (0..self.rows.len())
                 .filter(|&r| self.rows[r][entering] > EPSILON)
@@ -150,13 +155,21 @@ pub fn integers(x: &[f64]) -> Option<Vec<i64>> {
     let tiny = 1e-7 * largest;
     let smallest = x.iter().map(|v| v.abs()).filter(|&v| v > tiny).fold(f64::INFINITY, f64::min);
     for base in [smallest, largest] {
-        let fractions: Option<Vec<(i64, i64)>> =
-            x.iter().map(|&v| if v.abs() <= tiny { Some((0, 1)) } else { fraction(v / base, 500) }).collect();
+        let fractions: Option<Vec<(i64, i64)>> = x
+            .iter()
+            .map(|&v| if v.abs() <= tiny { Some((0, 1)) } else { fraction(v / base, 500) })
+            .collect();
         let Some(fractions) = fractions else { continue };
-        let common = fractions.iter().try_fold(1i64, |l, &(_, d)| Some(l / gcd(l, d) * d).filter(|&l| l <= 100_000));
+        let common = fractions
+            .iter()
+            .try_fold(1i64, |l, &(_, d)| Some(l / gcd(l, d) * d).filter(|&l| l <= 100_000));
         let Some(common) = common else { continue };
-        let scaled: Option<Vec<i64>> =
-            fractions.iter().map(|&(p, d)| p.checked_mul(common / d).filter(|whole| whole.unsigned_abs() <= LARGEST)).collect();
+        let scaled: Option<Vec<i64>> = fractions
+            .iter()
+            .map(|&(p, d)| {
+                p.checked_mul(common / d).filter(|whole| whole.unsigned_abs() <= LARGEST)
+            })
+            .collect();
         let Some(scaled) = scaled else { continue };
         let divisor = scaled.iter().fold(0, |g, &v| gcd(g, v)).max(1);
         return Some(scaled.iter().map(|v| v / divisor).collect());
@@ -189,14 +202,29 @@ mod tests {
         use Bound::{AtMost, Equal};
         for (cost, rows, expected) in [
             (vec![1.0, 1.0], vec![row(&[-1.0, -2.0], AtMost, -2.0)], Some(vec![0.0, 1.0])),
-            (vec![-1.0, -1.0], vec![row(&[1.0, 2.0], AtMost, 4.0), row(&[3.0, 1.0], AtMost, 6.0)], Some(vec![1.6, 1.2])),
+            (
+                vec![-1.0, -1.0],
+                vec![row(&[1.0, 2.0], AtMost, 4.0), row(&[3.0, 1.0], AtMost, 6.0)],
+                Some(vec![1.6, 1.2]),
+            ),
             (vec![1.0], vec![row(&[1.0], AtMost, 1.0), row(&[-1.0], AtMost, -2.0)], None),
-            (vec![0.0, 1.0], vec![row(&[1.0, 1.0], Equal, 3.0), row(&[1.0, 0.0], AtMost, 2.0)], Some(vec![2.0, 1.0])),
-            (vec![1.0, 0.0], vec![row(&[1.0, 1.0], Equal, 2.0), row(&[2.0, 2.0], Equal, 4.0)], Some(vec![0.0, 2.0])),
+            (
+                vec![0.0, 1.0],
+                vec![row(&[1.0, 1.0], Equal, 3.0), row(&[1.0, 0.0], AtMost, 2.0)],
+                Some(vec![2.0, 1.0]),
+            ),
+            (
+                vec![1.0, 0.0],
+                vec![row(&[1.0, 1.0], Equal, 2.0), row(&[2.0, 2.0], Equal, 4.0)],
+                Some(vec![0.0, 2.0]),
+            ),
         ] {
             let found = minimise(&cost, &rows);
             match (&found, &expected) {
-                (Some(x), Some(y)) => assert!(x.iter().zip(y).all(|(a, b)| (a - b).abs() < 1e-6), "{found:?} {expected:?}"),
+                (Some(x), Some(y)) => assert!(
+                    x.iter().zip(y).all(|(a, b)| (a - b).abs() < 1e-6),
+                    "{found:?} {expected:?}"
+                ),
                 _ => assert_eq!(found.is_some(), expected.is_some(), "{rows:?}"),
             }
         }

@@ -1,13 +1,15 @@
 //! A model of the ground formulas, and its extension to other terms.
 //!
-//! The solver gives the value of every application that was sent to it; any other application gets the most frequent value of its function.
-//! Any completion is a model of the ground formulas; this one keeps new terms inconspicuous. All values are integers: truth values 0 and 1,
-//! elements of uninterpreted sorts numbered as they appear.
+//! The solver gives the value of every application that was sent to it; any other application gets
+//! the most frequent value of its function. Any completion is a model of the ground formulas; this
+//! one keeps new terms inconspicuous. All values are integers: truth values 0 and 1, elements of
+//! uninterpreted sorts numbered as they appear.
 
 use crate::term::{Fun, Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;
 
-/// What a table is of: a function, or the cardinality of or membership in the sets of a set-valued function.
+/// What a table is of: a function, or the cardinality of or membership in the sets of a set-valued
+/// function.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Key {
     /// The values of a function.
@@ -25,15 +27,20 @@ pub fn application(terms: &Terms, term: Term) -> Option<(Key, Vec<Term>)> {
         _ => None,
     };
     match terms.node(term) {
-        TermNode::App(fun, arguments) if terms.sort(term).element().is_none() => Some((Key::Function(*fun), arguments.to_vec())),
+        TermNode::App(fun, arguments) if terms.sort(term).element().is_none() => {
+            Some((Key::Function(*fun), arguments.to_vec()))
+        }
         TermNode::Card(of) => set(*of).map(|(fun, arguments)| (Key::Card(fun), arguments)),
-        TermNode::Member(e, of) => set(*of).map(|(fun, arguments)| (Key::Member(fun), std::iter::once(*e).chain(arguments).collect())),
+        TermNode::Member(e, of) => set(*of).map(|(fun, arguments)| {
+            (Key::Member(fun), std::iter::once(*e).chain(arguments).collect())
+        }),
         _ => None,
     }
 }
 
-/// The value of a term: wide enough for the product of a number that the solver chose and a coefficient. Beyond that it stays at the end,
-/// and is a guess: what the model says only guides the search.
+/// The value of a term: wide enough for the product of a number that the solver chose and a
+/// coefficient. Beyond that it stays at the end, and is a guess: what the model says only guides
+/// the search.
 pub type Value = i128;
 
 #[derive(Clone, Debug, Default)]
@@ -57,7 +64,8 @@ pub struct Model {
 }
 
 impl Model {
-    /// The model in which the application terms of `values` have these values. Arguments must come before what is applied to them.
+    /// The model in which the application terms of `values` have these values. Arguments must come
+    /// before what is applied to them.
     pub fn new(terms: &Terms, values: &[(Term, Value)]) -> Model {
         let mut model = Model { memo: vec![None; terms.len()], ..Model::default() };
         for &(term, value) in values {
@@ -75,7 +83,10 @@ impl Model {
                 *counts.entry(value).or_insert(0usize) += 1;
             }
             // The most frequent; of equally frequent ones the smallest.
-            table.default = counts.iter().max_by_key(|&(&value, &count)| (count, std::cmp::Reverse(value))).map_or(0, |(&v, _)| v);
+            table.default = counts
+                .iter()
+                .max_by_key(|&(&value, &count)| (count, std::cmp::Reverse(value)))
+                .map_or(0, |(&v, _)| v);
         }
         // What was computed before the tables were complete may rest on defaults.
         model.memo = vec![None; terms.len()];
@@ -112,7 +123,8 @@ impl Model {
             self.variables[k] = (value, self.time);
         }
     }
-    /// Whether the solver knows an application with the same function and the same values of its arguments.
+    /// Whether the solver knows an application with the same function and the same values of its
+    /// arguments.
     pub fn knows(&mut self, terms: &Terms, term: Term) -> bool {
         let Some((key, arguments)) = application(terms, term) else { return false };
         let arguments: Vec<Value> = arguments.into_iter().map(|a| self.value(terms, a)).collect();
@@ -139,22 +151,31 @@ impl Model {
             TermNode::Eq(a, b) => Value::from(of(self, *a) == of(self, *b)),
             TermNode::Le(a, b) => Value::from(of(self, *a) <= of(self, *b)),
             TermNode::Lt(a, b) => Value::from(of(self, *a) < of(self, *b)),
-            TermNode::Add(list) => list.iter().fold(0, |sum: Value, &t| sum.saturating_add(of(self, t))),
+            TermNode::Add(list) => {
+                list.iter().fold(0, |sum: Value, &t| sum.saturating_add(of(self, t)))
+            }
             TermNode::Mul(k, a) => of(self, *a).saturating_mul(Value::from(*k)),
             TermNode::App(..) | TermNode::Card(_) | TermNode::Member(..) => {
-                let (key, arguments) = application(terms, term).expect("sets are named and not values");
+                let (key, arguments) =
+                    application(terms, term).expect("sets are named and not values");
                 let arguments: Vec<Value> = arguments.into_iter().map(|a| of(self, a)).collect();
                 self.look_up(key, &arguments)
             }
-            TermNode::Forall(..) | TermNode::Exists(..) | TermNode::Comprehension(..) => unreachable!("clauses are quantifier-free"),
+            TermNode::Forall(..) | TermNode::Exists(..) | TermNode::Comprehension(..) => {
+                unreachable!("clauses are quantifier-free")
+            }
         }
     }
     fn look_up(&self, key: Key, arguments: &[Value]) -> Value {
-        self.tables.get(&key).map_or(0, |table| table.entries.get(arguments).copied().unwrap_or(table.default))
+        self.tables
+            .get(&key)
+            .map_or(0, |table| table.entries.get(arguments).copied().unwrap_or(table.default))
     }
     /// What identifies a set in this model: its functor and the values of its arguments.
     pub fn identity(&mut self, terms: &Terms, set: Term) -> (Fun, Vec<Value>) {
-        let TermNode::App(fun, arguments) = terms.node(set) else { unreachable!("ground sets are functors applied") };
+        let TermNode::App(fun, arguments) = terms.node(set) else {
+            unreachable!("ground sets are functors applied")
+        };
         (*fun, arguments.iter().map(|&a| self.value(terms, a)).collect())
     }
 }

@@ -1,10 +1,13 @@
 //! Reduces the facts that a search asserted to those that the refutation needs.
 //!
-//! A search asserts hundreds of instances, most of them against models that later facts exclude anyway. The solver returns an unsatisfiable
-//! core, and a smaller one when asked about that core alone. Then every redundant fact is removed, the newest first, so that the rest
-//! mentions as few new terms as possible. The instances by which a counting lemma excludes an element are cut down in the same way.
+//! A search asserts hundreds of instances, most of them against models that later facts exclude
+//! anyway. The solver returns an unsatisfiable core, and a smaller one when asked about that core
+//! alone. Then every redundant fact is removed, the newest first, so that the rest mentions as few
+//! new terms as possible. The instances by which a counting lemma excludes an element are cut down
+//! in the same way.
 //!
-//! Worked example: of `p(a)`, `p(b)`, `∀`-instances `p(a) ⇒ q(a)`, `p(b) ⇒ q(b)` and `¬q(a)` the first, the third and the last remain.
+//! Worked example: of `p(a)`, `p(b)`, `∀`-instances `p(a) ⇒ q(a)`, `p(b) ⇒ q(b)` and `¬q(a)` the
+//! first, the third and the last remain.
 
 use super::emit::Emitter;
 use super::price::weighted;
@@ -19,8 +22,8 @@ use std::time::Duration;
 /// How often the solver is asked for a part of what it named before.
 const MOST_CORES: usize = 4;
 
-/// Facts that contradict each other, in their order; all, if the solver does not say which it needs. None can be spared, unless
-/// `budget` was over before each had been tried.
+/// Facts that contradict each other, in their order; all, if the solver does not say which it
+/// needs. None can be spared, unless `budget` was over before each had been tried.
 ///
 /// # Errors
 /// When the solver dies.
@@ -34,7 +37,9 @@ pub fn needed(
     let meter = solver.effort().meter();
     let late = || meter.exceeds(budget);
     let formulas: Vec<Term> = facts.iter().map(|f| f.formula).collect();
-    let Some(core) = contradiction(solver, terms, &[], &formulas, &late)? else { return Ok(facts.to_vec()) };
+    let Some(core) = contradiction(solver, terms, &[], &formulas, &late)? else {
+        return Ok(facts.to_vec());
+    };
     let mut facts = facts.to_vec();
     for &k in &core {
         if let Why::Counting(lemma) = &mut facts[k].why {
@@ -44,14 +49,16 @@ pub fn needed(
     Ok(with_witnesses(terms, &facts, core).into_iter().map(|k| facts[k].clone()).collect())
 }
 
-/// Facts may speak of a witness and do without the lemma that names it. It stays: it says what the name means.
+/// Facts may speak of a witness and do without the lemma that names it. It stays: it says what the
+/// name means.
 fn with_witnesses(terms: &Terms, facts: &[Fact], core: Vec<usize>) -> BTreeSet<usize> {
     let mut kept: BTreeSet<usize> = core.into_iter().collect();
     let named = |k: &usize| witness(&facts[*k]);
     loop {
         let spoken: Vec<Term> = kept.iter().flat_map(|&k| terms_of(&facts[k])).collect();
         let spoken: BTreeSet<Fun> = terms.occurring(&spoken).into_iter().collect();
-        let missing = (0..facts.len()).filter(|k| !kept.contains(k) && named(k).is_some_and(|w| spoken.contains(&w)));
+        let missing = (0..facts.len())
+            .filter(|k| !kept.contains(k) && named(k).is_some_and(|w| spoken.contains(&w)));
         let missing: Vec<usize> = missing.collect();
         if missing.is_empty() {
             return kept;
@@ -100,7 +107,8 @@ fn spare_context(
     let bound = terms.int(lemma.bound);
     let mut given = vec![terms.lt(bound, weight)];
     given.extend(&lemma.guards);
-    let formulas: Vec<Term> = lemma.context.iter().map(|i| instances::formula(terms, clauses, i)).collect();
+    let formulas: Vec<Term> =
+        lemma.context.iter().map(|i| instances::formula(terms, clauses, i)).collect();
     if let Some(core) = contradiction(solver, terms, &given, &formulas, late)? {
         lemma.context = core.into_iter().map(|k| lemma.context[k].clone()).collect();
     }
@@ -135,10 +143,16 @@ pub(super) fn contradiction(
 }
 
 /// Of the named formulas few that contradict each other.
-fn spare(solver: &mut Solver, count: usize, late: &dyn Fn() -> bool) -> Result<Option<Vec<usize>>, SolverError> {
+fn spare(
+    solver: &mut Solver,
+    count: usize,
+    late: &dyn Fn() -> bool,
+) -> Result<Option<Vec<usize>>, SolverError> {
     let mut core: Vec<usize> = (0..count).collect();
     for round in 0..MOST_CORES {
-        let Some(smaller) = smaller(solver, &core)? else { return Ok(Some(core).filter(|_| round > 0)) };
+        let Some(smaller) = smaller(solver, &core)? else {
+            return Ok(Some(core).filter(|_| round > 0));
+        };
         let before = std::mem::replace(&mut core, smaller).len();
         if core.len() == before {
             break;
@@ -166,23 +180,39 @@ fn smaller(solver: &mut Solver, core: &[usize]) -> Result<Option<Vec<usize>>, So
         _ => return Ok(None),
     }
     let named: BTreeSet<String> = solver.core()?.into_iter().collect();
-    Ok(Some(core.iter().zip(&names).filter(|(_, name)| named.contains(*name)).map(|(&k, _)| k).collect()))
+    Ok(Some(
+        core.iter()
+            .zip(&names)
+            .filter(|(_, name)| named.contains(*name))
+            .map(|(&k, _)| k)
+            .collect(),
+    ))
 }
 
 /// Of each fact the conjuncts that the refutation needs, in the order of the facts.
 ///
 /// # Errors
 /// When the solver dies.
-pub fn needed_parts(solver: &mut Solver, terms: &mut Terms, facts: &[Fact], budget: Duration) -> Result<Vec<Vec<Term>>, SolverError> {
+pub fn needed_parts(
+    solver: &mut Solver,
+    terms: &mut Terms,
+    facts: &[Fact],
+    budget: Duration,
+) -> Result<Vec<Vec<Term>>, SolverError> {
     let meter = solver.effort().meter();
     let mut parts: Vec<(usize, Term)> = Vec::new();
     for (k, fact) in facts.iter().enumerate() {
-        let cut = if let Why::Counting(_) = fact.why { vec![fact.formula] } else { conjuncts(terms, fact.formula) };
+        let cut = if let Why::Counting(_) = fact.why {
+            vec![fact.formula]
+        } else {
+            conjuncts(terms, fact.formula)
+        };
         parts.extend(cut.into_iter().map(|part| (k, part)));
     }
     let formulas: Vec<Term> = parts.iter().map(|&(_, part)| part).collect();
     let all = || (0..parts.len()).collect();
-    let core = contradiction(solver, terms, &[], &formulas, &|| meter.exceeds(budget))?.unwrap_or_else(all);
+    let core = contradiction(solver, terms, &[], &formulas, &|| meter.exceeds(budget))?
+        .unwrap_or_else(all);
     let mut found = vec![Vec::new(); facts.len()];
     core.into_iter().for_each(|k| found[parts[k].0].push(parts[k].1));
     Ok(found)

@@ -1,7 +1,9 @@
-//! How the instances of a clause are enumerated: in which order the variables get their terms, and from where.
+//! How the instances of a clause are enumerated: in which order the variables get their terms, and
+//! from where.
 //!
-//! Worked example: in `∀k, i. ¬leads(i) ∨ copy(i, k) = log(i, k + start(i))` the process comes first, and no key is tried for a process
-//! that does not lead. The candidates for k are the known keys t, and `t − start(i)` for each of them.
+//! Worked example: in `∀k, i. ¬leads(i) ∨ copy(i, k) = log(i, k + start(i))` the process comes
+//! first, and no key is tried for a process that does not lead. The candidates for k are the known
+//! keys t, and `t − start(i)` for each of them.
 
 use crate::clause::Clause;
 use crate::keys::{Classes, Place};
@@ -17,19 +19,26 @@ pub type Domain = (Sort, Option<Place>);
 pub struct Step {
     pub variable: Var,
     pub domain: Domain,
-    /// How much its generation counts: not at all unless it occurs in sets that are counted or under Skolem functions, whose instances
-    /// make new sets and new terms.
+    /// How much its generation counts: not at all unless it occurs in sets that are counted or
+    /// under Skolem functions, whose instances make new sets and new terms.
     pub making: u32,
     /// What is added to it where it is a key. Only variables of earlier steps occur in these terms.
     pub offsets: Vec<Term>,
     /// The applications that have it in a key.
     pub triggers: Vec<Term>,
-    /// The parts of the matrix whose last variable it is, each with the truth value that makes the matrix true.
+    /// The parts of the matrix whose last variable it is, each with the truth value that makes the
+    /// matrix true.
     pub decisive: Vec<(Term, bool)>,
 }
 
 /// The steps for the clause with this number.
-pub fn steps(terms: &mut Terms, number: usize, clause: &Clause, classes: Option<&Classes>, counted: u32) -> Vec<Step> {
+pub fn steps(
+    terms: &mut Terms,
+    number: usize,
+    clause: &Clause,
+    classes: Option<&Classes>,
+    counted: u32,
+) -> Vec<Step> {
     let mut order = clause.variables.clone();
     order.sort_by_key(|&variable| classes.is_some() && terms.variable_sort(variable).is_number());
     let mut made = BTreeMap::new();
@@ -42,15 +51,28 @@ pub fn steps(terms: &mut Terms, number: usize, clause: &Clause, classes: Option<
     let keys = if classes.is_some() { keys(terms, clause.matrix) } else { vec![] };
     let step = |(position, &variable): (usize, &Var)| {
         let sort = terms.variable_sort(variable);
-        let class = classes.filter(|_| sort.is_number()).map(|classes| classes.of(Place::Variable(number, variable)));
-        let is_last = |terms: &Terms, term| terms.free(term).iter().all(|v| order[..=position].contains(v));
+        let class = classes
+            .filter(|_| sort.is_number())
+            .map(|classes| classes.of(Place::Variable(number, variable)));
+        let is_last =
+            |terms: &Terms, term| terms.free(term).iter().all(|v| order[..=position].contains(v));
         let decisive = parts.extract_if(.., |(part, _)| is_last(terms, *part)).collect();
-        let own: Vec<(Term, Term)> = keys.iter().copied().filter(|&(_, key)| terms.free(key).contains(&variable)).collect();
-        let solvable: BTreeSet<Term> = own.iter().map(|&(_, key)| key).filter(|&key| is_last(terms, key)).collect();
-        let offsets: BTreeSet<Term> = solvable.into_iter().filter_map(|key| offset(terms, key, variable)).collect();
+        let own: Vec<(Term, Term)> =
+            keys.iter().copied().filter(|&(_, key)| terms.free(key).contains(&variable)).collect();
+        let solvable: BTreeSet<Term> =
+            own.iter().map(|&(_, key)| key).filter(|&key| is_last(terms, key)).collect();
+        let offsets: BTreeSet<Term> =
+            solvable.into_iter().filter_map(|key| offset(terms, key, variable)).collect();
         let triggers = own.into_iter().map(|(application, _)| application).collect();
         let making = made.get(&variable).copied().unwrap_or(0);
-        Step { variable, domain: (sort, class), making, offsets: offsets.into_iter().collect(), triggers, decisive }
+        Step {
+            variable,
+            domain: (sort, class),
+            making,
+            offsets: offsets.into_iter().collect(),
+            triggers,
+            decisive,
+        }
     };
     order.iter().enumerate().map(step).collect()
 }
@@ -58,7 +80,8 @@ pub fn steps(terms: &mut Terms, number: usize, clause: &Clause, classes: Option<
 /// The sum in a normal form: `(t − s) + s` is t.
 pub fn normal(terms: &mut Terms, sum: Term) -> Term {
     let (summands, constant) = linear(terms, sum);
-    let mut parts: Vec<Term> = summands.into_iter().map(|(term, factor)| terms.times(factor, term)).collect();
+    let mut parts: Vec<Term> =
+        summands.into_iter().map(|(term, factor)| terms.times(factor, term)).collect();
     parts.push(terms.int(constant));
     terms.add(parts)
 }
@@ -85,7 +108,12 @@ fn keys(terms: &Terms, matrix: Term) -> Vec<(Term, Term)> {
             && !matches!(terms.symbol(*fun).role, Role::Skolem | Role::Comprehension)
             && terms.sort(term).element().is_none()
         {
-            found.extend(arguments.iter().filter(|&&argument| terms.sort(argument).is_number()).map(|&key| (term, key)));
+            found.extend(
+                arguments
+                    .iter()
+                    .filter(|&&argument| terms.sort(argument).is_number())
+                    .map(|&key| (term, key)),
+            );
         }
         pending.extend(terms.children(term));
     }
@@ -96,7 +124,9 @@ fn keys(terms: &Terms, matrix: Term) -> Vec<(Term, Term)> {
 fn disjuncts(terms: &Terms, formula: Term, wanted: bool, found: &mut Vec<(Term, bool)>) {
     match (terms.node(formula), wanted) {
         (TermNode::Not(inner), _) => disjuncts(terms, *inner, !wanted, found),
-        (TermNode::Or(list), true) | (TermNode::And(list), false) => list.iter().for_each(|&part| disjuncts(terms, part, wanted, found)),
+        (TermNode::Or(list), true) | (TermNode::And(list), false) => {
+            list.iter().for_each(|&part| disjuncts(terms, part, wanted, found))
+        }
         _ => found.push((formula, wanted)),
     }
 }

@@ -1,8 +1,10 @@
 //! Questions about a single element: is there one that exceeds the bound of a candidate lemma?
 //!
-//! The second solver knows, for one model, the relevant literals, the order of the sets' parameters, and the clauses instantiated at an
-//! arbitrary element. If it finds an element, its type is new; it is made extreme (in the sets that have to be large, outside those
-//! that have to be small), so that few questions suffice. If it finds none, the reasons become the guards of the lemma.
+//! The second solver knows, for one model, the relevant literals, the order of the sets'
+//! parameters, and the clauses instantiated at an arbitrary element. If it finds an element, its
+//! type is new; it is made extreme (in the sets that have to be large, outside those that have to
+//! be small), so that few questions suffice. If it finds none, the reasons become the guards of the
+//! lemma.
 
 use super::cut::{Candidate, Type};
 use super::emit::Emitter;
@@ -70,7 +72,8 @@ impl<'a> Pricer<'a> {
         let name = self.emitter.name(terms, formula, &mut text);
         self.guards += 1;
         let guard = format!("g{}", self.guards);
-        self.solver.send(&format!("{text}(declare-fun {guard} () Bool)\n(assert (=> {guard} {name}))"));
+        self.solver
+            .send(&format!("{text}(declare-fun {guard} () Bool)\n(assert (=> {guard} {name}))"));
         guard
     }
 
@@ -117,7 +120,12 @@ impl<'a> Pricer<'a> {
     }
 
     /// Whether an element can exceed the candidate's bound.
-    pub fn ask(&mut self, terms: &mut Terms, context: &Context, candidate: &Candidate) -> Result<Price, SolverError> {
+    pub fn ask(
+        &mut self,
+        terms: &mut Terms,
+        context: &Context,
+        candidate: &Candidate,
+    ) -> Result<Price, SolverError> {
         let exceeds = exceeds(terms, &context.membership, candidate);
         let mark = self.emitter.mark();
         self.solver.push();
@@ -141,7 +149,8 @@ impl<'a> Pricer<'a> {
         let mut found = self.read_type(terms, context)?;
         let mut wanted: Vec<(String, usize, bool)> = Vec::new();
         for &(set, inside) in &context.preferences {
-            let formula = if inside { context.membership[set] } else { terms.not(context.membership[set]) };
+            let formula =
+                if inside { context.membership[set] } else { terms.not(context.membership[set]) };
             wanted.push((self.assumption(terms, formula), set, inside));
         }
         let mut round = 0;
@@ -153,7 +162,9 @@ impl<'a> Pricer<'a> {
                 Answer::Unsat => {}
             }
             let core: BTreeSet<String> = self.solver.core()?.into_iter().collect();
-            let Some(last) = wanted.iter().rposition(|(name, ..)| core.contains(name)) else { break };
+            let Some(last) = wanted.iter().rposition(|(name, ..)| core.contains(name)) else {
+                break;
+            };
             round += 1;
             match round {
                 1 => drop(wanted.remove(last)),
@@ -162,7 +173,9 @@ impl<'a> Pricer<'a> {
                 _ => wanted.retain(|&(_, set, inside)| found[set] == inside),
             }
             if round == 7 {
-                if let Answer::Sat = self.assuming(&wanted.iter().map(|w| w.0.clone()).collect::<Vec<_>>())? {
+                if let Answer::Sat =
+                    self.assuming(&wanted.iter().map(|w| w.0.clone()).collect::<Vec<_>>())?
+                {
                     found = self.read_type(terms, context)?;
                 }
                 break;
@@ -179,12 +192,23 @@ impl<'a> Pricer<'a> {
                 self.solver.send(&text);
             }
         }
-        Ok(self.solver.values(&names.iter().map(String::as_str).collect::<Vec<_>>())?.iter().map(|v| v.to_string() == "true").collect())
+        Ok(self
+            .solver
+            .values(&names.iter().map(String::as_str).collect::<Vec<_>>())?
+            .iter()
+            .map(|v| v.to_string() == "true")
+            .collect())
     }
 
-    /// The literals under which no element exceeds the bound, the simplest kinds first: whether parameters are equal, their order,
-    /// literals without cardinalities, all.
-    fn reasons(&mut self, terms: &mut Terms, context: &Context, candidate: &Candidate, exceeds: Term) -> Result<Price, SolverError> {
+    /// The literals under which no element exceeds the bound, the simplest kinds first: whether
+    /// parameters are equal, their order, literals without cardinalities, all.
+    fn reasons(
+        &mut self,
+        terms: &mut Terms,
+        context: &Context,
+        candidate: &Candidate,
+        exceeds: Term,
+    ) -> Result<Price, SolverError> {
         // Out of the literals' scope, which would be assumed otherwise.
         self.solver.pop();
         self.emitter.rewind(self.marks.1);
@@ -202,7 +226,12 @@ impl<'a> Pricer<'a> {
             }
             if self.assuming(&names)? == Answer::Unsat {
                 let core = self.solver.core()?;
-                price = Price::Excluded(self.minimal(core)?.iter().filter_map(|name| guards.get(name).copied()).collect());
+                price = Price::Excluded(
+                    self.minimal(core)?
+                        .iter()
+                        .filter_map(|name| guards.get(name).copied())
+                        .collect(),
+                );
                 break;
             }
         }
@@ -252,23 +281,39 @@ pub fn weighted(terms: &mut Terms, parts: impl Iterator<Item = (i64, Term)>) -> 
 }
 
 fn stages(terms: &mut Terms, context: &Context, candidate: &Candidate) -> Vec<Vec<Term>> {
-    let parameters: Vec<Term> = candidate.support().flat_map(|k| terms.children(context.sets[k])).collect();
+    let parameters: Vec<Term> =
+        candidate.support().flat_map(|k| terms.children(context.sets[k])).collect();
     let among = |terms: &Terms, formula: Term| match *terms.node(formula) {
-        TermNode::Eq(a, b) | TermNode::Lt(a, b) => parameters.contains(&a) && parameters.contains(&b),
+        TermNode::Eq(a, b) | TermNode::Lt(a, b) => {
+            parameters.contains(&a) && parameters.contains(&b)
+        }
         TermNode::Not(inner) => match *terms.node(inner) {
             TermNode::Eq(a, b) => parameters.contains(&a) && parameters.contains(&b),
             _ => false,
         },
         _ => false,
     };
-    let literals: Vec<Term> = context.literals.iter().map(|&(atom, positive)| if positive { atom } else { terms.not(atom) }).collect();
-    let (between, _): (Vec<Term>, Vec<Term>) = context.order.iter().copied().partition(|&f| among(terms, f));
-    let (equalities, orders): (Vec<Term>, Vec<Term>) = between.into_iter().partition(|&f| !matches!(terms.node(f), TermNode::Lt(..)));
-    let (counting, plain): (Vec<Term>, Vec<Term>) = literals.into_iter().partition(|&f| terms.facts(f).counts);
-    vec![equalities, orders, plain, counting.into_iter().chain(context.order.iter().copied()).collect()]
+    let literals: Vec<Term> = context
+        .literals
+        .iter()
+        .map(|&(atom, positive)| if positive { atom } else { terms.not(atom) })
+        .collect();
+    let (between, _): (Vec<Term>, Vec<Term>) =
+        context.order.iter().copied().partition(|&f| among(terms, f));
+    let (equalities, orders): (Vec<Term>, Vec<Term>) =
+        between.into_iter().partition(|&f| !matches!(terms.node(f), TermNode::Lt(..)));
+    let (counting, plain): (Vec<Term>, Vec<Term>) =
+        literals.into_iter().partition(|&f| terms.facts(f).counts);
+    vec![
+        equalities,
+        orders,
+        plain,
+        counting.into_iter().chain(context.order.iter().copied()).collect(),
+    ]
 }
 
-/// How the parameters of the sets relate in the model: every pair of one sort, equal or not, and numbers also in order.
+/// How the parameters of the sets relate in the model: every pair of one sort, equal or not, and
+/// numbers also in order.
 pub fn order(terms: &mut Terms, model: &mut Model, sets: &[Term]) -> Vec<Term> {
     let mut by_sort: BTreeMap<Sort, BTreeSet<Term>> = BTreeMap::new();
     for &set in sets {
@@ -297,7 +342,8 @@ pub fn order(terms: &mut Terms, model: &mut Model, sets: &[Term]) -> Vec<Term> {
     order
 }
 
-/// The wanted clauses instantiated at `element`, other variables by the pool (one term for each value), up to cost `level`.
+/// The wanted clauses instantiated at `element`, other variables by the pool (one term for each
+/// value), up to cost `level`.
 pub fn instances_at(
     terms: &mut Terms,
     clauses: &Clauses,
@@ -307,7 +353,8 @@ pub fn instances_at(
     is_wanted: impl Fn(usize) -> bool,
 ) -> Vec<(Instance, Term)> {
     let mut found = Vec::new();
-    for (number, clause) in clauses.list.iter().enumerate().filter(|(number, _)| is_wanted(*number)) {
+    for (number, clause) in clauses.list.iter().enumerate().filter(|(number, _)| is_wanted(*number))
+    {
         for (place, &v) in clause.variables.iter().enumerate() {
             if terms.variable_sort(v) != Sort::Process || counted(terms, clause.matrix, v) {
                 continue;
@@ -316,15 +363,18 @@ pub fn instances_at(
             for (other, &variable) in clause.variables.iter().enumerate() {
                 let own = [(element, 0)];
                 let sort = terms.variable_sort(variable);
-                let candidates: &[(Term, u32)] = if other == place { &own } else { pool.get(&sort).map_or(&[], Vec::as_slice) };
+                let candidates: &[(Term, u32)] =
+                    if other == place { &own } else { pool.get(&sort).map_or(&[], Vec::as_slice) };
                 choices = choices
                     .iter()
                     .flat_map(|(chosen, cost)| {
-                        candidates.iter().filter(move |(_, g)| cost + g <= level).map(move |&(t, g)| {
-                            let mut longer = chosen.clone();
-                            longer.push(t);
-                            (longer, cost + g)
-                        })
+                        candidates.iter().filter(move |(_, g)| cost + g <= level).map(
+                            move |&(t, g)| {
+                                let mut longer = chosen.clone();
+                                longer.push(t);
+                                (longer, cost + g)
+                            },
+                        )
                     })
                     .collect();
             }

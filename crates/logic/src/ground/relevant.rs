@@ -1,8 +1,9 @@
 //! Which atoms and terms matter in a model.
 //!
-//! From every asserted formula a set of literals is collected that suffices to make it true: of a true disjunction one disjunct, of a
-//! choice the branch taken. Terms of other atoms must not become instances: without this rule the witness of a lemma whose condition
-//! does not apply leads to new sets, new lemmas, new witnesses, and the search does not end.
+//! From every asserted formula a set of literals is collected that suffices to make it true: of a
+//! true disjunction one disjunct, of a choice the branch taken. Terms of other atoms must not
+//! become instances: without this rule the witness of a lemma whose condition does not apply leads
+//! to new sets, new lemmas, new witnesses, and the search does not end.
 
 use super::model::Model;
 use super::plan::normal;
@@ -15,7 +16,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Relevant {
     /// Literals: atoms with their truth value, in the order in which they were met.
     pub literals: Vec<(Term, bool)>,
-    /// Ground terms by sort, with their generation: what quantified variables are instantiated with.
+    /// Ground terms by sort, with their generation: what quantified variables are instantiated
+    /// with.
     pub terms: BTreeMap<Sort, BTreeMap<Term, u32>>,
     /// The sets whose cardinalities occur, with their generation.
     pub sets: BTreeMap<Term, u32>,
@@ -24,10 +26,12 @@ pub struct Relevant {
     seen: BTreeSet<(Term, bool)>,
 }
 
-/// How old terms are: constants 0, Skolem functions and fields that hold a process one more than their arguments, a witness one more than its sets.
+/// How old terms are: constants 0, Skolem functions and fields that hold a process one more than
+/// their arguments, a witness one more than its sets.
 #[derive(Clone, Debug, Default)]
 pub struct Generations {
-    /// Whether there are collections. Then an application is also older than one that is its argument: see [`is_nested`].
+    /// Whether there are collections. Then an application is also older than one that is its
+    /// argument: see [`is_nested`].
     pub keyed: bool,
     witnesses: BTreeMap<Fun, u32>,
     holders: BTreeSet<Fun>,
@@ -39,8 +43,8 @@ impl Generations {
     pub fn witness(&mut self, fun: Fun, generation: u32) {
         self.witnesses.insert(fun, generation);
     }
-    /// Registers the Skolem functions that give the holder of a value. Applied to a constant they have its generation, because the constant
-    /// is of no use without its holder.
+    /// Registers the Skolem functions that give the holder of a value. Applied to a constant they
+    /// have its generation, because the constant is of no use without its holder.
     pub fn holders(&mut self, holders: &BTreeSet<Fun>) {
         if self.holders.len() != holders.len() {
             self.holders.clone_from(holders);
@@ -57,10 +61,21 @@ impl Generations {
         }
         let below = terms.children(term).into_iter().map(|c| self.of(terms, c)).max().unwrap_or(0);
         let generation = match terms.node(term) {
-            TermNode::App(fun, list) if list.is_empty() => self.witnesses.get(fun).copied().unwrap_or(0),
-            TermNode::App(fun, list) if terms.symbol(*fun).role == Role::Skolem && !self.holds_constant(terms, *fun, list) => below + 1,
-            // A field that holds a process, such as `voted_for`, would otherwise make endless terms of one generation.
-            TermNode::App(fun, _) if terms.sort(term) == Sort::Process && matches!(terms.symbol(*fun).role, Role::State | Role::Primed) => {
+            TermNode::App(fun, list) if list.is_empty() => {
+                self.witnesses.get(fun).copied().unwrap_or(0)
+            }
+            TermNode::App(fun, list)
+                if terms.symbol(*fun).role == Role::Skolem
+                    && !self.holds_constant(terms, *fun, list) =>
+            {
+                below + 1
+            }
+            // A field that holds a process, such as `voted_for`, would otherwise make endless terms
+            // of one generation.
+            TermNode::App(fun, _)
+                if terms.sort(term) == Sort::Process
+                    && matches!(terms.symbol(*fun).role, Role::State | Role::Primed) =>
+            {
                 below + 1
             }
             TermNode::App(..) if self.keyed && is_nested(terms, term) => below + 1,
@@ -69,40 +84,53 @@ impl Generations {
         self.memo.insert(term, generation);
         generation
     }
-    /// The generation as an instance: values held by processes count one more, so that quantifiers over values prefer constants, and
-    /// what one process has from another two more: a message that may be made up says little.
+    /// The generation as an instance: values held by processes count one more, so that quantifiers
+    /// over values prefer constants, and what one process has from another two more: a message that
+    /// may be made up says little.
     fn as_instance(&mut self, terms: &Terms, term: Term) -> u32 {
         let more = match terms.node(term) {
-            TermNode::App(fun, list) if terms.sort(term) == Sort::Value => match (list.len(), terms.symbol(*fun).role) {
-                (1.., Role::State | Role::Primed) => 1,
-                (2.., Role::Given) => 2,
-                _ => 0,
-            },
+            TermNode::App(fun, list) if terms.sort(term) == Sort::Value => {
+                match (list.len(), terms.symbol(*fun).role) {
+                    (1.., Role::State | Role::Primed) => 1,
+                    (2.., Role::Given) => 2,
+                    _ => 0,
+                }
+            }
             _ => 0,
         };
         self.of(terms, term) + more
     }
 }
 
-/// Whether an application continues a chain that may be endless: `next(p, next(p, k))`, or `best(best(p))` for a chosen sender.
+/// Whether an application continues a chain that may be endless: `next(p, next(p, k))`, or
+/// `best(best(p))` for a chosen sender.
 fn is_nested(terms: &Terms, term: Term) -> bool {
     let sort = terms.sort(term);
     let continues = |inner: Term| {
-        let fits = |argument: &Term| if sort.is_number() { terms.sort(*argument).is_number() } else { terms.sort(*argument) == sort };
+        let fits = |argument: &Term| {
+            if sort.is_number() {
+                terms.sort(*argument).is_number()
+            } else {
+                terms.sort(*argument) == sort
+            }
+        };
         matches!(terms.node(inner), TermNode::App(fun, list) if terms.symbol(*fun).role != Role::Skolem && list.iter().any(fits))
     };
     let is_link = |argument: Term| match terms.sort(argument) {
-        own if own.is_number() => sort.is_number() && linear(terms, argument).0.into_keys().any(continues),
+        own if own.is_number() => {
+            sort.is_number() && linear(terms, argument).0.into_keys().any(continues)
+        }
         own => own == sort && continues(argument),
     };
     sort != Sort::Bool && terms.children(term).into_iter().any(is_link)
 }
 
-/// How many generations a sum is older than its summands. `len − 1` is as old as `len`, but `k + 1`, `k + 2`, .. is no endless chain of
-/// one generation.
+/// How many generations a sum is older than its summands. `len − 1` is as old as `len`, but
+/// `k + 1`, `k + 2`, .. is no endless chain of one generation.
 fn age_of_sum(terms: &Terms, sum: Term) -> u32 {
     let (summands, constant) = linear(terms, sum);
-    let count = summands.values().fold(0u64, |count, factor| count.saturating_add(factor.unsigned_abs()));
+    let count =
+        summands.values().fold(0u64, |count, factor| count.saturating_add(factor.unsigned_abs()));
     let further = count.saturating_sub(1).min(MAX_AGE.into()) as u32;
     further + constant.unsigned_abs().max(1).ilog2().min(MAX_AGE)
 }
@@ -121,20 +149,29 @@ pub struct Walk<'a> {
 }
 
 impl Relevant {
-    /// Lets every key stand for a variable, with its choices made as in the model. Those among `given` do not age as sums.
-    pub fn offer_keys(&mut self, terms: &mut Terms, model: &mut Model, generations: &mut Generations, given: &[Term]) {
+    /// Lets every key stand for a variable, with its choices made as in the model. Those among
+    /// `given` do not age as sums.
+    pub fn offer_keys(
+        &mut self,
+        terms: &mut Terms,
+        model: &mut Model,
+        generations: &mut Generations,
+        given: &[Term],
+    ) {
         for key in std::mem::take(&mut self.keys) {
             let decided = decided(terms, model, key);
             let sum = normal(terms, decided);
             let age = if given.binary_search(&key).is_ok() { 0 } else { age_of_sum(terms, sum) };
             let generation = generations.of(terms, sum) + age;
-            let known = self.terms.entry(terms.sort(sum)).or_default().entry(sum).or_insert(generation);
+            let known =
+                self.terms.entry(terms.sort(sum)).or_default().entry(sum).or_insert(generation);
             *known = generation.min(*known);
             self.keys.insert(sum);
         }
     }
 
-    /// Collects what makes `formula`, whose truth value is `positive`, have it; with `instances`, also its terms.
+    /// Collects what makes `formula`, whose truth value is `positive`, have it; with `instances`,
+    /// also its terms.
     pub fn walk(&mut self, on: &mut Walk<'_>, formula: Term, positive: bool, instances: bool) {
         if !self.seen.insert((formula, positive)) {
             return;
@@ -168,9 +205,14 @@ impl Relevant {
         }
     }
 
-    /// One part with the truth value suffices: one visited before, else without cardinalities, else of the lowest generation.
+    /// One part with the truth value suffices: one visited before, else without cardinalities, else
+    /// of the lowest generation.
     fn walk_one(&mut self, on: &mut Walk<'_>, list: &[Term], positive: bool, instances: bool) {
-        let suited: Vec<Term> = list.iter().copied().filter(|&part| on.model.holds(on.terms, part) == positive).collect();
+        let suited: Vec<Term> = list
+            .iter()
+            .copied()
+            .filter(|&part| on.model.holds(on.terms, part) == positive)
+            .collect();
         let visited = |part: Term| match *on.terms.node(part) {
             TermNode::Not(inner) => self.seen.contains(&(inner, !positive)),
             _ => self.seen.contains(&(part, positive)),
@@ -178,7 +220,9 @@ impl Relevant {
         if suited.iter().any(|&part| visited(part)) {
             return;
         }
-        let best = suited.into_iter().min_by_key(|&part| (on.terms.facts(part).counts, on.generations.of(on.terms, part), part));
+        let best = suited.into_iter().min_by_key(|&part| {
+            (on.terms.facts(part).counts, on.generations.of(on.terms, part), part)
+        });
         self.walk(on, best.expect("a part has the value of the whole"), positive, instances);
     }
 
@@ -203,7 +247,9 @@ impl Relevant {
                     && instances
                 {
                     self.offer(on, term, *fun);
-                    self.keys.extend(arguments.iter().filter(|&&argument| on.generations.keyed && on.terms.sort(argument).is_number()));
+                    self.keys.extend(arguments.iter().filter(|&&argument| {
+                        on.generations.keyed && on.terms.sort(argument).is_number()
+                    }));
                 }
                 on.terms.children(term).into_iter().for_each(|c| self.collect(on, c, instances));
             }
@@ -228,7 +274,11 @@ fn decided(terms: &mut Terms, model: &mut Model, number: Term) -> Term {
             decided(terms, model, taken)
         }
         node @ (TermNode::Add(_) | TermNode::Mul(..)) => {
-            let parts: Vec<Term> = terms.children(number).into_iter().map(|part| decided(terms, model, part)).collect();
+            let parts: Vec<Term> = terms
+                .children(number)
+                .into_iter()
+                .map(|part| decided(terms, model, part))
+                .collect();
             terms.rebuild(&node, &parts)
         }
         _ => number,

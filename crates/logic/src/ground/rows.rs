@@ -1,6 +1,7 @@
 //! The relevant literals as linear constraints over cardinalities.
 //!
-//! Worked example: with `3·|A| > 2·n` true and `|A| ≤ |B|` false in the model, the rows are `3·|A| − 2·n ≥ 1` and `|A| − |B| ≥ 1`.
+//! Worked example: with `3·|A| > 2·n` true and `|A| ≤ |B|` false in the model, the rows are
+//! `3·|A| − 2·n ≥ 1` and `|A| − |B| ≥ 1`.
 
 use super::model::Model;
 use crate::term::{Sort, Term, TermNode, Terms};
@@ -29,7 +30,8 @@ pub enum Unknown {
 /// A linear form: coefficients by term, and a constant.
 type Form = (BTreeMap<Term, i64>, i64);
 
-/// The rows of the literals. `number` gives the number of a set (equal sets of the model have one number), if it is looked at.
+/// The rows of the literals. `number` gives the number of a set (equal sets of the model have one
+/// number), if it is looked at.
 pub fn rows(
     terms: &mut Terms,
     model: &mut Model,
@@ -43,7 +45,9 @@ pub fn rows(
             let mut coefficients = BTreeMap::new();
             for (term, k) in form.0 {
                 let unknown = match *terms.node(term) {
-                    TermNode::Card(set) => number(terms, model, set).map_or(Unknown::Other(term), Unknown::Card),
+                    TermNode::Card(set) => {
+                        number(terms, model, set).map_or(Unknown::Other(term), Unknown::Card)
+                    }
                     _ if term == n => Unknown::Size,
                     _ => Unknown::Other(term),
                 };
@@ -61,8 +65,11 @@ pub fn rows(
 
 /// The rows that are connected to a cardinality by shared unknowns (other than n).
 pub fn connected(rows: &[Row]) -> Vec<Row> {
-    let mut active: BTreeSet<Unknown> =
-        rows.iter().flat_map(|r| r.coefficients.keys().copied()).filter(|u| matches!(u, Unknown::Card(_))).collect();
+    let mut active: BTreeSet<Unknown> = rows
+        .iter()
+        .flat_map(|r| r.coefficients.keys().copied())
+        .filter(|u| matches!(u, Unknown::Card(_)))
+        .collect();
     loop {
         let before = active.len();
         for row in rows {
@@ -75,10 +82,14 @@ pub fn connected(rows: &[Row]) -> Vec<Row> {
         }
     }
     let only_size = |row: &Row| row.coefficients.keys().all(|u| *u == Unknown::Size);
-    rows.iter().filter(|r| only_size(r) || r.coefficients.keys().any(|u| active.contains(u))).cloned().collect()
+    rows.iter()
+        .filter(|r| only_size(r) || r.coefficients.keys().any(|u| active.contains(u)))
+        .cloned()
+        .collect()
 }
 
-/// The literal as `form ≥ bound`s: equality is two, a disequality the side that is true in the model.
+/// The literal as `form ≥ bound`s: equality is two, a disequality the side that is true in the
+/// model.
 fn bounds(terms: &mut Terms, model: &mut Model, atom: Term, positive: bool) -> Vec<(Form, i64)> {
     let (a, b) = match *terms.node(atom) {
         TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b) => (a, b),

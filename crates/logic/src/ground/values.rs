@@ -1,13 +1,15 @@
 //! Sets of values: elements that their cardinalities force.
 //!
-//! The number of values is unknown, so the counting rule has b = 0 for them. One instance of the rule is used:
+//! The number of values is unknown, so the counting rule has b = 0 for them. One instance of the
+//! rule is used:
 //!
 //! ```text
 //! |A| ≤ |B| + Σ_{e ∈ E} ([e ∈ A] − [e ∈ B])   ∨   some w outside E is in A and not in B
 //! ```
 //!
-//! E are the elements that are known to be in A and not in B; without B the rule says that A has more elements than E. Worked example:
-//! `|A| ≥ |B| + 2` gives a w in A∖B; in the next model w is known, and E = {w} gives another element.
+//! E are the elements that are known to be in A and not in B; without B the rule says that A has
+//! more elements than E. Worked example: `|A| ≥ |B| + 2` gives a w in A∖B; in the next model w is
+//! known, and E = {w} gives another element.
 
 use super::model::{Model, Value};
 use super::price;
@@ -30,12 +32,20 @@ impl Engine<'_> {
     /// Whether there is a set of values up to the level.
     pub(super) fn counts_values(&self, relevant: &Relevant, level: u32) -> bool {
         let element = |set: &Term| self.terms.sort(*set).element();
-        relevant.sets.iter().any(|(set, &generation)| generation <= level && element(set).is_some_and(|e| e != Sort::Process))
+        relevant.sets.iter().any(|(set, &generation)| {
+            generation <= level && element(set).is_some_and(|e| e != Sort::Process)
+        })
     }
 
     /// A value that two literals force: in A but not in B, and none of those known to be there.
-    pub(super) fn value_witness(&mut self, model: &mut Model, relevant: &Relevant, level: u32) -> Result<bool, SolverError> {
-        let elements: BTreeSet<Sort> = relevant.sets.keys().filter_map(|&set| self.terms.sort(set).element()).collect();
+    pub(super) fn value_witness(
+        &mut self,
+        model: &mut Model,
+        relevant: &Relevant,
+        level: u32,
+    ) -> Result<bool, SolverError> {
+        let elements: BTreeSet<Sort> =
+            relevant.sets.keys().filter_map(|&set| self.terms.sort(set).element()).collect();
         for element in elements.into_iter().filter(|&e| e != Sort::Process) {
             let of = self.sets_of(element, model, relevant, level);
             for candidate in self.value_candidates(&of, model, relevant) {
@@ -52,34 +62,64 @@ impl Engine<'_> {
         Ok(false)
     }
 
-    fn sets_of(&mut self, element: Sort, model: &mut Model, relevant: &Relevant, level: u32) -> Sets {
+    fn sets_of(
+        &mut self,
+        element: Sort,
+        model: &mut Model,
+        relevant: &Relevant,
+        level: u32,
+    ) -> Sets {
         let counting = Counting::read(self.terms, model, relevant, level, element);
-        let mut known: Vec<(u32, Term)> = relevant.terms.get(&element).into_iter().flatten().map(|(&t, &g)| (g, t)).collect();
+        let mut known: Vec<(u32, Term)> =
+            relevant.terms.get(&element).into_iter().flatten().map(|(&t, &g)| (g, t)).collect();
         known.sort();
         let known = known.into_iter().map(|(_, t)| (t, model.value(self.terms, t))).collect();
         Sets { element, counting, known }
     }
 
-    /// What the model's cardinalities promise and no known value keeps: those with few exceptions, with two sets, and old ones first.
-    fn value_candidates(&mut self, of: &Sets, model: &mut Model, relevant: &Relevant) -> Vec<LemmaKey> {
+    /// What the model's cardinalities promise and no known value keeps: those with few exceptions,
+    /// with two sets, and old ones first.
+    fn value_candidates(
+        &mut self,
+        of: &Sets,
+        model: &mut Model,
+        relevant: &Relevant,
+    ) -> Vec<LemmaKey> {
         let literals: BTreeSet<(Term, bool)> = relevant.literals.iter().copied().collect();
         let mut inside: Vec<Vec<Option<bool>>> = Vec::new();
         for &set in &of.counting.sets {
-            let members: Vec<Term> = of.known.iter().map(|&(e, _)| self.membership(e, set)).collect();
-            inside.push(members.into_iter().map(|m| count::follows(self.terms, model, &literals, m)).collect());
+            let members: Vec<Term> =
+                of.known.iter().map(|&(e, _)| self.membership(e, set)).collect();
+            inside.push(
+                members
+                    .into_iter()
+                    .map(|m| count::follows(self.terms, model, &literals, m))
+                    .collect(),
+            );
         }
         let mut found = Vec::new();
         for &a in &of.counting.low {
             for b in of.counting.high.iter().copied().filter(|&b| b != a).map(Some).chain([None]) {
-                let known = |e: &usize| inside[a][*e] == Some(true) && b.is_none_or(|b| inside[b][*e] == Some(false));
-                // One term for each value: of those that are equal in the model, only one may be known to be in A.
+                let known = |e: &usize| {
+                    inside[a][*e] == Some(true) && b.is_none_or(|b| inside[b][*e] == Some(false))
+                };
+                // One term for each value: of those that are equal in the model, only one may be
+                // known to be in A.
                 let mut seen = BTreeSet::new();
-                let exact = (0..of.known.len()).filter(known).map(|e| of.known[e]).filter(|(_, value)| seen.insert(*value));
+                let exact = (0..of.known.len())
+                    .filter(known)
+                    .map(|e| of.known[e])
+                    .filter(|(_, value)| seen.insert(*value));
                 let exact: Vec<Term> = exact.map(|(e, _)| e).collect();
-                if of.counting.cards[a].saturating_sub(b.map_or(0, |b| of.counting.cards[b])) > exact.len() as Value {
-                    let sets: Vec<(i64, Term)> =
-                        [(1, of.counting.sets[a])].into_iter().chain(b.map(|b| (-1, of.counting.sets[b]))).collect();
-                    let generations = of.counting.generations[a] + b.map_or(0, |b| of.counting.generations[b]);
+                if of.counting.cards[a].saturating_sub(b.map_or(0, |b| of.counting.cards[b]))
+                    > exact.len() as Value
+                {
+                    let sets: Vec<(i64, Term)> = [(1, of.counting.sets[a])]
+                        .into_iter()
+                        .chain(b.map(|b| (-1, of.counting.sets[b])))
+                        .collect();
+                    let generations =
+                        of.counting.generations[a] + b.map_or(0, |b| of.counting.generations[b]);
                     found.push(((exact.len(), b.is_none(), generations, a, b), (sets, 0, exact)));
                 }
             }
@@ -90,7 +130,8 @@ impl Engine<'_> {
 
     /// `Σ a·[e ∈ S]`.
     fn value_weight(&mut self, sets: &[(i64, Term)], e: Term) -> Term {
-        let parts: Vec<(i64, Term)> = sets.iter().map(|&(a, set)| (a, self.membership(e, set))).collect();
+        let parts: Vec<(i64, Term)> =
+            sets.iter().map(|&(a, set)| (a, self.membership(e, set))).collect();
         price::weighted(self.terms, parts.into_iter())
     }
 
@@ -115,8 +156,10 @@ impl Engine<'_> {
         let (sets, bound, exact) = key;
         let fun = self.terms.declare("w", &[], of.element, Role::Witness);
         // As old as its sets: a value leads to the process that has it, which is younger.
-        let generation =
-            sets.iter().filter_map(|(_, set)| of.counting.sets.iter().position(|s| s == set)).map(|k| of.counting.generations[k]);
+        let generation = sets
+            .iter()
+            .filter_map(|(_, set)| of.counting.sets.iter().position(|s| s == set))
+            .map(|k| of.counting.generations[k]);
         self.generations.witness(fun, generation.max().unwrap_or(0));
         let w = self.terms.constant(fun);
         let mut escape = vec![linear];
@@ -137,7 +180,14 @@ impl Engine<'_> {
         }
         let pattern = self.terms.and(pattern);
         let formula = self.terms.or([escape, pattern]);
-        let lemma = Lemma { sets, bound, exact, guards: Vec::new(), witness: Some(fun), context: Vec::new() };
+        let lemma = Lemma {
+            sets,
+            bound,
+            exact,
+            guards: Vec::new(),
+            witness: Some(fun),
+            context: Vec::new(),
+        };
         self.assert(formula, Why::Counting(lemma), Some((escape, pattern)));
     }
 }

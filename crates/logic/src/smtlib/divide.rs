@@ -1,21 +1,22 @@
 //! Division by a positive literal disappears: `⌊t/k⌋` is the q with `k·q ≤ t < k·q + k`.
 //!
-//! While a file is read, `⌊t/k⌋` is a function symbol applied to t. Afterwards every comparison that is linear in just one such term with
-//! factor 1 or −1 becomes one without it, for integers a:
+//! While a file is read, `⌊t/k⌋` is a function symbol applied to t. Afterwards every comparison
+//! that is linear in just one such term with factor 1 or −1 becomes one without it, for integers a:
 //!
 //! ```text
 //! a > ⌊t/k⌋  is  k·a > t          a ≤ ⌊t/k⌋  is  k·a ≤ t
 //! a ≥ ⌊t/k⌋  is  k·a + k > t      a < ⌊t/k⌋  is  k·a + k ≤ t       a = ⌊t/k⌋  is  k·a ≤ t < k·a + k
 //! ```
 //!
-//! So `|A| > ⌊n/2⌋` becomes `2·|A| > n`. Where a quotient stands elsewhere, it remains, and its definition is added to the assertions,
-//! quantified over the variables that are free in it.
+//! So `|A| > ⌊n/2⌋` becomes `2·|A| > n`. Where a quotient stands elsewhere, it remains, and its
+//! definition is added to the assertions, quantified over the variables that are free in it.
 
 use super::{Assertion, LARGEST_NUMBER, MOST_SUMMANDS};
 use crate::term::{Role, Sort, Term, TermNode, Terms};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The name of the function symbol that stands for quotients while a file is read, with the literal as its first argument.
+/// The name of the function symbol that stands for quotients while a file is read, with the literal
+/// as its first argument.
 const QUOTIENT: &str = "quotient";
 
 /// The largest factor that a comparison may have to be rewritten.
@@ -72,7 +73,8 @@ fn rewrite(terms: &mut Terms, term: Term, memo: &mut BTreeMap<Term, Term>) -> Te
         return done;
     }
     let node = terms.node(term).clone();
-    let children: Vec<Term> = terms.children(term).into_iter().map(|c| rewrite(terms, c, memo)).collect();
+    let children: Vec<Term> =
+        terms.children(term).into_iter().map(|c| rewrite(terms, c, memo)).collect();
     let rebuilt = terms.rebuild(&node, &children);
     let comparison = terms.node(rebuilt).clone();
     let result = compare(terms, &comparison).unwrap_or(rebuilt);
@@ -83,10 +85,12 @@ fn rewrite(terms: &mut Terms, term: Term, memo: &mut BTreeMap<Term, Term>) -> Te
 /// `t` and `k`, if the term is `⌊t/k⌋`.
 fn as_quotient(terms: &Terms, term: Term) -> Option<(Term, i64)> {
     match (terms.node(term), terms.find(QUOTIENT)) {
-        (TermNode::App(fun, arguments), Some(quotient)) if *fun == quotient => match terms.node(arguments[0]) {
-            TermNode::Int(k) => Some((arguments[1], *k)),
-            _ => None,
-        },
+        (TermNode::App(fun, arguments), Some(quotient)) if *fun == quotient => {
+            match terms.node(arguments[0]) {
+                TermNode::Int(k) => Some((arguments[1], *k)),
+                _ => None,
+            }
+        }
         _ => None,
     }
 }
@@ -100,7 +104,9 @@ fn exactly(terms: &mut Terms, a: Term, t: Term, k: i64) -> Term {
 }
 
 fn compare(terms: &mut Terms, node: &TermNode) -> Option<Term> {
-    let (&(TermNode::Lt(a, b) | TermNode::Le(a, b) | TermNode::Eq(a, b)), strict) = (node, matches!(node, TermNode::Lt(..))) else {
+    let (&(TermNode::Lt(a, b) | TermNode::Le(a, b) | TermNode::Eq(a, b)), strict) =
+        (node, matches!(node, TermNode::Lt(..)))
+    else {
         return None;
     };
     if !terms.sort(a).is_number() {
@@ -114,7 +120,9 @@ fn compare(terms: &mut Terms, node: &TermNode) -> Option<Term> {
     summands(terms, -1, a, &mut all)?;
     for (factor, summand) in all {
         match as_quotient(terms, summand) {
-            Some(quotient) if factor.abs() == 1 && found.is_none() => found = Some((factor, quotient)),
+            Some(quotient) if factor.abs() == 1 && found.is_none() => {
+                found = Some((factor, quotient))
+            }
             Some(_) => return None,
             None => rest.push(terms.times(factor, summand)),
         }
@@ -125,7 +133,8 @@ fn compare(terms: &mut Terms, node: &TermNode) -> Option<Term> {
         return None;
     }
     let rest = terms.add(rest);
-    // The other side: for the sign 1, `0 ≤ q + rest` is `other ≤ q` with other = -rest; for the sign -1, `q ≤ rest`.
+    // The other side: for the sign 1, `0 ≤ q + rest` is `other ≤ q` with other = -rest; for the
+    // sign -1, `q ≤ rest`.
     let other = terms.times(-sign, rest);
     let one = terms.int(1);
     Some(match (node, sign) {
@@ -143,7 +152,8 @@ fn compare(terms: &mut Terms, node: &TermNode) -> Option<Term> {
     })
 }
 
-/// Adds a sum's factors and summands; none where the numbers are so large that their product with a divisor might be too large.
+/// Adds a sum's factors and summands; none where the numbers are so large that their product with a
+/// divisor might be too large.
 fn summands(terms: &Terms, factor: i64, term: Term, all: &mut Vec<(i64, Term)>) -> Option<()> {
     match terms.node(term) {
         TermNode::Add(list) => list.iter().try_for_each(|&t| summands(terms, factor, t, all)),

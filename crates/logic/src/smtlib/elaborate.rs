@@ -1,10 +1,14 @@
-//! Commands and terms: names are looked up, binders get variables of their own, definitions are inlined.
+//! Commands and terms: names are looked up, binders get variables of their own, definitions are
+//! inlined.
 //!
-//! Worked example: after `(define-fun big ((S (Set Pid))) Bool (> (set.card S) 1))` the term `(big (HO p))` is read as
-//! `1 < |HO(p)|`: the body is read again with `S` standing for `HO(p)`.
+//! Worked example: after `(define-fun big ((S (Set Pid))) Bool (> (set.card S) 1))` the term
+//! `(big (HO p))` is read as `1 < |HO(p)|`: the body is read again with `S` standing for `HO(p)`.
 
 use super::types::{Type, Typed, Types};
-use super::{Assertion, LARGEST_NUMBER, MOST_TERMS, NEGATED_CONCLUSION, Result, Script, Status, divide, wrong};
+use super::{
+    Assertion, LARGEST_NUMBER, MOST_TERMS, NEGATED_CONCLUSION, Result, Script, Status, divide,
+    wrong,
+};
 use crate::sexp::{Place, Sexp, SexpKind};
 use crate::term::{Fun, Role, Terms, Var};
 use std::collections::BTreeMap;
@@ -41,11 +45,24 @@ pub(super) struct Reader {
 
 impl Reader {
     pub(super) fn new(processes: String) -> Reader {
-        let script =
-            Script { terms: Terms::new(), assertions: Vec::new(), has_processes: false, status: None, smallest_n: None, vacuous: false };
+        let script = Script {
+            terms: Terms::new(),
+            assertions: Vec::new(),
+            has_processes: false,
+            status: None,
+            smallest_n: None,
+            vacuous: false,
+        };
         let mut terms = Terms::new();
         divide::declare(&mut terms);
-        Reader { terms, types: Types::new(processes), functions: BTreeMap::new(), scope: Vec::new(), depth: 0, script }
+        Reader {
+            terms,
+            types: Types::new(processes),
+            functions: BTreeMap::new(),
+            scope: Vec::new(),
+            depth: 0,
+            script,
+        }
     }
     pub(super) fn finish(mut self) -> Result<Script> {
         divide::eliminate(&mut self.terms, &mut self.script.assertions);
@@ -53,7 +70,9 @@ impl Reader {
     }
 
     pub(super) fn command(&mut self, command: &Sexp) -> Result<()> {
-        let Some([head, rest @ ..]) = command.list() else { return wrong(command.at, "expected a command") };
+        let Some([head, rest @ ..]) = command.list() else {
+            return wrong(command.at, "expected a command");
+        };
         match (head.atom().unwrap_or_default(), rest) {
             ("set-logic" | "check-sat" | "exit" | "set-option", _) => Ok(()),
             ("set-info", [key, value]) => self.info(key, value),
@@ -63,19 +82,24 @@ impl Reader {
             ("declare-datatypes", [names, bodies]) => self.declare_data(names, bodies),
             ("declare-fun", [name, arguments, result]) => {
                 let arguments = match arguments.list() {
-                    Some(list) => list.iter().map(|a| self.types.read(a)).collect::<Result<Vec<_>>>()?,
+                    Some(list) => {
+                        list.iter().map(|a| self.types.read(a)).collect::<Result<Vec<_>>>()?
+                    }
                     None => return wrong(arguments.at, "expected a list of sorts"),
                 };
                 self.declare(name, arguments, result)
             }
             ("declare-const", [name, result]) => self.declare(name, Vec::new(), result),
-            ("define-fun", [name, arguments, result, body]) => self.define(name, arguments, result, body),
+            ("define-fun", [name, arguments, result, body]) => {
+                self.define(name, arguments, result, body)
+            }
             ("assert", [formula]) => self.assert(formula),
             (word, _) => wrong(
                 command.at,
                 format!(
-                    "`({word} ..)` is not understood; expected set-info, set-logic, declare-sort (of arity 0), declare-datatypes, \
-                     declare-fun, declare-const, define-fun, assert or check-sat"
+                    "`({word} ..)` is not understood; expected set-info, set-logic, declare-sort \
+                     (of arity 0), declare-datatypes, declare-fun, declare-const, define-fun, \
+                     assert or check-sat"
                 ),
             ),
         }
@@ -100,11 +124,15 @@ impl Reader {
         Ok(())
     }
     fn declare_data(&mut self, names: &Sexp, bodies: &Sexp) -> Result<()> {
-        let (Some(list), Some(bodies_list)) = (names.list(), bodies.list()) else { return wrong(names.at, "expected `((name arity) ..)`") };
+        let (Some(list), Some(bodies_list)) = (names.list(), bodies.list()) else {
+            return wrong(names.at, "expected `((name arity) ..)`");
+        };
         let mut read = Vec::new();
         for name in list {
             match name.list() {
-                Some([name, arity]) if arity.integer().is_some() => read.push(expect_name(name)?.to_string()),
+                Some([name, arity]) if arity.integer().is_some() => {
+                    read.push(expect_name(name)?.to_string())
+                }
                 _ => return wrong(name.at, "expected `(name arity)`"),
             }
         }
@@ -115,7 +143,10 @@ impl Reader {
     }
     fn unused(&self, name: &Sexp) -> Result<String> {
         let text = expect_name(name)?;
-        if self.functions.contains_key(text) || self.types.constructor(text).is_some() || self.types.selector(text).is_some() {
+        if self.functions.contains_key(text)
+            || self.types.constructor(text).is_some()
+            || self.types.selector(text).is_some()
+        {
             return wrong(name.at, format!("`{text}` is declared twice"));
         }
         Ok(text.to_string())
@@ -128,15 +159,21 @@ impl Reader {
             sorts.extend(self.types.parts(argument)?);
         }
         let parts = self.types.parts(&result)?;
-        let symbols = parts.into_iter().map(|sort| self.terms.declare(&text, &sorts, sort, Role::Given)).collect();
-        self.functions.insert(text, Function { arguments, result, meaning: Meaning::Symbols(symbols) });
+        let symbols = parts
+            .into_iter()
+            .map(|sort| self.terms.declare(&text, &sorts, sort, Role::Given))
+            .collect();
+        self.functions
+            .insert(text, Function { arguments, result, meaning: Meaning::Symbols(symbols) });
         Ok(())
     }
     fn define(&mut self, name: &Sexp, arguments: &Sexp, result: &Sexp, body: &Sexp) -> Result<()> {
         let text = self.unused(name)?;
         let result_type = self.types.read(result)?;
-        let (names, types): (Vec<String>, Vec<Type>) = self.bindings(arguments)?.into_iter().unzip();
-        // Read once with variables for its arguments, so that errors in an unused definition are reported too.
+        let (names, types): (Vec<String>, Vec<Type>) =
+            self.bindings(arguments)?.into_iter().unzip();
+        // Read once with variables for its arguments, so that errors in an unused definition are
+        // reported too.
         let mark = self.scope.len();
         for (name, ty) in names.iter().zip(&types) {
             self.bind(name, ty)?;
@@ -144,7 +181,11 @@ impl Reader {
         let value = self.term(body);
         self.scope.truncate(mark);
         let value = self.coerce(body.at, value?, &result_type)?;
-        let meaning = if names.is_empty() { Meaning::Value(value) } else { Meaning::Body(names, body.clone()) };
+        let meaning = if names.is_empty() {
+            Meaning::Value(value)
+        } else {
+            Meaning::Body(names, body.clone())
+        };
         self.functions.insert(text, Function { arguments: types, result: result_type, meaning });
         Ok(())
     }
@@ -156,13 +197,18 @@ impl Reader {
             inner = body;
             for pair in attributes.chunks(2) {
                 match pair {
-                    [key, value] if key.atom() == Some(":named") => name = expect_name(value)?.to_string(),
+                    [key, value] if key.atom() == Some(":named") => {
+                        name = expect_name(value)?.to_string()
+                    }
                     _ => return wrong(formula.at, "expected `(! formula :named name)`"),
                 }
             }
         }
         if name == NEGATED_CONCLUSION && self.script.assertions.iter().any(|a| a.name == name) {
-            return wrong(formula.at, format!("only one assertion may be called {NEGATED_CONCLUSION}"));
+            return wrong(
+                formula.at,
+                format!("only one assertion may be called {NEGATED_CONCLUSION}"),
+            );
         }
         let value = self.term(inner)?;
         let formula = self.truth(inner.at, &value)?;
@@ -183,7 +229,8 @@ impl Reader {
     /// Binds a name to fresh variables, one for each part.
     fn bind(&mut self, name: &str, ty: &Type) -> Result<Vec<Var>> {
         let sorts = self.types.parts(ty)?;
-        let variables: Vec<Var> = sorts.into_iter().map(|sort| self.terms.variable(name, sort)).collect();
+        let variables: Vec<Var> =
+            sorts.into_iter().map(|sort| self.terms.variable(name, sort)).collect();
         let parts = variables.iter().map(|&v| self.terms.var(v)).collect();
         self.scope.push((name.to_string(), Typed { ty: ty.clone(), parts }));
         Ok(variables)
@@ -191,7 +238,13 @@ impl Reader {
 
     pub(super) fn term(&mut self, sexp: &Sexp) -> Result<Typed> {
         if self.depth >= DEPTH || self.terms.len() > MOST_TERMS {
-            return wrong(sexp.at, format!("too large: deeper than {DEPTH}, or more than {MOST_TERMS} terms with definitions inlined"));
+            return wrong(
+                sexp.at,
+                format!(
+                    "too large: deeper than {DEPTH}, or more than {MOST_TERMS} terms with \
+                     definitions inlined"
+                ),
+            );
         }
         self.depth += 1;
         let value = match &sexp.kind {
@@ -210,7 +263,9 @@ impl Reader {
             "true" | "false" => self.terms.bool(name == "true"),
             _ if name.starts_with(|c: char| c.is_ascii_digit()) => match name.parse() {
                 Ok(value) if value <= LARGEST_NUMBER => self.terms.int(value),
-                _ => return wrong(at, format!("`{name}` is not an integer up to {LARGEST_NUMBER}")),
+                _ => {
+                    return wrong(at, format!("`{name}` is not an integer up to {LARGEST_NUMBER}"));
+                }
             },
             _ => return self.call(at, name, Vec::new()),
         };
@@ -219,8 +274,12 @@ impl Reader {
     fn list(&mut self, at: Place, list: &[Sexp]) -> Result<Typed> {
         let (head, rest) = (&list[0], &list[1..]);
         match (head.atom(), rest) {
-            (Some("forall" | "exists"), [bindings, body]) => self.quantifier(head.atom() == Some("forall"), bindings, body),
-            (Some("set.comprehension"), [bindings, body, element]) => self.comprehension(bindings, body, element),
+            (Some("forall" | "exists"), [bindings, body]) => {
+                self.quantifier(head.atom() == Some("forall"), bindings, body)
+            }
+            (Some("set.comprehension"), [bindings, body, element]) => {
+                self.comprehension(bindings, body, element)
+            }
             (Some("let"), [bindings, body]) => self.bound(bindings, body),
             (Some("!"), [body, ..]) => self.term(body),
             (Some("as"), [name, sort]) => self.qualified(name, sort),
@@ -229,7 +288,9 @@ impl Reader {
                 self.call(at, name, arguments)
             }
             (None, [argument]) => match head.list() {
-                Some([underscore, is, constructor]) if underscore.atom() == Some("_") && is.atom() == Some("is") => {
+                Some([underscore, is, constructor])
+                    if underscore.atom() == Some("_") && is.atom() == Some("is") =>
+                {
                     let value = self.term(argument)?;
                     self.tester(constructor, &value)
                 }
@@ -248,7 +309,11 @@ impl Reader {
         self.scope.truncate(mark);
         let value = value?;
         let inner = self.truth(body.at, &value)?;
-        let formula = if universal { self.terms.forall(&variables, inner) } else { self.terms.exists(&variables, inner) };
+        let formula = if universal {
+            self.terms.forall(&variables, inner)
+        } else {
+            self.terms.exists(&variables, inner)
+        };
         Ok(Typed::plain(&self.terms, formula))
     }
     /// `(set.comprehension ((i Pid)) φ i)`; the element must be the variable itself.
@@ -258,7 +323,10 @@ impl Reader {
             return wrong(bindings.at, "expected one variable of a declared sort or Int");
         };
         if sort.set().is_none() || element.atom() != Some(name) {
-            return wrong(element.at, format!("expected the bound variable, `{name}`, of a sort that sets may contain"));
+            return wrong(
+                element.at,
+                format!("expected the bound variable, `{name}`, of a sort that sets may contain"),
+            );
         }
         let mark = self.scope.len();
         let variables = self.bind(name, &Type::Plain(*sort))?;
@@ -270,11 +338,15 @@ impl Reader {
         Ok(Typed::plain(&self.terms, set))
     }
     fn bound(&mut self, bindings: &Sexp, body: &Sexp) -> Result<Typed> {
-        let Some(list) = bindings.list() else { return wrong(bindings.at, "expected `((name term) ..)`") };
+        let Some(list) = bindings.list() else {
+            return wrong(bindings.at, "expected `((name term) ..)`");
+        };
         let mut values = Vec::new();
         for binding in list {
             match binding.list() {
-                Some([name, term]) => values.push((expect_name(name)?.to_string(), self.term(term)?)),
+                Some([name, term]) => {
+                    values.push((expect_name(name)?.to_string(), self.term(term)?))
+                }
                 _ => return wrong(binding.at, "expected `(name term)`"),
             }
         }
@@ -294,24 +366,55 @@ impl Reader {
         let set = match (expect_name(name)?, element) {
             ("set.empty", Some(element)) => self.terms.empty_set(element),
             ("set.universe", Some(crate::term::Sort::Process)) => self.terms.universe(),
-            ("set.universe", _) => return wrong(sort.at, "only the processes have a universe: it is known to be finite"),
+            ("set.universe", _) => {
+                return wrong(
+                    sort.at,
+                    "only the processes have a universe: it is known to be finite",
+                );
+            }
             (constructor, None) => match self.types.constructor(constructor) {
                 Some((_, c)) => return self.types.build(&mut self.terms, &ty, c, &[]),
-                None => return wrong(name.at, format!("expected a constructor without fields, found `{constructor}`")),
+                None => {
+                    return wrong(
+                        name.at,
+                        format!("expected a constructor without fields, found `{constructor}`"),
+                    );
+                }
             },
-            (other, _) => return wrong(name.at, format!("expected set.empty or set.universe, found `{other}`")),
+            (other, _) => {
+                return wrong(
+                    name.at,
+                    format!("expected set.empty or set.universe, found `{other}`"),
+                );
+            }
         };
         Ok(Typed::plain(&self.terms, set))
     }
 
     /// A function that the file declares or defines.
-    pub(super) fn user_function(&mut self, at: Place, name: &str, arguments: &[Typed]) -> Result<Option<Typed>> {
+    pub(super) fn user_function(
+        &mut self,
+        at: Place,
+        name: &str,
+        arguments: &[Typed],
+    ) -> Result<Option<Typed>> {
         let Some(function) = self.functions.get(name) else { return Ok(None) };
         if function.arguments.len() != arguments.len() {
-            return wrong(at, format!("`{name}` takes {} arguments, not {}", function.arguments.len(), arguments.len()));
+            return wrong(
+                at,
+                format!(
+                    "`{name}` takes {} arguments, not {}",
+                    function.arguments.len(),
+                    arguments.len()
+                ),
+            );
         }
         let (wanted, result) = (function.arguments.clone(), function.result.clone());
-        let arguments = arguments.iter().zip(&wanted).map(|(a, ty)| self.coerce(at, a.clone(), ty)).collect::<Result<Vec<_>>>()?;
+        let arguments = arguments
+            .iter()
+            .zip(&wanted)
+            .map(|(a, ty)| self.coerce(at, a.clone(), ty))
+            .collect::<Result<Vec<_>>>()?;
         match &self.functions[name].meaning {
             Meaning::Value(value) => Ok(Some(value.clone())),
             Meaning::Symbols(symbols) => {
@@ -320,13 +423,15 @@ impl Reader {
                 for argument in &arguments {
                     parts.extend(self.types.visible(&mut self.terms, argument)?);
                 }
-                let parts = symbols.into_iter().map(|symbol| self.terms.app(symbol, &parts)).collect();
+                let parts =
+                    symbols.into_iter().map(|symbol| self.terms.app(symbol, &parts)).collect();
                 Ok(Some(Typed { ty: result, parts }))
             }
             Meaning::Body(names, body) => {
                 let (names, body) = (names.clone(), body.clone());
                 // Nothing but its arguments and the functions before it is in a definition's scope.
-                let outer = std::mem::replace(&mut self.scope, names.into_iter().zip(arguments).collect());
+                let outer =
+                    std::mem::replace(&mut self.scope, names.into_iter().zip(arguments).collect());
                 let value = self.term(&body);
                 self.scope = outer;
                 let value = value?;

@@ -22,7 +22,13 @@ impl Reader {
                 [value] if matches!(value.ty, Type::Data(data, _) if data == selector.0) => {
                     self.types.select(&mut self.terms, value, selector)
                 }
-                _ => wrong(at, format!("`{name}` takes one argument, of sort {}", self.types.data[selector.0].name)),
+                _ => wrong(
+                    at,
+                    format!(
+                        "`{name}` takes one argument, of sort {}",
+                        self.types.data[selector.0].name
+                    ),
+                ),
             };
         }
         let term = match name {
@@ -36,7 +42,14 @@ impl Reader {
         Ok(Typed::plain(&self.terms, term))
     }
 
-    fn construct(&mut self, at: Place, name: &str, data: usize, constructor: usize, arguments: Vec<Typed>) -> Result<Typed> {
+    fn construct(
+        &mut self,
+        at: Place,
+        name: &str,
+        data: usize,
+        constructor: usize,
+        arguments: Vec<Typed>,
+    ) -> Result<Typed> {
         let types: Vec<Type> = arguments.iter().map(|a| a.ty.clone()).collect();
         let Some(ty) = self.types.infer(data, constructor, &types) else {
             return wrong(at, format!("the sort cannot be inferred: expected `(as {name} sort)`"));
@@ -44,9 +57,16 @@ impl Reader {
         let Type::Data(_, parameters) = &ty else { return wrong(at, "expected a data type") };
         let fields = self.types.fields(data, parameters, constructor)?;
         if fields.len() != arguments.len() {
-            return wrong(at, format!("`{name}` takes {} arguments, not {}", fields.len(), arguments.len()));
+            return wrong(
+                at,
+                format!("`{name}` takes {} arguments, not {}", fields.len(), arguments.len()),
+            );
         }
-        let arguments = arguments.into_iter().zip(&fields).map(|(a, ty)| self.coerce(at, a, ty)).collect::<Result<Vec<_>>>()?;
+        let arguments = arguments
+            .into_iter()
+            .zip(&fields)
+            .map(|(a, ty)| self.coerce(at, a, ty))
+            .collect::<Result<Vec<_>>>()?;
         self.types.build(&mut self.terms, &ty, constructor, &arguments)
     }
     /// `((_ is some) value)`.
@@ -57,7 +77,10 @@ impl Reader {
                 let built = self.types.built_by(&mut self.terms, value, c);
                 Ok(Typed::plain(&self.terms, built))
             }
-            _ => wrong(constructor.at, format!("expected a constructor of {}", self.types.show(&self.terms, &value.ty))),
+            _ => wrong(
+                constructor.at,
+                format!("expected a constructor of {}", self.types.show(&self.terms, &value.ty)),
+            ),
         }
     }
 
@@ -66,7 +89,8 @@ impl Reader {
         if value.ty == *ty {
             return Ok(value);
         }
-        let (wanted, found) = (self.types.show(&self.terms, ty), self.types.show(&self.terms, &value.ty));
+        let (wanted, found) =
+            (self.types.show(&self.terms, ty), self.types.show(&self.terms, &value.ty));
         wrong(at, format!("expected a term of sort {wanted}, found one of sort {found}"))
     }
     fn plain(&self, at: Place, value: &Typed, sort: Sort) -> Result<Term> {
@@ -85,7 +109,12 @@ impl Reader {
             let [c, a, b] = arguments else { return wrong(at, "`ite` takes 3 arguments") };
             let c = self.truth(at, c)?;
             let b = self.coerce(at, b.clone(), &a.ty)?;
-            let parts = a.parts.iter().zip(&b.parts).map(|(&a, &b)| choose(&mut self.terms, c, a, b)).collect();
+            let parts = a
+                .parts
+                .iter()
+                .zip(&b.parts)
+                .map(|(&a, &b)| choose(&mut self.terms, c, a, b))
+                .collect();
             return Ok(Typed { ty: a.ty.clone(), parts });
         }
         if arguments.len() < 2 {
@@ -93,7 +122,11 @@ impl Reader {
         }
         let mut parts = Vec::new();
         for (k, a) in arguments.iter().enumerate() {
-            let others = if name == "=" { k + 1..(k + 2).min(arguments.len()) } else { k + 1..arguments.len() };
+            let others = if name == "=" {
+                k + 1..(k + 2).min(arguments.len())
+            } else {
+                k + 1..arguments.len()
+            };
             for b in &arguments[others] {
                 let b = self.coerce(at, b.clone(), &a.ty)?;
                 let equal = self.types.equal(&mut self.terms, a, &b)?;
@@ -111,9 +144,10 @@ impl Reader {
             ("and", [_, ..]) => Ok(terms.and(formulas)),
             ("or", [_, ..]) => Ok(terms.or(formulas)),
             // `a => b => c` is `a => (b => c)`.
-            ("=>", [premises @ .., conclusion]) if !premises.is_empty() => {
-                Ok(premises.iter().rev().fold(*conclusion, |goal, &premise| terms.implies(premise, goal)))
-            }
+            ("=>", [premises @ .., conclusion]) if !premises.is_empty() => Ok(premises
+                .iter()
+                .rev()
+                .fold(*conclusion, |goal, &premise| terms.implies(premise, goal))),
             ("xor", [a, b]) => {
                 let same = terms.eq(*a, *b);
                 Ok(terms.not(same))
@@ -145,7 +179,9 @@ impl Reader {
             TermNode::Int(value) => Some(*value),
             _ => None,
         };
-        let summands = |terms: &Terms, t: Term| if let TermNode::Add(list) = terms.node(t) { list.len() } else { 1 };
+        let summands = |terms: &Terms, t: Term| {
+            if let TermNode::Add(list) = terms.node(t) { list.len() } else { 1 }
+        };
         if numbers.iter().map(|&t| summands(terms, t)).sum::<usize>() > MOST_SUMMANDS {
             return wrong(at, format!("a sum of more than {MOST_SUMMANDS} summands"));
         }
@@ -165,13 +201,23 @@ impl Reader {
                 _ => {
                     return wrong(
                         at,
-                        format!("expected a product of a literal up to {LARGEST_NUMBER} and a term: the arithmetic is linear"),
+                        format!(
+                            "expected a product of a literal up to {LARGEST_NUMBER} and a term: \
+                             the arithmetic is linear"
+                        ),
                     );
                 }
             },
             ("div" | "mod", [a, b]) => match literal(terms, *b) {
                 Some(k) if k > 0 => divide::quotient(terms, name == "mod", *a, k),
-                _ => return wrong(at, format!("`{name}` is supported only with a positive literal as second argument")),
+                _ => {
+                    return wrong(
+                        at,
+                        format!(
+                            "`{name}` is supported only with a positive literal as second argument"
+                        ),
+                    );
+                }
             },
             ("abs", [a]) => {
                 let zero = terms.int(0);
@@ -181,7 +227,9 @@ impl Reader {
             _ => return wrong(at, format!("`{name}` does not take {} arguments", numbers.len())),
         };
         match literal(terms, result) {
-            Some(value) if !fits(value) => wrong(at, format!("the number is larger than {LARGEST_NUMBER}")),
+            Some(value) if !fits(value) => {
+                wrong(at, format!("the number is larger than {LARGEST_NUMBER}"))
+            }
             _ => Ok(result),
         }
     }
@@ -203,7 +251,9 @@ impl Reader {
             Some(Typed { ty: Type::Plain(sort), .. }) if sort.set().is_some() => Some(*sort),
             _ => None,
         };
-        let Some(set) = element.and_then(Sort::set) else { return wrong(at, format!("`{name}` has an argument that is not a set")) };
+        let Some(set) = element.and_then(Sort::set) else {
+            return wrong(at, format!("`{name}` has an argument that is not a set"));
+        };
         let element = set.element().unwrap_or(set);
         let mut plain = Vec::new();
         for (value, &is_set) in arguments.iter().zip(sets) {

@@ -20,10 +20,16 @@ const DECLARATIONS: &str = "
 (declare-fun g ((Option V)) Int)
 (define-fun big ((S (Set Pid))) Bool (> (set.card S) (div n 2)))";
 
-/// The formulas read, the given one first and then definitions of quotients, or what is wrong with them.
+/// The formulas read, the given one first and then definitions of quotients, or what is wrong with
+/// them.
 fn shown(formula: &str) -> String {
     match read_one(DECLARATIONS, formula) {
-        Ok(script) => script.assertions.iter().map(|a| script.terms.show(a.formula)).collect::<Vec<_>>().join("; "),
+        Ok(script) => script
+            .assertions
+            .iter()
+            .map(|a| script.terms.show(a.formula))
+            .collect::<Vec<_>>()
+            .join("; "),
         Err(error) => error.what,
     }
 }
@@ -39,8 +45,14 @@ fn formulas_are_read() {
         ("(big (HO p))", "n < 2·|HO(p)|"),
         ("(>= (set.card A) (div n 2))", "n < 2·(|A| + 1)"),
         ("(= (set.card A) (div n 2))", "2·|A| ≤ n ∧ n < 2·|A| + 2"),
-        ("(< (div n 2) (set.card (set.comprehension ((i Pid)) (big (HO i)) i)))", "n < 2·|{i2 | n < 2·|HO(i2)|}|"),
-        ("(> (* 3 (set.card A)) (* 2 (div n 2)))", "2·quotient(2, n) < 3·|A|; 2·quotient(2, n) ≤ n ∧ n < 2·quotient(2, n) + 2"),
+        (
+            "(< (div n 2) (set.card (set.comprehension ((i Pid)) (big (HO i)) i)))",
+            "n < 2·|{i2 | n < 2·|HO(i2)|}|",
+        ),
+        (
+            "(> (* 3 (set.card A)) (* 2 (div n 2)))",
+            "2·quotient(2, n) < 3·|A|; 2·quotient(2, n) ≤ n ∧ n < 2·quotient(2, n) + 2",
+        ),
         ("(= 1 (mod 7 2))", "true"),
         ("(= (mod (- 7) 2) (div (- 7) 2))", "false"),
         ("(forall ((b Bool) (i Pid)) (=> b (set.member i A)))", "∀b2,i3. ¬b2 ∨ i3 ∈ A"),
@@ -66,15 +78,27 @@ fn what_is_not_understood_is_named() {
         ("(= o (some k))", "expected a term of sort (Option S0), found one of sort (Option Int)"),
         ("(q 1)", "unknown name `q`"),
         ("(big)", "`big` takes 1 arguments, not 0"),
-        ("(< k (* k k))", "expected a product of a literal up to 16777216 and a term: the arithmetic is linear"),
+        (
+            "(< k (* k k))",
+            "expected a product of a literal up to 16777216 and a term: the arithmetic is linear",
+        ),
         ("(< k (div 5 k))", "`div` is supported only with a positive literal as second argument"),
         ("(set.member p (set.complement A))", "the operator `set.complement` is not supported"),
-        ("(= A (as set.universe (Set Int)))", "only the processes have a universe: it is known to be finite"),
-        ("(= 0 (set.card (set.comprehension ((i Pid)) true p)))", "expected the bound variable, `i`, of a sort that sets may contain"),
+        (
+            "(= A (as set.universe (Set Int)))",
+            "only the processes have a universe: it is known to be finite",
+        ),
+        (
+            "(= 0 (set.card (set.comprehension ((i Pid)) true p)))",
+            "expected the bound variable, `i`, of a sort that sets may contain",
+        ),
         ("(exists ((b (Set Bool))) true)", "expected `(Set S)`, where S is a declared sort or Int"),
         ("(< k 99999999999)", "`99999999999` is not an integer up to 16777216"),
         ("(< k (* 5000 5000))", "the number is larger than 16777216"),
-        ("(< k (* 5000 (* 5000 k)))", "expected a product of a literal up to 16777216 and a term: the arithmetic is linear"),
+        (
+            "(< k (* 5000 (* 5000 k)))",
+            "expected a product of a literal up to 16777216 and a term: the arithmetic is linear",
+        ),
         ("none", "the sort cannot be inferred: expected `(as none sort)`"),
     ] {
         assert_eq!(shown(formula).replace("(Option V)", "(Option S0)"), expected, "{formula}");
@@ -87,7 +111,10 @@ fn commands_that_are_not_understood_are_named() {
         ("(assert true) (get-model)", "1:15: `(get-model ..)` is not understood"),
         ("(declare-sort Pid 0)(declare-sort Pid 0)", "1:35: the sort `Pid` is declared twice"),
         ("(declare-fun x () Int)\n(declare-const x Int)", "2:16: `x` is declared twice"),
-        ("(declare-datatypes ((List 0)) (((nil) (cons (head Int) (tail List)))))", "1:62: recursive data types are not supported"),
+        (
+            "(declare-datatypes ((List 0)) (((nil) (cons (head Int) (tail List)))))",
+            "1:62: recursive data types are not supported",
+        ),
         ("(declare-fun x () Colour)", "1:19: unknown sort `Colour`"),
         ("(define-fun f ((a Int)) Bool (< a b))", "1:35: unknown name `b`"),
         ("(set-info :status maybe)", "1:19: expected sat, unsat or unknown"),
@@ -101,9 +128,14 @@ fn commands_that_are_not_understood_are_named() {
 
 #[test]
 fn definitions_cannot_explode() {
-    let mut text = "(declare-fun a (Int) Int)(define-fun f0 ((x Int)) Bool (< x (a x)))".to_string();
+    let mut text =
+        "(declare-fun a (Int) Int)(define-fun f0 ((x Int)) Bool (< x (a x)))".to_string();
     for k in 1..40 {
-        text += &format!("(define-fun f{k} ((x Int)) Bool (= (f{} (a x)) (f{} (+ x 1))))", k - 1, k - 1);
+        text += &format!(
+            "(define-fun f{k} ((x Int)) Bool (= (f{} (a x)) (f{} (+ x 1))))",
+            k - 1,
+            k - 1
+        );
     }
     let error = read(&text).expect_err("doubles forty times");
     assert!(error.what.starts_with("too large"), "{error}");
@@ -113,31 +145,49 @@ fn definitions_cannot_explode() {
 fn the_processes_are_pid_or_the_sort_whose_universe_is_mentioned() {
     for (text, expected) in [
         (
-            "(declare-sort TermNode 0)(declare-fun S () (Set TermNode))(assert (= S (as set.universe (Set TermNode))))",
+            "(declare-sort TermNode 0)(declare-fun S () (Set TermNode))(assert (= S (as \
+             set.universe (Set TermNode))))",
             (true, "∀e1. e1 ∈ S) ∧ |S| = n"),
         ),
-        ("(declare-sort Pid 0)(declare-fun S () (Set Pid))(assert (= 0 (set.card S)))", (true, "0 = |S|")),
-        ("(declare-sort TermNode 0)(declare-fun S () (Set TermNode))(assert (= 0 (set.card S)))", (false, "0 = |S|")),
+        (
+            "(declare-sort Pid 0)(declare-fun S () (Set Pid))(assert (= 0 (set.card S)))",
+            (true, "0 = |S|"),
+        ),
+        (
+            "(declare-sort TermNode 0)(declare-fun S () (Set TermNode))(assert (= 0 (set.card S)))",
+            (false, "0 = |S|"),
+        ),
     ] {
         let script = read(text).unwrap();
         let shown = script.terms.show(script.assertions[0].formula);
-        assert!(script.has_processes == expected.0 && shown.ends_with(expected.1), "{text}: {shown}");
+        assert!(
+            script.has_processes == expected.0 && shown.ends_with(expected.1),
+            "{text}: {shown}"
+        );
     }
 }
 
 #[test]
 fn claims_are_read() {
-    let script =
-        read("(set-info :status sat)(set-info :smallest-n 3)(set-info :vacuous true)(assert (! true :named hyp))(assert false)").unwrap();
-    assert_eq!((script.status, script.smallest_n, script.vacuous, script.has_processes), (Some(Status::Sat), Some(3), true, false));
+    let script = read(
+        "(set-info :status sat)(set-info :smallest-n 3)(set-info :vacuous true)(assert (! true \
+         :named hyp))(assert false)",
+    )
+    .unwrap();
+    assert_eq!(
+        (script.status, script.smallest_n, script.vacuous, script.has_processes),
+        (Some(Status::Sat), Some(3), true, false)
+    );
     let names: Vec<&str> = script.assertions.iter().map(|a| a.name.as_str()).collect();
     assert_eq!(names, ["hyp", "assertion 2"]);
 }
 
 #[test]
 fn sums_cannot_explode() {
-    let doubled: String = (1..60).map(|k| format!("(define-fun s{k} () Int (+ s{} s{}))", k - 1, k - 1)).collect();
-    let error = read(&format!("(declare-fun s0 () Int){doubled}")).expect_err("doubles sixty times");
+    let doubled: String =
+        (1..60).map(|k| format!("(define-fun s{k} () Int (+ s{} s{}))", k - 1, k - 1)).collect();
+    let error =
+        read(&format!("(declare-fun s0 () Int){doubled}")).expect_err("doubles sixty times");
     assert!(error.what.starts_with("a sum of more than"), "{error}");
 }
 

@@ -1,9 +1,11 @@
 //! The types of a file, and how a value of each is a list of plain terms, its *parts*.
 //!
-//! A value of a data type with constructors c₀ … cₖ has k truth values and then the parts of all fields of all constructors. It was built
-//! by cⱼ, j < k, when the j-th truth value is the first true one, and by cₖ when none is. So `(Option Int)`, whose constructors are `none`
-//! and `(some Int)`, has the parts (is it none?, integer), and every combination of parts is a value: no invariant is needed.
-//! What stands in the fields of other constructors is meaningless: equality ignores it, and a function never sees it.
+//! A value of a data type with constructors c₀ … cₖ has k truth values and then the parts of all
+//! fields of all constructors. It was built by cⱼ, j < k, when the j-th truth value is the first
+//! true one, and by cₖ when none is. So `(Option Int)`, whose constructors are `none` and
+//! `(some Int)`, has the parts (is it none?, integer), and every combination of parts is a value:
+//! no invariant is needed. What stands in the fields of other constructors is meaningless: equality
+//! ignores it, and a function never sees it.
 
 use super::{Result, wrong};
 use crate::sexp::{Place, Sexp};
@@ -52,7 +54,8 @@ pub(super) struct Types {
     processes: String,
     sorts: BTreeMap<String, Sort>,
     pub(super) data: Vec<Datatype>,
-    /// What a field is where the value was built by another constructor: an unspecified function of that constructor's fields.
+    /// What a field is where the value was built by another constructor: an unspecified function of
+    /// that constructor's fields.
     elsewhere: BTreeMap<(Type, Selector, usize, usize), Fun>,
     junk: BTreeMap<Sort, Fun>,
 }
@@ -62,7 +65,10 @@ impl Types {
         Types { processes, ..Types::default() }
     }
     pub(super) fn declare_sort(&mut self, terms: &mut Terms, at: Place, name: &str) -> Result<()> {
-        if self.sorts.contains_key(name) || self.data.iter().any(|d| d.name == name) || ["Int", "Bool", "Set"].contains(&name) {
+        if self.sorts.contains_key(name)
+            || self.data.iter().any(|d| d.name == name)
+            || ["Int", "Bool", "Set"].contains(&name)
+        {
             return wrong(at, format!("the sort `{name}` is declared twice"));
         }
         let sort = if name == self.processes { Sort::Process } else { terms.declare_sort(name) };
@@ -84,13 +90,16 @@ impl Types {
             let Some(list) = constructors.list().filter(|list| !list.is_empty()) else {
                 return wrong(constructors.at, "expected a list of constructors");
             };
-            let constructors = list.iter().map(|c| constructor(c, names)).collect::<Result<Vec<_>>>()?;
+            let constructors =
+                list.iter().map(|c| constructor(c, names)).collect::<Result<Vec<_>>>()?;
             self.data.push(Datatype { name: name.clone(), parameters, constructors });
         }
-        // The sorts of the fields exist already, so that no later declaration can make the type recursive.
+        // The sorts of the fields exist already, so that no later declaration can make the type
+        // recursive.
         for data in self.data.len() - names.len()..self.data.len() {
             let any = vec![Type::Plain(Sort::Int); self.data[data].parameters.len()];
-            (0..self.data[data].constructors.len()).try_for_each(|k| self.fields(data, &any, k).map(|_| ()))?;
+            (0..self.data[data].constructors.len())
+                .try_for_each(|k| self.fields(data, &any, k).map(|_| ()))?;
         }
         Ok(())
     }
@@ -109,11 +118,16 @@ impl Types {
                 _ => self.apply_type(sexp.at, name, Vec::new()),
             };
         }
-        let Some([head, arguments @ ..]) = sexp.list() else { return wrong(sexp.at, "expected a sort") };
-        let arguments = arguments.iter().map(|a| self.read_with(a, parameters)).collect::<Result<Vec<_>>>()?;
+        let Some([head, arguments @ ..]) = sexp.list() else {
+            return wrong(sexp.at, "expected a sort");
+        };
+        let arguments =
+            arguments.iter().map(|a| self.read_with(a, parameters)).collect::<Result<Vec<_>>>()?;
         match head.atom() {
             Some("Set") => match arguments.as_slice() {
-                [Type::Plain(element)] if element.set().is_some() => Ok(Type::Plain(element.set().unwrap_or(*element))),
+                [Type::Plain(element)] if element.set().is_some() => {
+                    Ok(Type::Plain(element.set().unwrap_or(*element)))
+                }
                 _ => wrong(sexp.at, "expected `(Set S)`, where S is a declared sort or Int"),
             },
             Some(name) => self.apply_type(sexp.at, name, arguments),
@@ -123,18 +137,33 @@ impl Types {
     fn apply_type(&self, at: Place, name: &str, arguments: Vec<Type>) -> Result<Type> {
         match self.data.iter().position(|d| d.name == name) {
             None => wrong(at, format!("unknown sort `{name}`")),
-            Some(k) if self.data[k].parameters.len() != arguments.len() => {
-                wrong(at, format!("`{name}` has {} parameters, not {}", self.data[k].parameters.len(), arguments.len()))
-            }
+            Some(k) if self.data[k].parameters.len() != arguments.len() => wrong(
+                at,
+                format!(
+                    "`{name}` has {} parameters, not {}",
+                    self.data[k].parameters.len(),
+                    arguments.len()
+                ),
+            ),
             Some(k) => Ok(Type::Data(k, arguments)),
         }
     }
 
     /// The types of a constructor's fields.
-    pub(super) fn fields(&self, data: usize, arguments: &[Type], constructor: usize) -> Result<Vec<Type>> {
+    pub(super) fn fields(
+        &self,
+        data: usize,
+        arguments: &[Type],
+        constructor: usize,
+    ) -> Result<Vec<Type>> {
         let datatype = &self.data[data];
-        let parameters = datatype.parameters.iter().map(String::as_str).zip(arguments.iter().cloned()).collect();
-        datatype.constructors[constructor].fields.iter().map(|(_, sort)| self.read_with(sort, &parameters)).collect()
+        let parameters =
+            datatype.parameters.iter().map(String::as_str).zip(arguments.iter().cloned()).collect();
+        datatype.constructors[constructor]
+            .fields
+            .iter()
+            .map(|(_, sort)| self.read_with(sort, &parameters))
+            .collect()
     }
     /// The sorts of a type's parts.
     pub(super) fn parts(&self, ty: &Type) -> Result<Vec<Sort>> {
@@ -171,15 +200,20 @@ impl Types {
 
     /// The constructor, or the field, called `name`.
     pub(super) fn constructor(&self, name: &str) -> Option<(usize, usize)> {
-        let all = self.data.iter().enumerate().flat_map(|(d, data)| data.constructors.iter().enumerate().map(move |(c, con)| (d, c, con)));
+        let all = self.data.iter().enumerate().flat_map(|(d, data)| {
+            data.constructors.iter().enumerate().map(move |(c, con)| (d, c, con))
+        });
         all.into_iter().find(|(_, _, con)| con.name == name).map(|(d, c, _)| (d, c))
     }
     pub(super) fn selector(&self, name: &str) -> Option<Selector> {
         self.data.iter().enumerate().find_map(|(d, data)| {
-            data.constructors.iter().enumerate().find_map(|(c, con)| con.fields.iter().position(|(n, _)| n == name).map(|f| (d, c, f)))
+            data.constructors.iter().enumerate().find_map(|(c, con)| {
+                con.fields.iter().position(|(n, _)| n == name).map(|f| (d, c, f))
+            })
         })
     }
-    /// The type that a constructor makes of fields of these types, if its parameters can be told from them.
+    /// The type that a constructor makes of fields of these types, if its parameters can be told
+    /// from them.
     pub(super) fn infer(&self, data: usize, constructor: usize, fields: &[Type]) -> Option<Type> {
         let datatype = &self.data[data];
         let arguments = datatype.parameters.iter().map(|parameter| {
@@ -203,26 +237,43 @@ impl Types {
         terms.and(literals)
     }
     /// The value that a constructor builds; the fields have the right types.
-    pub(super) fn build(&mut self, terms: &mut Terms, ty: &Type, constructor: usize, fields: &[Typed]) -> Result<Typed> {
+    pub(super) fn build(
+        &mut self,
+        terms: &mut Terms,
+        ty: &Type,
+        constructor: usize,
+        fields: &[Typed],
+    ) -> Result<Typed> {
         let Type::Data(data, arguments) = ty else { return Ok(fields[0].clone()) };
         let mut parts = Vec::new();
         for (k, sort) in self.parts(ty)?.into_iter().enumerate() {
             let tags = self.data[*data].constructors.len() - 1;
-            parts.push(if k < tags { terms.bool(k == constructor) } else { self.junk(terms, sort) });
+            parts.push(if k < tags {
+                terms.bool(k == constructor)
+            } else {
+                self.junk(terms, sort)
+            });
         }
         for (range, field) in self.layout(*data, arguments)?[constructor].iter().zip(fields) {
             parts[range.clone()].copy_from_slice(&field.parts);
         }
         Ok(Typed { ty: ty.clone(), parts })
     }
-    /// A field of a value. Where another constructor built the value, the field is an unspecified function of that one's fields.
-    pub(super) fn select(&mut self, terms: &mut Terms, value: &Typed, selector: Selector) -> Result<Typed> {
+    /// A field of a value. Where another constructor built the value, the field is an unspecified
+    /// function of that one's fields.
+    pub(super) fn select(
+        &mut self,
+        terms: &mut Terms,
+        value: &Typed,
+        selector: Selector,
+    ) -> Result<Typed> {
         let (data, constructor, field) = selector;
         let Type::Data(_, arguments) = &value.ty else { return Ok(value.clone()) };
         let ty = self.fields(data, arguments, constructor)?.swap_remove(field);
         let layout = self.layout(data, arguments)?;
         let mut parts = value.parts[layout[constructor][field].clone()].to_vec();
-        for (other, fields) in layout.iter().enumerate().filter(|(other, _)| *other != constructor) {
+        for (other, fields) in layout.iter().enumerate().filter(|(other, _)| *other != constructor)
+        {
             let built = self.built_by(terms, value, other);
             let others = self.fields(data, arguments, other)?;
             let mut given = Vec::new();
@@ -235,10 +286,14 @@ impl Types {
                 let result = terms.sort(*part);
                 let name = format!(
                     "{}_of_{}",
-                    self.data[data].constructors[constructor].fields[field].0, self.data[data].constructors[other].name
+                    self.data[data].constructors[constructor].fields[field].0,
+                    self.data[data].constructors[other].name
                 );
                 let key = (value.ty.clone(), selector, other, k);
-                let fun = *self.elsewhere.entry(key).or_insert_with(|| terms.declare(&name, &sorts, result, Role::Given));
+                let fun = *self
+                    .elsewhere
+                    .entry(key)
+                    .or_insert_with(|| terms.declare(&name, &sorts, result, Role::Given));
                 let unspecified = terms.app(fun, &given);
                 *part = choose(terms, built, unspecified, *part);
             }
@@ -247,12 +302,17 @@ impl Types {
     }
     /// Equality of two values of one type.
     pub(super) fn equal(&self, terms: &mut Terms, a: &Typed, b: &Typed) -> Result<Term> {
-        let Type::Data(data, arguments) = &a.ty else { return Ok(terms.eq(a.parts[0], b.parts[0])) };
+        let Type::Data(data, arguments) = &a.ty else {
+            return Ok(terms.eq(a.parts[0], b.parts[0]));
+        };
         let mut cases = Vec::new();
         for (k, ranges) in self.layout(*data, arguments)?.iter().enumerate() {
             let mut both = vec![self.built_by(terms, a, k), self.built_by(terms, b, k)];
             for (range, ty) in ranges.iter().zip(self.fields(*data, arguments, k)?) {
-                let part = |value: &Typed| Typed { ty: ty.clone(), parts: value.parts[range.clone()].to_vec() };
+                let part = |value: &Typed| Typed {
+                    ty: ty.clone(),
+                    parts: value.parts[range.clone()].to_vec(),
+                };
                 both.push(self.equal(terms, &part(a), &part(b))?);
             }
             cases.push(terms.and(both));
@@ -272,7 +332,9 @@ impl Types {
             let built = self.built_by(terms, value, k);
             for (range, ty) in ranges.iter().zip(self.fields(*data, arguments, k)?) {
                 let field = Typed { ty, parts: value.parts[range.clone()].to_vec() };
-                for (part, seen) in parts[range.clone()].iter_mut().zip(self.visible(terms, &field)?) {
+                for (part, seen) in
+                    parts[range.clone()].iter_mut().zip(self.visible(terms, &field)?)
+                {
                     let junk = self.junk(terms, terms.sort(seen));
                     *part = choose(terms, built, seen, junk);
                 }
@@ -288,7 +350,10 @@ impl Types {
             _ => match sort.element() {
                 Some(element) => terms.empty_set(element),
                 None => {
-                    let fun = *self.junk.entry(sort).or_insert_with(|| terms.declare("nothing", &[], sort, Role::Given));
+                    let fun = *self
+                        .junk
+                        .entry(sort)
+                        .or_insert_with(|| terms.declare("nothing", &[], sort, Role::Given));
                     terms.constant(fun)
                 }
             },
@@ -345,7 +410,9 @@ fn mentions(sexp: &Sexp, names: &[String]) -> bool {
 
 /// A list of names.
 pub(super) fn atoms(sexp: &Sexp) -> Result<Vec<String>> {
-    let names = sexp.list().map(|list| list.iter().map(|s| s.atom().map(str::to_string)).collect::<Option<Vec<_>>>());
+    let names = sexp
+        .list()
+        .map(|list| list.iter().map(|s| s.atom().map(str::to_string)).collect::<Option<Vec<_>>>());
     match names.flatten() {
         Some(names) => Ok(names),
         None => wrong(sexp.at, "expected a list of names"),

@@ -1,7 +1,9 @@
-//! Terms as SMT-LIB text without any theory of sets: a set-valued function is a predicate with one argument more.
+//! Terms as SMT-LIB text without any theory of sets: a set-valued function is a predicate with one
+//! argument more.
 //!
-//! Worked example: `j ∈ HO(i)` is `(HO i j)`. Closed terms that occur more than once are defined once (`define-fun`). Cardinalities,
-//! comprehensions, set variables and sets as arguments have no such text: they must have been translated before.
+//! Worked example: `j ∈ HO(i)` is `(HO i j)`. Closed terms that occur more than once are defined
+//! once (`define-fun`). Cardinalities, comprehensions, set variables and sets as arguments have no
+//! such text: they must have been translated before.
 
 use crate::solver::Solver;
 use crate::term::{Sort, Symbol, Term, TermNode, Terms, Var};
@@ -31,7 +33,8 @@ pub fn sort(sort: Sort) -> Option<String> {
 
 /// The declaration of a symbol; none if it takes sets.
 pub fn declaration(symbol: &Symbol) -> Option<String> {
-    let mut arguments = symbol.arguments.iter().map(|&s| sort(s)).collect::<Option<Vec<String>>>()?;
+    let mut arguments =
+        symbol.arguments.iter().map(|&s| sort(s)).collect::<Option<Vec<String>>>()?;
     let result = match symbol.result.element() {
         Some(element) => {
             arguments.push(sort(element)?);
@@ -73,7 +76,12 @@ impl Writer {
     ///
     /// # Errors
     /// As [`Writer::assert`].
-    pub fn define(&mut self, terms: &Terms, formula: Term, solver: &mut Solver) -> Result<String, Untranslated> {
+    pub fn define(
+        &mut self,
+        terms: &Terms,
+        formula: Term,
+        solver: &mut Solver,
+    ) -> Result<String, Untranslated> {
         let mut commands = Vec::new();
         self.uses.clear();
         self.count(terms, formula);
@@ -89,7 +97,12 @@ impl Writer {
         }
     }
 
-    fn text(&mut self, terms: &Terms, term: Term, commands: &mut Vec<String>) -> Result<String, Untranslated> {
+    fn text(
+        &mut self,
+        terms: &Terms,
+        term: Term,
+        commands: &mut Vec<String>,
+    ) -> Result<String, Untranslated> {
         if let Some(name) = self.names.get(&term) {
             return Ok(name.clone());
         }
@@ -105,16 +118,30 @@ impl Writer {
             _ => Ok(text),
         }
     }
-    fn node(&mut self, terms: &Terms, term: Term, commands: &mut Vec<String>) -> Result<String, Untranslated> {
+    fn node(
+        &mut self,
+        terms: &Terms,
+        term: Term,
+        commands: &mut Vec<String>,
+    ) -> Result<String, Untranslated> {
         let mut all = |word: &str, list: &[Term]| -> Result<String, Untranslated> {
-            let parts = list.iter().map(|&t| self.text(terms, t, commands)).collect::<Result<Vec<_>, _>>()?;
-            Ok(if parts.is_empty() { word.to_string() } else { format!("({word} {})", parts.join(" ")) })
+            let parts = list
+                .iter()
+                .map(|&t| self.text(terms, t, commands))
+                .collect::<Result<Vec<_>, _>>()?;
+            Ok(if parts.is_empty() {
+                word.to_string()
+            } else {
+                format!("({word} {})", parts.join(" "))
+            })
         };
         match terms.node(term) {
             TermNode::Bool(value) => Ok(value.to_string()),
             TermNode::Int(value) => Ok(integer(*value)),
             TermNode::Var(var) if sort(terms.variable_sort(*var)).is_some() => Ok(variable(*var)),
-            TermNode::App(fun, list) if sort(terms.symbol(*fun).result).is_some() => all(&name(terms.symbol(*fun)), list),
+            TermNode::App(fun, list) if sort(terms.symbol(*fun).result).is_some() => {
+                all(&name(terms.symbol(*fun)), list)
+            }
             TermNode::Not(a) => all("not", &[*a]),
             TermNode::And(list) => all("and", list),
             TermNode::Or(list) => all("or", list),
@@ -124,8 +151,14 @@ impl Writer {
             TermNode::Le(a, b) => all("<=", &[*a, *b]),
             TermNode::Lt(a, b) => all("<", &[*a, *b]),
             TermNode::Mul(k, a) => all(&format!("* {}", integer(*k)), &[*a]),
-            TermNode::Forall(vars, body) => all(&format!("forall ({})", bindings(terms, vars).ok_or(Untranslated(term))?), &[*body]),
-            TermNode::Exists(vars, body) => all(&format!("exists ({})", bindings(terms, vars).ok_or(Untranslated(term))?), &[*body]),
+            TermNode::Forall(vars, body) => all(
+                &format!("forall ({})", bindings(terms, vars).ok_or(Untranslated(term))?),
+                &[*body],
+            ),
+            TermNode::Exists(vars, body) => all(
+                &format!("exists ({})", bindings(terms, vars).ok_or(Untranslated(term))?),
+                &[*body],
+            ),
             TermNode::Member(element, set) => match terms.node(*set) {
                 TermNode::App(fun, list) => {
                     let arguments: Vec<Term> = list.iter().copied().chain([*element]).collect();
@@ -133,12 +166,16 @@ impl Writer {
                 }
                 _ => Err(Untranslated(term)),
             },
-            TermNode::Var(_) | TermNode::App(..) | TermNode::Card(_) | TermNode::Comprehension(..) => Err(Untranslated(term)),
+            TermNode::Var(_)
+            | TermNode::App(..)
+            | TermNode::Card(_)
+            | TermNode::Comprehension(..) => Err(Untranslated(term)),
         }
     }
 }
 
 fn bindings(terms: &Terms, vars: &[Var]) -> Option<String> {
-    let all = vars.iter().map(|&v| Some(format!("({} {})", variable(v), sort(terms.variable_sort(v))?)));
+    let all =
+        vars.iter().map(|&v| Some(format!("({} {})", variable(v), sort(terms.variable_sort(v))?)));
     all.collect::<Option<Vec<String>>>().map(|list| list.join(" "))
 }

@@ -11,7 +11,8 @@ use crate::solver::{self, Solver, SolverError};
 use crate::term::{Term, TermNode, Terms};
 use std::time::Duration;
 
-/// Tries the engine in several ways, each for a part of the time limit; a negated conjunction case by case.
+/// Tries the engine in several ways, each for a part of the time limit; a negated conjunction case
+/// by case.
 pub struct Ground {
     settings: Settings,
 }
@@ -27,10 +28,21 @@ impl Prover for Ground {
     fn name(&self) -> String {
         "instances and counting".to_string()
     }
-    fn refute(&mut self, terms: &mut Terms, formulas: &[Term], time: Duration) -> Result<Refutation, SolverError> {
+    fn refute(
+        &mut self,
+        terms: &mut Terms,
+        formulas: &[Term],
+        time: Duration,
+    ) -> Result<Refutation, SolverError> {
         let mut terms = terms.clone();
-        let formulas: Vec<Term> = formulas.iter().map(|&formula| eliminate(&mut terms, formula)).collect();
-        let settings = solver::Options { limit: self.settings.limit, seed: self.settings.seed, cores: true, ..solver::Options::default() };
+        let formulas: Vec<Term> =
+            formulas.iter().map(|&formula| eliminate(&mut terms, formula)).collect();
+        let settings = solver::Options {
+            limit: self.settings.limit,
+            seed: self.settings.seed,
+            cores: true,
+            ..solver::Options::default()
+        };
         let solvers = solver::pair(&self.settings.solver, &settings)?;
         let meter = solvers[0].effort().meter();
         let mut run = Run { solvers, settings, time, meter };
@@ -51,7 +63,8 @@ impl Prover for Ground {
     }
 }
 
-/// The formulas, once for each way in which the negated conjunction among them can be true; if there are several, the last.
+/// The formulas, once for each way in which the negated conjunction among them can be true; if
+/// there are several, the last.
 fn cases(terms: &mut Terms, formulas: &[Term]) -> Vec<Vec<Term>> {
     let several = formulas.iter().enumerate().rev().find_map(|(k, &formula)| {
         let TermNode::Not(goal) = *terms.node(formula) else { return None };
@@ -67,7 +80,8 @@ fn cases(terms: &mut Terms, formulas: &[Term]) -> Vec<Vec<Term>> {
     goals.into_iter().map(case).collect()
 }
 
-/// A way to run the engine: on the pieces that suffice for so many processes, or on everything; with which options.
+/// A way to run the engine: on the pieces that suffice for so many processes, or on everything;
+/// with which options.
 type Way = (Option<u32>, fn(Options) -> Options);
 
 const WAYS: [Way; 5] = [
@@ -88,9 +102,15 @@ struct Run {
 }
 
 impl Run {
-    fn refute(&mut self, terms: &Terms, formulas: &[Term], ways: &[Way]) -> Result<Refutation, SolverError> {
+    fn refute(
+        &mut self,
+        terms: &Terms,
+        formulas: &[Term],
+        ways: &[Way],
+    ) -> Result<Refutation, SolverError> {
         let mut cut = terms.clone();
-        let parts: Vec<Term> = formulas.iter().flat_map(|&formula| pieces::cut(&mut cut, formula)).collect();
+        let parts: Vec<Term> =
+            formulas.iter().flat_map(|&formula| pieces::cut(&mut cut, formula)).collect();
         let mut gave_up = String::new();
         for &(few, options) in ways {
             let left = self.meter.left(self.time);
@@ -110,7 +130,10 @@ impl Run {
             };
             let mut own = cut.clone();
             let mut clauses = Clauses::new(&mut own, &chosen);
-            let options = options(Options { budget: left.min(self.settings.limit / 3), ..Options::default() });
+            let options = options(Options {
+                budget: left.min(self.settings.limit / 3),
+                ..Options::default()
+            });
             gave_up = match Engine::new(&mut own, &mut clauses, (first, second), options)?.run()? {
                 Outcome::Proved(_) => return Ok(Refutation::Unsat),
                 Outcome::Saturated => "no contradiction up to the highest level".to_string(),

@@ -1,14 +1,18 @@
 //! A prover that leaves quantifiers to the solver and knows little of cardinalities.
 //!
-//! Processes become an uninterpreted sort, sets predicates, and every cardinality a function of the set's free variables, of which only the
-//! following is asserted (all of it true of cardinalities, so that `unsat` is right; a model means nothing):
+//! Processes become an uninterpreted sort, sets predicates, and every cardinality a function of the
+//! set's free variables, of which only the following is asserted (all of it true of cardinalities,
+//! so that `unsat` is right; a model means nothing):
 //!
 //! * 1 ≤ n, and where nothing else is counted, n = 1 exactly when all processes are the same;
-//! * 0 ≤ |S|, and |S| = 0 exactly for the empty set; for sets of processes |S| ≤ n, and |S| = n exactly for the set of all;
-//! * for each two sets of processes: if one is in the other it is not larger; if they have no common element, |A| + |B| ≤ n; if every
-//!   process is in one of them, n ≤ |A| + |B|. This only where there are few sets.
+//! * 0 ≤ |S|, and |S| = 0 exactly for the empty set; for sets of processes |S| ≤ n, and |S| = n
+//!   exactly for the set of all;
+//! * for each two sets of processes: if one is in the other it is not larger; if they have no
+//!   common element, |A| + |B| ≤ n; if every process is in one of them, n ≤ |A| + |B|. This only
+//!   where there are few sets.
 //!
-//! Worked example: `∀i. |HO(i)| < 1`, `p ∈ HO(p)` becomes `∀i. c(i) < 1`, `HO(p, p)` with `∀i. (∃e. HO(i, e)) ⇔ 1 ≤ c(i)`.
+//! Worked example: `∀i. |HO(i)| < 1`, `p ∈ HO(p)` becomes `∀i. c(i) < 1`, `HO(p, p)` with
+//! `∀i. (∃e. HO(i, e)) ⇔ 1 ≤ c(i)`.
 
 use super::{Prover, Refutation, Settings};
 use crate::smtlib::write::{Writer, declaration, sort};
@@ -36,8 +40,18 @@ impl Prover for Quantified {
     fn name(&self) -> String {
         "the solver's quantifiers".to_string()
     }
-    fn refute(&mut self, terms: &mut Terms, formulas: &[Term], time: Duration) -> Result<Refutation, SolverError> {
-        refute(&mut Settings { limit: time.min(self.settings.limit), ..self.settings.clone() }.start()?, terms, formulas)
+    fn refute(
+        &mut self,
+        terms: &mut Terms,
+        formulas: &[Term],
+        time: Duration,
+    ) -> Result<Refutation, SolverError> {
+        refute(
+            &mut Settings { limit: time.min(self.settings.limit), ..self.settings.clone() }
+                .start()?,
+            terms,
+            formulas,
+        )
     }
 }
 
@@ -45,8 +59,13 @@ impl Prover for Quantified {
 ///
 /// # Errors
 /// When it fails.
-pub fn refute(solver: &mut Solver, terms: &mut Terms, formulas: &[Term]) -> Result<Refutation, SolverError> {
-    let mut counting = Counting { terms, named: BTreeMap::new(), sets: Vec::new(), memo: BTreeMap::new() };
+pub fn refute(
+    solver: &mut Solver,
+    terms: &mut Terms,
+    formulas: &[Term],
+) -> Result<Refutation, SolverError> {
+    let mut counting =
+        Counting { terms, named: BTreeMap::new(), sets: Vec::new(), memo: BTreeMap::new() };
     let mut translated: Vec<Term> = formulas.iter().map(|&f| counting.translate(f)).collect();
     translated.extend(counting.axioms());
     if let Err(what) = pose(solver, terms, &translated) {
@@ -54,7 +73,10 @@ pub fn refute(solver: &mut Solver, terms: &mut Terms, formulas: &[Term]) -> Resu
     }
     Ok(match solver.check()? {
         Answer::Unsat => Refutation::Unsat,
-        Answer::Sat => Refutation::GaveUp("there is a model if cardinalities are approximated and universes may be infinite".to_string()),
+        Answer::Sat => Refutation::GaveUp(
+            "there is a model if cardinalities are approximated and universes may be infinite"
+                .to_string(),
+        ),
         Answer::Unknown(why) => Refutation::GaveUp(why),
     })
 }
@@ -100,7 +122,8 @@ impl Counting<'_> {
             return done;
         }
         let node = self.terms.node(term).clone();
-        let children: Vec<Term> = self.terms.children(term).into_iter().map(|c| self.translate(c)).collect();
+        let children: Vec<Term> =
+            self.terms.children(term).into_iter().map(|c| self.translate(c)).collect();
         let result = match node {
             TermNode::Card(_) => self.size(children[0]),
             _ => self.terms.rebuild(&node, &children),
@@ -120,7 +143,8 @@ impl Counting<'_> {
         let known = match self.named.get(&key) {
             Some(&known) => known,
             None => {
-                let sorts: Vec<Sort> = parameters.iter().map(|&v| self.terms.variable_sort(v)).collect();
+                let sorts: Vec<Sort> =
+                    parameters.iter().map(|&v| self.terms.variable_sort(v)).collect();
                 let size = self.terms.declare("size", &sorts, Sort::Int, Role::Comprehension);
                 self.sets.push(Named { set, parameters, size });
                 self.named.insert(key, self.sets.len() - 1);
@@ -139,7 +163,12 @@ impl Counting<'_> {
         for named in self.sets.clone() {
             axioms.push(self.alone(&named));
         }
-        let processes: Vec<Named> = self.sets.iter().filter(|s| self.terms.sort(s.set).element() == Some(Sort::Process)).cloned().collect();
+        let processes: Vec<Named> = self
+            .sets
+            .iter()
+            .filter(|s| self.terms.sort(s.set).element() == Some(Sort::Process))
+            .cloned()
+            .collect();
         if processes.len() <= MOST_PAIRED {
             for (k, a) in processes.iter().enumerate() {
                 for (l, b) in processes.iter().enumerate() {
@@ -153,7 +182,8 @@ impl Counting<'_> {
     }
     /// There are two processes exactly when n is not 1.
     fn alone_or_not(&mut self) -> Term {
-        let (v, w) = (self.terms.variable("e", Sort::Process), self.terms.variable("e", Sort::Process));
+        let (v, w) =
+            (self.terms.variable("e", Sort::Process), self.terms.variable("e", Sort::Process));
         let terms = &mut *self.terms;
         let (e, other, n, one) = (terms.var(v), terms.var(w), terms.n(), terms.int(1));
         let same = terms.eq(e, other);
@@ -163,10 +193,13 @@ impl Counting<'_> {
     }
     /// A copy with parameters of its own: they, the set, its size.
     fn copy(&mut self, named: &Named) -> (Vec<Var>, Term, Term) {
-        let sorts: Vec<Sort> = named.parameters.iter().map(|&v| self.terms.variable_sort(v)).collect();
-        let fresh: Vec<Var> = sorts.into_iter().map(|sort| self.terms.variable("p", sort)).collect();
+        let sorts: Vec<Sort> =
+            named.parameters.iter().map(|&v| self.terms.variable_sort(v)).collect();
+        let fresh: Vec<Var> =
+            sorts.into_iter().map(|sort| self.terms.variable("p", sort)).collect();
         let arguments: Vec<Term> = fresh.iter().map(|&v| self.terms.var(v)).collect();
-        let map: Vec<(Var, Term)> = named.parameters.iter().copied().zip(arguments.iter().copied()).collect();
+        let map: Vec<(Var, Term)> =
+            named.parameters.iter().copied().zip(arguments.iter().copied()).collect();
         let set = self.terms.substitute(named.set, &map);
         let size = self.terms.app(named.size, &arguments);
         (fresh, set, size)
@@ -179,7 +212,8 @@ impl Counting<'_> {
         let e = terms.var(variable);
         let inside = terms.member(e, set);
         let (zero, one, n) = (terms.int(0), terms.int(1), terms.n());
-        let (somebody, everybody) = (terms.exists(&[variable], inside), terms.forall(&[variable], inside));
+        let (somebody, everybody) =
+            (terms.exists(&[variable], inside), terms.forall(&[variable], inside));
         let positive = terms.le(one, size);
         let mut parts = vec![terms.le(zero, size), terms.eq(somebody, positive)];
         if element == Sort::Process {
@@ -222,7 +256,8 @@ impl Counting<'_> {
     }
 }
 
-/// A text that two terms have in common when they differ only in the names of their variables; `parameters` get the free ones, in order.
+/// A text that two terms have in common when they differ only in the names of their variables;
+/// `parameters` get the free ones, in order.
 fn shape(terms: &Terms, term: Term, bound: &mut Vec<Var>, parameters: &mut Vec<Var>) -> String {
     let node = terms.node(term);
     let binds: &[Var] = match node {
@@ -261,7 +296,8 @@ fn shape(terms: &Terms, term: Term, bound: &mut Vec<Var>, parameters: &mut Vec<V
     };
     let sorts: Vec<String> = binds.iter().map(|&v| terms.variable_sort(v).to_string()).collect();
     bound.extend(binds);
-    let parts: Vec<String> = terms.children(term).into_iter().map(|c| shape(terms, c, bound, parameters)).collect();
+    let parts: Vec<String> =
+        terms.children(term).into_iter().map(|c| shape(terms, c, bound, parameters)).collect();
     bound.truncate(bound.len() - binds.len());
     format!("({head}{} {})", sorts.join(""), parts.join(" "))
 }

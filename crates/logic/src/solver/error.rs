@@ -3,7 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
-/// Why a solver gave no answer. After [`SolverError::Refused`] the solver can be used further, after the others it is gone.
+/// Why a solver gave no answer. After [`SolverError::Refused`] the solver can be used further,
+/// after the others it is gone.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum SolverError {
     /// The program is not there.
@@ -66,7 +67,8 @@ pub enum SolverError {
 }
 
 impl SolverError {
-    /// Whether the solver ran out of time or memory. That is no failure of the installation: a new process may answer other queries.
+    /// Whether the solver ran out of time or memory. That is no failure of the installation: a new
+    /// process may answer other queries.
     pub fn is_limit(&self) -> bool {
         match self {
             SolverError::Late { .. } => true,
@@ -82,21 +84,36 @@ impl fmt::Display for SolverError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             SolverError::NotFound { program, package } => {
-                write!(f, "the solver `{program}` is not on the PATH; install and check it with:\n    ")?;
+                write!(
+                    f,
+                    "the solver `{program}` is not on the PATH; install and check it with:\n    "
+                )?;
                 write!(f, "sudo apt-get install {package}\n    {program} --version")
             }
-            SolverError::NotStarted { program, reason } => write!(f, "the solver `{program}` does not start: {reason}"),
+            SolverError::NotStarted { program, reason } => {
+                write!(f, "the solver `{program}` does not start: {reason}")
+            }
             SolverError::NoVersion { program, said } => {
                 write!(f, "`{program} --version` printed no version of z3 or cvc5, but: {said}")
             }
             SolverError::TooOld { program, found, wanted } => {
-                write!(f, "`{program}` has version {found}, which is too old: {wanted} or later is needed")
+                write!(
+                    f,
+                    "`{program}` has version {found}, which is too old: {wanted} or later is \
+                     needed"
+                )
             }
-            SolverError::Late { after } => write!(f, "the solver took longer than {after:?} and has been killed"),
+            SolverError::Late { after } => {
+                write!(f, "the solver took longer than {after:?} and has been killed")
+            }
             SolverError::Died { how } => write!(f, "the solver has ended: {how}"),
             SolverError::Refused { said } => write!(f, "the solver rejected a command: {said}"),
-            SolverError::Nonsense { question, said } => write!(f, "the solver's answer to `{question}` is not understood: {said}"),
-            SolverError::Transcript { reason } => write!(f, "the transcript cannot be written: {reason}"),
+            SolverError::Nonsense { question, said } => {
+                write!(f, "the solver's answer to `{question}` is not understood: {said}")
+            }
+            SolverError::Transcript { reason } => {
+                write!(f, "the transcript cannot be written: {reason}")
+            }
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Fetches z3 from the Python package index, where a machine has none. `xtask` uses this file too: it needs the standard library alone.
+//! Fetches z3 from the Python package index, where a machine has none. `xtask` uses this file too:
+//! it needs the standard library alone.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -20,13 +21,27 @@ pub fn fetch(folder: &Path) -> Result<(), String> {
     beside.push(format!(".{}", std::process::id()));
     let beside = PathBuf::from(beside);
     let mut pip = Command::new(if cfg!(windows) { "python" } else { "python3" });
-    pip.args(["-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--retries", "1", "--target"]).arg(&beside).arg(PACKAGE);
+    pip.args([
+        "-m",
+        "pip",
+        "install",
+        "--quiet",
+        "--disable-pip-version-check",
+        "--retries",
+        "1",
+        "--target",
+    ])
+    .arg(&beside)
+    .arg(PACKAGE);
     let ran = pip.output().map_err(|error| format!("there is no Python to fetch one: {error}"))?;
     if !ran.status.success() {
         // What pip has written by then is of no use, and need not be there.
         let _ = std::fs::remove_dir_all(&beside);
         let said = String::from_utf8_lossy(&ran.stderr);
-        return Err(format!("pip cannot fetch {PACKAGE}: {}", said.lines().last().unwrap_or("no reason given")));
+        return Err(format!(
+            "pip cannot fetch {PACKAGE}: {}",
+            said.lines().last().unwrap_or("no reason given")
+        ));
     }
     let moved = std::fs::rename(&beside, folder);
     if moved.is_err() {

@@ -10,10 +10,13 @@ pub fn impostor(name: &str, version: &str, then: &str) -> Choice {
     let folder = std::env::temp_dir().join(format!("heardof-solver-{}-{name}", std::process::id()));
     std::fs::create_dir_all(&folder).unwrap();
     let path = folder.join("solver");
-    let text = format!("#!/bin/sh\nif [ \"$1\" = --version ]; then echo '{version}'; exit; fi\n{then}\n");
-    // Another process writes it: a file that this one has open for writing would be inherited by what other tests start, and be busy.
+    let text =
+        format!("#!/bin/sh\nif [ \"$1\" = --version ]; then echo '{version}'; exit; fi\n{then}\n");
+    // Another process writes it: a file that this one has open for writing would be inherited by
+    // what other tests start, and be busy.
     let write = "printf %s \"$1\" > \"$2\" && chmod 755 \"$2\"";
-    let written = std::process::Command::new("sh").args(["-c", write, "sh", &text]).arg(&path).status();
+    let written =
+        std::process::Command::new("sh").args(["-c", write, "sh", &text]).arg(&path).status();
     assert!(written.unwrap().success(), "{}", path.display());
     Choice::At(path)
 }

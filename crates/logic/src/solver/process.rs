@@ -1,7 +1,7 @@
 //! A child process behind two pipes, with a time limit on every wait.
 //!
-//! Three small threads do the blocking I/O: one writes, one reads the answers, one collects standard error. The owner waits only on a
-//! channel, with a time-out.
+//! Three small threads do the blocking I/O: one writes, one reads the answers, one collects
+//! standard error. The owner waits only on a channel, with a time-out.
 
 use std::io::{self, Read, Write};
 use std::process::{Child, Command, Stdio};
@@ -14,10 +14,14 @@ const COMPLAINT: u64 = 4096;
 /// How long the end of a process that has closed its output may take.
 const ENDING: Duration = Duration::from_secs(1);
 
-/// Tells the C library's allocator to keep what the solver gives back, which needs it again at once: else a tenth of the time of all proofs goes
-/// into getting memory from the system. Where there is another allocator it means nothing.
-const KEEPS_MEMORY: [(&str, &str); 3] =
-    [("MALLOC_TRIM_THRESHOLD_", "4000000000"), ("MALLOC_MMAP_THRESHOLD_", "4000000000"), ("MALLOC_TOP_PAD_", "67108864")];
+/// Tells the C library's allocator to keep what the solver gives back, which needs it again at
+/// once: else a tenth of the time of all proofs goes into getting memory from the system. Where
+/// there is another allocator it means nothing.
+const KEEPS_MEMORY: [(&str, &str); 3] = [
+    ("MALLOC_TRIM_THRESHOLD_", "4000000000"),
+    ("MALLOC_MMAP_THRESHOLD_", "4000000000"),
+    ("MALLOC_TOP_PAD_", "67108864"),
+];
 
 /// A running process; it is killed when this is dropped.
 pub(super) struct Process {
@@ -52,7 +56,11 @@ impl Process {
         let (chunks, output) = channel();
         let (sayings, complaints) = channel();
         // A process that no longer reads has ended or is about to: the reader notices.
-        thread::spawn(move || lines.iter().try_for_each(|text| stdin.write_all(text.as_bytes()).and_then(|()| stdin.flush())));
+        thread::spawn(move || {
+            lines
+                .iter()
+                .try_for_each(|text| stdin.write_all(text.as_bytes()).and_then(|()| stdin.flush()))
+        });
         thread::spawn(move || {
             let mut buffer = vec![0; 1 << 16];
             while let Ok(read) = stdout.read(&mut buffer)
@@ -62,7 +70,11 @@ impl Process {
         });
         thread::spawn(move || {
             let (mut stderr, mut said) = (stderr, Vec::new());
-            let read = stderr.by_ref().take(COMPLAINT).read_to_end(&mut said).and_then(|_| io::copy(&mut stderr, &mut io::sink()));
+            let read = stderr
+                .by_ref()
+                .take(COMPLAINT)
+                .read_to_end(&mut said)
+                .and_then(|_| io::copy(&mut stderr, &mut io::sink()));
             // The receiver is gone when the output is no longer needed.
             let _ = sayings.send(String::from_utf8_lossy(&said).trim().to_string());
             read
@@ -89,7 +101,8 @@ impl Process {
         })
     }
     pub(super) fn kill(&mut self) {
-        // Fails only when the process has ended, which is what we want; `wait` takes it off the system's table.
+        // Fails only when the process has ended, which is what we want; `wait` takes it off the
+        // system's table.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
@@ -97,7 +110,8 @@ impl Process {
     pub(super) fn obituary(&mut self, answered: String) -> String {
         let complained = self.complaints.recv_timeout(ENDING).unwrap_or_default();
         self.kill();
-        let status = self.child.wait().map_or_else(|error| error.to_string(), |status| status.to_string());
+        let status =
+            self.child.wait().map_or_else(|error| error.to_string(), |status| status.to_string());
         let said = [answered, complained].join(" ");
         if said.trim().is_empty() { status } else { format!("{status}; it said: {}", said.trim()) }
     }

@@ -9,7 +9,9 @@ fn with_solvers(options: &Options, test: impl Fn(&mut Solver)) {
     for choice in [Choice::Z3, Choice::Cvc5] {
         match Solver::start(&choice, options) {
             Ok(mut solver) => test(&mut solver),
-            Err(error @ (SolverError::NotFound { .. } | SolverError::NotStarted { .. })) => not_tested(error),
+            Err(error @ (SolverError::NotFound { .. } | SolverError::NotStarted { .. })) => {
+                not_tested(error)
+            }
             Err(error) => panic!("{error}"),
         }
     }
@@ -19,7 +21,13 @@ fn with_solvers(options: &Options, test: impl Fn(&mut Solver)) {
 const MINUTE: Duration = Duration::from_secs(60);
 
 fn options() -> Options {
-    Options { logic: Some("ALL".into()), cores: true, limit: MINUTE, grace: MINUTE, ..Options::default() }
+    Options {
+        logic: Some("ALL".into()),
+        cores: true,
+        limit: MINUTE,
+        grace: MINUTE,
+        ..Options::default()
+    }
 }
 
 /// A transcript that goes to a channel, line by line or so.
@@ -48,7 +56,10 @@ fn questions_are_answered_incrementally() {
         solver.send("(assert (< (- 5) x))(assert (|a b| x))");
         assert_eq!(solver.check(), Ok(Answer::Sat));
         let values = solver.values(&["x", "(+ x 5)", "(|a b| (- 4))"]).unwrap();
-        assert_eq!((values[0].integer(), values[1].integer(), values[2].truth()), (Some(-4), Some(1), Some(true)));
+        assert_eq!(
+            (values[0].integer(), values[1].integer(), values[2].truth()),
+            (Some(-4), Some(1), Some(true))
+        );
         assert_eq!(solver.values(&[]), Ok(vec![]));
     });
 }
@@ -56,7 +67,10 @@ fn questions_are_answered_incrementally() {
 #[test]
 fn assumptions_give_cores() {
     with_solvers(&options(), |solver| {
-        solver.send("(declare-fun p () Bool)(declare-fun q () Bool)(declare-fun r () Bool)(assert (not (and p r)))");
+        solver.send(
+            "(declare-fun p () Bool)(declare-fun q () Bool)(declare-fun r () Bool)(assert (not \
+             (and p r)))",
+        );
         assert_eq!(solver.check_assuming(&["p", "q", "r"]), Ok(Answer::Unsat));
         let mut core = solver.core().unwrap();
         core.sort();
@@ -137,7 +151,10 @@ fn the_transcript_runs_again() {
         solver.send("(declare-fun x () Int)");
         solver.check().unwrap();
         let written: String = receiver.try_iter().collect();
-        let asked = written.split_once("(declare-fun x () Int)\n").map(|(_, rest)| rest.lines().collect::<Vec<_>>()).unwrap_or_default();
+        let asked = written
+            .split_once("(declare-fun x () Int)\n")
+            .map(|(_, rest)| rest.lines().collect::<Vec<_>>())
+            .unwrap_or_default();
         assert!(asked.first() == Some(&"(check-sat)") && asked.contains(&"; sat"), "{written}");
     });
 }
@@ -146,9 +163,19 @@ fn the_transcript_runs_again() {
 #[cfg(unix)]
 fn programs_that_misbehave_are_named() {
     for (name, version, then, expected) in [
-        ("old", "Z3 version 4.8.7 - 64 bit", "", "has version 4.8.7, which is too old: 4.8.12 or later is needed"),
+        (
+            "old",
+            "Z3 version 4.8.7 - 64 bit",
+            "",
+            "has version 4.8.7, which is too old: 4.8.12 or later is needed",
+        ),
         ("other", "cat (GNU coreutils) 9.1", "", "printed no version of z3 or cvc5, but: cat (GNU"),
-        ("dies", "Z3 version 4.13.0", "echo oh no >&2; exit 3", "has ended: exit status: 3; it said: oh no"),
+        (
+            "dies",
+            "Z3 version 4.13.0",
+            "echo oh no >&2; exit 3",
+            "has ended: exit status: 3; it said: oh no",
+        ),
         ("mute", "Z3 version 4.13.0", LISTEN, "took longer than 2.06s and has been killed"),
         (
             "babbles",
@@ -159,10 +186,18 @@ fn programs_that_misbehave_are_named() {
         (
             "exhausted",
             "Z3 version 4.13.0",
-            &format!("echo '((x 1) (error \"line 1 column 9: max. resource limit exceeded\")'; echo heardof-answered-1; {LISTEN}"),
+            &format!(
+                "echo '((x 1) (error \"line 1 column 9: max. resource limit exceeded\")'; echo \
+                 heardof-answered-1; {LISTEN}"
+            ),
             "has been killed",
         ),
-        ("unpaired", "Z3 version 4.13.0", &format!("echo 'sat)'; echo heardof-answered-1; {LISTEN}"), "is not understood: sat)"),
+        (
+            "unpaired",
+            "Z3 version 4.13.0",
+            &format!("echo 'sat)'; echo heardof-answered-1; {LISTEN}"),
+            "is not understood: sat)",
+        ),
     ] {
         let choice = impostor(name, version, then);
         // Only one says nothing, and is waited for until then.
@@ -177,11 +212,13 @@ fn programs_that_misbehave_are_named() {
 
 #[test]
 fn a_missing_program_says_what_to_type() {
-    let error = Solver::start(&Choice::At("/nowhere/z3".into()), &Options::default()).expect_err("is not there").to_string();
+    let error = Solver::start(&Choice::At("/nowhere/z3".into()), &Options::default())
+        .expect_err("is not there")
+        .to_string();
     assert_eq!(
         error,
-        "the solver `/nowhere/z3` is not on the PATH; install and check it with:\n    sudo apt-get install z3\n    \
-         /nowhere/z3 --version"
+        "the solver `/nowhere/z3` is not on the PATH; install and check it with:\n    sudo \
+         apt-get install z3\n    /nowhere/z3 --version"
     );
 }
 

@@ -1,6 +1,7 @@
 //! Constructors: they simplify as they build, and every term is built through them.
 //!
-//! Worked example: `and([a, true, and([b, a])])` is `a ∧ b`; `member(e, {j | x(j) = v})` is `x(e) = v`.
+//! Worked example: `and([a, true, and([b, a])])` is `a ∧ b`; `member(e, {j | x(j) = v})` is
+//! `x(e) = v`.
 
 use super::{Fun, Sort, Term, TermNode, Terms, Var};
 use crate::limit::representable;
@@ -24,8 +25,8 @@ impl Terms {
     /// When the number or the sorts of the arguments are not the declared ones: the caller's error.
     pub fn app(&mut self, fun: Fun, arguments: &[Term]) -> Term {
         let symbol = self.symbol(fun);
-        let fits =
-            symbol.arguments.len() == arguments.len() && symbol.arguments.iter().zip(arguments).all(|(&sort, &a)| self.fits(a, sort));
+        let fits = symbol.arguments.len() == arguments.len()
+            && symbol.arguments.iter().zip(arguments).all(|(&sort, &a)| self.fits(a, sort));
         assert!(fits, "{} takes {:?}", symbol.name, symbol.arguments);
         self.intern(TermNode::App(fun, arguments.into()))
     }
@@ -94,7 +95,8 @@ impl Terms {
             (_, false) => self.intern(TermNode::Or(flat.into())),
         }
     }
-    /// `¬a ∨ (a ∧ b)` is `¬a ∨ b`: of a conjunction beside its own premise's negation the premise says nothing new.
+    /// `¬a ∨ (a ∧ b)` is `¬a ∨ b`: of a conjunction beside its own premise's negation the premise
+    /// says nothing new.
     fn absorb(&mut self, parts: &mut [Term]) {
         for k in 0..parts.len() {
             let TermNode::And(list) = self.node(parts[k]).clone() else { continue };
@@ -218,7 +220,8 @@ impl Terms {
         self.quantify(variables, body, false)
     }
     fn quantify(&mut self, variables: &[Var], body: Term, universal: bool) -> Term {
-        let used: Vec<Var> = variables.iter().copied().filter(|v| self.free(body).contains(v)).collect();
+        let used: Vec<Var> =
+            variables.iter().copied().filter(|v| self.free(body).contains(v)).collect();
         // No universe is empty, so that a variable that does not occur binds nothing.
         if used.is_empty() {
             return body;
@@ -226,7 +229,11 @@ impl Terms {
         match (self.node(body).clone(), universal) {
             (TermNode::Forall(inner, body), true) | (TermNode::Exists(inner, body), false) => {
                 let all: Vec<Var> = used.into_iter().chain(inner.iter().copied()).collect();
-                self.intern(if universal { TermNode::Forall(all.into(), body) } else { TermNode::Exists(all.into(), body) })
+                self.intern(if universal {
+                    TermNode::Forall(all.into(), body)
+                } else {
+                    TermNode::Exists(all.into(), body)
+                })
             }
             (_, true) => self.intern(TermNode::Forall(used.into(), body)),
             (_, false) => self.intern(TermNode::Exists(used.into(), body)),
@@ -247,7 +254,9 @@ impl Terms {
     /// `element ∈ set`; a comprehension's body is put in its place.
     pub fn member(&mut self, element: Term, set: Term) -> Term {
         match *self.node(set) {
-            TermNode::Comprehension(variable, body) => self.substitute(body, &[(variable, element)]),
+            TermNode::Comprehension(variable, body) => {
+                self.substitute(body, &[(variable, element)])
+            }
             _ => self.intern(TermNode::Member(element, set)),
         }
     }
@@ -324,13 +333,18 @@ impl Terms {
         self.and([members, sizes])
     }
 
-    /// Puts terms in the place of free variables. The terms' own variables are never caught: binders are unique, and the terms that
-    /// are put in may only have variables bound outside.
+    /// Puts terms in the place of free variables. The terms' own variables are never caught:
+    /// binders are unique, and the terms that are put in may only have variables bound outside.
     pub fn substitute(&mut self, term: Term, map: &[(Var, Term)]) -> Term {
         let mut memo = std::collections::BTreeMap::new();
         self.substitute_within(term, map, &mut memo)
     }
-    fn substitute_within(&mut self, term: Term, map: &[(Var, Term)], memo: &mut std::collections::BTreeMap<Term, Term>) -> Term {
+    fn substitute_within(
+        &mut self,
+        term: Term,
+        map: &[(Var, Term)],
+        memo: &mut std::collections::BTreeMap<Term, Term>,
+    ) -> Term {
         if !map.iter().any(|(v, _)| self.free(term).contains(v)) {
             return term;
         }
@@ -345,12 +359,14 @@ impl Terms {
             let caught = map.iter().any(|&(_, to)| bound.iter().any(|v| self.free(to).contains(v)));
             assert!(!caught, "binders are unique: {}", self.show(term));
         }
-        let children: Vec<Term> = self.children(term).into_iter().map(|c| self.substitute_within(c, map, memo)).collect();
+        let children: Vec<Term> =
+            self.children(term).into_iter().map(|c| self.substitute_within(c, map, memo)).collect();
         let result = self.rebuild(&node, &children);
         memo.insert(term, result);
         result
     }
-    /// Rebuilds `term` bottom-up; where `rule` answers, its answer stands for the node (and is not rebuilt).
+    /// Rebuilds `term` bottom-up; where `rule` answers, its answer stands for the node (and is not
+    /// rebuilt).
     pub fn replace(
         &mut self,
         term: Term,
@@ -364,7 +380,8 @@ impl Terms {
         let result = match rule(self, &node) {
             Some(answer) => answer,
             None => {
-                let children: Vec<Term> = self.children(term).into_iter().map(|c| self.replace(c, memo, rule)).collect();
+                let children: Vec<Term> =
+                    self.children(term).into_iter().map(|c| self.replace(c, memo, rule)).collect();
                 self.rebuild(&node, &children)
             }
         };
@@ -382,7 +399,8 @@ impl Terms {
             return done;
         }
         let node = self.node(term).clone();
-        let children: Vec<Term> = self.children(term).into_iter().map(|c| self.replace_symbols(c, map, memo)).collect();
+        let children: Vec<Term> =
+            self.children(term).into_iter().map(|c| self.replace_symbols(c, map, memo)).collect();
         let result = match node {
             TermNode::App(fun, _) => self.app(map.get(&fun).copied().unwrap_or(fun), &children),
             _ => self.rebuild(&node, &children),

@@ -3,7 +3,8 @@
 use super::{Extent, Facts, Sort, Term, TermNode, Terms, Var};
 use crate::limit;
 
-/// The memory of a term apart from its children and free variables: two copies of the node, its table entries, and their spare capacity.
+/// The memory of a term apart from its children and free variables: two copies of the node, its
+/// table entries, and their spare capacity.
 const BYTES_PER_TERM: usize = 200;
 
 impl Terms {
@@ -16,10 +17,13 @@ impl Terms {
         let facts = self.facts_of(&node);
         let children = Terms::children_of(&node);
         let free = self.free_variables(&node, &children);
-        let extent = children.iter().map(|child| self.extent(*child)).fold(Extent { size: 1, depth: 1 }, |sum, child| Extent {
-            size: sum.size.saturating_add(child.size),
-            depth: sum.depth.max(child.depth.saturating_add(1)),
-        });
+        let extent = children.iter().map(|child| self.extent(*child)).fold(
+            Extent { size: 1, depth: 1 },
+            |sum, child| Extent {
+                size: sum.size.saturating_add(child.size),
+                depth: sum.depth.max(child.depth.saturating_add(1)),
+            },
+        );
         let bytes = BYTES_PER_TERM + 2 * size_of_val(&*children) + size_of_val(&*free);
         // This may unwind, so it comes before the first change.
         limit::allocate(bytes);
@@ -63,13 +67,20 @@ impl Terms {
                 join(&[*a]);
                 self.sort(*a)
             }
-            TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b) | TermNode::Member(a, b) => {
+            TermNode::Eq(a, b)
+            | TermNode::Le(a, b)
+            | TermNode::Lt(a, b)
+            | TermNode::Member(a, b) => {
                 join(&[*a, *b]);
                 Sort::Bool
             }
             TermNode::Ite(c, a, b) => {
                 join(&[*c, *a, *b]);
-                if matches!(self.node(*a), TermNode::Int(_)) { self.sort(*b) } else { self.sort(*a) }
+                if matches!(self.node(*a), TermNode::Int(_)) {
+                    self.sort(*b)
+                } else {
+                    self.sort(*a)
+                }
             }
             TermNode::Forall(_, a) | TermNode::Exists(_, a) => {
                 join(&[*a]);

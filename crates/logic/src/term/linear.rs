@@ -8,11 +8,24 @@ use std::collections::BTreeMap;
 
 /// A sum as coefficients and a constant.
 pub fn linear(terms: &Terms, t: Term) -> (BTreeMap<Term, i64>, i64) {
-    fn collect(terms: &Terms, t: Term, factor: i64, sum: &mut BTreeMap<Term, i64>, constant: &mut i64) {
+    fn collect(
+        terms: &Terms,
+        t: Term,
+        factor: i64,
+        sum: &mut BTreeMap<Term, i64>,
+        constant: &mut i64,
+    ) {
         match terms.node(t) {
-            TermNode::Int(k) => *constant = representable(factor.checked_mul(*k).and_then(|k| constant.checked_add(k))),
-            TermNode::Add(list) => list.iter().for_each(|part| collect(terms, *part, factor, sum, constant)),
-            TermNode::Mul(k, inner) => collect(terms, *inner, representable(factor.checked_mul(*k)), sum, constant),
+            TermNode::Int(k) => {
+                *constant =
+                    representable(factor.checked_mul(*k).and_then(|k| constant.checked_add(k)))
+            }
+            TermNode::Add(list) => {
+                list.iter().for_each(|part| collect(terms, *part, factor, sum, constant))
+            }
+            TermNode::Mul(k, inner) => {
+                collect(terms, *inner, representable(factor.checked_mul(*k)), sum, constant)
+            }
             _ => {
                 let coefficient = sum.entry(t).or_default();
                 *coefficient = representable(coefficient.checked_add(factor));

@@ -1,4 +1,5 @@
-//! Splits a formula into parts, and renames its variables: binders are unique, so a formula that is used twice needs fresh ones.
+//! Splits a formula into parts, and renames its variables: binders are unique, so a formula that is
+//! used twice needs fresh ones.
 
 use super::{Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;
@@ -30,7 +31,8 @@ impl Terms {
             TermNode::Comprehension(bound, _) => std::slice::from_ref(bound),
             _ => &[],
         };
-        // Substitution can copy a binder. What is known about its variables belongs to the other copy.
+        // Substitution can copy a binder. What is known about its variables belongs to the other
+        // copy.
         let is_copy = bound.iter().any(|old| map.contains_key(&self.var(*old)));
         let outer = if is_copy { self.forget(bound, map) } else { vec![] };
         let mut fresh = vec![];
@@ -41,7 +43,8 @@ impl Terms {
             map.insert(old, term);
             fresh.push(new);
         }
-        let children: Vec<Term> = self.children(t).into_iter().map(|c| self.rename(c, map)).collect();
+        let children: Vec<Term> =
+            self.children(t).into_iter().map(|c| self.rename(c, map)).collect();
         if is_copy {
             self.forget(bound, map);
             map.extend(outer);
@@ -57,6 +60,7 @@ impl Terms {
     }
     /// Removes the entries of the terms in which one of the variables is free, and returns them.
     fn forget(&self, variables: &[Var], map: &mut BTreeMap<Term, Term>) -> Vec<(Term, Term)> {
-        map.extract_if(.., |term, _| self.free(*term).iter().any(|v| variables.contains(v))).collect()
+        map.extract_if(.., |term, _| self.free(*term).iter().any(|v| variables.contains(v)))
+            .collect()
     }
 }

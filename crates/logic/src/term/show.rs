@@ -16,7 +16,11 @@ impl Wording {
     /// The name of a symbol.
     pub fn symbol(&self, name: &str) -> String {
         let stem = name.trim_end_matches('_');
-        if self.primes { format!("{stem}{}", "′".repeat(name.len() - stem.len())) } else { name.to_string() }
+        if self.primes {
+            format!("{stem}{}", "′".repeat(name.len() - stem.len()))
+        } else {
+            name.to_string()
+        }
     }
 }
 
@@ -43,7 +47,8 @@ impl Writer<'_> {
         out
     }
 
-    /// `level`: how tightly the surroundings bind; 0 nothing, 1 `∨`, 2 `∧`, 3 `¬` and comparisons, 4 `+`, 5 `·`.
+    /// `level`: how tightly the surroundings bind; 0 nothing, 1 `∨`, 2 `∧`, 3 `¬` and comparisons,
+    /// 4 `+`, 5 `·`.
     fn write(&self, term: Term, level: u8, out: &mut String) {
         let own = match self.terms.node(term) {
             TermNode::Forall(..) | TermNode::Exists(..) | TermNode::Ite(..) => 0,
@@ -107,7 +112,11 @@ impl Writer<'_> {
                 self.write(*b, 1, out);
             }
             TermNode::Forall(vars, body) | TermNode::Exists(vars, body) => {
-                out.push(if matches!(self.terms.node(term), TermNode::Forall(..)) { '∀' } else { '∃' });
+                out.push(if matches!(self.terms.node(term), TermNode::Forall(..)) {
+                    '∀'
+                } else {
+                    '∃'
+                });
                 let names: Vec<String> = vars.iter().map(|&v| self.label(v)).collect();
                 out.push_str(&names.join(","));
                 out.push_str(". ");

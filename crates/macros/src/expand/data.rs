@@ -1,6 +1,7 @@
 //! `derive(Data)`: the standard traits, and `Value`: sort, untyped form, canonical bytes.
 //!
-//! The bytes of a struct are those of its fields in order; an enum starts with one byte, the number of the variant.
+//! The bytes of a struct are those of its fields in order; an enum starts with one byte, the number
+//! of the variant.
 
 use super::derive::{Derive, Parts, part, standard};
 use super::members;
@@ -48,7 +49,8 @@ pub fn implement(shape: &Shape, input: &DeriveInput) -> TokenStream {
 }
 
 fn field_sorts(v: &Variant) -> TokenStream {
-    let (names, sorts) = (v.fields.iter().map(|f| &f.name), v.fields.iter().map(|f| part(&f.ty, "its_sort")));
+    let (names, sorts) =
+        (v.fields.iter().map(|f| &f.name), v.fields.iter().map(|f| part(&f.ty, "its_sort")));
     quote!(::heardof::__private::std::vec![#((#names, #sorts())),*])
 }
 
@@ -78,7 +80,9 @@ fn to_datum(shape: &Shape) -> TokenStream {
         let (name, labels) = (&v.name, v.fields.iter().map(|f| &f.name));
         let number = u32::try_from(k).unwrap_or(u32::MAX);
         let datum = v.fields.iter().map(|f| part(&f.ty, "datum"));
-        let values = quote!(::heardof::__private::std::sync::Arc::new(::heardof::__private::std::vec![#(#datum(#names)),*]));
+        let values = quote!(::heardof::__private::std::sync::Arc::new(
+            ::heardof::__private::std::vec![#(#datum(#names)),*]
+        ));
         if shape.is_enum {
             quote!(::heardof::__private::Datum::Variant(#number, #name, &[#(#labels),*], #values))
         } else {

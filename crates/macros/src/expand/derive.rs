@@ -1,4 +1,5 @@
-//! What `derive(Data)` and `derive(State)` write alike: `impl`s for the shape of a type, and the standard traits on it.
+//! What `derive(Data)` and `derive(State)` write alike: `impl`s for the shape of a type, and the
+//! standard traits on it.
 //!
 //! A struct is a type with one variant, so one piece of code serves structs and enums:
 //!
@@ -16,29 +17,47 @@ use syn::{Type, WherePredicate};
 
 /// `impl`s for a type, and the arms of a `match` over it.
 pub trait Derive {
-    /// `impl<..> #name for X<..> { #body }`, where every type parameter is a `Value`, and so are the types of fields built from them:
-    /// `Set<V>` is a value only if `V` is ordered as well. `more` are further bounds.
-    fn implement(&self, name: &TokenStream, body: &TokenStream, more: Vec<WherePredicate>) -> TokenStream;
-    /// The same, and only where every field has the trait `name` too. The lifetime, which is nowhere used, makes rustc accept a bound
-    /// on a type without parameters that does not hold.
+    /// `impl<..> #name for X<..> { #body }`, where every type parameter is a `Value`, and so are
+    /// the types of fields built from them: `Set<V>` is a value only if `V` is ordered as well.
+    /// `more` are further bounds.
+    fn implement(
+        &self,
+        name: &TokenStream,
+        body: &TokenStream,
+        more: Vec<WherePredicate>,
+    ) -> TokenStream;
+    /// The same, and only where every field has the trait `name` too. The lifetime, which is
+    /// nowhere used, makes rustc accept a bound on a type without parameters that does not hold.
     fn implement_where_fields(&self, name: &TokenStream, body: &TokenStream) -> TokenStream;
-    /// One arm for each variant, over `self`: the pattern binds the fields to `field_0`, `field_1`, ..
+    /// One arm for each variant, over `self`: the pattern binds the fields to `field_0`, `field_1`,
+    /// ..
     fn arms(&self, f: impl Fn(usize, &Variant, &[Ident]) -> TokenStream) -> TokenStream;
     /// One arm for each variant, over `(self, other)` of that same variant, then `otherwise`.
-    fn pairs(&self, f: impl Fn(&Variant, &[Ident], &[Ident]) -> TokenStream, otherwise: &TokenStream) -> TokenStream;
+    fn pairs(
+        &self,
+        f: impl Fn(&Variant, &[Ident], &[Ident]) -> TokenStream,
+        otherwise: &TokenStream,
+    ) -> TokenStream;
     /// The number of the variant that `value` is.
     fn tag(&self, value: &TokenStream) -> TokenStream;
 }
 
 impl Derive for Shape {
-    fn implement(&self, name: &TokenStream, body: &TokenStream, more: Vec<WherePredicate>) -> TokenStream {
+    fn implement(
+        &self,
+        name: &TokenStream,
+        body: &TokenStream,
+        more: Vec<WherePredicate>,
+    ) -> TokenStream {
         let mut generics = self.generics.clone();
         let params: Vec<Ident> = generics.type_params().map(|p| p.ident.clone()).collect();
         let clause = generics.make_where_clause();
         for param in &params {
             clause.predicates.push(syn::parse_quote!(#param: ::heardof::__private::Value));
         }
-        for field in self.variants.iter().flat_map(|v| &v.fields).filter(|f| mentions(&f.ty, &params)) {
+        for field in
+            self.variants.iter().flat_map(|v| &v.fields).filter(|f| mentions(&f.ty, &params))
+        {
             let ty = &field.ty;
             clause.predicates.push(syn::parse_quote!(#ty: ::heardof::__private::Value));
         }
@@ -56,7 +75,11 @@ impl Derive for Shape {
             let ty = &field.ty;
             syn::parse_quote!(for<'__field> #ty: #name)
         };
-        self.implement(name, body, self.variants.iter().flat_map(|v| &v.fields).map(bound).collect())
+        self.implement(
+            name,
+            body,
+            self.variants.iter().flat_map(|v| &v.fields).map(bound).collect(),
+        )
     }
 
     fn arms(&self, f: impl Fn(usize, &Variant, &[Ident]) -> TokenStream) -> TokenStream {
@@ -69,7 +92,11 @@ impl Derive for Shape {
         quote!(match self { #(#arms),* })
     }
 
-    fn pairs(&self, f: impl Fn(&Variant, &[Ident], &[Ident]) -> TokenStream, otherwise: &TokenStream) -> TokenStream {
+    fn pairs(
+        &self,
+        f: impl Fn(&Variant, &[Ident], &[Ident]) -> TokenStream,
+        otherwise: &TokenStream,
+    ) -> TokenStream {
         let arm = |v: &Variant| {
             let (left, right) = (v.binders("left"), v.binders("right"));
             let (p, q, body) = (v.pattern(&left), v.pattern(&right), f(v, &left, &right));
@@ -206,7 +233,8 @@ fn debug(v: &Variant, names: &[Ident]) -> TokenStream {
     }
 }
 
-/// `<Type as Part>::function`, at the type, so that a type that is no value is reported there; see `Part` in the facade.
+/// `<Type as Part>::function`, at the type, so that a type that is no value is reported there; see
+/// `Part` in the facade.
 pub fn part(ty: &Type, function: &str) -> TokenStream {
     let function = Ident::new(function, ty.span());
     quote_spanned!(ty.span()=> <#ty as ::heardof::__private::Part>::#function)

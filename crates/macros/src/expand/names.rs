@@ -1,4 +1,5 @@
-//! Statements that have no effect, and that rustc rejects if a name does not mean what the text assumes. The error is at the name.
+//! Statements that have no effect, and that rustc rejects if a name does not mean what the text
+//! assumes. The error is at the name.
 
 use heardof_syntax::Errors;
 use heardof_syntax::lower::{Lowered, builtins};
@@ -10,21 +11,35 @@ use std::collections::BTreeSet;
 use syn::ext::IdentExt;
 use syn::{ImplItem, ImplItemFn, ItemImpl, Path, PathArguments};
 
-/// An item with the checks for the functions of `item`. It is empty if there are errors, so that one mistake shows once.
-pub fn checks<'a>(item: Owner<'_>, texts: impl IntoIterator<Item = &'a Lowered>, errors: &Errors) -> TokenStream {
+/// An item with the checks for the functions of `item`. It is empty if there are errors, so that
+/// one mistake shows once.
+pub fn checks<'a>(
+    item: Owner<'_>,
+    texts: impl IntoIterator<Item = &'a Lowered>,
+    errors: &Errors,
+) -> TokenStream {
     if !errors.is_empty() {
         return TokenStream::new();
     }
     let mentions = Mentions::of(item, texts);
     // `name @ ..` is always a binding, and a binding cannot have the name of a constant.
-    let bindings = mentions.refutable_bindings.iter().map(|name| quote!(match () { #name @ () => #name }));
-    let constructors = mentions.constructors.iter().filter_map(|(path, meaning)| constructor(path, meaning));
+    let bindings =
+        mentions.refutable_bindings.iter().map(|name| quote!(match () { #name @ () => #name }));
+    let constructors =
+        mentions.constructors.iter().filter_map(|(path, meaning)| constructor(path, meaning));
     let mut seen = BTreeSet::new();
     // Without a variant of its name in scope, such a pattern would be a variable.
-    let variants = mentions.bare_patterns.iter().map(|name| quote!({ #[allow(unused_imports)] use #name as _; }));
+    let variants = mentions
+        .bare_patterns
+        .iter()
+        .map(|name| quote!({ #[allow(unused_imports)] use #name as _; }));
     let collections = mentions.collections().map(|(path, name)| collection(path, name));
     let standard = mentions.standard.iter().map(|(path, name)| standard(path, name));
-    let checks = bindings.chain(constructors).chain(mentions.built_in_types().map(built_in_type)).chain(variants).chain(collections);
+    let checks = bindings
+        .chain(constructors)
+        .chain(mentions.built_in_types().map(built_in_type))
+        .chain(variants)
+        .chain(collections);
     let checks = checks.chain(standard).chain(mentions.macros.iter().filter_map(standard_macro));
     let checks: Vec<TokenStream> = checks.filter(|check| seen.insert(check.to_string())).collect();
     if checks.is_empty() { TokenStream::new() } else { quote!(const _: () = { #(#checks;)* };) }
@@ -35,8 +50,9 @@ pub fn is_of_problem(problem: &Path, name: &Ident) -> TokenStream {
     quote_spanned!(name.span()=> ::heardof::__private::same(<Self as #problem>::#name, Self::#name);)
 }
 
-/// Adds the provided methods that `item` does not have, if a macro in it may write members. The text assumes that they are not
-/// overridden, and a macro that writes one now causes a duplicate definition.
+/// Adds the provided methods that `item` does not have, if a macro in it may write members. The
+/// text assumes that they are not overridden, and a macro that writes one now causes a duplicate
+/// definition.
 pub fn reserve_provided(item: &mut ItemImpl, provided: impl IntoIterator<Item = ImplItemFn>) {
     let may_expand = |member: &ImplItem| match member {
         ImplItem::Fn(f) => !f.attrs.iter().all(is_inert),
@@ -46,7 +62,9 @@ pub fn reserve_provided(item: &mut ItemImpl, provided: impl IntoIterator<Item = 
         return;
     }
     for method in provided {
-        if !item.items.iter().any(|member| matches!(member, ImplItem::Fn(f) if f.sig.ident.unraw() == method.sig.ident)) {
+        if !item.items.iter().any(
+            |member| matches!(member, ImplItem::Fn(f) if f.sig.ident.unraw() == method.sig.ident),
+        ) {
             item.items.push(ImplItem::Fn(method));
         }
     }
@@ -57,19 +75,31 @@ fn constructor(path: &Path, meaning: &Constructor) -> Option<TokenStream> {
     path.segments.iter_mut().for_each(|segment| segment.arguments = PathArguments::None);
     let option = quote!(::heardof::__private::std::option::Option);
     match meaning {
-        Constructor::Some => Some(quote!(match #option::Some(()) { #path(()) | #option::None => () })),
-        Constructor::None => Some(quote!(match #option::Some(()) { #path | #option::Some(()) => () })),
-        Constructor::Variant(owner, variant) if builtins::variants(owner).contains(&variant.as_str()) => {
+        Constructor::Some => {
+            Some(quote!(match #option::Some(()) { #path(()) | #option::None => () }))
+        }
+        Constructor::None => {
+            Some(quote!(match #option::Some(()) { #path | #option::Some(()) => () }))
+        }
+        Constructor::Variant(owner, variant)
+            if builtins::variants(owner).contains(&variant.as_str()) =>
+        {
             let ours = Ident::new(owner, Span::call_site());
-            let (start, segments) = (path.leading_colon, path.segments.iter().take(path.segments.len() - 1));
-            Some(same_type(&quote!(::heardof::__private::#ours), &quote!(#start #(#segments)::*), path.segments.last()?.ident.span()))
+            let (start, segments) =
+                (path.leading_colon, path.segments.iter().take(path.segments.len() - 1));
+            Some(same_type(
+                &quote!(::heardof::__private::#ours),
+                &quote!(#start #(#segments)::*),
+                path.segments.last()?.ident.span(),
+            ))
         }
         _ => None,
     }
 }
 
 fn built_in_type(written: &Ident) -> TokenStream {
-    let (private, name) = (quote!(::heardof::__private), Ident::new(&written.unraw().to_string(), Span::call_site()));
+    let (private, name) =
+        (quote!(::heardof::__private), Ident::new(&written.unraw().to_string(), Span::call_site()));
     let (ours, arguments) = match name.to_string().as_str() {
         "Option" => (quote!(#private::std::option::Option), quote!(<()>)),
         "Set" => (quote!(#private::Set), quote!(<()>)),
@@ -89,19 +119,27 @@ fn collection(written: &Path, name: &str) -> TokenStream {
         _ => (quote!(collections::BTreeMap), quote!(<(), ()>)),
     };
     let at = written.segments.last().map_or_else(Span::call_site, |last| last.ident.span());
-    same_type(&quote!(::heardof::__private::std::#ours #arguments), &quote!(#written #arguments), at)
+    same_type(
+        &quote!(::heardof::__private::std::#ours #arguments),
+        &quote!(#written #arguments),
+        at,
+    )
 }
 
 /// Checks that `written` is the function of the standard library with the path `name`.
 fn standard(written: &Path, name: &str) -> TokenStream {
-    let (private, ours) = (quote!(::heardof::__private), name.parse::<TokenStream>().unwrap_or_default());
+    let (private, ours) =
+        (quote!(::heardof::__private), name.parse::<TokenStream>().unwrap_or_default());
     match name {
-        "default::Default::default" => quote!(let _ = || #private::same(<() as #private::std::default::Default>::default, #written)),
+        "default::Default::default" => {
+            quote!(let _ = || #private::same(<() as #private::std::default::Default>::default, #written))
+        }
         _ => quote!(let _ = || #private::same(#private::std::#ours::<()>, #written::<()>)),
     }
 }
 
-/// Checks that a macro is that of the standard library: rustc finds a name ambiguous if a glob import hides another macro.
+/// Checks that a macro is that of the standard library: rustc finds a name ambiguous if a glob
+/// import hides another macro.
 fn standard_macro(written: &Path) -> Option<TokenStream> {
     let name = written.get_ident()?;
     Some(quote!(#[allow(unused_imports)] { use ::heardof::__private::macros::*; use #name as _; }))
@@ -113,19 +151,32 @@ fn same_type(ours: &TokenStream, written: &dyn ToTokens, at: Span) -> TokenStrea
     quote_spanned!(at=> let _: #marker<#ours> = #marker::<#written>)
 }
 
-/// A statement that has no effect and is an error of rustc, at the call, if `path` is a function of the user with the same name as one
-/// of the language: the text would say something else than the code. `each` is generic in a way that cannot be spelled out.
+/// A statement that has no effect and is an error of rustc, at the call, if `path` is a function of
+/// the user with the same name as one of the language: the text would say something else than the
+/// code. `each` is generic in a way that cannot be spelled out.
 pub fn is_ours(path: &Path, name: &str) -> Option<TokenStream> {
     let span = path.segments.last()?.ident.span();
-    let owner: TokenStream = path.segments.pairs().take(path.segments.len() - 1).map(|pair| pair.to_token_stream()).collect();
+    let owner: TokenStream = path
+        .segments
+        .pairs()
+        .take(path.segments.len() - 1)
+        .map(|pair| pair.to_token_stream())
+        .collect();
     let start = path.leading_colon;
     let (written, ours) = match name {
         "each" => return None,
         "implies" | "Phase::new" | "Pid::new" => (quote!(#path), name.parse::<TokenStream>().ok()?),
-        "Set::new" | "Set::of" => (quote_spanned!(span=> #start #owner<()>::new), quote!(Set::<()>::new)),
-        "Map::new" | "Map::on" => (quote_spanned!(span=> #start #owner<(), ()>::new), quote!(Map::<(), ()>::new)),
+        "Set::new" | "Set::of" => {
+            (quote_spanned!(span=> #start #owner<()>::new), quote!(Set::<()>::new))
+        }
+        "Map::new" | "Map::on" => {
+            (quote_spanned!(span=> #start #owner<(), ()>::new), quote!(Map::<(), ()>::new))
+        }
         function if function.contains("::") => {
-            let owner = Path { leading_colon: start, segments: path.segments.iter().take(path.segments.len() - 1).cloned().collect() };
+            let owner = Path {
+                leading_colon: start,
+                segments: path.segments.iter().take(path.segments.len() - 1).cloned().collect(),
+            };
             let check = collection(&owner, function.split("::").next()?);
             return Some(quote!(#check;));
         }

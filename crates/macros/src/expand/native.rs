@@ -1,7 +1,7 @@
 //! `#[native("reason")]` where it is not already taken off by the attribute it stands below.
 //!
-//! Above another attribute of the language it moves below it: `#[native("why")] #[round] impl ..` becomes
-//! `#[round] #[native("why")] impl ..`. Alone it only checks its reason.
+//! Above another attribute of the language it moves below it: `#[native("why")] #[round] impl ..`
+//! becomes `#[round] #[native("why")] impl ..`. Alone it only checks its reason.
 
 use super::with_errors;
 use heardof_syntax::Errors;
@@ -18,7 +18,9 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
         errors.push(error);
         "no reason given".to_string()
     });
-    let Ok(mut item) = syn::parse2::<Item>(tokens.clone()) else { return with_errors(tokens, errors) };
+    let Ok(mut item) = syn::parse2::<Item>(tokens.clone()) else {
+        return with_errors(tokens, errors);
+    };
     let Some(attrs) = attributes(&mut item) else { return with_errors(tokens, errors) };
     let readers = ["round", "process", "pure", "spec", "problem"];
     if attrs.iter().any(|attr| readers.iter().any(|reader| is(attr, reader))) {

@@ -1,4 +1,5 @@
-//! `#[process] impl Process for P`: the text of `init`, `coordinator`, `halted` and `faults`, and the generic parameters.
+//! `#[process] impl Process for P`: the text of `init`, `coordinator`, `halted` and `faults`, and
+//! the generic parameters.
 
 use super::{names, source, with_item};
 use heardof_syntax::items::{self, TypeParameter};
@@ -10,7 +11,8 @@ use syn::parse_quote;
 /// The expansion.
 pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
     with_item(tokens, |item, errors| {
-        let items::Process { mut item, functions, parameters } = items::process(&args, item, errors)?;
+        let items::Process { mut item, functions, parameters } =
+            items::process(&args, item, errors)?;
         if errors.is_empty() {
             names::reserve_provided(&mut item, provided());
         }
@@ -37,7 +39,8 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
 
 fn provided() -> [syn::ImplItemFn; 3] {
     let private = quote!(::heardof::__private);
-    let (primitive, parameters) = (quote!(#private::std::primitive), quote!(<Self as #private::State>::Parameters));
+    let (primitive, parameters) =
+        (quote!(#private::std::primitive), quote!(<Self as #private::State>::Parameters));
     [
         parse_quote!(fn halted(&self) -> #primitive::bool { #private::provided::HALTED }),
         parse_quote!(fn faults(_: &#parameters) -> #private::Faults { #private::provided::FAULTS }),

@@ -1,5 +1,5 @@
-//! `#[pure]`: on a function, a constant or the `impl` of a type, helpers that every body may call; on `impl Problem for P`, the methods
-//! that the problem asks for.
+//! `#[pure]`: on a function, a constant or the `impl` of a type, helpers that every body may call;
+//! on `impl Problem for P`, the methods that the problem asks for.
 
 use super::{members, names, problem_marker, source, with_item};
 use heardof_syntax::Errors;
@@ -24,7 +24,8 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
                 quote!(#item #twin)
             }
             Item::Use(item) => {
-                let twins: TokenStream = items::comparisons(&item, errors).iter().map(of_comparison).collect();
+                let twins: TokenStream =
+                    items::comparisons(&item, errors).iter().map(of_comparison).collect();
                 quote!(#item #twins)
             }
             Item::Impl(item) if Members::are(&item) => match Members::read(item.clone(), errors) {
@@ -32,7 +33,9 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
                 None => item.into_token_stream(),
             },
             other => match items::pure(&args, other, errors)? {
-                Pure::Helper(helper) => [helper.item.to_token_stream(), twin(&helper, errors)].into_iter().collect(),
+                Pure::Helper(helper) => {
+                    [helper.item.to_token_stream(), twin(&helper, errors)].into_iter().collect()
+                }
                 Pure::Methods(methods) => of_methods(&methods, errors),
                 Pure::Chain(item) => item.into_token_stream(),
             },
@@ -54,7 +57,8 @@ fn twin(Helper { item, function }: &Helper, errors: &Errors) -> TokenStream {
     }
 }
 
-/// The twin of `std::cmp::min` or `max`. Assembly replaces each call of a native function without a reason by the method.
+/// The twin of `std::cmp::min` or `max`. Assembly replaces each call of a native function without a
+/// reason by the method.
 fn of_comparison(name: &Ident) -> TokenStream {
     let (hidden, text) = (hidden_name(name), format!("(native {name} (a b) \"\")"));
     quote!(#[doc(hidden)] pub fn #hidden() -> ::heardof::__private::Source { ::heardof::__private::text(#text) })
@@ -67,9 +71,14 @@ fn of_methods(Methods { item, problem, functions }: &Methods, errors: &Errors) -
     let checks = names::checks(Owner::Impl(item), functions, errors);
     let source = source(functions, errors);
     let called = functions.iter().filter(|_| errors.is_empty()).flat_map(|f| &f.calls);
-    let own = item.items.iter().filter_map(|member| if let ImplItem::Fn(f) = member { Some(&f.sig.ident) } else { None });
+    let own = item
+        .items
+        .iter()
+        .filter_map(|member| if let ImplItem::Fn(f) = member { Some(&f.sig.ident) } else { None });
     let hiding = members::hiding(item, &own.clone().collect::<Vec<_>>());
-    let of_problem = own.filter(|name| called.clone().any(|call| name.unraw() == call)).map(|name| names::is_of_problem(problem, name));
+    let of_problem = own
+        .filter(|name| called.clone().any(|call| name.unraw() == call))
+        .map(|name| names::is_of_problem(problem, name));
     quote! {
         #item
         #checks

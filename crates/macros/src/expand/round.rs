@@ -1,5 +1,6 @@
-//! `#[round] impl Round<P> for R`: the text of `send`, `update` and `ready`; and `MAY_BLOCK`, where the text shows that no node ever has
-//! to wait in this round without limit. Without the attribute it is true, which costs memory and changes nothing else.
+//! `#[round] impl Round<P> for R`: the text of `send`, `update` and `ready`; and `MAY_BLOCK`, where
+//! the text shows that no node ever has to wait in this round without limit. Without the attribute
+//! it is true, which costs memory and changes nothing else.
 
 use super::{names, source, with_item};
 use heardof_syntax::items;
@@ -11,7 +12,8 @@ use syn::{ImplItemFn, Path, PathArguments, parse_quote};
 /// The expansion.
 pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
     with_item(tokens, |item, errors| {
-        let items::Round { mut item, path, functions, doc, may_block } = items::round(&args, item, errors)?;
+        let items::Round { mut item, path, functions, doc, may_block } =
+            items::round(&args, item, errors)?;
         let checks = names::checks(Owner::Impl(&item), &functions, errors);
         let source = source(&functions, errors);
         if errors.is_empty() {
@@ -38,7 +40,9 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
 
 /// The provided `ready` of `round`, which is `Round<P>`.
 fn provided_ready(round: &Path) -> Option<ImplItemFn> {
-    let PathArguments::AngleBracketed(arguments) = &round.segments.last()?.arguments else { return None };
+    let PathArguments::AngleBracketed(arguments) = &round.segments.last()?.arguments else {
+        return None;
+    };
     let (process, private) = (arguments.args.first()?, quote!(::heardof::__private));
     let state = quote!(<#process as #private::State>);
     Some(parse_quote! {

@@ -1,5 +1,6 @@
-//! `#[spec(Consensus)] impl P { .. }`: the specification of an algorithm. Marked functions are registered with their native code and
-//! their text; unmarked ones are helpers that the marked ones call as `Self::name(..)`.
+//! `#[spec(Consensus)] impl P { .. }`: the specification of an algorithm. Marked functions are
+//! registered with their native code and their text; unmarked ones are helpers that the marked ones
+//! call as `Self::name(..)`.
 
 use super::{names, problem_marker, source, with_item, with_supertraits};
 use heardof_syntax::Errors;
@@ -21,14 +22,19 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
             register(m, None, &quote_spanned!(function.span()=> Self::#function), errors)
         });
         let specs = specs_body(&problems, registered);
-        let checks = names::checks(Owner::Impl(&item), marked.iter().map(|m| &m.text).chain(&helpers), errors);
+        let checks = names::checks(
+            Owner::Impl(&item),
+            marked.iter().map(|m| &m.text).chain(&helpers),
+            errors,
+        );
         let helpers = (!helpers.is_empty()).then(|| source(&helpers, errors));
         let methods = problems.iter().map(|problem| {
             let marker = problem_marker(problem);
             quote_spanned!(problem.span()=> <Self as ::heardof::__private::MethodsOf<#marker>>::source())
         });
         let sources = methods.chain(helpers);
-        let names = problems.iter().filter_map(|p| p.segments.last()).map(|s| s.ident.unraw().to_string());
+        let names =
+            problems.iter().filter_map(|p| p.segments.last()).map(|s| s.ident.unraw().to_string());
         let (generics, _, bounds) = item.generics.split_for_impl();
         let ty = &item.self_ty;
         Ok(quote! {
@@ -50,7 +56,9 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
 }
 
 fn specs_body(problems: &[Path], registered: impl Iterator<Item = TokenStream>) -> TokenStream {
-    let inherited = problems.iter().map(|problem| quote_spanned!(problem.span()=> <Self as #problem>::__heardof_specs()));
+    let inherited = problems
+        .iter()
+        .map(|problem| quote_spanned!(problem.span()=> <Self as #problem>::__heardof_specs()));
     let required = problems.iter().map(|problem| {
         let function = with_supertraits(problem);
         quote_spanned!(problem.span()=> <Self as #problem>::#function())
@@ -61,8 +69,14 @@ fn specs_body(problems: &[Path], registered: impl Iterator<Item = TokenStream>) 
     }
 }
 
-/// The expression `Spec { .. }` of one marked function. It has the span of the function, so that `rustc` reports a wrong signature there.
-pub fn register(marked: &Marked, problem: Option<&str>, path: &TokenStream, errors: &Errors) -> TokenStream {
+/// The expression `Spec { .. }` of one marked function. It has the span of the function, so that
+/// `rustc` reports a wrong signature there.
+pub fn register(
+    marked: &Marked,
+    problem: Option<&str>,
+    path: &TokenStream,
+    errors: &Errors,
+) -> TokenStream {
     let Marked { sig, mark, doc, text } = marked;
     let (name, kind, source) = (sig.ident.unraw().to_string(), kind(mark), source([text], errors));
     let problem = match problem {

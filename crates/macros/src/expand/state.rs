@@ -1,4 +1,5 @@
-//! `derive(State)`: all of `Data`, and the trait `State`: the fields with their marks, parameters, requests, documentation.
+//! `derive(State)`: all of `Data`, and the trait `State`: the fields with their marks, parameters,
+//! requests, documentation.
 
 use super::data;
 use super::derive::part;
@@ -26,10 +27,11 @@ pub fn expand(tokens: TokenStream) -> TokenStream {
         let sequence = part(ty, "sequence");
         quote!(.or(#sequence(&self.#ident)))
     });
-    let outputs = fields.iter().filter(|f| f.output).map(|StateField { name, ident, ty, .. }| {
-        let suffix = part(ty, "suffix");
-        quote!(#name => #suffix(&self.#ident, _skip),)
-    });
+    let outputs =
+        fields.iter().filter(|f| f.output).map(|StateField { name, ident, ty, .. }| {
+            let suffix = part(ty, "suffix");
+            quote!(#name => #suffix(&self.#ident, _skip),)
+        });
     let fields = fields.iter().map(|StateField { name, ty, output, ghost, .. }| {
         let sort = part(ty, "its_sort");
         quote!(::heardof::__private::Field { name: #name, sort: #sort(), output: #output, ghost: #ghost })

@@ -1,7 +1,8 @@
 //! Connections beyond the limit of clients.
 //!
-//! A peer or a health check connects to the same port as the clients, and can only be recognised by its first bytes. So a few more
-//! connections are accepted. Each becomes a client when another client leaves, or is closed to make room for a newer connection.
+//! A peer or a health check connects to the same port as the clients, and can only be recognised by
+//! its first bytes. So a few more connections are accepted. Each becomes a client when another
+//! client leaves, or is closed to make room for a newer connection.
 
 use super::{ClientId, Clients};
 use crate::clock::now;
@@ -21,18 +22,21 @@ pub(super) struct Overflow {
 }
 
 impl Clients {
-    /// From now on accepts a few connections beyond the limit of clients. The service finds them in [`overflow`](Clients::overflow), and
-    /// should serve only those that it [keeps](Clients::keep) or closes at once.
+    /// From now on accepts a few connections beyond the limit of clients. The service finds them in
+    /// [`overflow`](Clients::overflow), and should serve only those that it [keeps](Clients::keep)
+    /// or closes at once.
     pub fn allow_overflow(&mut self) {
         self.overflow.capacity = MAX_OVERFLOW;
     }
 
-    /// The connections that are beyond the limit of clients. A new one is listed here before any of its bytes are delivered.
+    /// The connections that are beyond the limit of clients. A new one is listed here before any of
+    /// its bytes are delivered.
     pub fn overflow(&self) -> impl Iterator<Item = ClientId> {
         self.overflow.accepted.iter().map(|(client, _)| *client)
     }
 
-    /// Removes a connection from the [overflow](Clients::overflow), so that no newer one replaces it.
+    /// Removes a connection from the [overflow](Clients::overflow), so that no newer one replaces
+    /// it.
     pub fn keep(&mut self, client: ClientId) {
         self.overflow.accepted.retain(|(other, _)| *other != client);
     }
@@ -48,7 +52,8 @@ impl Clients {
 
     pub(super) fn may_accept(&self) -> bool {
         let Overflow { capacity, accepted } = &self.overflow;
-        self.count() < self.most + capacity || accepted.front().is_some_and(|(_, since)| now() >= *since + MIN_LIFETIME)
+        self.count() < self.most + capacity
+            || accepted.front().is_some_and(|(_, since)| now() >= *since + MIN_LIFETIME)
     }
 
     pub(super) fn note_accepted(&mut self, client: ClientId) {

@@ -1,7 +1,9 @@
-//! A lower bound of the length of a log, in a file beside it. A log that is shorter has lost durable batches, which its checksums cannot
-//! show. For example, `p0.length` holds 4 096 and `p0.log` was truncated to 2 000 bytes.
+//! A lower bound of the length of a log, in a file beside it. A log that is shorter has lost
+//! durable batches, which its checksums cannot show. For example, `p0.length` holds 4 096 and
+//! `p0.log` was truncated to 2 000 bytes.
 //!
-//! The file has the length and its complement, as two little-endian `u64`. It is not synced when it rises, because an older bound holds too.
+//! The file has the length and its complement, as two little-endian `u64`. It is not synced when it
+//! rises, because an older bound holds too.
 
 use crate::lock::owner_only;
 use heardof_core::value::{decode_all, encoded};
@@ -14,10 +16,17 @@ pub(super) struct Mark(File);
 impl Mark {
     /// Opens or creates the mark of the log at `log`, and returns its bound. A torn mark gives 0.
     pub(super) fn open(log: &Path) -> io::Result<(Mark, u64)> {
-        let mut file = owner_only().read(true).write(true).create(true).truncate(false).open(log.with_extension("length"))?;
+        let mut file = owner_only()
+            .read(true)
+            .write(true)
+            .create(true)
+            .truncate(false)
+            .open(log.with_extension("length"))?;
         let mut bytes = vec![];
         file.read_to_end(&mut bytes)?;
-        let bound = decode_all::<(u64, u64)>(&bytes).ok().filter(|(length, complement)| *length == !*complement);
+        let bound = decode_all::<(u64, u64)>(&bytes)
+            .ok()
+            .filter(|(length, complement)| *length == !*complement);
         Ok((Mark(file), bound.map_or(0, |(length, _)| length)))
     }
 

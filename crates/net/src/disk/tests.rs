@@ -76,7 +76,8 @@ pub(crate) fn folder(name: &str) -> PathBuf {
 }
 
 fn open(folder: &Path) -> (Disk, BTreeMap<InstanceId, Entry>) {
-    let Opened { disk, entries } = Disk::open(folder, &owner(), Truncation::Unnoticed).expect("a log that can be trusted");
+    let Opened { disk, entries } =
+        Disk::open(folder, &owner(), Truncation::Unnoticed).expect("a log that can be trusted");
     (disk, entries)
 }
 
@@ -106,7 +107,11 @@ fn a_full_disk_is_tried_again_in_order() {
     Fails::on(&mut disk, Told { full: 0..1, ..Told::default() });
     disk.put(1, &state(4), Some(4));
     assert_eq!((disk.commit(start).expect("waits"), disk.full, disk.is_full()), (vec![], 1, true));
-    assert_eq!(std::fs::metadata(&disk.path).expect("there").len(), disk.length, "half a batch is cut off");
+    assert_eq!(
+        std::fs::metadata(&disk.path).expect("there").len(),
+        disk.length,
+        "half a batch is cut off"
+    );
     disk.put(2, &state(7), Some(7));
     assert_eq!(disk.commit(start + FULL / 2).expect("not yet"), []);
     assert_eq!(disk.again(start), Some(start + FULL));
@@ -124,7 +129,8 @@ fn a_sync_that_fails_is_the_end() {
     Fails::on(&mut disk, Told { fails: Some(0), ..Told::default() });
     disk.put(1, &state(4), Some(4));
     let error = disk.commit(now()).expect_err("nobody goes on").to_string();
-    let expected = "p3.log: p3 cannot persist its state: as asked; the process has stopped, and recovers from its disk when restarted";
+    let expected = "p3.log: p3 cannot persist its state: as asked; the process has stopped, and \
+                    recovers from its disk when restarted";
     assert!(error.ends_with(expected), "{error}");
     std::fs::remove_dir_all(&folder).expect("removed");
 }
@@ -156,7 +162,8 @@ fn what_is_durable_comes_back() {
     std::fs::remove_dir_all(&folder).expect("removed");
 }
 
-/// The log is replaced by a shorter one when the process starts. A crash meanwhile leaves the old one, and beside it any part of the new.
+/// The log is replaced by a shorter one when the process starts. A crash meanwhile leaves the old
+/// one, and beside it any part of the new.
 #[test]
 fn a_replacement_that_was_not_finished_is_void() {
     let folder = folder("replaced");
@@ -167,7 +174,11 @@ fn a_replacement_that_was_not_finished_is_void() {
     let new = std::fs::read(folder.join("p3.log")).expect("there");
     for written in [0, 1, storage::HEADER, storage::HEADER + 1, 100, new.len()] {
         std::fs::write(folder.join("p3.log.new"), &new[..written]).expect("written");
-        assert_eq!(open(&folder).1, BTreeMap::from([(8, state(1))]), "{written} bytes of the new one");
+        assert_eq!(
+            open(&folder).1,
+            BTreeMap::from([(8, state(1))]),
+            "{written} bytes of the new one"
+        );
     }
     std::fs::remove_dir_all(&folder).expect("removed");
 }
@@ -205,11 +216,14 @@ fn a_folder_that_is_none_is_named() {
 fn only_the_owner_can_access_the_files() {
     use std::os::unix::fs::PermissionsExt;
     let folder = folder("mode");
-    let mode = |name: &str| std::fs::metadata(folder.join(name)).expect("it exists").permissions().mode() & 0o777;
+    let mode = |name: &str| {
+        std::fs::metadata(folder.join(name)).expect("it exists").permissions().mode() & 0o777
+    };
     drop(open(&folder));
     assert_eq!([mode("p3.log"), mode("p3.lock")], [0o600; 2]);
     // Earlier versions created the log with the default mode.
-    std::fs::set_permissions(folder.join("p3.log"), PermissionsExt::from_mode(0o644)).expect("the test owns it");
+    std::fs::set_permissions(folder.join("p3.log"), PermissionsExt::from_mode(0o644))
+        .expect("the test owns it");
     drop(open(&folder));
     assert_eq!(mode("p3.log"), 0o600);
     std::fs::remove_dir_all(&folder).expect("removed");

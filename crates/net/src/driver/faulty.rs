@@ -1,6 +1,7 @@
 //! A faulty member of a real cluster, for tests. It lies as the faulty members of the simulator do.
 //!
-//! Example: with `Behaviour::new(&[Lie::Twins], seed)` and two different inputs, the member equivocates.
+//! Example: with `Behaviour::new(&[Lie::Twins], seed)` and two different inputs, the member
+//! equivocates.
 
 use super::{INSTANCE, LONGEST_WAIT, Options, config, own_seed};
 use crate::host::{Host, Identity};
@@ -16,7 +17,8 @@ use std::rc::Rc;
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct FaultyOptions {
-    /// Those of the correct processes. The member records and stores nothing, and has no limit of time.
+    /// Those of the correct processes. The member records and stores nothing, and has no limit of
+    /// time.
     pub options: Options,
     /// Its lies.
     pub behaviour: Behaviour,
@@ -33,8 +35,9 @@ impl FaultyOptions {
     }
 }
 
-/// Runs process `me` as a faulty member until `stop` returns true. It proposes instance 0, and joins the others. `inputs` gives the input
-/// of its twin 0 or 1 in an instance, or `None` to stay out. Returns how often it has told each of its lies.
+/// Runs process `me` as a faulty member until `stop` returns true. It proposes instance 0, and
+/// joins the others. `inputs` gives the input of its twin 0 or 1 in an instance, or `None` to stay
+/// out. Returns how often it has told each of its lies.
 ///
 /// # Errors
 /// Those of the environment, as for [`run`](super::run).
@@ -69,7 +72,9 @@ pub fn run_faulty<P: Process>(
     let config = config(cluster, me, options, &host);
     let parameters = cluster.parameters()?;
     let mut member = FaultyMember::new(&config, behaviour, &parameters, Rc::new(inputs), &start)?;
-    if statement_sort::<P>().is_some() && matches!(P::faults(&parameters), Faults::Byzantine { at_most: 1.. }) {
+    if statement_sort::<P>().is_some()
+        && matches!(P::faults(&parameters), Faults::Byzantine { at_most: 1.. })
+    {
         member.set_keys(signing_keys(cluster, me)?);
     }
     member.propose(0, INSTANCE);

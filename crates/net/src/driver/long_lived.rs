@@ -1,4 +1,5 @@
-//! The one instance of a long-lived algorithm at one process: requests go in, and outputs come out once they are durable.
+//! The one instance of a long-lived algorithm at one process: requests go in, and outputs come out
+//! once they are durable.
 //!
 //! ```text
 //!   ┌─► network, timers ─► trace, disk, network ─► outputs to the application ─► its next request ─┐
@@ -6,7 +7,10 @@
 //! ```
 
 use super::outputs::{Change, Outputs};
-use super::{Ending, Event, INSTANCE, LONGEST_WAIT, Options, Outcome, Single, alone, config, own_seed, report_host, stopped, watch};
+use super::{
+    Ending, Event, INSTANCE, LONGEST_WAIT, Options, Outcome, Single, alone, config, own_seed,
+    report_host, stopped, watch,
+};
 use crate::clock::cpu_time;
 use crate::disk::Truncation;
 use crate::host::{Host, Identity, TraceFile};
@@ -15,7 +19,9 @@ use heardof_core::ir::SpecKind;
 use heardof_core::spec::{Spec, Specified};
 use heardof_core::trace::{Header, Record};
 use heardof_core::{Datum, Pid, Value};
-use heardof_node::{Alarm, Attempt, Config, Engine, Hosted, LongLived, Monitor, Node, Offer, Output, Status};
+use heardof_node::{
+    Alarm, Attempt, Config, Engine, Hosted, LongLived, Monitor, Node, Offer, Output, Status,
+};
 use std::time::Duration;
 
 /// How a long-lived process runs.
@@ -26,7 +32,8 @@ pub struct Session {
     pub options: Options,
     /// The settings of its node.
     pub settings: LongLived,
-    /// It ends when it has completed at least this number of rounds, those before a restart included.
+    /// It ends when it has completed at least this number of rounds, those before a restart
+    /// included.
     pub rounds: Option<u64>,
 }
 
@@ -37,11 +44,13 @@ impl Session {
     }
 }
 
-/// The source of the requests of a long-lived process, and the receiver of its outputs. Values are untyped.
+/// The source of the requests of a long-lived process, and the receiver of its outputs. Values are
+/// untyped.
 pub trait Application {
     /// Called once, before all else. Use `waker` when a request becomes available.
     fn begin(&mut self, _waker: Waker) {}
-    /// The next request, without waiting. Called only when the previous one was [read](Report::Read) or [rejected](Report::Rejected).
+    /// The next request, without waiting. Called only when the previous one was
+    /// [read](Report::Read) or [rejected](Report::Rejected).
     fn request(&mut self) -> Option<Datum>;
     /// Handles a report.
     fn report(&mut self, report: Report<'_>);
@@ -49,7 +58,8 @@ pub trait Application {
     fn flush(&mut self) {}
 }
 
-/// What a long-lived process tells its application. Reads and outputs are reported only when a crash cannot undo them.
+/// What a long-lived process tells its application. Reads and outputs are reported only when a
+/// crash cannot undo them.
 #[derive(Clone, Copy, PartialEq, Debug)]
 #[non_exhaustive]
 pub enum Report<'a> {
@@ -62,7 +72,8 @@ pub enum Report<'a> {
     },
     /// The last request is not a value of the algorithm's type, and was dropped.
     Rejected,
-    /// An output has a new value, or an output that is a `Vec` has a new element. After a restart all outputs are reported again.
+    /// An output has a new value, or an output that is a `Vec` has a new element. After a restart
+    /// all outputs are reported again.
     Output {
         /// The field.
         field: &'static str,
@@ -84,7 +95,8 @@ pub enum Report<'a> {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Summary {
-    /// Its ending and its counters. A limit of rounds ends it with [`Ending::TimeLimit`], too. The outputs are not repeated here.
+    /// Its ending and its counters. A limit of rounds ends it with [`Ending::TimeLimit`], too. The
+    /// outputs are not repeated here.
     pub outcome: Outcome,
     /// The time since its first round.
     pub elapsed: Duration,
@@ -92,7 +104,8 @@ pub struct Summary {
     pub cpu: Option<Duration>,
 }
 
-/// Runs process `me` of a long-lived algorithm until it reaches a limit of `session`, halts or stops.
+/// Runs process `me` of a long-lived algorithm until it reaches a limit of `session`, halts or
+/// stops.
 ///
 /// # Errors
 /// Those of the environment, as for [`run`](super::run).
@@ -105,22 +118,42 @@ pub fn run_long_lived<P: Specified>(
 ) -> Result<Summary, NetError> {
     let options = &session.options;
     let identity = Identity::of::<P>(cluster, me, options.fingerprint)?;
-    let (mut host, entries) = Host::open_with(cluster, &identity, options.storage.as_deref(), own_seed(options, me), Truncation::Refused)?;
-    let (entries, parameters) = (entries.unwrap_or_default(), cluster.parameters::<P::Parameters>()?);
+    let (mut host, entries) = Host::open_with(
+        cluster,
+        &identity,
+        options.storage.as_deref(),
+        own_seed(options, me),
+        Truncation::Refused,
+    )?;
+    let (entries, parameters) =
+        (entries.unwrap_or_default(), cluster.parameters::<P::Parameters>()?);
     let has_predicates = !Spec::<P>::of(&|kind| *kind == SpecKind::Safety).is_empty();
     let monitor = has_predicates.then(|| Monitor::new(me, cluster.n(), parameters.clone()));
-    let config = Config { record: options.trace.is_some() || has_predicates, tell: false, ..config(cluster, me, options, &host) };
-    let mut hosted = Hosted { node: Node::<P>::long_lived(config, session.settings).map_err(NetError::Start)?, app: Single(None) };
+    let config = Config {
+        record: options.trace.is_some() || has_predicates,
+        tell: false,
+        ..config(cluster, me, options, &host)
+    };
+    let mut hosted = Hosted {
+        node: Node::<P>::long_lived(config, session.settings).map_err(NetError::Start)?,
+        app: Single(None),
+    };
     hosted.node.expect_liars(identity.liars);
     crate::keys::equip(&mut hosted.node, cluster, me)?;
-    let header = Header::of::<P>(options.fingerprint, &cluster.name, me, cluster.n(), &parameters, &input);
+    let header =
+        Header::of::<P>(options.fingerprint, &cluster.name, me, cluster.n(), &parameters, &input);
     host.trace = match &options.trace {
         None => None,
-        Some(path) if entries.is_empty() => Some(TraceFile::create_long_lived(path, &header, P::faults(&parameters))?),
+        Some(path) if entries.is_empty() => {
+            Some(TraceFile::create_long_lived(path, &header, P::faults(&parameters))?)
+        }
         Some(path) => Some(TraceFile::append(path)?),
     };
     if entries.is_empty() {
-        hosted.node.handle_propose(0, INSTANCE, parameters, input, &mut hosted.app).map_err(NetError::Propose)?;
+        hosted
+            .node
+            .handle_propose(0, INSTANCE, parameters, input, &mut hosted.app)
+            .map_err(NetError::Propose)?;
     }
     let is_restart = !entries.is_empty();
     for (key, entry) in entries {
@@ -129,8 +162,18 @@ pub fn run_long_lived<P: Specified>(
     let outputs = Outputs::new(hosted.node.state(INSTANCE).filter(|_| !is_restart));
     let outcome = Outcome::new(hosted.node.round(INSTANCE).filter(|_| is_restart));
     application.begin(host.clients(cluster, me, None)?.waker().map_err(NetError::Network)?);
-    let driver =
-        Driver { host, hosted, monitor, application, outputs, outcome, compared: None, begun: None, waits_for_room: false, alarm: None };
+    let driver = Driver {
+        host,
+        hosted,
+        monitor,
+        application,
+        outputs,
+        outcome,
+        compared: None,
+        begun: None,
+        waits_for_room: false,
+        alarm: None,
+    };
     driver.run(cluster, me, session)
 }
 
@@ -167,8 +210,13 @@ impl<P: Specified> Driver<'_, P> {
             }
             let has_offered = self.offer();
             self.application.flush();
-            let remaining = options.time_limit.map_or(Duration::MAX, |limit| limit.saturating_sub(now));
-            let idle = if has_offered { Duration::ZERO } else { self.host.idle(&self.hosted).min(LONGEST_WAIT).min(remaining) };
+            let remaining =
+                options.time_limit.map_or(Duration::MAX, |limit| limit.saturating_sub(now));
+            let idle = if has_offered {
+                Duration::ZERO
+            } else {
+                self.host.idle(&self.hosted).min(LONGEST_WAIT).min(remaining)
+            };
             self.host.wait(idle, &mut self.hosted, &mut |_, _, _| ())?;
         }
     }
@@ -186,10 +234,13 @@ impl<P: Specified> Driver<'_, P> {
             self.begun = Some((self.host.elapsed(), cpu_time()));
             self.tell(&Output::Entered { round: self.outcome.recovered.unwrap_or(0) });
         }
-        let Driver { host, hosted, monitor, application, outcome, alarm, waits_for_room, .. } = self;
+        let Driver { host, hosted, monitor, application, outcome, alarm, waits_for_room, .. } =
+            self;
         let on_news = &mut |event: &Event<'_>| application.report(Report::Event(event));
         host.settle(hosted, &mut |_, output| match (output, &mut *monitor) {
-            (Output::Record(Record::Round(record)), Some(monitor)) => watch(monitor, record, on_news),
+            (Output::Record(Record::Round(record)), Some(monitor)) => {
+                watch(monitor, record, on_news)
+            }
             (Output::Alarm(what), _) => {
                 *alarm = Some(what.clone());
                 on_news(&Event::Output(output));
@@ -209,18 +260,27 @@ impl<P: Specified> Driver<'_, P> {
         let is_sound = node.is_durable() && node.status(INSTANCE) != Some(Status::Stopped);
         let Some(state) = node.state(INSTANCE).filter(|_| is_sound) else { return };
         self.compared = Some(rounds);
-        self.outputs.compare(&|field, skip| state.heardof_output(field, skip), &mut |field, change| {
-            self.application.report(match &change {
-                Change::Value(value) => Report::Output { field, index: None, value, rounds },
-                Change::Appended(index, value) => Report::Output { field, index: Some(*index), value, rounds },
-                Change::Cleared => Report::Cleared { field },
-            });
-        });
+        self.outputs.compare(
+            &|field, skip| state.heardof_output(field, skip),
+            &mut |field, change| {
+                self.application.report(match &change {
+                    Change::Value(value) => Report::Output { field, index: None, value, rounds },
+                    Change::Appended(index, value) => {
+                        Report::Output { field, index: Some(*index), value, rounds }
+                    }
+                    Change::Cleared => Report::Cleared { field },
+                });
+            },
+        );
     }
 
     /// Reports a request that was read. Returns whether there was one.
     fn report_read(&mut self) -> bool {
-        let (Offer::Read { round }, true) = (self.hosted.node.offer(), self.hosted.node.is_durable()) else { return false };
+        let (Offer::Read { round }, true) =
+            (self.hosted.node.offer(), self.hosted.node.is_durable())
+        else {
+            return false;
+        };
         self.application.report(Report::Read { round });
         true
     }
@@ -237,18 +297,25 @@ impl<P: Specified> Driver<'_, P> {
             self.application.report(Report::Rejected);
         }
         if was_read || request.is_some() {
-            self.hosted.node.handle_offer(self.host.time(), request, Attempt::First, &mut self.hosted.app);
+            self.hosted.node.handle_offer(
+                self.host.time(),
+                request,
+                Attempt::First,
+                &mut self.hosted.app,
+            );
         }
         was_read || datum.is_some()
     }
 
     fn ending(&self, now: Duration, session: &Session) -> Option<Ending> {
         let is_durable = self.hosted.node.is_durable();
-        let has_all_rounds = is_durable && session.rounds.is_some_and(|limit| self.rounds() >= limit);
+        let has_all_rounds =
+            is_durable && session.rounds.is_some_and(|limit| self.rounds() >= limit);
         match self.hosted.node.status(INSTANCE) {
             Some(Status::Stopped) => Some(stopped(self.alarm.clone(), self.rounds())),
             Some(Status::Retired) if is_durable => Some(Ending::Retired),
-            _ => (has_all_rounds || session.options.time_limit.is_some_and(|limit| now >= limit)).then_some(Ending::TimeLimit),
+            _ => (has_all_rounds || session.options.time_limit.is_some_and(|limit| now >= limit))
+                .then_some(Ending::TimeLimit),
         }
     }
 
@@ -262,6 +329,10 @@ impl<P: Specified> Driver<'_, P> {
         let mut outcome = Outcome { ending, rounds, seen, decided_after: now, ..self.outcome };
         outcome.count(&self.host, self.hosted.node.counters());
         let (begun, cpu) = self.begun.unwrap_or((now, None));
-        Summary { outcome, elapsed: now.saturating_sub(begun), cpu: cpu_time().zip(cpu).map(|(now, begun)| now.saturating_sub(begun)) }
+        Summary {
+            outcome,
+            elapsed: now.saturating_sub(begun),
+            cpu: cpu_time().zip(cpu).map(|(now, begun)| now.saturating_sub(begun)),
+        }
     }
 }

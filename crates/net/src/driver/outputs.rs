@@ -1,13 +1,15 @@
-//! Finds what is new in the outputs of a long-lived process, at a cost that does not grow with a `Vec`.
+//! Finds what is new in the outputs of a long-lived process, at a cost that does not grow with a
+//! `Vec`.
 //!
-//! Example: `applied` was `[a, b]` and is `[a, b, c]`, so the change is `c` at index 2. Only `b` and `c` are converted.
+//! Example: `applied` was `[a, b]` and is `[a, b, c]`, so the change is `c` at index 2. Only `b`
+//! and `c` are converted.
 
 use heardof_core::process::State;
 use heardof_core::{Datum, Sort};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-/// A `Vec` up to this length is compared as a whole each time. Of a longer one only the last known element is, and the whole once in as
-/// many comparisons as it has elements.
+/// A `Vec` up to this length is compared as a whole each time. Of a longer one only the last known
+/// element is, and the whole once in as many comparisons as it has elements.
 const ALWAYS_COMPARED: usize = 64;
 
 /// A change of an output field.
@@ -43,10 +45,18 @@ impl Outputs {
     /// Nothing is reported yet. The values of `initial` count as known, except for a `Vec`.
     pub(super) fn new<P: State>(initial: Option<&P>) -> Outputs {
         let is_vec = |sort: &Sort| sort.as_sequence().is_some() && sort.array_len().is_none();
-        let fields = P::fields().into_iter().filter(|field| field.output).map(|field| match is_vec(&field.sort) {
-            true => (field.name, Reported::Stream(Stream::default())),
-            false => (field.name, Reported::Value(initial.and_then(|state| state.heardof_output(field.name, 0)))),
-        });
+        let fields =
+            P::fields().into_iter().filter(|field| field.output).map(|field| {
+                match is_vec(&field.sort) {
+                    true => (field.name, Reported::Stream(Stream::default())),
+                    false => (
+                        field.name,
+                        Reported::Value(
+                            initial.and_then(|state| state.heardof_output(field.name, 0)),
+                        ),
+                    ),
+                }
+            });
         Outputs(fields.collect())
     }
 
@@ -60,12 +70,20 @@ impl Outputs {
     }
 
     /// Reports the changes. `read` is [`State::heardof_output`] of the current state.
-    pub(super) fn compare(&mut self, read: &dyn Fn(&str, usize) -> Option<Datum>, report: &mut dyn FnMut(&'static str, Change)) {
+    pub(super) fn compare(
+        &mut self,
+        read: &dyn Fn(&str, usize) -> Option<Datum>,
+        report: &mut dyn FnMut(&'static str, Change),
+    ) {
         for (field, reported) in &mut self.0 {
             match reported {
-                Reported::Stream(stream) => stream.compare(&|skip| read(field, skip), &mut |change| report(field, change)),
+                Reported::Stream(stream) => {
+                    stream.compare(&|skip| read(field, skip), &mut |change| report(field, change))
+                }
                 Reported::Value(known) => {
-                    if let Some(value) = read(field, 0).filter(|value| Some(value) != known.as_ref()) {
+                    if let Some(value) =
+                        read(field, 0).filter(|value| Some(value) != known.as_ref())
+                    {
                         *known = Some(value.clone());
                         report(field, Change::Value(value));
                     }
@@ -88,7 +106,8 @@ impl Stream {
         let is_unchanged = |known: &[Datum]| {
             let mut hasher = DefaultHasher::new();
             known.iter().for_each(|element| element.hash(&mut hasher));
-            known.last() == self.last.as_ref() && (!is_complete || hasher.finish() == self.hasher.finish())
+            known.last() == self.last.as_ref()
+                && (!is_complete || hasher.finish() == self.hasher.finish())
         };
         match elements(suffix.as_ref()).split_at_checked(self.len - skip) {
             Some((known, new)) if is_unchanged(known) => self.append(new, report),
@@ -115,7 +134,8 @@ mod tests {
     use super::*;
     use std::cell::Cell;
 
-    /// What a reader of the changes has after each state, and how many elements were converted in all.
+    /// What a reader of the changes has after each state, and how many elements were converted in
+    /// all.
     fn follow(states: &[Vec<u64>]) -> (Vec<Vec<u64>>, usize) {
         let (mut stream, mut copy, converted) = (Stream::default(), vec![], Cell::new(0));
         let after = |state: &Vec<u64>| {
@@ -125,7 +145,9 @@ mod tests {
                 Some(Datum::sequence(suffix.iter().copied().map(Datum::Nat).collect()))
             };
             stream.compare(&read, &mut |change| match change {
-                Change::Appended(index, Datum::Nat(element)) if index == copy.len() => copy.push(element),
+                Change::Appended(index, Datum::Nat(element)) if index == copy.len() => {
+                    copy.push(element)
+                }
                 Change::Cleared => copy.clear(),
                 other => panic!("{other:?} after {copy:?}"),
             });
@@ -138,7 +160,17 @@ mod tests {
     #[test]
     fn a_reader_of_the_changes_has_the_vec() {
         let long: Vec<u64> = (0..100).collect();
-        let states = [vec![], vec![1], vec![1, 2, 3], vec![7, 2, 3], vec![7], vec![], long.clone(), long[..80].to_vec(), vec![5; 90]];
+        let states = [
+            vec![],
+            vec![1],
+            vec![1, 2, 3],
+            vec![7, 2, 3],
+            vec![7],
+            vec![],
+            long.clone(),
+            long[..80].to_vec(),
+            vec![5; 90],
+        ];
         assert_eq!(follow(&states).0, states);
     }
 
@@ -146,7 +178,10 @@ mod tests {
     fn a_change_in_the_middle_of_a_long_vec_is_found_eventually() {
         let (before, mut after) = (vec![1; 100], vec![1; 100]);
         after[50] = 2;
-        assert_eq!(follow(&[vec![before], vec![after.clone(); 101]].concat()).0.last(), Some(&after));
+        assert_eq!(
+            follow(&[vec![before], vec![after.clone(); 101]].concat()).0.last(),
+            Some(&after)
+        );
     }
 
     #[test]

@@ -8,7 +8,8 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
-/// After so many, each of which waits for some milliseconds if nothing happens, nothing will: far more than any test needs.
+/// After so many, each of which waits for some milliseconds if nothing happens, nothing will: far
+/// more than any test needs.
 const TURNS: usize = 10_000;
 
 fn hello(sender: usize) -> Vec<u8> {
@@ -31,13 +32,23 @@ fn hears(transport: &mut Transport, cluster: &Cluster) -> bool {
     heard
 }
 
-/// Losing the first frame costs a round time-out: followers first talk to each other when their leader is gone.
+/// Losing the first frame costs a round time-out: followers first talk to each other when their
+/// leader is gone.
 #[test]
 fn what_is_said_first_is_heard() {
-    let frame = |cluster, sender| wire::frame(&Header { cluster, fingerprint: 1, sender: Pid::new(sender) }, &[]);
+    let frame = |cluster, sender| {
+        wire::frame(&Header { cluster, fingerprint: 1, sender: Pid::new(sender) }, &[])
+    };
     for speakers in [vec![0], vec![1], vec![0, 1]] {
-        let cluster = Cluster::local("first", TransportKind::Tcp, reserve_addresses(2).expect("free ports").leak());
-        let open = |me| Transport::open(&cluster, Pid::new(me), &frame(1, me), &Default::default()).expect("it listens");
+        let cluster = Cluster::local(
+            "first",
+            TransportKind::Tcp,
+            reserve_addresses(2).expect("free ports").leak(),
+        );
+        let open = |me| {
+            Transport::open(&cluster, Pid::new(me), &frame(1, me), &Default::default())
+                .expect("it listens")
+        };
         let mut both = [open(0), open(1)];
         for me in &speakers {
             both[*me].send(Pid::new(1 - me), &frame(2, *me));
@@ -46,7 +57,9 @@ fn what_is_said_first_is_heard() {
         for turn in 0..TURNS {
             let transport = &mut both[turn % 2];
             let woken = transport.wait(Duration::from_millis(5)).expect("the system tells");
-            transport.receive(woken, |from, said| heard.extend((said == frame(2, from.index())).then_some(from.index())));
+            transport.receive(woken, |from, said| {
+                heard.extend((said == frame(2, from.index())).then_some(from.index()))
+            });
             transport.flush();
             if heard.len() == speakers.len() {
                 break;
@@ -59,8 +72,13 @@ fn what_is_said_first_is_heard() {
 
 #[test]
 fn nobody_takes_the_places_of_others() {
-    let cluster = Cluster::local("places", TransportKind::Tcp, reserve_addresses(3).expect("free ports").leak());
-    let mut transport = Transport::open(&cluster, Pid::new(0), &hello(0), &Default::default()).expect("it listens");
+    let cluster = Cluster::local(
+        "places",
+        TransportKind::Tcp,
+        reserve_addresses(3).expect("free ports").leak(),
+    );
+    let mut transport =
+        Transport::open(&cluster, Pid::new(0), &hello(0), &Default::default()).expect("it listens");
     let connect = || TcpStream::connect(cluster.addresses[0]).expect("it listens");
     // Gone before they are read: what they said and their end come at once.
     for _ in 0..3 * super::CONNECTIONS_PER_PEER + 1 {
@@ -77,10 +95,16 @@ fn nobody_takes_the_places_of_others() {
 
 #[test]
 fn who_has_gone_is_refused_by_address() {
-    let mut cluster = Cluster::local("gone", TransportKind::Tls, reserve_addresses(2).expect("free ports").leak());
-    cluster.certificates = std::env::temp_dir().join(format!("heardof-gone-{}", std::process::id()));
+    let mut cluster = Cluster::local(
+        "gone",
+        TransportKind::Tls,
+        reserve_addresses(2).expect("free ports").leak(),
+    );
+    cluster.certificates =
+        std::env::temp_dir().join(format!("heardof-gone-{}", std::process::id()));
     make_certificates(&cluster).expect("made");
-    let mut transport = Transport::open(&cluster, Pid::new(0), &hello(0), &Default::default()).expect("it listens");
+    let mut transport =
+        Transport::open(&cluster, Pid::new(0), &hello(0), &Default::default()).expect("it listens");
     std::fs::remove_dir_all(&cluster.certificates).expect("removed");
     let mut peer = TcpStream::connect(cluster.addresses[0]).expect("it listens");
     let address = peer.local_addr().expect("it is connected");
@@ -94,17 +118,29 @@ fn who_has_gone_is_refused_by_address() {
             break;
         }
     }
-    let refused: Vec<_> = transport.losses.refused.iter().map(|refused| (refused.address, refused.why.clone())).collect();
+    let refused: Vec<_> = transport
+        .losses
+        .refused
+        .iter()
+        .map(|refused| (refused.address, refused.why.clone()))
+        .collect();
     assert_eq!(refused, [(address, Why::Certificate { why: "it does not speak TLS".into() })]);
 }
 
 #[test]
 fn a_certificate_and_the_hello_have_to_agree() {
-    let mut cluster = Cluster::local("agree", TransportKind::Tls, reserve_addresses(3).expect("free ports").leak());
-    cluster.certificates = std::env::temp_dir().join(format!("heardof-agree-{}", std::process::id()));
+    let mut cluster = Cluster::local(
+        "agree",
+        TransportKind::Tls,
+        reserve_addresses(3).expect("free ports").leak(),
+    );
+    cluster.certificates =
+        std::env::temp_dir().join(format!("heardof-agree-{}", std::process::id()));
     make_certificates(&cluster).expect("made");
-    let mut transport = Transport::open(&cluster, Pid::new(0), &hello(0), &Default::default()).expect("it listens");
-    let tls = Tls::open(&cluster, Pid::new(2), &Default::default()).expect("certificates are there");
+    let mut transport =
+        Transport::open(&cluster, Pid::new(0), &hello(0), &Default::default()).expect("it listens");
+    let tls =
+        Tls::open(&cluster, Pid::new(2), &Default::default()).expect("certificates are there");
     std::fs::remove_dir_all(&cluster.certificates).expect("removed");
     // p2 speaks as p1, then as itself.
     for (claims, expected) in [(1, vec![Why::Claims { claims: Pid::new(1) }]), (2, vec![])] {
@@ -121,7 +157,10 @@ fn a_certificate_and_the_hello_have_to_agree() {
             }
         }
         assert!(transport.losses.refused.iter().all(|refused| refused.peer == Some(Pid::new(2))));
-        assert_eq!(transport.losses.refused.drain(..).map(|refused| refused.why).collect::<Vec<_>>(), expected);
+        assert_eq!(
+            transport.losses.refused.drain(..).map(|refused| refused.why).collect::<Vec<_>>(),
+            expected
+        );
         assert_eq!(heard, if claims == 2 { vec![Pid::new(2)] } else { vec![] });
     }
 }

@@ -1,10 +1,12 @@
-//! One node under attack, and what has to hold: no panic, every frame is counted in exactly one way, nothing grows without end, what was
-//! decided stays decided.
+//! One node under attack, and what has to hold: no panic, every frame is counted in exactly one
+//! way, nothing grows without end, what was decided stays decided.
 
 use crate::mutate::{Aim, MUTATIONS, Mutation, Mutator};
 use crate::record::{Recording, Target, Value, config, record};
 use heardof_core::Pid;
-use heardof_node::limits::{EARLY_BYTES, MAX_FRAME, MAX_MESSAGES_PER_FRAME, ROUNDS_OF_ITS_OWN, ROUNDS_TO_SHARE};
+use heardof_node::limits::{
+    EARLY_BYTES, MAX_FRAME, MAX_MESSAGES_PER_FRAME, ROUNDS_OF_ITS_OWN, ROUNDS_TO_SHARE,
+};
 use heardof_node::{App, Config, Counters, InstanceId, Join, Node, Output};
 use std::collections::BTreeMap;
 
@@ -72,7 +74,10 @@ impl<P: Target> App<P> for Log {
         let decision = (outputs.decision().expect("decided"), told_by.is_some());
         self.count += 1;
         let before = self.decided.insert(instance, decision);
-        assert!(before.is_none(), "instance {instance} had decided {before:?}, and decides {decision:?}");
+        assert!(
+            before.is_none(),
+            "instance {instance} had decided {before:?}, and decides {decision:?}"
+        );
     }
 }
 
@@ -84,7 +89,10 @@ impl Drop for Where {
         if std::thread::panicking() {
             let Where(name, Plan { frames, seed, park, .. }, at) = self;
             let command = "cargo run --release -p heardof-node --example hostile --";
-            eprintln!("{name}, park {park}, at frame {at}: {command} --frames {} --seed {seed}", 4 * *frames);
+            eprintln!(
+                "{name}, park {park}, at frame {at}: {command} --frames {} --seed {seed}",
+                4 * *frames
+            );
         }
     }
 }
@@ -122,7 +130,8 @@ impl<P: Target> Attack<P> {
     /// Part `k` of `parts`.
     pub fn part(&mut self, k: u64, parts: u64) {
         let mut at = Where(P::NAME, self.plan, self.report.frames);
-        let recording = std::mem::replace(&mut self.recording, Recording { frames: vec![], phase: 1 });
+        let recording =
+            std::mem::replace(&mut self.recording, Recording { frames: vec![], phase: 1 });
         let mut mutator = Mutator::new(&recording, P::N, self.plan.seed ^ k << 32);
         let until = self.plan.frames * (k + 1) / parts;
         let mut frames: Vec<(Pid, usize)> = vec![];
@@ -134,7 +143,8 @@ impl<P: Target> Attack<P> {
                 let how = self.plan.only.unwrap_or_else(|| mutator.draw());
                 let aim = self.aim(&mut mutator);
                 let from = mutator.mutate(how, aim, &mut frame);
-                self.report.mutations[MUTATIONS.iter().position(|m| *m == how).expect("one of them")] += 1;
+                self.report.mutations
+                    [MUTATIONS.iter().position(|m| *m == how).expect("one of them")] += 1;
                 bytes.extend_from_slice(&frame);
                 frames.push((from, bytes.len()));
             }
@@ -151,7 +161,8 @@ impl<P: Target> Attack<P> {
         self.recording = recording;
     }
 
-    /// An instance that is open or runs still, and its round. Some are aimed at so often that their limits are reached.
+    /// An instance that is open or runs still, and its round. Some are aimed at so often that their
+    /// limits are reached.
     fn aim(&self, mutator: &mut Mutator<'_>) -> Aim {
         let instance = match mutator.random.below(4) {
             0 => self.app.open + mutator.random.below(4),
@@ -167,7 +178,10 @@ impl<P: Target> Attack<P> {
         assert_eq!(ways(counters), ways(&before) + 1, "a frame is counted in exactly one way");
         let rounds = counters.rounds - before.rounds;
         self.report.most_rounds = self.report.most_rounds.max(rounds);
-        assert!(rounds <= (MAX_MESSAGES_PER_FRAME * ROUNDS_OF_ITS_OWN + ROUNDS_TO_SHARE) as u64, "{rounds} rounds for one frame");
+        assert!(
+            rounds <= (MAX_MESSAGES_PER_FRAME * ROUNDS_OF_ITS_OWN + ROUNDS_TO_SHARE) as u64,
+            "{rounds} rounds for one frame"
+        );
         self.report.most_live = self.report.most_live.max(self.node.live());
         self.report.most_early = self.report.most_early.max(self.node.early_bytes());
         self.report.frames += 1;
@@ -202,11 +216,22 @@ impl<P: Target> Attack<P> {
     fn look(&mut self) {
         let (live, remembered) = (self.node.live(), self.node.remembered());
         self.report.most_remembered = self.report.most_remembered.max(remembered);
-        assert!(self.report.most_early <= EARLY_BYTES, "{} bytes of early messages", self.report.most_early);
-        assert!(self.report.most_live <= MAX_INSTANCES && remembered <= MAX_FINISHED, "{live} instances, {remembered} finished");
+        assert!(
+            self.report.most_early <= EARLY_BYTES,
+            "{} bytes of early messages",
+            self.report.most_early
+        );
+        assert!(
+            self.report.most_live <= MAX_INSTANCES && remembered <= MAX_FINISHED,
+            "{live} instances, {remembered} finished"
+        );
         for (id, (decision, told)) in &self.app.decided {
             if let Some(state) = self.node.state(*id).filter(|_| !told) {
-                assert_eq!(state.decision(), Some(*decision), "instance {id}: a decision is for ever");
+                assert_eq!(
+                    state.decision(),
+                    Some(*decision),
+                    "instance {id}: a decision is for ever"
+                );
             }
         }
         self.app.open += WINDOW / 16;
@@ -221,7 +246,12 @@ impl<P: Target> Attack<P> {
 
 /// In how many ways frames were counted.
 fn ways(c: &Counters) -> u64 {
-    c.frames_in + c.frames_malformed + c.wrong_version + c.wrong_cluster + c.wrong_fingerprint + c.unknown_sender
+    c.frames_in
+        + c.frames_malformed
+        + c.wrong_version
+        + c.wrong_cluster
+        + c.wrong_fingerprint
+        + c.unknown_sender
 }
 
 /// The processor time that this thread has used, in nanoseconds; 0 where the system does not tell.

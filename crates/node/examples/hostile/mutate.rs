@@ -1,9 +1,12 @@
-//! Frames that nobody sent: real ones, mutated. Most keep a good checksum, or they would get no further than that.
+//! Frames that nobody sent: real ones, mutated. Most keep a good checksum, or they would get no
+//! further than that.
 
 use crate::record::{CLUSTER, FINGERPRINT, Random, Recording};
 use heardof_core::Pid;
 use heardof_core::value::digest_bytes;
-use heardof_node::limits::{EARLY_PER_SENDER, MAX_FRAME, MAX_MESSAGE, MAX_MESSAGES_PER_FRAME, MAX_ROUNDS_AHEAD};
+use heardof_node::limits::{
+    EARLY_PER_SENDER, MAX_FRAME, MAX_MESSAGE, MAX_MESSAGES_PER_FRAME, MAX_ROUNDS_AHEAD,
+};
 use heardof_node::wire::{self, CHECKSUM, HEADER, Header, Section, SectionKind};
 
 /// What is done to a frame, and how often: names are printed.
@@ -50,13 +53,14 @@ pub enum Mutation {
 pub const MUTATIONS: [Mutation; 18] = {
     use Mutation::*;
     [
-        Replayed, Moved, Aimed, Spliced, Bits, Payload, Number, FarRound, Ahead, Flood, Early, Long, Cut, Sender, World, Damaged,
-        Oversized, Noise,
+        Replayed, Moved, Aimed, Spliced, Bits, Payload, Number, FarRound, Ahead, Flood, Early,
+        Long, Cut, Sender, World, Damaged, Oversized, Noise,
     ]
 };
 
 /// How often each is drawn, of 256.
-const WEIGHTS: [u64; MUTATIONS.len()] = [12, 24, 84, 24, 24, 24, 24, 6, 2, 1, 2, 2, 6, 6, 6, 5, 2, 4];
+const WEIGHTS: [u64; MUTATIONS.len()] =
+    [12, 24, 84, 24, 24, 24, 24, 6, 2, 1, 2, 2, 6, 6, 6, 5, 2, 4];
 
 /// What to aim at.
 #[derive(Clone, Copy, Debug)]
@@ -77,7 +81,12 @@ impl<'a> Mutator<'a> {
     pub fn new(recording: &'a Recording, n: usize, seed: u64) -> Self {
         let all = recording.sections();
         let of = |k| all.iter().filter(|s| s.round % recording.phase == k).copied().collect();
-        Mutator { recording, by_round: (0..recording.phase).map(of).collect(), n, random: Random(seed) }
+        Mutator {
+            recording,
+            by_round: (0..recording.phase).map(of).collect(),
+            n,
+            random: Random(seed),
+        }
     }
 
     pub fn draw(&mut self) -> Mutation {
@@ -97,9 +106,11 @@ impl<'a> Mutator<'a> {
 
     /// A recorded section, made fit for `aim`.
     fn aimed(&mut self, aim: Aim) -> Section<'a> {
-        let ahead = [0, 0, 0, 0, 1, 1, 2, self.recording.phase, 7, 40][self.random.below(10) as usize];
+        let ahead =
+            [0, 0, 0, 0, 1, 1, 2, self.recording.phase, 7, 40][self.random.below(10) as usize];
         let round = aim.round + ahead;
-        let mut section = *self.random.pick(&self.by_round[(round % self.recording.phase) as usize]);
+        let mut section =
+            *self.random.pick(&self.by_round[(round % self.recording.phase) as usize]);
         (section.instance, section.round) = (aim.instance, round);
         if self.one_in(8) {
             section.count = 1 + self.random.below(30) as u16;
@@ -123,19 +134,39 @@ impl<'a> Mutator<'a> {
     }
 
     fn number(&mut self, near: u64) -> u64 {
-        let far = [0, 1, 1 << 60, u64::MAX, u64::MAX - 1, near.wrapping_neg(), near ^ (1 << self.random.below(64))];
-        let close = [near.wrapping_add(self.random.below(5)), near.wrapping_sub(self.random.below(5))];
+        let far = [
+            0,
+            1,
+            1 << 60,
+            u64::MAX,
+            u64::MAX - 1,
+            near.wrapping_neg(),
+            near ^ (1 << self.random.below(64)),
+        ];
+        let close =
+            [near.wrapping_add(self.random.below(5)), near.wrapping_sub(self.random.below(5))];
         if self.one_in(2) { *self.random.pick(&close) } else { *self.random.pick(&far) }
     }
 
     /// Writes a frame, and says whom the transport says it is from.
     pub fn mutate(&mut self, how: Mutation, aim: Aim, out: &mut Vec<u8>) -> Pid {
         let (from, mut sections) = self.recorded();
-        let mut header = Header { cluster: digest_bytes(CLUSTER.as_bytes()), fingerprint: FINGERPRINT, sender: from };
+        let mut header = Header {
+            cluster: digest_bytes(CLUSTER.as_bytes()),
+            fingerprint: FINGERPRINT,
+            sender: from,
+        };
         let mut transport = from;
         match how {
-            Mutation::Replayed | Mutation::Damaged | Mutation::Oversized | Mutation::Cut | Mutation::Bits | Mutation::Noise => {}
-            Mutation::Aimed => sections = (0..1 + self.random.below(3)).map(|_| self.aimed(aim)).collect(),
+            Mutation::Replayed
+            | Mutation::Damaged
+            | Mutation::Oversized
+            | Mutation::Cut
+            | Mutation::Bits
+            | Mutation::Noise => {}
+            Mutation::Aimed => {
+                sections = (0..1 + self.random.below(3)).map(|_| self.aimed(aim)).collect()
+            }
             Mutation::Spliced => {
                 for _ in 0..self.random.below(4) {
                     sections.extend(self.recorded().1);
@@ -149,11 +180,15 @@ impl<'a> Mutator<'a> {
                 let round = *self.random.pick(&rounds);
                 sections = vec![Section { round, ..self.aimed(aim) }];
             }
-            Mutation::Ahead => sections = vec![Section { round: aim.round + MAX_ROUNDS_AHEAD, ..self.aimed(aim) }],
+            Mutation::Ahead => {
+                sections = vec![Section { round: aim.round + MAX_ROUNDS_AHEAD, ..self.aimed(aim) }]
+            }
             Mutation::Early => {
                 let section = self.aimed(aim);
                 let round = |k| section.round + self.recording.phase * (2000 + k);
-                sections = (0..2 * EARLY_PER_SENDER as u64).map(|k| Section { count: 1, round: round(k), ..section }).collect();
+                sections = (0..2 * EARLY_PER_SENDER as u64)
+                    .map(|k| Section { count: 1, round: round(k), ..section })
+                    .collect();
             }
             Mutation::Sender => match self.random.below(3) {
                 0 => header.sender = Pid::new(0),
@@ -162,11 +197,24 @@ impl<'a> Mutator<'a> {
             },
             Mutation::World if self.one_in(2) => header.cluster ^= 1 << self.random.below(64),
             Mutation::World => header.fingerprint ^= 1 << self.random.below(64),
-            Mutation::Moved | Mutation::Payload | Mutation::Number | Mutation::Flood | Mutation::Long => {}
+            Mutation::Moved
+            | Mutation::Payload
+            | Mutation::Number
+            | Mutation::Flood
+            | Mutation::Long => {}
         }
-        let moves = !matches!(how, Mutation::Replayed | Mutation::Aimed | Mutation::FarRound | Mutation::Ahead | Mutation::Damaged);
+        let moves = !matches!(
+            how,
+            Mutation::Replayed
+                | Mutation::Aimed
+                | Mutation::FarRound
+                | Mutation::Ahead
+                | Mutation::Damaged
+        );
         if moves && let Some(first) = sections.first().map(|section| section.instance) {
-            sections.iter_mut().for_each(|section| section.instance = section.instance.wrapping_sub(first).wrapping_add(aim.instance));
+            sections.iter_mut().for_each(|section| {
+                section.instance = section.instance.wrapping_sub(first).wrapping_add(aim.instance)
+            });
         }
         out.clear();
         self.encode(how, aim, &mut sections, out);
@@ -176,15 +224,25 @@ impl<'a> Mutator<'a> {
     }
 
     /// Writes the sections.
-    fn encode(&mut self, how: Mutation, aim: Aim, sections: &mut Vec<Section<'a>>, out: &mut Vec<u8>) {
+    fn encode(
+        &mut self,
+        how: Mutation,
+        aim: Aim,
+        sections: &mut Vec<Section<'a>>,
+        out: &mut Vec<u8>,
+    ) {
         match how {
             Mutation::Number => {
                 let k = self.random.below(sections.len().max(1) as u64) as usize;
                 let Some(section) = sections.get_mut(k) else { return };
                 match self.random.below(4) {
                     0 => {
-                        section.kind =
-                            *self.random.pick(&[SectionKind::Message, SectionKind::Pull, SectionKind::Ask, SectionKind::Decision])
+                        section.kind = *self.random.pick(&[
+                            SectionKind::Message,
+                            SectionKind::Pull,
+                            SectionKind::Ask,
+                            SectionKind::Decision,
+                        ])
                     }
                     1 => section.instance = self.number(aim.instance),
                     2 => {
@@ -197,21 +255,40 @@ impl<'a> Mutator<'a> {
             Mutation::Flood => {
                 let section = self.aimed(aim);
                 let each = 1 + self.random.below(MAX_MESSAGES_PER_FRAME as u64);
-                let room = (MAX_FRAME - HEADER - CHECKSUM) / (wire::SECTION_HEADER + section.payload.len());
+                let room = (MAX_FRAME - HEADER - CHECKSUM)
+                    / (wire::SECTION_HEADER + section.payload.len());
                 let limit = MAX_MESSAGES_PER_FRAME as u64 + self.random.below(2) * each;
                 let fit = (limit / each).min(room as u64);
-                *sections = (0..fit).map(|k| Section { count: each as u16, instance: aim.instance.saturating_add(k), ..section }).collect();
+                *sections = (0..fit)
+                    .map(|k| Section {
+                        count: each as u16,
+                        instance: aim.instance.saturating_add(k),
+                        ..section
+                    })
+                    .collect();
             }
             Mutation::Long => {
-                let payload = vec![self.random.below(256) as u8; MAX_MESSAGE - self.random.below(50) as usize];
+                let payload = vec![
+                    self.random.below(256) as u8;
+                    MAX_MESSAGE - self.random.below(50) as usize
+                ];
                 let round = aim.round + self.random.below(64);
-                wire::put_section(out, &Section { kind: SectionKind::Message, instance: aim.instance, count: 1, round, payload: &payload });
+                wire::put_section(
+                    out,
+                    &Section {
+                        kind: SectionKind::Message,
+                        instance: aim.instance,
+                        count: 1,
+                        round,
+                        payload: &payload,
+                    },
+                );
                 return;
             }
             Mutation::Noise => {
-                out.extend(
-                    (0..self.random.below(200)).map(|_| [0, 0, 0, 1, 2, 3, self.random.below(256) as u8][self.random.below(7) as usize]),
-                );
+                out.extend((0..self.random.below(200)).map(|_| {
+                    [0, 0, 0, 1, 2, 3, self.random.below(256) as u8][self.random.below(7) as usize]
+                }));
                 return;
             }
             _ => {}
@@ -229,7 +306,8 @@ impl<'a> Mutator<'a> {
     fn afterwards(&mut self, how: Mutation, out: &mut Vec<u8>) {
         match how {
             Mutation::Bits => {
-                // The first bytes are what everybody looks at first: they are left alone most of the time.
+                // The first bytes are what everybody looks at first: they are left alone most of
+                // the time.
                 let start = if self.one_in(8) { 0 } else { HEADER };
                 let end = out.len() - CHECKSUM;
                 self.flip(&mut out[start..end]);

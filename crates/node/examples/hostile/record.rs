@@ -1,4 +1,5 @@
-//! Real frames to start from: what a live cluster sends to its process 0, over links that lose a third.
+//! Real frames to start from: what a live cluster sends to its process 0, over links that lose a
+//! third.
 
 use heardof_algorithms::last_voting::Leader;
 use heardof_algorithms::{LastVoting, OneThirdRule};
@@ -79,7 +80,12 @@ pub struct Recording {
 impl Recording {
     /// All sections, as often as they were sent.
     pub fn sections(&self) -> Vec<Section<'_>> {
-        self.frames.iter().flat_map(|(_, bytes)| wire::decode(bytes).expect("what a node sends is a frame").sections).collect()
+        self.frames
+            .iter()
+            .flat_map(|(_, bytes)| {
+                wire::decode(bytes).expect("what a node sends is a frame").sections
+            })
+            .collect()
     }
 }
 
@@ -101,7 +107,8 @@ struct Cluster<P: Target> {
 }
 
 impl<P: Target> Cluster<P> {
-    /// Takes what process `k` has to tell, as a disk does that is never late, and hands over what it sends.
+    /// Takes what process `k` has to tell, as a disk does that is never late, and hands over what
+    /// it sends.
     fn drain(&mut self, k: usize) {
         let mut durable = vec![];
         loop {
@@ -131,7 +138,12 @@ impl<P: Target> Cluster<P> {
 /// Records `INSTANCES` instances, proposed a few at a time by some of the processes.
 pub fn record<P: Target>(seed: u64, park: bool) -> Recording {
     let node = |k| Node::new(config(k, P::N, park)).expect("a node");
-    let mut cluster = Cluster::<P> { nodes: (0..P::N).map(node).collect(), now: 0, random: Random(seed), frames: vec![] };
+    let mut cluster = Cluster::<P> {
+        nodes: (0..P::N).map(node).collect(),
+        now: 0,
+        random: Random(seed),
+        frames: vec![],
+    };
     for k in 0..P::N {
         cluster.nodes[k].handle_start(0, &mut Joins(k as u64));
     }
@@ -142,7 +154,13 @@ pub fn record<P: Target>(seed: u64, park: bool) -> Recording {
         for id in proposed..until {
             for k in 0..=cluster.random.below(P::N as u64) as usize {
                 // Who has joined already is refused.
-                let _ = cluster.nodes[k].handle_propose(cluster.now, id, P::parameters(), (id, k as u64), &mut Joins(k as u64));
+                let _ = cluster.nodes[k].handle_propose(
+                    cluster.now,
+                    id,
+                    P::parameters(),
+                    (id, k as u64),
+                    &mut Joins(k as u64),
+                );
             }
         }
         proposed = until;
@@ -154,7 +172,10 @@ pub fn record<P: Target>(seed: u64, park: bool) -> Recording {
     let recording = Recording { frames: cluster.frames, phase: P::Rounds::len() as u64 };
     let sections = recording.sections();
     for kind in [SectionKind::Message, SectionKind::Decision] {
-        assert!(sections.iter().any(|section| section.kind == kind), "a recording without {kind:?}");
+        assert!(
+            sections.iter().any(|section| section.kind == kind),
+            "a recording without {kind:?}"
+        );
     }
     recording
 }

@@ -1,6 +1,8 @@
-//! Pseudo-random numbers that depend only on a seed and on what they decide, not on the order of events.
+//! Pseudo-random numbers that depend only on a seed and on what they decide, not on the order of
+//! events.
 //!
-//! Example: `dice.of(Topic::Side, &[instance])` gives the same numbers at every faulty member, whenever it is called.
+//! Example: `dice.of(Topic::Side, &[instance])` gives the same numbers at every faulty member,
+//! whenever it is called.
 
 use heardof_core::context::Coin;
 
@@ -23,7 +25,12 @@ pub(super) struct Dice(pub(super) u64);
 
 impl Dice {
     pub(super) fn of(self, topic: Topic, keys: &[u64]) -> Dice {
-        Dice(keys.iter().fold(Coin::scramble(Coin::scramble(self.0) ^ topic as u64), |state, key| Coin::scramble(state ^ key)))
+        Dice(
+            keys.iter()
+                .fold(Coin::scramble(Coin::scramble(self.0) ^ topic as u64), |state, key| {
+                    Coin::scramble(state ^ key)
+                }),
+        )
     }
 
     /// One of `0..bound`; 0 if there is none.

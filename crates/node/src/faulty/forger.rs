@@ -1,7 +1,8 @@
-//! Forges the payloads of messages and decisions. Most forgeries are small changes to genuine messages, because an algorithm ignores
-//! nearly all random ones.
+//! Forges the payloads of messages and decisions. Most forgeries are small changes to genuine
+//! messages, because an algorithm ignores nearly all random ones.
 //!
-//! Example: in one phase, half of the receivers get every message with the value 0 in place of the genuine one, and the others with 2.
+//! Example: in one phase, half of the receivers get every message with the value 0 in place of the
+//! genuine one, and the others with 2.
 
 use super::dice::{Dice, Topic};
 use super::signatures::Signatures;
@@ -23,7 +24,8 @@ const TEMPLATES: usize = 64;
 /// Forged values are mostly below this bound, as inputs are.
 const SMALL_VALUES: u64 = 3;
 
-/// Of this many instances, eight get values above the limit of a message. Only one gets values below it, which take long to process.
+/// Of this many instances, eight get values above the limit of a message. Only one gets values
+/// below it, which take long to process.
 const HUGE_EVERY: u64 = 64;
 
 /// The place of a message in a run.
@@ -63,7 +65,8 @@ enum Style {
 /// Returns a part of a message if it is to stay as it is.
 type Kept<'a> = &'a dyn Fn(&Datum, &Sort) -> Option<Datum>;
 
-/// Decodes the message at the start of a payload of the round at this position, and gives its length.
+/// Decodes the message at the start of a payload of the round at this position, and gives its
+/// length.
 type Decoder = fn(usize, &[u8]) -> Option<(Datum, usize)>;
 
 /// Forges payloads for one algorithm.
@@ -125,22 +128,34 @@ impl Forger {
         }
     }
 
-    /// A payload in place of `genuine`, or of silence. `None` if no value of the message type was found.
+    /// A payload in place of `genuine`, or of silence. `None` if no value of the message type was
+    /// found.
     pub fn forge(&mut self, route: Route, genuine: Option<&[u8]>) -> Option<Vec<u8>> {
         let Route { instance, round, from, to } = route;
-        let mut dice = self.dice.of(Topic::Style, &[instance, round, from.index() as u64, to.index() as u64]);
+        let mut dice =
+            self.dice.of(Topic::Style, &[instance, round, from.index() as u64, to.index() as u64]);
         let style = match self.dice.of(Topic::Style, &[instance]).one_in(2) {
             true => Style::Consistent,
-            false => dice.pick(&[Style::Consistent, Style::Random, Style::Random, Style::Extreme, Style::Replay, Style::Malformed]),
+            false => dice.pick(&[
+                Style::Consistent,
+                Style::Random,
+                Style::Random,
+                Style::Extreme,
+                Style::Replay,
+                Style::Malformed,
+            ]),
         };
         let (k, n) = (self.position(round), self.n);
-        if let Some(payload) = self.template(k, None, &mut dice).filter(|_| style == Style::Replay) {
+        if let Some(payload) = self.template(k, None, &mut dice).filter(|_| style == Style::Replay)
+        {
             return Some(payload.to_vec());
         }
         genuine.into_iter().for_each(|payload| self.collect_signatures(instance, round, payload));
         // A changed certificate is nearly always invalid, and with it the message.
         let keeps_certificates = self.signatures.is_some() && !dice.one_in(4);
-        let kept = |part: &Datum, sort: &Sort| (keeps_certificates && sort.as_certificate().is_some()).then(|| part.clone());
+        let kept = |part: &Datum, sort: &Sort| {
+            (keeps_certificates && sort.as_certificate().is_some()).then(|| part.clone())
+        };
         let message = self.plausible(route, genuine, &kept, &mut dice)?;
         if let Some(huge) = self.huge(route, &message) {
             return Some(huge);
@@ -148,14 +163,18 @@ impl Forger {
         let sort = &self.sorts[k];
         let message = match style {
             Style::Consistent => self.consistent(route, &message, &kept),
-            Style::Random => {
-                replaced(&message, sort, &mut |_, sort| dice.one_in(3).then(|| sort.draw(n, &mut |bound| dice.below(bound)))?)
-            }
-            Style::Extreme => replaced(&message, sort, &mut |_, sort| extreme(sort, n, &mut dice).filter(|_| !dice.one_in(3))),
+            Style::Random => replaced(&message, sort, &mut |_, sort| {
+                dice.one_in(3).then(|| sort.draw(n, &mut |bound| dice.below(bound)))?
+            }),
+            Style::Extreme => replaced(&message, sort, &mut |_, sort| {
+                extreme(sort, n, &mut dice).filter(|_| !dice.one_in(3))
+            }),
             Style::Replay | Style::Malformed => message,
         };
         let mut payload = (self.encode)(k, &message)?;
-        self.signatures.iter_mut().for_each(|signatures| signatures.attach(instance, round, &message, &mut payload));
+        self.signatures
+            .iter_mut()
+            .for_each(|signatures| signatures.attach(instance, round, &message, &mut payload));
         if style == Style::Malformed && (dice.one_in(2) || payload.pop().is_none()) {
             payload.push(0);
         }
@@ -179,7 +198,12 @@ impl Forger {
     }
 
     /// A genuine payload that fits this round, preferably of this instance.
-    pub(super) fn genuine(&self, instance: InstanceId, round: u64, dice: &mut Dice) -> Option<&[u8]> {
+    pub(super) fn genuine(
+        &self,
+        instance: InstanceId,
+        round: u64,
+        dice: &mut Dice,
+    ) -> Option<&[u8]> {
         let k = self.position(round);
         self.template(k, Some(instance), dice).or_else(|| self.template(k, None, dice))
     }
@@ -189,19 +213,32 @@ impl Forger {
     }
 
     fn template(&self, k: usize, instance: Option<InstanceId>, dice: &mut Dice) -> Option<&[u8]> {
-        let mut fitting = self.templates[k].iter().filter(|(of, _)| instance.is_none_or(|instance| instance == *of));
+        let mut fitting = self.templates[k]
+            .iter()
+            .filter(|(of, _)| instance.is_none_or(|instance| instance == *of));
         let index = dice.below(fitting.clone().count() as u64);
         fitting.nth(index as usize).map(|(_, payload)| payload.as_slice())
     }
 
-    /// The genuine message, or another one that is adapted to its sender and phase, or a random one.
-    fn plausible(&self, route: Route, genuine: Option<&[u8]>, kept: Kept<'_>, dice: &mut Dice) -> Option<Datum> {
+    /// The genuine message, or another one that is adapted to its sender and phase, or a random
+    /// one.
+    fn plausible(
+        &self,
+        route: Route,
+        genuine: Option<&[u8]>,
+        kept: Kept<'_>,
+        dice: &mut Dice,
+    ) -> Option<Datum> {
         if let Some((message, _)) = genuine.and_then(|payload| self.decode(route.round, payload)) {
             return Some(message);
         }
         let sort = &self.sorts[self.position(route.round)];
-        let template = self.genuine(route.instance, route.round, dice).and_then(|payload| self.decode(route.round, payload));
-        let message = template.map(|(message, _)| message).or_else(|| sort.draw(self.n, &mut |bound| dice.below(bound)))?;
+        let template = self
+            .genuine(route.instance, route.round, dice)
+            .and_then(|payload| self.decode(route.round, payload));
+        let message = template
+            .map(|(message, _)| message)
+            .or_else(|| sort.draw(self.n, &mut |bound| dice.below(bound)))?;
         let phase = Phase::new((route.round / self.rounds_per_phase()) as usize);
         Some(replaced(&message, sort, &mut |part, sort| match sort {
             Sort::Pid => (!dice.one_in(4)).then_some(Datum::Pid(route.from)),
@@ -211,16 +248,22 @@ impl Forger {
     }
 
     fn consistent(&self, route: Route, message: &Datum, kept: Kept<'_>) -> Datum {
-        let mut of_phase = self.dice.of(Topic::Value, &[route.instance, route.round / self.rounds_per_phase()]);
+        let mut of_phase =
+            self.dice.of(Topic::Value, &[route.instance, route.round / self.rounds_per_phase()]);
         let (value, is_split) = (of_phase.below(SMALL_VALUES), !of_phase.one_in(3));
-        let value = (value + if is_split { of_phase.half(route.to.index(), self.n) as u64 } else { 0 }) % SMALL_VALUES;
-        replaced(message, &self.sorts[self.position(route.round)], &mut |part, sort| match (part, sort) {
+        let value = (value
+            + if is_split { of_phase.half(route.to.index(), self.n) as u64 } else { 0 })
+            % SMALL_VALUES;
+        replaced(message, &self.sorts[self.position(route.round)], &mut |part, sort| match (
+            part, sort,
+        ) {
             (Datum::Option(None), Sort::Option(inner)) => scalar(inner, value).map(Datum::some),
             _ => kept(part, sort).or_else(|| scalar(sort, value)),
         })
     }
 
-    /// A payload near one of the limits of size, in the first phase of a few instances, if the message can grow.
+    /// A payload near one of the limits of size, in the first phase of a few instances, if the
+    /// message can grow.
     fn huge(&mut self, route: Route, message: &Datum) -> Option<Vec<u8>> {
         let mut dice = self.dice.of(Topic::Huge, &[route.instance]);
         let wanted = match dice.below(HUGE_EVERY) {
@@ -232,10 +275,16 @@ impl Forger {
             return None;
         }
         let k = self.position(route.round);
-        let with = |count: u64| (self.encode)(k, &inflated(message, &self.sorts[k], count, self.n, dice));
+        let with =
+            |count: u64| (self.encode)(k, &inflated(message, &self.sorts[k], count, self.n, dice));
         let (one, two) = (with(1)?.len(), with(2)?.len());
         let count = wanted.saturating_sub(one).checked_div(two.saturating_sub(one))? as u64;
-        let payload = self.huge.get(&(k, count)).cloned().or_else(|| with(count)).filter(|payload| payload.len() <= MAX_PAYLOAD)?;
+        let payload = self
+            .huge
+            .get(&(k, count))
+            .cloned()
+            .or_else(|| with(count))
+            .filter(|payload| payload.len() <= MAX_PAYLOAD)?;
         Some(self.huge.entry((k, count)).or_insert(payload).clone())
     }
 }

@@ -1,7 +1,9 @@
-//! Decides what a faulty member sends: which sections of its twins, to whom and when, and which sections of its own.
+//! Decides what a faulty member sends: which sections of its twins, to whom and when, and which
+//! sections of its own.
 //!
-//! Example: p1 shows that it has entered round 4. The liar answers with a forged message of round 5, which arrives before the genuine
-//! one, with messages of rounds 3 and 2, and with a false decision.
+//! Example: p1 shows that it has entered round 4. The liar answers with a forged message of round
+//! 5, which arrives before the genuine one, with messages of rounds 3 and 2, and with a false
+//! decision.
 
 use super::dice::{Dice, Topic};
 use super::forger::{Forger, Route};
@@ -14,7 +16,8 @@ use heardof_core::Pid;
 use heardof_core::value::digest_bytes;
 use std::collections::BTreeMap;
 
-/// For how many pairs of instance and peer the round is remembered. The lowest instances are forgotten first.
+/// For how many pairs of instance and peer the round is remembered. The lowest instances are
+/// forgotten first.
 const REMEMBERED_ROUNDS: usize = 1 << 16;
 
 /// A message is delayed by at most this many round time-outs.
@@ -35,7 +38,11 @@ pub(super) struct Liar {
 
 impl Liar {
     pub(super) fn new(config: &Config, behaviour: Behaviour, forger: Forger) -> Liar {
-        let header = Header { cluster: digest_bytes(config.cluster.as_bytes()), fingerprint: config.fingerprint, sender: config.me };
+        let header = Header {
+            cluster: digest_bytes(config.cluster.as_bytes()),
+            fingerprint: config.fingerprint,
+            sender: config.me,
+        };
         Liar {
             me: config.me,
             n: config.n,
@@ -78,9 +85,15 @@ impl Liar {
             }
             self.count(Lie::Twins, twin > 0);
             let is_message = section.kind == SectionKind::Message;
-            let forged = (is_message && self.forges(route)).then(|| self.forger.forge(route, Some(section.payload))).flatten();
+            let forged = (is_message && self.forges(route))
+                .then(|| self.forger.forge(route, Some(section.payload)))
+                .flatten();
             self.count(Lie::Forge, forged.is_some());
-            self.send_selectively(route, section.kind, forged.as_deref().unwrap_or(section.payload));
+            self.send_selectively(
+                route,
+                section.kind,
+                forged.as_deref().unwrap_or(section.payload),
+            );
         }
     }
 
@@ -124,7 +137,8 @@ impl Liar {
         self.dice.of(topic, &[route.instance, route.round, route.to.index() as u64])
     }
 
-    /// The twin that a receiver hears. In one instance of three, the halves of the cluster change with each phase.
+    /// The twin that a receiver hears. In one instance of three, the halves of the cluster change
+    /// with each phase.
     fn twin_for(&self, route: Route) -> usize {
         if !self.has(Lie::Twins) {
             return 0;
@@ -135,7 +149,10 @@ impl Liar {
     }
 
     fn forges(&self, route: Route) -> bool {
-        self.has(Lie::Forge) && self.of_message(Topic::Rate, route).one_in(self.dice.of(Topic::Rate, &[route.instance]).pick(&[1, 1, 2, 8]))
+        self.has(Lie::Forge)
+            && self
+                .of_message(Topic::Rate, route)
+                .one_in(self.dice.of(Topic::Rate, &[route.instance]).pick(&[1, 1, 2, 8]))
     }
 
     /// After how many nanoseconds a section is sent. `None`: never.
@@ -143,7 +160,8 @@ impl Liar {
         if !self.has(Lie::Favour) {
             return Some(0);
         }
-        let (mut of_instance, mut dice) = (self.dice.of(Topic::Timing, &[route.instance]), self.of_message(Topic::Timing, route));
+        let (mut of_instance, mut dice) =
+            (self.dice.of(Topic::Timing, &[route.instance]), self.of_message(Topic::Timing, route));
         let is_sent = match of_instance.below(6) {
             0 => of_instance.half(route.to.index(), self.n) == 0,
             1 => dice.one_in(2),
@@ -152,7 +170,9 @@ impl Liar {
             // It helps everyone for some rounds, then one process for a round, and then none.
             _ => {
                 let last = of_instance.below(2 * self.forger.rounds_per_phase());
-                route.round < last || route.round == last && route.to.index() as u64 == of_instance.below(self.n as u64)
+                route.round < last
+                    || route.round == last
+                        && route.to.index() as u64 == of_instance.below(self.n as u64)
             }
         };
         is_sent.then_some(0)
@@ -168,13 +188,15 @@ impl Liar {
 
     /// Sends a message whether or not the algorithm sends one in that round.
     fn send_forged(&mut self, route: Route) {
-        if let Some(payload) = self.forges(route).then(|| self.forger.forge(route, None)).flatten() {
+        if let Some(payload) = self.forges(route).then(|| self.forger.forge(route, None)).flatten()
+        {
             self.count(Lie::Forge, true);
             self.send_selectively(route, SectionKind::Message, &payload);
         }
     }
 
-    /// Sends recent payloads as messages of past rounds: they look late, and may have signatures from the future of their round.
+    /// Sends recent payloads as messages of past rounds: they look late, and may have signatures
+    /// from the future of their round.
     fn send_stale(&mut self, route: Route) {
         if !self.has(Lie::Favour) || !self.dice.of(Topic::Stale, &[route.instance]).one_in(2) {
             return;
@@ -182,7 +204,11 @@ impl Liar {
         let mut dice = self.of_message(Topic::Stale, route);
         for round in [1, 2].into_iter().filter_map(|back| route.round.checked_sub(back)) {
             let payload = self.forger.genuine(route.instance, round, &mut dice).unwrap_or_default();
-            self.outgoing.put(route.to, 0, &section(Route { round, ..route }, SectionKind::Message, payload));
+            self.outgoing.put(
+                route.to,
+                0,
+                &section(Route { round, ..route }, SectionKind::Message, payload),
+            );
             self.count(Lie::Favour, true);
         }
     }
@@ -192,14 +218,21 @@ impl Liar {
             return;
         }
         let mut dice = self.of_message(Topic::Claim, route);
-        if let Some(payload) = dice.one_in(2).then(|| self.forger.decision(route.instance)).flatten() {
+        if let Some(payload) =
+            dice.one_in(2).then(|| self.forger.decision(route.instance)).flatten()
+        {
             self.outgoing.put(route.to, 0, &section(route, SectionKind::Decision, &payload));
             self.count(Lie::Claim, true);
         }
         if dice.one_in(3) {
-            let ahead = dice.pick(&[1, 2, self.forger.rounds_per_phase(), 40, MAX_ROUNDS_AHEAD, u64::MAX]);
+            let ahead =
+                dice.pick(&[1, 2, self.forger.rounds_per_phase(), 40, MAX_ROUNDS_AHEAD, u64::MAX]);
             let claimed = Route { round: route.round.saturating_add(ahead), ..route };
-            self.outgoing.put(route.to, 0, &section(claimed, dice.pick(&[SectionKind::Ask, SectionKind::Pull]), &[]));
+            self.outgoing.put(
+                route.to,
+                0,
+                &section(claimed, dice.pick(&[SectionKind::Ask, SectionKind::Pull]), &[]),
+            );
             self.count(Lie::Claim, true);
         }
     }

@@ -11,9 +11,11 @@ use std::fmt;
 pub enum Lie {
     /// Two ordinary nodes have one id and different inputs, and each receiver hears one of them.
     Twins,
-    /// A member sends to some processes only, sends late, falls silent, or sends messages of past rounds.
+    /// A member sends to some processes only, sends late, falls silent, or sends messages of past
+    /// rounds.
     Favour,
-    /// A member sends forged payloads: other values, extreme numbers, ids outside the cluster, huge values, replayed messages.
+    /// A member sends forged payloads: other values, extreme numbers, ids outside the cluster, huge
+    /// values, replayed messages.
     Forge,
     /// A member claims false rounds and decisions.
     Claim,
@@ -58,7 +60,8 @@ pub struct Behaviour {
     pub lies: Vec<Lie>,
     /// The seed of its choices.
     pub seed: u64,
-    /// The other faulty members. It does not react to them, or two liars would provoke each other for ever.
+    /// The other faulty members. It does not react to them, or two liars would provoke each other
+    /// for ever.
     pub accomplices: Set<Pid>,
 }
 

@@ -1,6 +1,8 @@
-//! The frames of a faulty member. Sections for one receiver share a frame, and delayed sections wait for their time.
+//! The frames of a faulty member. Sections for one receiver share a frame, and delayed sections
+//! wait for their time.
 //!
-//! Example: a section that is put with a delay of 5 ms leaves at the first poll after `advance(now + 5 ms)`.
+//! Example: a section that is put with a delay of 5 ms leaves at the first poll after
+//! `advance(now + 5 ms)`.
 
 use crate::limits::{MAX_FRAME, MAX_MESSAGES_PER_FRAME};
 use crate::wire::{self, CHECKSUM, HEADER, Header, Section};
@@ -35,7 +37,8 @@ impl Outgoing {
     pub(super) fn put(&mut self, to: Pid, delay: u64, section: &Section<'_>) {
         let due = if delay == 0 { 0 } else { self.now.saturating_add(delay) };
         let bodies = self.sections.entry((due, to)).or_default();
-        let room = (MAX_FRAME - HEADER - CHECKSUM - wire::SECTION_HEADER).saturating_sub(section.payload.len());
+        let room = (MAX_FRAME - HEADER - CHECKSUM - wire::SECTION_HEADER)
+            .saturating_sub(section.payload.len());
         if bodies.back().is_none_or(|body| body.len() > room) {
             bodies.push_back(vec![]);
         }

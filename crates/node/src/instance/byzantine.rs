@@ -1,5 +1,6 @@
-//! The rounds of an instance whose peers may lie: it tells its [`Pacemaker`] where they are, and announces its own round. For example, a
-//! coordinator that waits for votes sends `Ask` to all, and so becomes one of the n − f that their deadlines need.
+//! The rounds of an instance whose peers may lie: it tells its [`Pacemaker`] where they are, and
+//! announces its own round. For example, a coordinator that waits for votes sends `Ask` to all, and
+//! so becomes one of the n − f that their deadlines need.
 
 use super::calls::{Asked, Why};
 use super::life::{Awaits, Life};
@@ -12,13 +13,15 @@ use heardof_core::Pid;
 use heardof_core::process::{Faults, Process, Rounds};
 
 impl<P: Process> Instance<P> {
-    /// Whether a received message may be forged or altered. For a compiled benign algorithm this is a constant.
+    /// Whether a received message may be forged or altered. For a compiled benign algorithm this is
+    /// a constant.
     #[inline(always)]
     pub(super) fn distrusts(&self) -> bool {
         self.faulty > 0 && !matches!(P::faults(self.ctx.parameters()), Faults::Benign)
     }
 
-    /// Whether processes may lie. With value faults all are correct, and `faulty` does not bound how many are silent.
+    /// Whether processes may lie. With value faults all are correct, and `faulty` does not bound
+    /// how many are silent.
     #[inline(always)]
     pub(super) fn has_liars(&self) -> bool {
         self.faulty > 0 && matches!(P::faults(self.ctx.parameters()), Faults::Byzantine { .. })
@@ -40,7 +43,11 @@ impl<P: Process> Instance<P> {
     }
 
     fn round_timeout(&self, shared: &Shared) -> u64 {
-        if shared.assumes_synchrony() { shared.config.timing.round_timeout } else { self.clock.timeout() }
+        if shared.assumes_synchrony() {
+            shared.config.timing.round_timeout
+        } else {
+            self.clock.timeout()
+        }
     }
 
     /// Starts the pacemaker for a new round.
@@ -55,9 +62,14 @@ impl<P: Process> Instance<P> {
         self.here(turn) + usize::from(self.faulty) >= self.ctx.n()
     }
 
-    /// Why the round may be left now. Transfers of large messages do not extend it, because a faulty process could trickle one for ever.
+    /// Why the round may be left now. Transfers of large messages do not extend it, because a
+    /// faulty process could trickle one for ever.
     #[inline(never)]
-    pub(super) fn why_leave_among_liars(&mut self, turn: &mut Turn<'_, P>, asked: Asked) -> Option<Why> {
+    pub(super) fn why_leave_among_liars(
+        &mut self,
+        turn: &mut Turn<'_, P>,
+        asked: Asked,
+    ) -> Option<Why> {
         let is_synchronous = turn.shared.assumes_synchrony();
         if asked == Asked::Go && !is_synchronous {
             return Some(Why::Enough);
@@ -66,11 +78,20 @@ impl<P: Process> Instance<P> {
             *self.pacemaker() = Pacemaker::default();
             return Some(Why::Enough);
         }
-        let (now, timeout, has_quorum) = (turn.now, self.round_timeout(turn.shared), self.has_quorum(turn));
-        let position = Position { round: self.round, phase_length: P::Rounds::len() as u64, lead: self.lead, has_quorum };
+        let (now, timeout, has_quorum) =
+            (turn.now, self.round_timeout(turn.shared), self.has_quorum(turn));
+        let position = Position {
+            round: self.round,
+            phase_length: P::Rounds::len() as u64,
+            lead: self.lead,
+            has_quorum,
+        };
         let pacemaker = self.pacemaker();
-        let expiry =
-            if is_synchronous { pacemaker.synchronous_expiry(now, timeout, position) } else { pacemaker.expiry(now, timeout, position) }?;
+        let expiry = if is_synchronous {
+            pacemaker.synchronous_expiry(now, timeout, position)
+        } else {
+            pacemaker.expiry(now, timeout, position)
+        }?;
         match asked {
             Asked::Block => None,
             Asked::Sync(count) if self.here(turn) < count as usize => None,
@@ -84,12 +105,18 @@ impl<P: Process> Instance<P> {
         let is_helping = matches!(self.life, Life::Helping(_));
         match self.pacemaker().announcement(&turn.shared.config.timing, turn.now, !is_helping) {
             None => {}
-            Some(Announcement::Repeated) if self.life.is_in_round() && self.may_pull() => self.pull(turn),
-            Some(_) => turn.shared.others().for_each(|q| turn.shared.send(q, SectionKind::Ask, self.id, self.round, &[])),
+            Some(Announcement::Repeated) if self.life.is_in_round() && self.may_pull() => {
+                self.pull(turn)
+            }
+            Some(_) => turn
+                .shared
+                .others()
+                .for_each(|q| turn.shared.send(q, SectionKind::Ask, self.id, self.round, &[])),
         }
     }
 
-    /// With assumed synchrony: announces the instance, and waits for n − f announcements before the first round.
+    /// With assumed synchrony: announces the instance, and waits for n − f announcements before the
+    /// first round.
     #[inline(never)]
     pub(super) fn await_quorum(&mut self, turn: &mut Turn<'_, P>) {
         self.life.wait_for(Awaits::Quorum);
@@ -101,7 +128,11 @@ impl<P: Process> Instance<P> {
     /// Enters the first round, if the instance waits for n − f announcements and has them.
     pub(super) fn start_with_quorum(&mut self, turn: &mut Turn<'_, P>) {
         if self.life.awaits() == Some(Awaits::Quorum) && self.has_quorum(turn) {
-            let asked = if turn.shared.pacing.is_some() { self.resume_paced(turn, false) } else { self.next(turn, false) };
+            let asked = if turn.shared.pacing.is_some() {
+                self.resume_paced(turn, false)
+            } else {
+                self.next(turn, false)
+            };
             self.run(turn, asked);
         }
     }
@@ -114,8 +145,9 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// Notes that one process is in `round`. A helping instance joins that phase if the process cannot count on f + 1 equal decisions.
-    /// Only the next rounds count, so that a liar has to send a message for each phase that it causes.
+    /// Notes that one process is in `round`. A helping instance joins that phase if the process
+    /// cannot count on f + 1 equal decisions. Only the next rounds count, so that a liar has to
+    /// send a message for each phase that it causes.
     pub(super) fn note_call(&mut self, shared: &Shared, round: u64) {
         let is_needed = !shared.passes_on::<P>() || self.ctx.n() <= 3 * usize::from(self.faulty);
         if is_needed && round <= self.round - u64::from(self.k) + P::Rounds::len() as u64 {

@@ -25,14 +25,18 @@ pub(crate) type Encoded = Outbox<Arc<[u8]>>;
 
 /// The message of a panic.
 pub(crate) fn message(payload: &(dyn std::any::Any + Send)) -> String {
-    let text = payload.downcast_ref::<String>().cloned().or_else(|| payload.downcast_ref::<&str>().map(|s| s.to_string()));
+    let text = payload
+        .downcast_ref::<String>()
+        .cloned()
+        .or_else(|| payload.downcast_ref::<&str>().map(|s| s.to_string()));
     text.unwrap_or_else(|| "no message".to_string())
 }
 
 /// The result of `ready`, combined with whether all processes were heard.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Asked {
-    /// Leave now: `ready` returned `GoAhead`, or it waits for the deadline and all processes were heard.
+    /// Leave now: `ready` returned `GoAhead`, or it waits for the deadline and all processes were
+    /// heard.
     Go,
     /// Leave at the deadline or to catch up.
     Wait,
@@ -44,7 +48,12 @@ pub(crate) enum Asked {
 
 impl Asked {
     #[inline]
-    fn of<P: Process, R: Round<P>>(state: &P, mailbox: &Mailbox<R::Message>, ctx: &ContextOf<P>, shared: &mut Shared) -> Asked {
+    fn of<P: Process, R: Round<P>>(
+        state: &P,
+        mailbox: &Mailbox<R::Message>,
+        ctx: &ContextOf<P>,
+        shared: &mut Shared,
+    ) -> Asked {
         match shared.run(Doing::Ready, || R::ready(state, mailbox, ctx)) {
             Progress::GoAhead => Asked::Go,
             Progress::Block if !injected(Bug::BlockIgnored) => Asked::Block,
@@ -70,29 +79,39 @@ pub(crate) struct Enter<'a, P: Process> {
     pub(crate) has_liars: bool,
 }
 
-/// The processes to ask for the decision on entering a round. They also learn the sender's round, and catch up.
+/// The processes to ask for the decision on entering a round. They also learn the sender's round,
+/// and catch up.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Asks {
     /// None: the normal case.
     Nobody,
     /// The processes not heard in the previous round, which ended at its deadline.
     Unheard,
-    /// All: a round of the previous phase ended before enough processes were heard, or a coordinator begins an instance.
+    /// All: a round of the previous phase ended before enough processes were heard, or a
+    /// coordinator begins an instance.
     Everybody,
-    /// None, and the messages of the round are lost on purpose, because it is skipped or executed again.
+    /// None, and the messages of the round are lost on purpose, because it is skipped or executed
+    /// again.
     Muted,
 }
 
 impl<P: Process> Enter<'_, P> {
     /// Sends to another process or to this one. A message to an id outside the cluster is dropped.
     #[inline]
-    fn direct<M: Value>(&mut self, to: Pid, message: M, mailbox: &mut Mailbox<M>, pool: &mut Pool<M>) -> Result<(), TooLarge> {
+    fn direct<M: Value>(
+        &mut self,
+        to: Pid,
+        message: M,
+        mailbox: &mut Mailbox<M>,
+        pool: &mut Pool<M>,
+    ) -> Result<(), TooLarge> {
         if to == self.ctx.id() {
             self.hear_oneself(message, mailbox, pool);
         } else if to.index() < self.ctx.n() {
             let Shared { send_queues, doing, counters, .. } = &mut *self.shared;
             *doing = Doing::Send;
-            let sent = send_queues.send(to, SectionKind::Message, self.id, self.round, |out| message.encode(out))?;
+            let sent = send_queues
+                .send(to, SectionKind::Message, self.id, self.round, |out| message.encode(out))?;
             *doing = Doing::Node;
             counters.lane_full += u64::from(!sent);
         }
@@ -100,8 +119,15 @@ impl<P: Process> Enter<'_, P> {
     }
 
     #[inline(never)]
-    fn each<M: Value>(&mut self, messages: &Map<Pid, M>, mailbox: &mut Mailbox<M>, pool: &mut Pool<M>) -> Result<(), TooLarge> {
-        messages.iter().try_for_each(|(to, message)| self.direct(*to, message.clone(), mailbox, pool))
+    fn each<M: Value>(
+        &mut self,
+        messages: &Map<Pid, M>,
+        mailbox: &mut Mailbox<M>,
+        pool: &mut Pool<M>,
+    ) -> Result<(), TooLarge> {
+        messages
+            .iter()
+            .try_for_each(|(to, message)| self.direct(*to, message.clone(), mailbox, pool))
     }
 
     #[inline(always)]
@@ -110,7 +136,8 @@ impl<P: Process> Enter<'_, P> {
         mailbox.deliver(self.ctx.id(), message);
     }
 
-    /// Sends the messages of an instance with signatures, each with its evidence. They are kept if the round may block.
+    /// Sends the messages of an instance with signatures, each with its evidence. They are kept if
+    /// the round may block.
     #[cold]
     #[inline(never)]
     fn send_signed<M: Value>(
@@ -120,7 +147,11 @@ impl<P: Process> Enter<'_, P> {
         mailbox: &mut Mailbox<M>,
         pool: &mut Pool<M>,
     ) -> Result<(), TooLarge> {
-        let Extra { evidence: Some(evidence), history, .. } = &mut **self.extra.get_or_insert_default() else { return Ok(()) };
+        let Extra { evidence: Some(evidence), history, .. } =
+            &mut **self.extra.get_or_insert_default()
+        else {
+            return Ok(());
+        };
         let (evidence, round) = (RefCell::new(evidence), self.round);
         let sealed: Encoded = self.shared.run(Doing::Send, || {
             outbox.map(|message| {
@@ -133,14 +164,22 @@ impl<P: Process> Enter<'_, P> {
             history.push_back((round, sealed.clone()));
             history.drain(..history.len().saturating_sub(HISTORY_ROUNDS));
         }
-        outbox.message_to(self.ctx.id()).into_iter().for_each(|message| self.hear_oneself(message.clone(), mailbox, pool));
+        outbox
+            .message_to(self.ctx.id())
+            .into_iter()
+            .for_each(|message| self.hear_oneself(message.clone(), mailbox, pool));
         match self.asks {
             Asks::Muted => return Ok(()),
             Asks::Nobody => {}
             _ => self.ask(outbox),
         }
-        for (to, payload) in self.shared.others().filter_map(|to| Some((to, sealed.message_to(to)?))) {
-            let sent = self.shared.send_queues.send(to, SectionKind::Message, self.id, round, |out| out.extend_from_slice(payload))?;
+        for (to, payload) in
+            self.shared.others().filter_map(|to| Some((to, sealed.message_to(to)?)))
+        {
+            let sent =
+                self.shared.send_queues.send(to, SectionKind::Message, self.id, round, |out| {
+                    out.extend_from_slice(payload)
+                })?;
             self.shared.counters.lane_full += u64::from(!sent);
         }
         Ok(())
@@ -154,7 +193,8 @@ impl<P: Process> Enter<'_, P> {
             unheard.clear();
             unheard.extend(self.shared.others());
         }
-        // A message of a later round also acts as a request. A process that gets none is asked explicitly, because it may have retired.
+        // A message of a later round also acts as a request. A process that gets none is asked
+        // explicitly, because it may have retired.
         for q in unheard.iter().filter(|q| outbox.message_to(**q).is_none()) {
             self.shared.send(*q, SectionKind::Ask, self.id, self.round, &[]);
         }
@@ -166,7 +206,11 @@ impl<P: Process> PooledVisitor<P> for Enter<'_, P> {
     type Output = Result<Asked, TooLarge>;
 
     #[inline(always)]
-    fn visit<R: Round<P>>(mut self, mailbox: &mut Mailbox<R::Message>, pool: &mut Pool<R::Message>) -> Self::Output {
+    fn visit<R: Round<P>>(
+        mut self,
+        mailbox: &mut Mailbox<R::Message>,
+        pool: &mut Pool<R::Message>,
+    ) -> Self::Output {
         let outbox = self.shared.run(Doing::Send, || R::send(self.state, self.ctx));
         if self.has_liars && self.extra.as_ref().is_some_and(|extra| extra.evidence.is_some()) {
             self.send_signed(&outbox, R::may_block(), mailbox, pool)?;
@@ -190,7 +234,10 @@ impl<P: Process> PooledVisitor<P> for Enter<'_, P> {
             }
         }
         if self.asks == Asks::Muted {
-            outbox.message_to(self.ctx.id()).into_iter().for_each(|message| self.hear_oneself(message.clone(), mailbox, pool));
+            outbox
+                .message_to(self.ctx.id())
+                .into_iter()
+                .for_each(|message| self.hear_oneself(message.clone(), mailbox, pool));
             return Ok(Asked::of::<P, R>(self.state, mailbox, self.ctx, self.shared));
         }
         if self.asks != Asks::Nobody {
@@ -202,7 +249,9 @@ impl<P: Process> PooledVisitor<P> for Enter<'_, P> {
                 let Shared { send_queues, doing, counters, config, .. } = &mut *self.shared;
                 *doing = Doing::Send;
                 let write = |out: &mut Vec<u8>| message.encode(out);
-                let sent = if config.linger > 0 && (self.round + 1).is_multiple_of(P::Rounds::len() as u64) {
+                let sent = if config.linger > 0
+                    && (self.round + 1).is_multiple_of(P::Rounds::len() as u64)
+                {
                     send_queues.broadcast_with_the_next(self.id, self.round, write)?
                 } else {
                     send_queues.broadcast(self.id, self.round, write)?
@@ -247,26 +296,42 @@ impl<P: Process> PooledVisitor<P> for Hear<'_, P> {
     type Output = Heard;
 
     #[inline(always)]
-    fn visit<R: Round<P>>(self, mailbox: &mut Mailbox<R::Message>, pool: &mut Pool<R::Message>) -> Heard {
-        let Ok(message) = self.shared.run(Doing::Decode, || decode_all(self.payload)) else { return Heard::Malformed };
+    fn visit<R: Round<P>>(
+        self,
+        mailbox: &mut Mailbox<R::Message>,
+        pool: &mut Pool<R::Message>,
+    ) -> Heard {
+        let Ok(message) = self.shared.run(Doing::Decode, || decode_all(self.payload)) else {
+            return Heard::Malformed;
+        };
         if self.validates && !self.shared.is_valid::<P, R::Message>(&message, self.payload.len()) {
             return Heard::Malformed;
         }
         pool.lend(mailbox);
         match mailbox.deliver(credited(self.from, mailbox, self.ctx.n()), message) {
             false => Heard::Duplicate,
-            true if self.asks => Heard::Asked(Asked::of::<P, R>(self.state, mailbox, self.ctx, self.shared)),
+            true if self.asks => {
+                Heard::Asked(Asked::of::<P, R>(self.state, mailbox, self.ctx, self.shared))
+            }
             true => Heard::Yes,
         }
     }
 }
 
 /// Calls `ready` again.
-pub(crate) struct Ask<'a, P: Process>(pub(crate) &'a P, pub(crate) &'a ContextOf<P>, pub(crate) &'a mut Shared);
+pub(crate) struct Ask<'a, P: Process>(
+    pub(crate) &'a P,
+    pub(crate) &'a ContextOf<P>,
+    pub(crate) &'a mut Shared,
+);
 
 impl<P: Process> PooledVisitor<P> for Ask<'_, P> {
     type Output = Asked;
-    fn visit<R: Round<P>>(self, mailbox: &mut Mailbox<R::Message>, _: &mut Pool<R::Message>) -> Asked {
+    fn visit<R: Round<P>>(
+        self,
+        mailbox: &mut Mailbox<R::Message>,
+        _: &mut Pool<R::Message>,
+    ) -> Asked {
         Asked::of::<P, R>(self.0, mailbox, self.1, self.2)
     }
 }
@@ -279,7 +344,8 @@ pub(crate) enum Why {
     CatchUp,
 }
 
-/// Calls `update` and returns the mailbox to its pool. If `ready` returns `Block`, does nothing and yields false.
+/// Calls `update` and returns the mailbox to its pool. If `ready` returns `Block`, does nothing and
+/// yields false.
 pub(crate) struct Leave<'a, P: Process> {
     pub(crate) state: &'a mut P,
     pub(crate) ctx: &'a ContextOf<P>,
@@ -291,7 +357,11 @@ impl<P: Process> PooledVisitor<P> for Leave<'_, P> {
     type Output = bool;
 
     #[inline(always)]
-    fn visit<R: Round<P>>(self, mailbox: &mut Mailbox<R::Message>, pool: &mut Pool<R::Message>) -> bool {
+    fn visit<R: Round<P>>(
+        self,
+        mailbox: &mut Mailbox<R::Message>,
+        pool: &mut Pool<R::Message>,
+    ) -> bool {
         let Leave { state, ctx, shared, why } = self;
         let by_deadline = why == Why::Deadline;
         // A run-time check, independent of the decision to leave: a blocked round must never end.
@@ -318,10 +388,17 @@ pub(crate) fn digest_in<T: Value>(memory: &mut Vec<u8>, value: &T) -> u64 {
     digest_bytes(memory)
 }
 
-/// Saves the data that is needed after `update`: the processes missing at a deadline, the old outputs, and the heard-of set.
+/// Saves the data that is needed after `update`: the processes missing at a deadline, the old
+/// outputs, and the heard-of set.
 #[cold]
 #[inline(never)]
-fn write_down<P: Process, M: Value>(state: &P, mailbox: &Mailbox<M>, round: usize, shared: &mut Shared, by_deadline: bool) {
+fn write_down<P: Process, M: Value>(
+    state: &P,
+    mailbox: &Mailbox<M>,
+    round: usize,
+    shared: &mut Shared,
+    by_deadline: bool,
+) {
     if by_deadline {
         miss(mailbox, shared);
     }
@@ -329,11 +406,16 @@ fn write_down<P: Process, M: Value>(state: &P, mailbox: &Mailbox<M>, round: usiz
         shared.before = outputs(state);
     }
     if shared.config.record {
-        shared.heard = mailbox.iter().map(|(q, message)| (q, digest_in(&mut shared.scratch, message))).collect();
+        shared.heard = mailbox
+            .iter()
+            .map(|(q, message)| (q, digest_in(&mut shared.scratch, message)))
+            .collect();
     }
     if let Some(received) = &mut shared.received {
         let of_others = mailbox.iter().filter(|(q, _)| *q != shared.config.me);
-        received.extend(of_others.map(|(q, message)| Received::new(round, q, message.to_datum().to_string())));
+        received.extend(
+            of_others.map(|(q, message)| Received::new(round, q, message.to_datum().to_string())),
+        );
     }
 }
 
@@ -378,5 +460,9 @@ impl<P: Process> PooledVisitor<P> for GiveBack {
 /// The output fields of a state, as untyped values.
 pub(crate) fn outputs<P: Process>(state: &P) -> Vec<(&'static str, Datum)> {
     let datum = state.to_datum();
-    P::fields().into_iter().filter(|f| f.output).filter_map(|f| Some((f.name, datum.field(f.name)?.clone()))).collect()
+    P::fields()
+        .into_iter()
+        .filter(|f| f.output)
+        .filter_map(|f| Some((f.name, datum.field(f.name)?.clone())))
+        .collect()
 }

@@ -1,5 +1,6 @@
-//! How an instance finishes: it retires, stays to help, or adopts a decision. With [`Config::farewell`](crate::Config::farewell) it then
-//! announces that to the others. Its answers to stragglers are in [`crate::decision`].
+//! How an instance finishes: it retires, stays to help, or adopts a decision. With
+//! [`Config::farewell`](crate::Config::farewell) it then announces that to the others. Its answers
+//! to stragglers are in [`crate::decision`].
 
 use super::calls::outputs;
 use super::life::Life;
@@ -16,7 +17,8 @@ use heardof_core::trace::{End, Record};
 use heardof_core::value::Value;
 
 impl<P: Process> Instance<P> {
-    /// Retires the instance. It answers stragglers with the state that it adopted, or else with its own.
+    /// Retires the instance. It answers stragglers with the state that it adopted, or else with its
+    /// own.
     pub(super) fn retire(&mut self, turn: &mut Turn<'_, P>, end: End) {
         if !injected(Bug::PlaceStays) {
             self.give_back(turn.pools);
@@ -24,7 +26,8 @@ impl<P: Process> Instance<P> {
         self.retire_empty(turn, end);
     }
 
-    /// Like `retire`, but all mailboxes must be empty already, or the next instance in this place would see their messages.
+    /// Like `retire`, but all mailboxes must be empty already, or the next instance in this place
+    /// would see their messages.
     pub(super) fn retire_empty(&mut self, turn: &mut Turn<'_, P>, end: End) {
         self.life = Life::Retired;
         let told = self.extra.take().map(|extra| {
@@ -32,7 +35,10 @@ impl<P: Process> Instance<P> {
             (extra.told, extra.finished)
         });
         if turn.shared.config.park {
-            self.persist_end(turn.shared, told.as_ref().and_then(|(told, _)| told.as_ref()).unwrap_or(&self.state));
+            self.persist_end(
+                turn.shared,
+                told.as_ref().and_then(|(told, _)| told.as_ref()).unwrap_or(&self.state),
+            );
         }
         let config = &turn.shared.config;
         if config.farewell || told.as_ref().is_some_and(|(told, _)| told.is_some()) {
@@ -59,7 +65,8 @@ impl<P: Process> Instance<P> {
         shared.emit(self.id, Output::Over { bytes });
     }
 
-    /// Changes from decided to helping: the decision does not suffice for others, so the instance takes part in the phases that they begin.
+    /// Changes from decided to helping: the decision does not suffice for others, so the instance
+    /// takes part in the phases that they begin.
     pub(super) fn stay_to_help(&mut self, turn: &mut Turn<'_, P>) {
         if let Life::Decided(event) = self.life {
             self.life = Life::Helping(event);
@@ -92,7 +99,13 @@ impl<P: Process> Instance<P> {
         let told = self.extra.as_ref().and_then(|extra| extra.told.as_ref());
         let wants_reply = shared.config.farewell && !self.has_finished(to);
         let helps = self.has_pacemaker() && self.life != Life::Retired;
-        Decision { id: self.id, round: self.round, outputs: told.unwrap_or(&self.state), wants_reply, helps }
+        Decision {
+            id: self.id,
+            round: self.round,
+            outputs: told.unwrap_or(&self.state),
+            wants_reply,
+            helps,
+        }
     }
 
     fn note_finished(&mut self, shared: &Shared, q: Pid) {
@@ -122,14 +135,19 @@ impl<P: Process> Instance<P> {
         if self.reminds_at() > turn.now {
             return;
         }
-        let unfinished: Vec<Pid> = turn.shared.others().filter(|q| !self.has_finished(*q)).collect();
+        let unfinished: Vec<Pid> =
+            turn.shared.others().filter(|q| !self.has_finished(*q)).collect();
         for q in &unfinished {
             self.decision_for(turn.shared, *q).send(turn.shared, *q);
         }
         let longest = turn.shared.config.timing.round_timeout.saturating_mul(MAX_BACK_OFF);
         if let Some(extra) = &mut self.extra {
             extra.remind_every = (extra.remind_every + extra.remind_every / 2).min(longest);
-            extra.remind_at = if unfinished.is_empty() { u64::MAX } else { turn.now.saturating_add(extra.remind_every) };
+            extra.remind_at = if unfinished.is_empty() {
+                u64::MAX
+            } else {
+                turn.now.saturating_add(extra.remind_every)
+            };
         }
     }
 
@@ -139,9 +157,12 @@ impl<P: Process> Instance<P> {
         Pid::all(self.ctx.n()).filter(move |q| *q != me && !self.has_finished(*q))
     }
 
-    /// A live instance receives the decision of a finished process. It reports the outputs, and never writes them into its state.
+    /// A live instance receives the decision of a finished process. It reports the outputs, and
+    /// never writes them into its state.
     pub(super) fn receive_decision(&mut self, turn: &mut Turn<'_, P>, from: Pid, payload: &[u8]) {
-        let Some((theirs, wants_reply)) = decision::decode::<P>(turn.shared, payload) else { return };
+        let Some((theirs, wants_reply)) = decision::decode::<P>(turn.shared, payload) else {
+            return;
+        };
         self.note_finished(turn.shared, from);
         if !turn.shared.passes_on::<P>() || !theirs.settled() {
             turn.shared.counters.decisions_known += 1;
@@ -159,8 +180,9 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// Notes a decision that may be forged. The instance believes outputs that f + 1 processes claim. It then helps, because others may
-    /// lack both f + 1 claims and a quorum for their rounds.
+    /// Notes a decision that may be forged. The instance believes outputs that f + 1 processes
+    /// claim. It then helps, because others may lack both f + 1 claims and a quorum for their
+    /// rounds.
     #[inline(never)]
     fn receive_claim(&mut self, turn: &mut Turn<'_, P>, from: Pid, theirs: &P) {
         let (claims, claimed) = (&mut self.extra.get_or_insert_default().claims, outputs(theirs));
@@ -171,8 +193,17 @@ impl<P: Process> Instance<P> {
         *claims = vec![];
         if let Life::Running(event) = self.life {
             // Nobody vouches for the other fields of the sender's state.
-            let own = claimed.into_iter().try_fold(self.state.to_datum(), |state, (field, value)| state.with_field(field, value));
-            self.adopt(turn, from, own.as_ref().and_then(P::from_datum).expect("the outputs of one state fit into another"));
+            let own =
+                claimed.into_iter().try_fold(self.state.to_datum(), |state, (field, value)| {
+                    state.with_field(field, value)
+                });
+            self.adopt(
+                turn,
+                from,
+                own.as_ref()
+                    .and_then(P::from_datum)
+                    .expect("the outputs of one state fit into another"),
+            );
             self.life = Life::Decided(event);
         }
         self.stay_to_help(turn);
@@ -186,7 +217,10 @@ impl<P: Process> Instance<P> {
             let outputs = outputs(&theirs);
             for (field, value) in outputs.iter().filter(|_| records) {
                 let (field, value) = (field.to_string(), value.to_string());
-                turn.shared.emit(self.id, Output::Record(Record::Forwarded { round: round as usize, field, value }));
+                turn.shared.emit(
+                    self.id,
+                    Output::Record(Record::Forwarded { round: round as usize, field, value }),
+                );
             }
             if tells {
                 turn.shared.emit(self.id, Output::Forwarded { round, from, outputs });

@@ -1,5 +1,6 @@
-//! What a long-lived instance writes to its [journal](crate::journal), and how it executes those rounds again after a crash. For example,
-//! a Raft follower journals the suffix that it heard, and not its log.
+//! What a long-lived instance writes to its [journal](crate::journal), and how it executes those
+//! rounds again after a crash. For example, a Raft follower journals the suffix that it heard, and
+//! not its log.
 
 use super::calls::{Asks, Enter, Hear, Heard, Leave, Why};
 use super::{Instance, Turn};
@@ -34,8 +35,11 @@ impl<P: Process> PooledVisitor<P> for Write<'_> {
             (q, 0_u32).encode(out);
             let start = out.len();
             message.encode(out);
-            self.evidence.iter_mut().for_each(|evidence| evidence.attach(self.round, &message.to_datum(), out));
-            let length = u32::try_from(out.len() - start).expect("a message that was received has less than 4 GiB");
+            self.evidence
+                .iter_mut()
+                .for_each(|evidence| evidence.attach(self.round, &message.to_datum(), out));
+            let length = u32::try_from(out.len() - start)
+                .expect("a message that was received has less than 4 GiB");
             out[start - size_of::<u32>()..start].copy_from_slice(&length.to_le_bytes());
         }
     }
@@ -96,7 +100,12 @@ impl<P: Process> Instance<P> {
 
     /// Makes the context that of a round that may have been entered before the crash.
     pub(crate) fn resume_checkpoint(&mut self, turn: &mut Turn<'_, P>, init_drew_coin: bool) {
-        self.ctx.enter(self.round as usize, self.ctx.phase(), self.ctx.coordinator(), turn.shared.coin(self.id, self.round));
+        self.ctx.enter(
+            self.round as usize,
+            self.ctx.phase(),
+            self.ctx.coordinator(),
+            turn.shared.coin(self.id, self.round),
+        );
         if init_drew_coin {
             self.ctx.coin();
         }
@@ -109,12 +118,20 @@ impl<P: Process> Instance<P> {
     }
 
     /// Executes the steps of an entry.
-    pub(crate) fn redo(&mut self, turn: &mut Turn<'_, P>, mut steps: &[u8]) -> Result<(), DecodeError> {
+    pub(crate) fn redo(
+        &mut self,
+        turn: &mut Turn<'_, P>,
+        mut steps: &[u8],
+    ) -> Result<(), DecodeError> {
         let steps = &mut steps;
         while !steps.is_empty() {
             match u8::decode(steps)? {
-                QUIET => (0..u32::decode(steps)?).try_for_each(|_| self.redo_round(turn, &[], None))?,
-                ROUND => self.redo_round(turn, &messages(steps, self.ctx.n())?, Value::decode(steps)?)?,
+                QUIET => {
+                    (0..u32::decode(steps)?).try_for_each(|_| self.redo_round(turn, &[], None))?
+                }
+                ROUND => {
+                    self.redo_round(turn, &messages(steps, self.ctx.n())?, Value::decode(steps)?)?
+                }
                 ENTERED => self.ctx.ask(Some(Value::decode(steps)?)),
                 found => return Err(DecodeError::BadTag { of: "a step of a journal", found }),
             }
@@ -123,21 +140,52 @@ impl<P: Process> Instance<P> {
         Ok(())
     }
 
-    fn redo_round(&mut self, turn: &mut Turn<'_, P>, messages: &[(Pid, &[u8])], request: Option<P::Request>) -> Result<(), DecodeError> {
+    fn redo_round(
+        &mut self,
+        turn: &mut Turn<'_, P>,
+        messages: &[(Pid, &[u8])],
+        request: Option<P::Request>,
+    ) -> Result<(), DecodeError> {
         self.ctx.ask(request);
-        let verified = messages.iter().map(|(from, payload)| Some((*from, self.verified(turn, *from, self.round, payload)?)));
+        let verified = messages
+            .iter()
+            .map(|(from, payload)| Some((*from, self.verified(turn, *from, self.round, payload)?)));
         let messages = &verified.collect::<Option<Vec<_>>>().ok_or(INCONSISTENT)?;
         let has_liars = self.has_liars();
         let Instance { id, round, state, ctx, extra, boxes, k, .. } = self;
         let k = usize::from(*k);
-        let enter = Enter { id: *id, round: *round, state, ctx, extra, shared: turn.shared, asks: Asks::Muted, has_liars };
+        let enter = Enter {
+            id: *id,
+            round: *round,
+            state,
+            ctx,
+            extra,
+            shared: turn.shared,
+            asks: Asks::Muted,
+            has_liars,
+        };
         P::Rounds::visit_pooled(k, boxes, turn.pools, enter).map_err(|_| INCONSISTENT)?;
         for (from, payload) in messages {
-            let hear = Hear { from: *from, payload, state, ctx, shared: turn.shared, asks: false, validates: false };
-            let Heard::Yes = P::Rounds::visit_pooled(k, boxes, turn.pools, hear) else { return Err(INCONSISTENT) };
+            let hear = Hear {
+                from: *from,
+                payload,
+                state,
+                ctx,
+                shared: turn.shared,
+                asks: false,
+                validates: false,
+            };
+            let Heard::Yes = P::Rounds::visit_pooled(k, boxes, turn.pools, hear) else {
+                return Err(INCONSISTENT);
+            };
         }
         if turn.shared.run(Doing::Halted, || state.halted())
-            || !P::Rounds::visit_pooled(k, boxes, turn.pools, Leave { state, ctx, shared: turn.shared, why: Why::Enough })
+            || !P::Rounds::visit_pooled(
+                k,
+                boxes,
+                turn.pools,
+                Leave { state, ctx, shared: turn.shared, why: Why::Enough },
+            )
         {
             return Err(INCONSISTENT);
         }

@@ -8,18 +8,21 @@
 //!      └────────────────── halts, or receives the decision ─────────────────────┘
 //! ```
 //!
-//! If messages may be forged, an instance that receives the decision is `Helping` too, and only halting retires it.
+//! If messages may be forged, an instance that receives the decision is `Helping` too, and only
+//! halting retires it.
 //!
-//! A panic of the algorithm leads from every state to `Stopped`. `Running` and `Decided` instances are *live*, and count towards
-//! [`Config::max_instances`](crate::Config::max_instances). The others are *finished*, and the node remembers the last of them.
+//! A panic of the algorithm leads from every state to `Stopped`. `Running` and `Decided` instances
+//! are *live*, and count towards [`Config::max_instances`](crate::Config::max_instances). The
+//! others are *finished*, and the node remembers the last of them.
 
 /// What an instance is doing, as drivers see it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Status {
     /// It takes part in rounds, or is about to.
     Running,
-    /// It has decided, received the decision, or halted. It answers stragglers with its decision. If the algorithm is not
-    /// [`TRANSFERABLE`](heardof_core::Process::TRANSFERABLE), it takes part in their rounds instead. If messages may be forged, it does both.
+    /// It has decided, received the decision, or halted. It answers stragglers with its decision.
+    /// If the algorithm is not [`TRANSFERABLE`](heardof_core::Process::TRANSFERABLE), it takes part
+    /// in their rounds instead. If messages may be forged, it does both.
     Retired,
     /// It cannot go on: see the alarm. It answers no message, like a crashed process.
     Stopped,
@@ -30,9 +33,11 @@ pub enum Status {
 pub(super) enum Life {
     /// It runs rounds, and lacks an output.
     Running(Awaits),
-    /// The application has its outputs. It completes the phase, because others may need its messages.
+    /// The application has its outputs. It completes the phase, because others may need its
+    /// messages.
     Decided(Awaits),
-    /// Its decision does not suffice for others. It takes part in each phase that another process begins.
+    /// Its decision does not suffice for others. It takes part in each phase that another process
+    /// begins.
     Helping(Awaits),
     /// It runs no more rounds, and answers stragglers.
     Retired,
@@ -49,7 +54,8 @@ pub(super) enum Awaits {
     Turn,
     /// The node has to find its peers before the first round.
     Peers,
-    /// With liars and assumed synchrony, n − f processes have to announce the instance before its first round.
+    /// With liars and assumed synchrony, n − f processes have to announce the instance before its
+    /// first round.
     Quorum,
     /// Its state has to be durable before the next round.
     Disk,

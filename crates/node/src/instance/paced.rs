@@ -1,5 +1,6 @@
-//! The rounds of a long-lived instance: it rests and skips phases as [`Pacing`] decides, and offers the application's request until the
-//! algorithm reads it. For example, Raft's p1 keeps a request through the terms of p2 and p0.
+//! The rounds of a long-lived instance: it rests and skips phases as [`Pacing`] decides, and offers
+//! the application's request until the algorithm reads it. For example, Raft's p1 keeps a request
+//! through the terms of p2 and p0.
 
 use super::calls::{Asks, Miss, Why};
 use super::life::Awaits;
@@ -17,7 +18,8 @@ pub(super) struct Requests<P: Process> {
     offer: Option<P::Request>,
     /// The context has a copy of `offer`, and not of an earlier one.
     is_in_context: bool,
-    /// The request with which the current round was entered before a crash. Its messages must be the same again.
+    /// The request with which the current round was entered before a crash. Its messages must be
+    /// the same again.
     pub(super) resumed: Option<Option<P::Request>>,
     /// The recording has the request of the current round.
     pub(super) is_recorded: bool,
@@ -66,15 +68,22 @@ impl<P: Process> Instance<P> {
             self.checkpoint(turn.shared);
         }
         self.advance_context(turn);
-        let allowance = turn.shared.incoming.as_ref().map_or(0, |incoming| incoming.allowance(turn.now));
+        let allowance =
+            turn.shared.incoming.as_ref().map_or(0, |incoming| incoming.allowance(turn.now));
         if self.k == 0 {
-            let next = NextPhase { first_round: self.round, coordinator: self.ctx.coordinator(), is_over: self.is_behind(), allowance };
+            let next = NextPhase {
+                first_round: self.round,
+                coordinator: self.ctx.coordinator(),
+                is_over: self.is_behind(),
+                allowance,
+            };
             pacing(turn.shared).begin(turn.now, &next);
         }
         let asks = match pacing(turn.shared).pass {
             Pass::Rest => {
                 self.life.wait_for(Awaits::Work);
-                self.extra.get_or_insert_default().wake_at = pacing(turn.shared).rests_until(allowance);
+                self.extra.get_or_insert_default().wake_at =
+                    pacing(turn.shared).rests_until(allowance);
                 return None;
             }
             Pass::Skip => return Some(Asks::Muted),
@@ -87,7 +96,8 @@ impl<P: Process> Instance<P> {
         let offer = requests.offer.clone();
         self.ctx.ask(offer);
         self.claim(turn);
-        turn.shared.config.linger = if self.ctx.is_coordinator() { pacing(turn.shared).linger(self.round) } else { 0 };
+        turn.shared.config.linger =
+            if self.ctx.is_coordinator() { pacing(turn.shared).linger(self.round) } else { 0 };
         if self.k == 0 && pacing(turn.shared).probes(turn.now) {
             for q in turn.shared.others() {
                 if pacing(turn.shared).suspects(q) {
@@ -98,24 +108,31 @@ impl<P: Process> Instance<P> {
         Some(asks)
     }
 
-    /// Starts the time-out of the round, now that its messages can leave. A coordinator may wait for stragglers until its deadline, so the
-    /// others wait longer for its next message.
+    /// Starts the time-out of the round, now that its messages can leave. A coordinator may wait
+    /// for stragglers until its deadline, so the others wait longer for its next message.
     pub(crate) fn start_clock(&mut self, turn: &mut Turn<'_, P>) {
-        let is_led = pacing(turn.shared).settings.shortcuts == Shortcuts::Phases && !self.ctx.is_coordinator();
+        let is_led = pacing(turn.shared).settings.shortcuts == Shortcuts::Phases
+            && !self.ctx.is_coordinator();
         self.clock.postpone(turn.now, if is_led { self.clock.timeout() / 2 } else { 0 });
     }
 
-    /// Tells the others not to skip the next phase of this process, if its request has to wait for that.
+    /// Tells the others not to skip the next phase of this process, if its request has to wait for
+    /// that.
     fn claim(&mut self, turn: &mut Turn<'_, P>) {
         if self.ctx.is_coordinator() || !pacing(turn.shared).needs_claim(self.round) {
             return;
         }
         let (me, n, now) = (self.ctx.id(), self.ctx.n(), self.ctx.phase().number());
-        let is_own = |phase: &usize| P::coordinator(Phase::new(*phase), n, self.ctx.parameters()) == me;
-        if let Some(phase) = turn.shared.run(Doing::Coordinator, || (now + 1..=now + n).find(is_own)) {
+        let is_own =
+            |phase: &usize| P::coordinator(Phase::new(*phase), n, self.ctx.parameters()) == me;
+        if let Some(phase) =
+            turn.shared.run(Doing::Coordinator, || (now + 1..=now + n).find(is_own))
+        {
             let first_round = (phase * P::Rounds::len()) as u64;
             pacing(turn.shared).claim(me, first_round);
-            turn.shared.others().for_each(|q| turn.shared.signal(q, self.id, first_round, Signal::Claim));
+            turn.shared
+                .others()
+                .for_each(|q| turn.shared.signal(q, self.id, first_round, Signal::Claim));
         }
     }
 
@@ -133,7 +150,8 @@ impl<P: Process> Instance<P> {
         turn.shared.unheard.iter().all(|q| paced.suspects(*q)).then_some(Why::Enough)
     }
 
-    /// After `update`: settles the request, and probes the processes that were missing at the deadline.
+    /// After `update`: settles the request, and probes the processes that were missing at the
+    /// deadline.
     #[inline(never)]
     pub(super) fn account(&mut self, shared: &mut Shared, why: Why) {
         let is_current = std::mem::take(&mut self.requests().is_in_context);
@@ -153,8 +171,17 @@ impl<P: Process> Instance<P> {
     }
 
     /// Replaces the request.
-    pub(crate) fn offer(&mut self, turn: &mut Turn<'_, P>, request: Option<P::Request>, attempt: Attempt) {
-        pacing(turn.shared).set_offer(turn.now, if request.is_some() { Offer::Waiting } else { Offer::Empty }, attempt);
+    pub(crate) fn offer(
+        &mut self,
+        turn: &mut Turn<'_, P>,
+        request: Option<P::Request>,
+        attempt: Attempt,
+    ) {
+        pacing(turn.shared).set_offer(
+            turn.now,
+            if request.is_some() { Offer::Waiting } else { Offer::Empty },
+            attempt,
+        );
         let requests = self.requests();
         (requests.offer, requests.is_in_context) = (request, false);
         if self.rests() {
@@ -170,11 +197,14 @@ impl<P: Process> Instance<P> {
         self.run(turn, asked);
     }
 
-    /// After a frame: the instance may have a reason to wake, or may have heard all processes that it does not suspect.
+    /// After a frame: the instance may have a reason to wake, or may have heard all processes that
+    /// it does not suspect.
     pub(crate) fn review(&mut self, turn: &mut Turn<'_, P>) {
         if self.rests() {
             self.wake(turn);
-        } else if self.life.is_in_round() && (pacing(turn.shared).has_suspects() || self.lead > self.round) {
+        } else if self.life.is_in_round()
+            && (pacing(turn.shared).has_suspects() || self.lead > self.round)
+        {
             let asked = self.ask(turn);
             self.run(turn, Some(asked));
         }
@@ -187,7 +217,8 @@ impl<P: Process> Instance<P> {
         }
         pacing(shared).peer_entered(section.round);
         // A resting instance sends nothing else from which the peer could learn that it is behind.
-        // Late messages of the last phase are normal, but a `Pull` shows that its sender still waits.
+        // Late messages of the last phase are normal, but a `Pull` shows that its sender still
+        // waits.
         let lag = if section.kind == SectionKind::Pull { 1 } else { P::Rounds::len() as u64 };
         if self.rests() && section.round + lag <= self.round {
             shared.signal(from, self.id, self.round, Signal::Position);
@@ -195,7 +226,13 @@ impl<P: Process> Instance<P> {
     }
 
     /// Handles a `Probe` or a `Position`.
-    pub(crate) fn positioned(&mut self, turn: &mut Turn<'_, P>, from: Pid, round: u64, signal: Signal<'_>) {
+    pub(crate) fn positioned(
+        &mut self,
+        turn: &mut Turn<'_, P>,
+        from: Pid,
+        round: u64,
+        signal: Signal<'_>,
+    ) {
         if self.is_within_reach(turn.shared, round) {
             self.note(turn, from, round);
         }

@@ -1,4 +1,5 @@
-//! How an instance handles messages of its current, later and earlier rounds, and requests from blocked peers.
+//! How an instance handles messages of its current, later and earlier rounds, and requests from
+//! blocked peers.
 
 use super::calls::{Asked, Hear, Heard, Senders};
 use super::life::Life;
@@ -12,10 +13,19 @@ use heardof_core::Pid;
 use heardof_core::process::{Process, Rounds};
 
 impl<P: Process> Instance<P> {
-    /// Handles a section for this instance. Returns false if at most a mailbox changed, so that the timer and the status are as before.
+    /// Handles a section for this instance. Returns false if at most a mailbox changed, so that the
+    /// timer and the status are as before.
     #[inline(always)]
-    pub(crate) fn section(&mut self, turn: &mut Turn<'_, P>, from: Pid, section: &Section<'_>) -> bool {
-        if self.life.is_in_round() && section.kind == SectionKind::Message && section.round == self.round {
+    pub(crate) fn section(
+        &mut self,
+        turn: &mut Turn<'_, P>,
+        from: Pid,
+        section: &Section<'_>,
+    ) -> bool {
+        if self.life.is_in_round()
+            && section.kind == SectionKind::Message
+            && section.round == self.round
+        {
             return self.message(turn, from, section.payload);
         }
         match (self.life, section.kind) {
@@ -43,7 +53,8 @@ impl<P: Process> Instance<P> {
     /// Handles the decision of a peer. If processes may lie, it also shows the round of its sender.
     fn decision(&mut self, turn: &mut Turn<'_, P>, from: Pid, section: &Section<'_>) {
         match self.life {
-            // A helping instance does not retire on a decision: where two processes may lie, two decisions convince no other process.
+            // A helping instance does not retire on a decision: where two processes may lie, two
+            // decisions convince no other process.
             Life::Helping(_) => self.answer(turn.shared, from, section),
             _ => self.receive_decision(turn, from, section.payload),
         }
@@ -70,13 +81,19 @@ impl<P: Process> Instance<P> {
 
     /// Whether the instance would catch up to `round`.
     pub(super) fn is_within_reach(&self, shared: &Shared, round: u64) -> bool {
-        let limit = if shared.pacing.is_some() && self.faulty == 0 { MAX_ROUNDS_BEHIND } else { MAX_ROUNDS_AHEAD };
+        let limit = if shared.pacing.is_some() && self.faulty == 0 {
+            MAX_ROUNDS_BEHIND
+        } else {
+            MAX_ROUNDS_AHEAD
+        };
         round.saturating_sub(self.round) <= limit
     }
 
     /// Communication closure: a message counts in its round alone.
     fn is_now(&self, round: u64) -> bool {
-        round == self.round || injected(Bug::LateCounts) && round < self.round || injected(Bug::EarlyCounts) && round > self.round
+        round == self.round
+            || injected(Bug::LateCounts) && round < self.round
+            || injected(Bug::EarlyCounts) && round > self.round
     }
 
     /// Handles a message of the current round. Returns false if at most the mailbox changed.
@@ -90,12 +107,24 @@ impl<P: Process> Instance<P> {
             let Some(message) = self.verified(turn, from, self.round, payload) else { return true };
             payload = message;
         }
-        let (running, k, validates) = (self.life.is_in_round(), usize::from(self.k), self.distrusts());
-        let hear = Hear { from, payload, state: &self.state, ctx: &self.ctx, shared: turn.shared, asks: running, validates };
+        let (running, k, validates) =
+            (self.life.is_in_round(), usize::from(self.k), self.distrusts());
+        let hear = Hear {
+            from,
+            payload,
+            state: &self.state,
+            ctx: &self.ctx,
+            shared: turn.shared,
+            asks: running,
+            validates,
+        };
         match P::Rounds::visit_pooled(k, &mut self.boxes, turn.pools, hear) {
             Heard::Yes => {}
             // Wait for the timer, unless the deadline has passed while the round was blocked.
-            Heard::Asked(Asked::Wait) if !self.clock.expired(turn.now) && self.lead <= self.round && !self.has_pacemaker() => {}
+            Heard::Asked(Asked::Wait)
+                if !self.clock.expired(turn.now)
+                    && self.lead <= self.round
+                    && !self.has_pacemaker() => {}
             Heard::Asked(asked) => {
                 self.run(turn, Some(asked));
                 return true;
@@ -112,11 +141,21 @@ impl<P: Process> Instance<P> {
     }
 
     /// Handles a message of another round, or a request.
-    fn other(&mut self, turn: &mut Turn<'_, P>, from: Pid, kind: SectionKind, section: &Section<'_>) {
+    fn other(
+        &mut self,
+        turn: &mut Turn<'_, P>,
+        from: Pid,
+        kind: SectionKind,
+        section: &Section<'_>,
+    ) {
         let round = section.round;
         let tells = turn.shared.passes_on::<P>() || self.has_pacemaker();
-        if tells && matches!(self.life, Life::Helping(_)) && (kind != SectionKind::Message || round > self.round) {
-            // If enough processes send the same decision, the straggler adopts it. Otherwise this instance helps in its rounds.
+        if tells
+            && matches!(self.life, Life::Helping(_))
+            && (kind != SectionKind::Message || round > self.round)
+        {
+            // If enough processes send the same decision, the straggler adopts it. Otherwise this
+            // instance helps in its rounds.
             self.decision_for(turn.shared, from).send(turn.shared, from);
         }
         match kind {
@@ -138,18 +177,33 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// Stores a message of a later round: in its mailbox if the round is in this phase, otherwise with the early messages.
+    /// Stores a message of a later round: in its mailbox if the round is in this phase, otherwise
+    /// with the early messages.
     fn keep(&mut self, turn: &mut Turn<'_, P>, from: Pid, round: u64, payload: &[u8]) {
         let k = u64::from(self.k) + (round - self.round);
         let k = if injected(Bug::PhasesMixed) { k % P::Rounds::len() as u64 } else { k };
         if k >= P::Rounds::len() as u64 {
             let early = &mut self.extra.get_or_insert_default().early;
-            turn.shared.counters.early_dropped += early.insert(from, round, payload, &mut turn.shared.early);
+            turn.shared.counters.early_dropped +=
+                early.insert(from, round, payload, &mut turn.shared.early);
             return;
         }
-        let Some(payload) = (if self.has_liars() { self.verified(turn, from, round, payload) } else { Some(payload) }) else { return };
-        let hear =
-            Hear { from, payload, state: &self.state, ctx: &self.ctx, shared: turn.shared, asks: false, validates: self.distrusts() };
+        let Some(payload) = (if self.has_liars() {
+            self.verified(turn, from, round, payload)
+        } else {
+            Some(payload)
+        }) else {
+            return;
+        };
+        let hear = Hear {
+            from,
+            payload,
+            state: &self.state,
+            ctx: &self.ctx,
+            shared: turn.shared,
+            asks: false,
+            validates: self.distrusts(),
+        };
         match P::Rounds::visit_pooled(k as usize, &mut self.boxes, turn.pools, hear) {
             Heard::Asked(_) | Heard::Yes => {}
             Heard::Duplicate => turn.shared.counters.messages_duplicate += 1,
@@ -163,14 +217,17 @@ impl<P: Process> Instance<P> {
     pub(super) fn take_early(&mut self, turn: &mut Turn<'_, P>) {
         self.collect_signatures();
         let Some(extra) = &mut self.extra else { return };
-        for (from, round, payload) in extra.early.take(self.round + P::Rounds::len() as u64, &mut turn.shared.early) {
+        for (from, round, payload) in
+            extra.early.take(self.round + P::Rounds::len() as u64, &mut turn.shared.early)
+        {
             if round >= self.round {
                 self.keep(turn, from, round, &payload);
             }
         }
     }
 
-    /// Notes that `from` has reached `round`. Returns whether that may let this process leave its round.
+    /// Notes that `from` has reached `round`. Returns whether that may let this process leave its
+    /// round.
     #[inline]
     pub(super) fn note(&mut self, turn: &mut Turn<'_, P>, from: Pid, round: u64) -> bool {
         let tracked = self.extra.as_ref().is_some_and(|extra| !extra.reached.is_empty());
@@ -203,7 +260,8 @@ impl<P: Process> Instance<P> {
         if round > self.round {
             let mut claims = reached.clone();
             let witnesses = usize::from(self.faulty);
-            // The (f+1)-th highest claim: at least one honest process has claimed this round or a later one.
+            // The (f+1)-th highest claim: at least one honest process has claimed this round or a
+            // later one.
             if witnesses < claims.len() {
                 let (_, claim, _) = claims.select_nth_unstable_by(witnesses, |a, b| b.cmp(a));
                 self.lead = claim.saturating_sub(1);
@@ -212,8 +270,8 @@ impl<P: Process> Instance<P> {
         true
     }
 
-    /// How many processes, including this one, are known to have reached this round. The first call reads that from the mailboxes and
-    /// starts tracking every sender's round.
+    /// How many processes, including this one, are known to have reached this round. The first call
+    /// reads that from the mailboxes and starts tracking every sender's round.
     #[cold]
     #[inline(never)]
     pub(super) fn here(&mut self, turn: &mut Turn<'_, P>) -> usize {
@@ -222,7 +280,12 @@ impl<P: Process> Instance<P> {
             let mut reached = vec![0; turn.shared.config.n];
             for k in usize::from(self.k)..P::Rounds::len() {
                 let at = round + (k - usize::from(self.k)) as u64;
-                P::Rounds::visit_pooled(k, &mut self.boxes, turn.pools, Senders(|q: Pid| reached[q.index()] = at + 1));
+                P::Rounds::visit_pooled(
+                    k,
+                    &mut self.boxes,
+                    turn.pools,
+                    Senders(|q: Pid| reached[q.index()] = at + 1),
+                );
             }
             let extra = self.extra.get_or_insert_default();
             extra.early.senders().for_each(|(q, at)| reached[q.index()] = at + 1);
@@ -230,13 +293,19 @@ impl<P: Process> Instance<P> {
         }
         let me = turn.shared.config.me.index();
         let reached = self.extra.iter().flat_map(|extra| extra.reached.iter().enumerate());
-        let has_departed = |q: usize| self.extra.as_ref().is_some_and(|extra| extra.departed.contains(&Pid::new(q)));
-        1 + reached.filter(|(q, reached)| *q != me && (**reached > round || has_departed(*q))).count()
+        let has_departed = |q: usize| {
+            self.extra.as_ref().is_some_and(|extra| extra.departed.contains(&Pid::new(q)))
+        };
+        1 + reached
+            .filter(|(q, reached)| *q != me && (**reached > round || has_departed(*q)))
+            .count()
     }
 
     /// A blocked peer asks for the message of a round.
     fn pulled(&mut self, turn: &mut Turn<'_, P>, from: Pid, round: u64) {
-        let kept = self.extra.as_ref().and_then(|extra| extra.history.iter().find(|(r, _)| *r == round || injected(Bug::WrongAnswer)));
+        let kept = self.extra.as_ref().and_then(|extra| {
+            extra.history.iter().find(|(r, _)| *r == round || injected(Bug::WrongAnswer))
+        });
         match kept {
             Some((_, outbox)) => {
                 if let Some(message) = outbox.message_to(from) {

@@ -20,7 +20,8 @@ impl<P: Process> Instance<P> {
         shared.emit(self.id, Output::Record(Record::Round(record)));
     }
 
-    /// The digest of the state. A long-lived instance digests a large state seldom, so that the cost per round stays bounded.
+    /// The digest of the state. A long-lived instance digests a large state seldom, so that the
+    /// cost per round stays bounded.
     fn digest(&mut self, shared: &mut Shared) -> u64 {
         if shared.pacing.is_none() {
             return digest_in(&mut shared.scratch, &self.state);
@@ -32,7 +33,11 @@ impl<P: Process> Instance<P> {
         }
         let mut bytes = vec![];
         let digest = digest_in(&mut bytes, &self.state);
-        *digest_at = if bytes.len() > ALWAYS_DIGESTED { self.round + (bytes.len() / DIGESTED_PER_ROUND) as u64 } else { 0 };
+        *digest_at = if bytes.len() > ALWAYS_DIGESTED {
+            self.round + (bytes.len() / DIGESTED_PER_ROUND) as u64
+        } else {
+            0
+        };
         digest
     }
 
@@ -53,7 +58,8 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// Records the coin and the request on entering a round: the messages may depend on them, and the round may never end.
+    /// Records the coin and the request on entering a round: the messages may depend on them, and
+    /// the round may never end.
     #[cold]
     #[inline(never)]
     pub(super) fn record_entry(&mut self, shared: &mut Shared) {
@@ -64,7 +70,14 @@ impl<P: Process> Instance<P> {
         }
         let request = self.asked(shared);
         if coin.is_some() || request.is_some() {
-            shared.emit(self.id, Output::Record(Record::Sending(Sending { round: self.round as usize, coin, request })));
+            shared.emit(
+                self.id,
+                Output::Record(Record::Sending(Sending {
+                    round: self.round as usize,
+                    coin,
+                    request,
+                })),
+            );
         }
     }
 
@@ -72,7 +85,8 @@ impl<P: Process> Instance<P> {
         self.ctx.drew_coin().then(|| self.ctx.coin())
     }
 
-    /// The request as text. A long-lived instance offers one in many rounds, and leaves it out where it was not read.
+    /// The request as text. A long-lived instance offers one in many rounds, and leaves it out
+    /// where it was not read.
     fn asked(&mut self, shared: &Shared) -> Option<String> {
         let is_needed = shared.pacing.is_none() || self.requests().is_recorded;
         let request = if is_needed { self.ctx.peek_request() } else { self.ctx.consumed_request() };

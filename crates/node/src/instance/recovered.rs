@@ -7,9 +7,10 @@
 //!
 //! Only an algorithm with signatures has [evidence](crate::evidence): that of its state.
 //!
-//! The state alone is not enough. A round's messages may depend on the coin and on the application's request, and a restarted process must
-//! send the same messages again, or two peers would receive different ones. Also, a blocked peer may still need the messages of recent
-//! rounds, which no other process can send.
+//! The state alone is not enough. A round's messages may depend on the coin and on the
+//! application's request, and a restarted process must send the same messages again, or two peers
+//! would receive different ones. Also, a blocked peer may still need the messages of recent rounds,
+//! which no other process can send.
 
 use super::calls::Encoded;
 use super::life::{Awaits, Life};
@@ -41,10 +42,13 @@ impl<P: Process> Remembered<P> {
     /// Reads a record.
     pub(crate) fn read(mut bytes: &[u8]) -> Result<Self, DecodeError> {
         let input = &mut bytes;
-        let (parameters, coin, request) = (P::Parameters::decode(input)?, bool::decode(input)?, Option::decode(input)?);
+        let (parameters, coin, request) =
+            (P::Parameters::decode(input)?, bool::decode(input)?, Option::decode(input)?);
         let state = P::decode(input)?;
         let count = u8::decode(input)?;
-        let history = (0..count).map(|_| Ok((u64::decode(input)?, outbox(input)?))).collect::<Result<_, DecodeError>>()?;
+        let history = (0..count)
+            .map(|_| Ok((u64::decode(input)?, outbox(input)?)))
+            .collect::<Result<_, DecodeError>>()?;
         if !bytes.is_empty() && !P::sort().has_signatures() {
             return Err(DecodeError::Trailing { bytes: bytes.len() });
         }
@@ -114,11 +118,17 @@ fn outbox(input: &mut &[u8]) -> Result<Encoded, DecodeError> {
 }
 
 impl<P: Process> Initial<P> {
-    /// An instance recovered into `round`, and its messages of the most recent rounds that may block.
-    pub(crate) fn recovered(shared: &mut Shared, round: u64, remembered: Remembered<P>) -> (Self, History) {
+    /// An instance recovered into `round`, and its messages of the most recent rounds that may
+    /// block.
+    pub(crate) fn recovered(
+        shared: &mut Shared,
+        round: u64,
+        remembered: Remembered<P>,
+    ) -> (Self, History) {
         let Remembered { parameters, coin, request, state, history, .. } = remembered;
         let mut initial = Initial::with(shared, round, parameters, state);
-        initial.ctx = initial.ctx.with_coin(coin != injected(Bug::CoinForgotten)).with_request(request);
+        initial.ctx =
+            initial.ctx.with_coin(coin != injected(Bug::CoinForgotten)).with_request(request);
         (initial, if injected(Bug::DebtsForgotten) { History::new() } else { history })
     }
 
@@ -127,12 +137,28 @@ impl<P: Process> Initial<P> {
         Initial::with(shared, 0, parameters, outputs)
     }
 
-    pub(crate) fn with(shared: &mut Shared, round: u64, parameters: P::Parameters, state: P) -> Self {
-        let (me, n, phase) = (shared.config.me, shared.config.n, Phase::new((round / P::Rounds::len() as u64) as usize));
+    pub(crate) fn with(
+        shared: &mut Shared,
+        round: u64,
+        parameters: P::Parameters,
+        state: P,
+    ) -> Self {
+        let (me, n, phase) = (
+            shared.config.me,
+            shared.config.n,
+            Phase::new((round / P::Rounds::len() as u64) as usize),
+        );
         // No instance exists yet, so a panic here is handled like one in `init`.
-        let (coordinator, faulty) = shared.run(Doing::Init, || (P::coordinator(phase, n, &parameters), witnesses::<P>(&parameters, n)));
+        let (coordinator, faulty) = shared.run(Doing::Init, || {
+            (P::coordinator(phase, n, &parameters), witnesses::<P>(&parameters, n))
+        });
         let faults = shared.run(Doing::Init, || P::faults(&parameters));
-        Initial { state, ctx: Context::new(me, n, round as usize, phase, coordinator, parameters).with_faults(faults), faulty }
+        Initial {
+            state,
+            ctx: Context::new(me, n, round as usize, phase, coordinator, parameters)
+                .with_faults(faults),
+            faulty,
+        }
     }
 }
 
@@ -174,7 +200,8 @@ impl<P: Process> Instance<P> {
         (self.round, self.k) = (round, (round % P::Rounds::len() as u64) as u8);
     }
 
-    /// Restores a retired instance, which answers stragglers, and reports its result to the application again.
+    /// Restores a retired instance, which answers stragglers, and reports its result to the
+    /// application again.
     pub(crate) fn recover_retired(&mut self, app: &mut dyn App<P>) {
         self.life = Life::Retired;
         if self.state.settled() {

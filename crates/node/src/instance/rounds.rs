@@ -5,10 +5,12 @@
 //!     └────────────────────────────────────────────────────────────────────────────────────────────────────────┘
 //! ```
 //!
-//! A round ends when `ready` says so, when all processes were heard, at its deadline, or when another process is ahead. It does not end
-//! while `ready` returns `Block`. Then the instance asks for the missing messages, first at the deadline and then at growing intervals.
-//! If processes may lie, the [pacemaker](crate::pacemaker) sets these times.
-//! Peers keep the messages of their last [`HISTORY_ROUNDS`](crate::limits::HISTORY_ROUNDS) rounds that may block.
+//! A round ends when `ready` says so, when all processes were heard, at its deadline, or when
+//! another process is ahead. It does not end while `ready` returns `Block`. Then the instance asks
+//! for the missing messages, first at the deadline and then at growing intervals. If processes may
+//! lie, the [pacemaker](crate::pacemaker) sets these times.
+//! Peers keep the messages of their last [`HISTORY_ROUNDS`](crate::limits::HISTORY_ROUNDS) rounds
+//! that may block.
 
 use super::calls::{self, Asked, Asks, Enter, Leave, Why};
 use super::life::{Awaits, Life};
@@ -25,12 +27,15 @@ use heardof_core::process::{Process, Rounds};
 use heardof_core::trace::End;
 
 impl<P: Process> Instance<P> {
-    /// Executes rounds as long as they may be left, at most [`ROUNDS_PER_EVENT`]. `asked` is the result of `ready` for the current round.
+    /// Executes rounds as long as they may be left, at most [`ROUNDS_PER_EVENT`]. `asked` is the
+    /// result of `ready` for the current round.
     #[inline(always)]
     pub(super) fn run(&mut self, turn: &mut Turn<'_, P>, mut asked: Option<Asked>) {
         for k in 0..ROUNDS_PER_EVENT {
             let Some(says) = asked else { return };
-            let Some(why) = self.why_leave(turn, says) else { return self.life.wait_for(Awaits::Messages) };
+            let Some(why) = self.why_leave(turn, says) else {
+                return self.life.wait_for(Awaits::Messages);
+            };
             if k >= ROUNDS_OF_ITS_OWN && !turn.shared.shares_round() {
                 break;
             }
@@ -48,7 +53,12 @@ impl<P: Process> Instance<P> {
     }
 
     pub(super) fn ask(&mut self, turn: &mut Turn<'_, P>) -> Asked {
-        P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, calls::Ask(&self.state, &self.ctx, turn.shared))
+        P::Rounds::visit_pooled(
+            self.k.into(),
+            &mut self.boxes,
+            turn.pools,
+            calls::Ask(&self.state, &self.ctx, turn.shared),
+        )
     }
 
     /// Why the round may be left now.
@@ -84,7 +94,8 @@ impl<P: Process> Instance<P> {
         if incoming.is_moving(self.id, self.round, now) {
             return None;
         }
-        let expired = self.clock.expired_for(incoming.allowance(now), now) && !turn.shared.send_queues.is_transferring(self.id, now);
+        let expired = self.clock.expired_for(incoming.allowance(now), now)
+            && !turn.shared.send_queues.is_transferring(self.id, now);
         self.shortcut(turn).or_else(|| self.why_stop_waiting(turn, expired))
     }
 
@@ -94,12 +105,14 @@ impl<P: Process> Instance<P> {
             return Some(Why::Deadline);
         }
         // There is no grace period if another process is two or more rounds ahead.
-        let follows = self.lead > self.round + 1 || self.lead > self.round && self.clock.may_follow(turn.now);
+        let follows =
+            self.lead > self.round + 1 || self.lead > self.round && self.clock.may_follow(turn.now);
         follows.then_some(Why::CatchUp)
     }
 
-    /// Ends the round. Returns the result of `ready` for the next one, if that was entered. Not inlined: most events take one step, and
-    /// inside the loop the compiler would optimise for many.
+    /// Ends the round. Returns the result of `ready` for the next one, if that was entered. Not
+    /// inlined: most events take one step, and inside the loop the compiler would optimise for
+    /// many.
     #[inline(never)]
     fn leave(&mut self, turn: &mut Turn<'_, P>, why: Why) -> Option<Asked> {
         if turn.shared.pacing.is_some() {
@@ -108,7 +121,8 @@ impl<P: Process> Instance<P> {
         self.update(turn, why)?;
         self.round += 1;
         // There are at most eight rounds in a phase.
-        self.k = if usize::from(self.k) == P::Rounds::len() - 1 { 0 } else { self.k.wrapping_add(1) };
+        self.k =
+            if usize::from(self.k) == P::Rounds::len() - 1 { 0 } else { self.k.wrapping_add(1) };
         self.next(turn, why == Why::Deadline)
     }
 
@@ -148,9 +162,14 @@ impl<P: Process> Instance<P> {
         self.resume_paced(turn, why == Why::Deadline)
     }
 
-    /// [`resume`](Self::resume) for a long-lived instance. `PACED` is a constant so that other instances do not pay for the difference.
+    /// [`resume`](Self::resume) for a long-lived instance. `PACED` is a constant so that other
+    /// instances do not pay for the difference.
     #[inline(never)]
-    pub(super) fn resume_paced(&mut self, turn: &mut Turn<'_, P>, by_deadline: bool) -> Option<Asked> {
+    pub(super) fn resume_paced(
+        &mut self,
+        turn: &mut Turn<'_, P>,
+        by_deadline: bool,
+    ) -> Option<Asked> {
         self.resume::<true>(turn, by_deadline)
     }
 
@@ -178,7 +197,8 @@ impl<P: Process> Instance<P> {
         if injected(Bug::SentBeforeSync) { self.resume::<false>(turn, by_deadline) } else { None }
     }
 
-    /// Whether the application has to persist the state now: after one of `rounds`, or before a new phase.
+    /// Whether the application has to persist the state now: after one of `rounds`, or before a new
+    /// phase.
     fn votes(&self, rounds: u8) -> bool {
         let last = if self.k == 0 { P::Rounds::len() - 1 } else { usize::from(self.k) - 1 };
         // The state of a decided instance is not persisted: it casts no more votes.
@@ -186,7 +206,11 @@ impl<P: Process> Instance<P> {
     }
 
     #[inline(always)]
-    pub(super) fn resume<const PACED: bool>(&mut self, turn: &mut Turn<'_, P>, by_deadline: bool) -> Option<Asked> {
+    pub(super) fn resume<const PACED: bool>(
+        &mut self,
+        turn: &mut Turn<'_, P>,
+        by_deadline: bool,
+    ) -> Option<Asked> {
         self.life.wait_for(Awaits::Messages);
         if turn.shared.config.park
             && let Some(extra) = &mut self.extra
@@ -198,16 +222,23 @@ impl<P: Process> Instance<P> {
             turn.shared.counters.decided += 1;
             turn.app.decided(self.id, &self.state, None);
         }
-        // Finish only at the end of a phase: the others may still need this process's messages in it.
-        if !self.is_undecided() && self.k == 0 && self.round > 0 && turn.shared.config.retire_when_decided {
-            // Undecided processes need its messages if outputs are not forwarded, or if processes may lie and one alone is not believed.
+        // Finish only at the end of a phase: the others may still need this process's messages in
+        // it.
+        if !self.is_undecided()
+            && self.k == 0
+            && self.round > 0
+            && turn.shared.config.retire_when_decided
+        {
+            // Undecided processes need its messages if outputs are not forwarded, or if processes
+            // may lie and one alone is not believed.
             if !turn.shared.passes_on::<P>() || self.distrusts() {
                 self.stay_to_help(turn);
                 return self.enter::<PACED>(turn, by_deadline);
             }
             let end = End::Retired(self.round as usize);
-            // At the end of a phase the mailboxes are empty, because early messages of the next phase are stored elsewhere. But a parked
-            // instance may have received some while it waited. With `votes`, a decided instance is never parked.
+            // At the end of a phase the mailboxes are empty, because early messages of the next
+            // phase are stored elsewhere. But a parked instance may have received some while it
+            // waited. With `votes`, a decided instance is never parked.
             if turn.shared.config.park {
                 self.retire(turn, end)
             } else {
@@ -219,7 +250,11 @@ impl<P: Process> Instance<P> {
     }
 
     #[inline(always)]
-    fn enter<const PACED: bool>(&mut self, turn: &mut Turn<'_, P>, by_deadline: bool) -> Option<Asked> {
+    fn enter<const PACED: bool>(
+        &mut self,
+        turn: &mut Turn<'_, P>,
+        by_deadline: bool,
+    ) -> Option<Asked> {
         // Persist before send: a parked instance must not send.
         assert!(self.life.is_in_round(), "an instance enters a round when its state is durable");
         if turn.shared.run(Doing::Halted, || self.state.halted()) {
@@ -238,8 +273,10 @@ impl<P: Process> Instance<P> {
         } else if !turn.shared.config.park {
             self.advance_context(turn);
         }
-        // An instance that does not retire when decided may run for ever, so its round number must not raise the time-out.
-        let patience = if turn.shared.config.retire_when_decided { patience(self.round) } else { 1 };
+        // An instance that does not retire when decided may run for ever, so its round number must
+        // not raise the time-out.
+        let patience =
+            if turn.shared.config.retire_when_decided { patience(self.round) } else { 1 };
         self.clock.enter(&turn.shared.config.timing, turn.now, by_deadline, patience);
         if self.has_pacemaker() {
             self.start_pacemaker(turn);
@@ -249,17 +286,31 @@ impl<P: Process> Instance<P> {
         }
         let asks = match (paced, by_deadline) {
             (Some(asks), _) => asks,
-            // Rounds that wait for no message end at once and may send nothing. Without this request, two processes could begin every phase
-            // one time-out apart for ever.
+            // Rounds that wait for no message end at once and may send nothing. Without this
+            // request, two processes could begin every phase one time-out apart for ever.
             _ if self.k == 0 && self.clock.take_cut_short() => Asks::Everybody,
             (None, true) => Asks::Unheard,
-            // Those that it sends nothing may not know of the instance, and its announcement would come only after a pause.
-            (None, false) if self.has_pacemaker() && self.round == 0 && self.ctx.is_coordinator() => Asks::Everybody,
+            // Those that it sends nothing may not know of the instance, and its announcement would
+            // come only after a pause.
+            (None, false)
+                if self.has_pacemaker() && self.round == 0 && self.ctx.is_coordinator() =>
+            {
+                Asks::Everybody
+            }
             (None, false) => Asks::Nobody,
         };
         let has_liars = self.has_liars();
         let Instance { id, round, state, ctx, extra, .. } = self;
-        let enter = Enter { id: *id, round: *round, state, ctx, extra, shared: turn.shared, asks, has_liars };
+        let enter = Enter {
+            id: *id,
+            round: *round,
+            state,
+            ctx,
+            extra,
+            shared: turn.shared,
+            asks,
+            has_liars,
+        };
         let asked = P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, enter);
         if PACED {
             self.journal_entry(turn.shared);
@@ -277,7 +328,14 @@ impl<P: Process> Instance<P> {
         match asked {
             Ok(asked) => Some(asked),
             Err(TooLarge(bytes)) => {
-                self.stop(turn, Alarm::MessageTooLarge { round: self.round, bytes, limit: turn.shared.send_queues.limit() });
+                self.stop(
+                    turn,
+                    Alarm::MessageTooLarge {
+                        round: self.round,
+                        bytes,
+                        limit: turn.shared.send_queues.limit(),
+                    },
+                );
                 None
             }
         }
@@ -293,7 +351,9 @@ impl<P: Process> Instance<P> {
         if self.k == 0 {
             phase = Phase::new(self.round as usize / P::Rounds::len());
             let of_phase = if injected(Bug::CoordinatorStays) { Phase::new(0) } else { phase };
-            coordinator = turn.shared.run(Doing::Coordinator, || P::coordinator(of_phase, self.ctx.n(), self.ctx.parameters()));
+            coordinator = turn.shared.run(Doing::Coordinator, || {
+                P::coordinator(of_phase, self.ctx.n(), self.ctx.parameters())
+            });
         }
         let coin = turn.shared.coin(self.id, self.round);
         self.ctx.enter(self.round as usize, phase, coordinator, coin);

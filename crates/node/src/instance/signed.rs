@@ -1,7 +1,9 @@
-//! What only an instance with signatures does: it verifies the [evidence](crate::evidence) of what it receives, and attaches evidence to
-//! what it sends or stores. Without faulty processes nothing can be forged, so there is no evidence.
+//! What only an instance with signatures does: it verifies the [evidence](crate::evidence) of what
+//! it receives, and attaches evidence to what it sends or stores. Without faulty processes nothing
+//! can be forged, so there is no evidence.
 //!
-//! Example: the leader of HotStuff verifies three votes, and sends their signatures along with its certificate.
+//! Example: the leader of HotStuff verifies three votes, and sends their signatures along with its
+//! certificate.
 
 use super::{Instance, Turn};
 use crate::evidence::{Evidence, EvidenceError, Signing};
@@ -26,36 +28,62 @@ struct Open<'a> {
 
 impl<P: Process> PooledVisitor<P> for Open<'_> {
     type Output = Opened;
-    fn visit<R: Round<P>>(self, mailbox: &mut Mailbox<R::Message>, _: &mut Pool<R::Message>) -> Opened {
+    fn visit<R: Round<P>>(
+        self,
+        mailbox: &mut Mailbox<R::Message>,
+        _: &mut Pool<R::Message>,
+    ) -> Opened {
         if mailbox.has_heard(self.from) {
             return Opened::Duplicate;
         }
         let mut rest = self.payload;
-        R::Message::decode(&mut rest)
-            .map_or(Opened::Malformed, |message| Opened::Message(message.to_datum(), self.payload.len() - rest.len()))
+        R::Message::decode(&mut rest).map_or(Opened::Malformed, |message| {
+            Opened::Message(message.to_datum(), self.payload.len() - rest.len())
+        })
     }
 }
 
 impl<P: Process> Instance<P> {
-    /// Gives a new instance with faulty processes its store of signatures, if the algorithm has any.
+    /// Gives a new instance with faulty processes its store of signatures, if the algorithm has
+    /// any.
     #[cold]
     #[inline(never)]
     pub(super) fn prepare_signatures(&mut self, shared: &Shared) {
         if let Some(Signing { statement, keys }) = shared.signing.as_deref() {
-            let evidence = Evidence::new(&shared.config, self.id, self.faulty.into(), statement.clone(), keys.clone());
+            let evidence = Evidence::new(
+                &shared.config,
+                self.id,
+                self.faulty.into(),
+                statement.clone(),
+                keys.clone(),
+            );
             self.extra.get_or_insert_default().evidence = Some(Box::new(evidence));
         }
     }
 
-    /// The message in a payload of `round`, which belongs to this phase, without its evidence. `None` if it is lost, and counted.
+    /// The message in a payload of `round`, which belongs to this phase, without its evidence.
+    /// `None` if it is lost, and counted.
     #[inline(never)]
-    pub(super) fn verified<'a>(&mut self, turn: &mut Turn<'_, P>, from: Pid, round: u64, payload: &'a [u8]) -> Option<&'a [u8]> {
-        let Some(evidence) = self.extra.as_mut().and_then(|extra| extra.evidence.as_mut()) else { return Some(payload) };
-        let (k, boxes, pools) = ((round % P::Rounds::len() as u64) as usize, &mut self.boxes, &mut *turn.pools);
-        let length = turn.shared.run(Doing::Decode, || match P::Rounds::visit_pooled(k, boxes, pools, Open { from, payload }) {
-            Opened::Message(message, length) => Some(evidence.accept(round, &message, &payload[length..]).ok().map(|()| length)),
-            Opened::Malformed => Some(None),
-            Opened::Duplicate => None,
+    pub(super) fn verified<'a>(
+        &mut self,
+        turn: &mut Turn<'_, P>,
+        from: Pid,
+        round: u64,
+        payload: &'a [u8],
+    ) -> Option<&'a [u8]> {
+        let Some(evidence) = self.extra.as_mut().and_then(|extra| extra.evidence.as_mut()) else {
+            return Some(payload);
+        };
+        let (k, boxes, pools) =
+            ((round % P::Rounds::len() as u64) as usize, &mut self.boxes, &mut *turn.pools);
+        let length = turn.shared.run(Doing::Decode, || {
+            match P::Rounds::visit_pooled(k, boxes, pools, Open { from, payload }) {
+                Opened::Message(message, length) => {
+                    Some(evidence.accept(round, &message, &payload[length..]).ok().map(|()| length))
+                }
+                Opened::Malformed => Some(None),
+                Opened::Duplicate => None,
+            }
         });
         turn.shared.counters.messages_duplicate += u64::from(length.is_none());
         turn.shared.counters.messages_malformed += u64::from(length == Some(None));
@@ -89,9 +117,14 @@ impl<P: Process> Instance<P> {
     }
 
     /// Verifies the evidence in the durable record of the state.
-    pub(crate) fn recover_signatures(&mut self, shared: &mut Shared, bytes: &[u8]) -> Result<(), EvidenceError> {
+    pub(crate) fn recover_signatures(
+        &mut self,
+        shared: &mut Shared,
+        bytes: &[u8],
+    ) -> Result<(), EvidenceError> {
         match self.extra.as_mut().and_then(|extra| extra.evidence.as_mut()) {
-            Some(evidence) => shared.run(Doing::Init, || evidence.accept(self.round, &self.state.to_datum(), bytes)),
+            Some(evidence) => shared
+                .run(Doing::Init, || evidence.accept(self.round, &self.state.to_datum(), bytes)),
             None if bytes.is_empty() => Ok(()),
             None => Err(EvidenceError::Malformed),
         }

@@ -1,5 +1,5 @@
-//! What a node does only on demand: one long-lived instance, large messages, and the check for lost state. Each needs
-//! [signals](crate::signal), so the frames of such a node take the path here.
+//! What a node does only on demand: one long-lived instance, large messages, and the check for lost
+//! state. Each needs [signals](crate::signal), so the frames of such a node take the path here.
 
 use super::Node;
 use crate::admission::Admission;
@@ -23,17 +23,29 @@ pub(super) const LONG_LIVED: InstanceId = 0;
 pub(super) const ADMITTED: InstanceId = InstanceId::MAX;
 
 impl<P: Process> Node<P> {
-    /// A node for one instance, number 0, that never retires. Start it with [`handle_propose`](Node::handle_propose), or
-    /// [`recover`](Node::recover) every stored entry in the order of keys.
+    /// A node for one instance, number 0, that never retires. Start it with
+    /// [`handle_propose`](Node::handle_propose), or [`recover`](Node::recover) every stored entry
+    /// in the order of keys.
     ///
-    /// - Between phases it rests, unless it has a [request](Node::handle_offer), a peer has begun the phase, or its pause ends.
-    /// - It does not wait for processes that are silent, and skips their phases, where the algorithm allows that.
-    /// - With [`Config::park`] it keeps a journal. [`Output::Persist`] then has a key in the place of the instance, and no frame leaves
-    ///   until [`handle_durable`](Node::handle_durable) has confirmed all keys.
+    /// - Between phases it rests, unless it has a [request](Node::handle_offer), a peer has begun
+    ///   the phase, or its pause ends.
+    /// - It does not wait for processes that are silent, and skips their phases, where the
+    ///   algorithm allows that.
+    /// - With [`Config::park`] it keeps a journal. [`Output::Persist`] then has a key in the place
+    ///   of the instance, and no frame leaves until [`handle_durable`](Node::handle_durable) has
+    ///   confirmed all keys.
     /// - Its messages may be [large](Node::allow_large_messages).
     pub fn long_lived(config: Config, settings: LongLived) -> Result<Self, StartError> {
-        let (me, n, round_timeout, is_durable) = (config.me, config.n, config.timing.round_timeout, config.park);
-        let config = Config { retire_when_decided: false, passes_on: false, farewell: false, park: false, votes: 0, ..config };
+        let (me, n, round_timeout, is_durable) =
+            (config.me, config.n, config.timing.round_timeout, config.park);
+        let config = Config {
+            retire_when_decided: false,
+            passes_on: false,
+            farewell: false,
+            park: false,
+            votes: 0,
+            ..config
+        };
         let mut node = Node::new(config)?;
         node.shared.pacing = Some(Box::new(Pacing::new(settings, me, n, round_timeout)));
         node.shared.journal = is_durable.then(Box::<Journal>::default);
@@ -44,39 +56,46 @@ impl<P: Process> Node<P> {
         Ok(node)
     }
 
-    /// Sends messages of up to [`MAX_LARGE_MESSAGE`] bytes in fragments, and accepts such messages. A round does not end at its deadline
-    /// while one of them is under way. They need a transport that keeps the order and loses little.
+    /// Sends messages of up to [`MAX_LARGE_MESSAGE`] bytes in fragments, and accepts such messages.
+    /// A round does not end at its deadline while one of them is under way. They need a transport
+    /// that keeps the order and loses little.
     pub fn allow_large_messages(&mut self) {
         self.shared.incoming.get_or_insert_with(|| Box::new(Incoming::new(self.shared.config.n)));
         self.shared.send_queues.allow_large_messages();
         self.shared.early.allow(MAX_LARGE_MESSAGE);
     }
 
-    /// Treats a large message of more than `limit` bytes as lost, so that it does not stop its instance. The limit is at most
-    /// [`MAX_LARGE_MESSAGE`]. The driver has to report [such messages](Node::poll_dropped_message). Implies large messages.
+    /// Treats a large message of more than `limit` bytes as lost, so that it does not stop its
+    /// instance. The limit is at most [`MAX_LARGE_MESSAGE`]. The driver has to report [such
+    /// messages](Node::poll_dropped_message). Implies large messages.
     pub fn drop_messages_above(&mut self, limit: usize) {
         self.allow_large_messages();
         self.shared.send_queues.drop_above(limit.min(MAX_LARGE_MESSAGE));
     }
 
-    /// The length of the last message that was [too long](Node::drop_messages_above) since the last call.
+    /// The length of the last message that was [too long](Node::drop_messages_above) since the last
+    /// call.
     pub fn poll_dropped_message(&mut self) -> Option<usize> {
         self.shared.send_queues.take_dropped()
     }
 
-    /// Unless this process recovers a record, it starts only when every peer has confirmed that it never heard the process. Otherwise a
-    /// process that restarts without its state could contradict its earlier messages. All processes must call this, before
-    /// [`recover`](Node::recover), and their [seeds](Config::seed) must differ between starts. Implies large messages, and reserves the
-    /// instance `u64::MAX`.
+    /// Unless this process recovers a record, it starts only when every peer has confirmed that it
+    /// never heard the process. Otherwise a process that restarts without its state could
+    /// contradict its earlier messages. All processes must call this, before
+    /// [`recover`](Node::recover), and their [seeds](Config::seed) must differ between starts.
+    /// Implies large messages, and reserves the instance `u64::MAX`.
     pub fn check_amnesia(&mut self) {
         let Config { me, n, seed, .. } = self.shared.config;
-        self.admission = Some(Box::new(Admission::new(me, n, self.gathering.faulty, Coin::scramble(!seed))));
+        self.admission =
+            Some(Box::new(Admission::new(me, n, self.gathering.faulty, Coin::scramble(!seed))));
         self.allow_large_messages();
     }
 
-    /// Tells the node that this many peers may lie, for what it does before its instances start. With assumed synchrony, its wait for peers
-    /// then ends early only if more than `faulty` have started. The [check for lost state](Node::check_amnesia) needs the confirmation of
-    /// all but `faulty`, and fails only if more have heard an earlier incarnation. Call it before [`handle_start`](Node::handle_start).
+    /// Tells the node that this many peers may lie, for what it does before its instances start.
+    /// With assumed synchrony, its wait for peers then ends early only if more than `faulty` have
+    /// started. The [check for lost state](Node::check_amnesia) needs the confirmation of all but
+    /// `faulty`, and fails only if more have heard an earlier incarnation. Call it before
+    /// [`handle_start`](Node::handle_start).
     pub fn expect_liars(&mut self, faulty: usize) {
         self.gathering.faulty = faulty;
         self.admission.iter_mut().for_each(|admission| admission.faulty = faulty);
@@ -87,14 +106,22 @@ impl<P: Process> Node<P> {
         self.admission.as_ref().map_or(&[], |admission| &admission.missing)
     }
 
-    /// A peer that has heard an earlier incarnation of this process, whose state is lost. The process then never takes part.
+    /// A peer that has heard an earlier incarnation of this process, whose state is lost. The
+    /// process then never takes part.
     pub fn amnesia_witness(&self) -> Option<Pid> {
         self.admission.as_ref()?.witness()
     }
 
-    /// Replaces or withdraws the request of a long-lived instance. The algorithm is offered it in every round until it reads it. A
-    /// replaced request may still be read in the current round. Does nothing if the instance is not live.
-    pub fn handle_offer(&mut self, now: u64, request: Option<P::Request>, attempt: Attempt, app: &mut dyn App<P>) {
+    /// Replaces or withdraws the request of a long-lived instance. The algorithm is offered it in
+    /// every round until it reads it. A replaced request may still be read in the current round.
+    /// Does nothing if the instance is not live.
+    pub fn handle_offer(
+        &mut self,
+        now: u64,
+        request: Option<P::Request>,
+        attempt: Attempt,
+        app: &mut dyn App<P>,
+    ) {
         self.begin(now);
         let mut todo = self.long_lived_place().map(|place| (place, request));
         self.guarded(now, app, |node, app| {
@@ -104,13 +131,14 @@ impl<P: Process> Node<P> {
         });
     }
 
-    /// Tells the peers of an instance that this process has proposed. Its first round may send them nothing.
+    /// Tells the peers of an instance that this process has proposed. Its first round may send them
+    /// nothing.
     pub fn invite(&mut self, instance: InstanceId) {
         self.shared.others().for_each(|q| self.shared.send(q, SectionKind::Ask, instance, 0, &[]));
     }
 
-    /// Asks the peers for patience, because a request of this size is coming. Let the frames leave before the offer: persisting the request
-    /// may take longer than the peers would wait.
+    /// Asks the peers for patience, because a request of this size is coming. Let the frames leave
+    /// before the offer: persisting the request may take longer than the peers would wait.
     pub fn announce_request(&mut self, now: u64, bytes: usize) {
         self.shared.incoming.iter_mut().for_each(|incoming| incoming.allow_for(now, bytes));
         let busy = Signal::Busy { bytes: bytes.try_into().unwrap_or(u32::MAX) };
@@ -122,7 +150,8 @@ impl<P: Process> Node<P> {
         self.shared.pacing.as_ref().map_or(Offer::Empty, |pacing| pacing.offer)
     }
 
-    /// Whether a long-lived instance would have the same [state](Node::state) after a crash. Always true without a journal.
+    /// Whether a long-lived instance would have the same [state](Node::state) after a crash. Always
+    /// true without a journal.
     pub fn is_durable(&self) -> bool {
         self.shared.journal.as_ref().is_none_or(|journal| journal.is_durable())
     }
@@ -138,8 +167,18 @@ impl<P: Process> Node<P> {
     }
 
     #[inline(never)]
-    pub(super) fn confirm_journal(&mut self, now: u64, key: InstanceId, round: u64, app: &mut dyn App<P>) -> bool {
-        let Some(bytes) = self.shared.journal.as_mut().and_then(|journal| journal.confirm(key, round)) else { return false };
+    pub(super) fn confirm_journal(
+        &mut self,
+        now: u64,
+        key: InstanceId,
+        round: u64,
+        app: &mut dyn App<P>,
+    ) -> bool {
+        let Some(bytes) =
+            self.shared.journal.as_mut().and_then(|journal| journal.confirm(key, round))
+        else {
+            return false;
+        };
         self.shared.incoming.iter_mut().for_each(|incoming| incoming.allow_for(now, bytes));
         if let Some(place) = self.long_lived_place() {
             self.event(now, place, app, |instance, turn| instance.start_clock(turn));
@@ -159,7 +198,10 @@ impl<P: Process> Node<P> {
     /// Asks the peers that have not confirmed yet.
     pub(super) fn introduce(&mut self) {
         if let Some(admission) = &self.admission {
-            admission.missing.iter().for_each(|q| self.shared.signal(*q, 0, admission.nonce, Signal::Introduce));
+            admission
+                .missing
+                .iter()
+                .for_each(|q| self.shared.signal(*q, 0, admission.nonce, Signal::Introduce));
         }
     }
 
@@ -171,15 +213,27 @@ impl<P: Process> Node<P> {
     }
 
     #[inline(never)]
-    pub(super) fn extended_frame(&mut self, now: u64, from: Pid, sections: Sections<'_>, app: &mut dyn App<P>) {
+    pub(super) fn extended_frame(
+        &mut self,
+        now: u64,
+        from: Pid,
+        sections: Sections<'_>,
+        app: &mut dyn App<P>,
+    ) {
         self.shared.pacing.iter_mut().for_each(|pacing| pacing.heard(from));
         if sections.is_empty() && !self.gathering.lasts() {
             self.shared.send(from, SectionKind::Here, 0, 0, &[]);
         }
         let singles = |all: Section<'_>| (0..u64::from(all.count)).map(move |k| all.instance + k);
         for section in sections {
-            let signal = if section.kind == SectionKind::Here { Signal::decode(section.payload) } else { None };
-            if let Some(signal @ (Signal::Introduce | Signal::NeverHeard | Signal::HeardBefore)) = signal {
+            let signal = if section.kind == SectionKind::Here {
+                Signal::decode(section.payload)
+            } else {
+                None
+            };
+            if let Some(signal @ (Signal::Introduce | Signal::NeverHeard | Signal::HeardBefore)) =
+                signal
+            {
                 self.admission_signal(from, section.round, signal);
             } else if self.is_admitted() {
                 if self.gathering.lasts() {
@@ -188,7 +242,13 @@ impl<P: Process> Node<P> {
                 let mut instances = singles(section);
                 self.guarded(now, app, |node, app| {
                     let Some(instance) = instances.next() else { return false };
-                    node.extended_section(now, from, &Section { instance, count: 1, ..section }, signal, app);
+                    node.extended_section(
+                        now,
+                        from,
+                        &Section { instance, count: 1, ..section },
+                        signal,
+                        app,
+                    );
                     true
                 });
             }
@@ -207,7 +267,11 @@ impl<P: Process> Node<P> {
     fn admission_signal(&mut self, from: Pid, nonce: u64, signal: Signal<'_>) {
         let Some(admission) = &mut self.admission else { return };
         if signal == Signal::Introduce {
-            let answer = if admission.heard[from.index()] { Signal::HeardBefore } else { Signal::NeverHeard };
+            let answer = if admission.heard[from.index()] {
+                Signal::HeardBefore
+            } else {
+                Signal::NeverHeard
+            };
             return self.shared.signal(from, 0, nonce, answer);
         }
         if nonce != admission.nonce || !admission.missing.contains(&from) {
@@ -220,10 +284,19 @@ impl<P: Process> Node<P> {
         }
     }
 
-    fn extended_section(&mut self, now: u64, from: Pid, section: &Section<'_>, signal: Option<Signal<'_>>, app: &mut dyn App<P>) {
+    fn extended_section(
+        &mut self,
+        now: u64,
+        from: Pid,
+        section: &Section<'_>,
+        signal: Option<Signal<'_>>,
+        app: &mut dyn App<P>,
+    ) {
         let Section { instance, round, .. } = *section;
         match signal {
-            None if section.kind == SectionKind::Here => self.shared.counters.messages_malformed += u64::from(!section.payload.is_empty()),
+            None if section.kind == SectionKind::Here => {
+                self.shared.counters.messages_malformed += u64::from(!section.payload.is_empty())
+            }
             None => self.round_section(now, from, section, app),
             Some(Signal::Fragment(fragment)) => self.fragment(now, from, section, fragment, app),
             Some(Signal::More { offset }) => {
@@ -233,10 +306,20 @@ impl<P: Process> Node<P> {
                     .iter_mut()
                     .filter(|_| offset != u32::MAX)
                     .for_each(|incoming| incoming.allow_for(now, offset as usize + WINDOW));
-                let is_sent = self.shared.send_queues.next_window(now, from, instance, round, offset as usize);
+                let is_sent = self.shared.send_queues.next_window(
+                    now,
+                    from,
+                    instance,
+                    round,
+                    offset as usize,
+                );
                 self.shared.counters.lane_full += u64::from(!is_sent);
             }
-            Some(Signal::Busy { bytes }) => self.shared.incoming.iter_mut().for_each(|incoming| incoming.allow_for(now, bytes as usize)),
+            Some(Signal::Busy { bytes }) => self
+                .shared
+                .incoming
+                .iter_mut()
+                .for_each(|incoming| incoming.allow_for(now, bytes as usize)),
             Some(Signal::Claim) => {
                 self.shared.pacing.iter_mut().for_each(|pacing| pacing.claim(from, round));
                 // The peer may wait for a lingering message before it begins its phase.
@@ -244,7 +327,9 @@ impl<P: Process> Node<P> {
             }
             Some(signal @ (Signal::Probe | Signal::Position)) => {
                 if let Some(place) = self.long_lived_place() {
-                    self.event(now, place, app, |instance, turn| instance.positioned(turn, from, round, signal));
+                    self.event(now, place, app, |instance, turn| {
+                        instance.positioned(turn, from, round, signal)
+                    });
                 }
             }
             Some(Signal::Introduce | Signal::NeverHeard | Signal::HeardBefore) => {}
@@ -260,29 +345,62 @@ impl<P: Process> Node<P> {
         self.section(now, from, section.instance, section, app);
     }
 
-    fn fragment(&mut self, now: u64, from: Pid, section: &Section<'_>, fragment: Fragment<'_>, app: &mut dyn App<P>) {
+    fn fragment(
+        &mut self,
+        now: u64,
+        from: Pid,
+        section: &Section<'_>,
+        fragment: Fragment<'_>,
+        app: &mut dyn App<P>,
+    ) {
         let Section { instance, round, .. } = *section;
-        let is_long_message = fragment.kind == SectionKind::Message && fragment.total as usize > WINDOW;
-        self.shared.incoming.iter_mut().for_each(|incoming| incoming.allow_for(now, fragment.total as usize));
+        let is_long_message =
+            fragment.kind == SectionKind::Message && fragment.total as usize > WINDOW;
+        self.shared
+            .incoming
+            .iter_mut()
+            .for_each(|incoming| incoming.allow_for(now, fragment.total as usize));
         if is_long_message && self.round(instance).is_some_and(|current| round < current) {
-            self.shared.incoming.iter_mut().for_each(|incoming| incoming.discard(from, instance, round));
+            self.shared
+                .incoming
+                .iter_mut()
+                .for_each(|incoming| incoming.discard(from, instance, round));
             self.shared.counters.messages_late += 1;
             return self.shared.signal(from, instance, round, Signal::More { offset: u32::MAX });
         }
         self.receive_fragment(now, from, section, fragment, app);
         if is_long_message && fragment.offset == 0 {
             // The instance catches up, and then waits in the round of the message.
-            self.round_section(now, from, &Section { kind: SectionKind::Ask, payload: &[], ..*section }, app);
+            self.round_section(
+                now,
+                from,
+                &Section { kind: SectionKind::Ask, payload: &[], ..*section },
+                app,
+            );
         }
     }
 
-    fn receive_fragment(&mut self, now: u64, from: Pid, section: &Section<'_>, fragment: Fragment<'_>, app: &mut dyn App<P>) {
+    fn receive_fragment(
+        &mut self,
+        now: u64,
+        from: Pid,
+        section: &Section<'_>,
+        fragment: Fragment<'_>,
+        app: &mut dyn App<P>,
+    ) {
         let Some(incoming) = &mut self.shared.incoming else { return };
         match incoming.receive(now, from, section.instance, section.round, fragment) {
             Received::Complete(payload) => {
-                self.round_section(now, from, &Section { kind: fragment.kind, payload: &payload, ..*section }, app);
+                self.round_section(
+                    now,
+                    from,
+                    &Section { kind: fragment.kind, payload: &payload, ..*section },
+                    app,
+                );
             }
-            Received::Window(offset) => self.shared.signal(from, section.instance, section.round, Signal::More { offset }),
+            Received::Window(offset) => {
+                self.shared.signal(from, section.instance, section.round, Signal::More { offset })
+            }
             Received::Partial => {}
             Received::Dropped => self.shared.counters.early_dropped += 1,
         }

@@ -13,20 +13,30 @@ impl<P: Process> Node<P> {
     }
 
     fn archived(&self, instance: InstanceId) -> Option<Decision<'_, P>> {
-        self.index.get(instance).filter(|place| place & ARCHIVED != 0).map(|place| self.archive.get(place ^ ARCHIVED))
+        self.index
+            .get(instance)
+            .filter(|place| place & ARCHIVED != 0)
+            .map(|place| self.archive.get(place ^ ARCHIVED))
     }
 
     /// What an instance is doing; `None`: it is not known here, or forgotten.
     pub fn status(&self, instance: InstanceId) -> Option<Status> {
-        self.find(instance).map(Instance::status).or(self.archived(instance).map(|_| Status::Retired))
+        self.find(instance)
+            .map(Instance::status)
+            .or(self.archived(instance).map(|_| Status::Retired))
     }
     /// The current round of an instance, or its last one.
     pub fn round(&self, instance: InstanceId) -> Option<u64> {
-        self.find(instance).map(Instance::round).or(self.archived(instance).map(|decision| decision.round))
+        self.find(instance)
+            .map(Instance::round)
+            .or(self.archived(instance).map(|decision| decision.round))
     }
-    /// The local state of an instance. For a retired instance that adopted a decision, this may be the state of the process that sent it.
+    /// The local state of an instance. For a retired instance that adopted a decision, this may be
+    /// the state of the process that sent it.
     pub fn state(&self, instance: InstanceId) -> Option<&P> {
-        self.find(instance).map(Instance::state).or(self.archived(instance).map(|decision| decision.outputs))
+        self.find(instance)
+            .map(Instance::state)
+            .or(self.archived(instance).map(|decision| decision.outputs))
     }
     /// How many instances are live.
     pub fn live(&self) -> usize {
@@ -36,7 +46,8 @@ impl<P: Process> Node<P> {
     pub fn remembered(&self) -> usize {
         self.finished.len() + self.archive.len()
     }
-    /// The bytes of messages of later phases that all instances store. See [`EARLY_BYTES`](crate::limits::EARLY_BYTES) for the limit.
+    /// The bytes of messages of later phases that all instances store. See
+    /// [`EARLY_BYTES`](crate::limits::EARLY_BYTES) for the limit.
     pub fn early_bytes(&self) -> usize {
         self.shared.early.total()
     }
@@ -48,17 +59,23 @@ impl<P: Process> Node<P> {
     pub fn heard_anybody(&self) -> bool {
         self.gathering.heard_anybody()
     }
-    /// Whether the instance is helping or retired here, and all other processes have announced that they have finished.
+    /// Whether the instance is helping or retired here, and all other processes have announced that
+    /// they have finished.
     pub fn all_finished(&self, instance: InstanceId) -> bool {
-        self.find(instance).is_some_and(|instance| instance.status() == Status::Retired && instance.unfinished().next().is_none())
+        self.find(instance).is_some_and(|instance| {
+            instance.status() == Status::Retired && instance.unfinished().next().is_none()
+        })
     }
-    /// The other processes that have not announced that they have finished an instance: see [`Config::farewell`](crate::Config::farewell).
+    /// The other processes that have not announced that they have finished an instance: see
+    /// [`Config::farewell`](crate::Config::farewell).
     pub fn unfinished(&self, instance: InstanceId) -> Vec<Pid> {
         self.find(instance).map(|instance| instance.unfinished().collect()).unwrap_or_default()
     }
     /// The other processes that have announced that they have finished an instance.
     pub fn finished_peers(&self, instance: InstanceId) -> Vec<Pid> {
-        self.find(instance).map(|instance| self.shared.others().filter(|q| instance.has_finished(*q)).collect()).unwrap_or_default()
+        self.find(instance)
+            .map(|instance| self.shared.others().filter(|q| instance.has_finished(*q)).collect())
+            .unwrap_or_default()
     }
     /// The event counters.
     pub fn counters(&self) -> &Counters {

@@ -10,16 +10,17 @@ use heardof_core::value::digest_bytes;
 use std::sync::Arc;
 
 impl<P: Process> Node<P> {
-    /// Sets the keys for an algorithm with signatures. Call it before the first instance starts or is recovered: without keys, an instance
-    /// that admits faulty processes stops with an alarm.
+    /// Sets the keys for an algorithm with signatures. Call it before the first instance starts or
+    /// is recovered: without keys, an instance that admits faulty processes stops with an alarm.
     pub fn set_keys(&mut self, keys: Arc<dyn Keys>) {
         if let Some(signing) = &mut self.shared.signing {
             signing.keys = keys;
         }
     }
 
-    /// Sends frames under this [cluster name](crate::Config::cluster) from now on, and accepts those with it or with `alias`. To rename a
-    /// running cluster, first give every node the new name as its alias.
+    /// Sends frames under this [cluster name](crate::Config::cluster) from now on, and accepts
+    /// those with it or with `alias`. To rename a running cluster, first give every node the new
+    /// name as its alias.
     pub fn set_cluster(&mut self, name: &str, alias: Option<&str>) {
         self.header.cluster = digest_bytes(name.as_bytes());
         self.alias = alias.map(|alias| digest_bytes(alias.as_bytes()));
@@ -27,20 +28,23 @@ impl<P: Process> Node<P> {
         self.shared.send_queues.set_header(self.header);
     }
 
-    /// The messages of others in the rounds that were [recorded](crate::Config::record) since the last call. The node keeps them only from
-    /// the first call on. A recording needs them if processes may lie.
+    /// The messages of others in the rounds that were [recorded](crate::Config::record) since the
+    /// last call. The node keeps them only from the first call on. A recording needs them if
+    /// processes may lie.
     pub fn take_received(&mut self) -> Vec<Received> {
         std::mem::take(self.shared.received.get_or_insert_default())
     }
 
-    /// Changes the [round time-out](crate::Timing::round_timeout) for rounds that begin from now on, and the grace period in proportion.
+    /// Changes the [round time-out](crate::Timing::round_timeout) for rounds that begin from now
+    /// on, and the grace period in proportion.
     ///
     /// # Panics
     /// If it is 0.
     pub fn set_round_timeout(&mut self, nanoseconds: u64) {
         assert!(nanoseconds > 0, "the round time-out is positive");
         let timing = &mut self.shared.config.timing;
-        let grace = u128::from(timing.grace) * u128::from(nanoseconds) / u128::from(timing.round_timeout);
+        let grace =
+            u128::from(timing.grace) * u128::from(nanoseconds) / u128::from(timing.round_timeout);
         (timing.round_timeout, timing.grace) = (nanoseconds, grace.try_into().unwrap_or(u64::MAX));
         self.shared.pace = Pace::new(timing);
     }

@@ -6,7 +6,10 @@ fn owner() -> Owner {
 }
 
 fn state(round: u64, size: usize) -> Entry {
-    Entry::State { round, bytes: (0..size).map(|k| (k as u8).wrapping_mul(31) ^ round as u8).collect() }
+    Entry::State {
+        round,
+        bytes: (0..size).map(|k| (k as u8).wrapping_mul(31) ^ round as u8).collect(),
+    }
 }
 
 /// A log of these batches, and the lengths after each of them.
@@ -57,14 +60,17 @@ fn a_torn_batch_is_dropped_wherever_it_is_cut() {
     }
 }
 
-/// Unwritten 512-byte sectors of a batch hold zeros or old data. Each batch is tested as the last one.
+/// Unwritten 512-byte sectors of a batch hold zeros or old data. Each batch is tested as the last
+/// one.
 #[test]
 fn a_batch_of_which_some_sectors_are_missing_is_dropped() {
     for last in 0..3 {
         let (bytes, ends) = log(&three()[..=last]);
         let start = ends[last];
         let sectors: Vec<usize> = (start / 512..=bytes.len() / 512).collect();
-        for (old, missing) in [0_u8, 0xff, 0x5a].into_iter().flat_map(|old| (1..1_u32 << sectors.len()).map(move |missing| (old, missing)))
+        for (old, missing) in [0_u8, 0xff, 0x5a]
+            .into_iter()
+            .flat_map(|old| (1..1_u32 << sectors.len()).map(move |missing| (old, missing)))
         {
             let mut torn = bytes.clone();
             for (_, sector) in sectors.iter().enumerate().filter(|(k, _)| missing >> k & 1 == 1) {
@@ -72,13 +78,19 @@ fn a_batch_of_which_some_sectors_are_missing_is_dropped() {
                 torn[from..to].fill(old);
             }
             let found = recover(&owner(), &torn).unwrap_or_else(|why| panic!("{missing:b}: {why}"));
-            let (whole, known) = if torn == bytes { (bytes.len(), last + 1) } else { (start, last) };
-            assert_eq!((found.whole, found.entries), (whole, after(&three()[..known])), "batch {last}, {missing:b} of {old}");
+            let (whole, known) =
+                if torn == bytes { (bytes.len(), last + 1) } else { (start, last) };
+            assert_eq!(
+                (found.whole, found.entries),
+                (whole, after(&three()[..known])),
+                "batch {last}, {missing:b} of {old}"
+            );
         }
     }
 }
 
-/// With one flipped bit anywhere, recovery never returns any state but the latest. Each batch is tested as the last one.
+/// With one flipped bit anywhere, recovery never returns any state but the latest. Each batch is
+/// tested as the last one.
 #[test]
 fn a_flipped_bit_is_a_refusal() {
     for last in 0..3 {
@@ -94,11 +106,15 @@ fn a_flipped_bit_is_a_refusal() {
                 other => panic!("batch {last}, bit {bit}: {other:?}"),
             }
         }
-        assert_eq!([header, middle, end], [8 * HEADER, 8 * (ends[last] - HEADER), 8 * (bytes.len() - ends[last])]);
+        assert_eq!(
+            [header, middle, end],
+            [8 * HEADER, 8 * (ends[last] - HEADER), 8 * (bytes.len() - ends[last])]
+        );
     }
 }
 
-/// The same for a durable batch followed by one that is torn at any byte. A simulation with bit rot and torn writes found this case.
+/// The same for a durable batch followed by one that is torn at any byte. A simulation with bit rot
+/// and torn writes found this case.
 #[test]
 fn a_flipped_bit_before_a_torn_batch_is_a_refusal() {
     let (bytes, ends) = log(&[vec![(1, state(4, 30))], vec![(1, state(5, 20))]]);
@@ -106,7 +122,10 @@ fn a_flipped_bit_before_a_torn_batch_is_a_refusal() {
         for bit in 8 * ends[0]..8 * ends[1] {
             let mut rotten = bytes[..cut].to_vec();
             rotten[bit / 8] ^= 1 << (bit % 8);
-            assert!(matches!(recover(&owner(), &rotten), Err(Refusal::Damaged { at, .. }) if at == ends[0]), "bit {bit}, cut at {cut}");
+            assert!(
+                matches!(recover(&owner(), &rotten), Err(Refusal::Damaged { at, .. }) if at == ends[0]),
+                "bit {bit}, cut at {cut}"
+            );
         }
     }
 }
@@ -116,11 +135,17 @@ fn a_batch_in_the_wrong_place_is_a_refusal() {
     let (bytes, ends) = log(&three());
     // The second batch is not there: the write went elsewhere.
     let missing = [&bytes[..ends[1]], &bytes[ends[2]..]].concat();
-    assert_eq!(recover(&owner(), &missing), Err(Refusal::Damaged { at: ends[1], why: "a batch is missing before it" }));
+    assert_eq!(
+        recover(&owner(), &missing),
+        Err(Refusal::Damaged { at: ends[1], why: "a batch is missing before it" })
+    );
     // The batch is present but has a hole, and a valid batch follows.
     let mut hole = bytes.clone();
     hole[ends[1]..ends[2]].fill(0);
-    assert_eq!(recover(&owner(), &hole), Err(Refusal::Damaged { at: ends[1], why: "an invalid batch is followed by a valid one" }));
+    assert_eq!(
+        recover(&owner(), &hole),
+        Err(Refusal::Damaged { at: ends[1], why: "an invalid batch is followed by a valid one" })
+    );
 }
 
 #[test]
@@ -133,7 +158,10 @@ fn logs_of_others_are_refused_by_name() {
     ] {
         assert_eq!(recover(&other, &bytes), Err(Refusal::Foreign { what }));
     }
-    assert_eq!(recover(&owner(), b"something else, and long enough for a header"), Err(Refusal::NoLog));
+    assert_eq!(
+        recover(&owner(), b"something else, and long enough for a header"),
+        Err(Refusal::NoLog)
+    );
     assert_eq!(recover(&owner(), &[]).unwrap().whole, 0);
 }
 
@@ -177,11 +205,21 @@ fn a_log_is_read_a_batch_at_a_time() {
         assert_eq!(batch_length(*batch.first_chunk().unwrap()), Some(batch.len()));
         let mut visit = |instance, round: Option<u64>, bytes: &[u8]| {
             let bytes = bytes.to_vec();
-            found.insert(instance, round.map_or(Entry::Over { bytes: bytes.clone() }, |round| Entry::State { round, bytes }));
+            found.insert(
+                instance,
+                round.map_or(Entry::Over { bytes: bytes.clone() }, |round| Entry::State {
+                    round,
+                    bytes,
+                }),
+            );
         };
         assert!(visit_batch(batch, number as u64, &mut visit));
-        assert!(!visit_batch(batch, number as u64 + 1, &mut visit) && !visit_batch(&batch[..batch.len() - 1], number as u64, &mut visit));
-        let flipped: Vec<u8> = batch.iter().enumerate().map(|(k, byte)| byte ^ u8::from(k == 40)).collect();
+        assert!(
+            !visit_batch(batch, number as u64 + 1, &mut visit)
+                && !visit_batch(&batch[..batch.len() - 1], number as u64, &mut visit)
+        );
+        let flipped: Vec<u8> =
+            batch.iter().enumerate().map(|(k, byte)| byte ^ u8::from(k == 40)).collect();
         assert!(!visit_batch(&flipped, number as u64, &mut visit));
     }
     assert_eq!(found, after(&three()));

@@ -1,5 +1,5 @@
-//! A network of nodes with many interleaved instances each: frames are lost, delayed, reordered and duplicated; every instance has to be
-//! decided alike everywhere, and to replay in lock-step.
+//! A network of nodes with many interleaved instances each: frames are lost, delayed, reordered and
+//! duplicated; every instance has to be decided alike everywhere, and to replay in lock-step.
 
 use heardof::core::spec::Specified;
 use heardof::core::trace::{Header, Trace, replay};
@@ -36,7 +36,8 @@ struct Member<'a, P: Specified> {
 impl<P: Specified> Member<'_, P> {
     fn begin(&mut self, instance: InstanceId, n: usize) -> P::Input {
         let input = (self.input)(instance, self.me);
-        let header = Header::of::<P>(PRINT, CLUSTER, Pid::new(self.me), n, &self.parameters, &input);
+        let header =
+            Header::of::<P>(PRINT, CLUSTER, Pid::new(self.me), n, &self.parameters, &input);
         self.traces.insert(instance, header.lines());
         input
     }
@@ -51,7 +52,9 @@ impl<P: Specified> App<P> for Joining<'_, '_, P> {
     }
     fn decided(&mut self, instance: InstanceId, outputs: &P, _: Option<Pid>) {
         let output = P::fields().into_iter().find(|f| f.output).expect("an output");
-        self.0.decided.insert(instance, outputs.to_datum().field(output.name).expect("a field").clone());
+        self.0
+            .decided
+            .insert(instance, outputs.to_datum().field(output.name).expect("a field").clone());
     }
 }
 
@@ -70,10 +73,19 @@ pub struct Network<'a, P: Specified> {
 
 impl<P: Specified> Network<'_, P> {
     /// Runs until everybody has decided every instance; then checks all of them.
-    pub fn run(plan: &Plan, parameters: P::Parameters, input: impl Fn(InstanceId, usize) -> P::Input) {
+    pub fn run(
+        plan: &Plan,
+        parameters: P::Parameters,
+        input: impl Fn(InstanceId, usize) -> P::Input,
+    ) {
         let n = plan.n;
         let timing = Timing { round_timeout: 50 * MS, grace: 5 * MS, gather: 0 };
-        let config = |k| Config { timing, record: true, seed: plan.seed ^ (k as u64) << 32, ..Config::new(CLUSTER, PRINT, Pid::new(k), n) };
+        let config = |k| Config {
+            timing,
+            record: true,
+            seed: plan.seed ^ (k as u64) << 32,
+            ..Config::new(CLUSTER, PRINT, Pid::new(k), n)
+        };
         let member = |me| Member::<P> {
             me,
             parameters: parameters.clone(),
@@ -96,11 +108,15 @@ impl<P: Specified> Network<'_, P> {
     }
 
     fn random(&mut self, below: u64) -> u64 {
-        self.bits = self.bits.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        self.bits = self
+            .bits
+            .wrapping_mul(6_364_136_223_846_793_005)
+            .wrapping_add(1_442_695_040_888_963_407);
         (self.bits >> 33) % below
     }
 
-    /// Every instance is proposed by somebody at some time; numbers are far apart and meet in the index.
+    /// Every instance is proposed by somebody at some time; numbers are far apart and meet in the
+    /// index.
     fn start(&mut self) {
         for k in 0..self.plan.n {
             self.nodes[k].handle_start(0, &mut Joining(&mut self.members[k], self.plan.n));
@@ -123,11 +139,16 @@ impl<P: Specified> Network<'_, P> {
         self.nodes[k].handle_propose(self.now, id, parameters, input, app).expect("new");
     }
 
-    /// All that was said of an instance may have been lost on the way to one process, and the others have finished: its application
-    /// finds the gap, and asks by taking part.
+    /// All that was said of an instance may have been lost on the way to one process, and the
+    /// others have finished: its application finds the gap, and asks by taking part.
     fn fill_gaps(&mut self) {
-        let gaps: Vec<_> = (0..self.plan.n).flat_map(|k| self.ids().map(move |id| (k, id))).collect();
-        for (k, id) in gaps.into_iter().filter(|(k, id)| self.nodes[*k].status(*id).is_none()).collect::<Vec<_>>() {
+        let gaps: Vec<_> =
+            (0..self.plan.n).flat_map(|k| self.ids().map(move |id| (k, id))).collect();
+        for (k, id) in gaps
+            .into_iter()
+            .filter(|(k, id)| self.nodes[*k].status(*id).is_none())
+            .collect::<Vec<_>>()
+        {
             self.propose(k, id);
             self.drain(k);
         }
@@ -136,7 +157,9 @@ impl<P: Specified> Network<'_, P> {
     fn drain(&mut self, k: usize) {
         while let Some((id, output)) = self.nodes[k].poll_output() {
             match output {
-                Output::Record(record) => *self.members[k].traces.get_mut(&id).expect("it was begun") += &record.line(),
+                Output::Record(record) => {
+                    *self.members[k].traces.get_mut(&id).expect("it was begun") += &record.line()
+                }
                 Output::Alarm(alarm) => panic!("{:?}: instance {id} at p{k}: {alarm}", self.plan),
                 _ => {}
             }
@@ -162,7 +185,11 @@ impl<P: Specified> Network<'_, P> {
             let timer = self.nodes.iter().filter_map(Node::poll_timer).min();
             let Some(next) = flight.into_iter().chain(timer).min() else {
                 self.fill_gaps();
-                assert!(self.nodes.iter().any(|node| node.poll_timer().is_some()), "{:?}: undecided instances have timers", self.plan);
+                assert!(
+                    self.nodes.iter().any(|node| node.poll_timer().is_some()),
+                    "{:?}: undecided instances have timers",
+                    self.plan
+                );
                 continue;
             };
             self.now = self.now.max(next);
@@ -174,7 +201,8 @@ impl<P: Specified> Network<'_, P> {
             }
             for k in 0..self.plan.n {
                 if self.nodes[k].poll_timer().is_some_and(|at| at <= self.now) {
-                    self.nodes[k].handle_timer(self.now, &mut Joining(&mut self.members[k], self.plan.n));
+                    self.nodes[k]
+                        .handle_timer(self.now, &mut Joining(&mut self.members[k], self.plan.n));
                     self.drain(k);
                 }
             }
@@ -184,14 +212,28 @@ impl<P: Specified> Network<'_, P> {
     fn check(&self) {
         for (id, decision) in &self.members[0].decided {
             let case = format!("instance {id}, {:?}", self.plan);
-            assert!(self.members.iter().all(|m| m.decided.get(id) == Some(decision)), "{case}: agreement");
-            let parse = |m: &Member<'_, P>| Trace::parse(&format!("p{}", m.me), &m.traces[id]).expect("an undamaged trace");
+            assert!(
+                self.members.iter().all(|m| m.decided.get(id) == Some(decision)),
+                "{case}: agreement"
+            );
+            let parse = |m: &Member<'_, P>| {
+                Trace::parse(&format!("p{}", m.me), &m.traces[id]).expect("an undamaged trace")
+            };
             let traces: Vec<Trace> = self.members.iter().map(parse).collect();
             let replay = replay::<P>(&traces, PRINT).expect("one run");
             assert_eq!(replay.mismatches, [], "{case}");
-            assert!(replay.process_rounds > 0 && replay.predicates.iter().all(|p| p.violated.is_empty()), "{case}");
+            assert!(
+                replay.process_rounds > 0
+                    && replay.predicates.iter().all(|p| p.violated.is_empty()),
+                "{case}"
+            );
         }
         let counters = self.nodes.iter().map(|node| *node.counters());
-        assert_eq!(counters.map(|c| c.left_below_ready + c.panics + c.messages_malformed).sum::<u64>(), 0, "{:?}", self.plan);
+        assert_eq!(
+            counters.map(|c| c.left_below_ready + c.panics + c.messages_malformed).sum::<u64>(),
+            0,
+            "{:?}",
+            self.plan
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! A virtual cluster: real nodes, virtual time, one seed. The network loses, delays, reorders and duplicates; processes are killed.
+//! A virtual cluster: real nodes, virtual time, one seed. The network loses, delays, reorders and
+//! duplicates; processes are killed.
 
 use heardof::core::trace::{Header, Replay, Trace, replay};
 use heardof::core::{Datum, Pid, spec::Specified};
@@ -54,7 +55,11 @@ pub struct Virtual<P: Specified> {
 
 pub fn config(me: usize, n: usize, seed: u64, grace: u64) -> Config {
     let timing = Timing { round_timeout: 50 * MS, grace, gather: 200 * MS };
-    Config { timing, seed: seed ^ (me as u64) << 32, ..Config::single(CLUSTER, PRINT, Pid::new(me), n) }
+    Config {
+        timing,
+        seed: seed ^ (me as u64) << 32,
+        ..Config::single(CLUSTER, PRINT, Pid::new(me), n)
+    }
 }
 
 impl<P: Specified> Virtual<P> {
@@ -63,7 +68,8 @@ impl<P: Specified> Virtual<P> {
         let process = |(k, input): (usize, &P::Input)| Process {
             node: {
                 let mut node = Node::new(config(k, n, seed, faults.grace)).expect("starts");
-                node.handle_propose(0, 0, parameters.clone(), input.clone(), &mut NoApp).expect("starts");
+                node.handle_propose(0, 0, parameters.clone(), input.clone(), &mut NoApp)
+                    .expect("starts");
                 node
             },
             alive: true,
@@ -77,7 +83,10 @@ impl<P: Specified> Virtual<P> {
     }
 
     fn random(&mut self, below: u64) -> u64 {
-        self.bits = self.bits.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        self.bits = self
+            .bits
+            .wrapping_mul(6_364_136_223_846_793_005)
+            .wrapping_add(1_442_695_040_888_963_407);
         (self.bits >> 33) % below
     }
 
@@ -93,7 +102,11 @@ impl<P: Specified> Virtual<P> {
                     process.decisions.extend(outputs.into_iter().map(|(_, value)| value));
                 }
                 Output::Alarm(alarm) => process.alarms.push(alarm),
-                Output::Entered { .. } | Output::Halted { .. } | Output::Retired { .. } | Output::Persist { .. } | Output::Over { .. } => {}
+                Output::Entered { .. }
+                | Output::Halted { .. }
+                | Output::Retired { .. }
+                | Output::Persist { .. }
+                | Output::Over { .. } => {}
             }
         }
         let mut frame = vec![];
@@ -103,7 +116,13 @@ impl<P: Specified> Virtual<P> {
                 let at = self.now + 1 + self.random(self.faults.delay);
                 if self.random(100) >= self.faults.loss {
                     self.sent += 1;
-                    self.network.push(Reverse(Flight { at, order: self.sent, from: k, to: to.index(), frame: frame.clone() }));
+                    self.network.push(Reverse(Flight {
+                        at,
+                        order: self.sent,
+                        from: k,
+                        to: to.index(),
+                        frame: frame.clone(),
+                    }));
                 }
             }
         }
@@ -117,8 +136,15 @@ impl<P: Specified> Virtual<P> {
         }
         while self.now < limit && !self.over() {
             let frame = self.network.peek().map(|Reverse(flight)| flight.at);
-            let timer = self.processes.iter().filter(|p| p.alive).filter_map(|p| p.node.poll_timer()).min();
-            let kill = self.faults.kills.iter().filter(|(k, _)| self.processes[*k].alive).map(|(_, at)| *at).min();
+            let timer =
+                self.processes.iter().filter(|p| p.alive).filter_map(|p| p.node.poll_timer()).min();
+            let kill = self
+                .faults
+                .kills
+                .iter()
+                .filter(|(k, _)| self.processes[*k].alive)
+                .map(|(_, at)| *at)
+                .min();
             let Some(next) = [frame, timer, kill].into_iter().flatten().min() else { return };
             self.now = self.now.max(next);
             for (k, at) in self.faults.kills.clone() {
@@ -127,12 +153,19 @@ impl<P: Specified> Virtual<P> {
             if frame.is_some_and(|at| at <= self.now) {
                 let Reverse(Flight { from, to, frame, .. }) = self.network.pop().expect("peeked");
                 if self.processes[to].alive {
-                    self.processes[to].node.handle_frame(self.now, Pid::new(from), &frame, &mut NoApp);
+                    self.processes[to].node.handle_frame(
+                        self.now,
+                        Pid::new(from),
+                        &frame,
+                        &mut NoApp,
+                    );
                     self.drain(to);
                 }
             }
             for k in 0..self.processes.len() {
-                if self.processes[k].alive && self.processes[k].node.poll_timer().is_some_and(|at| at <= self.now) {
+                if self.processes[k].alive
+                    && self.processes[k].node.poll_timer().is_some_and(|at| at <= self.now)
+                {
                     self.processes[k].node.handle_timer(self.now, &mut NoApp);
                     self.drain(k);
                 }
@@ -149,17 +182,27 @@ impl<P: Specified> Virtual<P> {
     }
 
     pub fn replay(&self) -> Replay {
-        let parse = |(k, p): (usize, &Process<P>)| Trace::parse(&format!("p{k}"), &p.text).expect("an undamaged trace");
+        let parse = |(k, p): (usize, &Process<P>)| {
+            Trace::parse(&format!("p{k}"), &p.text).expect("an undamaged trace")
+        };
         let traces: Vec<Trace> = self.processes.iter().enumerate().map(parse).collect();
         replay::<P>(&traces, PRINT).expect("one run")
     }
 
     /// The decision all survivors agree on.
     pub fn decision(&self, case: &str) -> Datum {
-        let decisions: Vec<&Datum> = self.survivors().map(|p| p.decisions.last().unwrap_or(&Datum::NONE)).collect();
+        let decisions: Vec<&Datum> =
+            self.survivors().map(|p| p.decisions.last().unwrap_or(&Datum::NONE)).collect();
         let all: Vec<&Datum> = self.processes.iter().filter_map(|p| p.decisions.last()).collect();
-        assert!(all.iter().all(|d| *d == all[0]), "{case}: agreement, of those killed too: {all:?}");
-        assert!(decisions.iter().all(|d| **d != Datum::NONE), "{case}: every survivor decides: {decisions:?} at {} ms", self.now / MS);
+        assert!(
+            all.iter().all(|d| *d == all[0]),
+            "{case}: agreement, of those killed too: {all:?}"
+        );
+        assert!(
+            decisions.iter().all(|d| **d != Datum::NONE),
+            "{case}: every survivor decides: {decisions:?} at {} ms",
+            self.now / MS
+        );
         all[0].clone()
     }
 

@@ -1,15 +1,17 @@
-//! How much a proof depends on chance: every condition with many seeds of the solver, and with its symbols and hypotheses in many orders.
+//! How much a proof depends on chance: every condition with many seeds of the solver, and with its
+//! symbols and hypotheses in many orders.
 //!
 //! ```text
 //! cargo run --release -p heardof-prove --example seeds -- --seeds 20 --shuffles 20 --limit 300s one_third_rule
 //! ```
 //!
-//! The first run of each condition is the one that ships: seed 0, the order of the text. What it does not prove is reported and left out.
-//! Then all conditions with a seed or an order more, again and again until all are done or the limit is over. Reported are the conditions that
-//! some run did not prove and those that take longest, with their smallest, median and largest time.
+//! The first run of each condition is the one that ships: seed 0, the order of the text. What it
+//! does not prove is reported and left out. Then all conditions with a seed or an order more, again
+//! and again until all are done or the limit is over. Reported are the conditions that some run did
+//! not prove and those that take longest, with their smallest, median and largest time.
 //!
-//! Exit codes: 0 every run proved; 1 one refuted what another proved, so the prover is wrong; 2 usage or environment; 3 a run did not
-//! prove what the first did.
+//! Exit codes: 0 every run proved; 1 one refuted what another proved, so the prover is wrong; 2
+//! usage or environment; 3 a run did not prove what the first did.
 
 mod shuffle;
 
@@ -25,7 +27,8 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-const USAGE: &str = "usage: seeds [--seeds K] [--shuffles K] [--limit TIMEs] [--timeout TIMEs] [--threads K] [--all] [ALGORITHM..]";
+const USAGE: &str = "usage: seeds [--seeds K] [--shuffles K] [--limit TIMEs] [--timeout TIMEs] \
+                     [--threads K] [--all] [ALGORITHM..]";
 
 /// What to run.
 struct Campaign {
@@ -85,12 +88,21 @@ fn main() -> ExitCode {
 
 fn arguments(mut words: impl Iterator<Item = String>) -> Result<Campaign, String> {
     let second = Duration::from_secs(1);
-    let mut campaign =
-        Campaign { seeds: 20, shuffles: 20, limit: 300 * second, timeout: 20 * second, threads: 2, all: false, algorithms: vec![] };
+    let mut campaign = Campaign {
+        seeds: 20,
+        shuffles: 20,
+        limit: 300 * second,
+        timeout: 20 * second,
+        threads: 2,
+        all: false,
+        algorithms: vec![],
+    };
     while let Some(word) = words.next() {
         let mut number = || -> Result<u32, String> {
             let text = words.next().unwrap_or_default();
-            text.trim_end_matches('s').parse().map_err(|_| format!("{word} {text}: expected a number"))
+            text.trim_end_matches('s')
+                .parse()
+                .map_err(|_| format!("{word} {text}: expected a number"))
         };
         match word.as_str() {
             "--seeds" => campaign.seeds = number()?,
@@ -109,14 +121,19 @@ fn arguments(mut words: impl Iterator<Item = String>) -> Result<Campaign, String
 fn run(campaign: &Campaign) -> Result<u8, String> {
     let started = Stopwatch::start();
     let solver = solver::locate(&Choice::Z3).map_err(|e| e.to_string())?;
-    let settings = Settings { solver, seed: 0, timeout: campaign.timeout, threads: campaign.threads };
+    let settings =
+        Settings { solver, seed: 0, timeout: campaign.timeout, threads: campaign.threads };
     let mut rows = rows(campaign, &settings)?;
     let conditions = rows.len();
     rows.retain(|row| !row.proved.is_empty());
     let seconds = started.elapsed().as_secs_f64();
-    println!("{conditions} conditions, {} proved with seed 0 in source order ({seconds:.0} s)", rows.len());
+    println!(
+        "{conditions} conditions, {} proved with seed 0 in source order ({seconds:.0} s)",
+        rows.len()
+    );
     let variants = variants(campaign);
-    let jobs: Vec<(usize, Variant)> = variants.iter().flat_map(|v| (0..rows.len()).map(|k| (k, *v))).collect();
+    let jobs: Vec<(usize, Variant)> =
+        variants.iter().flat_map(|v| (0..rows.len()).map(|k| (k, *v))).collect();
     let varied = Stopwatch::start();
     let found = work(&rows, &jobs, &settings, &|| varied.elapsed() < campaign.limit)?;
     let done = found.len();
@@ -134,21 +151,33 @@ fn run(campaign: &Campaign) -> Result<u8, String> {
 type Found = (usize, Variant, Duration, Verdict);
 
 /// The jobs that can be begun as long as there is time, on as many threads as asked for.
-fn work(rows: &[Row], jobs: &[(usize, Variant)], settings: &Settings, time: &(dyn Fn() -> bool + Sync)) -> Result<Vec<Found>, String> {
+fn work(
+    rows: &[Row],
+    jobs: &[(usize, Variant)],
+    settings: &Settings,
+    time: &(dyn Fn() -> bool + Sync),
+) -> Result<Vec<Found>, String> {
     let next = AtomicUsize::new(0);
     let found: Mutex<Vec<Found>> = Mutex::new(vec![]);
     let worker = || -> Result<(), String> {
         while time() {
             let Some((k, variant)) = jobs.get(next.fetch_add(1, Ordering::Relaxed)) else { break };
             for proof in one(&rows[*k], *variant, settings)? {
-                found.lock().expect("no thread panics while it holds the lock").push((*k, *variant, proof.time, proof.verdict));
+                found.lock().expect("no thread panics while it holds the lock").push((
+                    *k,
+                    *variant,
+                    proof.time,
+                    proof.verdict,
+                ));
             }
         }
         Ok(())
     };
     std::thread::scope(|scope| {
         let workers: Vec<_> = (0..settings.threads).map(|_| scope.spawn(worker)).collect();
-        workers.into_iter().try_for_each(|w| w.join().map_err(|_| "a thread panicked".to_string())?)
+        workers
+            .into_iter()
+            .try_for_each(|w| w.join().map_err(|_| "a thread panicked".to_string())?)
     })?;
     Ok(found.into_inner().expect("as above"))
 }
@@ -165,7 +194,9 @@ fn variants(campaign: &Campaign) -> Vec<Variant> {
 /// All conditions, each after its first run.
 fn rows(campaign: &Campaign, settings: &Settings) -> Result<Vec<Row>, String> {
     let registry = heardof_catalogue::registry();
-    let wanted = |name: &str| campaign.algorithms.is_empty() || campaign.algorithms.iter().any(|a| a == name);
+    let wanted = |name: &str| {
+        campaign.algorithms.is_empty() || campaign.algorithms.iter().any(|a| a == name)
+    };
     let mut rows = vec![];
     for entry in registry.right().filter(|e| wanted(&e.name)) {
         let problem = lower(entry.machine.algorithm());
@@ -179,7 +210,8 @@ fn rows(campaign: &Campaign, settings: &Settings) -> Result<Vec<Row>, String> {
                 uncovered: vec![],
                 ways: Default::default(),
             };
-            let mut row = Row { name, problem: alone, proved: vec![], unknown: vec![], refuted: vec![] };
+            let mut row =
+                Row { name, problem: alone, proved: vec![], unknown: vec![], refuted: vec![] };
             match proof.verdict {
                 Verdict::Proved(_) => row.proved.push(proof.time),
                 Verdict::Refuted(_) => println!("not proved: {}: refuted", row.name),
@@ -195,7 +227,9 @@ fn rows(campaign: &Campaign, settings: &Settings) -> Result<Vec<Row>, String> {
 fn one(row: &Row, variant: Variant, settings: &Settings) -> Result<Vec<Proof>, String> {
     let (problem, seed) = match variant {
         Variant::Seed(seed) => (row.problem.clone(), seed),
-        Variant::Order(k) => (shuffled(&row.problem, &row.problem.conditions[0], &mut Chance(u64::from(k))), 0),
+        Variant::Order(k) => {
+            (shuffled(&row.problem, &row.problem.conditions[0], &mut Chance(u64::from(k))), 0)
+        }
     };
     let settings = Settings { seed, threads: 1, ..settings.clone() };
     prove(&problem, &settings, &|_| {}).map_err(|e| e.to_string())
@@ -208,19 +242,31 @@ const SHOWN: usize = 12;
 fn report(campaign: &Campaign, rows: &[Row]) -> u8 {
     let mut order: Vec<&Row> = rows.iter().collect();
     let longest = |row: &Row| row.proved.iter().max().copied().unwrap_or_default();
-    order.sort_by_key(|row| std::cmp::Reverse((row.refuted.len() + row.unknown.len(), longest(row))));
-    let shown = if campaign.all { order.len() } else { SHOWN.max(order.iter().filter(|r| r.proved.len() < r.runs()).count()) };
+    order.sort_by_key(|row| {
+        std::cmp::Reverse((row.refuted.len() + row.unknown.len(), longest(row)))
+    });
+    let shown = if campaign.all {
+        order.len()
+    } else {
+        SHOWN.max(order.iter().filter(|r| r.proved.len() < r.runs()).count())
+    };
     println!("\nruns  unknown  refuted  min s  median s  max s  max/min  condition");
     for row in order.iter().take(shown) {
         println!("{}", row.line());
-        let others: Vec<&str> = row.unknown.iter().chain(&row.refuted).map(String::as_str).collect();
+        let others: Vec<&str> =
+            row.unknown.iter().chain(&row.refuted).map(String::as_str).collect();
         if !others.is_empty() {
             println!("      not proved with {}", others.join(", "));
         }
     }
     let sum = |of: &dyn Fn(&Row) -> usize| rows.iter().map(of).sum::<usize>();
-    let (runs, unknown, refuted) = (sum(&|r| r.runs()), sum(&|r| r.unknown.len()), sum(&|r| r.refuted.len()));
-    println!("\n{runs} runs of {} conditions: {} proved, {unknown} unknown, {refuted} refuted", rows.len(), runs - unknown - refuted);
+    let (runs, unknown, refuted) =
+        (sum(&|r| r.runs()), sum(&|r| r.unknown.len()), sum(&|r| r.refuted.len()));
+    println!(
+        "\n{runs} runs of {} conditions: {} proved, {unknown} unknown, {refuted} refuted",
+        rows.len(),
+        runs - unknown - refuted
+    );
     match (refuted, unknown) {
         (0, 0) => 0,
         (0, _) => 3,
@@ -239,6 +285,9 @@ impl Row {
         let (min, median, max) = (times[0], times[times.len() / 2], times[times.len() - 1]);
         let (runs, unknown, refuted) = (self.runs(), self.unknown.len(), self.refuted.len());
         let spread = max / min.max(0.001);
-        format!("{runs:4}  {unknown:7}  {refuted:7}  {min:5.2}  {median:8.2}  {max:5.2}  {spread:7.1}  {}", self.name)
+        format!(
+            "{runs:4}  {unknown:7}  {refuted:7}  {min:5.2}  {median:8.2}  {max:5.2}  {spread:7.1}  {}",
+            self.name
+        )
     }
 }

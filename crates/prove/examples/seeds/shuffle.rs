@@ -1,7 +1,8 @@
-//! The same condition in another order: symbols are declared and hypotheses stand in a random order, and terms are numbered anew.
+//! The same condition in another order: symbols are declared and hypotheses stand in a random
+//! order, and terms are numbered anew.
 //!
-//! Nothing that a proof may depend on changes; what an attempt tries first does. (Equations are written with the older term first, so some
-//! are turned round as well.)
+//! Nothing that a proof may depend on changes; what an attempt tries first does. (Equations are
+//! written with the older term first, so some are turned round as well.)
 
 use heardof_prove::canonical::text;
 use heardof_prove::condition::{Condition, ConditionKind, Problem};
@@ -29,12 +30,23 @@ impl Chance {
 
 /// A condition of `problem` by itself, in a random order.
 pub fn shuffled(problem: &Problem, condition: &Condition, chance: &mut Chance) -> Problem {
-    let mut copy =
-        Copy { old: &problem.terms, new: Terms::default(), symbols: BTreeMap::new(), variables: BTreeMap::new(), memo: BTreeMap::new() };
+    let mut copy = Copy {
+        old: &problem.terms,
+        new: Terms::default(),
+        symbols: BTreeMap::new(),
+        variables: BTreeMap::new(),
+        memo: BTreeMap::new(),
+    };
     copy.declare(chance);
     let condition = copy.condition(condition, chance);
     copy.check();
-    Problem { terms: copy.new, conditions: vec![condition], assumed: vec![], uncovered: vec![], ways: Default::default() }
+    Problem {
+        terms: copy.new,
+        conditions: vec![condition],
+        assumed: vec![],
+        uncovered: vec![],
+        ways: Default::default(),
+    }
 }
 
 struct Copy<'a> {
@@ -55,8 +67,13 @@ impl Copy<'_> {
         chance.shuffle(&mut symbols);
         for fun in symbols {
             let symbol = self.old.symbol(fun);
-            let copy = self.new.declare(&symbol.name, &symbol.arguments, symbol.result, symbol.role);
-            assert_eq!(self.new.symbol(copy).name, symbol.name, "names are unique, so none is changed");
+            let copy =
+                self.new.declare(&symbol.name, &symbol.arguments, symbol.result, symbol.role);
+            assert_eq!(
+                self.new.symbol(copy).name,
+                symbol.name,
+                "names are unique, so none is changed"
+            );
             self.symbols.insert(fun, copy);
         }
     }
@@ -72,10 +89,15 @@ impl Copy<'_> {
         condition
     }
 
-    /// A copy that says something else would prove something else: it has the same nodes, though equations may be turned round.
+    /// A copy that says something else would prove something else: it has the same nodes, though
+    /// equations may be turned round.
     fn check(&self) {
         for (old, new) in self.memo.iter().filter(|(old, _)| self.old.free(**old).is_empty()) {
-            assert_eq!(nodes(self.old, *old), nodes(&self.new, *new), "an order changes no formula");
+            assert_eq!(
+                nodes(self.old, *old),
+                nodes(&self.new, *new),
+                "an order changes no formula"
+            );
         }
     }
 
@@ -116,11 +138,18 @@ impl Copy<'_> {
 
 /// The nodes of a formula, sorted, without the numbers that say how they hang together.
 fn nodes(terms: &Terms, formula: Term) -> Vec<String> {
-    let alone =
-        Condition { name: String::new(), kind: ConditionKind::Property, hypotheses: vec![], goal: formula, steps: vec![], missing: vec![] };
+    let alone = Condition {
+        name: String::new(),
+        kind: ConditionKind::Property,
+        hypotheses: vec![],
+        goal: formula,
+        steps: vec![],
+        missing: vec![],
+    };
     let is_name = |word: &&str| word.parse::<u64>().is_err();
     let text = text(terms, &alone);
-    let mut lines: Vec<String> = text.lines().map(|l| l.split(' ').filter(is_name).collect::<Vec<_>>().join(" ")).collect();
+    let mut lines: Vec<String> =
+        text.lines().map(|l| l.split(' ').filter(is_name).collect::<Vec<_>>().join(" ")).collect();
     lines.sort();
     lines
 }

@@ -14,7 +14,8 @@ use heardof_core::machine::{Stuck, Subject};
 use heardof_core::{Datum, Pid, Progress};
 use std::collections::BTreeMap;
 
-/// With larger numbers in states or in the source, an overflow may be one of 64 bits, which the prover assumes not to happen.
+/// With larger numbers in states or in the source, an overflow may be one of 64 bits, which the
+/// prover assumes not to happen.
 const SMALL_NUMBER: u64 = 1 << 10;
 
 /// A comparison without a disagreement.
@@ -58,29 +59,63 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
         evaluator: &'c mut Evaluator<'a>,
         sampler: Option<&'c mut Sampler<'s>>,
     ) -> Self {
-        Comparer { plan: evaluator.plan, run, universe, evaluator, sampler, results: BTreeMap::new() }
+        Comparer {
+            plan: evaluator.plan,
+            run,
+            universe,
+            evaluator,
+            sampler,
+            results: BTreeMap::new(),
+        }
     }
 
-    /// The comparisons of an item when the state at `offset` is copy 0. There are none if the item does not apply there.
-    pub(super) fn compare(&mut self, item: &Item<'_>, offset: usize) -> Result<Vec<Outcome>, Box<Disagreement>> {
+    /// The comparisons of an item when the state at `offset` is copy 0. There are none if the item
+    /// does not apply there.
+    pub(super) fn compare(
+        &mut self,
+        item: &Item<'_>,
+        offset: usize,
+    ) -> Result<Vec<Outcome>, Box<Disagreement>> {
         let window = Window { run: self.run, universe: self.universe, offset, result: None };
         let length = self.run.rounds_per_phase();
         let position = window.round() % length;
-        let failure = self.run.failure.as_ref().filter(|failure| Some(failure.source) == item.source && failure.offset == offset);
+        let failure = self
+            .run
+            .failure
+            .as_ref()
+            .filter(|failure| Some(failure.source) == item.source && failure.offset == offset);
         let compared = match (item.source, failure) {
             (_, Some(failure)) => vec![self.undefined(item, &window, &failure.stuck)],
-            (Some(Source::Init), _) if offset == 0 && !self.run.first.is_empty() => self.init(item, &window),
+            (Some(Source::Init), _) if offset == 0 && !self.run.first.is_empty() => {
+                self.init(item, &window)
+            }
             _ if window.system(*item.copies.end()).is_err() => vec![],
             (None, _) => vec![self.fact(item, &window)],
-            (Some(Source::RoundNumber { round }), _) if round == position => vec![self.fact(item, &window)],
-            (Some(Source::Round { round, step }), _) if round == (position + step) % length => self.round(item, &window, step),
-            (Some(Source::Unblocked { round, waiting }), _) if round == position => vec![self.unblocked(item, &window, round, waiting)],
+            (Some(Source::RoundNumber { round }), _) if round == position => {
+                vec![self.fact(item, &window)]
+            }
+            (Some(Source::Round { round, step }), _) if round == (position + step) % length => {
+                self.round(item, &window, step)
+            }
+            (Some(Source::Unblocked { round, waiting }), _) if round == position => {
+                vec![self.unblocked(item, &window, round, waiting)]
+            }
             (Some(Source::Spec { spec, when }), _) => vec![self.spec(item, &window, spec, when)],
-            (Some(Source::Signatures(carrier)), _) => Pid::all(self.run.n).map(|p| self.signatures(item, &window, carrier, p)).collect(),
+            (Some(Source::Signatures(carrier)), _) => {
+                Pid::all(self.run.n).map(|p| self.signatures(item, &window, carrier, p)).collect()
+            }
             // The evaluator is not stuck, so the obligations exclude nothing that they must.
             (Some(Source::Halted), _) => vec![window.step(0).map(|_| true).map_err(Problem::from)],
             (Some(Source::Coordinator), _) => vec![Ok(true)],
-            (Some(Source::Init | Source::RoundNumber { .. } | Source::Round { .. } | Source::Unblocked { .. }), _) => vec![],
+            (
+                Some(
+                    Source::Init
+                    | Source::RoundNumber { .. }
+                    | Source::Round { .. }
+                    | Source::Unblocked { .. },
+                ),
+                _,
+            ) => vec![],
         };
         let outcome = |compared| match compared {
             Ok(truth) => Some(Ok(Outcome::Agreed(truth))),
@@ -99,7 +134,12 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
     }
 
     /// A fact holds for each process, with some values of the auxiliary symbols.
-    fn satisfiable(&mut self, item: &Item<'_>, window: &Window<'_>, (name, fact): (&str, &Term)) -> Result<(), Problem> {
+    fn satisfiable(
+        &mut self,
+        item: &Item<'_>,
+        window: &Window<'_>,
+        (name, fact): (&str, &Term),
+    ) -> Result<(), Problem> {
         for p in Pid::all(self.run.n) {
             let goal = self.instance(fact, p);
             let is_closed = goal.bound.is_empty();
@@ -117,7 +157,11 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
     fn instance<'g>(&self, formula: &'g Term, p: Pid) -> Goal<'g> {
         let terms = self.plan.terms;
         let bound = match terms.node(*formula) {
-            TermNode::Forall(variables, _) if terms.variable_sort(variables[0]) == Sort::Process => vec![(variables[0], p.index() as i64)],
+            TermNode::Forall(variables, _)
+                if terms.variable_sort(variables[0]) == Sort::Process =>
+            {
+                vec![(variables[0], p.index() as i64)]
+            }
             _ => vec![],
         };
         Goal { formulas: std::slice::from_ref(formula), bound, wanted: true }
@@ -135,7 +179,11 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
     fn round(&mut self, item: &Item<'_>, window: &Window<'c>, index: usize) -> Vec<Compared> {
         let Ok(step) = window.step(index) else { return vec![] };
         let mut compared = vec![];
-        let stuck = step.mailboxes.as_ref().err().or_else(|| step.updates.iter().find_map(|update| update.as_ref().err()));
+        let stuck = step
+            .mailboxes
+            .as_ref()
+            .err()
+            .or_else(|| step.updates.iter().find_map(|update| update.as_ref().err()));
         compared.extend(stuck.map(|stuck| self.undefined(item, window, stuck)));
         for (p, update) in Pid::all(self.run.n).zip(&step.updates) {
             if let Ok(update) = update {
@@ -145,12 +193,22 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
         compared
     }
 
-    /// The formulas allow the state of `p` in `result`, which is a copy and its states. If asked for, they also reject another state.
-    fn transition(&mut self, item: &Item<'_>, window: &Window<'_>, result: (usize, &[Datum]), p: Pid, update: &Update) -> Vec<Compared> {
+    /// The formulas allow the state of `p` in `result`, which is a copy and its states. If asked
+    /// for, they also reject another state.
+    fn transition(
+        &mut self,
+        item: &Item<'_>,
+        window: &Window<'_>,
+        result: (usize, &[Datum]),
+        p: Pid,
+        update: &Update,
+    ) -> Vec<Compared> {
         let taken = Window { result: Some(result), ..*window };
         let mut compared = vec![match self.allows(item, &taken, p) {
             Ok(true) => Ok(true),
-            Ok(false) => self.axioms(item, &taken).and_then(|()| self.differs(item, &taken, Mismatch::ExcludesStep(p))),
+            Ok(false) => self
+                .axioms(item, &taken)
+                .and_then(|()| self.differs(item, &taken, Mismatch::ExcludesStep(p))),
             Err(obstacle) => Err(obstacle.into()),
         }];
         if let Some(sampler) = self.sampler.as_mut().filter(|_| update.is_complete) {
@@ -167,28 +225,49 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
         compared
     }
 
-    /// All axioms are included, also those of symbols that the step of `p` does not read: a condition assumes them anyway.
+    /// All axioms are included, also those of symbols that the step of `p` does not read: a
+    /// condition assumes them anyway.
     fn allows(&mut self, item: &Item<'_>, window: &Window<'_>, p: Pid) -> Result<bool, Obstacle> {
-        let formulas = item.axioms.iter().map(|axiom| &axiom.formula).chain(item.conjunctions.iter().flatten());
+        let formulas = item
+            .axioms
+            .iter()
+            .map(|axiom| &axiom.formula)
+            .chain(item.conjunctions.iter().flatten());
         let goals: Vec<Goal<'_>> = formulas.map(|formula| self.instance(formula, p)).collect();
         self.evaluator.has_witness(window, &goals)
     }
 
     /// Each axiom of a step is satisfiable by itself.
     fn axioms(&mut self, item: &Item<'_>, window: &Window<'_>) -> Result<(), Problem> {
-        item.axioms.iter().try_for_each(|axiom| self.satisfiable(item, window, (&axiom.label, &axiom.formula)))
+        item.axioms
+            .iter()
+            .try_for_each(|axiom| self.satisfiable(item, window, (&axiom.label, &axiom.formula)))
     }
 
-    fn unblocked(&mut self, item: &Item<'_>, window: &Window<'_>, round: usize, waiting: Waiting) -> Compared {
+    fn unblocked(
+        &mut self,
+        item: &Item<'_>,
+        window: &Window<'_>,
+        round: usize,
+        waiting: Waiting,
+    ) -> Compared {
         let (system, step) = (window.system(0)?, window.step(0)?);
         // If `send` is stuck, the round's own item checks the obligations.
         let mailboxes = step.mailboxes.as_ref().map_err(|_| Obstacle::NotReached)?;
         let waits = |p: &Pid| {
-            let progress = self.run.machine.ready(round, &system.now[p.index()], &mailboxes[p.index()], &self.run.moment(step, *p))?;
+            let progress = self.run.machine.ready(
+                round,
+                &system.now[p.index()],
+                &mailboxes[p.index()],
+                &self.run.moment(step, *p),
+            )?;
             let heard = &step.ho.heard[p.index()];
             Ok(match progress {
                 Progress::Block => true,
-                Progress::Sync(count) => waiting == Waiting::BlockOrSync && heard.len() + usize::from(!heard.contains(p)) < count,
+                Progress::Sync(count) => {
+                    waiting == Waiting::BlockOrSync
+                        && heard.len() + usize::from(!heard.contains(p)) < count
+                }
                 Progress::GoAhead | Progress::Deadline => false,
             })
         };
@@ -196,8 +275,15 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
         self.predicate(item, window, waiting.map(|each| !each.contains(&true)))
     }
 
-    /// The formula about what `p` holds or receives is true exactly if the signatures in that are valid.
-    fn signatures(&mut self, item: &Item<'_>, window: &Window<'_>, carrier: Carrier, p: Pid) -> Compared {
+    /// The formula about what `p` holds or receives is true exactly if the signatures in that are
+    /// valid.
+    fn signatures(
+        &mut self,
+        item: &Item<'_>,
+        window: &Window<'_>,
+        carrier: Carrier,
+        p: Pid,
+    ) -> Compared {
         let (run, algorithm) = (self.run, self.plan.algorithm);
         let wanted = match carrier {
             Carrier::State { copy, field } => {
@@ -211,11 +297,19 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
                     return Err(Obstacle::NotReached.into());
                 }
                 let forgers = step.ho.heard[p.index()].intersection(&run.byzantine);
-                forgers.all(|q| knowledge.admits(&algorithm.rounds[round].message, &step.forged[p.index()][q.index()]))
+                forgers.all(|q| {
+                    knowledge.admits(
+                        &algorithm.rounds[round].message,
+                        &step.forged[p.index()][q.index()],
+                    )
+                })
             }
         };
         for formula in item.conjunctions.iter().flatten() {
-            if !self.evaluator.has_witness(window, &[Goal { wanted, ..self.instance(formula, p) }])? {
+            if !self
+                .evaluator
+                .has_witness(window, &[Goal { wanted, ..self.instance(formula, p) }])?
+            {
                 return Err(disagreement(&item.name, item, window, Mismatch::Value(wanted)));
             }
         }
@@ -234,11 +328,16 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
             Speaks::State => Subject::State(window.system(first.copy)?),
             Speaks::Step => Subject::Step(window.system(first.copy)?, window.system(last.copy)?),
             Speaks::Heard => Subject::Heard(&window.step(first.copy)?.ho),
-            Speaks::StateHeard => Subject::StateHeard(window.system(first.copy)?, &window.step(first.copy)?.ho),
+            Speaks::StateHeard => {
+                Subject::StateHeard(window.system(first.copy)?, &window.step(first.copy)?.ho)
+            }
             Speaks::Size => Subject::Size(self.run.n, &self.run.parameters),
             Speaks::HeardTwice => return Err(Obstacle::Unsupported.into()),
         };
-        let result = self.results.entry((spec, window.offset + first.copy)).or_insert_with(|| self.run.machine.holds(spec, subject));
+        let result = self
+            .results
+            .entry((spec, window.offset + first.copy))
+            .or_insert_with(|| self.run.machine.holds(spec, subject));
         let result = result.clone();
         self.predicate(item, window, result)
     }
@@ -247,11 +346,17 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
     fn is_at(&self, window: &Window<'_>, place: Place) -> Result<bool, Obstacle> {
         let (system, length) = (window.system(place.copy)?, self.run.rounds_per_phase());
         let is_start = system.round == 0 && system.kernel.len() == self.run.n;
-        Ok(system.round / length == window.round() / length + place.phases && (is_start || !place.start))
+        Ok(system.round / length == window.round() / length + place.phases
+            && (is_start || !place.start))
     }
 
     /// Each translation has the value that the evaluator has computed.
-    fn predicate(&mut self, item: &Item<'_>, window: &Window<'_>, result: Result<bool, Stuck>) -> Compared {
+    fn predicate(
+        &mut self,
+        item: &Item<'_>,
+        window: &Window<'_>,
+        result: Result<bool, Stuck>,
+    ) -> Compared {
         let wanted = match result {
             Ok(wanted) => wanted,
             Err(stuck) => return self.undefined(item, window, &stuck),
@@ -264,7 +369,8 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
         Ok(wanted)
     }
 
-    /// The evaluator is stuck, so an obligation must be false. The axioms must not prove it by a contradiction.
+    /// The evaluator is stuck, so an obligation must be false. The axioms must not prove it by a
+    /// contradiction.
     fn undefined(&mut self, item: &Item<'_>, window: &Window<'_>, stuck: &Stuck) -> Compared {
         if matches!(stuck, Stuck::Native(_) | Stuck::Sort(_)) {
             return Err(Obstacle::Unsupported.into());
@@ -279,8 +385,9 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
         Err(disagreement(&item.name, item, window, Mismatch::Stuck(stuck.clone())))
     }
 
-    /// The formula and the evaluator differ. That is no defect where a rotation is outside its domain: the evaluator then continues with a
-    /// process that does not exist, and the obligation about the ring is false.
+    /// The formula and the evaluator differ. That is no defect where a rotation is outside its
+    /// domain: the evaluator then continues with a process that does not exist, and the obligation
+    /// about the ring is false.
     fn differs(&mut self, item: &Item<'_>, window: &Window<'_>, mismatch: Mismatch) -> Compared {
         if self.plan.has_rings && self.violates_obligation(item, window)? {
             return Err(Obstacle::Undefined.into());
@@ -288,16 +395,33 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
         Err(disagreement(&item.name, item, window, mismatch))
     }
 
-    fn violates_obligation(&mut self, item: &Item<'_>, window: &Window<'_>) -> Result<bool, Obstacle> {
-        self.evaluator.has_witness(window, &[Goal { formulas: &item.obligations, bound: vec![], wanted: false }])
+    fn violates_obligation(
+        &mut self,
+        item: &Item<'_>,
+        window: &Window<'_>,
+    ) -> Result<bool, Obstacle> {
+        self.evaluator.has_witness(
+            window,
+            &[Goal { formulas: &item.obligations, bound: vec![], wanted: false }],
+        )
     }
 
     fn has_large_numbers(&self) -> bool {
-        self.run.largest_number().max(self.plan.literals.last().copied().unwrap_or(0)) > SMALL_NUMBER
+        self.run.largest_number().max(self.plan.literals.last().copied().unwrap_or(0))
+            > SMALL_NUMBER
     }
 }
 
-fn disagreement(formula: &str, item: &Item<'_>, window: &Window<'_>, mismatch: Mismatch) -> Problem {
+fn disagreement(
+    formula: &str,
+    item: &Item<'_>,
+    window: &Window<'_>,
+    mismatch: Mismatch,
+) -> Problem {
     let execution = window.describe(item.copies.clone());
-    Problem::Disagreement(Box::new(Disagreement { formula: formula.to_string(), mismatch, execution }))
+    Problem::Disagreement(Box::new(Disagreement {
+        formula: formula.to_string(),
+        mismatch,
+        execution,
+    }))
 }

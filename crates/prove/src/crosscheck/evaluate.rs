@@ -1,14 +1,18 @@
-//! Evaluates terms in a [`Window`], given the values that the search has chosen for auxiliary symbols.
+//! Evaluates terms in a [`Window`], given the values that the search has chosen for auxiliary
+//! symbols.
 //!
-//! A variable over numbers takes the numbers in the states, one that occurs nowhere, and every value that the evaluation equates it with.
-//! That decides the quantifiers that the lowering produces, which range over the phases so far, the values in states or messages, or the
-//! elements of a finite set. `finite::evaluate` decides more formulas, but needs complete tables and tries whole intervals.
+//! A variable over numbers takes the numbers in the states, one that occurs nowhere, and every
+//! value that the evaluation equates it with. That decides the quantifiers that the lowering
+//! produces, which range over the phases so far, the values in states or messages, or the elements
+//! of a finite set. `finite::evaluate` decides more formulas, but needs complete tables and tries
+//! whole intervals.
 //!
-//! In an algorithm with collections, a variable that its quantifier bounds on both sides takes exactly that [`Interval`]. Any other also
-//! takes the small numbers up to those that it is compared with.
+//! In an algorithm with collections, a variable that its quantifier bounds on both sides takes
+//! exactly that [`Interval`]. Any other also takes the small numbers up to those that it is
+//! compared with.
 //!
-//! Comparisons also suggest values for the auxiliary symbols in them, and each result records the choices that it depends on. The search
-//! in `witness` uses both.
+//! Comparisons also suggest values for the auxiliary symbols in them, and each result records the
+//! choices that it depends on. The search in `witness` uses both.
 
 use super::Obstacle;
 use super::interval::{Interval, Sum};
@@ -102,7 +106,8 @@ pub(super) struct Evaluator<'a> {
     intervals: BTreeMap<(Var, Term, bool), Rc<Interval>>,
     /// With collections: the numbers of the window's result, which the universe lacks.
     pub(super) of_result: Vec<i64>,
-    /// With collections: the values that variables over numbers have taken. A chosen place or key is one of them.
+    /// With collections: the values that variables over numbers have taken. A chosen place or key
+    /// is one of them.
     pub(super) visited: Vec<i64>,
     /// The sets of numbers; the value of one is its index.
     sets: Vec<Vec<i64>>,
@@ -110,7 +115,8 @@ pub(super) struct Evaluator<'a> {
     pub(super) choices: Vec<Choice>,
     /// The choices that the current result depends on.
     pub(super) depends_on: Choices,
-    /// A logical clock. A memo is valid if it is newer than the window, and than the variables and choices that it depends on.
+    /// A logical clock. A memo is valid if it is newer than the window, and than the variables and
+    /// choices that it depends on.
     time: u64,
     window_time: u64,
     choice_time: u64,
@@ -162,14 +168,24 @@ impl<'a> Evaluator<'a> {
         self.time
     }
 
-    /// Whether all formulas hold. If one is universal, `bound` gives values to some of its outermost variables.
-    pub(super) fn all_hold(&mut self, window: &Window<'_>, formulas: &[Term], bound: &[(Var, i64)]) -> Evaluated<bool> {
+    /// Whether all formulas hold. If one is universal, `bound` gives values to some of its
+    /// outermost variables.
+    pub(super) fn all_hold(
+        &mut self,
+        window: &Window<'_>,
+        formulas: &[Term],
+        bound: &[(Var, i64)],
+    ) -> Evaluated<bool> {
         self.depends_on = 0;
         self.ranges.clear();
         bound.iter().for_each(|(variable, value)| self.bind(*variable, *value));
         let fails = |this: &mut Self, formula: Term| match this.terms.node(formula) {
             TermNode::Forall(variables, body) if !bound.is_empty() => {
-                let rest: Vec<Var> = variables.iter().copied().filter(|v| bound.iter().all(|(given, _)| given != v)).collect();
+                let rest: Vec<Var> = variables
+                    .iter()
+                    .copied()
+                    .filter(|v| bound.iter().all(|(given, _)| given != v))
+                    .collect();
                 this.exists(window, &rest, *body, false)
             }
             _ => Ok(!this.truth(window, formula)?),
@@ -187,7 +203,11 @@ impl<'a> Evaluator<'a> {
     }
 
     /// Whether some item passes the test. If one does, the result depends only on that one.
-    fn any<T>(&mut self, items: impl Iterator<Item = T>, mut test: impl FnMut(&mut Self, T) -> Evaluated<bool>) -> Evaluated<bool> {
+    fn any<T>(
+        &mut self,
+        items: impl Iterator<Item = T>,
+        mut test: impl FnMut(&mut Self, T) -> Evaluated<bool>,
+    ) -> Evaluated<bool> {
         let (outer, mut all) = (self.depends_on, 0);
         for item in items {
             self.depends_on = 0;
@@ -214,11 +234,15 @@ impl<'a> Evaluator<'a> {
         match node {
             TermNode::Bool(truth) => return Ok((*truth).into()),
             TermNode::Int(k) => return Ok(*k),
-            TermNode::Var(variable) => return Ok(self.binding(*variable).ok_or(Obstacle::Unsupported)?.value),
+            TermNode::Var(variable) => {
+                return Ok(self.binding(*variable).ok_or(Obstacle::Unsupported)?.value);
+            }
             _ => {}
         }
         let memo = self.memo[term.0 as usize];
-        let is_older = |variable: &Var| self.binding(*variable).is_some_and(|binding| binding.time <= memo.time);
+        let is_older = |variable: &Var| {
+            self.binding(*variable).is_some_and(|binding| binding.time <= memo.time)
+        };
         if memo.time >= self.window_time
             && (memo.depends_on == 0 || memo.time >= self.choice_time)
             && self.terms.free(term).iter().all(is_older)
@@ -235,27 +259,41 @@ impl<'a> Evaluator<'a> {
 
     fn compute(&mut self, window: &Window<'_>, node: &'a TermNode) -> Evaluated<i64> {
         let truth = match node {
-            TermNode::Bool(_) | TermNode::Int(_) | TermNode::Var(_) => unreachable!("`value` evaluates leaves"),
+            TermNode::Bool(_) | TermNode::Int(_) | TermNode::Var(_) => {
+                unreachable!("`value` evaluates leaves")
+            }
             TermNode::App(fun, arguments) => return self.apply(window, *fun, arguments),
             TermNode::Ite(condition, a, b) => {
                 let taken = if self.truth(window, *condition)? { a } else { b };
                 return self.value(window, *taken);
             }
             TermNode::Add(parts) => {
-                return parts
-                    .iter()
-                    .try_fold(0i64, |sum, part| Ok(sum.checked_add(self.value(window, *part)?).ok_or(Obstacle::Overflow)?));
+                return parts.iter().try_fold(0i64, |sum, part| {
+                    Ok(sum.checked_add(self.value(window, *part)?).ok_or(Obstacle::Overflow)?)
+                });
             }
-            TermNode::Mul(k, a) => return Ok(k.checked_mul(self.value(window, *a)?).ok_or(Obstacle::Overflow)?),
-            TermNode::Comprehension(variable, body) => return self.comprehension(window, *variable, *body),
+            TermNode::Mul(k, a) => {
+                return Ok(k.checked_mul(self.value(window, *a)?).ok_or(Obstacle::Overflow)?);
+            }
+            TermNode::Comprehension(variable, body) => {
+                return self.comprehension(window, *variable, *body);
+            }
             TermNode::Card(set) => {
                 let value = self.value(window, *set)?;
                 let is_mask = self.terms.sort(*set) == Sort::ProcessSet;
-                return Ok(if is_mask { value.count_ones().into() } else { self.sets[value as usize].len() as i64 });
+                return Ok(if is_mask {
+                    value.count_ones().into()
+                } else {
+                    self.sets[value as usize].len() as i64
+                });
             }
             TermNode::Not(a) => !self.truth(window, *a)?,
-            TermNode::And(parts) => !self.any(parts.iter(), |this, part| Ok(!this.truth(window, *part)?))?,
-            TermNode::Or(parts) => self.any(parts.iter(), |this, part| this.truth(window, *part))?,
+            TermNode::And(parts) => {
+                !self.any(parts.iter(), |this, part| Ok(!this.truth(window, *part)?))?
+            }
+            TermNode::Or(parts) => {
+                self.any(parts.iter(), |this, part| this.truth(window, *part))?
+            }
             TermNode::Eq(a, b) => {
                 let (x, y) = (self.value(window, *a)?, self.value(window, *b)?);
                 if x != y && self.terms.sort(*a).is_number() {
@@ -270,7 +308,9 @@ impl<'a> Evaluator<'a> {
                 let (x, y) = (self.value(window, *a)?, self.value(window, *b)?);
                 // `k·q ≤ a` suggests the quotient.
                 match *self.terms.node(*a) {
-                    TermNode::Mul(k @ 1.., factor) => self.suggest(window, factor, y.div_euclid(k))?,
+                    TermNode::Mul(k @ 1.., factor) => {
+                        self.suggest(window, factor, y.div_euclid(k))?
+                    }
                     _ => self.suggest(window, *a, y)?,
                 }
                 self.compared(*a, (*b, y));
@@ -294,12 +334,18 @@ impl<'a> Evaluator<'a> {
     fn apply(&mut self, window: &Window<'_>, fun: Fun, arguments: &[Term]) -> Evaluated<i64> {
         let arguments = self.arguments(window, arguments)?;
         let symbol = (fun, self.terms.symbol(fun).result);
-        match self.plan.meaning(fun).map_or(Ok(Reading::Open), |meaning| window.read(symbol, meaning, &arguments))? {
+        match self
+            .plan
+            .meaning(fun)
+            .map_or(Ok(Reading::Open), |meaning| window.read(symbol, meaning, &arguments))?
+        {
             Reading::Scalar(value) => Ok(value),
             Reading::Set(elements) => Ok(self.set(elements)),
             Reading::Open => {
                 let cell = Cell { fun, arguments };
-                let Some(level) = self.choices.iter().position(|choice| choice.cell == cell) else { return Err(Interrupt::Unchosen(cell)) };
+                let Some(level) = self.choices.iter().position(|choice| choice.cell == cell) else {
+                    return Err(Interrupt::Unchosen(cell));
+                };
                 self.depends_on |= 1 << level;
                 Ok(self.choices[level].value)
             }
@@ -320,21 +366,30 @@ impl<'a> Evaluator<'a> {
             return Ok(value >> member & 1 == 1);
         }
         if let Some(range) = self.range_of(element, set) {
-            self.sets[value as usize].iter().for_each(|member| add(&mut self.ranges[range].values, *member));
+            self.sets[value as usize]
+                .iter()
+                .for_each(|member| add(&mut self.ranges[range].values, *member));
         }
         if let Some(level) = self.choice_of(window, element)? {
-            self.sets[value as usize].iter().for_each(|member| add(&mut self.choices[level].candidates, *member));
+            self.sets[value as usize]
+                .iter()
+                .for_each(|member| add(&mut self.choices[level].candidates, *member));
         }
         Ok(self.sets[value as usize].binary_search(&member).is_ok())
     }
 
     /// All values of a sort that has few.
-    pub(super) fn domain(window: &Window<'_>, sort: Sort) -> Result<std::ops::Range<i64>, Obstacle> {
+    pub(super) fn domain(
+        window: &Window<'_>,
+        sort: Sort,
+    ) -> Result<std::ops::Range<i64>, Obstacle> {
         match sort {
             Sort::Bool => Ok(0..2),
             Sort::Process => Ok(0..window.run.n as i64),
             Sort::ProcessSet => Ok(0..1 << window.run.n),
-            Sort::Opaque(_) if !window.universe.elements.is_empty() => Ok(0..window.universe.elements.len() as i64),
+            Sort::Opaque(_) if !window.universe.elements.is_empty() => {
+                Ok(0..window.universe.elements.len() as i64)
+            }
             _ => Err(Obstacle::Unsupported),
         }
     }
@@ -370,7 +425,8 @@ impl<'a> Evaluator<'a> {
             self.depends_on |= of_interval;
             found
         } else if sort.is_number() {
-            let known = if sort == Sort::Time { &window.universe.phases } else { &window.universe.numbers };
+            let known =
+                if sort == Sort::Time { &window.universe.phases } else { &window.universe.numbers };
             let mut values = known.clone();
             self.of_result.iter().for_each(|value| add(&mut values, *value));
             add(&mut values, UNUSED_NUMBER);
@@ -396,33 +452,60 @@ impl<'a> Evaluator<'a> {
         Ok(found)
     }
 
-    /// The only values of a variable for which the body can have the wanted truth value, if it shows them.
-    fn interval(&mut self, window: &Window<'_>, variable: Var, body: Body<'_>) -> Evaluated<Option<RangeInclusive<i64>>> {
+    /// The only values of a variable for which the body can have the wanted truth value, if it
+    /// shows them.
+    fn interval(
+        &mut self,
+        window: &Window<'_>,
+        variable: Var,
+        body: Body<'_>,
+    ) -> Evaluated<Option<RangeInclusive<i64>>> {
         let Body { later, formula, wanted } = body;
         let of = || Rc::new(Interval::of(self.terms, variable, later, formula, wanted));
-        let interval = Rc::clone(self.intervals.entry((variable, formula, wanted)).or_insert_with(of));
+        let interval =
+            Rc::clone(self.intervals.entry((variable, formula, wanted)).or_insert_with(of));
         if interval.least.is_empty() || interval.most.is_empty() {
             return Ok(None);
         }
-        if self.any(interval.premises.iter(), |this, (premise, truth)| Ok(this.truth(window, *premise)? != *truth))? {
+        if self.any(interval.premises.iter(), |this, (premise, truth)| {
+            Ok(this.truth(window, *premise)? != *truth)
+        })? {
             return Ok(Some(RangeInclusive::new(1, 0)));
         }
-        let least = interval.least.iter().try_fold(i64::MIN, |least, sum| self.sum(window, sum).map(|value| least.max(value)))?;
-        let most = interval.most.iter().try_fold(i64::MAX, |most, sum| self.sum(window, sum).map(|value| most.min(value)))?;
+        let least = interval
+            .least
+            .iter()
+            .try_fold(i64::MIN, |least, sum| self.sum(window, sum).map(|value| least.max(value)))?;
+        let most = interval
+            .most
+            .iter()
+            .try_fold(i64::MAX, |most, sum| self.sum(window, sum).map(|value| most.min(value)))?;
         Ok(Some(least..=most))
     }
 
     fn sum(&mut self, window: &Window<'_>, sum: &Sum) -> Evaluated<i64> {
         sum.summands.iter().try_fold(sum.constant, |total, (term, factor)| {
-            Ok(self.value(window, *term)?.checked_mul(*factor).and_then(|value| total.checked_add(value)).ok_or(Obstacle::Overflow)?)
+            Ok(self
+                .value(window, *term)?
+                .checked_mul(*factor)
+                .and_then(|value| total.checked_add(value))
+                .ok_or(Obstacle::Overflow)?)
         })
     }
 
     /// Whether some values of the variables give the body this truth value.
-    fn exists(&mut self, window: &Window<'_>, variables: &[Var], body: Term, wanted: bool) -> Evaluated<bool> {
+    fn exists(
+        &mut self,
+        window: &Window<'_>,
+        variables: &[Var],
+        body: Term,
+        wanted: bool,
+    ) -> Evaluated<bool> {
         match variables.split_first() {
             Some((first, later)) => {
-                self.search(window, *first, Body { later, formula: body, wanted }, |this, _| this.exists(window, later, body, wanted))
+                self.search(window, *first, Body { later, formula: body, wanted }, |this, _| {
+                    this.exists(window, later, body, wanted)
+                })
             }
             None => Ok(self.truth(window, body)? == wanted),
         }
@@ -430,10 +513,15 @@ impl<'a> Evaluator<'a> {
 
     fn comprehension(&mut self, window: &Window<'_>, variable: Var, body: Term) -> Evaluated<i64> {
         let mut members = vec![];
-        self.search(window, variable, Body { later: &[], formula: body, wanted: true }, |this, value| {
-            members.extend(this.truth(window, body)?.then_some(value));
-            Ok(false)
-        })?;
+        self.search(
+            window,
+            variable,
+            Body { later: &[], formula: body, wanted: true },
+            |this, value| {
+                members.extend(this.truth(window, body)?.then_some(value));
+                Ok(false)
+            },
+        )?;
         if self.terms.variable_sort(variable) == Sort::Process {
             return Ok(members.into_iter().map(|p| 1 << p).sum());
         }
@@ -443,27 +531,43 @@ impl<'a> Evaluator<'a> {
 
     // Suggestions.
 
-    /// The range of `term`, if it is a variable over numbers and `other` does not vary with it. Otherwise the range could grow for ever.
+    /// The range of `term`, if it is a variable over numbers and `other` does not vary with it.
+    /// Otherwise the range could grow for ever.
     fn range_of(&self, term: Term, other: Term) -> Option<usize> {
         let TermNode::Var(variable) = self.terms.node(term) else { return None };
         let level = self.ranges.iter().rposition(|range| range.variable == *variable)?;
         // An element of an image is equated with a function of an inner variable.
         let end = if self.plan.has_collections { level + 1 } else { self.ranges.len() };
-        let varies = self.ranges[level..end].iter().any(|range| self.terms.free(other).contains(&range.variable));
+        let varies = self.ranges[level..end]
+            .iter()
+            .any(|range| self.terms.free(other).contains(&range.variable));
         (!varies).then_some(level)
     }
 
     /// `term` was compared for equality with another term, which has this value.
-    fn equated(&mut self, window: &Window<'_>, term: Term, (other, value): (Term, i64)) -> Evaluated<()> {
+    fn equated(
+        &mut self,
+        window: &Window<'_>,
+        term: Term,
+        (other, value): (Term, i64),
+    ) -> Evaluated<()> {
         if let Some(range) = self.range_of(term, other) {
             add(&mut self.ranges[range].values, value);
         }
         self.suggest(window, term, value)
     }
 
-    /// Two terms with different values were compared for equality. If the first is a sum, each summand could make up the difference.
-    fn equated_sum(&mut self, window: &Window<'_>, (sum, value): (Term, i64), (other, wanted): (Term, i64)) -> Evaluated<()> {
-        let (TermNode::Add(parts), true) = (self.terms.node(sum), self.plan.has_collections) else { return Ok(()) };
+    /// Two terms with different values were compared for equality. If the first is a sum, each
+    /// summand could make up the difference.
+    fn equated_sum(
+        &mut self,
+        window: &Window<'_>,
+        (sum, value): (Term, i64),
+        (other, wanted): (Term, i64),
+    ) -> Evaluated<()> {
+        let (TermNode::Add(parts), true) = (self.terms.node(sum), self.plan.has_collections) else {
+            return Ok(());
+        };
         for part in parts {
             let corrected = self.value(window, *part)?.saturating_add(wanted.saturating_sub(value));
             self.equated(window, *part, (other, corrected))?;
@@ -473,14 +577,22 @@ impl<'a> Evaluator<'a> {
 
     /// `term` was compared by size with another term, which has this value.
     fn compared(&mut self, term: Term, (other, value): (Term, i64)) {
-        let is_fixed = |level: &usize| self.ranges[*level..].iter().all(|range| !self.terms.free(other).contains(&range.variable));
-        if let Some(range) = self.range_of(term, other).filter(|level| self.plan.has_collections && is_fixed(level)) {
+        let is_fixed = |level: &usize| {
+            self.ranges[*level..]
+                .iter()
+                .all(|range| !self.terms.free(other).contains(&range.variable))
+        };
+        if let Some(range) =
+            self.range_of(term, other).filter(|level| self.plan.has_collections && is_fixed(level))
+        {
             let least = if (0..=MAX_FILLED).contains(&value) { 0 } else { value.saturating_sub(1) };
-            (least..=value.saturating_add(1)).for_each(|value| add(&mut self.ranges[range].values, value));
+            (least..=value.saturating_add(1))
+                .for_each(|value| add(&mut self.ranges[range].values, value));
         }
     }
 
-    /// The choice that determines `term`, which has just been evaluated, if it is an application of an auxiliary symbol.
+    /// The choice that determines `term`, which has just been evaluated, if it is an application of
+    /// an auxiliary symbol.
     fn choice_of(&mut self, window: &Window<'_>, term: Term) -> Evaluated<Option<usize>> {
         let TermNode::App(fun, arguments) = self.terms.node(term) else { return Ok(None) };
         if self.choices.iter().all(|choice| choice.cell.fun != *fun) {
@@ -499,10 +611,13 @@ impl<'a> Evaluator<'a> {
 
     /// `∀e. e ∈ S ⇔ φ(e)` suggests `{e | φ(e)}` for the set of numbers S.
     fn suggest_set(&mut self, window: &Window<'_>, variables: &[Var], body: Term) -> Evaluated<()> {
-        let (&[variable], &TermNode::Eq(a, b)) = (variables, self.terms.node(body)) else { return Ok(()) };
+        let (&[variable], &TermNode::Eq(a, b)) = (variables, self.terms.node(body)) else {
+            return Ok(());
+        };
         for (membership, other) in [(a, b), (b, a)] {
             let TermNode::Member(element, set) = *self.terms.node(membership) else { continue };
-            let is_fixed_set = self.terms.sort(set) != Sort::ProcessSet && !self.terms.free(set).contains(&variable);
+            let is_fixed_set = self.terms.sort(set) != Sort::ProcessSet
+                && !self.terms.free(set).contains(&variable);
             if *self.terms.node(element) == TermNode::Var(variable) && is_fixed_set {
                 self.value(window, set)?;
                 if let Some(level) = self.choice_of(window, set)? {

@@ -1,6 +1,7 @@
 //! Reads from the body of a quantifier over numbers which interval decides it.
 //!
-//! Worked example: `∀k. has_log(i) ∧ 0 < k ∧ k ≤ len(i) ⇒ ..` can be false only if `has_log(i)` holds, and only for k from 1 to `len(i)`.
+//! Worked example: `∀k. has_log(i) ∧ 0 < k ∧ k ≤ len(i) ⇒ ..` can be false only if `has_log(i)`
+//! holds, and only for k from 1 to `len(i)`.
 
 use crate::term::linear::difference;
 use crate::term::{Term, TermNode, Terms, Var};
@@ -11,7 +12,8 @@ pub(super) struct Sum {
     pub(super) constant: i64,
 }
 
-/// What is necessary for a body to have a truth value. None of the terms mentions the variable, or one that is bound after it.
+/// What is necessary for a body to have a truth value. None of the terms mentions the variable, or
+/// one that is bound after it.
 #[derive(Default)]
 pub(super) struct Interval {
     /// Formulas, with the truth values that they must have.
@@ -24,14 +26,28 @@ pub(super) struct Interval {
 
 impl Interval {
     /// `later` are the variables between the binder of `variable` and the body.
-    pub(super) fn of(terms: &Terms, variable: Var, later: &[Var], body: Term, wanted: bool) -> Interval {
+    pub(super) fn of(
+        terms: &Terms,
+        variable: Var,
+        later: &[Var],
+        body: Term,
+        wanted: bool,
+    ) -> Interval {
         let mut interval = Interval::default();
         interval.collect(terms, variable, later, body, wanted);
         interval
     }
 
-    fn collect(&mut self, terms: &Terms, variable: Var, later: &[Var], formula: Term, wanted: bool) {
-        let is_fixed = |t: Term| terms.free(t).iter().all(|free| *free != variable && !later.contains(free));
+    fn collect(
+        &mut self,
+        terms: &Terms,
+        variable: Var,
+        later: &[Var],
+        formula: Term,
+        wanted: bool,
+    ) {
+        let is_fixed =
+            |t: Term| terms.free(t).iter().all(|free| *free != variable && !later.contains(free));
         match (terms.node(formula), wanted) {
             _ if is_fixed(formula) => self.premises.push((formula, wanted)),
             (TermNode::Not(inner), _) => self.collect(terms, variable, later, *inner, !wanted),
@@ -42,9 +58,14 @@ impl Interval {
                 self.collect(terms, variable, &[later, inner].concat(), *body, wanted);
             }
             _ => {
-                let Some((mut summands, constant, strict)) = difference(terms, formula) else { return };
-                let own = summands.keys().copied().find(|t| *terms.node(*t) == TermNode::Var(variable));
-                let Some(factor @ (1 | -1)) = own.and_then(|own| summands.remove(&own)) else { return };
+                let Some((mut summands, constant, strict)) = difference(terms, formula) else {
+                    return;
+                };
+                let own =
+                    summands.keys().copied().find(|t| *terms.node(*t) == TermNode::Var(variable));
+                let Some(factor @ (1 | -1)) = own.and_then(|own| summands.remove(&own)) else {
+                    return;
+                };
                 if !summands.keys().all(|t| is_fixed(*t)) {
                     return;
                 }

@@ -1,6 +1,7 @@
 //! Finds the part of a value that a symbol stands for.
 //!
-//! Worked example: `log_at_term(p, 2)` is the field `term` of the entry at place 2, which has the index 1, of the field `log` of p.
+//! Worked example: `log_at_term(p, 2)` is the field `term` of the entry at place 2, which has the
+//! index 1, of the field `log` of p.
 
 use super::Obstacle;
 use crate::lower::record::{Selector, key_parts};
@@ -15,14 +16,26 @@ pub(super) enum Found<'d> {
 }
 
 /// Follows a path. `keys` are the places and the parts of the keys on it.
-pub(super) fn find<'d>(value: &'d Datum, path: &[Selector], mut keys: &[i64]) -> Result<Found<'d>, Obstacle> {
+pub(super) fn find<'d>(
+    value: &'d Datum,
+    path: &[Selector],
+    mut keys: &[i64],
+) -> Result<Found<'d>, Obstacle> {
     let Some((selector, rest)) = path.split_first() else { return Ok(Found::Part(value)) };
     let part = match (selector, value) {
-        (Selector::Field(field), Datum::Tuple(parts) | Datum::Struct(_, _, parts)) => parts.get(*field),
+        (Selector::Field(field), Datum::Tuple(parts) | Datum::Struct(_, _, parts)) => {
+            parts.get(*field)
+        }
         (Selector::Content, Datum::Option(content)) => content.as_deref(),
-        (Selector::VariantField { variant, field }, Datum::Variant(index, _, _, parts)) if *index as usize == *variant => parts.get(*field),
+        (Selector::VariantField { variant, field }, Datum::Variant(index, _, _, parts))
+            if *index as usize == *variant =>
+        {
+            parts.get(*field)
+        }
         (Selector::Place, _) => {
-            let index = keys.split_off_first().and_then(|place| usize::try_from(*place).ok()?.checked_sub(1));
+            let index = keys
+                .split_off_first()
+                .and_then(|place| usize::try_from(*place).ok()?.checked_sub(1));
             index.and_then(|index| value.as_sequence()?.get(index))
         }
         (Selector::Key(sort), _) => {
@@ -39,7 +52,11 @@ pub(super) fn find<'d>(value: &'d Datum, path: &[Selector], mut keys: &[i64]) ->
 }
 
 /// The payload at the key with these parts.
-fn payload<'d>(collection: &'d Datum, sort: &Sort, wanted: &[i64]) -> Result<Option<&'d Datum>, Obstacle> {
+fn payload<'d>(
+    collection: &'d Datum,
+    sort: &Sort,
+    wanted: &[i64],
+) -> Result<Option<&'d Datum>, Obstacle> {
     let entries: Vec<(&Datum, &Datum)> = match collection {
         Datum::Map(entries) => entries.iter().collect(),
         Datum::Set(elements) => elements.iter().map(|element| (element, element)).collect(),
@@ -64,22 +81,32 @@ fn encode(key: Option<&Datum>, sort: &Sort, out: &mut Vec<i64>) -> Result<(), Ob
     match (key, sort) {
         (None, _) => out.extend(vec![0; width(sort)?]),
         (Some(Datum::Unit), _) => {}
-        (Some(Datum::Option(content)), Sort::Option(inner)) if matches!(**inner, Sort::Nat | Sort::Phase) => {
+        (Some(Datum::Option(content)), Sort::Option(inner))
+            if matches!(**inner, Sort::Nat | Sort::Phase) =>
+        {
             out.push(content.as_deref().map_or(Ok(-1), scalar)?);
         }
         (Some(Datum::Option(content)), Sort::Option(inner)) => {
             out.push(content.is_some().into());
             encode(content.as_deref(), inner, out)?;
         }
-        (Some(Datum::Tuple(items)), Sort::Tuple(sorts)) => items.iter().zip(sorts).try_for_each(|(v, sort)| encode(Some(v), sort, out))?,
+        (Some(Datum::Tuple(items)), Sort::Tuple(sorts)) => {
+            items.iter().zip(sorts).try_for_each(|(v, sort)| encode(Some(v), sort, out))?
+        }
         (Some(Datum::Struct(_, _, values)), Sort::Struct(_, fields)) => {
-            values.iter().zip(fields).try_for_each(|(value, (_, sort))| encode(Some(value), sort, out))?;
+            values
+                .iter()
+                .zip(fields)
+                .try_for_each(|(value, (_, sort))| encode(Some(value), sort, out))?;
         }
         (Some(Datum::Variant(index, _, _, values)), Sort::Enum(_, variants)) => {
             out.push((*index).into());
             for (variant, (_, fields)) in variants.iter().enumerate() {
                 let value = |field: usize| values.get(field).filter(|_| variant == *index as usize);
-                fields.iter().enumerate().try_for_each(|(field, (_, sort))| encode(value(field), sort, out))?;
+                fields
+                    .iter()
+                    .enumerate()
+                    .try_for_each(|(field, (_, sort))| encode(value(field), sort, out))?;
             }
         }
         (Some(key), _) => out.push(scalar(key)?),

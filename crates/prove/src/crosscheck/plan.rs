@@ -11,7 +11,8 @@ use heardof_core::typed::{Builtin, Effects, Expr, NewOp, Node, SetOp, Typed};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-/// The evaluator cannot be interrupted, so systems are kept so small that nested closures take at most about this many iterations.
+/// The evaluator cannot be interrupted, so systems are kept so small that nested closures take at
+/// most about this many iterations.
 const MAX_ITERATIONS: f64 = 1e7;
 
 /// Something to compare.
@@ -19,11 +20,13 @@ pub(super) struct Item<'a> {
     pub(super) name: String,
     /// What it translates. A fact has no source: it must hold everywhere.
     pub(super) source: Option<Source>,
-    /// Conjunctions. For `init` and rounds each must allow every step; otherwise each is a complete translation.
+    /// Conjunctions. For `init` and rounds each must allow every step; otherwise each is a complete
+    /// translation.
     pub(super) conjunctions: Vec<Vec<Term>>,
     /// If all of these hold, the source is defined.
     pub(super) obligations: Vec<Term>,
-    /// For `init` and rounds: the axioms of all their auxiliary symbols, which must hold together with the step.
+    /// For `init` and rounds: the axioms of all their auxiliary symbols, which must hold together
+    /// with the step.
     pub(super) axioms: Vec<&'a Fact>,
     /// The copies of the state that it mentions.
     pub(super) copies: RangeInclusive<usize>,
@@ -32,7 +35,8 @@ pub(super) struct Item<'a> {
 /// An axiom about an auxiliary symbol.
 pub(super) struct Definition {
     pub(super) formula: Term,
-    /// The outermost variables that are the symbol's arguments; empty if the axiom has no such form.
+    /// The outermost variables that are the symbol's arguments; empty if the axiom has no such
+    /// form.
     pub(super) parameters: Vec<Var>,
 }
 
@@ -51,7 +55,8 @@ pub(super) struct Plan<'a> {
     pub(super) literals: Vec<u64>,
     pub(super) max_processes: usize,
     pub(super) has_requests: bool,
-    /// Whether some rotation is over a ring whose size need not be n, or some process is named by a number.
+    /// Whether some rotation is over a ring whose size need not be n, or some process is named by a
+    /// number.
     pub(super) has_rings: bool,
     /// Whether formulas may quantify over places, keys or ranges, or choose from them.
     pub(super) has_collections: bool,
@@ -63,8 +68,12 @@ impl<'a> Plan<'a> {
         let meanings = terms.symbols().map(|(fun, _)| record.meanings.get(&fun)).collect();
         // An algorithm that is not well typed has no formulas.
         let program = Typed::new(algorithm).ok();
-        let reads_requests = |program: &Typed| program.all_functions().any(|function| function.effects().contains(Effects::REQUEST));
-        let has = |test: &dyn Fn(&Expr) -> bool| program.iter().flat_map(bodies).any(|body| body.any(test));
+        let reads_requests = |program: &Typed| {
+            program.all_functions().any(|function| function.effects().contains(Effects::REQUEST))
+        };
+        let has = |test: &dyn Fn(&Expr) -> bool| {
+            program.iter().flat_map(bodies).any(|body| body.any(test))
+        };
         let mut plan = Plan {
             algorithm,
             terms,
@@ -75,18 +84,29 @@ impl<'a> Plan<'a> {
             definitions: BTreeMap::new(),
             literals: program.as_ref().map(literals).unwrap_or_default(),
             has_requests: program.as_ref().is_some_and(reads_requests),
-            has_rings: record.meanings.values().any(|meaning| matches!(meaning, Meaning::Rotation { has_ring: true, .. }))
+            has_rings: record
+                .meanings
+                .values()
+                .any(|meaning| matches!(meaning, Meaning::Rotation { has_ring: true, .. }))
                 || has(&|e| e.call_of(NewOp::Pid).is_some()),
             has_collections: has(&is_collection) || record.meanings.values().any(is_in_collection),
-            max_processes: MAX_ITERATIONS.powf(1.0 / program.as_ref().map_or(0, nesting).max(1) as f64) as usize,
+            max_processes: MAX_ITERATIONS
+                .powf(1.0 / program.as_ref().map_or(0, nesting).max(1) as f64)
+                as usize,
         };
         for fact in record.facts.iter().filter(|fact| !record.meanings.contains_key(&fact.about)) {
-            let definition = Definition { formula: fact.formula, parameters: parameters(terms, fact) };
+            let definition =
+                Definition { formula: fact.formula, parameters: parameters(terms, fact) };
             plan.definitions.entry(fact.about).or_default().push(definition);
         }
-        let conditions: Vec<&Condition> = lowering.problem.conditions.iter().flat_map(|c| c.steps.iter().chain([c])).collect();
-        let translations: Vec<Item<'a>> =
-            record.sources.translated.iter().filter_map(|(source, of)| plan.translation(*source, of)).collect();
+        let conditions: Vec<&Condition> =
+            lowering.problem.conditions.iter().flat_map(|c| c.steps.iter().chain([c])).collect();
+        let translations: Vec<Item<'a>> = record
+            .sources
+            .translated
+            .iter()
+            .filter_map(|(source, of)| plan.translation(*source, of))
+            .collect();
         // Facts come first: a wrong one is the cause if a translation disagrees as well.
         plan.items = plan.facts(&conditions, &translations);
         plan.items.extend(translations);
@@ -102,7 +122,8 @@ impl<'a> Plan<'a> {
     pub(super) fn definitions(&self, fun: Fun) -> &[Definition] {
         self.definitions.get(&fun).map_or(&[], Vec::as_slice)
     }
-    /// Whether the lowering got through a function. One that exceeded its limits may take the evaluator arbitrarily long, too.
+    /// Whether the lowering got through a function. One that exceeded its limits may take the
+    /// evaluator arbitrarily long, too.
     pub(super) fn is_translated(&self, source: Source) -> bool {
         self.record.sources.translated.contains_key(&source)
     }
@@ -116,20 +137,29 @@ impl<'a> Plan<'a> {
             Source::Round { round: k, .. } => Origin::Round(round(k)).to_string(),
             Source::Unblocked { round: k, .. } => Origin::Unblocked(round(k)).to_string(),
             Source::RoundNumber { .. } => Origin::Sort("round").to_string(),
-            Source::Signatures(Carrier::State { field, .. }) => format!("signatures in {}", self.algorithm.fields[field].name),
-            Source::Signatures(Carrier::Forged { round: k, .. }) => format!("signatures in forged messages of {}", round(k)),
+            Source::Signatures(Carrier::State { field, .. }) => {
+                format!("signatures in {}", self.algorithm.fields[field].name)
+            }
+            Source::Signatures(Carrier::Forged { round: k, .. }) => {
+                format!("signatures in forged messages of {}", round(k))
+            }
             // A helper is compared as a part of the functions that call it.
-            Source::Spec { spec, .. } if self.algorithm.specs[spec].kind == SpecKind::Helper => return None,
+            Source::Spec { spec, .. } if self.algorithm.specs[spec].kind == SpecKind::Helper => {
+                return None;
+            }
             Source::Spec { spec, .. } => self.algorithm.specs[spec].name.clone(),
         };
         // A hypothesis contains a formula as a whole, and goals contain its conjuncts.
-        let mut conjunctions: Vec<Vec<Term>> = translated.formulas.iter().map(|formula| vec![*formula]).collect();
+        let mut conjunctions: Vec<Vec<Term>> =
+            translated.formulas.iter().map(|formula| vec![*formula]).collect();
         for parts in translated.formulas.iter().flat_map(|formula| self.splits(*formula)) {
             if !conjunctions.contains(parts) {
                 conjunctions.push(parts.clone());
             }
         }
-        let owed = |obligation: &Term| self.splits(*obligation).next().cloned().unwrap_or_else(|| vec![*obligation]);
+        let owed = |obligation: &Term| {
+            self.splits(*obligation).next().cloned().unwrap_or_else(|| vec![*obligation])
+        };
         let obligations: Vec<Term> = translated.obligations.iter().flat_map(owed).collect();
         let all = [translated.formulas.as_slice(), &obligations].concat();
         let (axioms, copies) = match source {
@@ -142,16 +172,28 @@ impl<'a> Plan<'a> {
 
     /// The ways in which a goal was split into the goals of conditions.
     fn splits(&self, goal: Term) -> impl Iterator<Item = &'a Vec<Term>> + use<'a> {
-        self.record.sources.splits.iter().filter(move |(whole, _)| *whole == goal).map(|(_, parts)| parts)
+        self.record
+            .sources
+            .splits
+            .iter()
+            .filter(move |(whole, _)| *whole == goal)
+            .map(|(_, parts)| parts)
     }
 
     /// The facts that conditions assume, except the axioms that are checked together with a step.
     fn facts(&self, conditions: &[&Condition], translations: &[Item<'a>]) -> Vec<Item<'a>> {
-        let mut assumed: BTreeSet<Term> = conditions.iter().flat_map(|c| &c.hypotheses).map(|h| h.formula).collect();
-        translations.iter().flat_map(|item| &item.axioms).for_each(|axiom| _ = assumed.remove(&axiom.formula));
+        let mut assumed: BTreeSet<Term> =
+            conditions.iter().flat_map(|c| &c.hypotheses).map(|h| h.formula).collect();
+        translations
+            .iter()
+            .flat_map(|item| &item.axioms)
+            .for_each(|axiom| _ = assumed.remove(&axiom.formula));
         // A fact that is a translation need not hold in arbitrary states.
-        let restrictions = translations.iter().filter(|item| matches!(item.source, Some(Source::Signatures(_))));
-        restrictions.flat_map(|item| item.conjunctions.iter().flatten()).for_each(|formula| _ = assumed.remove(formula));
+        let restrictions =
+            translations.iter().filter(|item| matches!(item.source, Some(Source::Signatures(_))));
+        restrictions
+            .flat_map(|item| item.conjunctions.iter().flatten())
+            .for_each(|formula| _ = assumed.remove(formula));
         let item = |fact: &Fact| Item {
             name: fact.label.clone(),
             source: None,
@@ -163,12 +205,17 @@ impl<'a> Plan<'a> {
         self.record.facts.iter().filter(|fact| assumed.remove(&fact.formula)).map(item).collect()
     }
 
-    /// The axioms of the auxiliary symbols in the formulas, and of those in these axioms, in the order of their creation.
+    /// The axioms of the auxiliary symbols in the formulas, and of those in these axioms, in the
+    /// order of their creation.
     fn axioms(&self, formulas: &[Term]) -> Vec<&'a Fact> {
         let (mut found, mut pending) = (BTreeSet::new(), formulas.to_vec());
         while !pending.is_empty() {
-            let axioms = self.terms.occurring(&pending).into_iter().flat_map(|fun| self.definitions(fun));
-            pending = axioms.map(|definition| definition.formula).filter(|formula| found.insert(*formula)).collect();
+            let axioms =
+                self.terms.occurring(&pending).into_iter().flat_map(|fun| self.definitions(fun));
+            pending = axioms
+                .map(|definition| definition.formula)
+                .filter(|formula| found.insert(*formula))
+                .collect();
         }
         self.record.facts.iter().filter(|fact| found.remove(&fact.formula)).collect()
     }
@@ -177,12 +224,19 @@ impl<'a> Plan<'a> {
         let axioms = self.axioms(formulas).into_iter().map(|axiom| axiom.formula);
         let all: Vec<Term> = formulas.iter().copied().chain(axioms).collect();
         let copy = |fun| match *self.meaning(fun)? {
-            Meaning::Kernel { copy } | Meaning::Part { of: Whole::State { copy }, .. } => Some(copy),
-            Meaning::Heard { step } | Meaning::Coin { step } | Meaning::Altered { step } => Some(step),
-            Meaning::Part { of: Whole::Request { step } | Whole::Forged { step, .. }, .. } => Some(step),
+            Meaning::Kernel { copy } | Meaning::Part { of: Whole::State { copy }, .. } => {
+                Some(copy)
+            }
+            Meaning::Heard { step } | Meaning::Coin { step } | Meaning::Altered { step } => {
+                Some(step)
+            }
+            Meaning::Part { of: Whole::Request { step } | Whole::Forged { step, .. }, .. } => {
+                Some(step)
+            }
             _ => None,
         };
-        let copies: BTreeSet<usize> = self.terms.occurring(&all).into_iter().filter_map(copy).collect();
+        let copies: BTreeSet<usize> =
+            self.terms.occurring(&all).into_iter().filter_map(copy).collect();
         copies.first().copied().unwrap_or(0)..=copies.last().copied().unwrap_or(0)
     }
 
@@ -193,13 +247,23 @@ impl<'a> Plan<'a> {
             listed.extend(item.conjunctions.iter().flatten().chain(&item.obligations));
             listed.extend(item.axioms.iter().map(|axiom| axiom.formula));
         }
-        // An obligation that several conditions owe is split anew for each, with other names for its variables.
-        let obligations = self.record.sources.translated.values().flat_map(|translated| &translated.obligations);
+        // An obligation that several conditions owe is split anew for each, with other names for
+        // its variables.
+        let obligations =
+            self.record.sources.translated.values().flat_map(|translated| &translated.obligations);
         listed.extend(obligations.flat_map(|obligation| self.splits(*obligation)).flatten());
         let mut names = vec![];
         for condition in conditions {
-            let formulas = condition.hypotheses.iter().map(|h| (h.formula, &h.label)).chain([(condition.goal, &condition.name)]);
-            names.extend(formulas.filter(|(formula, _)| listed.insert(*formula)).map(|(_, name)| name.clone()));
+            let formulas = condition
+                .hypotheses
+                .iter()
+                .map(|h| (h.formula, &h.label))
+                .chain([(condition.goal, &condition.name)]);
+            names.extend(
+                formulas
+                    .filter(|(formula, _)| listed.insert(*formula))
+                    .map(|(_, name)| name.clone()),
+            );
         }
         names
     }
@@ -208,7 +272,9 @@ impl<'a> Plan<'a> {
 /// The outermost variables of an axiom to which it applies its symbol.
 fn parameters(terms: &Terms, axiom: &Fact) -> Vec<Var> {
     let TermNode::Forall(outermost, body) = terms.node(axiom.formula) else { return vec![] };
-    let variable = |argument: &Term| outermost.iter().copied().find(|v| *terms.node(*argument) == TermNode::Var(*v));
+    let variable = |argument: &Term| {
+        outermost.iter().copied().find(|v| *terms.node(*argument) == TermNode::Var(*v))
+    };
     let (mut seen, mut pending) = (BTreeSet::new(), vec![*body]);
     while let Some(term) = pending.pop() {
         if let TermNode::App(fun, arguments) = terms.node(term)
@@ -227,7 +293,8 @@ fn bodies(program: &Typed) -> impl Iterator<Item = &Expr> {
 }
 
 fn is_collection(e: &Expr) -> bool {
-    let is_scalar = |ty: &Ty| matches!(ty, Ty::Nat | Ty::Word(_) | Ty::Text | Ty::Pid | Ty::Phase | Ty::Var(_));
+    let is_scalar =
+        |ty: &Ty| matches!(ty, Ty::Nat | Ty::Word(_) | Ty::Text | Ty::Pid | Ty::Phase | Ty::Var(_));
     matches!(&e.ty, Ty::Set(element) if !is_scalar(element))
         || matches!(e.ty, Ty::Map(..))
         || matches!(e.node, Node::Builtin(Builtin::Set(SetOp::First | SetOp::Map), _))
@@ -245,16 +312,22 @@ fn literals(program: &Typed) -> Vec<u64> {
     found.into_iter().collect()
 }
 
-/// How deeply closures and loops are nested, through calls. Each level may iterate over the processes.
+/// How deeply closures and loops are nested, through calls. Each level may iterate over the
+/// processes.
 fn nesting(program: &Typed) -> usize {
     fn of(program: &Typed, e: &Expr, helpers: &mut BTreeMap<usize, usize>) -> usize {
-        let inner = e.children().into_iter().map(|child| of(program, child, helpers)).max().unwrap_or(0);
+        let inner =
+            e.children().into_iter().map(|child| of(program, child, helpers)).max().unwrap_or(0);
         match &e.node {
             Node::Lambda(lambda) => inner + lambda.params.len(),
             Node::For(_) => inner + 1,
             Node::Call(callee, _) => {
                 if !helpers.contains_key(&callee.index) {
-                    let depth = program.function(*callee).body.as_ref().map_or(0, |body| of(program, body, helpers));
+                    let depth = program
+                        .function(*callee)
+                        .body
+                        .as_ref()
+                        .map_or(0, |body| of(program, body, helpers));
                     helpers.insert(callee.index, depth);
                 }
                 inner.max(helpers[&callee.index])

@@ -28,7 +28,8 @@ pub struct Report {
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Tally {
-    /// What the formula stands for, such as `round Collect` or `axiom min_len`. Formulas for different copies of the state share a name.
+    /// What the formula stands for, such as `round Collect` or `axiom min_len`. Formulas for
+    /// different copies of the state share a name.
     pub name: String,
     /// How often it was true, as it should be.
     pub held: usize,
@@ -54,7 +55,8 @@ pub enum Obstacle {
     Overflow,
     /// An operation is outside its domain here; a definedness condition excludes this state.
     Undefined,
-    /// The evaluator cannot execute the function, or the formula ranges over values that cannot be enumerated.
+    /// The evaluator cannot execute the function, or the formula ranges over values that cannot be
+    /// enumerated.
     Unsupported,
 }
 
@@ -85,12 +87,33 @@ impl Tally {
 impl Report {
     /// The first entries of `formulas` belong to the items of the plan, in order.
     pub(super) fn new(plan: &Plan<'_>) -> Report {
-        let tally = |name: &String, obstacle| Tally { name: name.clone(), held: 0, failed: 0, skipped: 0, obstacle };
+        let tally = |name: &String, obstacle| Tally {
+            name: name.clone(),
+            held: 0,
+            failed: 0,
+            skipped: 0,
+            obstacle,
+        };
         let items = plan.items.iter().map(|item| tally(&item.name, None));
-        let others = plan.without_counterpart.iter().map(|name| tally(name, Some(Obstacle::NoCounterpart)));
-        let is_step = |item: &Item<'_>| matches!(item.source, Some(Source::Init | Source::Round { .. }));
-        let steps = plan.items.iter().enumerate().filter(|(_, item)| is_step(item)).map(|(k, _)| k).collect();
-        Report { steps, runs: 0, rounds: 0, max_n: 0, formulas: items.chain(others).collect(), timed_out: false }
+        let others =
+            plan.without_counterpart.iter().map(|name| tally(name, Some(Obstacle::NoCounterpart)));
+        let is_step =
+            |item: &Item<'_>| matches!(item.source, Some(Source::Init | Source::Round { .. }));
+        let steps = plan
+            .items
+            .iter()
+            .enumerate()
+            .filter(|(_, item)| is_step(item))
+            .map(|(k, _)| k)
+            .collect();
+        Report {
+            steps,
+            runs: 0,
+            rounds: 0,
+            max_n: 0,
+            formulas: items.chain(others).collect(),
+            timed_out: false,
+        }
     }
     pub(super) fn add_run(&mut self, run: &Run<'_>) {
         self.runs += 1;
@@ -126,7 +149,11 @@ impl fmt::Display for Report {
             agree => {
                 let of = if never == 0 { String::new() } else { format!(" of {total}") };
                 let (comparisons, rounds, n) = (self.comparisons(), self.rounds, self.max_n);
-                write!(f, "{agree}{of} formulas agree with the algorithm in {comparisons} comparisons ({rounds} rounds, n ≤ {n})")?;
+                write!(
+                    f,
+                    "{agree}{of} formulas agree with the algorithm in {comparisons} comparisons \
+                     ({rounds} rounds, n ≤ {n})"
+                )?;
             }
         }
         if self.skipped() > 0 {
@@ -162,7 +189,8 @@ pub enum Mismatch {
     Unsatisfiable,
     /// The formulas exclude a step of this process that the evaluator takes.
     ExcludesStep(heardof_core::Pid),
-    /// The formulas allow a step of this process that the evaluator cannot take. Only [`Options::exact`](super::Options::exact) finds it.
+    /// The formulas allow a step of this process that the evaluator cannot take. Only
+    /// [`Options::exact`](super::Options::exact) finds it.
     AllowsStep(heardof_core::Pid),
     /// The evaluator computes this truth value, and the formula has the other.
     Value(bool),
@@ -176,15 +204,23 @@ impl fmt::Display for Mismatch {
             Mismatch::Unsatisfiable => f.write_str("is assumed, but no values satisfy it"),
             Mismatch::ExcludesStep(p) => write!(f, "excludes a step that {p} takes"),
             Mismatch::AllowsStep(p) => write!(f, "allows a step that {p} cannot take"),
-            Mismatch::Value(value) => write!(f, "is {}, but the algorithm computes {value}", !value),
-            Mismatch::Stuck(stuck) => write!(f, "counts as defined, but the algorithm fails ({stuck})"),
+            Mismatch::Value(value) => {
+                write!(f, "is {}, but the algorithm computes {value}", !value)
+            }
+            Mismatch::Stuck(stuck) => {
+                write!(f, "counts as defined, but the algorithm fails ({stuck})")
+            }
         }
     }
 }
 
 impl fmt::Display for Disagreement {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the formula `{}` {}, in this execution:\n{}", self.formula, self.mismatch, self.execution)
+        write!(
+            f,
+            "the formula `{}` {}, in this execution:\n{}",
+            self.formula, self.mismatch, self.execution
+        )
     }
 }
 

@@ -1,7 +1,8 @@
 //! Executes the algorithm for a few rounds under a random adversary.
 //!
-//! Formulas must mean what the algorithm does in *every* state, because an inductive proof also reasons about unreachable ones. So an
-//! execution may start anywhere, ignores the communication predicates, and has its states perturbed between rounds.
+//! Formulas must mean what the algorithm does in *every* state, because an inductive proof also
+//! reasons about unreachable ones. So an execution may start anywhere, ignores the communication
+//! predicates, and has its states perturbed between rounds.
 
 use super::plan::Plan;
 use super::sample::Sampler;
@@ -64,7 +65,8 @@ pub(super) struct Step {
     pub(super) mailboxes: Result<Vec<Mailbox<Datum>>, Stuck>,
     /// By process; empty without mailboxes.
     pub(super) updates: Vec<Result<Update, Stuck>>,
-    /// The state of each process after the round, before any perturbation. A process that is stuck keeps its state.
+    /// The state of each process after the round, before any perturbation. A process that is stuck
+    /// keeps its state.
     pub(super) after: Vec<Datum>,
 }
 
@@ -76,18 +78,37 @@ pub(super) struct Update {
 }
 
 impl<'a> Run<'a> {
-    pub(super) fn draw(plan: &Plan<'_>, machine: &'a dyn Machine, sampler: &mut Sampler<'_>) -> Run<'a> {
+    pub(super) fn draw(
+        plan: &Plan<'_>,
+        machine: &'a dyn Machine,
+        sampler: &mut Sampler<'_>,
+    ) -> Run<'a> {
         let parameters = parameters(plan, machine, sampler);
         // The lowering accepts `faults` only if it is defined everywhere.
         let faults = machine.faults(&parameters).unwrap_or(Faults::Benign);
         let byzantine = match faults {
-            Faults::Byzantine { at_most } => some_of(sampler, &Pid::all(sampler.n).collect(), at_most),
+            Faults::Byzantine { at_most } => {
+                some_of(sampler, &Pid::all(sampler.n).collect(), at_most)
+            }
             Faults::Benign | Faults::Value { .. } => Set::new(),
         };
         let (n, salt) = (sampler.n, sampler.bits());
         let inputs = (0..n).map(|_| sampler.value(&plan.algorithm.input)).collect();
         let (first, states, steps) = (vec![], vec![], vec![]);
-        let mut run = Run { machine, n, parameters, faults, byzantine, inputs, first, first_round: 0, states, steps, failure: None, salt };
+        let mut run = Run {
+            machine,
+            n,
+            parameters,
+            faults,
+            byzantine,
+            inputs,
+            first,
+            first_round: 0,
+            states,
+            steps,
+            failure: None,
+            salt,
+        };
         run.failure = run.execute(plan, sampler).err();
         run
     }
@@ -96,13 +117,16 @@ impl<'a> Run<'a> {
         self.first = self.initial_states(plan, sampler)?;
         let mut system = self.start(sampler);
         self.first_round = system.round;
-        // Every round of the phase is then followed by a whole phase, the most that a condition covers.
+        // Every round of the phase is then followed by a whole phase, the most that a condition
+        // covers.
         let length = 2 * self.rounds_per_phase() + 1;
         for offset in 0..=length {
             let failure = |source| move |stuck| Failure { source, offset, stuck };
             sampler.phase = system.round / self.rounds_per_phase();
-            let coordinator = self.coordinator(sampler.phase).map_err(failure(Source::Coordinator))?;
-            if system.now.iter().chain(&system.first).any(|state| magnitude(state) > MAX_MAGNITUDE) {
+            let coordinator =
+                self.coordinator(sampler.phase).map_err(failure(Source::Coordinator))?;
+            if system.now.iter().chain(&system.first).any(|state| magnitude(state) > MAX_MAGNITUDE)
+            {
                 break;
             }
             self.states.push(system.clone());
@@ -124,8 +148,17 @@ impl<'a> Run<'a> {
 
     /// The largest magnitude of a number in a state, or in anything that a process is given.
     pub(super) fn largest_number(&self) -> u64 {
-        let given = self.steps.iter().flat_map(|step| step.requests.iter().chain(step.forged.iter().flatten()));
-        let values = self.states.iter().flat_map(|system| &system.now).chain(&self.inputs).chain([&self.parameters]).chain(given);
+        let given = self
+            .steps
+            .iter()
+            .flat_map(|step| step.requests.iter().chain(step.forged.iter().flatten()));
+        let values = self
+            .states
+            .iter()
+            .flat_map(|system| &system.now)
+            .chain(&self.inputs)
+            .chain([&self.parameters])
+            .chain(given);
         values.map(magnitude).max().unwrap_or(0)
     }
     pub(super) fn rounds_per_phase(&self) -> usize {
@@ -142,15 +175,34 @@ impl<'a> Run<'a> {
     }
     /// The context of a process in a step.
     pub(super) fn moment<'s>(&'s self, step: &'s Step, id: Pid) -> Moment<'s> {
-        let request = if let Datum::Option(request) = &step.requests[id.index()] { request.as_deref() } else { None };
-        Moment { coin: step.ho.coins[id.index()], request, ..self.moment_at(step.ho.round, step.coordinator, id) }
+        let request = if let Datum::Option(request) = &step.requests[id.index()] {
+            request.as_deref()
+        } else {
+            None
+        };
+        Moment {
+            coin: step.ho.coins[id.index()],
+            request,
+            ..self.moment_at(step.ho.round, step.coordinator, id)
+        }
     }
     fn moment_at(&self, round: usize, coordinator: Pid, id: Pid) -> Moment<'_> {
         let phase = Phase::new(round / self.rounds_per_phase());
-        Moment { id, n: self.n, round, phase, coordinator, parameters: &self.parameters, coin: false, request: None, drew: false.into() }
+        Moment {
+            id,
+            n: self.n,
+            round,
+            phase,
+            coordinator,
+            parameters: &self.parameters,
+            coin: false,
+            request: None,
+            drew: false.into(),
+        }
     }
 
-    /// A rotation over more than n processes is undefined, but the evaluator returns a process that does not exist.
+    /// A rotation over more than n processes is undefined, but the evaluator returns a process that
+    /// does not exist.
     fn existing(&self, value: Datum) -> Result<Datum, Stuck> {
         let mut missing = None;
         scalars(&value, &mut |scalar| match scalar {
@@ -160,14 +212,22 @@ impl<'a> Run<'a> {
         missing.map_or(Ok(value), |p| Err(Stuck::Panic(format!("there is no process {p}"))))
     }
 
-    fn initial_states(&self, plan: &Plan<'_>, sampler: &mut Sampler<'_>) -> Result<Vec<Datum>, Failure> {
+    fn initial_states(
+        &self,
+        plan: &Plan<'_>,
+        sampler: &mut Sampler<'_>,
+    ) -> Result<Vec<Datum>, Failure> {
         let failure = |source| move |stuck| Failure { source, offset: 0, stuck };
         let coordinator = self.coordinator(0).map_err(failure(Source::Coordinator))?;
         if !plan.is_translated(Source::Init) {
             // Then no formula mentions the first states.
             return Ok((0..self.n).map(|_| sampler.value(&plan.algorithm.state)).collect());
         }
-        let init = |p: Pid| self.existing(self.machine.init(&self.inputs[p.index()], &self.moment_at(0, coordinator, p))?);
+        let init = |p: Pid| {
+            self.existing(
+                self.machine.init(&self.inputs[p.index()], &self.moment_at(0, coordinator, p))?,
+            )
+        };
         Pid::all(self.n).map(init).collect::<Result<_, _>>().map_err(failure(Source::Init))
     }
 
@@ -187,7 +247,8 @@ impl<'a> Run<'a> {
         if sampler.percent(70) {
             let literal = sampler.near_literal(MAX_FIRST_PHASE).filter(|_| sampler.percent(30));
             sampler.phase = literal.map_or_else(|| sampler.below(4), |phase| phase as usize);
-            system.round = sampler.phase * self.rounds_per_phase() + sampler.below(self.rounds_per_phase());
+            system.round =
+                sampler.phase * self.rounds_per_phase() + sampler.below(self.rounds_per_phase());
             system.kernel = sampler.processes(70);
         }
         system.now.fill_with(|| sampler.value(&self.machine.algorithm().state));
@@ -210,33 +271,63 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// The processes that have not halted. The formulas give a Byzantine process a state too, which follows the algorithm unobserved.
+    /// The processes that have not halted. The formulas give a Byzantine process a state too, which
+    /// follows the algorithm unobserved.
     fn running(&self, plan: &Plan<'_>, system: &SystemData) -> Result<Set<Pid>, Stuck> {
         let mut running = Set::new();
         for p in Pid::all(self.n) {
-            if !plan.is_translated(Source::Halted) || !self.machine.halted(&system.now[p.index()])? {
+            if !plan.is_translated(Source::Halted)
+                || !self.machine.halted(&system.now[p.index()])?
+            {
                 running.insert(p);
             }
         }
         Ok(running)
     }
 
-    fn step(&self, plan: &Plan<'_>, system: &SystemData, coordinator: Pid, running: &Set<Pid>, sampler: &mut Sampler<'_>) -> Step {
+    fn step(
+        &self,
+        plan: &Plan<'_>,
+        system: &SystemData,
+        coordinator: Pid,
+        running: &Set<Pid>,
+        sampler: &mut Sampler<'_>,
+    ) -> Step {
         let round = system.round % self.rounds_per_phase();
         let ho = self.adversary(system, running, sampler);
-        let request =
-            |_| if plan.has_requests && sampler.percent(60) { Datum::some(sampler.value(&plan.algorithm.request)) } else { Datum::NONE };
+        let request = |_| {
+            if plan.has_requests && sampler.percent(60) {
+                Datum::some(sampler.value(&plan.algorithm.request))
+            } else {
+                Datum::NONE
+            }
+        };
         let requests = (0..self.n).map(request).collect();
         let receivers = if self.faults == Faults::Benign { 0 } else { self.n };
-        let forged = (0..receivers).map(|_| (0..self.n).map(|_| self.forgery(system, round, sampler)).collect()).collect();
+        let forged = (0..receivers)
+            .map(|_| (0..self.n).map(|_| self.forgery(system, round, sampler)).collect())
+            .collect();
         let mailboxes = Err(Stuck::Native("the round has no formula".into()));
-        let mut step = Step { ho, coordinator, requests, forged, mailboxes, updates: vec![], after: system.now.clone() };
+        let mut step = Step {
+            ho,
+            coordinator,
+            requests,
+            forged,
+            mailboxes,
+            updates: vec![],
+            after: system.now.clone(),
+        };
         if plan.is_translated(Source::Round { round, step: 0 }) {
             step.mailboxes = self.deliver(system, &step);
         }
         let Ok(mailboxes) = &step.mailboxes else { return step };
         let update = |p: Pid| match running.contains(&p) {
-            true => self.update(round, &system.now[p.index()], &mailboxes[p.index()], &self.moment(&step, p)),
+            true => self.update(
+                round,
+                &system.now[p.index()],
+                &mailboxes[p.index()],
+                &self.moment(&step, p),
+            ),
             false => Ok(Update { states: vec![system.now[p.index()].clone()], is_complete: true }),
         };
         step.updates = Pid::all(self.n).map(update).collect();
@@ -248,22 +339,37 @@ impl<'a> Run<'a> {
         step
     }
 
-    /// Any message, preferably one with valid signatures. Some must be invalid, to show that the formulas reject them.
+    /// Any message, preferably one with valid signatures. Some must be invalid, to show that the
+    /// formulas reject them.
     fn forgery(&self, system: &SystemData, round: usize, sampler: &mut Sampler<'_>) -> Datum {
-        let (sort, knowledge) = (&self.machine.algorithm().rounds[round].message, self.knowledge(system));
-        let admitted = (0..FORGERY_DRAWS).map(|_| sampler.value(sort)).find(|message| knowledge.admits(sort, message));
+        let (sort, knowledge) =
+            (&self.machine.algorithm().rounds[round].message, self.knowledge(system));
+        let admitted = (0..FORGERY_DRAWS)
+            .map(|_| sampler.value(sort))
+            .find(|message| knowledge.admits(sort, message));
         admitted.unwrap_or_else(|| sampler.value(sort))
     }
 
     /// Heard-of sets, corruptions and coins.
-    fn adversary(&self, system: &SystemData, running: &Set<Pid>, sampler: &mut Sampler<'_>) -> HeardOfData {
+    fn adversary(
+        &self,
+        system: &SystemData,
+        running: &Set<Pid>,
+        sampler: &mut Sampler<'_>,
+    ) -> HeardOfData {
         let senders = running.union(&self.byzantine);
         let draw = |sampler: &mut Sampler<'_>| {
             let share = *sampler.one_of(&[0, 40, 75, 75, 100, 100]);
             sampler.processes(share).intersection(&senders)
         };
         let uniform = sampler.percent(30).then(|| draw(sampler));
-        let heard = |p| if running.contains(&p) { uniform.clone().unwrap_or_else(|| draw(sampler)) } else { Set::new() };
+        let heard = |p| {
+            if running.contains(&p) {
+                uniform.clone().unwrap_or_else(|| draw(sampler))
+            } else {
+                Set::new()
+            }
+        };
         let heard: Vec<Set<Pid>> = Pid::all(self.n).map(heard).collect();
         let safe = |heard: &Set<Pid>| match self.faults {
             Faults::Value { at_most } => heard.difference(&some_of(sampler, heard, at_most)),
@@ -285,7 +391,13 @@ impl<'a> Run<'a> {
     fn deliver(&self, system: &SystemData, step: &Step) -> Result<Vec<Mailbox<Datum>>, Stuck> {
         let mut mailboxes = vec![Mailbox::default(); self.n];
         for q in Pid::all(self.n) {
-            let send = || self.machine.send(system.round % self.rounds_per_phase(), &system.now[q.index()], &self.moment(step, q));
+            let send = || {
+                self.machine.send(
+                    system.round % self.rounds_per_phase(),
+                    &system.now[q.index()],
+                    &self.moment(step, q),
+                )
+            };
             let outbox = step.ho.active.contains(&q).then(send).transpose()?;
             for p in Pid::all(self.n).filter(|p| step.ho.heard[p.index()].contains(&q)) {
                 let message = match step.ho.safe[p.index()].contains(&q) {
@@ -300,29 +412,45 @@ impl<'a> Run<'a> {
         Ok(mailboxes)
     }
 
-    fn update(&self, round: usize, state: &Datum, mailbox: &Mailbox<Datum>, moment: &Moment<'_>) -> Result<Update, Stuck> {
+    fn update(
+        &self,
+        round: usize,
+        state: &Datum,
+        mailbox: &Mailbox<Datum>,
+        moment: &Moment<'_>,
+    ) -> Result<Update, Stuck> {
         let (mut states, mut script) = (vec![], Some(vec![]));
         while states.len() < MAX_RESOLUTIONS
             && let Some(choices) = script.take()
         {
             let tape = Tape::new(choices);
-            states.push(self.existing(self.machine.update(round, state, &mailbox.clone().with_ties(tape.clone()), moment)?)?);
+            states.push(self.existing(self.machine.update(
+                round,
+                state,
+                &mailbox.clone().with_ties(tape.clone()),
+                moment,
+            )?)?);
             script = tape.next_script();
         }
         Ok(Update { states, is_complete: script.is_none() })
     }
 }
 
-/// Parameters, in half of the executions preferably such that the algorithm claims to work with them.
+/// Parameters, in half of the executions preferably such that the algorithm claims to work with
+/// them.
 fn parameters(plan: &Plan<'_>, machine: &dyn Machine, sampler: &mut Sampler<'_>) -> Datum {
     let n = sampler.n;
     let is_admitted = |parameters: &Datum| {
-        let specs = plan.items.iter().filter_map(|item| if let Some(Source::Spec { spec, .. }) = item.source { Some(spec) } else { None });
-        let mut limits = specs.filter(|spec| plan.algorithm.specs[*spec].kind == SpecKind::Resilience);
+        let specs = plan.items.iter().filter_map(|item| {
+            if let Some(Source::Spec { spec, .. }) = item.source { Some(spec) } else { None }
+        });
+        let mut limits =
+            specs.filter(|spec| plan.algorithm.specs[*spec].kind == SpecKind::Resilience);
         limits.all(|spec| machine.holds(spec, Subject::Size(n, parameters)) == Ok(true))
     };
     let retries = if sampler.percent(50) { PARAMETER_DRAWS } else { 0 };
-    let admitted = (0..retries).map(|_| sampler.value(&plan.algorithm.parameters)).find(is_admitted);
+    let admitted =
+        (0..retries).map(|_| sampler.value(&plan.algorithm.parameters)).find(is_admitted);
     admitted.unwrap_or_else(|| sampler.value(&plan.algorithm.parameters))
 }
 
@@ -338,15 +466,25 @@ fn some_of(sampler: &mut Sampler<'_>, processes: &Set<Pid>, at_most: usize) -> S
 /// Calls `visit` on every part of a value that has no parts, and on every variant.
 pub(super) fn scalars(value: &Datum, visit: &mut dyn FnMut(&Datum)) {
     match value {
-        Datum::Tuple(parts) | Datum::Struct(_, _, parts) => parts.iter().for_each(|v| scalars(v, visit)),
+        Datum::Tuple(parts) | Datum::Struct(_, _, parts) => {
+            parts.iter().for_each(|v| scalars(v, visit))
+        }
         Datum::Variant(_, _, _, parts) => {
             visit(value);
             parts.iter().for_each(|v| scalars(v, visit));
         }
         Datum::Option(content) => content.iter().for_each(|v| scalars(v, visit)),
         Datum::Set(elements) => elements.iter().for_each(|v| scalars(v, visit)),
-        Datum::Map(entries) => entries.iter().flat_map(|(key, value)| [key, value]).for_each(|v| scalars(v, visit)),
-        Datum::Unit | Datum::Bool(_) | Datum::Nat(_) | Datum::Int(_) | Datum::Text(_) | Datum::Pid(_) | Datum::Phase(_) => visit(value),
+        Datum::Map(entries) => {
+            entries.iter().flat_map(|(key, value)| [key, value]).for_each(|v| scalars(v, visit))
+        }
+        Datum::Unit
+        | Datum::Bool(_)
+        | Datum::Nat(_)
+        | Datum::Int(_)
+        | Datum::Text(_)
+        | Datum::Pid(_)
+        | Datum::Phase(_) => visit(value),
     }
 }
 

@@ -1,7 +1,8 @@
 //! Draws values of any sort, reproducibly.
 //!
-//! Each execution has its own small ranges and biases. With few distinct values, messages tie and quorums agree; the numbers of the
-//! algorithm's source and the ends of narrow words reach the branches that small numbers miss.
+//! Each execution has its own small ranges and biases. With few distinct values, messages tie and
+//! quorums agree; the numbers of the algorithm's source and the ends of narrow words reach the
+//! branches that small numbers miss.
 
 use heardof_core::context::Coin;
 use heardof_core::{Bounds, Datum, Phase, Pid, Set, Sort};
@@ -27,7 +28,15 @@ pub(super) struct Sampler<'a> {
 impl<'a> Sampler<'a> {
     /// The sampler of one execution with `n` processes.
     pub(super) fn new(seed: u64, run: u64, n: usize, literals: &'a [u64]) -> Sampler<'a> {
-        let mut sampler = Sampler { state: Coin::scramble(seed) ^ run << 32, n, literals, values: 0, none: 0, special: 0, phase: 0 };
+        let mut sampler = Sampler {
+            state: Coin::scramble(seed) ^ run << 32,
+            n,
+            literals,
+            values: 0,
+            none: 0,
+            special: 0,
+            phase: 0,
+        };
         sampler.values = *sampler.one_of(&[1, 2, 2, 3, 3, 4]);
         sampler.none = *sampler.one_of(&[10, 40, 40, 80]);
         sampler.special = *sampler.one_of(&[0, 0, 10, 40]);
@@ -57,7 +66,8 @@ impl<'a> Sampler<'a> {
     /// A literal of the algorithm or a neighbour of one, at most `limit`.
     pub(super) fn near_literal(&mut self, limit: u64) -> Option<u64> {
         let usable = &self.literals[..self.literals.partition_point(|literal| *literal < limit)];
-        (!usable.is_empty()).then(|| (*self.one_of(usable) + self.below(3) as u64).saturating_sub(1))
+        (!usable.is_empty())
+            .then(|| (*self.one_of(usable) + self.below(3) as u64).saturating_sub(1))
     }
 
     pub(super) fn value(&mut self, sort: &Sort) -> Datum {
@@ -65,7 +75,9 @@ impl<'a> Sampler<'a> {
             Sort::Unit => Datum::Unit,
             Sort::Bool => Datum::Bool(self.percent(50)),
             Sort::Nat | Sort::Word(_) => self.number(sort),
-            Sort::Text => Datum::Text(char::from(b'a' + self.below(self.values) as u8).to_string().into()),
+            Sort::Text => {
+                Datum::Text(char::from(b'a' + self.below(self.values) as u8).to_string().into())
+            }
             Sort::Pid => Datum::Pid(Pid::new(self.below(self.n))),
             Sort::Phase => Datum::Phase(Phase::new((self.phase + 1).saturating_sub(self.below(4)))),
             Sort::Tuple(sorts) => Datum::tuple(sorts.iter().map(|sort| self.value(sort)).collect()),
@@ -79,7 +91,9 @@ impl<'a> Sampler<'a> {
                 let len = sort.array_len().unwrap_or_else(|| self.below(4));
                 Datum::sequence((0..len).map(|_| self.value(entry)).collect())
             }
-            Sort::Map(key, value) => Datum::map((0..self.below(4)).map(|_| (self.value(key), self.value(value))).collect()),
+            Sort::Map(key, value) => Datum::map(
+                (0..self.below(4)).map(|_| (self.value(key), self.value(value))).collect(),
+            ),
             Sort::Struct(name, fields) => Datum::Struct(name, names(fields), self.fields(fields)),
             Sort::Enum(_, variants) if variants.is_empty() => Datum::Unit,
             Sort::Enum(_, variants) => {
@@ -100,11 +114,22 @@ impl<'a> Sampler<'a> {
         let is_narrow = most <= i128::from(u32::MAX);
         let number = match self.percent(self.special) {
             true if is_narrow && self.percent(50) => *self.one_of(&[least, most - 1, most, most]),
-            true if let Some(k) = self.near_literal(if is_narrow { u64::from(u32::MAX) } else { MAX_LITERAL }) => {
-                if least < 0 && self.percent(30) { -i128::from(k) } else { i128::from(k) }
+            true if let Some(k) =
+                self.near_literal(if is_narrow { u64::from(u32::MAX) } else { MAX_LITERAL }) =>
+            {
+                if least < 0 && self.percent(30) {
+                    -i128::from(k)
+                } else {
+                    i128::from(k)
+                }
             }
-            _ if *sort == Sort::Nat => self.below(if self.values == 1 { 2 } else { self.n + 2 }) as i128,
-            _ => self.below(self.values) as i128 - if least < 0 { self.values as i128 / 2 } else { 0 },
+            _ if *sort == Sort::Nat => {
+                self.below(if self.values == 1 { 2 } else { self.n + 2 }) as i128
+            }
+            _ => {
+                self.below(self.values) as i128
+                    - if least < 0 { self.values as i128 / 2 } else { 0 }
+            }
         };
         sort.number(number.clamp(least, most)).unwrap_or(Datum::Nat(0))
     }
@@ -124,7 +149,8 @@ impl<'a> Sampler<'a> {
 
 /// The field names in the form that a [`Datum`] holds them.
 fn names(fields: &[(&'static str, Sort)]) -> &'static [&'static str] {
-    let without_content = Sort::Struct("", fields.iter().map(|(name, _)| (*name, Sort::Unit)).collect());
+    let without_content =
+        Sort::Struct("", fields.iter().map(|(name, _)| (*name, Sort::Unit)).collect());
     match without_content.enumerate(&Bounds { n: 1, values: 1, phases: 1, nat: 0 }).first() {
         Some(Datum::Struct(_, names, _)) => names,
         _ => unreachable!("a struct of units has one value"),

@@ -1,12 +1,14 @@
 //! Gives the symbols of formulas their values in a part of an execution.
 //!
-//! Every scalar is an `i64`: a truth value is 0 or 1, a process is its index, a lattice element is its index in the [`Universe`], and a
-//! set of processes is a bit mask.
+//! Every scalar is an `i64`: a truth value is 0 or 1, a process is its index, a lattice element is
+//! its index in the [`Universe`], and a set of processes is a bit mask.
 
 use super::Obstacle;
 use super::parts::{Found, find, scalar};
 use super::run::{Run, Step, scalars};
-use crate::lower::record::{LEAST_LARGE, Leaf, Meaning, Reserved, Rotation, Selector, Whole, lattices};
+use crate::lower::record::{
+    LEAST_LARGE, Leaf, Meaning, Reserved, Rotation, Selector, Whole, lattices,
+};
 use crate::term::{Fun, Sort};
 use heardof_core::context::Coin;
 use heardof_core::system::SystemData;
@@ -24,15 +26,18 @@ pub(super) struct Universe {
     pub(super) numbers: Vec<i64>,
     /// The phases up to the last one, and those in the states.
     pub(super) phases: Vec<i64>,
-    /// The lattice elements, closed under join. Empty if the lattice is not one of sets, or is too large.
+    /// The lattice elements, closed under join. Empty if the lattice is not one of sets, or is too
+    /// large.
     pub(super) elements: Vec<BTreeSet<Datum>>,
 }
 
 impl Universe {
-    /// Keys of collections may also come from what the processes are given, be tags, or be counts that are phases.
+    /// Keys of collections may also come from what the processes are given, be tags, or be counts
+    /// that are phases.
     pub(super) fn of(run: &Run<'_>, has_collections: bool) -> Universe {
         let last_phase = (run.first_round + run.states.len()) / run.rounds_per_phase();
-        let (mut numbers, mut phases) = (BTreeSet::new(), (0..=last_phase as i64).collect::<BTreeSet<i64>>());
+        let (mut numbers, mut phases) =
+            (BTreeSet::new(), (0..=last_phase as i64).collect::<BTreeSet<i64>>());
         for state in run.states.iter().flat_map(|system| &system.now).chain(&run.first) {
             scalars(state, &mut |part| match part {
                 Datum::Phase(_) => phases.extend(scalar(part).ok()),
@@ -41,12 +46,19 @@ impl Universe {
             });
         }
         if has_collections {
-            let of_steps = run.steps.iter().flat_map(|step| step.requests.iter().chain(step.forged.iter().flatten()).chain(&step.after));
+            let of_steps = run.steps.iter().flat_map(|step| {
+                step.requests.iter().chain(step.forged.iter().flatten()).chain(&step.after)
+            });
             numbers.extend(
-                numbers_in(of_steps.chain(run.states.iter().flat_map(|system| &system.now)).chain(&run.inputs).chain([&run.parameters]))
-                    .into_iter()
-                    .chain(phases)
-                    .chain(-1..=1),
+                numbers_in(
+                    of_steps
+                        .chain(run.states.iter().flat_map(|system| &system.now))
+                        .chain(&run.inputs)
+                        .chain([&run.parameters]),
+                )
+                .into_iter()
+                .chain(phases)
+                .chain(-1..=1),
             );
             phases = numbers.clone();
         }
@@ -64,7 +76,9 @@ fn numbers_in<'d>(values: impl Iterator<Item = &'d Datum>) -> BTreeSet<i64> {
     for value in values {
         scalars(value, &mut |part| match part {
             Datum::Variant(tag, ..) => _ = numbers.insert((*tag).into()),
-            Datum::Phase(_) | Datum::Nat(_) | Datum::Int(_) | Datum::Text(_) => numbers.extend(scalar(part).ok()),
+            Datum::Phase(_) | Datum::Nat(_) | Datum::Int(_) | Datum::Text(_) => {
+                numbers.extend(scalar(part).ok())
+            }
             _ => {}
         });
     }
@@ -76,10 +90,15 @@ fn elements(run: &Run<'_>) -> Option<Vec<BTreeSet<Datum>>> {
     let request = heardof_core::Sort::Option(Box::new(algorithm.request.clone()));
     let mut found = BTreeSet::new();
     for lattice in lattices(algorithm) {
-        let mut collect = |value: &Datum, sort| value.occurrences(sort, &lattice, &mut |element| _ = found.insert(element.clone()));
+        let mut collect = |value: &Datum, sort| {
+            value.occurrences(sort, &lattice, &mut |element| _ = found.insert(element.clone()))
+        };
         collect(&run.parameters, &algorithm.parameters);
         run.inputs.iter().for_each(|input| collect(input, &algorithm.input));
-        run.states.iter().flat_map(|system| &system.now).for_each(|state| collect(state, &algorithm.state));
+        run.states
+            .iter()
+            .flat_map(|system| &system.now)
+            .for_each(|state| collect(state, &algorithm.state));
         for step in &run.steps {
             step.requests.iter().for_each(|value| collect(value, &request));
             let message = &algorithm.rounds[step.ho.round % run.rounds_per_phase()].message;
@@ -89,7 +108,8 @@ fn elements(run: &Run<'_>) -> Option<Vec<BTreeSet<Datum>>> {
     let mut closed = BTreeSet::from([BTreeSet::new()]);
     for element in found {
         let Datum::Set(element) = element else { return None };
-        let joins: Vec<BTreeSet<Datum>> = closed.iter().map(|other| element.union(other).cloned().collect()).collect();
+        let joins: Vec<BTreeSet<Datum>> =
+            closed.iter().map(|other| element.union(other).cloned().collect()).collect();
         closed.extend(joins);
         if closed.len() > MAX_ELEMENTS {
             return None;
@@ -103,7 +123,8 @@ pub(super) enum Reading {
     Scalar(i64),
     /// A set of anything but processes, in order.
     Set(Vec<i64>),
-    /// The symbol stands for something absent in a state that the formulas determine, so they may choose its value.
+    /// The symbol stands for something absent in a state that the formulas determine, so they may
+    /// choose its value.
     Open,
 }
 
@@ -132,7 +153,12 @@ impl<'a> Window<'a> {
     }
 
     /// The value of the symbol `fun`, whose results have this sort.
-    pub(super) fn read(&self, (fun, sort): (Fun, Sort), meaning: &Meaning, arguments: &[i64]) -> Result<Reading, Obstacle> {
+    pub(super) fn read(
+        &self,
+        (fun, sort): (Fun, Sort),
+        meaning: &Meaning,
+        arguments: &[i64],
+    ) -> Result<Reading, Obstacle> {
         let run = self.run;
         let process = |k: usize| arguments[k] as usize;
         Ok(Reading::Scalar(match *meaning {
@@ -147,21 +173,35 @@ impl<'a> Window<'a> {
                 (mask(&ho.heard[process(1)]) & !mask(&ho.safe[process(1)])) >> process(0) & 1
             }
             Meaning::Faulty => mask(&run.byzantine) >> process(0) & 1,
-            Meaning::Large if run.largest_number() >= LEAST_LARGE.unsigned_abs() => return Err(Obstacle::Overflow),
+            Meaning::Large if run.largest_number() >= LEAST_LARGE.unsigned_abs() => {
+                return Err(Obstacle::Overflow);
+            }
             Meaning::Large => LEAST_LARGE,
             // A negative phase is the content of an absent option, and any process will do for it.
-            Meaning::Coordinator => run.coordinator(arguments[0].max(0) as usize).map_err(|_| Obstacle::Undefined)?.index() as i64,
+            Meaning::Coordinator => run
+                .coordinator(arguments[0].max(0) as usize)
+                .map_err(|_| Obstacle::Undefined)?
+                .index() as i64,
             Meaning::Rotation { rotation, has_ring } => self.rotate(rotation, has_ring, arguments),
             Meaning::Below => {
-                let element = |k: usize| self.universe.elements.get(arguments[k] as usize).ok_or(Obstacle::Unsupported);
+                let element = |k: usize| {
+                    self.universe.elements.get(arguments[k] as usize).ok_or(Obstacle::Unsupported)
+                };
                 element(0)?.is_subset(element(1)?).into()
             }
             Meaning::Reserved(Reserved::Index | Reserved::Conversion(..)) => arguments[0],
-            Meaning::Part { of, ref path, leaf } => return self.part((fun, sort), (of, path, leaf), arguments),
+            Meaning::Part { of, ref path, leaf } => {
+                return self.part((fun, sort), (of, path, leaf), arguments);
+            }
         }))
     }
 
-    fn part(&self, (fun, sort): (Fun, Sort), (of, path, leaf): (Whole, &[Selector], Leaf), arguments: &[i64]) -> Result<Reading, Obstacle> {
+    fn part(
+        &self,
+        (fun, sort): (Fun, Sort),
+        (of, path, leaf): (Whole, &[Selector], Leaf),
+        arguments: &[i64],
+    ) -> Result<Reading, Obstacle> {
         let keys = match of {
             Whole::Parameters => arguments,
             Whole::State { .. } | Whole::Input | Whole::Request { .. } => &arguments[1..],
@@ -173,7 +213,8 @@ impl<'a> Window<'a> {
             (Found::Part(_), _) if leaf == Leaf::IsPresent => Ok(Reading::Scalar(1)),
             (Found::LastAbsent, _) if leaf == Leaf::IsPresent => Ok(Reading::Scalar(0)),
             (Found::Part(part), _) => self.encode(part, leaf, sort),
-            // A frame copies what is absent from a collection. No other formula of a round says anything of it.
+            // A frame copies what is absent from a collection. No other formula of a round says
+            // anything of it.
             (_, Whole::State { copy: copy @ 1.. }) if in_collection && is_result => {
                 self.part((fun, sort), (Whole::State { copy: copy - 1 }, path, leaf), arguments)
             }
@@ -188,14 +229,19 @@ impl<'a> Window<'a> {
     fn whole(&self, of: Whole, arguments: &[i64]) -> Result<&'a Datum, Obstacle> {
         let process = |k: usize| arguments[k] as usize;
         Ok(match (of, self.result) {
-            (Whole::State { copy }, Some((result, states))) if copy == result => &states[process(0)],
+            (Whole::State { copy }, Some((result, states))) if copy == result => {
+                &states[process(0)]
+            }
             (Whole::State { copy }, _) => &self.system(copy)?.now[process(0)],
             (Whole::Parameters, _) => &self.run.parameters,
             (Whole::Input, _) => &self.run.inputs[process(0)],
             (Whole::Request { step }, _) => &self.step(step)?.requests[process(0)],
             (Whole::Forged { round, step }, _) => {
                 let step = self.step(step)?;
-                let forged = step.forged.get(process(1)).filter(|_| step.ho.round % self.run.rounds_per_phase() == round);
+                let forged = step
+                    .forged
+                    .get(process(1))
+                    .filter(|_| step.ho.round % self.run.rounds_per_phase() == round);
                 &forged.ok_or(Obstacle::NotReached)?[process(0)]
             }
         })
@@ -204,12 +250,19 @@ impl<'a> Window<'a> {
     fn encode(&self, part: &Datum, leaf: Leaf, sort: Sort) -> Result<Reading, Obstacle> {
         Ok(Reading::Scalar(match (leaf, part) {
             (Leaf::IsSome, Datum::Option(content)) => content.is_some().into(),
-            (Leaf::OptionalNumber, Datum::Option(content)) => content.as_deref().map_or(Ok(-1), scalar)?,
+            (Leaf::OptionalNumber, Datum::Option(content)) => {
+                content.as_deref().map_or(Ok(-1), scalar)?
+            }
             (Leaf::Length, _) => part.as_sequence().ok_or(Obstacle::Unsupported)?.len() as i64,
             (Leaf::Tag, Datum::Variant(index, ..)) => (*index).into(),
             (Leaf::Value, Datum::Set(set)) => match sort {
-                Sort::Opaque(_) => self.universe.elements.binary_search(set).map_err(|_| Obstacle::Unsupported)? as i64,
-                Sort::ProcessSet => set.iter().map(|p| Ok(1 << scalar(p)?)).sum::<Result<i64, Obstacle>>()?,
+                Sort::Opaque(_) => {
+                    self.universe.elements.binary_search(set).map_err(|_| Obstacle::Unsupported)?
+                        as i64
+                }
+                Sort::ProcessSet => {
+                    set.iter().map(|p| Ok(1 << scalar(p)?)).sum::<Result<i64, Obstacle>>()?
+                }
                 _ => return Ok(Reading::Set(set.iter().map(scalar).collect::<Result<_, _>>()?)),
             },
             (Leaf::Value, _) if !matches!(sort, Sort::Opaque(_)) => scalar(part)?,
@@ -217,9 +270,12 @@ impl<'a> Window<'a> {
         }))
     }
 
-    /// A value for something absent. No formula may depend on it, so it varies and is often outside the range of its type.
+    /// A value for something absent. No formula may depend on it, so it varies and is often outside
+    /// the range of its type.
     fn arbitrary(&self, fun: Fun, sort: Sort, arguments: &[i64]) -> Reading {
-        let seed = arguments.iter().fold(self.run.salt ^ u64::from(fun.0), |seed, argument| Coin::scramble(seed) ^ *argument as u64);
+        let seed = arguments.iter().fold(self.run.salt ^ u64::from(fun.0), |seed, argument| {
+            Coin::scramble(seed) ^ *argument as u64
+        });
         let below = |bound: usize| (Coin::scramble(seed) % bound.max(1) as u64) as i64;
         Reading::Scalar(match sort {
             Sort::Bool => below(2),
@@ -227,14 +283,20 @@ impl<'a> Window<'a> {
             Sort::ProcessSet => below(1 << self.run.n),
             Sort::Opaque(_) => below(self.universe.elements.len()),
             Sort::Int | Sort::Value | Sort::Time => below(5) - 2,
-            Sort::ValueSet | Sort::IntSet | Sort::TimeSet | Sort::OpaqueSet(_) => return Reading::Set((0..below(3)).collect()),
+            Sort::ValueSet | Sort::IntSet | Sort::TimeSet | Sort::OpaqueSet(_) => {
+                return Reading::Set((0..below(3)).collect());
+            }
         })
     }
 
-    /// Outside the domain of the rotation the result is arbitrary: the obligation about its ring is false there, or control is elsewhere.
+    /// Outside the domain of the rotation the result is arbitrary: the obligation about its ring is
+    /// false there, or control is elsewhere.
     fn rotate(&self, rotation: Rotation, has_ring: bool, arguments: &[i64]) -> i64 {
         let n = self.run.n;
-        let ring = arguments.last().filter(|_| has_ring).map_or(n, |ring| (*ring).clamp(1, n as i64) as usize);
+        let ring = arguments
+            .last()
+            .filter(|_| has_ring)
+            .map_or(n, |ring| (*ring).clamp(1, n as i64) as usize);
         let phase = Phase::new(arguments[0].max(0) as usize);
         let result = match rotation {
             Rotation::Rotate => phase.rotate(ring),
@@ -248,13 +310,21 @@ impl<'a> Window<'a> {
     pub(super) fn describe(&self, copies: RangeInclusive<usize>) -> String {
         let run = self.run;
         let mut lines = vec![format!("n = {}", run.n)];
-        lines.extend((run.parameters != Datum::Unit).then(|| format!("parameters: {}", run.parameters)));
-        lines.extend((!run.byzantine.is_empty()).then(|| format!("Byzantine: {:?}", run.byzantine)));
-        lines.push(format!("inputs: {}", run.inputs.iter().map(Datum::to_string).collect::<Vec<_>>().join(", ")));
+        lines.extend(
+            (run.parameters != Datum::Unit).then(|| format!("parameters: {}", run.parameters)),
+        );
+        lines
+            .extend((!run.byzantine.is_empty()).then(|| format!("Byzantine: {:?}", run.byzantine)));
+        lines.push(format!(
+            "inputs: {}",
+            run.inputs.iter().map(Datum::to_string).collect::<Vec<_>>().join(", ")
+        ));
         for copy in copies {
             if let Some((_, states)) = self.result.filter(|(result, _)| *result == copy) {
                 lines.push("result:".into());
-                lines.extend(Pid::all(run.n).zip(states).map(|(p, state)| format!("  {p}: {state}")));
+                lines.extend(
+                    Pid::all(run.n).zip(states).map(|(p, state)| format!("  {p}: {state}")),
+                );
                 continue;
             }
             let round = self.round() + copy;
@@ -263,10 +333,15 @@ impl<'a> Window<'a> {
                 lines.push(format!("before round {round} ({name})"));
                 break;
             };
-            lines.push(format!("before round {round} ({name}), with the kernel {:?}:", system.kernel));
+            lines.push(format!(
+                "before round {round} ({name}), with the kernel {:?}:",
+                system.kernel
+            ));
             for p in Pid::all(run.n) {
                 lines.push(format!("  {p}: {}", system.now[p.index()]));
-                lines.extend(self.step(copy).ok().map(|step| format!("      {}", adversary(step, p))));
+                lines.extend(
+                    self.step(copy).ok().map(|step| format!("      {}", adversary(step, p))),
+                );
             }
         }
         lines.iter().map(|line| format!("  {line}")).collect::<Vec<_>>().join("\n")
@@ -281,7 +356,8 @@ fn adversary(step: &Step, p: Pid) -> String {
         _ = write!(text, ", altered {:?}", heard.difference(safe));
     }
     if let Ok(mailboxes) = &step.mailboxes {
-        let messages: Vec<String> = mailboxes[p.index()].iter().map(|(q, message)| format!("{q}: {message}")).collect();
+        let messages: Vec<String> =
+            mailboxes[p.index()].iter().map(|(q, message)| format!("{q}: {message}")).collect();
         _ = write!(text, ", mailbox {{{}}}", messages.join(", "));
     }
     _ = write!(text, ", coin {}", step.ho.coins[p.index()]);

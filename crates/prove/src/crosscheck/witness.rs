@@ -1,12 +1,14 @@
 //! Searches for values of auxiliary symbols under which some formulas have given truth values.
 //!
-//! An auxiliary symbol, such as the result of `most_often`, has no value in an execution; axioms define it. When an evaluation needs one,
-//! the search chooses a value and checks the symbol's axioms for these arguments first. The first candidate for a number is one that occurs
-//! nowhere, so that the axiom fails after comparing it with every message, and each comparison suggests another candidate. If a formula
-//! fails, the search returns to the latest choice on which the failure depends.
+//! An auxiliary symbol, such as the result of `most_often`, has no value in an execution; axioms
+//! define it. When an evaluation needs one, the search chooses a value and checks the symbol's
+//! axioms for these arguments first. The first candidate for a number is one that occurs nowhere,
+//! so that the axiom fails after comparing it with every message, and each comparison suggests
+//! another candidate. If a formula fails, the search returns to the latest choice on which the
+//! failure depends.
 //!
-//! Worked example: for the mailbox {p0: 4, p1: 2}, `min` is tried as 7919, which suggests 4 and 2; then as 4, which is not the smallest;
-//! then as 2.
+//! Worked example: for the mailbox {p0: 4, p1: 2}, `min` is tried as 7919, which suggests 4 and 2;
+//! then as 4, which is not the smallest; then as 2.
 
 use super::Obstacle;
 use super::evaluate::{Cell, Choice, Choices, Evaluator, Interrupt, UNUSED_NUMBER, add};
@@ -37,22 +39,33 @@ enum Search {
     Found,
     /// There are no values as long as these choices stay.
     Conflict(Choices),
-    /// The axiom of the choice at this level needs an earlier symbol, which must be chosen before it.
+    /// The axiom of the choice at this level needs an earlier symbol, which must be chosen before
+    /// it.
     ChooseFirst(usize, Cell),
 }
 
 impl<'a> Evaluator<'a> {
     /// Whether some values of the auxiliary symbols satisfy their axioms and all goals.
-    pub(super) fn has_witness(&mut self, window: &Window<'_>, goals: &[Goal<'_>]) -> Result<bool, Obstacle> {
+    pub(super) fn has_witness(
+        &mut self,
+        window: &Window<'_>,
+        goals: &[Goal<'_>],
+    ) -> Result<bool, Obstacle> {
         self.reset(MAX_WORK);
         self.choices.clear();
-        self.of_result = if self.plan.has_collections { window.numbers_of_result() } else { vec![] };
-        let pending = goals.iter().rev().map(|goal| Pending { goal: goal.clone(), defines: None }).collect();
+        self.of_result =
+            if self.plan.has_collections { window.numbers_of_result() } else { vec![] };
+        let pending =
+            goals.iter().rev().map(|goal| Pending { goal: goal.clone(), defines: None }).collect();
         Ok(matches!(self.solve(window, pending)?, Search::Found))
     }
 
     /// `pending` is a stack.
-    fn solve<'g>(&mut self, window: &Window<'_>, mut pending: Vec<Pending<'g>>) -> Result<Search, Obstacle>
+    fn solve<'g>(
+        &mut self,
+        window: &Window<'_>,
+        mut pending: Vec<Pending<'g>>,
+    ) -> Result<Search, Obstacle>
     where
         'a: 'g,
     {
@@ -60,10 +73,13 @@ impl<'a> Evaluator<'a> {
             match self.all_hold(window, goal.formulas, &goal.bound) {
                 Ok(truth) if truth == goal.wanted => _ = pending.pop(),
                 Ok(_) => return Ok(Search::Conflict(self.depends_on)),
-                // Axioms can mention each other: that of `max_by_key` mentions a quotient in the key, which depends on the chosen message.
-                // The earlier symbol is then the input of the later one, and only in this order do both get their candidates.
+                // Axioms can mention each other: that of `max_by_key` mentions a quotient in the
+                // key, which depends on the chosen message. The earlier symbol is then the input of
+                // the later one, and only in this order do both get their candidates.
                 Err(Interrupt::Unchosen(cell)) => match *defines {
-                    Some(level) if cell.fun < self.choices[level].cell.fun => return Ok(Search::ChooseFirst(level, cell)),
+                    Some(level) if cell.fun < self.choices[level].cell.fun => {
+                        return Ok(Search::ChooseFirst(level, cell));
+                    }
                     _ => return self.choose(window, cell, pending),
                 },
                 Err(Interrupt::Obstacle(obstacle)) => return Err(obstacle),
@@ -72,7 +88,12 @@ impl<'a> Evaluator<'a> {
         Ok(Search::Found)
     }
 
-    fn choose<'g>(&mut self, window: &Window<'_>, cell: Cell, pending: Vec<Pending<'g>>) -> Result<Search, Obstacle>
+    fn choose<'g>(
+        &mut self,
+        window: &Window<'_>,
+        cell: Cell,
+        pending: Vec<Pending<'g>>,
+    ) -> Result<Search, Obstacle>
     where
         'a: 'g,
     {
@@ -80,23 +101,31 @@ impl<'a> Evaluator<'a> {
         let this = Choices::checked_shl(1, level as u32).ok_or(Obstacle::TooLong)?;
         let mut with_axioms = pending.clone();
         for definition in plan.definitions(cell.fun) {
-            let bound = definition.parameters.iter().copied().zip(cell.arguments.iter().copied()).collect();
-            let goal = Goal { formulas: std::slice::from_ref(&definition.formula), bound, wanted: true };
+            let bound =
+                definition.parameters.iter().copied().zip(cell.arguments.iter().copied()).collect();
+            let goal =
+                Goal { formulas: std::slice::from_ref(&definition.formula), bound, wanted: true };
             with_axioms.push(Pending { goal, defines: Some(level) });
         }
         let candidates = match plan.terms.symbol(cell.fun).result {
             sort if sort.is_number() => vec![UNUSED_NUMBER],
-            sort if sort.element().is_some_and(|element| element.is_number()) => vec![self.set(vec![UNUSED_NUMBER]), self.set(vec![])],
+            sort if sort.element().is_some_and(|element| element.is_number()) => {
+                vec![self.set(vec![UNUSED_NUMBER]), self.set(vec![])]
+            }
             sort => Evaluator::domain(window, sort)?.collect(),
         };
         self.choices.push(Choice { cell, value: 0, candidates });
         let (mut conflicts, mut next) = (0, 0);
         let result = loop {
             let choice = &mut self.choices[level];
-            if next == choice.candidates.len() && plan.terms.symbol(choice.cell.fun).result.is_number() {
+            if next == choice.candidates.len()
+                && plan.terms.symbol(choice.cell.fun).result.is_number()
+            {
                 self.visited.iter().for_each(|value| add(&mut choice.candidates, *value));
             }
-            let Some(&value) = self.choices[level].candidates.get(next) else { break Search::Conflict(conflicts) };
+            let Some(&value) = self.choices[level].candidates.get(next) else {
+                break Search::Conflict(conflicts);
+            };
             self.choices[level].value = value;
             self.choices_changed();
             match self.solve(window, with_axioms.clone())? {
@@ -107,7 +136,9 @@ impl<'a> Evaluator<'a> {
         };
         self.choices.truncate(level);
         match result {
-            Search::ChooseFirst(before, earlier) if before == level => self.choose(window, earlier, pending),
+            Search::ChooseFirst(before, earlier) if before == level => {
+                self.choose(window, earlier, pending)
+            }
             result => Ok(result),
         }
     }

@@ -1,9 +1,11 @@
 //! The formulas of bit operators, casts, and checked, saturating and wrapping arithmetic.
 //!
-//! These operations are defined at the ends of their type, so the assumption that no number of 64 bits overflows does not apply to them.
-//! One whose result depends on such an end has no formula. The others are linear if one operand is a literal.
+//! These operations are defined at the ends of their type, so the assumption that no number of 64
+//! bits overflows does not apply to them. One whose result depends on such an end has no formula.
+//! The others are linear if one operand is a literal.
 //!
-//! Worked example: for `x: u8`, `x.wrapping_add(y)` is `x + y − 256·⌊(x + y) / 256⌋`, and `x & 0b110` is `2·(⌊x / 2⌋ − 4·⌊x / 8⌋)`.
+//! Worked example: for `x: u8`, `x.wrapping_add(y)` is `x + y − 256·⌊(x + y) / 256⌋`, and
+//! `x & 0b110` is `2·(⌊x / 2⌋ − 4·⌊x / 8⌋)`.
 
 use super::eval::{Eval, trouble};
 use super::value::Value;
@@ -17,7 +19,8 @@ use heardof_core::typed::{Builtin, Expr, WordOp};
 impl<'a> Eval<'_, 'a> {
     pub(super) fn of_word(&mut self, e: &'a Expr, op: WordOp, args: &'a [Expr]) -> Lowered<Value> {
         let (at, word) = (e.at, self.word(&args[0])?);
-        let operands = args.iter().map(|operand| self.number(operand)).collect::<Lowered<Vec<_>>>()?;
+        let operands =
+            args.iter().map(|operand| self.number(operand)).collect::<Lowered<Vec<_>>>()?;
         let (a, b) = (operands[0], operands[operands.len() - 1]);
         // An operand may be a literal only under a premise.
         self.skipped += 1;
@@ -32,13 +35,19 @@ impl<'a> Eval<'_, 'a> {
             WordOp::ShiftLeft | WordOp::ShiftRight => self.shifted(at, op, &word, a, b)?,
             WordOp::Cast => self.cast(at, &word, &self.word(e)?, a)?,
             WordOp::Pow => {
-                let power = match (self.literal(a), self.literal(b).and_then(|exponent| u32::try_from(exponent).ok())) {
+                let power = match (
+                    self.literal(a),
+                    self.literal(b).and_then(|exponent| u32::try_from(exponent).ok()),
+                ) {
                     (_, Some(1)) => return Ok(Value::Scalar(a)),
                     (Some(base), Some(exponent)) => base.checked_pow(exponent),
                     _ => None,
                 };
                 let Some(power) = power else {
-                    return trouble(at, "`pow` is linear only for small literals; write the cases with `match`");
+                    return trouble(
+                        at,
+                        "`pow` is linear only for small literals; write the cases with `match`",
+                    );
                 };
                 let power = self.signed_literal(at, power)?;
                 self.demand_in_range("pow", e, &word, [a, b], power);
@@ -46,16 +55,29 @@ impl<'a> Eval<'_, 'a> {
             }
             WordOp::CountOnes => match self.literal(a).filter(|a| *a >= 0) {
                 Some(a) => self.terms().int(a.count_ones().into()),
-                None => return trouble(at, "`count_ones` is unsupported; keep a `Set` instead of a mask, and call `len`"),
+                None => {
+                    return trouble(
+                        at,
+                        "`count_ones` is unsupported; keep a `Set` instead of a mask, and call \
+                         `len`",
+                    );
+                }
             },
             WordOp::CheckedSub if !is_signed(&word) => {
                 let (fits, difference) = (self.terms().le(b, a), self.exactly(at, Op::Sub, a, b)?);
                 return Ok(Value::where_some(self.terms(), fits, Value::Scalar(difference)));
             }
             WordOp::CheckedAdd | WordOp::CheckedSub | WordOp::CheckedMul => {
-                let ((least, most), exact) = (ends(at, &format!("`{name}`"), &word)?, self.exactly(at, operator(op), a, b)?);
-                let (fits, exact) = (within(self.terms(), exact, [Some(least), Some(most)]), self.typed(&e.ty, exact));
-                return Ok(Value::Option { some: fits, value: Some(Box::new(Value::Scalar(exact))) });
+                let ((least, most), exact) =
+                    (ends(at, &format!("`{name}`"), &word)?, self.exactly(at, operator(op), a, b)?);
+                let (fits, exact) = (
+                    within(self.terms(), exact, [Some(least), Some(most)]),
+                    self.typed(&e.ty, exact),
+                );
+                return Ok(Value::Option {
+                    some: fits,
+                    value: Some(Box::new(Value::Scalar(exact))),
+                });
             }
             WordOp::SaturatingAdd | WordOp::SaturatingMul => {
                 let exact = self.exactly(at, operator(op), a, b)?;
@@ -96,14 +118,23 @@ impl<'a> Eval<'_, 'a> {
         let (number, mask) = match (self.literal(a), self.literal(b)) {
             (_, Some(mask @ 0..)) => (a, mask),
             (Some(mask @ 0..), _) => (b, mask),
-            _ => return trouble(at, "a bit operator is linear only with a literal that is not negative; keep a `Set` instead of a mask"),
+            _ => {
+                return trouble(
+                    at,
+                    "a bit operator is linear only with a literal that is not negative; keep a \
+                     `Set` instead of a mask",
+                );
+            }
         };
         // Each run of ones selects the difference of two remainders.
         let (mut rest, mut selected) = (mask, vec![]);
         while rest != 0 {
             let low = 1 << rest.trailing_zeros();
             let high = 1 << (rest + low).trailing_zeros();
-            let (upper, lower) = (self.remainder(number, high), if low == 1 { self.terms().int(0) } else { self.remainder(number, low) });
+            let (upper, lower) = (
+                self.remainder(number, high),
+                if low == 1 { self.terms().int(0) } else { self.remainder(number, low) },
+            );
             selected.push(self.terms().minus(upper, lower));
             rest -= high - low;
         }
@@ -113,9 +144,20 @@ impl<'a> Eval<'_, 'a> {
         Ok(if op == WordOp::And { common } else { terms.minus(both, overlap) })
     }
 
-    fn shifted(&mut self, at: Pos, op: WordOp, word: &Data, a: Term, distance: Term) -> Lowered<Term> {
+    fn shifted(
+        &mut self,
+        at: Pos,
+        op: WordOp,
+        word: &Data,
+        a: Term,
+        distance: Term,
+    ) -> Lowered<Term> {
         let Some(distance) = self.literal(distance) else {
-            return trouble(at, "a shift is linear only by a literal; write the cases with `match`, or keep a `Set` instead of a mask");
+            return trouble(
+                at,
+                "a shift is linear only by a literal; write the cases with `match`, or keep a \
+                 `Set` instead of a mask",
+            );
         };
         let bits = word.range().map_or(0, |range| (range.end() - range.start()).count_ones());
         if !(0..bits.into()).contains(&distance) {
@@ -128,17 +170,30 @@ impl<'a> Eval<'_, 'a> {
             return Ok(self.floor_quotient(a, 1 << distance));
         }
         let exact = self.exactly(at, Op::Mul, a, factor)?;
-        if self.is_literal_of(word, exact) { Ok(exact) } else { Ok(self.wrapped(exact, ends(at, "`<<`", word)?)) }
+        if self.is_literal_of(word, exact) {
+            Ok(exact)
+        } else {
+            Ok(self.wrapped(exact, ends(at, "`<<`", word)?))
+        }
     }
 
     fn cast(&mut self, at: Pos, from: &Data, to: &Data, a: Term) -> Lowered<Term> {
-        let widens = from.range().zip(to.range()).is_some_and(|(from, to)| to.contains(from.start()) && to.contains(from.end()));
+        let widens = from
+            .range()
+            .zip(to.range())
+            .is_some_and(|(from, to)| to.contains(from.start()) && to.contains(from.end()));
         if widens || self.is_literal_of(to, a) {
             return Ok(a);
         }
         match bounds(to) {
             [Some(least), Some(most)] => Ok(self.wrapped(a, (least, most))),
-            _ => trouble(at, format!("a cast from `{from}` to `{to}` is unsupported; use one of the two types throughout")),
+            _ => trouble(
+                at,
+                format!(
+                    "a cast from `{from}` to `{to}` is unsupported; use one of the two types \
+                     throughout"
+                ),
+            ),
         }
     }
 

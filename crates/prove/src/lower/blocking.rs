@@ -1,15 +1,17 @@
 //! Checks that `ready` lets every process leave each round of a good phase.
 //!
-//! A process stays in a round while `ready` returns `Block`, or `Sync(k)` with fewer than k processes heard. A good phase in which that
-//! happens never ends, so the stage after it is never reached. `liveness/STAGE/ROUND/ready` demands that no process waits, given the
-//! invariants, the progress known before the round, and the predicates of the good round. It demands nothing once the algorithm has
-//! terminated, or a halted process forwards its outputs.
+//! A process stays in a round while `ready` returns `Block`, or `Sync(k)` with fewer than k
+//! processes heard. A good phase in which that happens never ends, so the stage after it is never
+//! reached. `liveness/STAGE/ROUND/ready` demands that no process waits, given the invariants, the
+//! progress known before the round, and the predicates of the good round. It demands nothing once
+//! the algorithm has terminated, or a halted process forwards its outputs.
 //!
-//! A predicate that `ready` enforces holds because the round ends, so it cannot be the reason why the round ends. For such an algorithm
-//! `liveness/STAGE/ROUND/delivered` demands the same without the `#[safety]` predicates, if correct running processes hear each other.
+//! A predicate that `ready` enforces holds because the round ends, so it cannot be the reason why
+//! the round ends. For such an algorithm `liveness/STAGE/ROUND/delivered` demands the same without
+//! the `#[safety]` predicates, if correct running processes hear each other.
 //!
-//! A good phase begins only after the phase before it has ended. Where the conditions above rely on progress inside the phase,
-//! `liveness/ROUND/any_phase` demands the same without it.
+//! A good phase begins only after the phase before it has ended. Where the conditions above rely on
+//! progress inside the phase, `liveness/ROUND/any_phase` demands the same without it.
 
 use super::conditions::{Assembly, When};
 use super::eval::Eval;
@@ -47,11 +49,19 @@ impl Assembly<'_> {
                     goal.clone()
                 });
                 let name = format!("liveness/{}/any_phase", round.name);
-                self.prove(Subject::Liveness, &name, ConditionKind::Liveness, &draft, goal, "ready");
+                self.prove(
+                    Subject::Liveness,
+                    &name,
+                    ConditionKind::Liveness,
+                    &draft,
+                    goal,
+                    "ready",
+                );
             }
             for &stage in &stages {
                 let mut draft = self.before(k);
-                let reached = if k == 0 { self.at_end(stage - 1) } else { self.waypoints(stage, k) };
+                let reached =
+                    if k == 0 { self.at_end(stage - 1) } else { self.waypoints(stage, k) };
                 self.assume_specs(&mut draft, Origin::Progress, &reached, Place::HERE);
                 self.assume_specs(&mut draft, Origin::Liveness, &self.good(stage, k), Place::HERE);
                 if let Some(delivered) = delivered.clone() {
@@ -61,11 +71,25 @@ impl Assembly<'_> {
                         goal.clone()
                     });
                     let name = format!("liveness/{stage}/{}/delivered", round.name);
-                    self.prove(Subject::Liveness, &name, ConditionKind::Liveness, &draft, goal, "ready");
+                    self.prove(
+                        Subject::Liveness,
+                        &name,
+                        ConditionKind::Liveness,
+                        &draft,
+                        goal,
+                        "ready",
+                    );
                 }
                 self.assume_specs(&mut draft, Origin::Safety, &safety, Place::HERE);
                 let name = format!("liveness/{stage}/{}/ready", round.name);
-                self.prove(Subject::Liveness, &name, ConditionKind::Liveness, &draft, goal.clone(), "ready");
+                self.prove(
+                    Subject::Liveness,
+                    &name,
+                    ConditionKind::Liveness,
+                    &draft,
+                    goal.clone(),
+                    "ready",
+                );
             }
         }
     }
@@ -75,7 +99,10 @@ impl Assembly<'_> {
         let mut cases = vec![goal];
         let terminations = self.of_kind(|kind| *kind == SpecKind::Termination);
         if !terminations.is_empty() {
-            let each = terminations.into_iter().map(|spec| self.spec(spec, When::At(Place::HERE))).collect::<Lowered<Vec<_>>>()?;
+            let each = terminations
+                .into_iter()
+                .map(|spec| self.spec(spec, When::At(Place::HERE)))
+                .collect::<Lowered<Vec<_>>>()?;
             cases.push(self.world.terms.and(each));
         }
         let variable = self.world.terms.variable("p", Sort::Process);
@@ -89,11 +116,13 @@ impl Assembly<'_> {
             cases.push(terms.exists(&[variable], forwards));
         }
         let any = self.world.terms.or(cases);
-        // The invariants and progress predicates among the hypotheses may share bound variables with the termination predicates.
+        // The invariants and progress predicates among the hypotheses may share bound variables
+        // with the termination predicates.
         Ok(self.world.terms.renamed(any))
     }
 
-    /// Every correct process that has not halted hears every other one. Byzantine processes may stay silent.
+    /// Every correct process that has not halted hears every other one. Byzantine processes may
+    /// stay silent.
     fn all_delivered(&mut self) -> Lowered<Term> {
         let variables = ["p", "q"].map(|name| self.world.terms.variable(name, Sort::Process));
         let [p, q] = variables.map(|variable| self.world.terms.var(variable));

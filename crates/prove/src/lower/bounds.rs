@@ -1,7 +1,8 @@
 //! Bounds on one evaluation and on one formula.
 //!
-//! Helpers are inlined and variables are substituted, so a short function can have an enormous formula: each `let k = if k > 1 { k - 1 }
-//! else { k + 1 }` triples it. Later passes recurse over formulas and write them out; these bounds keep their time and their stack small.
+//! Helpers are inlined and variables are substituted, so a short function can have an enormous
+//! formula: each `let k = if k > 1 { k - 1 } else { k + 1 }` triples it. Later passes recurse over
+//! formulas and write them out; these bounds keep their time and their stack small.
 
 use super::value::{Value, ValueExtent};
 use super::world::{Lowered, Trouble};
@@ -34,11 +35,19 @@ impl Usage {
         if self.expressions > MAX_EXPRESSIONS {
             return Err(Trouble {
                 at,
-                what: format!("with its helpers inlined, the function has more than {MAX_EXPRESSIONS} expressions"),
+                what: format!(
+                    "with its helpers inlined, the function has more than {MAX_EXPRESSIONS} \
+                     expressions"
+                ),
             });
         }
         if self.nesting > MAX_NESTING {
-            return Err(Trouble { at, what: format!("expressions, match arms and calls are nested more than {MAX_NESTING} deep") });
+            return Err(Trouble {
+                at,
+                what: format!(
+                    "expressions, match arms and calls are nested more than {MAX_NESTING} deep"
+                ),
+            });
         }
         Ok(())
     }
@@ -55,9 +64,15 @@ pub(super) fn check_value(terms: &Terms, at: Pos, value: &Value) -> Lowered<()> 
     let what = if extent.parts > MAX_VALUE_PARTS {
         format!("the value has more than {MAX_VALUE_PARTS} components")
     } else if extent.size > MAX_FORMULA_SIZE {
-        format!("the formula has more than {MAX_FORMULA_SIZE} terms, with variables substituted and helpers inlined")
+        format!(
+            "the formula has more than {MAX_FORMULA_SIZE} terms, with variables substituted and \
+             helpers inlined"
+        )
     } else if extent.depth > MAX_FORMULA_DEPTH {
-        format!("the formula is nested more than {MAX_FORMULA_DEPTH} deep, with variables substituted and helpers inlined")
+        format!(
+            "the formula is nested more than {MAX_FORMULA_DEPTH} deep, with variables substituted \
+             and helpers inlined"
+        )
     } else {
         return Ok(());
     };
@@ -67,7 +82,10 @@ pub(super) fn check_value(terms: &Terms, at: Pos, value: &Value) -> Lowered<()> 
 /// The formula, or an error if it is too large or not closed.
 pub(super) fn checked(terms: &Terms, formula: Term) -> Lowered<Term> {
     if terms.facts(formula).open {
-        return Err(Trouble { at: Pos::default(), what: "its formula has a free variable, which is a defect of Heardof".into() });
+        return Err(Trouble {
+            at: Pos::default(),
+            what: "its formula has a free variable, which is a defect of Heardof".into(),
+        });
     }
     check_value(terms, Pos::default(), &Value::Scalar(formula)).map(|()| formula)
 }

@@ -1,9 +1,12 @@
-//! The formulas of built-in operations: the dispatch on [`Builtin`], and the groups that have no module of their own.
+//! The formulas of built-in operations: the dispatch on [`Builtin`], and the groups that have no
+//! module of their own.
 //!
-//! Each group of the table has exactly one `match`, without a wildcard. A new row therefore needs one arm, and the compiler names it. An
-//! operation without formulas has an arm that calls [`unsupported`], which makes everything that uses it "not covered".
+//! Each group of the table has exactly one `match`, without a wildcard. A new row therefore needs
+//! one arm, and the compiler names it. An operation without formulas has an arm that calls
+//! [`unsupported`], which makes everything that uses it "not covered".
 //!
-//! Arguments fit the operation's row, with the receiver first. They are evaluated from left to right, as in Rust.
+//! Arguments fit the operation's row, with the receiver first. They are evaluated from left to
+//! right, as in Rust.
 
 use super::eval::{Eval, trouble};
 use super::value::{Faults, Value, at_most};
@@ -45,7 +48,8 @@ impl<'a> Eval<'_, 'a> {
 
     fn of_function(&mut self, e: &'a Expr, op: FunctionOp, args: &'a [Expr]) -> Lowered<Value> {
         let at = e.at;
-        let outbox = |sent, message: Option<Value>| Value::Outbox { sent, message: message.map(Box::new) };
+        let outbox =
+            |sent, message: Option<Value>| Value::Outbox { sent, message: message.map(Box::new) };
         Ok(match op {
             FunctionOp::Broadcast => {
                 let message = self.eval(&args[0])?;
@@ -81,11 +85,14 @@ impl<'a> Eval<'_, 'a> {
     }
 
     fn receiver(&self, at: Pos) -> Lowered<Term> {
-        self.me.and_then(|me| me.receiver).map_or_else(|| trouble(at, "a message outside of `send`"), Ok)
+        self.me
+            .and_then(|me| me.receiver)
+            .map_or_else(|| trouble(at, "a message outside of `send`"), Ok)
     }
 
-    /// The value of the conclusion matters only where the premise holds, so its formula is simplified by the premise. But `implies` is a
-    /// function: Rust evaluates the conclusion in any case, and it must be defined without the premise.
+    /// The value of the conclusion matters only where the premise holds, so its formula is
+    /// simplified by the premise. But `implies` is a function: Rust evaluates the conclusion in any
+    /// case, and it must be defined without the premise.
     fn implication(&mut self, premise: &'a Expr, conclusion: &'a Expr) -> Lowered<Term> {
         let premise = self.formula(premise)?;
         let formula = if injected(Bug::PremiseGuards) {
@@ -103,7 +110,12 @@ impl<'a> Eval<'_, 'a> {
         // There is only one context, but the expression that computes it must be defined.
         self.eval(&args[0])?;
         let Some(me) = self.me else { return trouble(at, "no context here") };
-        let step = || me.step.map_or_else(|| trouble(at, format!("a {} in `init` is unsupported", Builtin::from(op).name())), Ok);
+        let step = || {
+            me.step.map_or_else(
+                || trouble(at, format!("a {} in `init` is unsupported", Builtin::from(op).name())),
+                Ok,
+            )
+        };
         Ok(match op {
             ContextOp::Id => Value::Scalar(me.id),
             ContextOp::N => Value::Scalar(self.terms().n()),
@@ -117,7 +129,11 @@ impl<'a> Eval<'_, 'a> {
             }
             ContextOp::IsQuorum => {
                 let count = self.scalar(&args[1])?;
-                let byzantine = if let Faults::Byzantine(at_most) = self.world.faults { Some(at_most) } else { None };
+                let byzantine = if let Faults::Byzantine(at_most) = self.world.faults {
+                    Some(at_most)
+                } else {
+                    None
+                };
                 let terms = self.terms();
                 let (twice, n) = (terms.add([count, count]), terms.n());
                 let bound = terms.add([n].into_iter().chain(byzantine));
@@ -144,7 +160,8 @@ impl<'a> Eval<'_, 'a> {
                 let other = self.eval(&args[1])?;
                 let below = at_most(&mut self.world.terms, &receiver, &other);
                 let below = self.fit(at, below)?;
-                let (first, second) = if op == ValueOp::Min { (receiver, other) } else { (other, receiver) };
+                let (first, second) =
+                    if op == ValueOp::Min { (receiver, other) } else { (other, receiver) };
                 self.merged(at, below, first, second)
             }
             // Sets are the only concrete lattices.

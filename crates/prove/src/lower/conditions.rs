@@ -29,9 +29,11 @@ pub(super) struct Assembly<'a> {
     pub(super) conditions: Vec<Condition>,
     pub(super) assumed: Vec<String>,
     pub(super) coverage: Coverage,
-    /// The specification functions that were the goal of a condition, apart from those about definedness.
+    /// The specification functions that were the goal of a condition, apart from those about
+    /// definedness.
     pub(super) claimed: BTreeSet<usize>,
-    /// The conditions that assume invariants of their first state, each with the round that follows this state.
+    /// The conditions that assume invariants of their first state, each with the round that follows
+    /// this state.
     pub(super) boundaries: BTreeMap<String, usize>,
 }
 
@@ -62,7 +64,8 @@ impl Draft {
     }
 }
 
-/// Where a copy of the state stands that is `copy` rounds after the first; `ends`: at the end of the phase.
+/// Where a copy of the state stands that is `copy` rounds after the first; `ends`: at the end of
+/// the phase.
 pub(super) fn after(copy: usize, ends: bool) -> Place {
     Place { copy, start: false, phases: usize::from(ends) }
 }
@@ -73,12 +76,29 @@ impl<'a> Assembly<'a> {
         let zero = world.terms.int(0);
         world.follows_coordinator = Eval::new(&mut world).coordinator_text(zero).is_ok();
         let (specs, relations, coverage, claimed, boundaries) = Default::default();
-        Assembly { world, algorithm, specs, relations, conditions: vec![], assumed: vec![], coverage, claimed, boundaries }
+        Assembly {
+            world,
+            algorithm,
+            specs,
+            relations,
+            conditions: vec![],
+            assumed: vec![],
+            coverage,
+            claimed,
+            boundaries,
+        }
     }
 
     pub(super) fn finish(self) -> (Problem, Coverage) {
         let mut seen = BTreeSet::new();
-        let uncovered = self.coverage.gaps.iter().map(|(_, gap)| gap).filter(|gap| seen.insert(*gap)).cloned().collect();
+        let uncovered = self
+            .coverage
+            .gaps
+            .iter()
+            .map(|(_, gap)| gap)
+            .filter(|gap| seen.insert(*gap))
+            .cloned()
+            .collect();
         let (terms, conditions, assumed) = (self.world.terms, self.conditions, self.assumed);
         (Problem { terms, conditions, assumed, uncovered, ways: Ways::new() }, self.coverage)
     }
@@ -87,7 +107,13 @@ impl<'a> Assembly<'a> {
     pub(super) fn gap(&mut self, subject: Subject, name: &str, reason: &str) {
         self.coverage.gaps.push((subject, format!("{name}: {reason}")));
     }
-    pub(super) fn gap_at(&mut self, subject: Subject, name: &str, function: &str, trouble: &Trouble) {
+    pub(super) fn gap_at(
+        &mut self,
+        subject: Subject,
+        name: &str,
+        function: &str,
+        trouble: &Trouble,
+    ) {
         self.gap(subject, name, &format!("`{function}`, {}: {}", trouble.at, trouble.what));
     }
 
@@ -98,7 +124,11 @@ impl<'a> Assembly<'a> {
         if !self.specs.contains_key(&(number, when)) {
             let made = self.made(number, when);
             if let (Ok(formula), obligations) = &made {
-                self.world.sources.note(Source::Spec { spec: number, when }, &[*formula], obligations);
+                self.world.sources.note(
+                    Source::Spec { spec: number, when },
+                    &[*formula],
+                    obligations,
+                );
             }
             self.specs.insert((number, when), made);
         }
@@ -135,9 +165,14 @@ impl<'a> Assembly<'a> {
                 return (Err(Trouble { at: Pos::default(), what }), vec![]);
             }
         };
-        let result = eval.call(&spec.function, arguments).and_then(|value| eval.as_scalar(Pos::default(), value));
+        let result = eval
+            .call(&spec.function, arguments)
+            .and_then(|value| eval.as_scalar(Pos::default(), value));
         let obligations = eval.obligations;
-        (result.and_then(|formula| checked_without_quantifiers(&mut self.world.terms, formula)), obligations)
+        (
+            result.and_then(|formula| checked_without_quantifiers(&mut self.world.terms, formula)),
+            obligations,
+        )
     }
     /// The obligations of a specification function.
     pub(super) fn obligations(&mut self, number: usize, when: When) -> Vec<Obligation> {
@@ -175,9 +210,16 @@ impl<'a> Assembly<'a> {
         &self.algorithm.specs[spec].name
     }
 
-    /// Assumes what some functions say. One without a formula is left out: what is proved holds all the same, and what is refuted may not be
-    /// false. That it has none is reported where it is a goal, or by [`Assembly::without_formula`].
-    pub(super) fn assume_specs(&mut self, draft: &mut Draft, origin: fn(&'a str) -> Origin<'a>, specs: &[usize], place: Place) {
+    /// Assumes what some functions say. One without a formula is left out: what is proved holds all
+    /// the same, and what is refuted may not be false. That it has none is reported where it is a
+    /// goal, or by [`Assembly::without_formula`].
+    pub(super) fn assume_specs(
+        &mut self,
+        draft: &mut Draft,
+        origin: fn(&'a str) -> Origin<'a>,
+        specs: &[usize],
+        place: Place,
+    ) {
         for spec in specs {
             match self.spec(*spec, When::At(place)) {
                 Ok(formula) => draft.assume(origin(self.name(*spec)), formula),
@@ -210,7 +252,13 @@ impl<'a> Assembly<'a> {
         }
     }
     /// Assumes round `k` from copy `step` of the state, and what its heard-of sets satisfy.
-    pub(super) fn assume_round(&mut self, draft: &mut Draft, k: usize, step: usize, good: &[usize]) -> Lowered<()> {
+    pub(super) fn assume_round(
+        &mut self,
+        draft: &mut Draft,
+        k: usize,
+        step: usize,
+        good: &[usize],
+    ) -> Lowered<()> {
         let place = self.world.before_round(k, step);
         let safety = self.of_kind(|kind| *kind == ir::SpecKind::Safety);
         self.assume_specs(draft, Origin::Safety, &safety, place);
@@ -236,7 +284,8 @@ impl<'a> Assembly<'a> {
         let set = terms.app(about, &[p]);
         let heard = terms.member(q, set);
         let mut eval = Eval::new(&mut self.world);
-        let (receives, sends) = (eval.active(after(step, false), p)?, eval.may_send(after(step, false), q)?);
+        let (receives, sends) =
+            (eval.active(after(step, false), p)?, eval.may_send(after(step, false), q)?);
         let terms = &mut self.world.terms;
         let both = terms.and([receives, sends]);
         let body = terms.implies(heard, both);
@@ -248,7 +297,15 @@ impl<'a> Assembly<'a> {
     // Conditions.
 
     /// Adds the conditions for a goal, one for each of its conjuncts.
-    pub(super) fn prove(&mut self, subject: Subject, name: &str, kind: ConditionKind, draft: &Draft, goal: Lowered<Term>, function: &str) {
+    pub(super) fn prove(
+        &mut self,
+        subject: Subject,
+        name: &str,
+        kind: ConditionKind,
+        draft: &Draft,
+        goal: Lowered<Term>,
+        function: &str,
+    ) {
         if let Subject::Spec(spec) = subject
             && kind != ConditionKind::Defined
         {
@@ -263,24 +320,38 @@ impl<'a> Assembly<'a> {
         let many = parts.len() > 1;
         for (k, goal) in parts.into_iter().enumerate() {
             let stem = if many { format!("{name}.{}", k + 1) } else { name.to_string() };
-            let taken = |name: &String| self.conditions.iter().inspect(|_| limit::step()).any(|c| c.name == *name);
-            let name = (1..).map(|k| if k == 1 { stem.clone() } else { format!("{stem}#{k}") }).find(|name| !taken(name));
-            let hypotheses = draft.hypotheses.iter().filter(|h| !super::value::is_true(&self.world.terms, h.formula)).cloned().collect();
+            let taken = |name: &String| {
+                self.conditions.iter().inspect(|_| limit::step()).any(|c| c.name == *name)
+            };
+            let name = (1..)
+                .map(|k| if k == 1 { stem.clone() } else { format!("{stem}#{k}") })
+                .find(|name| !taken(name));
+            let hypotheses = draft
+                .hypotheses
+                .iter()
+                .filter(|h| !super::value::is_true(&self.world.terms, h.formula))
+                .cloned()
+                .collect();
             let (name, missing) = (name.unwrap_or(stem), draft.missing.clone());
             let mut condition = Condition { name, kind, hypotheses, goal, steps: vec![], missing };
             if let Err(trouble) = self.add_facts(&mut condition, draft.boundary) {
                 return self.gap_at(subject, &condition.name, function, &trouble);
             }
-            limit::allocate(condition.hypotheses.iter().map(|h| size_of::<Hypothesis>() + h.label.len()).sum());
+            limit::allocate(
+                condition.hypotheses.iter().map(|h| size_of::<Hypothesis>() + h.label.len()).sum(),
+            );
             self.coverage.subjects.insert(condition.name.clone(), subject);
-            self.boundaries.extend(draft.has_invariants.then(|| (condition.name.clone(), draft.boundary)));
+            self.boundaries
+                .extend(draft.has_invariants.then(|| (condition.name.clone(), draft.boundary)));
             self.conditions.push(condition);
         }
     }
 
-    /// Assumes what is known by definition of the symbols that a condition mentions, and of those mentioned by that.
+    /// Assumes what is known by definition of the symbols that a condition mentions, and of those
+    /// mentioned by that.
     pub(super) fn add_facts(&mut self, condition: &mut Condition, boundary: usize) -> Lowered<()> {
-        let formulas: Vec<Term> = condition.hypotheses.iter().map(|h| h.formula).chain([condition.goal]).collect();
+        let formulas: Vec<Term> =
+            condition.hypotheses.iter().map(|h| h.formula).chain([condition.goal]).collect();
         let mut symbols = BTreeSet::new();
         let mut seen = BTreeSet::new();
         formulas.into_iter().for_each(|t| mentioned(&self.world.terms, t, &mut seen, &mut symbols));
@@ -291,10 +362,21 @@ impl<'a> Assembly<'a> {
         self.world.define_reserved();
         loop {
             let before = condition.hypotheses.len();
-            let is_about_ranges = self.world.ranges.large.is_some_and(|large| symbols.contains(&large));
-            for fact in self.world.facts.iter().chain(self.world.ranges.facts.iter().filter(|_| is_about_ranges)) {
-                if symbols.contains(&fact.about) && !condition.hypotheses.iter().any(|h| h.formula == fact.formula) {
-                    condition.hypotheses.push(Hypothesis { label: fact.label.clone(), formula: checked(&self.world.terms, fact.formula)? });
+            let is_about_ranges =
+                self.world.ranges.large.is_some_and(|large| symbols.contains(&large));
+            for fact in self
+                .world
+                .facts
+                .iter()
+                .chain(self.world.ranges.facts.iter().filter(|_| is_about_ranges))
+            {
+                if symbols.contains(&fact.about)
+                    && !condition.hypotheses.iter().any(|h| h.formula == fact.formula)
+                {
+                    condition.hypotheses.push(Hypothesis {
+                        label: fact.label.clone(),
+                        formula: checked(&self.world.terms, fact.formula)?,
+                    });
                     mentioned(&self.world.terms, fact.formula, &mut seen, &mut symbols);
                 }
             }
@@ -302,21 +384,27 @@ impl<'a> Assembly<'a> {
                 break;
             }
         }
-        if !self.world.corruption.unrestricted.is_disjoint(&symbols) && !condition.missing.iter().any(|name| name == signatures::NAME) {
+        if !self.world.corruption.unrestricted.is_disjoint(&symbols)
+            && !condition.missing.iter().any(|name| name == signatures::NAME)
+        {
             condition.missing.push(signatures::NAME.into());
         }
-        if let (Some(phase), Some(round)) = (self.world.numbers.get("phase"), self.world.numbers.get("round"))
+        if let (Some(phase), Some(round)) =
+            (self.world.numbers.get("phase"), self.world.numbers.get("round"))
             && symbols.contains(phase)
             && symbols.contains(round)
         {
             let (phase, round) = (*phase, *round);
             let terms = &mut self.world.terms;
-            let (phase, round, at) = (terms.constant(phase), terms.constant(round), terms.int(boundary as i64));
+            let (phase, round, at) =
+                (terms.constant(phase), terms.constant(round), terms.int(boundary as i64));
             let rounds = terms.times(self.algorithm.rounds.len() as i64, phase);
             let number = terms.add([rounds, at]);
             let formula = terms.eq(round, number);
             self.world.sources.note(Source::RoundNumber { round: boundary }, &[formula], []);
-            condition.hypotheses.push(Hypothesis { label: Origin::Sort("round").to_string(), formula });
+            condition
+                .hypotheses
+                .push(Hypothesis { label: Origin::Sort("round").to_string(), formula });
         }
         Ok(())
     }
@@ -333,7 +421,14 @@ impl<'a> Assembly<'a> {
         for spec in self.invariants(0) {
             let goal = self.spec(spec, When::At(Place::START));
             let name = self.name(spec);
-            self.prove(Subject::Spec(spec), &format!("initial/{name}"), ConditionKind::Initial, &draft, goal, name);
+            self.prove(
+                Subject::Spec(spec),
+                &format!("initial/{name}"),
+                ConditionKind::Initial,
+                &draft,
+                goal,
+                name,
+            );
         }
     }
     pub(super) fn first_states(&mut self) -> Lowered<Term> {
@@ -345,7 +440,10 @@ impl<'a> Assembly<'a> {
         let state = self.world.state(0)?;
         let mut equations = vec![];
         let fits = state.equations(&mut self.world.terms, &[i], &first, &mut equations);
-        fits.map_err(|what| Trouble { at: self.algorithm.init.body.as_ref().map(|body| body.at).unwrap_or_default(), what })?;
+        fits.map_err(|what| Trouble {
+            at: self.algorithm.init.body.as_ref().map(|body| body.at).unwrap_or_default(),
+            what,
+        })?;
         let terms = &mut self.world.terms;
         let parts: Vec<Term> = equations.iter().map(|equation| equation.formula(terms)).collect();
         let body = terms.and(parts);
@@ -365,7 +463,9 @@ impl<'a> Assembly<'a> {
             // Each lemma may use those above it, what is proved of the round may use all.
             for spec in self.lemmas(k) {
                 let name = self.name(spec);
-                let goal = trouble.clone().map_or_else(|| self.spec(spec, When::Step(Place::HERE, there)), Err);
+                let goal = trouble
+                    .clone()
+                    .map_or_else(|| self.spec(spec, When::Step(Place::HERE, there)), Err);
                 self.prove(
                     Subject::Spec(spec),
                     &format!("lemma/{}/{name}", round.name),
@@ -393,10 +493,21 @@ impl<'a> Assembly<'a> {
                 );
             }
             let steps = self.of_kind(|kind| *kind == ir::SpecKind::Property);
-            for spec in steps.into_iter().filter(|s| self.algorithm.specs[*s].speaks == Speaks::Step) {
+            for spec in
+                steps.into_iter().filter(|s| self.algorithm.specs[*s].speaks == Speaks::Step)
+            {
                 let name = self.name(spec);
-                let goal = trouble.clone().map_or_else(|| self.spec(spec, When::Step(Place::HERE, there)), Err);
-                self.prove(Subject::Spec(spec), &format!("property/{}/{name}", round.name), ConditionKind::Property, &draft, goal, name);
+                let goal = trouble
+                    .clone()
+                    .map_or_else(|| self.spec(spec, When::Step(Place::HERE, there)), Err);
+                self.prove(
+                    Subject::Spec(spec),
+                    &format!("property/{}/{name}", round.name),
+                    ConditionKind::Property,
+                    &draft,
+                    goal,
+                    name,
+                );
             }
         }
     }
@@ -405,7 +516,8 @@ impl<'a> Assembly<'a> {
         let name = &self.algorithm.rounds[k].name;
         self.of_kind(|kind| matches!(kind, ir::SpecKind::Lemma { rounds } if rounds.is_empty() || rounds.contains(name)))
     }
-    /// Assumes the lemmas about round `k`, executed as step `step`. They are proved from what is assumed of the round already.
+    /// Assumes the lemmas about round `k`, executed as step `step`. They are proved from what is
+    /// assumed of the round already.
     pub(super) fn assume_lemmas(&mut self, draft: &mut Draft, k: usize, step: usize) {
         let when = When::Step(self.world.before_round(k, step), self.world.after_round(k, step));
         for spec in self.lemmas(k) {
@@ -421,10 +533,19 @@ impl<'a> Assembly<'a> {
         for (k, round) in self.algorithm.rounds.iter().enumerate() {
             let draft = self.before(k);
             let states = self.of_kind(|kind| *kind == ir::SpecKind::Property);
-            for spec in states.into_iter().filter(|s| self.algorithm.specs[*s].speaks != Speaks::Step) {
+            for spec in
+                states.into_iter().filter(|s| self.algorithm.specs[*s].speaks != Speaks::Step)
+            {
                 let name = self.name(spec);
                 let goal = self.spec(spec, When::At(Place::HERE));
-                self.prove(Subject::Spec(spec), &format!("property/{}/{name}", round.name), ConditionKind::Property, &draft, goal, name);
+                self.prove(
+                    Subject::Spec(spec),
+                    &format!("property/{}/{name}", round.name),
+                    ConditionKind::Property,
+                    &draft,
+                    goal,
+                    name,
+                );
             }
         }
     }

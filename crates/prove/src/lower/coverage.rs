@@ -20,9 +20,19 @@ impl Assembly<'_> {
             for name in named {
                 let position = algorithm.rounds.iter().position(|round| round.name == *name);
                 match (position, &spec.kind) {
-                    (None, _) => self.gap(subject, &spec.name, &format!("the algorithm has no round `{name}`")),
+                    (None, _) => self.gap(
+                        subject,
+                        &spec.name,
+                        &format!("the algorithm has no round `{name}`"),
+                    ),
                     (Some(0), SpecKind::Progress { .. }) => {
-                        self.gap(subject, &spec.name, &format!("no round of a good phase comes before `{name}`, its first round"));
+                        self.gap(
+                            subject,
+                            &spec.name,
+                            &format!(
+                                "no round of a good phase comes before `{name}`, its first round"
+                            ),
+                        );
                     }
                     _ => {}
                 }

@@ -1,14 +1,18 @@
-//! Proof obligations besides the specification: every operation is defined, and `ready` enforces the predicates that safety relies on.
+//! Proof obligations besides the specification: every operation is defined, and `ready` enforces
+//! the predicates that safety relies on.
 //!
-//! Well-definedness: on every path of `init`, `halted`, `coordinator`, `send`, `update`, `ready` and of the specification, `a - b` has
-//! `b ≤ a`, no result overflows, no panic is reached, some arm of a `match` fits, and a ring has from 1 to n processes. Nothing may be
-//! assumed that is not known where the function is evaluated: a constraint on parameters must be defined for all parameters, a
-//! property where the invariants hold. What is taken from a mailbox is an option and needs no condition; that no count passes 2^64
-//! is an assumption, unless it can come from a forged message.
+//! Well-definedness: on every path of `init`, `halted`, `coordinator`, `send`, `update`, `ready`
+//! and of the specification, `a - b` has `b ≤ a`, no result overflows, no panic is reached, some
+//! arm of a `match` fits, and a ring has from 1 to n processes. Nothing may be assumed that is not
+//! known where the function is evaluated: a constraint on parameters must be defined for all
+//! parameters, a property where the invariants hold. What is taken from a mailbox is an option and
+//! needs no condition; that no count passes 2^64 is an assumption, unless it can come from a forged
+//! message.
 //!
-//! Enforcement: the node does not leave a round while `ready` says `Block`. So if no process blocks on what it heard, each `#[safety]`
-//! predicate must hold; in any state, reachable or not. Where no round of an algorithm ever blocks, its predicates are assumptions on
-//! the network, and listed as such.
+//! Enforcement: the node does not leave a round while `ready` says `Block`. So if no process blocks
+//! on what it heard, each `#[safety]` predicate must hold; in any state, reachable or not. Where no
+//! round of an algorithm ever blocks, its predicates are assumptions on the network, and listed as
+//! such.
 
 use super::conditions::{Assembly, Draft, When, after};
 use super::eval::{Eval, Moment, Obligation};
@@ -30,17 +34,27 @@ impl<'a> Assembly<'a> {
         self.alone("init", &self.algorithm.init, "init", None);
         for (k, round) in self.algorithm.rounds.iter().enumerate() {
             if let Some(halted) = &self.algorithm.halted {
-                let of = if self.algorithm.rounds.len() == 1 { "halted".to_string() } else { format!("{}/halted", round.name) };
+                let of = if self.algorithm.rounds.len() == 1 {
+                    "halted".to_string()
+                } else {
+                    format!("{}/halted", round.name)
+                };
                 self.alone("halted", halted, &of, Some(k));
             }
-            // In `send` nothing has been received yet: the communication predicate is assumed for `update` only.
+            // In `send` nothing has been received yet: the communication predicate is assumed for
+            // `update` only.
             let sending = self.before(k);
             let mut hearing = sending.clone();
             let obligations = match self.relation(k, 0) {
                 Ok(relation) => relation.obligations,
                 // That the round has no formula is said where its relation is needed.
                 Err(trouble) => {
-                    self.gap_at(Subject::Algorithm, &format!("defined/{}", round.name), &round.name, &trouble);
+                    self.gap_at(
+                        Subject::Algorithm,
+                        &format!("defined/{}", round.name),
+                        &round.name,
+                        &trouble,
+                    );
                     vec![]
                 }
             };
@@ -48,35 +62,64 @@ impl<'a> Assembly<'a> {
             self.assume_specs(&mut hearing, Origin::Safety, &safety, Place::HERE);
             for (function, obligation) in obligations {
                 let draft = if function == "send" { &sending } else { &hearing };
-                self.owe(Subject::Algorithm, &format!("{}/{function}", round.name), function, draft, &obligation);
+                self.owe(
+                    Subject::Algorithm,
+                    &format!("{}/{function}", round.name),
+                    function,
+                    draft,
+                    &obligation,
+                );
             }
             match nobody_blocks(&mut self.world, round) {
                 Ok((_, obligations)) => {
                     let draft = self.before(k);
-                    obligations.iter().for_each(|o| self.owe(Subject::Algorithm, &format!("{}/ready", round.name), "ready", &draft, o));
+                    obligations.iter().for_each(|o| {
+                        self.owe(
+                            Subject::Algorithm,
+                            &format!("{}/ready", round.name),
+                            "ready",
+                            &draft,
+                            o,
+                        )
+                    });
                 }
-                Err(trouble) => self.gap_at(Subject::Algorithm, &format!("defined/{}/ready", round.name), "ready", &trouble),
+                Err(trouble) => self.gap_at(
+                    Subject::Algorithm,
+                    &format!("defined/{}/ready", round.name),
+                    "ready",
+                    &trouble,
+                ),
             }
         }
         for spec in 0..self.algorithm.specs.len() {
             self.asked(spec);
         }
     }
-    /// A function of the specification is defined wherever it is asked: where the invariants hold, and a round was executed if it speaks of
-    /// one. What chooses the parameters, or the first states, is asked about all of them.
+    /// A function of the specification is defined wherever it is asked: where the invariants hold,
+    /// and a round was executed if it speaks of one. What chooses the parameters, or the first
+    /// states, is asked about all of them.
     fn asked(&mut self, spec: usize) {
         let name = self.name(spec);
         match &self.algorithm.specs[spec].kind {
-            // A helper is a part of the function that calls it, and `#[sometimes]` is left to the checker.
+            // A helper is a part of the function that calls it, and `#[sometimes]` is left to the
+            // checker.
             SpecKind::Helper => {}
             SpecKind::Resilience => self.owe_all(spec, name, When::At(Place::HERE), &mut |all| {
                 if injected(Bug::ResilienceAssumed) { all.draft(0) } else { Draft::default() }
             }),
-            SpecKind::Initial => self.owe_all(spec, name, When::At(Place::START), &mut |all| all.starting()),
+            SpecKind::Initial => {
+                self.owe_all(spec, name, When::At(Place::START), &mut |all| all.starting())
+            }
             kind => {
                 let rounds = &self.algorithm.rounds;
-                for (k, round) in rounds.iter().enumerate().filter(|(k, round)| is_asked(kind, *k, &round.name)) {
-                    let of = if rounds.len() == 1 { name.to_string() } else { format!("{}/{name}", round.name) };
+                for (k, round) in
+                    rounds.iter().enumerate().filter(|(k, round)| is_asked(kind, *k, &round.name))
+                {
+                    let of = if rounds.len() == 1 {
+                        name.to_string()
+                    } else {
+                        format!("{}/{name}", round.name)
+                    };
                     let when = self.when(spec, k);
                     self.owe_all(spec, &of, when, &mut |all| match when {
                         When::At(_) => all.before(k),
@@ -93,7 +136,13 @@ impl<'a> Assembly<'a> {
             _ => When::At(Place::HERE),
         }
     }
-    fn owe_all(&mut self, spec: usize, of: &str, when: When, draft: &mut dyn FnMut(&mut Self) -> Draft) {
+    fn owe_all(
+        &mut self,
+        spec: usize,
+        of: &str,
+        when: When,
+        draft: &mut dyn FnMut(&mut Self) -> Draft,
+    ) {
         let obligations = self.obligations(spec, when);
         if !obligations.is_empty() {
             let (draft, name) = (draft(self), self.name(spec));
@@ -127,31 +176,61 @@ impl<'a> Assembly<'a> {
             Some(k) => self.before(k),
         };
         match alone(&mut self.world, function, k.is_none()) {
-            Ok(obligations) => obligations.iter().for_each(|o| self.owe(Subject::Algorithm, of, name, &draft, o)),
-            Err(trouble) => self.gap_at(Subject::Algorithm, &format!("defined/{name}"), name, &trouble),
+            Ok(obligations) => {
+                obligations.iter().for_each(|o| self.owe(Subject::Algorithm, of, name, &draft, o))
+            }
+            Err(trouble) => {
+                self.gap_at(Subject::Algorithm, &format!("defined/{name}"), name, &trouble)
+            }
         }
     }
-    /// Every phase has a coordinator. That a text which rotates is not followed elsewhere does not make it defined.
+    /// Every phase has a coordinator. That a text which rotates is not followed elsewhere does not
+    /// make it defined.
     pub(super) fn coordinated(&mut self) {
-        let Some(function) = self.algorithm.coordinator.as_ref().filter(|_| !injected(Bug::CoordinatorFree)) else { return };
+        let Some(function) =
+            self.algorithm.coordinator.as_ref().filter(|_| !injected(Bug::CoordinatorFree))
+        else {
+            return;
+        };
         let draft = self.draft(0);
         let phase = self.world.phase(Place::HERE);
-        let before = (self.world.terms.clone(), self.world.rotations.clone(), self.world.facts.clone());
+        let before =
+            (self.world.terms.clone(), self.world.rotations.clone(), self.world.facts.clone());
         match Eval::new(&mut self.world).coordinator_obligations(function, phase) {
             // Nothing is owed: no symbol of a rotation stays behind that no formula mentions.
-            Ok(obligations) if obligations.is_empty() => (self.world.terms, self.world.rotations, self.world.facts) = before,
-            Ok(obligations) => obligations.iter().for_each(|o| self.owe(Subject::Algorithm, "coordinator", "coordinator", &draft, o)),
-            Err(trouble) => self.gap_at(Subject::Algorithm, "defined/coordinator", "coordinator", &trouble),
+            Ok(obligations) if obligations.is_empty() => {
+                (self.world.terms, self.world.rotations, self.world.facts) = before
+            }
+            Ok(obligations) => obligations.iter().for_each(|o| {
+                self.owe(Subject::Algorithm, "coordinator", "coordinator", &draft, o)
+            }),
+            Err(trouble) => {
+                self.gap_at(Subject::Algorithm, "defined/coordinator", "coordinator", &trouble)
+            }
         }
     }
-    fn owe(&mut self, subject: Subject, of: &str, function: &str, draft: &Draft, obligation: &Obligation) {
+    fn owe(
+        &mut self,
+        subject: Subject,
+        of: &str,
+        function: &str,
+        draft: &Draft,
+        obligation: &Obligation,
+    ) {
         let at: Pos = obligation.at;
         let name = format!("defined/{of}:{}@{}", obligation.what, at.line);
         let mut draft = draft.clone();
         if !obligation.exact {
             draft.misses("the early end of an iterator");
         }
-        self.prove(subject, &name, ConditionKind::Defined, &draft, Ok(obligation.formula), function);
+        self.prove(
+            subject,
+            &name,
+            ConditionKind::Defined,
+            &draft,
+            Ok(obligation.formula),
+            function,
+        );
     }
 
     /// `ready` enforces the safety predicates, or they are assumed.
@@ -161,9 +240,14 @@ impl<'a> Assembly<'a> {
             return;
         }
         let rounds = &self.algorithm.rounds;
-        let unblocked: Vec<_> = rounds.iter().map(|round| nobody_blocks(&mut self.world, round).map(|(formula, _)| formula)).collect();
+        let unblocked: Vec<_> = rounds
+            .iter()
+            .map(|round| nobody_blocks(&mut self.world, round).map(|(formula, _)| formula))
+            .collect();
         // A `ready` without a formula may block.
-        let never_blocks = unblocked.iter().all(|formula| formula.as_ref().is_ok_and(|formula| is_true(&self.world.terms, *formula)));
+        let never_blocks = unblocked.iter().all(|formula| {
+            formula.as_ref().is_ok_and(|formula| is_true(&self.world.terms, *formula))
+        });
         for spec in safety {
             let name = self.name(spec);
             if never_blocks {
@@ -176,15 +260,25 @@ impl<'a> Assembly<'a> {
                     draft.assume(Origin::Unblocked(&round.name), formula);
                     self.spec(spec, When::At(Place::HERE))
                 });
-                self.prove(Subject::Spec(spec), &format!("enforced/{name}/{}", round.name), ConditionKind::Enforced, &draft, goal, name);
+                self.prove(
+                    Subject::Spec(spec),
+                    &format!("enforced/{name}/{}", round.name),
+                    ConditionKind::Enforced,
+                    &draft,
+                    goal,
+                    name,
+                );
             }
         }
     }
 
-    /// Functions of the specification that no condition uses because they have no formula, with the reason.
+    /// Functions of the specification that no condition uses because they have no formula, with the
+    /// reason.
     pub(super) fn without_formula(&mut self) {
         let algorithm = self.algorithm;
-        for spec in (0..algorithm.specs.len()).filter(|spec| !algorithm.source.specs[*spec].is_sometimes()) {
+        for spec in
+            (0..algorithm.specs.len()).filter(|spec| !algorithm.source.specs[*spec].is_sometimes())
+        {
             let when = self.when(spec, self.algorithm.rounds.len() - 1);
             if let Err(trouble) = self.spec(spec, when) {
                 let name = self.name(spec);
@@ -194,19 +288,27 @@ impl<'a> Assembly<'a> {
     }
 }
 
-/// Whether a function of the specification is asked about the state before round `k`, or about the round.
+/// Whether a function of the specification is asked about the state before round `k`, or about the
+/// round.
 pub fn is_asked(kind: &SpecKind, k: usize, round: &String) -> bool {
     match kind {
         SpecKind::Invariant(Boundary::Phase) => k == 0,
         SpecKind::Progress { before, .. } if before.is_empty() => k == 0,
-        SpecKind::Invariant(Boundary::Before(rounds)) | SpecKind::Progress { before: rounds, .. } => rounds.contains(round),
-        SpecKind::Lemma { rounds } | SpecKind::Liveness { rounds, .. } => rounds.is_empty() || rounds.contains(round),
+        SpecKind::Invariant(Boundary::Before(rounds))
+        | SpecKind::Progress { before: rounds, .. } => rounds.contains(round),
+        SpecKind::Lemma { rounds } | SpecKind::Liveness { rounds, .. } => {
+            rounds.is_empty() || rounds.contains(round)
+        }
         _ => true,
     }
 }
 
 /// What must hold for `init` on any input, or `halted` on any state, to be defined.
-fn alone<'a>(world: &mut World<'a>, function: &'a Function, init: bool) -> Lowered<Vec<Obligation>> {
+fn alone<'a>(
+    world: &mut World<'a>,
+    function: &'a Function,
+    init: bool,
+) -> Lowered<Vec<Obligation>> {
     let variable = world.terms.variable("i", Sort::Process);
     let id = world.terms.var(variable);
     let arguments = match init {
@@ -217,6 +319,10 @@ fn alone<'a>(world: &mut World<'a>, function: &'a Function, init: bool) -> Lower
     eval.me = Some(Moment { id, receiver: None, place: Place::START, step: None });
     eval.scope.push(variable);
     eval.call(function, arguments)?;
-    eval.world.sources.note(if init { Source::Init } else { Source::Halted }, &[], &eval.obligations);
+    eval.world.sources.note(
+        if init { Source::Init } else { Source::Halted },
+        &[],
+        &eval.obligations,
+    );
     Ok(eval.obligations)
 }

@@ -1,14 +1,17 @@
 //! Symbolic evaluation of the typed program: expressions to [`Value`]s, paths to conditions.
 //!
-//! Evaluation proceeds as in the evaluator of the core, with terms for values. Both branches of a choice are followed, and their
-//! assignments are merged. `path` holds the conditions under which control reaches the expression. `known` also holds the premises of
-//! enclosing `implies`, and simplifies formulas.
+//! Evaluation proceeds as in the evaluator of the core, with terms for values. Both branches of a
+//! choice are followed, and their assignments are merged. `path` holds the conditions under which
+//! control reaches the expression. `known` also holds the premises of enclosing `implies`, and
+//! simplifies formulas.
 //!
-//! The assignments of a guard, and of the right operand of `&&` or `||`, are merged like those of a branch: see [`Eval::conditionally`]. A
-//! closure may assign only to its own variables: see [`Eval::read_only`]. A branch that ends in a panic contributes nothing to the result.
+//! The assignments of a guard, and of the right operand of `&&` or `||`, are merged like those of a
+//! branch: see [`Eval::conditionally`]. A closure may assign only to its own variables: see
+//! [`Eval::read_only`]. A branch that ends in a panic contributes nothing to the result.
 //!
-//! Worked example: in `if let Some(v) = mailbox.from(c) { p.x = v.clone(); }` the condition is `c ∈ HO(i) ∧ has_vote(c)`, the pattern
-//! binds `v` to `vote(c)`, and the field `x` of `p` is afterwards `if c ∈ HO(i) ∧ has_vote(c) then vote(c) else x(i)`.
+//! Worked example: in `if let Some(v) = mailbox.from(c) { p.x = v.clone(); }` the condition is
+//! `c ∈ HO(i) ∧ has_vote(c)`, the pattern binds `v` to `vote(c)`, and the field `x` of `p` is
+//! afterwards `if c ∈ HO(i) ∧ has_vote(c) then vote(c) else x(i)`.
 
 use super::bounds::{Usage, check_value};
 use super::simplify::under;
@@ -48,9 +51,20 @@ pub(super) enum Quantifier {
 }
 
 impl Quantifier {
-    /// The result over the values of `variables` that satisfy `among`. `Count` and `Collect` take one variable.
-    pub(super) fn of(self, terms: &mut Terms, variables: &[Var], among: Term, holds: Term) -> Value {
-        let body = if self == Quantifier::Forall { terms.implies(among, holds) } else { terms.and([among, holds]) };
+    /// The result over the values of `variables` that satisfy `among`. `Count` and `Collect` take
+    /// one variable.
+    pub(super) fn of(
+        self,
+        terms: &mut Terms,
+        variables: &[Var],
+        among: Term,
+        holds: Term,
+    ) -> Value {
+        let body = if self == Quantifier::Forall {
+            terms.implies(among, holds)
+        } else {
+            terms.and([among, holds])
+        };
         match self {
             Quantifier::Forall => Value::Scalar(terms.forall(variables, body)),
             Quantifier::Exists => Value::Scalar(terms.exists(variables, body)),
@@ -63,7 +77,8 @@ impl Quantifier {
     }
 }
 
-/// One evaluation. After an error it is not to be used any more: assumptions of where the error occurred are still in place.
+/// One evaluation. After an error it is not to be used any more: assumptions of where the error
+/// occurred are still in place.
 pub(super) struct Eval<'w, 'a> {
     pub(super) world: &'w mut World<'a>,
     pub(super) me: Option<Moment>,
@@ -81,7 +96,8 @@ pub(super) struct Eval<'w, 'a> {
     owes: bool,
     /// How much of `scope` and of `path` obligations leave out: see [`Eval::deferring`].
     deferred: (usize, usize),
-    /// How many side conditions and branches were skipped. Each skipped branch may contain side conditions.
+    /// How many side conditions and branches were skipped. Each skipped branch may contain side
+    /// conditions.
     pub(super) skipped: usize,
     pub(super) obligations: Vec<Obligation>,
     usage: Usage,
@@ -112,8 +128,24 @@ fn always_panics(e: &Expr) -> bool {
 impl<'w, 'a> Eval<'w, 'a> {
     pub(super) fn new(world: &'w mut World<'a>) -> Self {
         let (systems, heard) = ([None; 2], [None; 2]);
-        let (scope, known, path, vars, read_only, deferred, obligations, usage) = Default::default();
-        Eval { world, me: None, systems, heard, scope, known, path, vars, read_only, owes: true, deferred, skipped: 0, obligations, usage }
+        let (scope, known, path, vars, read_only, deferred, obligations, usage) =
+            Default::default();
+        Eval {
+            world,
+            me: None,
+            systems,
+            heard,
+            scope,
+            known,
+            path,
+            vars,
+            read_only,
+            owes: true,
+            deferred,
+            skipped: 0,
+            obligations,
+            usage,
+        }
     }
     pub(super) fn terms(&mut self) -> &mut Terms {
         &mut self.world.terms
@@ -137,7 +169,8 @@ impl<'w, 'a> Eval<'w, 'a> {
     pub(super) fn comes_with(&self, t: Term) -> bool {
         self.known.contains(&t) && self.path.contains(&t)
     }
-    /// The formula of `e`, simplified by `premise`. Control reaches `e` whether the premise holds or not.
+    /// The formula of `e`, simplified by `premise`. Control reaches `e` whether the premise holds
+    /// or not.
     pub(super) fn formula_supposing(&mut self, premise: Term, e: &'a Expr) -> Lowered<Term> {
         // The values of assignments outlive the premise.
         if e.effects().contains(Effects::ASSIGNS) {
@@ -175,7 +208,8 @@ impl<'w, 'a> Eval<'w, 'a> {
             return;
         }
         let side = self.here(obligation.formula);
-        let (scope, path) = (self.scope[self.deferred.0..].to_vec(), self.path[self.deferred.1..].to_vec());
+        let (scope, path) =
+            (self.scope[self.deferred.0..].to_vec(), self.path[self.deferred.1..].to_vec());
         let terms = self.terms();
         let premise = terms.and(path);
         let body = terms.implies(premise, side);
@@ -186,14 +220,19 @@ impl<'w, 'a> Eval<'w, 'a> {
         }
     }
 
-    /// Returns the obligations of `work` instead of noting them. They are relative to the current scope and path, so that
-    /// [`Eval::owe`] can note them later, once it is known whether Rust evaluates the code.
-    pub(super) fn deferring<T>(&mut self, work: impl FnOnce(&mut Self) -> Lowered<T>) -> Lowered<(T, Vec<Obligation>)> {
+    /// Returns the obligations of `work` instead of noting them. They are relative to the current
+    /// scope and path, so that [`Eval::owe`] can note them later, once it is known whether Rust
+    /// evaluates the code.
+    pub(super) fn deferring<T>(
+        &mut self,
+        work: impl FnOnce(&mut Self) -> Lowered<T>,
+    ) -> Lowered<(T, Vec<Obligation>)> {
         let deferred = std::mem::replace(&mut self.deferred, (self.scope.len(), self.path.len()));
         let outer = std::mem::take(&mut self.obligations);
         let result = work(self);
         self.deferred = deferred;
-        // Also after an error: the obligations up to an error are demanded, and these have free variables.
+        // Also after an error: the obligations up to an error are demanded, and these have free
+        // variables.
         let own = std::mem::replace(&mut self.obligations, outer);
         Ok((result?, own))
     }
@@ -219,8 +258,14 @@ impl<'w, 'a> Eval<'w, 'a> {
         self.vars.truncate(scope);
         result
     }
-    /// Evaluates code that Rust runs only if `c` holds. Its assignments take effect only then; the variables that it binds stay.
-    pub(super) fn conditionally<T>(&mut self, at: Pos, c: Term, work: impl FnOnce(&mut Self) -> Lowered<T>) -> Lowered<T> {
+    /// Evaluates code that Rust runs only if `c` holds. Its assignments take effect only then; the
+    /// variables that it binds stay.
+    pub(super) fn conditionally<T>(
+        &mut self,
+        at: Pos,
+        c: Term,
+        work: impl FnOnce(&mut Self) -> Lowered<T>,
+    ) -> Lowered<T> {
         let before = self.vars.clone();
         let result = work(self)?;
         for (k, (_, old)) in before.into_iter().enumerate() {
@@ -231,8 +276,12 @@ impl<'w, 'a> Eval<'w, 'a> {
         }
         Ok(result)
     }
-    /// Evaluates a closure. An assignment to a variable that is in scope now is an error there, because it would take effect exactly once.
-    pub(super) fn read_only<T>(&mut self, work: impl FnOnce(&mut Self) -> Lowered<T>) -> Lowered<T> {
+    /// Evaluates a closure. An assignment to a variable that is in scope now is an error there,
+    /// because it would take effect exactly once.
+    pub(super) fn read_only<T>(
+        &mut self,
+        work: impl FnOnce(&mut Self) -> Lowered<T>,
+    ) -> Lowered<T> {
         let outer = std::mem::replace(&mut self.read_only, self.vars.len());
         let result = work(self);
         self.read_only = outer;
@@ -244,13 +293,18 @@ impl<'w, 'a> Eval<'w, 'a> {
             *self.fit(place.at, whole.field_mut(member.index))? = value;
             return self.assign(of, whole);
         }
-        let Some(variable) = place.variable() else { return trouble(place.at, "cannot assign to this expression") };
+        let Some(variable) = place.variable() else {
+            return trouble(place.at, "cannot assign to this expression");
+        };
         self.overwrite(place.at, variable, value)
     }
     pub(super) fn overwrite(&mut self, at: Pos, variable: &Variable, value: Value) -> Lowered<()> {
         let slot = self.slot(at, variable)?;
         if slot < self.read_only {
-            return trouble(at, format!("an assignment to `{}` inside a closure is unsupported", variable.name));
+            return trouble(
+                at,
+                format!("an assignment to `{}` inside a closure is unsupported", variable.name),
+            );
         }
         check_value(&self.world.terms, at, &value)?;
         self.vars[slot].1 = value;
@@ -264,15 +318,25 @@ impl<'w, 'a> Eval<'w, 'a> {
         Ok(self.run(function, arguments)?.0)
     }
     /// The same, and what its parameters are afterwards.
-    pub(super) fn run(&mut self, function: &'a Function, arguments: Vec<Value>) -> Lowered<(Value, Vec<Value>)> {
+    pub(super) fn run(
+        &mut self,
+        function: &'a Function,
+        arguments: Vec<Value>,
+    ) -> Lowered<(Value, Vec<Value>)> {
         let body = match &function.body {
             Ok(body) => body,
-            Err(reason) => return trouble(Pos::default(), format!("`{}` is native: {reason}", function.name)),
+            Err(reason) => {
+                return trouble(Pos::default(), format!("`{}` is native: {reason}", function.name));
+            }
         };
         if function.params.len() != arguments.len() {
-            return trouble(body.at, format!("`{}` takes {} arguments", function.name, function.params.len()));
+            return trouble(
+                body.at,
+                format!("`{}` takes {} arguments", function.name, function.params.len()),
+            );
         }
-        let parameters = function.params.iter().map(|variable| variable.id).zip(arguments).collect();
+        let parameters =
+            function.params.iter().map(|variable| variable.id).zip(arguments).collect();
         let outer = std::mem::replace(&mut self.vars, parameters);
         let read_only = std::mem::take(&mut self.read_only);
         let result = self.eval(body);
@@ -280,7 +344,12 @@ impl<'w, 'a> Eval<'w, 'a> {
         let inner = std::mem::replace(&mut self.vars, outer);
         Ok((result?, inner.into_iter().take(function.params.len()).map(|(_, v)| v).collect()))
     }
-    pub(super) fn apply(&mut self, at: Pos, lambda: &'a Lambda, arguments: Vec<Value>) -> Lowered<Value> {
+    pub(super) fn apply(
+        &mut self,
+        at: Pos,
+        lambda: &'a Lambda,
+        arguments: Vec<Value>,
+    ) -> Lowered<Value> {
         self.within_closure(at, lambda, arguments, |eval| eval.eval(&lambda.body))
     }
     /// Evaluates the body of a closure with `work`.
@@ -302,20 +371,39 @@ impl<'w, 'a> Eval<'w, 'a> {
         result
     }
     /// Applies a closure that Rust calls only if `condition` holds.
-    pub(super) fn apply_if(&mut self, at: Pos, condition: Term, function: &'a Expr, argument: Value) -> Lowered<Value> {
+    pub(super) fn apply_if(
+        &mut self,
+        at: Pos,
+        condition: Term,
+        function: &'a Expr,
+        argument: Value,
+    ) -> Lowered<Value> {
         let mark = self.assume(condition);
         let result = self.apply(at, closure(function)?, vec![argument])?;
         self.release(mark);
         Ok(result)
     }
     /// Quantifies a closure over the values of `variables` that satisfy `among`.
-    pub(super) fn quantify(&mut self, at: Pos, quantifier: Quantifier, variables: &[Var], among: Term, test: &'a Lambda) -> Lowered<Value> {
-        let arguments = variables.iter().map(|variable| Value::Scalar(self.terms().var(*variable))).collect();
+    pub(super) fn quantify(
+        &mut self,
+        at: Pos,
+        quantifier: Quantifier,
+        variables: &[Var],
+        among: Term,
+        test: &'a Lambda,
+    ) -> Lowered<Value> {
+        let arguments =
+            variables.iter().map(|variable| Value::Scalar(self.terms().var(*variable))).collect();
         let holds = self.about_member(variables, among, |eval| eval.test(at, test, arguments))?;
         Ok(quantifier.of(self.terms(), variables, among, holds))
     }
     /// A closure's result as a formula.
-    pub(super) fn test(&mut self, at: Pos, lambda: &'a Lambda, arguments: Vec<Value>) -> Lowered<Term> {
+    pub(super) fn test(
+        &mut self,
+        at: Pos,
+        lambda: &'a Lambda,
+        arguments: Vec<Value>,
+    ) -> Lowered<Term> {
         let result = self.apply(at, lambda, arguments)?;
         let t = self.as_scalar(at, result)?;
         Ok(self.here(t))
@@ -326,7 +414,11 @@ impl<'w, 'a> Eval<'w, 'a> {
     pub(super) fn as_scalar(&self, at: Pos, value: Value) -> Lowered<Term> {
         match value {
             Value::Scalar(t) => Ok(t),
-            _ => trouble(at, "a structured value where the prover supports only a truth value, number or process"),
+            _ => trouble(
+                at,
+                "a structured value where the prover supports only a truth value, number or \
+                 process",
+            ),
         }
     }
     pub(super) fn scalar(&mut self, e: &'a Expr) -> Lowered<Term> {
@@ -345,7 +437,11 @@ impl<'w, 'a> Eval<'w, 'a> {
     }
 
     /// Evaluates a part that counts as one more level of nesting.
-    pub(super) fn nested<T>(&mut self, at: Pos, work: impl FnOnce(&mut Self) -> Lowered<T>) -> Lowered<T> {
+    pub(super) fn nested<T>(
+        &mut self,
+        at: Pos,
+        work: impl FnOnce(&mut Self) -> Lowered<T>,
+    ) -> Lowered<T> {
         self.usage.enter(at)?;
         let result = work(self);
         self.usage.leave();
@@ -354,11 +450,17 @@ impl<'w, 'a> Eval<'w, 'a> {
 
     pub(super) fn eval(&mut self, e: &'a Expr) -> Lowered<Value> {
         self.usage.enter(e.at)?;
-        let result = self.eval_node(e).and_then(|value| check_value(&self.world.terms, e.at, &value).map(|()| value));
-        let result = result.map(|value| if let Value::Scalar(t) = value { Value::Scalar(self.typed(&e.ty, t)) } else { value });
+        let result = self
+            .eval_node(e)
+            .and_then(|value| check_value(&self.world.terms, e.at, &value).map(|()| value));
+        let result = result.map(|value| {
+            if let Value::Scalar(t) = value { Value::Scalar(self.typed(&e.ty, t)) } else { value }
+        });
         self.usage.leave();
         // The nearest known place.
-        result.map_err(|trouble| if trouble.at == Pos::default() { Trouble { at: e.at, ..trouble } } else { trouble })
+        result.map_err(|trouble| {
+            if trouble.at == Pos::default() { Trouble { at: e.at, ..trouble } } else { trouble }
+        })
     }
     fn eval_node(&mut self, e: &'a Expr) -> Lowered<Value> {
         Ok(match &e.node {
@@ -387,7 +489,9 @@ impl<'w, 'a> Eval<'w, 'a> {
                 Value::Scalar(self.terms().not(t))
             }
             Node::Lambda(_) => return trouble(e.at, "expected a value, found a closure"),
-            Node::Construct(constructor, fields, base) => self.construct(e, *constructor, fields, base.as_deref())?,
+            Node::Construct(constructor, fields, base) => {
+                self.construct(e, *constructor, fields, base.as_deref())?
+            }
             Node::Tuple(items) => Value::Tuple(self.eval_all(items)?),
             Node::If(c, a, b) => self.choice(e.at, c, a, b)?.unwrap_or_else(|| self.undefined(e)),
             Node::Match(of, arms) => {
@@ -478,7 +582,8 @@ impl<'w, 'a> Eval<'w, 'a> {
         self.branches(at, c, (scope, mark), &mut |eval| eval.branch(a), &mut |eval| eval.branch(b))
     }
 
-    /// Both branches of a choice, merged. `within` is what was in scope, and assumed, before the condition.
+    /// Both branches of a choice, merged. `within` is what was in scope, and assumed, before the
+    /// condition.
     fn branches(
         &mut self,
         at: Pos,
@@ -490,7 +595,8 @@ impl<'w, 'a> Eval<'w, 'a> {
         let (scope, mark) = within;
         let before = self.vars[..scope].to_vec();
         self.skipped += usize::from(matches!(self.world.terms.node(c), TermNode::Bool(_)));
-        let value_a = if self.world.terms.node(c) == &TermNode::Bool(false) { None } else { a(self)? };
+        let value_a =
+            if self.world.terms.node(c) == &TermNode::Bool(false) { None } else { a(self)? };
         self.vars.truncate(scope);
         self.release(mark);
         if is_true(&self.world.terms, c) {
@@ -516,9 +622,12 @@ impl<'w, 'a> Eval<'w, 'a> {
         self.merged(at, c, value_a, value_b).map(Some)
     }
 
-    /// The arms in order; rustc has checked that one of them fits, which is demanded again where it does not show.
+    /// The arms in order; rustc has checked that one of them fits, which is demanded again where it
+    /// does not show.
     fn arms(&mut self, at: Pos, of: Value, arms: &'a [Arm]) -> Lowered<Option<Value>> {
-        let Some((arm, rest)) = arms.split_first() else { return trouble(at, "a match without arms") };
+        let Some((arm, rest)) = arms.split_first() else {
+            return trouble(at, "a match without arms");
+        };
         let (scope, mark) = (self.vars.len(), Mark(self.known.len(), self.path.len()));
         let fits = self.bind(at, &arm.pat, of.clone())?;
         let mut c = self.here(fits);
@@ -533,13 +642,20 @@ impl<'w, 'a> Eval<'w, 'a> {
                 self.demand("match", at, c);
             }
             self.assume(c);
-            let value = if self.world.terms.node(fits) == &TermNode::Bool(false) { None } else { self.branch(&arm.body)? };
+            let value = if self.world.terms.node(fits) == &TermNode::Bool(false) {
+                None
+            } else {
+                self.branch(&arm.body)?
+            };
             self.vars.truncate(scope);
             self.release(mark);
             return Ok(value);
         }
         self.usage.enter(at)?;
-        let value = self.branches(at, c, (scope, mark), &mut |eval| eval.branch(&arm.body), &mut |eval| eval.arms(at, of.clone(), rest));
+        let value =
+            self.branches(at, c, (scope, mark), &mut |eval| eval.branch(&arm.body), &mut |eval| {
+                eval.arms(at, of.clone(), rest)
+            });
         self.usage.leave();
         value
     }

@@ -1,4 +1,5 @@
-//! Fault models: which messages arrive as they were sent, and which processes a specification refers to.
+//! Fault models: which messages arrive as they were sent, and which processes a specification
+//! refers to.
 //!
 //! ```text
 //! value faults:  ∀i. |{ j | j ∈ HO(i) ∧ altered(j, i) }| ≤ α     SHO(i) = { j | j ∈ HO(i) ∧ ¬altered(j, i) }
@@ -6,12 +7,13 @@
 //! received by i: { j ↦ if j ∈ SHO(i) then payload(j) else forged(j, i) | j ∈ HO(i) ∧ (j ∈ SHO(i) ⇒ sent(j, i)) }
 //! ```
 //!
-//! `altered` and `forged` are the adversary's choice in a round and stand for anything, so what differs from what was sent is among
-//! the altered ones, and a message may be made up where none was sent. A message that is lost is no fault of its own: its sender is
-//! then not in HO(i). Only signatures cannot be made up: see `signatures`.
+//! `altered` and `forged` are the adversary's choice in a round and stand for anything, so what
+//! differs from what was sent is among the altered ones, and a message may be made up where none
+//! was sent. A message that is lost is no fault of its own: its sender is then not in HO(i). Only
+//! signatures cannot be made up: see `signatures`.
 //!
-//! Source: M. Biely, B. Charron-Bost, A. Gaillard, M. Hutle, A. Schiper, J. Widder: Tolerating corrupted communication. PODC 2007,
-//! Section 2.
+//! Source: M. Biely, B. Charron-Bost, A. Gaillard, M. Hutle, A. Schiper, J. Widder: Tolerating
+//! corrupted communication. PODC 2007, Section 2.
 
 use super::eval::{Eval, trouble};
 use super::symbols::{Declared, Symbols};
@@ -23,14 +25,17 @@ use crate::term::{Role, Sort, Term};
 use heardof_core::ir::Pos;
 use heardof_core::typed::Round;
 
-/// The faults of the algorithm: one model for all n and parameters, so its text chooses by no condition.
+/// The faults of the algorithm: one model for all n and parameters, so its text chooses by no
+/// condition.
 pub(super) fn of(world: &mut World<'_>) -> Lowered<Faults> {
     let Some(function) = &world.algorithm.faults else { return Ok(Faults::Benign) };
     let parameters = world.parameter_values();
     let mut eval = Eval::new(world);
     let value = eval.call(function, vec![parameters])?;
     match value {
-        Value::Faults(_) if !eval.obligations.is_empty() => trouble(eval.obligations[0].at, "the number of faults may be undefined"),
+        Value::Faults(_) if !eval.obligations.is_empty() => {
+            trouble(eval.obligations[0].at, "the number of faults may be undefined")
+        }
         Value::Faults(faults) => Ok(faults),
         other => trouble(Pos::default(), format!("`faults` gives {other:?}")),
     }
@@ -61,15 +66,29 @@ impl World<'_> {
         Some(terms.not(faulty))
     }
 
-    /// Whether what `receiver` hears of `sender` in the round after copy `step` is what was sent; `None` where it always is.
-    pub(super) fn as_sent(&mut self, step: usize, sender: Term, receiver: Term) -> Lowered<Option<Term>> {
+    /// Whether what `receiver` hears of `sender` in the round after copy `step` is what was sent;
+    /// `None` where it always is.
+    pub(super) fn as_sent(
+        &mut self,
+        step: usize,
+        sender: Term,
+        receiver: Term,
+    ) -> Lowered<Option<Term>> {
         let Faults::Value(at_most) = self.faults else { return Ok(self.correct(sender)) };
         let altered = match self.corruption.altered.get(&step) {
             Some(altered) => *altered,
             None => {
                 let name = format!("altered{}", "'".repeat(step));
-                let about = self.terms.declare(&name, &[Sort::Process, Sort::Process], Sort::Bool, Role::Given);
-                let (i, j) = (self.terms.variable("i", Sort::Process), self.terms.variable("j", Sort::Process));
+                let about = self.terms.declare(
+                    &name,
+                    &[Sort::Process, Sort::Process],
+                    Sort::Bool,
+                    Role::Given,
+                );
+                let (i, j) = (
+                    self.terms.variable("i", Sort::Process),
+                    self.terms.variable("j", Sort::Process),
+                );
                 let (to, from) = (self.terms.var(i), self.terms.var(j));
                 let heard = self.heard(step, to)?;
                 let terms = &mut self.terms;
@@ -77,7 +96,11 @@ impl World<'_> {
                 let body = terms.and([heard, is]);
                 let them = terms.comprehension(j, body);
                 let number = terms.card(them);
-                let few = if injected(Bug::FewerFaults) { terms.lt(number, at_most) } else { terms.le(number, at_most) };
+                let few = if injected(Bug::FewerFaults) {
+                    terms.lt(number, at_most)
+                } else {
+                    terms.le(number, at_most)
+                };
                 let formula = terms.forall(&[i], few);
                 self.facts.push(Fact { about, label: Origin::Faults.to_string(), formula });
                 self.corruption.altered.insert(step, about);
@@ -102,7 +125,14 @@ impl World<'_> {
     }
 
     /// What a round's mailbox is under the faults there may be.
-    pub(super) fn received(&mut self, round: &Round, step: usize, receiver: Term, m: Mailbox, heard: Term) -> Lowered<Mailbox> {
+    pub(super) fn received(
+        &mut self,
+        round: &Round,
+        step: usize,
+        receiver: Term,
+        m: Mailbox,
+        heard: Term,
+    ) -> Lowered<Mailbox> {
         let j = self.terms.var(m.sender);
         let Some(as_sent) = self.as_sent(step, j, receiver)? else {
             let guard = self.terms.and([heard, m.guard]);

@@ -1,12 +1,14 @@
 //! Checks that a good phase is still possible after some processes have halted.
 //!
-//! A halted process neither hears nor is heard. A predicate that counts all processes, such as `ho.min_len() == ho.n()`, can then no longer
-//! be satisfied, and termination that relies on it never happens. So where some process has halted and none forwards its outputs, the
-//! predicates must hold if all running processes hear each other. That is the best case for a predicate that is monotone in the heard-of
-//! sets. For any other predicate the best case is unknown, so the condition is that no such state exists.
+//! A halted process neither hears nor is heard. A predicate that counts all processes, such as
+//! `ho.min_len() == ho.n()`, can then no longer be satisfied, and termination that relies on it
+//! never happens. So where some process has halted and none forwards its outputs, the predicates
+//! must hold if all running processes hear each other. That is the best case for a predicate that
+//! is monotone in the heard-of sets. For any other predicate the best case is unknown, so the
+//! condition is that no such state exists.
 //!
-//! Worked example: every process hears all processes, decides and halts. If one process decides a round before the other, the other never
-//! hears two.
+//! Worked example: every process hears all processes, decides and halts. If one process decides a
+//! round before the other, the other never hears two.
 
 use super::conditions::{Assembly, When};
 use super::eval::Eval;
@@ -36,19 +38,27 @@ impl Assembly<'_> {
     /// The conditions `liveness/halted/ROUND/PREDICATE`.
     pub(super) fn halted(&mut self) {
         let terminations = self.of_kind(|kind| *kind == SpecKind::Termination);
-        if self.algorithm.halted.is_none() || terminations.is_empty() || injected(Bug::HaltedHeard) {
+        if self.algorithm.halted.is_none() || terminations.is_empty() || injected(Bug::HaltedHeard)
+        {
             return;
         }
         for (k, round) in self.algorithm.rounds.iter().enumerate() {
             let predicates = self.of_kind(|kind| match kind {
                 SpecKind::Safety => true,
-                SpecKind::Liveness { rounds, .. } => rounds.is_empty() || rounds.contains(&round.name),
+                SpecKind::Liveness { rounds, .. } => {
+                    rounds.is_empty() || rounds.contains(&round.name)
+                }
                 _ => false,
             });
             let waiting = match self.left_waiting(&terminations) {
                 Ok(waiting) => waiting,
                 Err(trouble) => {
-                    self.gap_at(Subject::Liveness, &format!("liveness/halted/{}", round.name), "halted", &trouble);
+                    self.gap_at(
+                        Subject::Liveness,
+                        &format!("liveness/halted/{}", round.name),
+                        "halted",
+                        &trouble,
+                    );
                     continue;
                 }
             };
@@ -80,11 +90,15 @@ impl Assembly<'_> {
     fn best(&mut self, spec: usize) -> Lowered<Best> {
         let goal = self.spec(spec, When::At(Place::HERE))?;
         let chance = self.world.chance(0)?;
-        let heard = Heard { sets: chance.heard, least: self.world.least.values().map(|(fun, _)| *fun).collect() };
+        let heard = Heard {
+            sets: chance.heard,
+            least: self.world.least.values().map(|(fun, _)| *fun).collect(),
+        };
         let terms = &self.world.terms;
         let tosses = mentions(terms, goal, &|t| applies(terms, t, chance.coin));
         Ok(match (heard.is_in(terms, goal), tosses) {
-            // What is chosen from a heard-of set, or computed from its size, depends on it through an axiom.
+            // What is chosen from a heard-of set, or computed from its size, depends on it through
+            // an axiom.
             (false, _) if self.has_axiom_about(goal, &heard) => Best::AllHeard(goal),
             (false, _) => Best::Unrelated,
             (true, false) if hearing_helps(terms, goal, &heard, true) => Best::AllHeard(goal),
@@ -92,26 +106,32 @@ impl Assembly<'_> {
         })
     }
 
-    /// Whether the axioms of the aggregates in a formula, or of those in these axioms, speak of heard-of sets.
+    /// Whether the axioms of the aggregates in a formula, or of those in these axioms, speak of
+    /// heard-of sets.
     fn has_axiom_about(&self, formula: Term, heard: &Heard) -> bool {
         let (terms, mut found, mut pending) = (&self.world.terms, BTreeSet::new(), vec![formula]);
         while !pending.is_empty() {
             let symbols = terms.occurring(&pending);
-            let facts =
-                self.world.facts.iter().filter(|fact| symbols.contains(&fact.about) && terms.symbol(fact.about).role == Role::Aggregate);
+            let facts = self.world.facts.iter().filter(|fact| {
+                symbols.contains(&fact.about) && terms.symbol(fact.about).role == Role::Aggregate
+            });
             pending = facts.map(|fact| fact.formula).filter(|axiom| found.insert(*axiom)).collect();
         }
         found.into_iter().any(|axiom| heard.is_in(terms, axiom))
     }
 
-    /// `terminations` do not hold, some process has halted and none forwards outputs, and every process hears as many as possible.
+    /// `terminations` do not hold, some process has halted and none forwards outputs, and every
+    /// process hears as many as possible.
     fn left_waiting(&mut self, terminations: &[usize]) -> Lowered<Term> {
         let mut open = vec![];
         for spec in terminations {
             let formula = self.spec(*spec, When::At(Place::HERE))?;
             open.push(self.world.terms.not(formula));
         }
-        let (vp, vq) = (self.world.terms.variable("p", Sort::Process), self.world.terms.variable("q", Sort::Process));
+        let (vp, vq) = (
+            self.world.terms.variable("p", Sort::Process),
+            self.world.terms.variable("q", Sort::Process),
+        );
         let (p, q) = (self.world.terms.var(vp), self.world.terms.var(vq));
         let outputs = self.outputs(p)?;
         let mut eval = Eval::new(&mut self.world);
@@ -138,7 +158,8 @@ impl Assembly<'_> {
         let algorithm = &self.algorithm.source;
         let state = self.world.state_at(0, p)?;
         let Value::Struct(_, fields) = &state else { return Ok(None) };
-        let names: Vec<&str> = algorithm.fields.iter().filter(|field| field.output).map(|field| field.name).collect();
+        let names: Vec<&str> =
+            algorithm.fields.iter().filter(|field| field.output).map(|field| field.name).collect();
         let mut there = vec![];
         for (_, value) in fields.iter().filter(|(name, _)| names.contains(name)) {
             match value.parts(&mut self.world.terms) {
@@ -173,7 +194,8 @@ impl Heard {
     }
 }
 
-/// Whether a formula that is true of some heard-of sets is true of the largest; or, where `truer` is not wanted, one that is false.
+/// Whether a formula that is true of some heard-of sets is true of the largest; or, where `truer`
+/// is not wanted, one that is false.
 fn hearing_helps(terms: &Terms, formula: Term, heard: &Heard, truer: bool) -> bool {
     let speaks = |t: Term| heard.is_in(terms, t);
     if !speaks(formula) {
@@ -184,16 +206,23 @@ fn hearing_helps(terms: &Terms, formula: Term, heard: &Heard, truer: bool) -> bo
         TermNode::Not(inner) => helps(*inner, !truer),
         TermNode::And(list) | TermNode::Or(list) => list.iter().all(|t| helps(*t, truer)),
         TermNode::Forall(_, body) | TermNode::Exists(_, body) => helps(*body, truer),
-        TermNode::Ite(condition, a, b) => !speaks(*condition) && helps(*a, truer) && helps(*b, truer),
+        TermNode::Ite(condition, a, b) => {
+            !speaks(*condition) && helps(*a, truer) && helps(*b, truer)
+        }
         TermNode::Member(element, set) => !speaks(*element) && grows(terms, *set, heard, truer),
         TermNode::Eq(a, b) if truer => {
-            let (set, number) = (|t: Term| applies(terms, t, heard.sets), |t: Term| terms.find("n").is_some_and(|n| applies(terms, t, n)));
+            let (set, number) = (
+                |t: Term| applies(terms, t, heard.sets),
+                |t: Term| terms.find("n").is_some_and(|n| applies(terms, t, n)),
+            );
             let all = |size: Term| {
-                heard.is_least(terms, size) || matches!(terms.node(size), TermNode::Card(of) if grows(terms, *of, heard, true))
+                heard.is_least(terms, size)
+                    || matches!(terms.node(size), TermNode::Card(of) if grows(terms, *of, heard, true))
             };
             let whole = |size: Term, n: Term| number(n) && all(size);
             // Where all hear as many as possible they hear the same; and no set is larger than n.
-            let same = |a: Term, b: Term| set(a) && (set(b) || matches!(terms.node(b), TermNode::Var(_)));
+            let same =
+                |a: Term, b: Term| set(a) && (set(b) || matches!(terms.node(b), TermNode::Var(_)));
             whole(*a, *b) || whole(*b, *a) || same(*a, *b) || same(*b, *a)
         }
         // `a < b` is `0 < b - a`.
@@ -215,7 +244,9 @@ fn hearing_helps(terms: &Terms, formula: Term, heard: &Heard, truer: bool) -> bo
 /// Whether a set only grows with the heard-of sets; or, where `larger` is not wanted, only shrinks.
 fn grows(terms: &Terms, set: Term, heard: &Heard, larger: bool) -> bool {
     match terms.node(set) {
-        TermNode::App(fun, arguments) if *fun == heard.sets => larger && !arguments.iter().any(|t| heard.is_in(terms, *t)),
+        TermNode::App(fun, arguments) if *fun == heard.sets => {
+            larger && !arguments.iter().any(|t| heard.is_in(terms, *t))
+        }
         TermNode::Comprehension(_, body) => hearing_helps(terms, *body, heard, larger),
         _ => !heard.is_in(terms, set),
     }

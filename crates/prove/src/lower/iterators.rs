@@ -1,13 +1,16 @@
 //! The formulas of iterator chains.
 //!
-//! A chain is a list of [`Segment`]s, and a segment has one item for each valuation of its keys that satisfies its guard. Sources make
-//! segments, `adapters` change them, and `consumers` quantify over them or choose from them. A closure is evaluated once, for all items.
+//! A chain is a list of [`Segment`]s, and a segment has one item for each valuation of its keys
+//! that satisfies its guard. Sources make segments, `adapters` change them, and `consumers`
+//! quantify over them or choose from them. A closure is evaluated once, for all items.
 //!
-//! Worked example: `(0..commit).all(|k| log[k] == other[k])` has one segment with the key x, the guard `0 < x ≤ commit` and the item
-//! `x − 1`. Its formula is `∀x. 0 < x ≤ commit ⇒ log_at(x) = other_at(x)`.
+//! Worked example: `(0..commit).all(|k| log[k] == other[k])` has one segment with the key x, the
+//! guard `0 < x ≤ commit` and the item `x − 1`. Its formula is
+//! `∀x. 0 < x ≤ commit ⇒ log_at(x) = other_at(x)`.
 //!
-//! Chains are lazy, so the obligations of a closure stay with the segment until a consumer says which items Rust evaluates. Where an
-//! adapter makes that depend on positions, they are demanded for all items, and a counterexample to them shows nothing.
+//! Chains are lazy, so the obligations of a closure stay with the segment until a consumer says
+//! which items Rust evaluates. Where an adapter makes that depend on positions, they are demanded
+//! for all items, and a counterexample to them shows nothing.
 
 mod adapters;
 mod consumers;
@@ -32,19 +35,29 @@ impl<'a> Eval<'_, 'a> {
     /// The items of an expression that is an iterator.
     pub(super) fn stream(&mut self, e: &'a Expr) -> Lowered<Stream> {
         match &e.node {
-            Node::Builtin(Builtin::Source(op), args) => Ok(self.source(*op, args)?.into_iter().collect()),
-            Node::Builtin(Builtin::Adapter(op), args) => self.nested(e.at, |eval| eval.adapter(e.at, *op, args)),
-            Node::Block(items) if let Some((last, statements)) = items.split_last() => self.scoped(|eval| {
-                statements.iter().try_for_each(|statement| eval.eval(statement).map(drop))?;
-                eval.stream(last)
-            }),
+            Node::Builtin(Builtin::Source(op), args) => {
+                Ok(self.source(*op, args)?.into_iter().collect())
+            }
+            Node::Builtin(Builtin::Adapter(op), args) => {
+                self.nested(e.at, |eval| eval.adapter(e.at, *op, args))
+            }
+            Node::Block(items) if let Some((last, statements)) = items.split_last() => {
+                self.scoped(|eval| {
+                    statements.iter().try_for_each(|statement| eval.eval(statement).map(drop))?;
+                    eval.stream(last)
+                })
+            }
             _ => self.loose_iterator(e),
         }
     }
 
     /// The error for an iterator that is not part of a chain.
     pub(super) fn loose_iterator<T>(&self, e: &Expr) -> Lowered<T> {
-        trouble(e.at, "an iterator outside of a chain is unsupported; write its source, its adapters and its consumer as one expression")
+        trouble(
+            e.at,
+            "an iterator outside of a chain is unsupported; write its source, its adapters and \
+             its consumer as one expression",
+        )
     }
 
     fn source(&mut self, op: SourceOp, args: &'a [Expr]) -> Lowered<Option<Segment>> {
@@ -58,7 +71,9 @@ impl<'a> Eval<'_, 'a> {
                 Some(range(terms, &data, start, end))
             }
             SourceOp::Vec => {
-                let Value::Sequence(sequence) = &of else { return trouble(at, of.is_not("a sequence")) };
+                let Value::Sequence(sequence) = &of else {
+                    return trouble(at, of.is_not("a sequence"));
+                };
                 entries(self.terms(), sequence)
             }
             SourceOp::Option => {
@@ -67,27 +82,44 @@ impl<'a> Eval<'_, 'a> {
                 content.map(|content| Segment::new(self.terms(), vec![], some, content))
             }
             SourceOp::Set | SourceOp::Map => self.members(at, &of)?.map(|members| {
-                let item = if op == SourceOp::Set { members.key } else { Value::Tuple(vec![members.key, members.payload]) };
+                let item = if op == SourceOp::Set {
+                    members.key
+                } else {
+                    Value::Tuple(vec![members.key, members.payload])
+                };
                 Segment::new(self.terms(), members.variables, members.guard, item)
             }),
             SourceOp::Mailbox => {
-                let Value::Mailbox(mailbox) = &of else { return trouble(at, of.is_not("a mailbox")) };
+                let Value::Mailbox(mailbox) = &of else {
+                    return trouble(at, of.is_not("a mailbox"));
+                };
                 let (guard, terms) = (self.here(mailbox.guard), self.terms());
                 let (keys, renaming) = fresh(terms, &[mailbox.sender]);
-                let item = vec![Value::Scalar(as_terms(terms, &keys)[0]), mailbox.payload.substituted(terms, &renaming)];
+                let item = vec![
+                    Value::Scalar(as_terms(terms, &keys)[0]),
+                    mailbox.payload.substituted(terms, &renaming),
+                ];
                 let guard = substitute(terms, guard, &renaming);
                 Some(Segment::new(terms, keys, guard, Value::Tuple(item)))
             }
         })
     }
 
-    /// Evaluates something about an item. The obligations speak of the keys, and are not demanded yet.
-    pub(super) fn about_item<T>(&mut self, of: &Segment, work: impl FnOnce(&mut Self) -> Lowered<T>) -> Lowered<(T, Vec<Obligation>)> {
+    /// Evaluates something about an item. The obligations speak of the keys, and are not demanded
+    /// yet.
+    pub(super) fn about_item<T>(
+        &mut self,
+        of: &Segment,
+        work: impl FnOnce(&mut Self) -> Lowered<T>,
+    ) -> Lowered<(T, Vec<Obligation>)> {
         let (always, guard) = (self.terms().bool(true), of.guard(self.terms()));
-        self.about_member(&of.keys, always, |eval| eval.deferring(|eval| eval.about_member(&[], guard, work)))
+        self.about_member(&of.keys, always, |eval| {
+            eval.deferring(|eval| eval.about_member(&[], guard, work))
+        })
     }
 
-    /// The result of a closure for an item. The segment gets its obligations, and may get other keys.
+    /// The result of a closure for an item. The segment gets its obligations, and may get other
+    /// keys.
     fn applied(&mut self, segment: &mut Segment, function: &'a Expr) -> Lowered<Value> {
         let item = segment.item.clone();
         let (result, duties) = self.about_item(segment, |eval| {
@@ -106,7 +138,8 @@ impl<'a> Eval<'_, 'a> {
         self.as_scalar(test.at, result)
     }
 
-    /// Demands the obligations of a segment for the keys that Rust evaluates, which are those that satisfy `pulled`.
+    /// Demands the obligations of a segment for the keys that Rust evaluates, which are those that
+    /// satisfy `pulled`.
     pub(super) fn settle(&mut self, segment: &mut Segment, pulled: Term) {
         for duty in std::mem::take(&mut segment.duties) {
             let terms = self.terms();
@@ -116,7 +149,8 @@ impl<'a> Eval<'_, 'a> {
         }
     }
 
-    /// Demands the obligations of all items, of which Rust evaluates all if `exact`, and otherwise some.
+    /// Demands the obligations of all items, of which Rust evaluates all if `exact`, and otherwise
+    /// some.
     fn settle_all(&mut self, stream: &mut Stream, exact: bool) {
         let always = self.terms().bool(true);
         for segment in stream {
@@ -130,8 +164,11 @@ impl<'a> Eval<'_, 'a> {
 fn range(terms: &mut Terms, data: &Data, start: Term, end: Term) -> Segment {
     let variable = terms.variable("k", scalar(data).unwrap_or(Sort::Int));
     let (key, back, zero) = (terms.var(variable), terms.int(-1), terms.int(0));
-    let [after, last, item] =
-        if *data == Data::Nat { [start, end, sum(terms, [key, back])] } else { [sum(terms, [start, back]), sum(terms, [end, back]), key] };
+    let [after, last, item] = if *data == Data::Nat {
+        [start, end, sum(terms, [key, back])]
+    } else {
+        [sum(terms, [start, back]), sum(terms, [end, back]), key]
+    };
     Segment::dense(
         terms,
         variable,
@@ -145,5 +182,10 @@ fn entries(terms: &mut Terms, sequence: &Sequence) -> Option<Segment> {
     let variable = terms.variable("k", Sort::Int);
     let (place, after) = (terms.var(variable), terms.int(0));
     let item = sequence.at(terms, place)?;
-    Some(Segment::dense(terms, variable, Span { after, last: sequence.len, is_proper: true, descends: false }, item))
+    Some(Segment::dense(
+        terms,
+        variable,
+        Span { after, last: sequence.len, is_proper: true, descends: false },
+        item,
+    ))
 }

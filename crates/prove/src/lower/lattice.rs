@@ -1,7 +1,9 @@
-//! Join-semilattices: a type parameter `L: JoinSemilattice` is a sort of values with an order `⊑` of its own.
+//! Join-semilattices: a type parameter `L: JoinSemilattice` is a sort of values with an order `⊑`
+//! of its own.
 //!
-//! The algorithm was instantiated with some lattice, sets of numbers say. Nothing of it may be used but what the bound promises, so
-//! the sort of the parameter becomes one of which nothing is known, and then
+//! The algorithm was instantiated with some lattice, sets of numbers say. Nothing of it may be used
+//! but what the bound promises, so the sort of the parameter becomes one of which nothing is known,
+//! and then
 //!
 //! ```text
 //! below:  ∀a. a ⊑ a        ∀a, b. a ⊑ b ∧ b ⊑ a ⇒ a = b        ∀a, b, c. a ⊑ b ∧ b ⊑ c ⇒ a ⊑ c
@@ -9,8 +11,8 @@
 //! mailbox.join(f), s.join(f):  the same for all messages, or all processes (in `mailbox`)
 //! ```
 //!
-//! Where an algorithm has two such parameters, their elements are of one sort: two semilattices, one placed above the other, form a
-//! semilattice.
+//! Where an algorithm has two such parameters, their elements are of one sort: two semilattices,
+//! one placed above the other, form a semilattice.
 
 use super::eval::{Eval, trouble};
 use super::symbols::{LATTICE, without};
@@ -25,8 +27,9 @@ use heardof_core::typed::Expr;
 
 /// The sorts with which the type parameters that are semilattices are instantiated.
 pub(crate) fn lattices(algorithm: &Algorithm) -> Vec<Data> {
-    let is_lattice =
-        |(_, bounds, _): &&(String, String, Data)| bounds.split(|c: char| !c.is_alphanumeric()).any(|b| b == "JoinSemilattice");
+    let is_lattice = |(_, bounds, _): &&(String, String, Data)| {
+        bounds.split(|c: char| !c.is_alphanumeric()).any(|b| b == "JoinSemilattice")
+    };
     algorithm.generics.iter().filter(is_lattice).map(|(.., sort)| sort.clone()).collect()
 }
 
@@ -35,8 +38,9 @@ impl World<'_> {
     pub(super) fn abstracted(&self, sort: &Data) -> Data {
         without(sort, &self.lattice.sorts)
     }
-    /// Whether the abstraction loses track of which values of a sort occur in a state: they are inside a lattice's elements, or they are
-    /// elements of one of several lattices, which share a sort in the formulas.
+    /// Whether the abstraction loses track of which values of a sort occur in a state: they are
+    /// inside a lattice's elements, or they are elements of one of several lattices, which share a
+    /// sort in the formulas.
     pub(super) fn lattices_obscure(&self, sort: &Data) -> bool {
         let is_element = self.lattice.sorts.contains(sort);
         let mut others = self.lattice.sorts.iter().filter(|lattice| *lattice != sort);
@@ -55,11 +59,16 @@ impl World<'_> {
         self.lattice.below = Some(about);
         let variables = ["a", "b", "c"].map(|name| terms.variable(name, LATTICE));
         let [a, b, c] = variables.map(|v| terms.var(v));
-        let [aa, ab, ba, bc, ac] = [[a, a], [a, b], [b, a], [b, c], [a, c]].map(|pair| terms.app(about, &pair));
+        let [aa, ab, ba, bc, ac] =
+            [[a, a], [a, b], [b, a], [b, c], [a, c]].map(|pair| terms.app(about, &pair));
         let same = terms.eq(a, b);
         let (both, chain) = (terms.and([ab, ba]), terms.and([ab, bc]));
         let (antisymmetric, transitive) = (terms.implies(both, same), terms.implies(chain, ac));
-        let laws = [(1, "reflexive", aa), (2, "antisymmetric", antisymmetric), (3, "transitive", transitive)];
+        let laws = [
+            (1, "reflexive", aa),
+            (2, "antisymmetric", antisymmetric),
+            (3, "transitive", transitive),
+        ];
         for (count, law, body) in laws {
             let formula = self.terms.forall(&variables[..count], body);
             self.facts.push(Fact { about, label: Origin::Order(law).to_string(), formula });
@@ -84,7 +93,12 @@ impl<'a> Eval<'_, 'a> {
     /// The other operand of `join` or `leq`.
     fn lattice_operand(&mut self, e: &'a Expr) -> Lowered<Term> {
         let value = self.eval(e)?;
-        let mixed = || trouble(e.at, "combining a set with an element of a `JoinSemilattice` parameter is unsupported");
+        let mixed = || {
+            trouble(
+                e.at,
+                "combining a set with an element of a `JoinSemilattice` parameter is unsupported",
+            )
+        };
         self.lattice_element(&value).map_or_else(mixed, Ok)
     }
     /// `a.leq(other)`
@@ -96,21 +110,24 @@ impl<'a> Eval<'_, 'a> {
     /// `a.join(other)`
     pub(super) fn lattice_join(&mut self, a: Term, other: &'a Expr) -> Lowered<Value> {
         let b = self.lattice_operand(other)?;
-        // The scope is not enough: `halted` and `init` are also evaluated for a process whose variable is not in it.
+        // The scope is not enough: `halted` and `init` are also evaluated for a process whose
+        // variable is not in it.
         let mut variables = self.scope.clone();
         for variable in [a, b].iter().flat_map(|t| self.world.terms.free(*t)) {
             if !variables.contains(variable) {
                 variables.push(*variable);
             }
         }
-        let sorts: Vec<Sort> = variables.iter().map(|v| self.world.terms.variable_sort(*v)).collect();
+        let sorts: Vec<Sort> =
+            variables.iter().map(|v| self.world.terms.variable_sort(*v)).collect();
         let about = self.terms().declare("join", &sorts, LATTICE, Role::Aggregate);
         let arguments: Vec<Term> = variables.iter().map(|v| self.terms().var(*v)).collect();
         let joined = self.terms().app(about, &arguments);
         let bound = self.terms().variable("v", LATTICE);
         let v = self.terms().var(bound);
         let [a_joined, b_joined, a_v, b_v, joined_v] =
-            [[a, joined], [b, joined], [a, v], [b, v], [joined, v]].map(|[a, b]| self.world.at_or_below(a, b));
+            [[a, joined], [b, joined], [a, v], [b, v], [joined, v]]
+                .map(|[a, b]| self.world.at_or_below(a, b));
         let terms = self.terms();
         let both = terms.and([a_v, b_v]);
         let least = terms.implies(both, joined_v);

@@ -1,17 +1,21 @@
 //! The ladder of stages: good phases lead to each stage, and every phase preserves it.
 //!
-//! The checker takes a good phase from a boundary at stage k − 1 and looks at the waypoints of stage k on the way and at the progress
-//! predicates of stage k at its end; and any phase from a boundary at stage k to its end. The conditions say the same with copies of
-//! the state, one for each round, from one waypoint to the next: what was known at the last waypoint, the relations of the rounds
-//! since then with their predicates, and the invariants at the boundaries between them. A stage is kept over a whole phase; in the
-//! middle of it the progress predicate need not hold. Where it does, the condition follows from one of each round
-//! ([`Condition::steps`]), which are easier to prove.
+//! The checker takes a good phase from a boundary at stage k − 1 and looks at the waypoints of
+//! stage k on the way and at the progress predicates of stage k at its end; and any phase from a
+//! boundary at stage k to its end. The conditions say the same with copies of the state, one for
+//! each round, from one waypoint to the next: what was known at the last waypoint, the relations of
+//! the rounds since then with their predicates, and the invariants at the boundaries between them.
+//! A stage is kept over a whole phase; in the middle of it the progress predicate need not hold.
+//! Where it does, the condition follows from one of each round ([`Condition::steps`]), which are
+//! easier to prove.
 //!
-//! The phases that must keep a stage satisfy the `eventually_always` predicates. If there are no others, good phases follow each other
-//! directly, and no stage has to be kept. Then the stages may be left out if [`CONSECUTIVE_PHASES`] good phases suffice.
+//! The phases that must keep a stage satisfy the `eventually_always` predicates. If there are no
+//! others, good phases follow each other directly, and no stage has to be kept. Then the stages may
+//! be left out if [`CONSECUTIVE_PHASES`] good phases suffice.
 //!
-//! Worked example: two-phase commit has a waypoint before Outcome, so stage 1 is Prepare and Votes in one condition
-//! (`liveness/1/Votes/manager_decided`) and Outcome in another (`liveness/1/Outcome/all_decided`).
+//! Worked example: two-phase commit has a waypoint before Outcome, so stage 1 is Prepare and Votes
+//! in one condition (`liveness/1/Votes/manager_decided`) and Outcome in another
+//! (`liveness/1/Outcome/all_decided`).
 
 use super::conditions::{Assembly, Draft, When, after};
 use super::world::{Lowered, Place};
@@ -21,7 +25,8 @@ use crate::requirement::{Subject, claims};
 use heardof_core::ir::{EVENTUALLY_ALWAYS, SpecKind};
 use std::collections::BTreeSet;
 
-/// How many good phases in a row must reach termination if there are no stages: one to recover from bad phases, and one to finish.
+/// How many good phases in a row must reach termination if there are no stages: one to recover from
+/// bad phases, and one to finish.
 const CONSECUTIVE_PHASES: usize = 2;
 
 impl Assembly<'_> {
@@ -51,8 +56,13 @@ impl Assembly<'_> {
 
     /// The stages whose good phases the proof of termination assumes.
     pub(super) fn good_stages(&self) -> BTreeSet<usize> {
-        let (stages, terminates) = (self.stages(), !self.of_kind(|kind| *kind == SpecKind::Termination).is_empty());
-        if stages.is_empty() && terminates && self.algorithm.source.has_consecutive_good_phases() { BTreeSet::from([1]) } else { stages }
+        let (stages, terminates) =
+            (self.stages(), !self.of_kind(|kind| *kind == SpecKind::Termination).is_empty());
+        if stages.is_empty() && terminates && self.algorithm.source.has_consecutive_good_phases() {
+            BTreeSet::from([1])
+        } else {
+            stages
+        }
     }
 
     /// All conditions of the ladder.
@@ -67,7 +77,11 @@ impl Assembly<'_> {
             }
         }
         let source = &self.algorithm.source;
-        for spec in self.of_kind(|kind| *kind == SpecKind::Termination).into_iter().filter(|spec| claims(source, &source.specs[*spec])) {
+        for spec in self
+            .of_kind(|kind| *kind == SpecKind::Termination)
+            .into_iter()
+            .filter(|spec| claims(source, &source.specs[*spec]))
+        {
             let name = self.name(spec);
             if last == 0 && consecutive {
                 self.after_consecutive_phases(spec);
@@ -84,22 +98,45 @@ impl Assembly<'_> {
             let mut draft = self.before(0);
             self.assume_specs(&mut draft, Origin::Progress, &self.at_end(last), Place::HERE);
             let goal = self.spec(spec, When::At(Place::HERE));
-            self.prove(Subject::Spec(spec), &format!("liveness/termination/{name}"), ConditionKind::Liveness, &draft, goal, name);
+            self.prove(
+                Subject::Spec(spec),
+                &format!("liveness/termination/{name}"),
+                ConditionKind::Liveness,
+                &draft,
+                goal,
+                name,
+            );
         }
     }
 
-    /// The condition `liveness/consecutive/NAME`: a termination holds after [`CONSECUTIVE_PHASES`] good phases in a row.
+    /// The condition `liveness/consecutive/NAME`: a termination holds after [`CONSECUTIVE_PHASES`]
+    /// good phases in a row.
     fn after_consecutive_phases(&mut self, spec: usize) {
         let (name, mut draft) = (self.name(spec), self.before(0));
         let rounds = CONSECUTIVE_PHASES * self.algorithm.rounds.len();
         let end = self.world.before_round(0, rounds);
-        let goal = self.assume_rounds(&mut draft, 0, rounds - 1, 1).and_then(|()| self.spec(spec, When::At(end)));
-        self.prove(Subject::Spec(spec), &format!("liveness/consecutive/{name}"), ConditionKind::Liveness, &draft, goal, name);
+        let goal = self
+            .assume_rounds(&mut draft, 0, rounds - 1, 1)
+            .and_then(|()| self.spec(spec, When::At(end)));
+        self.prove(
+            Subject::Spec(spec),
+            &format!("liveness/consecutive/{name}"),
+            ConditionKind::Liveness,
+            &draft,
+            goal,
+            name,
+        );
     }
 
-    /// Assumes rounds `from..=to` with the predicates of `stage`, the first from copy 0 of the state, and the invariants between them.
-    /// Rounds beyond the phase are those of the next.
-    fn assume_rounds(&mut self, draft: &mut Draft, from: usize, to: usize, stage: usize) -> Lowered<()> {
+    /// Assumes rounds `from..=to` with the predicates of `stage`, the first from copy 0 of the
+    /// state, and the invariants between them. Rounds beyond the phase are those of the next.
+    fn assume_rounds(
+        &mut self,
+        draft: &mut Draft,
+        from: usize,
+        to: usize,
+        stage: usize,
+    ) -> Lowered<()> {
         let length = self.algorithm.rounds.len();
         for number in from..=to {
             let (k, step) = (number % length, number - from);
@@ -107,7 +144,12 @@ impl Assembly<'_> {
             self.assume_lemmas(draft, k, step);
             if number < to {
                 let invariants = self.invariants((k + 1) % length);
-                self.assume_specs(draft, Origin::Invariant, &invariants, self.world.after_round(k, step));
+                self.assume_specs(
+                    draft,
+                    Origin::Invariant,
+                    &invariants,
+                    self.world.after_round(k, step),
+                );
                 self.assume_signatures(draft, step + 1);
             }
         }
@@ -144,7 +186,8 @@ impl Assembly<'_> {
         }
     }
 
-    /// A stage, once reached at the end of a phase, is there at the end of the next, which need not be good.
+    /// A stage, once reached at the end of a phase, is there at the end of the next, which need not
+    /// be good.
     fn stays(&mut self, stage: usize) {
         let rounds = self.algorithm.rounds.len();
         let reached = self.at_end(stage);
@@ -152,14 +195,24 @@ impl Assembly<'_> {
         self.assume_specs(&mut draft, Origin::Progress, &reached, Place::HERE);
         let trouble = self.assume_rounds(&mut draft, 0, rounds - 1, EVENTUALLY_ALWAYS).err();
         let through = match trouble {
-            None => (0..rounds - 1).flat_map(|k| self.stays_for_a_round(stage, k, &reached, &reached)).collect(),
+            None => (0..rounds - 1)
+                .flat_map(|k| self.stays_for_a_round(stage, k, &reached, &reached))
+                .collect(),
             Some(_) => vec![],
         };
         for &spec in &reached {
             let name = self.name(spec);
-            let goal = trouble.clone().map_or_else(|| self.spec(spec, When::At(after(rounds, true))), Err);
+            let goal =
+                trouble.clone().map_or_else(|| self.spec(spec, When::At(after(rounds, true))), Err);
             let made = self.conditions.len();
-            self.prove(Subject::Spec(spec), &format!("liveness/{stage}/stays/{name}"), ConditionKind::Liveness, &draft, goal, name);
+            self.prove(
+                Subject::Spec(spec),
+                &format!("liveness/{stage}/stays/{name}"),
+                ConditionKind::Liveness,
+                &draft,
+                goal,
+                name,
+            );
             if trouble.is_none() && rounds > 1 {
                 let last = self.stays_for_a_round(stage, rounds - 1, &reached, &[spec]);
                 let parts = &mut self.conditions[made..];
@@ -171,11 +224,20 @@ impl Assembly<'_> {
             }
         }
     }
-    /// A stage that was reached is there after round `k` of the phase: more than is asked for, and easier to prove where it is so.
-    fn stays_for_a_round(&mut self, stage: usize, k: usize, reached: &[usize], goals: &[usize]) -> Vec<Condition> {
+    /// A stage that was reached is there after round `k` of the phase: more than is asked for, and
+    /// easier to prove where it is so.
+    fn stays_for_a_round(
+        &mut self,
+        stage: usize,
+        k: usize,
+        reached: &[usize],
+        goals: &[usize],
+    ) -> Vec<Condition> {
         let (name, ends) = (&self.algorithm.rounds[k].name, k + 1 == self.algorithm.rounds.len());
-        // Proofs of steps are shared by name, so each occurrence of a round in the phase needs its own.
-        let occurrence = self.algorithm.rounds[..=k].iter().filter(|round| round.name == *name).count();
+        // Proofs of steps are shared by name, so each occurrence of a round in the phase needs its
+        // own.
+        let occurrence =
+            self.algorithm.rounds[..=k].iter().filter(|round| round.name == *name).count();
         let round = if occurrence == 1 { name.clone() } else { format!("{name}#{occurrence}") };
         let mut draft = self.before(k);
         self.assume_specs(&mut draft, Origin::Progress, reached, Place::HERE);
@@ -184,8 +246,16 @@ impl Assembly<'_> {
         let made = self.conditions.len();
         for &spec in goals {
             let name = self.name(spec);
-            let goal = trouble.clone().map_or_else(|| self.spec(spec, When::At(after(1, ends))), Err);
-            self.prove(Subject::Spec(spec), &format!("liveness/{stage}/stays/{name}/{round}"), ConditionKind::Liveness, &draft, goal, name);
+            let goal =
+                trouble.clone().map_or_else(|| self.spec(spec, When::At(after(1, ends))), Err);
+            self.prove(
+                Subject::Spec(spec),
+                &format!("liveness/{stage}/stays/{name}/{round}"),
+                ConditionKind::Liveness,
+                &draft,
+                goal,
+                name,
+            );
         }
         self.conditions.split_off(made)
     }

@@ -1,13 +1,18 @@
 //! The formulas of `for` loops and of `fold`.
 //!
-//! A loop over a few literal items is unrolled. Otherwise its body is evaluated once, with symbols in the place of the variables that it
-//! changes (`cells`). That gives a recurrence, for which `recurrence` finds a closed form if it is a reduction or an element-wise update.
-//! What the body is follows from laws that `valid` verifies, not from how it is written. Every closed form is exact.
+//! A loop over a few literal items is unrolled. Otherwise its body is evaluated once, with symbols
+//! in the place of the variables that it changes (`cells`). That gives a recurrence, for which
+//! `recurrence` finds a closed form if it is a reduction or an element-wise update. What the body
+//! is follows from laws that `valid` verifies, not from how it is written. Every closed form is
+//! exact.
 //!
-//! A loop that ends early runs over the items before the first one that ends it, and then once more.
+//! A loop that ends early runs over the items before the first one that ends it, and then once
+//! more.
 //!
-//! Worked example: in `for (q, t) in mailbox.iter() { if *t > p.term { p.term = *t; p.leader = Some(q); } }` one item decides the result.
-//! So the loop is its body for that one item, the winner, of which an axiom says that it beats all others.
+//! Worked example: in
+//! `for (q, t) in mailbox.iter() { if *t > p.term { p.term = *t; p.leader = Some(q); } }` one item
+//! decides the result. So the loop is its body for that one item, the winner, of which an axiom
+//! says that it beats all others.
 
 mod cells;
 mod recurrence;
@@ -32,8 +37,10 @@ use valid::is_valid;
 /// A loop without a closed form is unrolled up to this literal number of items.
 const MAX_UNROLLED_WITHOUT_FORM: i64 = 64;
 
-const NO_CLOSED_FORM: &str = "this loop is neither a reduction (a flag, a count, the first, last, smallest or largest item) nor an \
-    element-wise update; split it into such loops, or apply its body to one item per round, as with `pick` or `max_by_key`";
+const NO_CLOSED_FORM: &str = "this loop is neither a reduction (a flag, a count, the first, last, \
+                              smallest or largest item) nor an element-wise update; split it into \
+                              such loops, or apply its body to one item per round, as with `pick` \
+                              or `max_by_key`";
 
 /// One iteration. It returns whether the loop ends after it.
 type Body<'b, 'w, 'a> = dyn FnMut(&mut Eval<'w, 'a>, Value) -> Lowered<Term> + 'b;
@@ -60,13 +67,26 @@ impl<'w, 'a> Eval<'w, 'a> {
         self.repeat_over(at, &carried, stream, repeated, None).map(|()| Value::Unit)
     }
 
-    /// With `outer`, the loop is nested in others, and an item is a tuple: the values of these variables of theirs, then its own item.
-    fn repeat_over(&mut self, at: Pos, carried: &Carried, stream: Stream, repeated: &'a Loop, outer: Option<&[Variable]>) -> Lowered<()> {
+    /// With `outer`, the loop is nested in others, and an item is a tuple: the values of these
+    /// variables of theirs, then its own item.
+    fn repeat_over(
+        &mut self,
+        at: Pos,
+        carried: &Carried,
+        stream: Stream,
+        repeated: &'a Loop,
+        outer: Option<&[Variable]>,
+    ) -> Lowered<()> {
         let bind = |eval: &mut Self, item: Value| {
             let own = match (outer, item) {
                 (Some(variables), Value::Tuple(mut values)) => {
-                    let own = values.pop().expect("an item of nested loops ends with that of the innermost");
-                    variables.iter().zip(values).for_each(|(variable, value)| eval.declare(variable, value));
+                    let own = values
+                        .pop()
+                        .expect("an item of nested loops ends with that of the innermost");
+                    variables
+                        .iter()
+                        .zip(values)
+                        .for_each(|(variable, value)| eval.declare(variable, value));
                     own
                 }
                 (_, item) => item,
@@ -81,23 +101,36 @@ impl<'w, 'a> Eval<'w, 'a> {
                 repeated.until.as_ref().map_or(Ok(never), |until| eval.formula(until))
             })
         };
-        // The items of two nested loops are those of one loop, if nothing between the two depends on the iterations so far.
+        // The items of two nested loops are those of one loop, if nothing between the two depends
+        // on the iterations so far.
         let mut flatten = |eval: &mut Self, segment: Segment| {
-            let Some((between, inner)) = nested(repeated).filter(|(between, inner)| is_independent(between, inner, carried)) else {
+            let Some((between, inner)) =
+                nested(repeated).filter(|(between, inner)| is_independent(between, inner, carried))
+            else {
                 return trouble(at, NO_CLOSED_FORM);
             };
-            let mut variables: Vec<Variable> = outer.into_iter().flatten().chain(repeated.pattern.variables()).cloned().collect();
+            let mut variables: Vec<Variable> =
+                outer.into_iter().flatten().chain(repeated.pattern.variables()).cloned().collect();
             variables.extend(between.iter().flat_map(|e| bound_by(e)).cloned());
-            let items =
-                &mut |eval: &mut Self, item| eval.scoped(|eval| bind(eval, item).and_then(|()| eval.items(&between, inner, &variables)));
+            let items = &mut |eval: &mut Self, item| {
+                eval.scoped(|eval| {
+                    bind(eval, item).and_then(|()| eval.items(&between, inner, &variables))
+                })
+            };
             let flat = eval.flat_map(at, vec![segment], true, items)?;
             eval.repeat_over(at, carried, flat, inner, Some(&variables))
         };
         self.iterate(at, carried, stream, &mut body, &mut flatten)
     }
 
-    /// The items of an inner loop, which follows the statements and conditions `between`, each with the values of `variables`.
-    fn items(&mut self, between: &[&'a Expr], inner: &'a Loop, variables: &[Variable]) -> Lowered<Stream> {
+    /// The items of an inner loop, which follows the statements and conditions `between`, each with
+    /// the values of `variables`.
+    fn items(
+        &mut self,
+        between: &[&'a Expr],
+        inner: &'a Loop,
+        variables: &[Variable],
+    ) -> Lowered<Stream> {
         let mut reached = self.terms().bool(true);
         let mark = self.assume(reached);
         for e in between {
@@ -114,7 +147,10 @@ impl<'w, 'a> Eval<'w, 'a> {
         }
         let mut stream = self.stream(&inner.source)?;
         self.release(mark);
-        let values: Vec<Value> = variables.iter().map(|variable| self.value_of(variable).cloned().unwrap_or(Value::Unit)).collect();
+        let values: Vec<Value> = variables
+            .iter()
+            .map(|variable| self.value_of(variable).cloned().unwrap_or(Value::Unit))
+            .collect();
         for segment in &mut stream {
             segment.retain(self.terms(), reached);
             segment.excuse(self.terms(), reached);
@@ -141,12 +177,15 @@ impl<'w, 'a> Eval<'w, 'a> {
                 eval.overwrite(e.at, &state, next)?;
                 Ok(eval.terms().bool(false))
             };
-            eval.iterate(e.at, &carried, stream, &mut body, &mut |_, _| trouble(e.at, NO_CLOSED_FORM))?;
+            eval.iterate(e.at, &carried, stream, &mut body, &mut |_, _| {
+                trouble(e.at, NO_CLOSED_FORM)
+            })?;
             Ok(current(eval))
         })
     }
 
-    /// Runs the body on each item. `otherwise` gets the segments that have no closed form and are too long to unroll.
+    /// Runs the body on each item. `otherwise` gets the segments that have no closed form and are
+    /// too long to unroll.
     fn iterate(
         &mut self,
         at: Pos,
@@ -182,42 +221,76 @@ impl<'w, 'a> Eval<'w, 'a> {
         Ok(())
     }
 
-    fn only_if<T>(&mut self, at: Pos, c: Term, work: impl FnOnce(&mut Self) -> Lowered<T>) -> Lowered<T> {
+    fn only_if<T>(
+        &mut self,
+        at: Pos,
+        c: Term,
+        work: impl FnOnce(&mut Self) -> Lowered<T>,
+    ) -> Lowered<T> {
         self.conditionally(at, c, |eval| eval.about_member(&[], c, work))
     }
 
     /// The loop over a segment with at most one item. Returns whether it has ended.
-    fn once(&mut self, at: Pos, segment: &mut Segment, body: &mut Body<'_, 'w, 'a>) -> Lowered<Term> {
+    fn once(
+        &mut self,
+        at: Pos,
+        segment: &mut Segment,
+        body: &mut Body<'_, 'w, 'a>,
+    ) -> Lowered<Term> {
         let (always, exists) = (self.terms().bool(true), segment.guard(self.terms()));
         self.settle(segment, always);
         let ends = self.only_if(at, exists, |eval| body(eval, segment.item.clone()))?;
         Ok(self.terms().and([exists, ends]))
     }
 
-    /// Runs the loop over a segment and returns whether it has ended. Has no effect if there is no closed form.
-    fn closed_form(&mut self, at: Pos, carried: &Carried, segment: &mut Segment, body: &mut Body<'_, 'w, 'a>) -> Lowered<Option<Term>> {
+    /// Runs the loop over a segment and returns whether it has ended. Has no effect if there is no
+    /// closed form.
+    fn closed_form(
+        &mut self,
+        at: Pos,
+        carried: &Carried,
+        segment: &mut Segment,
+        body: &mut Body<'_, 'w, 'a>,
+    ) -> Lowered<Option<Term>> {
         let values = self.carried_values(carried);
-        let cells = Cells::new(self.terms(), carried.iter().map(|(_, data)| data.clone()).zip(values).collect());
+        let cells = Cells::new(
+            self.terms(),
+            carried.iter().map(|(_, data)| data.clone()).zip(values).collect(),
+        );
         let mut cells = self.fit(at, cells)?;
         let reads = cells.reads(self.terms());
         let all: Vec<usize> = (0..reads.len()).collect();
         let first = self.iteration(at, carried, (&mut cells, &all), segment, body)?;
-        let touched: Vec<usize> = all.iter().copied().filter(|cell| first.step[*cell] != reads[*cell]).collect();
+        let touched: Vec<usize> =
+            all.iter().copied().filter(|cell| first.step[*cell] != reads[*cell]).collect();
         let varying = self.varying(&cells, segment, &touched, &first);
-        let Iteration { step, ends, duties } =
-            if varying == all { first } else { self.iteration(at, carried, (&mut cells, &varying), segment, body)? };
-        let formulas = touched.iter().map(|cell| step[*cell]).chain([ends]).chain(duties.iter().map(|duty| duty.formula));
+        let Iteration { step, ends, duties } = if varying == all {
+            first
+        } else {
+            self.iteration(at, carried, (&mut cells, &varying), segment, body)?
+        };
+        let formulas = touched
+            .iter()
+            .map(|cell| step[*cell])
+            .chain([ends])
+            .chain(duties.iter().map(|duty| duty.formula));
         if self.has_axiom_about(&cells, formulas.collect()) {
             return Ok(None);
         }
         let recurrence = Recurrence::new(self.terms(), cells, segment.clone(), step, varying);
-        let needs_state = duties.iter().any(|duty| recurrence.cells.is_read(&self.world.terms, duty.formula));
-        let Some(Outcome { result, ended, reached, meanwhile }) = self.until(at, recurrence.clone(), ends, needs_state)? else {
+        let needs_state =
+            duties.iter().any(|duty| recurrence.cells.is_read(&self.world.terms, duty.formula));
+        let Some(Outcome { result, ended, reached, meanwhile }) =
+            self.until(at, recurrence.clone(), ends, needs_state)?
+        else {
             return Ok(None);
         };
         let mut cells = recurrence.cells;
         for duty in duties {
-            segment.duties.push(Obligation { formula: cells.instantiate(self.terms(), duty.formula, &meanwhile), ..duty });
+            segment.duties.push(Obligation {
+                formula: cells.instantiate(self.terms(), duty.formula, &meanwhile),
+                ..duty
+            });
         }
         self.settle(segment, reached);
         self.assign_cells(at, carried, &mut cells, &touched, &result)?;
@@ -225,7 +298,13 @@ impl<'w, 'a> Eval<'w, 'a> {
     }
 
     /// A loop that ends after the first item that satisfies `ends`.
-    fn until(&mut self, at: Pos, mut recurrence: Recurrence, mut ends: Term, needs_state: bool) -> Lowered<Option<Outcome>> {
+    fn until(
+        &mut self,
+        at: Pos,
+        mut recurrence: Recurrence,
+        mut ends: Term,
+        needs_state: bool,
+    ) -> Lowered<Option<Outcome>> {
         // Up to that item, the states are those of the loop that never ends.
         if recurrence.cells.is_read(&self.world.terms, ends) {
             let Some(state) = self.solve_earlier(at, &recurrence) else { return Ok(None) };
@@ -236,15 +315,22 @@ impl<'w, 'a> Eval<'w, 'a> {
         let (reached, mut last) = (recurrence.segment.all_earlier(terms, goes_on), None);
         if ends != terms.bool(false) {
             let split = self.split(at, &recurrence.segment, ends)?;
-            recurrence.segment = Segment { implied: self.terms().and([split.before.implied, goes_on]), ..split.before };
+            recurrence.segment = Segment {
+                implied: self.terms().and([split.before.implied, goes_on]),
+                ..split.before
+            };
             last = Some((split.found, split.binding));
         }
         let Some(mut result) = self.solve(at, &recurrence) else { return Ok(None) };
-        let Some(meanwhile) = (if needs_state { self.solve_earlier(at, &recurrence) } else { Some(result.clone()) }) else {
+        let Some(meanwhile) =
+            (if needs_state { self.solve_earlier(at, &recurrence) } else { Some(result.clone()) })
+        else {
             return Ok(None);
         };
         let terms = self.terms();
-        let Some((ended, binding)) = last else { return Ok(Some(Outcome { result, ended: ends, reached, meanwhile })) };
+        let Some((ended, binding)) = last else {
+            return Ok(Some(Outcome { result, ended: ends, reached, meanwhile }));
+        };
         let before = result.clone();
         for (value, step) in result.iter_mut().zip(&recurrence.step) {
             let step = substitute(terms, *step, &binding);
@@ -255,14 +341,30 @@ impl<'w, 'a> Eval<'w, 'a> {
     }
 
     fn carried_values(&self, carried: &Carried) -> Vec<Value> {
-        carried.iter().map(|(variable, _)| self.value_of(variable).cloned().expect("a carried variable is in scope")).collect()
+        carried
+            .iter()
+            .map(|(variable, _)| {
+                self.value_of(variable).cloned().expect("a carried variable is in scope")
+            })
+            .collect()
     }
 
-    /// Gives the variables their values before the loop, with the terms of `state` in the cells `changed`.
-    fn assign_cells(&mut self, at: Pos, carried: &Carried, cells: &mut Cells, changed: &[usize], state: &State) -> Lowered<()> {
+    /// Gives the variables their values before the loop, with the terms of `state` in the cells
+    /// `changed`.
+    fn assign_cells(
+        &mut self,
+        at: Pos,
+        carried: &Carried,
+        cells: &mut Cells,
+        changed: &[usize],
+        state: &State,
+    ) -> Lowered<()> {
         let values = cells.values(self.terms(), changed, state);
         let values = self.fit(at, values)?;
-        carried.iter().zip(values).try_for_each(|((variable, _), value)| self.overwrite(at, variable, value))
+        carried
+            .iter()
+            .zip(values)
+            .try_for_each(|((variable, _), value)| self.overwrite(at, variable, value))
     }
 
     /// Evaluates the body with symbols in some of the cells, and restores the variables.
@@ -280,12 +382,22 @@ impl<'w, 'a> Eval<'w, 'a> {
         let after = self.carried_values(carried);
         let unchanged = cells.mixed(symbolic, &reads);
         let step = cells.terms_of(self.terms(), &after, unchanged);
-        carried.iter().zip(before).try_for_each(|((variable, _), value)| self.overwrite(at, variable, value))?;
+        carried
+            .iter()
+            .zip(before)
+            .try_for_each(|((variable, _), value)| self.overwrite(at, variable, value))?;
         Ok(Iteration { step: self.fit(at, step)?, ends, duties })
     }
 
-    /// The cells that an iteration may change without ending the loop. All others have their first values whenever an iteration begins.
-    fn varying(&mut self, cells: &Cells, segment: &Segment, touched: &[usize], iteration: &Iteration) -> Vec<usize> {
+    /// The cells that an iteration may change without ending the loop. All others have their first
+    /// values whenever an iteration begins.
+    fn varying(
+        &mut self,
+        cells: &Cells,
+        segment: &Segment,
+        touched: &[usize],
+        iteration: &Iteration,
+    ) -> Vec<usize> {
         let terms = self.terms();
         let (reads, guard, mut varying) = (cells.reads(terms), segment.guard(terms), vec![]);
         loop {
@@ -297,7 +409,11 @@ impl<'w, 'a> Eval<'w, 'a> {
                 let claim = terms.or([stays, ends, is_no_item]);
                 !is_valid(terms, claim)
             };
-            let more: Vec<usize> = touched.iter().copied().filter(|cell| !varying.contains(cell) && changes(cell)).collect();
+            let more: Vec<usize> = touched
+                .iter()
+                .copied()
+                .filter(|cell| !varying.contains(cell) && changes(cell))
+                .collect();
             if more.is_empty() {
                 return varying;
             }
@@ -306,12 +422,23 @@ impl<'w, 'a> Eval<'w, 'a> {
         }
     }
 
-    /// Whether the formulas depend on a symbol whose axiom reads a cell. Such a symbol would need another value in each iteration.
+    /// Whether the formulas depend on a symbol whose axiom reads a cell. Such a symbol would need
+    /// another value in each iteration.
     fn has_axiom_about(&self, cells: &Cells, mut formulas: Vec<Term>) -> bool {
         let (terms, mut seen) = (&self.world.terms, BTreeSet::new());
         while !formulas.is_empty() {
-            let new: BTreeSet<Fun> = terms.occurring(&formulas).into_iter().filter(|symbol| seen.insert(*symbol)).collect();
-            formulas = self.world.facts.iter().filter(|fact| new.contains(&fact.about)).map(|fact| fact.formula).collect();
+            let new: BTreeSet<Fun> = terms
+                .occurring(&formulas)
+                .into_iter()
+                .filter(|symbol| seen.insert(*symbol))
+                .collect();
+            formulas = self
+                .world
+                .facts
+                .iter()
+                .filter(|fact| new.contains(&fact.about))
+                .map(|fact| fact.formula)
+                .collect();
             if formulas.iter().any(|axiom| cells.is_read(terms, *axiom)) {
                 return true;
             }
@@ -340,27 +467,36 @@ fn assigned(e: &Expr) -> Vec<(&Variable, &Ty)> {
             while let Node::Field(of, _) = &place.node {
                 place = of;
             }
-            let new = place.variable().filter(|variable| found.iter().all(|(known, _)| known != variable));
+            let new = place
+                .variable()
+                .filter(|variable| found.iter().all(|(known, _)| known != variable));
             found.extend(new.map(|variable| (variable, &place.ty)));
         }
     });
     found
 }
 
-/// The loop that is all that a loop does, and the `let` statements and conditions that lead to it. Neither loop ends early.
+/// The loop that is all that a loop does, and the `let` statements and conditions that lead to it.
+/// Neither loop ends early.
 fn nested(outer: &Loop) -> Option<(Vec<&Expr>, &Loop)> {
     let is_empty = |e: &Expr| !e.any(&|e| !matches!(e.node, Node::Unit | Node::Block(_)));
     let (mut between, mut body) = (vec![], &outer.body);
     loop {
         match &body.node {
-            Node::For(inner) => return (outer.until.is_none() && inner.until.is_none()).then_some((between, inner)),
+            Node::For(inner) => {
+                return (outer.until.is_none() && inner.until.is_none())
+                    .then_some((between, inner));
+            }
             Node::If(condition, then, otherwise) if is_empty(otherwise) => {
                 between.push(&**condition);
                 body = then;
             }
             Node::Block(items) => {
-                let mut statements: Vec<&Expr> = items.iter().filter(|item| !is_empty(item)).collect();
-                body = statements.pop().filter(|_| statements.iter().all(|statement| matches!(statement.node, Node::Let(..))))?;
+                let mut statements: Vec<&Expr> =
+                    items.iter().filter(|item| !is_empty(item)).collect();
+                body = statements.pop().filter(|_| {
+                    statements.iter().all(|statement| matches!(statement.node, Node::Let(..)))
+                })?;
                 between.extend(statements);
             }
             _ => return None,
@@ -370,14 +506,18 @@ fn nested(outer: &Loop) -> Option<(Vec<&Expr>, &Loop)> {
 
 /// Whether the way to an inner loop, and its items, neither read nor assign what the loops carry.
 fn is_independent(between: &[&Expr], inner: &Loop, carried: &Carried) -> bool {
-    let is_pure = |e: &Expr| !e.effects().contains(Effects::ASSIGNS) && carried.iter().all(|(variable, _)| !e.mentions(variable));
+    let is_pure = |e: &Expr| {
+        !e.effects().contains(Effects::ASSIGNS)
+            && carried.iter().all(|(variable, _)| !e.mentions(variable))
+    };
     let own: Vec<&Variable> = inner.pattern.variables();
     let mut declared = vec![];
     inner.body.walk(&mut |e| declared.extend(bound_by(e)));
     // A variable between the loops that the inner one assigns begins anew with each outer item.
     let is_carried = |variable: &Variable| carried.iter().any(|(known, _)| known == variable);
-    let keeps_none =
-        assigned(&inner.body).iter().all(|(variable, _)| is_carried(variable) || own.contains(variable) || declared.contains(variable));
+    let keeps_none = assigned(&inner.body).iter().all(|(variable, _)| {
+        is_carried(variable) || own.contains(variable) || declared.contains(variable)
+    });
     keeps_none && between.iter().copied().chain([&inner.source]).all(is_pure)
 }
 

@@ -1,7 +1,9 @@
-//! Mailboxes: `{ j ↦ payload(j) | j ∈ HO(i) ∧ sent(j, i) }`, with guard and payload over the sender's state before the round.
+//! Mailboxes: `{ j ↦ payload(j) | j ∈ HO(i) ∧ sent(j, i) }`, with guard and payload over the
+//! sender's state before the round.
 //!
-//! Counting and quantifying over a mailbox is counting and quantifying over senders. What is chosen from a mailbox is a new function
-//! of the receiver, with an axiom that says how it was chosen and that is guarded by there being something to choose:
+//! Counting and quantifying over a mailbox is counting and quantifying over senders. What is chosen
+//! from a mailbox is a new function of the receiver, with an axiom that says how it was chosen and
+//! that is guarded by there being something to choose:
 //!
 //! ```text
 //! most_often: ∀i. 0 < |mb(i)| ⇒ (∃j ∈ mb(i). pay(j) = m(i)) ∧ ∀v. #v ≤ #m(i) ∧ (#v = #m(i) ⇒ m(i) ≤ v)
@@ -11,10 +13,12 @@
 //! pick(φ):    ∀i. (∃j ∈ mb(i). φ(pay(j))) ⇒ ∃j ∈ mb(i). φ(pay(j)) ∧ pay(j) = m(i)
 //! ```
 //!
-//! An axiom is assumed for every process, including those whose control flow does not reach the operation. There an argument such as
-//! `len() - 1` may be outside its type, so the premise must imply that a result exists for *any* integer arguments.
+//! An axiom is assumed for every process, including those whose control flow does not reach the
+//! operation. There an argument such as `len() - 1` may be outside its type, so the premise must
+//! imply that a result exists for *any* integer arguments.
 //!
-//! Ties of `pick` and `max_by_key` belong to the adversary; `most_often` takes the smallest (docs/reasons/language.md).
+//! Ties of `pick` and `max_by_key` belong to the adversary; `most_often` takes the smallest
+//! (docs/reasons/language.md).
 
 mod collections;
 
@@ -49,7 +53,8 @@ type Compare = dyn Fn(&mut Terms, &Value, &Value) -> Fit<Term>;
 /// A chosen message: its value, when it exists, and what is true of it.
 struct Chosen {
     value: Value,
-    /// When the operation returns `Some`; `None` stands for "the mailbox is not empty". A value that satisfies the axiom must exist then.
+    /// When the operation returns `Some`; `None` stands for "the mailbox is not empty". A value
+    /// that satisfies the axiom must exist then.
     is_some: Option<Term>,
     axiom: Term,
 }
@@ -64,7 +69,10 @@ struct Opened {
 impl<'a> Eval<'_, 'a> {
     /// The mailbox of the process that evaluates.
     pub(super) fn mailbox(&mut self, round: &'a Round) -> Lowered<Mailbox> {
-        let me = self.me.ok_or_else(|| super::world::Trouble { at: Pos::default(), what: "no context here".into() })?;
+        let me = self.me.ok_or_else(|| super::world::Trouble {
+            at: Pos::default(),
+            what: "no context here".into(),
+        })?;
         let sender = self.terms().variable("j", Sort::Process);
         let j = self.terms().var(sender);
         let mut sending = Eval::new(self.world);
@@ -76,7 +84,10 @@ impl<'a> Eval<'_, 'a> {
             Value::Outbox { sent, message } => (sent, message),
             other => return trouble(Pos::default(), format!("`send` gives {other:?}")),
         };
-        let step = me.step.ok_or_else(|| super::world::Trouble { at: Pos::default(), what: "no round here".into() })?;
+        let step = me.step.ok_or_else(|| super::world::Trouble {
+            at: Pos::default(),
+            what: "no round here".into(),
+        })?;
         // Where nothing is ever sent, the payload is anything of its sort.
         let payload = match message {
             Some(message) => message,
@@ -104,7 +115,11 @@ impl<'a> Eval<'_, 'a> {
     }
 
     /// Evaluates something about one message, with a variable of its own for the sender.
-    fn each<T>(&mut self, m: &Mailbox, about: impl FnOnce(&mut Self, &Opened) -> Lowered<T>) -> Lowered<(Opened, T)> {
+    fn each<T>(
+        &mut self,
+        m: &Mailbox,
+        about: impl FnOnce(&mut Self, &Opened) -> Lowered<T>,
+    ) -> Lowered<(Opened, T)> {
         let opened = self.opened(m);
         self.scope.push(opened.sender);
         let mark = self.assume(opened.guard);
@@ -114,14 +129,26 @@ impl<'a> Eval<'_, 'a> {
         Ok((opened, result?))
     }
 
-    pub(super) fn of_mailbox(&mut self, e: &'a Expr, op: MailboxOp, args: &'a [Expr]) -> Lowered<Value> {
+    pub(super) fn of_mailbox(
+        &mut self,
+        e: &'a Expr,
+        op: MailboxOp,
+        args: &'a [Expr],
+    ) -> Lowered<Value> {
         let at = e.at;
-        let Value::Mailbox(full) = &self.eval(&args[0])? else { return trouble(at, "expected a mailbox") };
-        // Axioms hold on every path, so a message is chosen from `full`. All other operations use what is known on this path.
+        let Value::Mailbox(full) = &self.eval(&args[0])? else {
+            return trouble(at, "expected a mailbox");
+        };
+        // Axioms hold on every path, so a message is chosen from `full`. All other operations use
+        // what is known on this path.
         let m = &Mailbox { guard: self.here(full.guard), ..full.clone() };
         let set = self.terms().comprehension(m.sender, m.guard);
         let choose = |eval: &mut Self, choice| {
-            let of_sender = if m.payload.has_collection() { eval.of_chosen_sender(at, op.into(), m, choice)? } else { None };
+            let of_sender = if m.payload.has_collection() {
+                eval.of_chosen_sender(at, op.into(), m, choice)?
+            } else {
+                None
+            };
             of_sender.map_or_else(|| eval.chosen(at, op.into(), full, choice), Ok)
         };
         Ok(match op {
@@ -149,7 +176,11 @@ impl<'a> Eval<'_, 'a> {
                 let mapped = self.mapped(at, m, closure(&args[1])?)?;
                 let (some, payload) = self.option_parts(at, &mapped.payload)?;
                 let guard = self.terms().and([mapped.guard, some]);
-                Value::Mailbox(Mailbox { sender: mapped.sender, guard, payload: Box::new(payload.unwrap_or(Value::Unit)) })
+                Value::Mailbox(Mailbox {
+                    sender: mapped.sender,
+                    guard,
+                    payload: Box::new(payload.unwrap_or(Value::Unit)),
+                })
             }
             MailboxOp::Join => {
                 let elements = self.mapped(at, full, closure(&args[1])?)?;
@@ -179,19 +210,26 @@ impl<'a> Eval<'_, 'a> {
         })
     }
 
-    fn over_messages(&mut self, at: Pos, quantifier: Quantifier, m: &Mailbox, test: &'a Lambda) -> Lowered<Value> {
+    fn over_messages(
+        &mut self,
+        at: Pos,
+        quantifier: Quantifier,
+        m: &Mailbox,
+        test: &'a Lambda,
+    ) -> Lowered<Value> {
         let (j, holds) = self.each(m, |eval, j| eval.test(at, test, vec![j.payload.clone()]))?;
         Ok(quantifier.of(self.terms(), &[j.sender], j.guard, holds))
     }
 
     /// The mailbox with `function` applied to each message.
     fn mapped(&mut self, at: Pos, m: &Mailbox, function: &'a Lambda) -> Lowered<Mailbox> {
-        let (j, payload) = self.each(m, |eval, j| eval.apply(at, function, vec![j.payload.clone()]))?;
+        let (j, payload) =
+            self.each(m, |eval, j| eval.apply(at, function, vec![j.payload.clone()]))?;
         Ok(Mailbox { sender: j.sender, guard: j.guard, payload: Box::new(payload) })
     }
 
-    /// Whether a mailbox, simplified by what is known, has a message: nothing where that is clear, a cardinality where its size was asked
-    /// already, else that some sender is in it.
+    /// Whether a mailbox, simplified by what is known, has a message: nothing where that is clear,
+    /// a cardinality where its size was asked already, else that some sender is in it.
     fn is_there(&mut self, m: &Mailbox) -> Term {
         let World { terms, naturals, .. } = &mut *self.world;
         let set = terms.comprehension(m.sender, m.guard);
@@ -216,11 +254,14 @@ impl<'a> Eval<'_, 'a> {
 
     /// A message chosen from the mailbox: a new function of the receiver and its axiom.
     fn chosen(&mut self, at: Pos, op: Builtin, m: &Mailbox, choice: Choice<'a>) -> Lowered<Value> {
-        // What does not depend on the sender guards the axiom; what is known on this path must not go into it unguarded.
+        // What does not depend on the sender guards the axiom; what is known on this path must not
+        // go into it unguarded.
         let terms = &mut self.world.terms;
         let j = terms.var(m.sender);
-        let (own, common): (Vec<Term>, Vec<Term>) =
-            terms.conjuncts(m.guard).into_iter().partition(|part| mentions(terms, *part, &|t| t == j));
+        let (own, common): (Vec<Term>, Vec<Term>) = terms
+            .conjuncts(m.guard)
+            .into_iter()
+            .partition(|part| mentions(terms, *part, &|t| t == j));
         let guard = terms.and(own);
         let guard = under(terms, &common, guard);
         let plain = Mailbox { guard, ..m.clone() };
@@ -229,14 +270,22 @@ impl<'a> Eval<'_, 'a> {
         let sorts: Vec<Sort> = variables.iter().map(|v| terms.variable_sort(*v)).collect();
         let is_of_sender = m.payload.has_collection();
         let shape = if is_of_sender { &Value::Scalar(j) } else { &*m.payload };
-        let symbols = Symbols::like(terms, op.name(), shape, Declared { arguments: &sorts, role: Role::Aggregate });
+        let symbols = Symbols::like(
+            terms,
+            op.name(),
+            shape,
+            Declared { arguments: &sorts, role: Role::Aggregate },
+        );
         let symbols = self.fit(at, symbols)?;
         let arguments: Vec<Term> = variables.iter().map(|v| self.terms().var(*v)).collect();
         let value = match symbols.at(self.terms(), &arguments) {
-            Value::Scalar(sender) if is_of_sender => m.payload.substituted(self.terms(), &[(m.sender, sender)]),
+            Value::Scalar(sender) if is_of_sender => {
+                m.payload.substituted(self.terms(), &[(m.sender, sender)])
+            }
             copy => copy,
         };
-        // Which form says that there is a message depends on what is known; what holds of the chosen one does not.
+        // Which form says that there is a message depends on what is known; what holds of the
+        // chosen one does not.
         let there = self.some_message(&plain);
         let known = std::mem::take(&mut self.known);
         let made = self.axiom(at, &plain, value, choice);
@@ -263,7 +312,11 @@ impl<'a> Eval<'_, 'a> {
         let mut leaves = vec![];
         symbols.leaves(&mut leaves);
         let label = Origin::Axiom(op.name()).to_string();
-        self.world.facts.extend(leaves.into_iter().map(|about| Fact { about, label: label.clone(), formula }));
+        self.world.facts.extend(leaves.into_iter().map(|about| Fact {
+            about,
+            label: label.clone(),
+            formula,
+        }));
         let some = match is_some {
             Some(is_some) => {
                 let some = self.terms().and(common.into_iter().chain([is_some]));
@@ -278,14 +331,23 @@ impl<'a> Eval<'_, 'a> {
     }
 
     /// What is true of the chosen message `value`.
-    fn axiom(&mut self, at: Pos, m: &Mailbox, mut value: Value, choice: Choice<'a>) -> Lowered<Chosen> {
-        // No wildcard here: an axiom that is assumed where no message satisfies it proves everything.
+    fn axiom(
+        &mut self,
+        at: Pos,
+        m: &Mailbox,
+        mut value: Value,
+        choice: Choice<'a>,
+    ) -> Lowered<Chosen> {
+        // No wildcard here: an axiom that is assumed where no message satisfies it proves
+        // everything.
         let is_some = match choice {
             Choice::Pick(test) => {
-                let (j, holds) = self.each(m, |eval, j| eval.test(at, test, vec![j.payload.clone()]))?;
+                let (j, holds) =
+                    self.each(m, |eval, j| eval.test(at, test, vec![j.payload.clone()]))?;
                 let body = self.terms().and([j.guard, holds]);
                 let some = self.terms().exists(&[j.sender], body);
-                // The chosen one satisfies the test: where that settles a truth value of it, the value is known.
+                // The chosen one satisfies the test: where that settles a truth value of it, the
+                // value is known.
                 let holds = self.test(at, test, vec![value.clone()])?;
                 let parts = self.terms().conjuncts(holds);
                 let terms = &mut self.world.terms;
@@ -298,7 +360,11 @@ impl<'a> Eval<'_, 'a> {
                 Some(self.terms().lt(k, size))
             }
             // These have a result for every mailbox that is not empty.
-            Choice::Min | Choice::Max | Choice::MostOften { .. } | Choice::ByKey(..) | Choice::Join => None,
+            Choice::Min
+            | Choice::Max
+            | Choice::MostOften { .. }
+            | Choice::ByKey(..)
+            | Choice::Join => None,
         };
         if matches!(choice, Choice::Join) {
             return Ok(Chosen { axiom: self.least_bound(at, m, &value)?, value, is_some });
@@ -352,21 +418,35 @@ impl<'a> Eval<'_, 'a> {
     }
 
     /// The join of something over the processes.
-    pub(super) fn joined_over_processes(&mut self, at: Pos, i: Var, guard: Term, payload: Value) -> Lowered<Value> {
+    pub(super) fn joined_over_processes(
+        &mut self,
+        at: Pos,
+        i: Var,
+        guard: Term,
+        payload: Value,
+    ) -> Lowered<Value> {
         let all = Mailbox { sender: i, guard, payload: Box::new(payload) };
         if !self.scope.is_empty() {
             return self.chosen(at, SystemOp::Join.into(), &all, Choice::Join);
         }
-        // What is the same join, of first states for instance, wherever it is said, is the same symbol.
+        // What is the same join, of first states for instance, wherever it is said, is the same
+        // symbol.
         let canonical = match self.world.lattice.joining {
             Some(variable) => variable,
-            None => *self.world.lattice.joining.insert(self.world.terms.variable("i", Sort::Process)),
+            None => {
+                *self.world.lattice.joining.insert(self.world.terms.variable("i", Sort::Process))
+            }
         };
         let terms = &mut self.world.terms;
         let c = terms.var(canonical);
         let payload = all.payload.map(&mut |t| terms.substitute(t, &[(i, c)]));
-        let all = Mailbox { sender: canonical, guard: terms.substitute(guard, &[(i, c)]), payload: Box::new(payload) };
-        if let Some((_, joined)) = self.world.lattice.joins.iter().find(|(known, _)| *known == all) {
+        let all = Mailbox {
+            sender: canonical,
+            guard: terms.substitute(guard, &[(i, c)]),
+            payload: Box::new(payload),
+        };
+        if let Some((_, joined)) = self.world.lattice.joins.iter().find(|(known, _)| *known == all)
+        {
             return Ok(joined.clone());
         }
         // What is known on this path is not known where the symbol is met again.
@@ -378,7 +458,14 @@ impl<'a> Eval<'_, 'a> {
     }
 
     /// No message is beyond the chosen one, by key if there is one.
-    fn extreme(&mut self, at: Pos, m: &Mailbox, value: &Value, key: Option<&'a Lambda>, side: Side) -> Lowered<Term> {
+    fn extreme(
+        &mut self,
+        at: Pos,
+        m: &Mailbox,
+        value: &Value,
+        key: Option<&'a Lambda>,
+        side: Side,
+    ) -> Lowered<Term> {
         let (j, below) = self.each(m, |eval, j| {
             let mut keyed = |v: Value| match key {
                 Some(key) => eval.apply(at, key, vec![v]),
@@ -388,7 +475,9 @@ impl<'a> Eval<'_, 'a> {
             let (a, b) = if side == Side::Smallest { (&mine, &other) } else { (&other, &mine) };
             let terms = &mut eval.world.terms;
             let below = if key.is_some() && injected(Bug::KeysNeverTie) {
-                less(terms, a, b).and_then(|strictly| equal(terms, value, &j.payload).map(|same| terms.or([strictly, same])))
+                less(terms, a, b).and_then(|strictly| {
+                    equal(terms, value, &j.payload).map(|same| terms.or([strictly, same]))
+                })
             } else {
                 at_most(terms, a, b)
             };
@@ -410,7 +499,8 @@ impl<'a> Eval<'_, 'a> {
         Ok(terms.card(set))
     }
 
-    /// Nothing else was received more often, and of what was received as often nothing is smaller (or larger).
+    /// Nothing else was received more often, and of what was received as often nothing is smaller
+    /// (or larger).
     fn most_often(&mut self, at: Pos, m: &Mailbox, value: &Value, largest: bool) -> Lowered<Term> {
         // Another value: any, where values are numbers; else that of any message.
         let (variable, other, premise) = match value {
@@ -424,8 +514,13 @@ impl<'a> Eval<'_, 'a> {
                 (j.sender, j.payload, j.guard)
             }
         };
-        let (others, mine) = (self.count(at, m, &other, &equal)?, self.count(at, m, value, &equal)?);
-        let (a, b) = if largest || injected(Bug::TieTakesLargest) { (&other, value) } else { (value, &other) };
+        let (others, mine) =
+            (self.count(at, m, &other, &equal)?, self.count(at, m, value, &equal)?);
+        let (a, b) = if largest || injected(Bug::TieTakesLargest) {
+            (&other, value)
+        } else {
+            (value, &other)
+        };
         let before = at_most(&mut self.world.terms, a, b);
         let before = self.fit(at, before)?;
         let terms = self.terms();

@@ -18,7 +18,9 @@ impl<'a> Eval<'_, 'a> {
             MapOp::IsEmpty => self.has_no_member(at, &receiver)?,
             MapOp::Get => {
                 let key = self.eval(&args[1])?;
-                let Some(map) = self.as_map(at, receiver)? else { return Ok(Value::none(self.terms())) };
+                let Some(map) = self.as_map(at, receiver)? else {
+                    return Ok(Value::none(self.terms()));
+                };
                 let found = map.get(self.terms(), &key);
                 let (some, payload) = self.fit(at, found)?;
                 self.option_of(&e.ty, some, payload)
@@ -35,15 +37,24 @@ impl<'a> Eval<'_, 'a> {
         })
     }
 
-    /// An operation of a set whose elements are not numbers or processes. `receiver` is the value of `args[0]`.
-    pub(super) fn of_records(&mut self, e: &'a Expr, op: SetOp, receiver: Value, args: &'a [Expr]) -> Lowered<Value> {
+    /// An operation of a set whose elements are not numbers or processes. `receiver` is the value
+    /// of `args[0]`.
+    pub(super) fn of_records(
+        &mut self,
+        e: &'a Expr,
+        op: SetOp,
+        receiver: Value,
+        args: &'a [Expr],
+    ) -> Lowered<Value> {
         let at = e.at;
         Ok(match op {
             SetOp::Len => self.size_of(at, &receiver)?,
             SetOp::IsEmpty => self.has_no_member(at, &receiver)?,
             SetOp::Contains => {
                 let element = self.eval(&args[1])?;
-                let Some(set) = self.as_map(at, receiver)? else { return Ok(Value::Scalar(self.terms().bool(false))) };
+                let Some(set) = self.as_map(at, receiver)? else {
+                    return Ok(Value::Scalar(self.terms().bool(false)));
+                };
                 let found = set.get(self.terms(), &element);
                 let (inside, _) = self.fit(at, found)?;
                 Value::Scalar(self.here(inside))
@@ -97,13 +108,21 @@ impl<'a> Eval<'_, 'a> {
     }
 
     fn has_no_member(&mut self, at: Pos, collection: &Value) -> Lowered<Value> {
-        let Some(map) = self.as_map(at, collection.clone())? else { return Ok(Value::Scalar(self.terms().bool(true))) };
+        let Some(map) = self.as_map(at, collection.clone())? else {
+            return Ok(Value::Scalar(self.terms().bool(true)));
+        };
         let empty = map.is_empty(self.terms());
         Ok(Value::Scalar(self.here(empty)))
     }
 
     /// The map with one entry, whose key has this sort.
-    pub(super) fn single(&mut self, at: Pos, sort: &Data, key: &Value, payload: Value) -> Lowered<Value> {
+    pub(super) fn single(
+        &mut self,
+        at: Pos,
+        sort: &Data,
+        key: &Value,
+        payload: Value,
+    ) -> Lowered<Value> {
         if let Err(reason) = keys::parts(sort) {
             return Ok(Value::Unknown(reason));
         }
@@ -118,7 +137,11 @@ impl<'a> Eval<'_, 'a> {
         // The place is read after the arguments, which may assign to it.
         let (old, sort) = (self.eval(&args[0])?, self.key_sort(at, &args[0].ty)?);
         let one = self.single(at, &sort, &key, payload)?;
-        let new = if inserts { self.united(at, one, old)? } else { self.restricted(at, old, one, false)? };
+        let new = if inserts {
+            self.united(at, one, old)?
+        } else {
+            self.restricted(at, old, one, false)?
+        };
         self.assign(&args[0], new)?;
         Ok(Value::Unit)
     }
@@ -132,7 +155,9 @@ impl<'a> Eval<'_, 'a> {
                 let both = a.or(self.terms(), &b);
                 self.fit(at, both).map(Value::Map)
             }
-            (Value::Map(_), other) | (other, _) => trouble(at, other.is_not("a map or a set of records")),
+            (Value::Map(_), other) | (other, _) => {
+                trouble(at, other.is_not("a map or a set of records"))
+            }
         }
     }
 
@@ -143,14 +168,25 @@ impl<'a> Eval<'_, 'a> {
             (a, Value::Set(None)) => Ok(if has { Value::Set(None) } else { a }),
             (unknown @ Value::Unknown(_), _) | (_, unknown @ Value::Unknown(_)) => Ok(unknown),
             (Value::Map(a), Value::Map(b)) => Ok(Value::Map(a.restricted(self.terms(), &b, has))),
-            (Value::Map(_), other) | (other, _) => trouble(at, other.is_not("a map or a set of records")),
+            (Value::Map(_), other) | (other, _) => {
+                trouble(at, other.is_not("a map or a set of records"))
+            }
         }
     }
 
-    fn over_records(&mut self, at: Pos, quantifier: Quantifier, set: &Value, test: &'a Expr) -> Lowered<Value> {
-        let Some(set) = self.as_map(at, set.clone())? else { return self.over_elements(at, quantifier, None, test) };
+    fn over_records(
+        &mut self,
+        at: Pos,
+        quantifier: Quantifier,
+        set: &Value,
+        test: &'a Expr,
+    ) -> Lowered<Value> {
+        let Some(set) = self.as_map(at, set.clone())? else {
+            return self.over_elements(at, quantifier, None, test);
+        };
         let Members { variables, guard, key, payload } = set.members(self.terms());
-        let holds = self.about_member(&variables, guard, |eval| eval.test(at, closure(test)?, vec![key]))?;
+        let holds =
+            self.about_member(&variables, guard, |eval| eval.test(at, closure(test)?, vec![key]))?;
         let terms = self.terms();
         let (each, both) = (terms.implies(guard, holds), terms.and([guard, holds]));
         Ok(match quantifier {
@@ -161,33 +197,65 @@ impl<'a> Eval<'_, 'a> {
         })
     }
 
-    /// The value of `e`, which is the set of what `element` returns for the members of a collection.
-    fn image_of(&mut self, e: &Expr, of: &Value, element: impl FnOnce(&mut Self, &Members) -> Lowered<Value>) -> Lowered<Value> {
+    /// The value of `e`, which is the set of what `element` returns for the members of a
+    /// collection.
+    fn image_of(
+        &mut self,
+        e: &Expr,
+        of: &Value,
+        element: impl FnOnce(&mut Self, &Members) -> Lowered<Value>,
+    ) -> Lowered<Value> {
         let Some(members) = self.members(e.at, of)? else { return Ok(Value::Set(None)) };
-        let element = self.about_member(&members.variables, members.guard, |eval| element(eval, &members))?;
+        let element =
+            self.about_member(&members.variables, members.guard, |eval| element(eval, &members))?;
         let sort = self.key_sort(e.at, &e.ty)?;
         self.set_from(e.at, &sort, &members.variables, members.guard, &element)
     }
 
     /// The value of `e`, which is `set.map(function)`.
-    pub(super) fn mapped_set(&mut self, e: &Expr, set: &Value, function: &'a Expr) -> Lowered<Value> {
-        self.image_of(e, set, |eval, member| eval.apply(e.at, closure(function)?, vec![member.key.clone()]))
+    pub(super) fn mapped_set(
+        &mut self,
+        e: &Expr,
+        set: &Value,
+        function: &'a Expr,
+    ) -> Lowered<Value> {
+        self.image_of(e, set, |eval, member| {
+            eval.apply(e.at, closure(function)?, vec![member.key.clone()])
+        })
     }
 
     /// The value of `e`, which is `Map::on(keys, function)`.
-    pub(super) fn map_on(&mut self, e: &Expr, keys: &'a Expr, function: &'a Expr) -> Lowered<Value> {
+    pub(super) fn map_on(
+        &mut self,
+        e: &Expr,
+        keys: &'a Expr,
+        function: &'a Expr,
+    ) -> Lowered<Value> {
         let keys = self.eval(keys)?;
         let Some(members) = self.members(e.at, &keys)? else { return Ok(Value::Set(None)) };
-        let apply = |eval: &mut Self| eval.apply(e.at, closure(function)?, vec![members.key.clone()]);
+        let apply =
+            |eval: &mut Self| eval.apply(e.at, closure(function)?, vec![members.key.clone()]);
         let payload = self.about_member(&members.variables, members.guard, apply)?;
         let sort = self.key_sort(e.at, &e.ty)?;
         self.map_from(e.at, "on", &sort, &Members { payload, ..members }, None)
     }
 
     /// The key at an end of the order, or any key; `None` if there is none.
-    pub(super) fn some_key(&mut self, at: Pos, op: Builtin, collection: &Value, side: Option<Side>) -> Lowered<Value> {
-        let Some(Members { variables, guard, key, .. }) = self.members(at, collection)? else { return Ok(Value::none(self.terms())) };
-        let chosen = self.choose(at, op.name(), Candidates { variables: &variables, guard, rank: side.map(|side| (&key, side)) })?;
+    pub(super) fn some_key(
+        &mut self,
+        at: Pos,
+        op: Builtin,
+        collection: &Value,
+        side: Option<Side>,
+    ) -> Lowered<Value> {
+        let Some(Members { variables, guard, key, .. }) = self.members(at, collection)? else {
+            return Ok(Value::none(self.terms()));
+        };
+        let chosen = self.choose(
+            at,
+            op.name(),
+            Candidates { variables: &variables, guard, rank: side.map(|side| (&key, side)) },
+        )?;
         let key = key.substituted(self.terms(), &chosen.binding);
         Ok(Value::where_some(self.terms(), chosen.some, key))
     }

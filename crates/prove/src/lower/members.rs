@@ -1,13 +1,16 @@
-//! What all collections have in common: their members are the valuations of some variables that satisfy a guard.
+//! What all collections have in common: their members are the valuations of some variables that
+//! satisfy a guard.
 //!
-//! Counting, choosing and collecting work on such a description. A choice is a new function of the variables around it, with an axiom:
+//! Counting, choosing and collecting work on such a description. A choice is a new function of the
+//! variables around it, with an axiom:
 //!
 //! ```text
 //! ∀i. ((∃j. guard(i, j)) ⇒ guard(i, c(i))) ∧ ∀j. guard(i, j) ⇒ rank(i, j) ≤ rank(i, c(i))
 //! ```
 //!
-//! The axiom is assumed wherever the variables around it may stand, also where control does not come. It is satisfiable only because
-//! finitely many valuations satisfy the guard, so the guard must never lose its bounds.
+//! The axiom is assumed wherever the variables around it may stand, also where control does not
+//! come. It is satisfiable only because finitely many valuations satisfy the guard, so the guard
+//! must never lose its bounds.
 
 use super::eval::{Eval, trouble};
 use super::substitute::{as_terms, defined, for_all, for_some, fresh, member, substitute};
@@ -52,20 +55,28 @@ struct Preimage {
     image: Vec<(Var, Term)>,
 }
 
-/// Reads `∃q. g(q) ∧ e = t(q)` as the image of g under t. The engine finds instances for q more easily than for e.
+/// Reads `∃q. g(q) ∧ e = t(q)` as the image of g under t. The engine finds instances for q more
+/// easily than for e.
 fn preimage(terms: &mut Terms, variables: &[Var], guard: Term) -> Option<Preimage> {
     let TermNode::Exists(inner, body) = terms.node(guard).clone() else { return None };
     let (sources, renaming) = fresh(terms, &inner);
     let body = substitute(terms, body, &renaming);
     let (rest, image) = defined(terms, variables, body);
-    (rest.is_empty() && !image.is_empty()).then(|| Preimage { variables: sources, guard: substitute(terms, body, &image), image })
+    (rest.is_empty() && !image.is_empty()).then(|| Preimage {
+        variables: sources,
+        guard: substitute(terms, body, &image),
+        image,
+    })
 }
 
 impl Eval<'_, '_> {
     /// The sort of a type as the formulas represent it.
     pub(super) fn data(&self, at: Pos, ty: &Ty) -> Lowered<Data> {
         let sort = self.world.algorithm.sort(ty).map(|sort| self.world.abstracted(&sort));
-        sort.map_or_else(|| trouble(at, format!("the type {ty} is not known completely; write it out")), Ok)
+        sort.map_or_else(
+            || trouble(at, format!("the type {ty} is not known completely; write it out")),
+            Ok,
+        )
     }
 
     /// A value of which nothing is known, for a place that control never reaches.
@@ -75,12 +86,15 @@ impl Eval<'_, '_> {
         Symbols::declare(self.terms(), ("unreached", ""), &data, of).at(self.terms(), &[])
     }
 
-    /// The option of this type that is `content` where `some` holds. A substitution can leave a negative number with the sort of counts,
-    /// so the type decides whether −1 can stand for `None`.
+    /// The option of this type that is `content` where `some` holds. A substitution can leave a
+    /// negative number with the sort of counts, so the type decides whether −1 can stand for
+    /// `None`.
     pub(super) fn option_of(&mut self, ty: &Ty, some: Term, content: Value) -> Value {
         let some = self.here(some);
         match ty {
-            Ty::Option(inner) if matches!(**inner, Ty::Nat | Ty::Phase) => Value::where_some(self.terms(), some, content),
+            Ty::Option(inner) if matches!(**inner, Ty::Nat | Ty::Phase) => {
+                Value::where_some(self.terms(), some, content)
+            }
             _ => Value::Option { some, value: Some(Box::new(content)) },
         }
     }
@@ -91,10 +105,18 @@ impl Eval<'_, '_> {
         match collection {
             Value::Set(None) => Ok(None),
             Value::Set(Some(set)) => {
-                let variable = terms.variable("e", terms.sort(*set).element().expect("the term of a set has a set sort"));
+                let variable = terms.variable(
+                    "e",
+                    terms.sort(*set).element().expect("the term of a set has a set sort"),
+                );
                 let (element, set) = (terms.var(variable), terms.renamed(*set));
                 let guard = member(terms, element, set);
-                Ok(Some(Members { variables: vec![variable], guard, key: Value::Scalar(element), payload: Value::Unit }))
+                Ok(Some(Members {
+                    variables: vec![variable],
+                    guard,
+                    key: Value::Scalar(element),
+                    payload: Value::Unit,
+                }))
             }
             Value::Map(map) => Ok(Some(map.members(terms))),
             other => trouble(at, other.is_not("a set or a map")),
@@ -102,7 +124,12 @@ impl Eval<'_, '_> {
     }
 
     /// Evaluates something about one member.
-    pub(super) fn about_member<T>(&mut self, variables: &[Var], guard: Term, work: impl FnOnce(&mut Self) -> Lowered<T>) -> Lowered<T> {
+    pub(super) fn about_member<T>(
+        &mut self,
+        variables: &[Var],
+        guard: Term,
+        work: impl FnOnce(&mut Self) -> Lowered<T>,
+    ) -> Lowered<T> {
         let depth = self.scope.len();
         self.scope.extend(variables);
         let mark = self.assume(guard);
@@ -128,16 +155,23 @@ impl Eval<'_, '_> {
                 let set = terms.comprehension(variable, guard);
                 Ok(terms.card(set))
             }
-            _ => trouble(at, "counting records is unsupported unless `==` fixes all fields but one; count processes, or numbers, instead"),
+            _ => trouble(
+                at,
+                "counting records is unsupported unless `==` fixes all fields but one; count \
+                 processes, or numbers, instead",
+            ),
         }
     }
 
-    /// The scope, and what else the candidates depend on: `halted` and `init` are also evaluated for a process that is not in scope.
+    /// The scope, and what else the candidates depend on: `halted` and `init` are also evaluated
+    /// for a process that is not in scope.
     fn around(&self, candidates: Candidates<'_>) -> Vec<Var> {
         let terms = &self.world.terms;
         let of_rank = candidates.rank.iter().flat_map(|(rank, _)| rank.free(terms));
         let mut around = vec![];
-        for variable in self.scope.iter().chain(terms.free(candidates.guard)).copied().chain(of_rank) {
+        for variable in
+            self.scope.iter().chain(terms.free(candidates.guard)).copied().chain(of_rank)
+        {
             if !around.contains(&variable) && !candidates.variables.contains(&variable) {
                 around.push(variable);
             }
@@ -146,32 +180,64 @@ impl Eval<'_, '_> {
     }
 
     /// One of the candidates. `name` is that of the operation.
-    pub(super) fn choose(&mut self, at: Pos, name: &str, candidates: Candidates<'_>) -> Lowered<Chosen> {
+    pub(super) fn choose(
+        &mut self,
+        at: Pos,
+        name: &str,
+        candidates: Candidates<'_>,
+    ) -> Lowered<Chosen> {
         let some = for_some(self.terms(), candidates.variables, candidates.guard);
         let binding = self.choose_given(at, name, candidates, some)?;
         Ok(Chosen { some: self.here(some), binding })
     }
 
     /// As [`Eval::choose`], with a formula that is equivalent to there being a candidate.
-    pub(super) fn choose_given(&mut self, at: Pos, name: &str, candidates: Candidates<'_>, some: Term) -> Lowered<Vec<(Var, Term)>> {
+    pub(super) fn choose_given(
+        &mut self,
+        at: Pos,
+        name: &str,
+        candidates: Candidates<'_>,
+        some: Term,
+    ) -> Lowered<Vec<(Var, Term)>> {
         let Candidates { variables, guard, rank } = candidates;
-        if let Some(Preimage { variables: sources, guard, image }) = preimage(self.terms(), variables, guard) {
+        if let Some(Preimage { variables: sources, guard, image }) =
+            preimage(self.terms(), variables, guard)
+        {
             let rank = rank.map(|(rank, side)| (rank.substituted(self.terms(), &image), side));
-            let candidates = Candidates { variables: &sources, guard, rank: rank.as_ref().map(|(rank, side)| (rank, *side)) };
+            let candidates = Candidates {
+                variables: &sources,
+                guard,
+                rank: rank.as_ref().map(|(rank, side)| (rank, *side)),
+            };
             let chosen = self.choose_given(at, name, candidates, some)?;
-            return Ok(image.into_iter().map(|(variable, t)| (variable, substitute(self.terms(), t, &chosen))).collect());
+            return Ok(image
+                .into_iter()
+                .map(|(variable, t)| (variable, substitute(self.terms(), t, &chosen)))
+                .collect());
         }
         let around = self.around(candidates);
         let terms = &mut self.world.terms;
-        let sorts: Vec<Sort> = around.iter().map(|variable| terms.variable_sort(*variable)).collect();
+        let sorts: Vec<Sort> =
+            around.iter().map(|variable| terms.variable_sort(*variable)).collect();
         let arguments = as_terms(terms, &around);
-        let symbols: Vec<_> = variables.iter().map(|v| terms.declare(name, &sorts, terms.variable_sort(*v), Role::Aggregate)).collect();
-        let binding: Vec<(Var, Term)> = variables.iter().zip(&symbols).map(|(v, fun)| (*v, terms.app(*fun, &arguments))).collect();
+        let symbols: Vec<_> = variables
+            .iter()
+            .map(|v| terms.declare(name, &sorts, terms.variable_sort(*v), Role::Aggregate))
+            .collect();
+        let binding: Vec<(Var, Term)> = variables
+            .iter()
+            .zip(&symbols)
+            .map(|(v, fun)| (*v, terms.app(*fun, &arguments)))
+            .collect();
         let is_candidate = substitute(terms, guard, &binding);
         let mut parts = vec![terms.implies(some, is_candidate)];
         if let Some((other, side)) = rank {
             let own = other.substituted(terms, &binding);
-            let is_best = if side == Side::Smallest { at_most(terms, &own, other) } else { at_most(terms, other, &own) };
+            let is_best = if side == Side::Smallest {
+                at_most(terms, &own, other)
+            } else {
+                at_most(terms, other, &own)
+            };
             let is_best = self.fit(at, is_best)?;
             let body = self.terms().implies(guard, is_best);
             parts.push(for_all(self.terms(), variables, body));
@@ -179,12 +245,23 @@ impl Eval<'_, '_> {
         let body = self.terms().and(parts);
         let formula = for_all(self.terms(), &around, body);
         let label = Origin::Axiom(name).to_string();
-        self.world.facts.extend(symbols.into_iter().map(|about| Fact { about, label: label.clone(), formula }));
+        self.world.facts.extend(symbols.into_iter().map(|about| Fact {
+            about,
+            label: label.clone(),
+            formula,
+        }));
         Ok(binding)
     }
 
     /// The set of the values that `element`, of this sort, has where the guard holds.
-    pub(super) fn set_from(&mut self, at: Pos, sort: &Data, variables: &[Var], guard: Term, element: &Value) -> Lowered<Value> {
+    pub(super) fn set_from(
+        &mut self,
+        at: Pos,
+        sort: &Data,
+        variables: &[Var],
+        guard: Term,
+        element: &Value,
+    ) -> Lowered<Value> {
         if let (Some(scalar), Value::Scalar(element)) = (element_sort(sort), element) {
             let terms = self.terms();
             let variable = terms.variable("e", scalar);
@@ -194,12 +271,25 @@ impl Eval<'_, '_> {
             let body = for_some(terms, variables, body);
             return Ok(Value::Set(Some(terms.comprehension(variable, body))));
         }
-        let members = Members { variables: variables.to_vec(), guard, key: element.clone(), payload: Value::Unit };
+        let members = Members {
+            variables: variables.to_vec(),
+            guard,
+            key: element.clone(),
+            payload: Value::Unit,
+        };
         self.map_from(at, "collect", sort, &members, None)
     }
 
-    /// The map of the members, whose keys have this sort. Of members with equal keys it has the best by `rank`, or any.
-    pub(super) fn map_from(&mut self, at: Pos, name: &str, sort: &Data, of: &Members, rank: Option<(&Value, Side)>) -> Lowered<Value> {
+    /// The map of the members, whose keys have this sort. Of members with equal keys it has the
+    /// best by `rank`, or any.
+    pub(super) fn map_from(
+        &mut self,
+        at: Pos,
+        name: &str,
+        sort: &Data,
+        of: &Members,
+        rank: Option<(&Value, Side)>,
+    ) -> Lowered<Value> {
         let terms = &mut self.world.terms;
         let variables = match keys::variables(terms, sort) {
             Ok(variables) => variables,
@@ -211,11 +301,16 @@ impl Eval<'_, '_> {
         let terms = &mut self.world.terms;
         let (rest, binding) = defined(terms, &of.variables, has_key);
         let candidate = terms.and([of.guard, has_key]);
-        let (guard, mut payload) = (substitute(terms, candidate, &binding), of.payload.substituted(terms, &binding));
+        let (guard, mut payload) =
+            (substitute(terms, candidate, &binding), of.payload.substituted(terms, &binding));
         let present = for_some(terms, &rest, guard);
         if payload.free(terms).iter().any(|variable| rest.contains(variable)) {
             let rank = rank.map(|(rank, side)| (rank.substituted(terms, &binding), side));
-            let candidates = Candidates { variables: &rest, guard, rank: rank.as_ref().map(|(rank, side)| (rank, *side)) };
+            let candidates = Candidates {
+                variables: &rest,
+                guard,
+                rank: rank.as_ref().map(|(rank, side)| (rank, *side)),
+            };
             let chosen = self.choose_given(at, name, candidates, present)?;
             payload = payload.substituted(self.terms(), &chosen);
         }

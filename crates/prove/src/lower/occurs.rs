@@ -1,6 +1,7 @@
 //! Which values occur in a state, and formulas that refer only to such values.
 //!
-//! Worked example: in LastVoting's `∃v, t. 2·|{i | ts(i) ≥ t}| > n ∧ ∀i. (ts(i) ≥ t ⇒ x(i) = v) ∧ ..` the set is not empty, so some
+//! Worked example: in LastVoting's
+//! `∃v, t. 2·|{i | ts(i) ≥ t}| > n ∧ ∀i. (ts(i) ≥ t ⇒ x(i) = v) ∧ ..` the set is not empty, so some
 //! process has `x(i) = v` and v occurs; nothing has to be added.
 
 use super::simplify::non_empty;
@@ -36,7 +37,9 @@ pub(super) fn holders(
     out: &mut Vec<Holder>,
 ) -> Fit<()> {
     match (value, sort) {
-        (Value::Scalar(t), sort) if sort == wanted => out.push(Holder { process, keys: keys.to_vec(), some, held: Held::One(*t) }),
+        (Value::Scalar(t), sort) if sort == wanted => {
+            out.push(Holder { process, keys: keys.to_vec(), some, held: Held::One(*t) })
+        }
         (Value::Unit | Value::Scalar(_), _) => {}
         (Value::Option { .. } | Value::Optional(_), Data::Option(inner)) => {
             let (there, value) = value.parts(terms).ok_or("not an option")?;
@@ -48,10 +51,15 @@ pub(super) fn holders(
             }
         }
         (Value::Tuple(items), Data::Tuple(sorts)) => {
-            items.iter().zip(sorts).try_for_each(|(v, s)| holders(terms, v, s, wanted, (process, keys, some), out))?;
+            items
+                .iter()
+                .zip(sorts)
+                .try_for_each(|(v, s)| holders(terms, v, s, wanted, (process, keys, some), out))?;
         }
         (Value::Struct(_, fields), Data::Struct(_, sorts)) => {
-            fields.iter().zip(sorts).try_for_each(|((_, v), (_, s))| holders(terms, v, s, wanted, (process, keys, some), out))?;
+            fields.iter().zip(sorts).try_for_each(|((_, v), (_, s))| {
+                holders(terms, v, s, wanted, (process, keys, some), out)
+            })?;
         }
         (Value::Set(Some(set)), Data::Set(inner)) if **inner == *wanted => {
             out.push(Holder { process, keys: keys.to_vec(), some, held: Held::ElementsOf(*set) });
@@ -64,7 +72,9 @@ pub(super) fn holders(
                 let this = terms.eq(*tag, number);
                 let some = terms.and([some, this]);
                 let fields = fields.iter().flatten().zip(sorts);
-                fields.into_iter().try_for_each(|(v, (_, s))| holders(terms, v, s, wanted, (process, keys, some), out))?;
+                fields.into_iter().try_for_each(|(v, (_, s))| {
+                    holders(terms, v, s, wanted, (process, keys, some), out)
+                })?;
             }
         }
         _ if !sort.any(&|part| part == wanted) => {}
@@ -79,7 +89,8 @@ pub(super) fn holders(
         }
         (Value::Map(map), _) => {
             let members = map.members(terms);
-            let (keys, some) = ([keys, &members.variables].concat(), terms.and([some, members.guard]));
+            let (keys, some) =
+                ([keys, &members.variables].concat(), terms.and([some, members.guard]));
             holders(terms, &members.key, &map.sort, wanted, (process, &keys, some), out)?;
             if let Data::Map(_, inner) = sort {
                 holders(terms, &members.payload, inner, wanted, (process, &keys, some), out)?;
@@ -110,7 +121,12 @@ pub(super) fn occurs(terms: &mut Terms, v: Term, holders: &[Holder]) -> Term {
 }
 
 /// Whether `formula` implies that `v` occurs, as far as its shape shows.
-pub(super) fn pinned(World { terms, naturals, .. }: &mut World<'_>, formula: Term, v: Term, holders: &[Holder]) -> bool {
+pub(super) fn pinned(
+    World { terms, naturals, .. }: &mut World<'_>,
+    formula: Term,
+    v: Term,
+    holders: &[Holder],
+) -> bool {
     let mut parts = terms.conjuncts(formula);
     // What is under a quantifier is as good.
     let mut k = 0;
@@ -153,14 +169,27 @@ fn holds_it(terms: &mut Terms, part: Term, given: &[Term], v: Term, holders: &[H
 /// The process p for which `held` is what the holder says.
 fn process_of(terms: &Terms, holder: &Holder, held: Term) -> Option<Term> {
     let Held::One(value) = holder.held else { return None };
-    let (TermNode::App(f, own), TermNode::App(g, arguments)) = (terms.node(value), terms.node(held)) else { return None };
-    // A first state may hold a function of something else, such as the coordinator of phase 0. Its other values need not occur.
-    let is_of_holder = matches!(**own, [process] if *terms.node(process) == TermNode::Var(holder.process));
+    let (TermNode::App(f, own), TermNode::App(g, arguments)) =
+        (terms.node(value), terms.node(held))
+    else {
+        return None;
+    };
+    // A first state may hold a function of something else, such as the coordinator of phase 0. Its
+    // other values need not occur.
+    let is_of_holder =
+        matches!(**own, [process] if *terms.node(process) == TermNode::Var(holder.process));
     (f == g && is_of_holder && holder.keys.is_empty()).then(|| arguments[0])
 }
 
-/// Whether every member of a set holds v, by the set's definition or by what is said of all processes.
-fn members_hold_it(terms: &mut Terms, set: Term, parts: &[Term], v: Term, holders: &[Holder]) -> bool {
+/// Whether every member of a set holds v, by the set's definition or by what is said of all
+/// processes.
+fn members_hold_it(
+    terms: &mut Terms,
+    set: Term,
+    parts: &[Term],
+    v: Term,
+    holders: &[Holder],
+) -> bool {
     let TermNode::Comprehension(member, body) = *terms.node(set) else { return false };
     let inside = terms.conjuncts(body);
     if inside.iter().any(|t| holds_it(terms, *t, &inside, v, holders)) {
@@ -175,13 +204,20 @@ fn members_hold_it(terms: &mut Terms, set: Term, parts: &[Term], v: Term, holder
         }
         for clause in terms.conjuncts(body) {
             let TermNode::Or(cases) = terms.node(clause).clone() else { continue };
-            let cases: Vec<Term> = cases.iter().map(|case| terms.substitute(*case, &[(i, j)])).collect();
+            let cases: Vec<Term> =
+                cases.iter().map(|case| terms.substitute(*case, &[(i, j)])).collect();
             for (k, case) in cases.iter().enumerate() {
                 let mut given = inside.clone();
                 given.extend(terms.conjuncts(*case));
-                let others: Vec<Term> = cases.iter().enumerate().filter(|(other, _)| *other != k).map(|(_, t)| terms.not(*t)).collect();
+                let others: Vec<Term> = cases
+                    .iter()
+                    .enumerate()
+                    .filter(|(other, _)| *other != k)
+                    .map(|(_, t)| terms.not(*t))
+                    .collect();
                 let excluded = others.iter().all(|t| inside.contains(t));
-                if excluded && given.clone().iter().any(|t| holds_it(terms, *t, &given, v, holders)) {
+                if excluded && given.clone().iter().any(|t| holds_it(terms, *t, &given, v, holders))
+                {
                     return true;
                 }
             }

@@ -1,10 +1,13 @@
-//! The formulas that a search for invariants needs: the rounds, the conditions, and *atoms* with free variables. **No stable API.**
+//! The formulas that a search for invariants needs: the rounds, the conditions, and *atoms* with
+//! free variables. **No stable API.**
 //!
-//! An atom is given as a function of the specification whose body is `s.forall_pairs(|i, j| ATOM)`, or
-//! `s.forall_pairs(|i, j| s.forall_value(|k| ATOM))`. Its formula is that of `ATOM`, and all atoms share the variables i, j and k.
-//! Nothing here is a verdict: what the search finds is lowered and proved like any written invariant.
+//! An atom is given as a function of the specification whose body is `s.forall_pairs(|i, j| ATOM)`,
+//! or `s.forall_pairs(|i, j| s.forall_value(|k| ATOM))`. Its formula is that of `ATOM`, and all
+//! atoms share the variables i, j and k. Nothing here is a verdict: what the search finds is
+//! lowered and proved like any written invariant.
 //!
-//! Example: the atom `s[i].x == s[j].x` is `x(i) = x(j)` before a round, and `x_(i) = x_(j)` after it.
+//! Example: the atom `s[i].x == s[j].x` is `x(i) = x(j)` before a round, and `x_(i) = x_(j)` after
+//! it.
 
 use super::bounds::check_value;
 use super::conditions::{Assembly, Draft, after};
@@ -35,7 +38,8 @@ pub struct Open {
     pub key: Option<Var>,
     /// That neither i nor j is Byzantine.
     pub correct: Term,
-    /// In the order of their functions. An atom is `None` if it has no formula, or may be undefined.
+    /// In the order of their functions. An atom is `None` if it has no formula, or may be
+    /// undefined.
     pub atoms: Vec<Option<OpenAtom>>,
     /// What holds in initial states.
     pub initial: Vec<Term>,
@@ -117,10 +121,13 @@ pub fn open(algorithm: &Algorithm, atoms: usize) -> Result<Open, String> {
     let atoms = typed.specs.split_off(written);
     typed.source.specs.truncate(written);
     let mut assembly = with_conditions(&typed, LIMITS)?;
-    if let Some((_, gap)) = assembly.coverage.gaps.iter().find(|(_, gap)| gap.starts_with("everything")) {
+    if let Some((_, gap)) =
+        assembly.coverage.gaps.iter().find(|(_, gap)| gap.starts_with("everything"))
+    {
         return Err(gap.clone());
     }
-    let opened = limit::within(LIMITS, || assembly.open(&atoms)).map_err(|exceeded| exceeded.to_string())?;
+    let opened =
+        limit::within(LIMITS, || assembly.open(&atoms)).map_err(|exceeded| exceeded.to_string())?;
     opened.map_err(|trouble| format!("{}: {}", trouble.at, trouble.what))
 }
 
@@ -140,44 +147,85 @@ impl<'a> Assembly<'a> {
             eval.follows(process)
         });
         let mut shared = Shared { processes, key: None, correct: self.world.terms.and(follow) };
-        let atoms: Vec<Option<OpenAtom>> = functions.iter().map(|function| self.atom(function, &mut shared).ok()).collect();
-        let before: Vec<Term> = atoms.iter().flatten().filter_map(|atom| atom.before).chain([shared.correct]).collect();
+        let atoms: Vec<Option<OpenAtom>> =
+            functions.iter().map(|function| self.atom(function, &mut shared).ok()).collect();
+        let before: Vec<Term> =
+            atoms.iter().flatten().filter_map(|atom| atom.before).chain([shared.correct]).collect();
 
         let mut rounds = vec![];
         for k in 0..self.algorithm.rounds.len() {
             let ends = usize::from(k + 1 == self.algorithm.rounds.len());
-            let both: Vec<Term> = atoms.iter().flatten().map(|atom| atom.after[ends]).chain(before.iter().copied()).collect();
+            let both: Vec<Term> = atoms
+                .iter()
+                .flatten()
+                .map(|atom| atom.after[ends])
+                .chain(before.iter().copied())
+                .collect();
             let mut draft = self.before(k);
             let state = self.with_facts(&draft, &before)?;
             self.assume_lemmas(&mut draft, k, 0);
             let around = self.with_facts(&draft, &both)?;
             self.assume_round(&mut draft, k, 0, &[])?;
-            rounds.push(OpenRound { before: state, around, through: self.with_facts(&draft, &both)? });
+            rounds.push(OpenRound {
+                before: state,
+                around,
+                through: self.with_facts(&draft, &both)?,
+            });
         }
         let initial = self.initial_hypotheses(&before)?;
         let Shared { processes, key, correct } = shared;
         let (goals, symbols) = (self.open_goals(), self.open_symbols());
-        Ok(Open { terms: self.world.terms.clone(), processes, key, correct, atoms, initial, rounds, goals, symbols })
+        Ok(Open {
+            terms: self.world.terms.clone(),
+            processes,
+            key,
+            correct,
+            atoms,
+            initial,
+            rounds,
+            goals,
+            symbols,
+        })
     }
 
     fn atom(&mut self, function: &'a Spec, shared: &mut Shared) -> Lowered<OpenAtom> {
         let mut at = |old: Place, new: Place| self.atom_at(function, shared, [old, new]);
         let [within, ending] = [false, true].map(|ends| after(1, ends));
         Ok(match function.speaks {
-            Speaks::Step => OpenAtom { before: None, after: [at(Place::HERE, within)?, at(Place::HERE, ending)?] },
-            _ => OpenAtom { before: Some(at(Place::HERE, Place::HERE)?), after: [at(within, within)?, at(ending, ending)?] },
+            Speaks::Step => OpenAtom {
+                before: None,
+                after: [at(Place::HERE, within)?, at(Place::HERE, ending)?],
+            },
+            _ => OpenAtom {
+                before: Some(at(Place::HERE, Place::HERE)?),
+                after: [at(within, within)?, at(ending, ending)?],
+            },
         })
     }
 
-    fn atom_at(&mut self, spec: &'a Spec, shared: &mut Shared, places: [Place; 2]) -> Lowered<Term> {
+    fn atom_at(
+        &mut self,
+        spec: &'a Spec,
+        shared: &mut Shared,
+        places: [Place; 2],
+    ) -> Lowered<Term> {
         let body = spec.function.body.as_ref().ok();
-        let Some((at, [_, pair])) = body.and_then(|body| Some((body.at, body.call_of(SystemOp::ForallPairs)?))) else {
+        let Some((at, [_, pair])) =
+            body.and_then(|body| Some((body.at, body.call_of(SystemOp::ForallPairs)?)))
+        else {
             return trouble(Default::default(), "an atom quantifies over pairs");
         };
         let pair = closure(pair)?;
-        let keyed = pair.body.call_of(SystemOp::ForallValue).map(|operands| closure(&operands[1])).transpose()?;
+        let keyed = pair
+            .body
+            .call_of(SystemOp::ForallValue)
+            .map(|operands| closure(&operands[1]))
+            .transpose()?;
         if let Some(keyed) = keyed {
-            let sort = self.algorithm.sort(&keyed.params[0].1).and_then(|sort| scalar(&self.world.abstracted(&sort)));
+            let sort = self
+                .algorithm
+                .sort(&keyed.params[0].1)
+                .and_then(|sort| scalar(&self.world.abstracted(&sort)));
             let Some(sort) = sort else { return trouble(at, "the key of an atom is a scalar") };
             let key = *shared.key.get_or_insert_with(|| self.world.terms.variable("k", sort));
             if self.world.terms.variable_sort(key) != sort {
@@ -186,18 +234,24 @@ impl<'a> Assembly<'a> {
         }
         let mut eval = Eval::new(&mut self.world);
         eval.systems = places.map(Some);
-        spec.function.params.iter().enumerate().for_each(|(k, system)| eval.declare(system, Value::System(k)));
+        spec.function
+            .params
+            .iter()
+            .enumerate()
+            .for_each(|(k, system)| eval.declare(system, Value::System(k)));
         eval.scope.extend(shared.processes);
         eval.assume(shared.correct);
-        let processes = shared.processes.map(|variable| Value::Scalar(eval.terms().var(variable))).to_vec();
-        let value = eval.within_closure(at, pair, processes, |eval| match keyed.zip(shared.key) {
-            None => eval.eval(&pair.body),
-            Some((keyed, key)) => {
-                eval.scope.push(key);
-                let key = Value::Scalar(eval.terms().var(key));
-                eval.apply(at, keyed, vec![key])
-            }
-        })?;
+        let processes =
+            shared.processes.map(|variable| Value::Scalar(eval.terms().var(variable))).to_vec();
+        let value =
+            eval.within_closure(at, pair, processes, |eval| match keyed.zip(shared.key) {
+                None => eval.eval(&pair.body),
+                Some((keyed, key)) => {
+                    eval.scope.push(key);
+                    let key = Value::Scalar(eval.terms().var(key));
+                    eval.apply(at, keyed, vec![key])
+                }
+            })?;
         let formula = eval.as_scalar(at, value)?;
         if !eval.obligations.is_empty() {
             return trouble(at, "an atom is defined in every state");
@@ -211,15 +265,19 @@ impl<'a> Assembly<'a> {
         // A conjunction of the atoms could simplify to `false`, which mentions no symbol.
         let mut mentioning = draft.clone();
         atoms.iter().for_each(|atom| mentioning.assume(Origin::Other("atom"), *atom));
-        let (mentions, goal) = (draft.hypotheses.len()..mentioning.hypotheses.len(), self.world.terms.bool(true));
-        let (name, kind, hypotheses) = (String::new(), ConditionKind::Helper, mentioning.hypotheses);
-        let mut condition = Condition { name, kind, hypotheses, goal, steps: vec![], missing: vec![] };
+        let (mentions, goal) =
+            (draft.hypotheses.len()..mentioning.hypotheses.len(), self.world.terms.bool(true));
+        let (name, kind, hypotheses) =
+            (String::new(), ConditionKind::Helper, mentioning.hypotheses);
+        let mut condition =
+            Condition { name, kind, hypotheses, goal, steps: vec![], missing: vec![] };
         self.add_facts(&mut condition, draft.boundary)?;
         condition.hypotheses.drain(mentions);
         Ok(condition.hypotheses.into_iter().map(|hypothesis| hypothesis.formula).collect())
     }
 
-    /// Unlike the conditions `initial/..`, these speak of the phase, the round and the kernel by their symbols, as the atoms do.
+    /// Unlike the conditions `initial/..`, these speak of the phase, the round and the kernel by
+    /// their symbols, as the atoms do.
     fn initial_hypotheses(&mut self, atoms: &[Term]) -> Lowered<Vec<Term>> {
         let mut draft = self.draft(0);
         draft.assume(Origin::InitialStates, self.first_states()?);
@@ -243,14 +301,20 @@ impl<'a> Assembly<'a> {
                 Subject::Spec(spec) => Some(self.name(*spec).to_string()),
                 Subject::Liveness | Subject::Algorithm => None,
             };
-            Some(OpenGoal { round: *self.boundaries.get(&condition.name)?, requirement, condition: condition.clone() })
+            Some(OpenGoal {
+                round: *self.boundaries.get(&condition.name)?,
+                requirement,
+                condition: condition.clone(),
+            })
         };
         self.conditions.iter().filter_map(goal).collect()
     }
 
     fn open_symbols(&self) -> OpenSymbols {
         let meanings = self.world.record().meanings;
-        let of = |wanted: &Meaning| meanings.iter().find(|(_, meaning)| *meaning == wanted).map(|(fun, _)| *fun);
+        let of = |wanted: &Meaning| {
+            meanings.iter().find(|(_, meaning)| *meaning == wanted).map(|(fun, _)| *fun)
+        };
         let mut symbols = OpenSymbols {
             heard: of(&Meaning::Heard { step: 0 }),
             identities: self.world.rotations.get(&Helper::PhaseOf).copied().into_iter().collect(),
@@ -258,22 +322,36 @@ impl<'a> Assembly<'a> {
             round: of(&Meaning::Round),
             below: of(&Meaning::Below),
             large: of(&Meaning::Large).map(|large| (large, super::record::LEAST_LARGE)),
-            altered: if let Faults::Value(at_most) = self.world.faults { Some(at_most) } else { None },
+            altered: if let Faults::Value(at_most) = self.world.faults {
+                Some(at_most)
+            } else {
+                None
+            },
             is_byzantine: matches!(self.world.faults, Faults::Byzantine(_)),
             ..OpenSymbols::default()
         };
         for (&fun, meaning) in &meanings {
             match meaning {
                 Meaning::Part { of: Whole::State { copy: 0 }, path, leaf } => {
-                    let next = Meaning::Part { of: Whole::State { copy: 1 }, path: path.clone(), leaf: *leaf };
+                    let next = Meaning::Part {
+                        of: Whole::State { copy: 1 },
+                        path: path.clone(),
+                        leaf: *leaf,
+                    };
                     symbols.successors.extend(of(&next).map(|next| (fun, next)));
                 }
-                Meaning::Kernel { copy: 0 } => symbols.successors.extend(of(&Meaning::Kernel { copy: 1 }).map(|next| (fun, next))),
+                Meaning::Kernel { copy: 0 } => symbols
+                    .successors
+                    .extend(of(&Meaning::Kernel { copy: 1 }).map(|next| (fun, next))),
                 Meaning::Part { of: Whole::Input, .. } => _ = symbols.inputs.insert(fun),
-                Meaning::Part { of: Whole::Parameters, path, .. } if let [Selector::Field(position)] = path[..] => {
+                Meaning::Part { of: Whole::Parameters, path, .. }
+                    if let [Selector::Field(position)] = path[..] =>
+                {
                     symbols.parameters.insert(fun, position);
                 }
-                Meaning::Part { of: Whole::Request { .. } | Whole::Forged { .. }, .. } | Meaning::Coin { .. } | Meaning::Altered { .. } => {
+                Meaning::Part { of: Whole::Request { .. } | Whole::Forged { .. }, .. }
+                | Meaning::Coin { .. }
+                | Meaning::Altered { .. } => {
                     symbols.choices.insert(fun);
                 }
                 Meaning::Reserved(Reserved::Conversion(..)) => _ = symbols.identities.insert(fun),

@@ -10,7 +10,13 @@ use heardof_core::typed::{Constructor, Expr, Member};
 
 impl<'a> Eval<'_, 'a> {
     /// The value of `e`, which is `a op b`.
-    pub(super) fn operation(&mut self, e: &'a Expr, op: Op, a: &'a Expr, b: &'a Expr) -> Lowered<Term> {
+    pub(super) fn operation(
+        &mut self,
+        e: &'a Expr,
+        op: Op,
+        a: &'a Expr,
+        b: &'a Expr,
+    ) -> Lowered<Term> {
         let at = e.at;
         match op {
             Op::And => self.closed_condition(e),
@@ -22,9 +28,12 @@ impl<'a> Eval<'_, 'a> {
             Op::Sub => self.difference(e, a, b),
             Op::Mul => self.product(e, a, b),
             Op::Div => self.division(at, op, a, b).map(|division| division.quotient),
-            Op::Rem => self.division(at, op, a, b).map(|division| self.terms().minus(division.dividend, division.multiple)),
+            Op::Rem => self
+                .division(at, op, a, b)
+                .map(|division| self.terms().minus(division.dividend, division.multiple)),
             Op::Eq => self.comparison(at, a, b, equal),
-            Op::Ne => self.comparison(at, a, b, |terms, a, b| equal(terms, a, b).map(|same| terms.not(same))),
+            Op::Ne => self
+                .comparison(at, a, b, |terms, a, b| equal(terms, a, b).map(|same| terms.not(same))),
             Op::Lt => self.comparison(at, a, b, less),
             Op::Le => self.comparison(at, a, b, at_most),
             Op::Gt => self.comparison(at, a, b, |terms, a, b| less(terms, b, a)),
@@ -41,7 +50,13 @@ impl<'a> Eval<'_, 'a> {
         Ok(self.terms().or([a, b]))
     }
 
-    fn comparison(&mut self, at: Pos, a: &'a Expr, b: &'a Expr, compare: fn(&mut Terms, &Value, &Value) -> Fit<Term>) -> Lowered<Term> {
+    fn comparison(
+        &mut self,
+        at: Pos,
+        a: &'a Expr,
+        b: &'a Expr,
+        compare: fn(&mut Terms, &Value, &Value) -> Fit<Term>,
+    ) -> Lowered<Term> {
         let (a, b) = (self.eval(a)?, self.eval(b)?);
         let compared = compare(self.terms(), &a, &b);
         let compared = self.fit(at, compared)?;
@@ -63,7 +78,9 @@ impl<'a> Eval<'_, 'a> {
                 let content = self.eval(&fields[0].1)?;
                 Value::some(self.terms(), content)
             }
-            Constructor::GoAhead | Constructor::Deadline => Value::Progress { blocks: self.terms().bool(false) },
+            Constructor::GoAhead | Constructor::Deadline => {
+                Value::Progress { blocks: self.terms().bool(false) }
+            }
             Constructor::Block => Value::Progress { blocks: self.terms().bool(true) },
             Constructor::Sync => Value::Progress { blocks: self.sync_blocks(&fields[0].1)? },
             Constructor::Benign => Value::Faults(Faults::Benign),
@@ -81,14 +98,22 @@ impl<'a> Eval<'_, 'a> {
                     return trouble(e.at, format!("`{of}` is not an enum"));
                 };
                 let mut variants = vec![None; declared.len()];
-                variants[index] = Some(self.field_values(e.at, declared[index].1.len(), fields, base)?);
+                variants[index] =
+                    Some(self.field_values(e.at, declared[index].1.len(), fields, base)?);
                 Value::Enum(of, self.terms().int(index as i64), variants)
             }
         })
     }
 
-    /// The values of `count` fields in the order of their declaration. They are evaluated as they are written, with `base` last.
-    fn field_values(&mut self, at: Pos, count: usize, fields: &'a [(Member, Expr)], base: Option<&'a Expr>) -> Lowered<Vec<Value>> {
+    /// The values of `count` fields in the order of their declaration. They are evaluated as they
+    /// are written, with `base` last.
+    fn field_values(
+        &mut self,
+        at: Pos,
+        count: usize,
+        fields: &'a [(Member, Expr)],
+        base: Option<&'a Expr>,
+    ) -> Lowered<Vec<Value>> {
         let mut written = vec![None; count];
         for (member, e) in fields {
             written[member.index] = Some(self.eval(e)?);
@@ -102,13 +127,16 @@ impl<'a> Eval<'_, 'a> {
         written.into_iter().enumerate().map(complete).collect()
     }
 
-    /// `Sync(count)` blocks while fewer processes are known to be in the round: the process itself and those that it hears.
+    /// `Sync(count)` blocks while fewer processes are known to be in the round: the process itself
+    /// and those that it hears.
     fn sync_blocks(&mut self, count: &'a Expr) -> Lowered<Term> {
         let (at, count) = (count.at, self.scalar(count)?);
         if self.world.waiting == Waiting::Block {
             return Ok(self.terms().bool(false));
         }
-        let Some(Moment { id, step: Some(step), .. }) = self.me else { return trouble(at, "`Sync` outside of a round") };
+        let Some(Moment { id, step: Some(step), .. }) = self.me else {
+            return trouble(at, "`Sync` outside of a round");
+        };
         let heard = self.world.heard(step, id)?;
         let terms = self.terms();
         let itself = terms.singleton(id, Sort::Process);

@@ -1,6 +1,7 @@
 //! The operations of `Option`.
 //!
-//! An option is a condition and a content. The literal `None` has no content, so closures are not applied to it.
+//! An option is a condition and a content. The literal `None` has no content, so closures are not
+//! applied to it.
 
 use super::eval::{Eval, closure, trouble};
 use super::value::{Value, equal};
@@ -68,12 +69,24 @@ impl<'a> Eval<'_, 'a> {
     }
 
     /// When an option is `Some`, and its content unless it is the literal `None`.
-    pub(super) fn option_parts(&mut self, at: Pos, option: &Value) -> Lowered<(Term, Option<Value>)> {
-        option.parts(self.terms()).map_or_else(|| trouble(at, format!("expected an option, found {option:?}")), Ok)
+    pub(super) fn option_parts(
+        &mut self,
+        at: Pos,
+        option: &Value,
+    ) -> Lowered<(Term, Option<Value>)> {
+        option
+            .parts(self.terms())
+            .map_or_else(|| trouble(at, format!("expected an option, found {option:?}")), Ok)
     }
 
     /// Whether the content satisfies a closure, given `some`.
-    fn test_content(&mut self, at: Pos, some: Term, test: &'a Expr, content: Option<Value>) -> Lowered<Term> {
+    fn test_content(
+        &mut self,
+        at: Pos,
+        some: Term,
+        test: &'a Expr,
+        content: Option<Value>,
+    ) -> Lowered<Term> {
         let Some(content) = content else { return Ok(self.terms().bool(false)) };
         let mark = self.assume(some);
         let holds = self.test(at, closure(test)?, vec![content])?;

@@ -1,7 +1,8 @@
 //! Panics as proof obligations.
 //!
-//! `x.unwrap()` in line 7 demands that `x` is `Some` wherever control reaches it, as the condition `defined/FUNCTION:unwrap@7`. The
-//! conditions of `panic!` and `assert!` are named `panic` and `assert`. If they hold, no execution depends on the value of a panic.
+//! `x.unwrap()` in line 7 demands that `x` is `Some` wherever control reaches it, as the condition
+//! `defined/FUNCTION:unwrap@7`. The conditions of `panic!` and `assert!` are named `panic` and
+//! `assert`. If they hold, no execution depends on the value of a panic.
 
 use super::eval::Eval;
 use super::value::Value;
@@ -10,7 +11,12 @@ use heardof_core::ir::sorts::Ty;
 use heardof_core::typed::{Expr, PanicOp};
 
 impl<'a> Eval<'_, 'a> {
-    pub(super) fn of_panic(&mut self, e: &'a Expr, op: PanicOp, args: &'a [Expr]) -> Lowered<Value> {
+    pub(super) fn of_panic(
+        &mut self,
+        e: &'a Expr,
+        op: PanicOp,
+        args: &'a [Expr],
+    ) -> Lowered<Value> {
         let never = self.terms().bool(false);
         let (what, defined, value) = match op {
             PanicOp::Reached => ("panic", never, None),
@@ -33,7 +39,8 @@ impl<'a> Eval<'_, 'a> {
             Ty::Progress => Value::Progress { blocks: never },
             Ty::Option(_) => Value::none(self.terms()),
             ty if self.world.algorithm.sort(ty).is_some() => self.arbitrary(ty),
-            // Nothing that has another type can be merged, so it is only ever the value of a branch, which is dropped.
+            // Nothing that has another type can be merged, so it is only ever the value of a
+            // branch, which is dropped.
             _ => Value::Unit,
         }
     }

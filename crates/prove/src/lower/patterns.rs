@@ -9,7 +9,12 @@ use heardof_core::typed::{Constructor, Member, Pattern, Variable};
 
 impl Eval<'_, '_> {
     /// Binds the pattern of a `let` or of a closure's parameter, which must match.
-    pub(super) fn bind_irrefutable(&mut self, at: Pos, pattern: &Pattern, value: Value) -> Lowered<()> {
+    pub(super) fn bind_irrefutable(
+        &mut self,
+        at: Pos,
+        pattern: &Pattern,
+        value: Value,
+    ) -> Lowered<()> {
         let matches = self.bind(at, pattern, value)?;
         if !is_true(&self.world.terms, matches) {
             self.demand("match", at, matches);
@@ -17,7 +22,8 @@ impl Eval<'_, '_> {
         Ok(())
     }
 
-    /// The condition under which a pattern matches. Its variables are bound unless that is the literal `false`.
+    /// The condition under which a pattern matches. Its variables are bound unless that is the
+    /// literal `false`.
     pub(super) fn bind(&mut self, at: Pos, pattern: &Pattern, value: Value) -> Lowered<Term> {
         Ok(match pattern {
             Pattern::Wild => self.terms().bool(true),
@@ -29,7 +35,9 @@ impl Eval<'_, '_> {
                 self.declare(variable, value.clone());
                 self.bind(at, inner, value)?
             }
-            Pattern::Or(alternatives) => self.bind_alternatives(at, &pattern.variables(), alternatives, &value)?,
+            Pattern::Or(alternatives) => {
+                self.bind_alternatives(at, &pattern.variables(), alternatives, &value)?
+            }
             Pattern::Nat(k) => {
                 let (number, literal) = (self.as_scalar(at, value)?, self.written(at, *k)?);
                 self.terms().eq(number, literal)
@@ -45,17 +53,31 @@ impl Eval<'_, '_> {
                 }
                 self.terms().and(conditions)
             }
-            Pattern::Construct(constructor, fields) => self.bind_constructor(at, *constructor, fields, &value)?,
+            Pattern::Construct(constructor, fields) => {
+                self.bind_constructor(at, *constructor, fields, &value)?
+            }
         })
     }
 
     /// The first alternative that matches gives the variables their values.
-    fn bind_alternatives(&mut self, at: Pos, variables: &[&Variable], alternatives: &[Pattern], value: &Value) -> Lowered<Term> {
+    fn bind_alternatives(
+        &mut self,
+        at: Pos,
+        variables: &[&Variable],
+        alternatives: &[Pattern],
+        value: &Value,
+    ) -> Lowered<Term> {
         let (never, mut cases) = (self.terms().bool(false), vec![]);
         for alternative in alternatives {
             cases.push(self.scoped(|eval| {
                 let matches = eval.bind(at, alternative, value.clone())?;
-                Ok((matches, variables.iter().map(|variable| eval.value_of(variable).cloned()).collect::<Vec<_>>()))
+                Ok((
+                    matches,
+                    variables
+                        .iter()
+                        .map(|variable| eval.value_of(variable).cloned())
+                        .collect::<Vec<_>>(),
+                ))
             })?);
         }
         cases.retain(|(matches, _)| *matches != never);
@@ -63,7 +85,10 @@ impl Eval<'_, '_> {
             let mut merged = None;
             for (matches, values) in cases.iter().rev() {
                 let Some(own) = values[index].clone() else {
-                    return trouble(at, format!("an alternative does not bind `{}`", variable.name));
+                    return trouble(
+                        at,
+                        format!("an alternative does not bind `{}`", variable.name),
+                    );
                 };
                 merged = Some(match merged {
                     Some(later) => self.merged(at, *matches, own, later)?,
@@ -75,12 +100,24 @@ impl Eval<'_, '_> {
         Ok(self.terms().or(cases.into_iter().map(|(matches, _)| matches)))
     }
 
-    fn bind_field(&mut self, at: Pos, pattern: &Pattern, of: &Value, index: usize) -> Lowered<Term> {
+    fn bind_field(
+        &mut self,
+        at: Pos,
+        pattern: &Pattern,
+        of: &Value,
+        index: usize,
+    ) -> Lowered<Term> {
         let field = self.fit(at, of.field(index))?;
         self.bind(at, pattern, field.clone())
     }
 
-    fn bind_constructor(&mut self, at: Pos, constructor: Constructor, fields: &[(Member, Pattern)], value: &Value) -> Lowered<Term> {
+    fn bind_constructor(
+        &mut self,
+        at: Pos,
+        constructor: Constructor,
+        fields: &[(Member, Pattern)],
+        value: &Value,
+    ) -> Lowered<Term> {
         let mut conditions = vec![];
         match constructor {
             Constructor::None => {
@@ -103,15 +140,19 @@ impl Eval<'_, '_> {
                 }
             }
             Constructor::Variant { of, index, .. } => {
-                let Value::Enum(_, tag, variants) = value else { return trouble(at, format!("expected `{of}`, found {value:?}")) };
+                let Value::Enum(_, tag, variants) = value else {
+                    return trouble(at, format!("expected `{of}`, found {value:?}"));
+                };
                 let number = self.terms().int(index as i64);
                 conditions.push(self.terms().eq(*tag, number));
                 for (member, pattern) in fields {
-                    conditions.push(match variants[index].as_ref().and_then(|known| known.get(member.index)) {
-                        Some(field) => self.bind(at, pattern, field.clone())?,
-                        // No path constructs this variant.
-                        None => self.terms().bool(false),
-                    });
+                    conditions.push(
+                        match variants[index].as_ref().and_then(|known| known.get(member.index)) {
+                            Some(field) => self.bind(at, pattern, field.clone())?,
+                            // No path constructs this variant.
+                            None => self.terms().bool(false),
+                        },
+                    );
                 }
             }
             Constructor::GoAhead
@@ -120,7 +161,9 @@ impl Eval<'_, '_> {
             | Constructor::Sync
             | Constructor::Benign
             | Constructor::ValueFaults
-            | Constructor::Byzantine => return trouble(at, "patterns of `Progress` and `Faults` are unsupported"),
+            | Constructor::Byzantine => {
+                return trouble(at, "patterns of `Progress` and `Faults` are unsupported");
+            }
         }
         Ok(self.terms().and(conditions))
     }

@@ -1,7 +1,9 @@
-//! What each formula translates and what each symbol stands for. The cross-check compares both with the evaluator.
+//! What each formula translates and what each symbol stands for. The cross-check compares both with
+//! the evaluator.
 //!
-//! The lowering notes a [`Translated`] wherever it turns a function of the algorithm into formulas. The meanings of symbols are read from
-//! the [`World`] at the end. A symbol without a [`Meaning`] is auxiliary: only the facts about it define it.
+//! The lowering notes a [`Translated`] wherever it turns a function of the algorithm into formulas.
+//! The meanings of symbols are read from the [`World`] at the end. A symbol without a [`Meaning`]
+//! is auxiliary: only the facts about it define it.
 
 use super::sources::Sources;
 use super::symbols::{Length, Symbols};
@@ -18,7 +20,8 @@ pub(crate) use super::symbols::field_name;
 pub(crate) use super::value::keys::parts as key_parts;
 pub(crate) use super::world::{Fact, Rotation};
 
-/// What a symbol stands for in an execution. Copies of the state and steps are counted from the first state of a condition.
+/// What a symbol stands for in an execution. Copies of the state and steps are counted from the
+/// first state of a condition.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Meaning {
     N,
@@ -85,7 +88,8 @@ pub(crate) enum Selector {
     VariantField { variant: usize, field: usize },
     /// The entry of a sequence. Its place is the next argument.
     Place,
-    /// The payload of a map, or `()` in a set. The next arguments are the parts of a key of this sort.
+    /// The payload of a map, or `()` in a set. The next arguments are the parts of a key of this
+    /// sort.
     Key(Data),
 }
 
@@ -128,7 +132,8 @@ impl World<'_> {
     /// The record of the lowering so far.
     pub(super) fn record(&self) -> Record {
         let mut meanings = BTreeMap::new();
-        let mut parts = |of: Whole, symbols: &Symbols| describe(symbols, of, &mut vec![], &mut meanings);
+        let mut parts =
+            |of: Whole, symbols: &Symbols| describe(symbols, of, &mut vec![], &mut meanings);
         parts(Whole::Parameters, &self.parameters);
         parts(Whole::Input, &self.input);
         for (copy, symbols) in self.copies.iter().enumerate() {
@@ -151,45 +156,85 @@ impl World<'_> {
             (self.lattice.below, Meaning::Below),
         ];
         meanings.extend(singles.into_iter().filter_map(|(fun, meaning)| Some((fun?, meaning))));
-        meanings.extend(Reserved::all().filter_map(|reserved| Some((self.terms.find(&reserved.name())?, Meaning::Reserved(reserved)))));
+        meanings.extend(Reserved::all().filter_map(|reserved| {
+            Some((self.terms.find(&reserved.name())?, Meaning::Reserved(reserved)))
+        }));
         for (step, chance) in self.chances.iter().enumerate() {
-            meanings.extend([(chance.heard, Meaning::Heard { step }), (chance.coin, Meaning::Coin { step })]);
+            meanings.extend([
+                (chance.heard, Meaning::Heard { step }),
+                (chance.coin, Meaning::Coin { step }),
+            ]);
         }
-        meanings.extend(self.corruption.altered.iter().map(|(&step, &fun)| (fun, Meaning::Altered { step })));
+        meanings.extend(
+            self.corruption.altered.iter().map(|(&step, &fun)| (fun, Meaning::Altered { step })),
+        );
         for copy in 0..=self.copies.len().max(self.chances.len()) {
             meanings.extend(self.kernel_symbol(copy).map(|fun| (fun, Meaning::Kernel { copy })));
         }
         for (helper, &fun) in &self.rotations {
             match *helper {
-                Helper::Rotation { rotation, has_ring } => _ = meanings.insert(fun, Meaning::Rotation { rotation, has_ring }),
+                Helper::Rotation { rotation, has_ring } => {
+                    _ = meanings.insert(fun, Meaning::Rotation { rotation, has_ring })
+                }
                 // An axiom defines each of these.
                 Helper::PhaseOf | Helper::Zero => {}
             }
         }
-        Record { sources: self.sources.clone(), meanings, facts: [self.facts.as_slice(), &self.ranges.facts].concat() }
+        Record {
+            sources: self.sources.clone(),
+            meanings,
+            facts: [self.facts.as_slice(), &self.ranges.facts].concat(),
+        }
     }
 }
 
 /// Adds the meaning of each of the symbols, which stand for the part of `of` at `path`.
-fn describe(symbols: &Symbols, of: Whole, path: &mut Vec<Selector>, meanings: &mut BTreeMap<Fun, Meaning>) {
+fn describe(
+    symbols: &Symbols,
+    of: Whole,
+    path: &mut Vec<Selector>,
+    meanings: &mut BTreeMap<Fun, Meaning>,
+) {
     let (own, inner): (Option<_>, Vec<(Selector, &Symbols)>) = match symbols {
         Symbols::Unit | Symbols::Nothing | Symbols::Unknown(_) => (None, vec![]),
-        Symbols::Sequence { len: Length::Symbol(len), entry, .. } => (Some((*len, Leaf::Length)), vec![(Selector::Place, entry)]),
-        Symbols::Sequence { len: Length::Fixed(_), entry, .. } => (None, vec![(Selector::Place, entry)]),
+        Symbols::Sequence { len: Length::Symbol(len), entry, .. } => {
+            (Some((*len, Leaf::Length)), vec![(Selector::Place, entry)])
+        }
+        Symbols::Sequence { len: Length::Fixed(_), entry, .. } => {
+            (None, vec![(Selector::Place, entry)])
+        }
         Symbols::Map { sort, has, payload, .. } => {
             let key = Selector::Key(sort.clone());
-            meanings.insert(*has, Meaning::Part { of, path: [path, std::slice::from_ref(&key)].concat(), leaf: Leaf::IsPresent });
+            meanings.insert(
+                *has,
+                Meaning::Part {
+                    of,
+                    path: [path, std::slice::from_ref(&key)].concat(),
+                    leaf: Leaf::IsPresent,
+                },
+            );
             (None, vec![(key, payload)])
         }
         Symbols::Scalar(fun) | Symbols::Set(fun) => (Some((*fun, Leaf::Value)), vec![]),
         Symbols::Optional(fun) => (Some((*fun, Leaf::OptionalNumber)), vec![]),
-        Symbols::Option(some, content) => (Some((*some, Leaf::IsSome)), vec![(Selector::Content, content)]),
-        Symbols::Tuple(items) => (None, items.iter().enumerate().map(|(k, item)| (Selector::Field(k), item)).collect()),
-        Symbols::Struct(_, fields) => (None, fields.iter().enumerate().map(|(k, (_, field))| (Selector::Field(k), field)).collect()),
+        Symbols::Option(some, content) => {
+            (Some((*some, Leaf::IsSome)), vec![(Selector::Content, content)])
+        }
+        Symbols::Tuple(items) => {
+            (None, items.iter().enumerate().map(|(k, item)| (Selector::Field(k), item)).collect())
+        }
+        Symbols::Struct(_, fields) => (
+            None,
+            fields.iter().enumerate().map(|(k, (_, field))| (Selector::Field(k), field)).collect(),
+        ),
         Symbols::Enum(_, tag, variants) => {
             let mut inner = vec![];
             for (variant, fields) in variants.iter().enumerate() {
-                inner.extend(fields.iter().enumerate().map(|(field, symbols)| (Selector::VariantField { variant, field }, symbols)));
+                inner.extend(
+                    fields.iter().enumerate().map(|(field, symbols)| {
+                        (Selector::VariantField { variant, field }, symbols)
+                    }),
+                );
             }
             (Some((*tag, Leaf::Tag)), inner)
         }

@@ -5,7 +5,8 @@
 //! int_from_time:  ∀k. int_from_time(k) = k       and so for every two sorts of numbers
 //! ```
 //!
-//! Processes are ordered as their indices are. `rotations` relates indices to the default coordinator and to `successor`.
+//! Processes are ordered as their indices are. `rotations` relates indices to the default
+//! coordinator and to `successor`.
 
 use crate::term::{Fun, Role, Sort, Term, Terms};
 
@@ -22,7 +23,8 @@ pub(crate) enum Reserved {
 
 impl Reserved {
     pub(crate) fn all() -> impl Iterator<Item = Reserved> {
-        let conversions = NUMBERS.into_iter().flat_map(|from| NUMBERS.map(|to| Reserved::Conversion(from, to)));
+        let conversions =
+            NUMBERS.into_iter().flat_map(|from| NUMBERS.map(|to| Reserved::Conversion(from, to)));
         std::iter::once(Reserved::Index).chain(conversions)
     }
 
@@ -35,7 +37,11 @@ impl Reserved {
 
     /// The name of the symbol of a field that is called `name`.
     pub(crate) fn avoided(name: &str) -> String {
-        if Reserved::all().any(|reserved| reserved.name() == name) { format!("{name}_field") } else { name.into() }
+        if Reserved::all().any(|reserved| reserved.name() == name) {
+            format!("{name}_field")
+        } else {
+            name.into()
+        }
     }
 
     pub(super) fn symbol(self, terms: &mut Terms) -> Fun {
@@ -43,7 +49,9 @@ impl Reserved {
             Reserved::Index => (Sort::Process, Sort::Int),
             Reserved::Conversion(from, to) => (from, to),
         };
-        terms.find(&self.name()).unwrap_or_else(|| terms.declare(&self.name(), &[from], to, Role::Given))
+        terms
+            .find(&self.name())
+            .unwrap_or_else(|| terms.declare(&self.name(), &[from], to, Role::Given))
     }
 
     /// What is true of the symbol.

@@ -1,7 +1,8 @@
 //! The operations of `Phase` and `Pid`, and the coordinator.
 //!
-//! A rotation is an arbitrary function of its arguments, and a coordinator that depends on the numbering is an arbitrary function of the
-//! phase. Only if formulas use the indices of processes (`reserved`), two of these functions have a law:
+//! A rotation is an arbitrary function of its arguments, and a coordinator that depends on the
+//! numbering is an arbitrary function of the phase. Only if formulas use the indices of processes
+//! (`reserved`), two of these functions have a law:
 //!
 //! ```text
 //! the default coordinator:  ∀k. 0 ≤ k < n ⇒ index_of(coord(k)) = k ∧ |{p | index_of(p) ≤ k}| = k + 1
@@ -37,7 +38,10 @@ impl<'a> Eval<'_, 'a> {
                 self.rotated(at, op.into(), Rotation::Rotate, from, &args[1])?
             }
             PhaseOp::RotateFrom => {
-                let from = vec![(self.phase_of(phase), Sort::Time), (self.scalar(&args[1])?, Sort::Process)];
+                let from = vec![
+                    (self.phase_of(phase), Sort::Time),
+                    (self.scalar(&args[1])?, Sort::Process),
+                ];
                 self.rotated(at, op.into(), Rotation::RotateFrom, from, &args[2])?
             }
         }))
@@ -46,7 +50,13 @@ impl<'a> Eval<'_, 'a> {
     pub(super) fn of_pid(&mut self, at: Pos, op: PidOp, args: &'a [Expr]) -> Lowered<Value> {
         let process = self.scalar(&args[0])?;
         Ok(Value::Scalar(match op {
-            PidOp::Successor => self.rotated(at, op.into(), Rotation::Successor, vec![(process, Sort::Process)], &args[1])?,
+            PidOp::Successor => self.rotated(
+                at,
+                op.into(),
+                Rotation::Successor,
+                vec![(process, Sort::Process)],
+                &args[1],
+            )?,
             PidOp::Index => index(self.terms(), process),
         }))
     }
@@ -61,13 +71,20 @@ impl<'a> Eval<'_, 'a> {
         // There are n different indices below n, so each number below n is one of them.
         let (guard, some) = (terms.eq(own, number), terms.and([natural, exists]));
         self.demand("pid", at, exists);
-        let chosen = self.choose_given(at, "pid", Candidates { variables: &[variable], guard, rank: None }, some)?;
+        let chosen = self.choose_given(
+            at,
+            "pid",
+            Candidates { variables: &[variable], guard, rank: None },
+            some,
+        )?;
         Ok(Value::Scalar(chosen[0].1))
     }
 
     /// The phase with a number: the same number, of another sort.
     pub(super) fn phase_of(&mut self, number: Term) -> Term {
-        if matches!(self.world.terms.node(number), TermNode::Int(_)) || self.world.terms.sort(number) == Sort::Time {
+        if matches!(self.world.terms.node(number), TermNode::Int(_))
+            || self.world.terms.sort(number) == Sort::Time
+        {
             return number;
         }
         let about = match self.world.rotations.get(&Helper::PhaseOf) {
@@ -80,7 +97,11 @@ impl<'a> Eval<'_, 'a> {
                 let phase = terms.app(about, &[k]);
                 let same = terms.eq(phase, k);
                 let formula = terms.forall(&[variable], same);
-                self.world.facts.push(Fact { about, label: Origin::Axiom("phase_of").to_string(), formula });
+                self.world.facts.push(Fact {
+                    about,
+                    label: Origin::Axiom("phase_of").to_string(),
+                    formula,
+                });
                 self.world.rotations.insert(Helper::PhaseOf, about);
                 about
             }
@@ -89,8 +110,16 @@ impl<'a> Eval<'_, 'a> {
         self.terms().app(about, &[number])
     }
 
-    /// An arbitrary function of `from`, and of the size of the ring unless that is n. The size must be between 1 and n.
-    fn rotated(&mut self, at: Pos, op: Builtin, rotation: Rotation, from: Vec<(Term, Sort)>, ring: &'a Expr) -> Lowered<Term> {
+    /// An arbitrary function of `from`, and of the size of the ring unless that is n. The size must
+    /// be between 1 and n.
+    fn rotated(
+        &mut self,
+        at: Pos,
+        op: Builtin,
+        rotation: Rotation,
+        from: Vec<(Term, Sort)>,
+        ring: &'a Expr,
+    ) -> Lowered<Term> {
         let name = op.name();
         let (mut from, mut sorts): (Vec<Term>, Vec<Sort>) = from.into_iter().unzip();
         let (ring, n) = (self.scalar(ring)?, self.terms().n());
@@ -99,7 +128,10 @@ impl<'a> Eval<'_, 'a> {
         self.skipped += usize::from(!has_ring);
         if has_ring {
             if !self.world.terms.fits(ring, Sort::Int) {
-                return trouble(at, format!("`{name}` on a ring whose size is a phase number is unsupported"));
+                return trouble(
+                    at,
+                    format!("`{name}` on a ring whose size is a phase number is unsupported"),
+                );
             }
             let terms = self.terms();
             let one = terms.int(1);
@@ -135,7 +167,11 @@ impl<'a> Eval<'_, 'a> {
         let same = terms.eq(next, p);
         let differs = terms.not(same);
         let formula = terms.forall(&[variable], differs);
-        self.world.facts.push(Fact { about, label: Origin::Axiom("successor").to_string(), formula });
+        self.world.facts.push(Fact {
+            about,
+            label: Origin::Axiom("successor").to_string(),
+            formula,
+        });
     }
     /// The unknown function that the coordinator is.
     fn rotation(&mut self, phase: Term) -> Term {
@@ -147,7 +183,8 @@ impl<'a> Eval<'_, 'a> {
         self.terms().app(coordinator, &[phase])
     }
 
-    /// The coordinator of the phase at a place: the result of `coordinator` if that has a formula, else some function of the phase.
+    /// The coordinator of the phase at a place: the result of `coordinator` if that has a formula,
+    /// else some function of the phase.
     pub(super) fn coordinator(&mut self, place: Place) -> Lowered<Term> {
         let phase = self.world.phase(place);
         if self.world.follows_coordinator {
@@ -158,7 +195,9 @@ impl<'a> Eval<'_, 'a> {
     /// The result of the algorithm's `coordinator` for a phase.
     pub(super) fn coordinator_text(&mut self, phase: Term) -> Lowered<Term> {
         let algorithm = self.world.algorithm;
-        let Some(function) = &algorithm.coordinator else { return trouble(Pos::default(), "rotation is not modelled") };
+        let Some(function) = &algorithm.coordinator else {
+            return trouble(Pos::default(), "rotation is not modelled");
+        };
         if function.effects().contains(Effects::NUMBERING) {
             return trouble(Pos::default(), "the prover does not model rotations");
         }
@@ -167,11 +206,16 @@ impl<'a> Eval<'_, 'a> {
     fn coordinator_by(&mut self, function: &'a Function, phase: Term) -> Lowered<Term> {
         let n = self.terms().n();
         let parameters = self.world.parameter_values();
-        let result = self.call(function, vec![Value::Scalar(phase), Value::Scalar(n), parameters])?;
+        let result =
+            self.call(function, vec![Value::Scalar(phase), Value::Scalar(n), parameters])?;
         self.as_scalar(Pos::default(), result)
     }
     /// What must hold for `coordinator` to be defined in a phase.
-    pub(super) fn coordinator_obligations(mut self, function: &'a Function, phase: Term) -> Lowered<Vec<Obligation>> {
+    pub(super) fn coordinator_obligations(
+        mut self,
+        function: &'a Function,
+        phase: Term,
+    ) -> Lowered<Vec<Obligation>> {
         self.coordinator_by(function, phase)?;
         self.world.sources.note(Source::Coordinator, &[], &self.obligations);
         Ok(self.obligations)
@@ -179,24 +223,37 @@ impl<'a> Eval<'_, 'a> {
 }
 
 impl World<'_> {
-    /// Adds the laws of the rotations that terms have needed so far, if they have needed indices too.
+    /// Adds the laws of the rotations that terms have needed so far, if they have needed indices
+    /// too.
     pub(super) fn define_rotations(&mut self) {
         if self.terms.find(&Reserved::Index.name()).is_none() {
             return;
         }
         let rotating = self.coordinator.filter(|_| self.algorithm.coordinator.is_none());
-        let successor = self.rotations.get(&Helper::Rotation { rotation: Rotation::Successor, has_ring: false }).copied();
+        let successor = self
+            .rotations
+            .get(&Helper::Rotation { rotation: Rotation::Successor, has_ring: false })
+            .copied();
         self.define_rotation(rotating, first_turn);
         self.define_rotation(successor, next_index);
     }
     fn define_rotation(&mut self, rotation: Option<Fun>, law: fn(&mut Terms, Fun) -> Term) {
-        let Some(about) = rotation.filter(|about| self.facts.iter().all(|fact| fact.about != *about)) else { return };
+        let Some(about) =
+            rotation.filter(|about| self.facts.iter().all(|fact| fact.about != *about))
+        else {
+            return;
+        };
         let formula = law(&mut self.terms, about);
-        self.facts.push(Fact { about, label: Origin::Axiom(&self.terms.symbol(about).name).to_string(), formula });
+        self.facts.push(Fact {
+            about,
+            label: Origin::Axiom(&self.terms.symbol(about).name).to_string(),
+            formula,
+        });
     }
 }
 
-/// Each of the first n phases is coordinated by the process with its number, so k + 1 processes have had a turn after phase k.
+/// Each of the first n phases is coordinated by the process with its number, so k + 1 processes
+/// have had a turn after phase k.
 fn first_turn(terms: &mut Terms, coordinator: Fun) -> Term {
     let variable = terms.variable("k", Sort::Time);
     let (k, zero, n) = (terms.var(variable), terms.int(0), terms.n());

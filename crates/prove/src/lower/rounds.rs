@@ -1,14 +1,16 @@
 //! A round as a relation between the states before and after it.
 //!
-//! For every process: if it has not halted, `update` on its mailbox gives the new state, else the state stays. The relation is a tree of
-//! choices over equations, one choice for each condition in `update`:
+//! For every process: if it has not halted, `update` on its mailbox gives the new state, else the
+//! state stays. The relation is a tree of choices over equations, one choice for each condition in
+//! `update`:
 //!
 //! ```text
 //! ∀i. if 3·|HO(i)| > 2·n then x'(i) = most_often(i) ∧ (if 3·|{j ∈ HO(i) | x(j) = most_often(i)}| > 2·n then .. else ..)
 //!     else x'(i) = x(i) ∧ ..
 //! ```
 //!
-//! Fields that no path of `update` changes are stated separately, as the frame: `∀i. vote'(i) = vote(i)`.
+//! Fields that no path of `update` changes are stated separately, as the frame:
+//! `∀i. vote'(i) = vote(i)`.
 
 use super::eval::{Eval, Moment, Obligation};
 use super::simplify::under;
@@ -31,7 +33,11 @@ pub(super) struct Relation {
 }
 
 /// An evaluation by a process that has not halted, at the start of a round; with the process.
-fn acting<'w, 'a>(world: &'w mut World<'a>, round: &Round, step: usize) -> Lowered<(Eval<'w, 'a>, Term)> {
+fn acting<'w, 'a>(
+    world: &'w mut World<'a>,
+    round: &Round,
+    step: usize,
+) -> Lowered<(Eval<'w, 'a>, Term)> {
     let place = world.before_round(world.index_of(round), step);
     let variable = world.terms.variable("i", Sort::Process);
     let id = world.terms.var(variable);
@@ -44,21 +50,34 @@ fn acting<'w, 'a>(world: &'w mut World<'a>, round: &Round, step: usize) -> Lower
 }
 
 /// The relation of a round from one copy of the state to the next.
-pub(super) fn relation<'a>(world: &mut World<'a>, round: &'a Round, step: usize) -> Lowered<Relation> {
+pub(super) fn relation<'a>(
+    world: &mut World<'a>,
+    round: &'a Round,
+    step: usize,
+) -> Lowered<Relation> {
     let (before, after) = (world.state(step)?, world.state(step + 1)?);
     let (mut eval, active) = acting(world, round, step)?;
     let (me, scope) = (eval.me.map(|me| me.id), eval.scope.clone());
-    let i = me.ok_or_else(|| super::world::Trouble { at: Default::default(), what: "nobody acts".into() })?;
+    let i = me.ok_or_else(|| super::world::Trouble {
+        at: Default::default(),
+        what: "nobody acts".into(),
+    })?;
     let state = before.at(eval.terms(), &[i]);
     let mailbox = eval.mailbox(round)?;
-    let (_, parameters) = eval.run(&round.update, vec![state.clone(), Value::Mailbox(mailbox), Value::Context])?;
+    let (_, parameters) =
+        eval.run(&round.update, vec![state.clone(), Value::Mailbox(mailbox), Value::Context])?;
     let of_update = std::mem::take(&mut eval.obligations);
     let of_send = sending(world, round, step)?.into_iter().map(|o| ("send", o));
     let obligations = of_send.chain(of_update.into_iter().map(|o| ("update", o))).collect();
-    let Some(new) = parameters.into_iter().next() else { return super::eval::trouble(Default::default(), "`update` has no parameters") };
+    let Some(new) = parameters.into_iter().next() else {
+        return super::eval::trouble(Default::default(), "`update` has no parameters");
+    };
 
     let terms = &mut world.terms;
-    let at = |what| super::world::Trouble { at: round.update.body.as_ref().map(|body| body.at).unwrap_or_default(), what };
+    let at = |what| super::world::Trouble {
+        at: round.update.body.as_ref().map(|body| body.at).unwrap_or_default(),
+        what,
+    };
     let (mut values, mut kept) = (vec![], vec![]);
     after.equations(terms, &[i], &new, &mut values).map_err(at)?;
     after.equations(terms, &[i], &state, &mut kept).map_err(at)?;
@@ -67,7 +86,8 @@ pub(super) fn relation<'a>(world: &mut World<'a>, round: &'a Round, step: usize)
         let same = old.everywhere(terms);
         match values.iter().find(|new| new.symbol == old.symbol) {
             Some(new) if new.value == old.value => frame.push(same),
-            // Without an equation: the value of an option that is none, or the entries of an empty collection.
+            // Without an equation: the value of an option that is none, or the entries of an empty
+            // collection.
             found => {
                 changes.extend(found.cloned());
                 stays.push(same);
@@ -79,9 +99,14 @@ pub(super) fn relation<'a>(world: &mut World<'a>, round: &'a Round, step: usize)
     let body = super::value::either(terms, active, changed, stays);
     let frame = terms.and(frame);
     let frame = terms.forall(&scope, frame);
-    let relation = Relation { round: terms.forall(&scope, body), frame: terms.renamed(frame), obligations };
+    let relation =
+        Relation { round: terms.forall(&scope, body), frame: terms.renamed(frame), obligations };
     let source = Source::Round { round: world.index_of(round), step };
-    world.sources.note(source, &[relation.round, relation.frame], relation.obligations.iter().map(|(_, obligation)| obligation));
+    world.sources.note(
+        source,
+        &[relation.round, relation.frame],
+        relation.obligations.iter().map(|(_, obligation)| obligation),
+    );
     Ok(relation)
 }
 
@@ -97,8 +122,12 @@ fn sending<'a>(world: &mut World<'a>, round: &'a Round, step: usize) -> Lowered<
     Ok(eval.obligations)
 }
 
-/// That no process that has not halted waits in `round` for ever: `ready` does not block on what it heard.
-pub(super) fn nobody_blocks<'a>(world: &mut World<'a>, round: &'a Round) -> Lowered<(Term, Vec<Obligation>)> {
+/// That no process that has not halted waits in `round` for ever: `ready` does not block on what it
+/// heard.
+pub(super) fn nobody_blocks<'a>(
+    world: &mut World<'a>,
+    round: &'a Round,
+) -> Lowered<(Term, Vec<Obligation>)> {
     let (mut eval, _) = acting(world, round, 0)?;
     let Some(ready) = &round.ready else { return Ok((eval.terms().bool(true), vec![])) };
     let scope = eval.scope.clone();
@@ -109,7 +138,9 @@ pub(super) fn nobody_blocks<'a>(world: &mut World<'a>, round: &'a Round) -> Lowe
     let mailbox = eval.mailbox(round)?;
     let blocks = match eval.call(ready, vec![state, Value::Mailbox(mailbox), Value::Context])? {
         Value::Progress { blocks } => blocks,
-        other => return super::eval::trouble(Default::default(), format!("`ready` gives {other:?}")),
+        other => {
+            return super::eval::trouble(Default::default(), format!("`ready` gives {other:?}"));
+        }
     };
     let obligations = std::mem::take(&mut eval.obligations);
     // What does not follow the text leaves a round when it likes.
@@ -130,11 +161,17 @@ pub(super) fn nobody_blocks<'a>(world: &mut World<'a>, round: &'a Round) -> Lowe
 fn tree(terms: &mut Terms, equations: Vec<Equation>) -> Term {
     let (mut parts, mut rest) = (vec![], equations);
     while let Some(c) = rest.iter().find_map(|equation| choice(terms, equation)) {
-        let (with, without): (Vec<_>, Vec<_>) = rest.into_iter().partition(|equation| turns_on(terms, equation.value, c));
+        let (with, without): (Vec<_>, Vec<_>) =
+            rest.into_iter().partition(|equation| turns_on(terms, equation.value, c));
         rest = without;
         let mut branch = |truth: bool| {
-            let taken =
-                with.iter().map(|equation| Equation { value: restrict(terms, equation.value, c, truth), ..equation.clone() }).collect();
+            let taken = with
+                .iter()
+                .map(|equation| Equation {
+                    value: restrict(terms, equation.value, c, truth),
+                    ..equation.clone()
+                })
+                .collect();
             tree(terms, taken)
         };
         let (yes, no) = (branch(true), branch(false));
@@ -147,7 +184,11 @@ fn tree(terms: &mut Terms, equations: Vec<Equation>) -> Term {
 /// The condition of the outermost choice in a value, unless it depends on a place or key.
 fn choice(terms: &Terms, equation: &Equation) -> Option<Term> {
     match *terms.node(equation.value) {
-        TermNode::Ite(c, _, _) if !equation.bound.iter().any(|variable| terms.free(c).contains(variable)) => Some(c),
+        TermNode::Ite(c, _, _)
+            if !equation.bound.iter().any(|variable| terms.free(c).contains(variable)) =>
+        {
+            Some(c)
+        }
         _ => None,
     }
 }

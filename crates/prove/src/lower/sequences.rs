@@ -1,4 +1,5 @@
-//! The operations of `Vec`, slices and arrays. The index k of the source is the place k + 1 of a [`Sequence`].
+//! The operations of `Vec`, slices and arrays. The index k of the source is the place k + 1 of a
+//! [`Sequence`].
 
 use super::eval::{Eval, trouble};
 use super::substitute::sum;
@@ -44,7 +45,8 @@ impl<'a> Eval<'_, 'a> {
                 let (from, to) = (self.number(&args[1])?, self.number(&args[2])?);
                 let terms = self.terms();
                 // An index is not negative.
-                let ascends = if from == terms.int(0) { terms.bool(true) } else { terms.le(from, to) };
+                let ascends =
+                    if from == terms.int(0) { terms.bool(true) } else { terms.le(from, to) };
                 let ends = terms.le(to, sequence.len);
                 let inside = terms.and([ascends, ends]);
                 self.demand("slice", at, inside);
@@ -55,11 +57,17 @@ impl<'a> Eval<'_, 'a> {
                 self.new_sequence(at, |terms| sequence.concat(terms, &other))?
             }
             VecOp::With => {
-                let ((place, inside), entry) = (self.place_in(&sequence, &args[1])?, self.eval(&args[2])?);
+                let ((place, inside), entry) =
+                    (self.place_in(&sequence, &args[1])?, self.eval(&args[2])?);
                 self.demand("index", at, inside);
                 self.new_sequence(at, |terms| sequence.with(terms, place, entry))?
             }
-            VecOp::Sorted => return trouble(at, "sorting is unsupported; use `max`, `min`, a count, or `ranked` of a mailbox"),
+            VecOp::Sorted => {
+                return trouble(
+                    at,
+                    "sorting is unsupported; use `max`, `min`, a count, or `ranked` of a mailbox",
+                );
+            }
         })
     }
 
@@ -77,7 +85,11 @@ impl<'a> Eval<'_, 'a> {
         }
     }
 
-    fn new_sequence(&mut self, at: Pos, build: impl FnOnce(&mut Terms) -> Fit<Sequence>) -> Lowered<Value> {
+    fn new_sequence(
+        &mut self,
+        at: Pos,
+        build: impl FnOnce(&mut Terms) -> Fit<Sequence>,
+    ) -> Lowered<Value> {
         let sequence = build(self.terms());
         self.fit(at, sequence).map(Value::Sequence)
     }

@@ -1,6 +1,7 @@
 //! The operations of `Set`.
 //!
-//! A set of numbers or processes is a term, or `None` for the literal ∅. Sets of anything else are in `maps`.
+//! A set of numbers or processes is a term, or `None` for the literal ∅. Sets of anything else are
+//! in `maps`.
 
 use super::eval::{Eval, Quantifier, closure, trouble};
 use super::members::Side;
@@ -21,7 +22,13 @@ impl<'a> Eval<'_, 'a> {
     }
 
     /// `receiver` is the value of `args[0]`.
-    pub(super) fn set_operation(&mut self, e: &'a Expr, op: SetOp, receiver: Value, args: &'a [Expr]) -> Lowered<Value> {
+    pub(super) fn set_operation(
+        &mut self,
+        e: &'a Expr,
+        op: SetOp,
+        receiver: Value,
+        args: &'a [Expr],
+    ) -> Lowered<Value> {
         let at = e.at;
         if self.holds_records(&args[0].ty) {
             return self.of_records(e, op, receiver, args);
@@ -41,8 +48,12 @@ impl<'a> Eval<'_, 'a> {
                 let element = self.scalar(&args[1])?;
                 Value::Scalar(self.contains(set, element))
             }
-            SetOp::Insert => self.change(at, args, |terms, set, one| Some(set.map_or(one, |set| terms.union(set, one))))?,
-            SetOp::Remove => self.change(at, args, |terms, set, one| set.map(|set| terms.difference(set, one)))?,
+            SetOp::Insert => self.change(at, args, |terms, set, one| {
+                Some(set.map_or(one, |set| terms.union(set, one)))
+            })?,
+            SetOp::Remove => {
+                self.change(at, args, |terms, set, one| set.map(|set| terms.difference(set, one)))?
+            }
             SetOp::Union => {
                 let other = self.set(&args[1])?;
                 Value::Set(self.combined(set, other, Terms::union).or(other))
@@ -57,7 +68,10 @@ impl<'a> Eval<'_, 'a> {
             }
             SetOp::IsSubset => {
                 let other = self.set(&args[1])?;
-                Value::Scalar(self.combined(set, other, Terms::subset).unwrap_or_else(|| self.terms().bool(true)))
+                Value::Scalar(
+                    self.combined(set, other, Terms::subset)
+                        .unwrap_or_else(|| self.terms().bool(true)),
+                )
             }
             SetOp::Filter => self.over_elements(at, Quantifier::Collect, set, &args[1])?,
             SetOp::Any => self.over_elements(at, Quantifier::Exists, set, &args[1])?,
@@ -76,9 +90,11 @@ impl<'a> Eval<'_, 'a> {
     fn as_set(&self, at: Pos, value: Value) -> Lowered<Option<Term>> {
         match value {
             Value::Set(set) => Ok(set),
-            _ if self.lattice_element(&value).is_some() => {
-                trouble(at, "set operations are unsupported on the type that instantiates a `JoinSemilattice` parameter")
-            }
+            _ if self.lattice_element(&value).is_some() => trouble(
+                at,
+                "set operations are unsupported on the type that instantiates a `JoinSemilattice` \
+                 parameter",
+            ),
             other => trouble(at, other.is_not("a set")),
         }
     }
@@ -97,7 +113,8 @@ impl<'a> Eval<'_, 'a> {
         self.here(inside)
     }
 
-    /// `ctx.choose_from(set)`: a new function of the process, of which only `(∃e. e ∈ set) ⇒ choice(i) ∈ set` is known.
+    /// `ctx.choose_from(set)`: a new function of the process, of which only
+    /// `(∃e. e ∈ set) ⇒ choice(i) ∈ set` is known.
     pub(super) fn any_element(&mut self, at: Pos, set: &'a Expr) -> Lowered<Value> {
         let op = Builtin::from(ContextOp::ChooseFrom);
         let Some(sort) = self.elements_of(&set.ty) else {
@@ -107,7 +124,8 @@ impl<'a> Eval<'_, 'a> {
         let Some(set) = self.set(set)? else { return Ok(Value::none(self.terms())) };
         let scope = self.scope.clone();
         let terms = self.terms();
-        let sorts: Vec<Sort> = scope.iter().map(|variable| terms.variable_sort(*variable)).collect();
+        let sorts: Vec<Sort> =
+            scope.iter().map(|variable| terms.variable_sort(*variable)).collect();
         let arguments: Vec<Term> = scope.iter().map(|variable| terms.var(*variable)).collect();
         let about = terms.declare("choice", &sorts, sort, Role::Aggregate);
         let (chosen, variable) = (terms.app(about, &arguments), terms.variable("e", sort));
@@ -143,11 +161,19 @@ impl<'a> Eval<'_, 'a> {
         Ok(Value::Set(Some(terms.comprehension(variable, body))))
     }
 
-    /// Replaces the set at the place `args[0]`. `changed` gets the old set and the singleton of `args[1]`.
-    fn change(&mut self, at: Pos, args: &'a [Expr], changed: fn(&mut Terms, Option<Term>, Term) -> Option<Term>) -> Lowered<Value> {
+    /// Replaces the set at the place `args[0]`. `changed` gets the old set and the singleton of
+    /// `args[1]`.
+    fn change(
+        &mut self,
+        at: Pos,
+        args: &'a [Expr],
+        changed: fn(&mut Terms, Option<Term>, Term) -> Option<Term>,
+    ) -> Lowered<Value> {
         // The place is read after the argument, which may assign to it.
         let (element, set) = (self.scalar(&args[1])?, self.set(&args[0])?);
-        let Some(sort) = self.elements_of(&args[0].ty) else { return trouble(at, format!("{} is unsupported", args[0].ty)) };
+        let Some(sort) = self.elements_of(&args[0].ty) else {
+            return trouble(at, format!("{} is unsupported", args[0].ty));
+        };
         let one = self.terms().singleton(element, sort);
         let set = changed(self.terms(), set, one);
         self.assign(&args[0], Value::Set(set))?;
@@ -155,13 +181,24 @@ impl<'a> Eval<'_, 'a> {
     }
 
     /// An operation on two sets; `None` if the first is the literal ∅.
-    fn combined(&mut self, a: Option<Term>, b: Option<Term>, combine: fn(&mut Terms, Term, Term) -> Term) -> Option<Term> {
+    fn combined(
+        &mut self,
+        a: Option<Term>,
+        b: Option<Term>,
+        combine: fn(&mut Terms, Term, Term) -> Term,
+    ) -> Option<Term> {
         let (a, terms) = (a?, self.terms());
         let b = b.unwrap_or_else(|| terms.empty_set(element_sort(terms, a)));
         Some(combine(terms, a, b))
     }
 
-    pub(super) fn over_elements(&mut self, at: Pos, quantifier: Quantifier, set: Option<Term>, test: &'a Expr) -> Lowered<Value> {
+    pub(super) fn over_elements(
+        &mut self,
+        at: Pos,
+        quantifier: Quantifier,
+        set: Option<Term>,
+        test: &'a Expr,
+    ) -> Lowered<Value> {
         let terms = self.terms();
         let Some(set) = set else {
             return Ok(match quantifier {

@@ -1,4 +1,5 @@
-//! Signatures cannot be forged: what a faulty process sends, and what a correct one holds, has been signed.
+//! Signatures cannot be forged: what a faulty process sends, and what a correct one holds, has been
+//! signed.
 //!
 //! ```text
 //! signed(p, t)          = faulty(p) ∨ t ∈ key(p)
@@ -6,9 +7,10 @@
 //! Certificate { t }:      2·|{ p | signed(p, t) }| > n + f
 //! ```
 //!
-//! Both are assumed of each part of a forged message that is heard, with the keys before the round. That is the definition of the
-//! adversary. They are also assumed of each part of the state of a correct process. That holds in every run, because a typed program
-//! creates such values only by signing and by counting signatures, and never removes a statement from a key.
+//! Both are assumed of each part of a forged message that is heard, with the keys before the round.
+//! That is the definition of the adversary. They are also assumed of each part of the state of a
+//! correct process. That holds in every run, because a typed program creates such values only by
+//! signing and by counting signatures, and never removes a statement from a key.
 //!
 //! Where the assumption has no formula, it is left out, and a counterexample then shows nothing.
 
@@ -26,8 +28,9 @@ use heardof_core::signatures::key_field;
 pub(super) const NAME: &str = "signatures";
 
 impl World<'_> {
-    /// That correct processes hold only valid signatures and certificates in a field of a copy of the state. Each field has its own
-    /// formula, so that an instance counts the signers of one certificate only.
+    /// That correct processes hold only valid signatures and certificates in a field of a copy of
+    /// the state. Each field has its own formula, so that an instance counts the signers of one
+    /// certificate only.
     pub(super) fn valid_field(&mut self, copy: usize, field: usize) -> Fit<Term> {
         let sort = &self.algorithm.source.fields[field].sort;
         if !sort.any(&is_evidence) {
@@ -47,7 +50,8 @@ impl World<'_> {
         Ok(formula)
     }
 
-    /// Adds the fact that the messages `forged`, of a round that starts at copy `step`, contain only valid signatures and certificates.
+    /// Adds the fact that the messages `forged`, of a round that starts at copy `step`, contain
+    /// only valid signatures and certificates.
     pub(super) fn restrict_forged(&mut self, round: usize, step: usize, forged: &Symbols) {
         if !self.algorithm.rounds[round].message.any(&is_evidence) {
             return;
@@ -56,9 +60,17 @@ impl World<'_> {
         forged.leaves(&mut leaves);
         match self.valid_forgeries(round, step, forged) {
             Ok(formula) => {
-                self.sources.note(Source::Signatures(Carrier::Forged { round, step }), &[formula], []);
+                self.sources.note(
+                    Source::Signatures(Carrier::Forged { round, step }),
+                    &[formula],
+                    [],
+                );
                 let label = Origin::Axiom("unforgeable").to_string();
-                self.facts.extend(leaves.into_iter().map(|about| Fact { about, label: label.clone(), formula }));
+                self.facts.extend(leaves.into_iter().map(|about| Fact {
+                    about,
+                    label: label.clone(),
+                    formula,
+                }));
             }
             Err(_) => self.corruption.unrestricted.extend(leaves),
         }
@@ -77,14 +89,17 @@ impl World<'_> {
         Ok(self.terms.forall(&variables, body))
     }
 
-    /// Whether all signatures and certificates in a value are valid, by the keys in a copy of the state.
+    /// Whether all signatures and certificates in a value are valid, by the keys in a copy of the
+    /// state.
     fn is_valid(&mut self, copy: usize, sort: &Data, value: &Value) -> Fit<Term> {
         if !sort.any(&is_evidence) {
             return Ok(self.terms.bool(true));
         }
         let mut conjuncts = vec![];
         if sort.as_signed().is_some() {
-            let Value::Scalar(signer) = value.field(0)? else { return Err(value.is_not("a signature")) };
+            let Value::Scalar(signer) = value.field(0)? else {
+                return Err(value.is_not("a signature"));
+            };
             conjuncts.push(self.has_signed(copy, *signer, value.field(1)?)?);
         } else if sort.as_certificate().is_some() {
             conjuncts.push(self.is_certified(copy, value.field(0)?)?);
@@ -135,19 +150,35 @@ struct Part<'s> {
 /// The direct parts of a value that symbols describe.
 fn parts<'s>(terms: &mut Terms, sort: &'s Data, value: &Value) -> Fit<Vec<Part<'s>>> {
     let always = terms.bool(true);
-    let part = |present, sort, value: &Value| Part { variables: vec![], present, sort, value: value.clone() };
+    let part = |present, sort, value: &Value| Part {
+        variables: vec![],
+        present,
+        sort,
+        value: value.clone(),
+    };
     Ok(match (sort, value) {
-        (Data::Option(sort), Value::Option { some, value }) => value.iter().map(|value| part(*some, sort, value)).collect(),
-        (Data::Tuple(sorts), Value::Tuple(items)) => sorts.iter().zip(items).map(|(sort, item)| part(always, sort, item)).collect(),
-        (Data::Struct(_, sorts), Value::Struct(_, fields)) => {
-            sorts.iter().zip(fields).map(|((_, sort), (_, field))| part(always, sort, field)).collect()
+        (Data::Option(sort), Value::Option { some, value }) => {
+            value.iter().map(|value| part(*some, sort, value)).collect()
         }
+        (Data::Tuple(sorts), Value::Tuple(items)) => {
+            sorts.iter().zip(items).map(|(sort, item)| part(always, sort, item)).collect()
+        }
+        (Data::Struct(_, sorts), Value::Struct(_, fields)) => sorts
+            .iter()
+            .zip(fields)
+            .map(|((_, sort), (_, field))| part(always, sort, field))
+            .collect(),
         (Data::Enum(_, sorts), Value::Enum(_, tag, variants)) => {
             let mut parts = vec![];
             for (index, ((_, sorts), fields)) in sorts.iter().zip(variants).enumerate() {
                 let number = terms.int(index as i64);
                 let present = terms.eq(*tag, number);
-                parts.extend(sorts.iter().zip(fields.iter().flatten()).map(|((_, sort), field)| part(present, sort, field)));
+                parts.extend(
+                    sorts
+                        .iter()
+                        .zip(fields.iter().flatten())
+                        .map(|((_, sort), field)| part(present, sort, field)),
+                );
             }
             parts
         }
@@ -155,12 +186,23 @@ fn parts<'s>(terms: &mut Terms, sort: &'s Data, value: &Value) -> Fit<Vec<Part<'
             let variable = terms.variable("k", Sort::Int);
             let place = terms.var(variable);
             let present = is_place(terms, place, sequence.len);
-            sequence.at(terms, place).map(|value| Part { variables: vec![variable], present, sort, value }).into_iter().collect()
+            sequence
+                .at(terms, place)
+                .map(|value| Part { variables: vec![variable], present, sort, value })
+                .into_iter()
+                .collect()
         }
         (Data::Set(key) | Data::Map(key, _), Value::Map(map)) => {
             let members = map.members(terms);
-            let member = |sort, value| Part { variables: members.variables.clone(), ..part(members.guard, sort, value) };
-            let payload = if let Data::Map(_, payload) = sort { Some(member(payload, &members.payload)) } else { None };
+            let member = |sort, value| Part {
+                variables: members.variables.clone(),
+                ..part(members.guard, sort, value)
+            };
+            let payload = if let Data::Map(_, payload) = sort {
+                Some(member(payload, &members.payload))
+            } else {
+                None
+            };
             std::iter::once(member(key, &members.key)).chain(payload).collect()
         }
         _ => return Err(value.is_not(&sort.to_string())),

@@ -9,7 +9,8 @@ use std::collections::BTreeMap;
 pub(crate) struct Place {
     /// The copy of the state; copy 0 is the state before the first round of the condition.
     pub(crate) copy: usize,
-    /// Nothing has happened yet: phase 0, round 0, the kernel has all processes, and this is an initial state.
+    /// Nothing has happened yet: phase 0, round 0, the kernel has all processes, and this is an
+    /// initial state.
     pub(crate) start: bool,
     /// Phases begun since copy 0.
     pub(crate) phases: usize,
@@ -27,7 +28,8 @@ impl Place {
 pub(crate) enum Waiting {
     /// Only `Block`. `Sync` guarantees nothing about the mailbox, so it enforces no predicate.
     Block,
-    /// Also `Sync(k)` while fewer than k processes are heard: whatever may keep a process in its round for ever.
+    /// Also `Sync(k)` while fewer than k processes are heard: whatever may keep a process in its
+    /// round for ever.
     BlockOrSync,
 }
 
@@ -46,7 +48,8 @@ pub(super) struct Obligation {
     pub(super) what: &'static str,
     pub(super) at: Pos,
     pub(super) formula: Term,
-    /// Whether Rust evaluates the operation wherever the formula demands it. If not, a counterexample shows nothing.
+    /// Whether Rust evaluates the operation wherever the formula demands it. If not, a
+    /// counterexample shows nothing.
     pub(super) exact: bool,
 }
 
@@ -83,7 +86,8 @@ pub(crate) enum Carrier {
 /// The formulas of one [`Source`].
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Translated {
-    /// Each of a round's formulas holds of every step. Otherwise each formula is a complete translation.
+    /// Each of a round's formulas holds of every step. Otherwise each formula is a complete
+    /// translation.
     pub(crate) formulas: Vec<Term>,
     /// If all of them hold, the function is defined.
     pub(crate) obligations: Vec<Term>,
@@ -99,10 +103,18 @@ pub(crate) struct Sources {
 
 impl Sources {
     /// Notes formulas and obligations of a source, in addition to those noted before.
-    pub(super) fn note<'o>(&mut self, source: Source, formulas: &[Term], obligations: impl IntoIterator<Item = &'o Obligation>) {
+    pub(super) fn note<'o>(
+        &mut self,
+        source: Source,
+        formulas: &[Term],
+        obligations: impl IntoIterator<Item = &'o Obligation>,
+    ) {
         let translated = self.translated.entry(source).or_default();
         add_new(&mut translated.formulas, formulas.iter().copied());
-        add_new(&mut translated.obligations, obligations.into_iter().map(|obligation| obligation.formula));
+        add_new(
+            &mut translated.obligations,
+            obligations.into_iter().map(|obligation| obligation.formula),
+        );
     }
 }
 

@@ -1,11 +1,13 @@
-//! Substitution that is safe for any terms: it gives fresh variables to the binders that it passes, and keeps arguments in their sorts.
+//! Substitution that is safe for any terms: it gives fresh variables to the binders that it passes,
+//! and keeps arguments in their sorts.
 //!
-//! Counts, values and phases are all integers, but an argument of a function must have the declared sort, and the sort of a term does not
-//! always follow from its Rust type: `phase.number()` is a `usize` of the sort of phases. Such an argument is converted by a function of
-//! which a fact says that it is the identity.
+//! Counts, values and phases are all integers, but an argument of a function must have the declared
+//! sort, and the sort of a term does not always follow from its Rust type: `phase.number()` is a
+//! `usize` of the sort of phases. Such an argument is converted by a function of which a fact says
+//! that it is the identity.
 //!
-//! Worked example: `x := len + 1` turns `if x ≤ len then log(i, x) else v` into `v`, and `x := x − a` turns `log(i, x + a)` into
-//! `log(i, x)`.
+//! Worked example: `x := len + 1` turns `if x ≤ len then log(i, x) else v` into `v`, and
+//! `x := x − a` turns `log(i, x + a)` into `log(i, x)`.
 
 use super::reserved::Reserved;
 use crate::term::linear::linear;
@@ -24,7 +26,9 @@ impl Substitution {
     }
 
     pub(super) fn apply(&mut self, terms: &mut Terms, t: Term) -> Term {
-        let changes = |(variable, to): &(Var, Term)| terms.free(t).contains(variable) && *terms.node(*to) != TermNode::Var(*variable);
+        let changes = |(variable, to): &(Var, Term)| {
+            terms.free(t).contains(variable) && *terms.node(*to) != TermNode::Var(*variable)
+        };
         if !self.binding.iter().any(changes) {
             return t;
         }
@@ -32,7 +36,9 @@ impl Substitution {
             return *done;
         }
         let result = match terms.node(t).clone() {
-            TermNode::Var(variable) => self.binding.iter().find(|(from, _)| *from == variable).map_or(t, |(_, to)| *to),
+            TermNode::Var(variable) => {
+                self.binding.iter().find(|(from, _)| *from == variable).map_or(t, |(_, to)| *to)
+            }
             TermNode::Forall(bound, body) => {
                 let (bound, body) = self.below(terms, &bound, body);
                 terms.forall(&bound, body)
@@ -46,7 +52,8 @@ impl Substitution {
                 terms.comprehension(bound[0], body)
             }
             node => {
-                let children: Vec<Term> = terms.children(t).into_iter().map(|child| self.apply(terms, child)).collect();
+                let children: Vec<Term> =
+                    terms.children(t).into_iter().map(|child| self.apply(terms, child)).collect();
                 rebuilt(terms, &node, &children)
             }
         };
@@ -88,7 +95,8 @@ pub(super) fn for_all(terms: &mut Terms, variables: &[Var], body: Term) -> Term 
     terms.forall(&variables, body)
 }
 
-/// `∃ variables. body`, with variables of its own. Those that an equation of the body defines are eliminated.
+/// `∃ variables. body`, with variables of its own. Those that an equation of the body defines are
+/// eliminated.
 pub(super) fn for_some(terms: &mut Terms, variables: &[Var], body: Term) -> Term {
     let (rest, binding) = defined(terms, variables, body);
     let body = substitute(terms, body, &binding);
@@ -96,11 +104,18 @@ pub(super) fn for_some(terms: &mut Terms, variables: &[Var], body: Term) -> Term
     terms.exists(&variables, body)
 }
 
-/// The variables that no equation among the conjuncts of `formula` defines, and the definitions of the others.
-pub(super) fn defined(terms: &mut Terms, variables: &[Var], mut formula: Term) -> (Vec<Var>, Vec<(Var, Term)>) {
+/// The variables that no equation among the conjuncts of `formula` defines, and the definitions of
+/// the others.
+pub(super) fn defined(
+    terms: &mut Terms,
+    variables: &[Var],
+    mut formula: Term,
+) -> (Vec<Var>, Vec<(Var, Term)>) {
     let (mut rest, mut binding) = (vec![], Vec::<(Var, Term)>::new());
     for &variable in variables {
-        let Some(value) = terms.conjuncts(formula).into_iter().find_map(|part| solved(terms, part, variable)) else {
+        let Some(value) =
+            terms.conjuncts(formula).into_iter().find_map(|part| solved(terms, part, variable))
+        else {
             rest.push(variable);
             continue;
         };
@@ -114,7 +129,9 @@ pub(super) fn defined(terms: &mut Terms, variables: &[Var], mut formula: Term) -
 
 /// What an equation says that a variable is.
 fn solved(terms: &mut Terms, equation: Term, variable: Var) -> Option<Term> {
-    let (TermNode::Eq(a, b), name) = (terms.node(equation).clone(), terms.var(variable)) else { return None };
+    let (TermNode::Eq(a, b), name) = (terms.node(equation).clone(), terms.var(variable)) else {
+        return None;
+    };
     let value = if terms.sort(a).is_number() {
         let zero = terms.minus(a, b);
         let sign = *linear(terms, zero).0.get(&name).filter(|sign| sign.abs() == 1)?;
@@ -130,7 +147,8 @@ fn solved(terms: &mut Terms, equation: Term, variable: Var) -> Option<Term> {
 pub(super) fn sum(terms: &mut Terms, parts: impl IntoIterator<Item = Term>) -> Term {
     let whole = terms.add(parts);
     let (summands, constant) = linear(terms, whole);
-    let mut parts: Vec<Term> = summands.into_iter().map(|(summand, factor)| terms.times(factor, summand)).collect();
+    let mut parts: Vec<Term> =
+        summands.into_iter().map(|(summand, factor)| terms.times(factor, summand)).collect();
     parts.push(terms.int(constant));
     terms.add(parts)
 }
@@ -144,7 +162,9 @@ pub(super) fn minus(terms: &mut Terms, a: Term, b: Term) -> Term {
 /// `element ∈ set`.
 pub(super) fn member(terms: &mut Terms, element: Term, set: Term) -> Term {
     match (terms.node(set).clone(), terms.sort(set).element()) {
-        (TermNode::Comprehension(variable, body), Some(sort)) if sort.is_number() => substitute(terms, body, &[(variable, element)]),
+        (TermNode::Comprehension(variable, body), Some(sort)) if sort.is_number() => {
+            substitute(terms, body, &[(variable, element)])
+        }
         (_, Some(sort)) if !terms.fits(element, sort) => {
             let element = converted(terms, element, sort);
             terms.member(element, set)
@@ -157,14 +177,21 @@ pub(super) fn rebuilt(terms: &mut Terms, node: &TermNode, children: &[Term]) -> 
     match *node {
         TermNode::App(fun, _) => {
             let sorts = terms.symbol(fun).arguments.clone();
-            let arguments: Vec<Term> = children.iter().zip(sorts).map(|(argument, sort)| converted(terms, *argument, sort)).collect();
+            let arguments: Vec<Term> = children
+                .iter()
+                .zip(sorts)
+                .map(|(argument, sort)| converted(terms, *argument, sort))
+                .collect();
             terms.app(fun, &arguments)
         }
         TermNode::Member(..) => member(terms, children[0], children[1]),
         TermNode::Add(_) => sum(terms, children.iter().copied()),
-        TermNode::Eq(..) | TermNode::Le(..) | TermNode::Lt(..) if terms.sort(children[0]).is_number() => {
+        TermNode::Eq(..) | TermNode::Le(..) | TermNode::Lt(..)
+            if terms.sort(children[0]).is_number() =>
+        {
             let ((a, x), (b, y)) = (linear(terms, children[0]), linear(terms, children[1]));
-            let operands = if a == b { [terms.int(x), terms.int(y)] } else { [children[0], children[1]] };
+            let operands =
+                if a == b { [terms.int(x), terms.int(y)] } else { [children[0], children[1]] };
             terms.rebuild(node, &operands)
         }
         _ => terms.rebuild(node, children),

@@ -1,9 +1,11 @@
-//! Families of symbols: a field, an input, a parameter or an aggregate of any sort is a few symbols of scalar sorts.
+//! Families of symbols: a field, an input, a parameter or an aggregate of any sort is a few symbols
+//! of scalar sorts.
 //!
-//! Worked example: the field `decision: Option<V>` is `has_decision : Process → Bool` and `decision : Process → Value`; the field
-//! `ts: Option<Phase>` is `ts : Process → Time`, −1 for `None`. The field `log: Vec<Entry>` is `len_of_log : Process → Int` and
-//! `log_at_term : Process × Int → Time`; the field `votes: Map<Phase, V>` is `key_of_votes : Process × Time → Bool` and
-//! `votes_at : Process × Time → Value`.
+//! Worked example: the field `decision: Option<V>` is `has_decision : Process → Bool` and
+//! `decision : Process → Value`; the field `ts: Option<Phase>` is `ts : Process → Time`, −1 for
+//! `None`. The field `log: Vec<Entry>` is `len_of_log : Process → Int` and
+//! `log_at_term : Process × Int → Time`; the field `votes: Map<Phase, V>` is
+//! `key_of_votes : Process × Time → Bool` and `votes_at : Process × Time → Value`.
 
 mod equations;
 
@@ -35,7 +37,8 @@ pub(super) enum Symbols {
         place: Var,
         entry: Box<Symbols>,
     },
-    /// A map or a set of records. `has` and the symbols of the payload have the parts of a key as further arguments.
+    /// A map or a set of records. `has` and the symbols of the payload have the parts of a key as
+    /// further arguments.
     Map {
         sort: Data,
         variables: Vec<Var>,
@@ -79,7 +82,9 @@ pub(super) const LATTICE: Sort = Sort::Opaque(0);
 pub(super) fn without(sort: &Data, lattices: &[Data]) -> Data {
     let plain = |sort: &Data| without(sort, lattices);
     let boxed = |sort: &Data| Box::new(plain(sort));
-    let fields = |fields: &[(&'static str, Data)]| fields.iter().map(|(name, sort)| (*name, plain(sort))).collect();
+    let fields = |fields: &[(&'static str, Data)]| {
+        fields.iter().map(|(name, sort)| (*name, plain(sort))).collect()
+    };
     if lattices.contains(sort) {
         return ELEMENT;
     }
@@ -89,7 +94,9 @@ pub(super) fn without(sort: &Data, lattices: &[Data]) -> Data {
         Data::Map(k, v) => Data::Map(boxed(k), boxed(v)),
         Data::Tuple(sorts) => Data::Tuple(sorts.iter().map(plain).collect()),
         Data::Struct(name, parts) => Data::Struct(name, fields(parts)),
-        Data::Enum(name, variants) => Data::Enum(name, variants.iter().map(|(name, parts)| (*name, fields(parts))).collect()),
+        Data::Enum(name, variants) => {
+            Data::Enum(name, variants.iter().map(|(name, parts)| (*name, fields(parts))).collect())
+        }
         other => other.clone(),
     }
 }
@@ -138,7 +145,12 @@ impl Declared<'_> {
 
 impl Symbols {
     /// Declares what a thing of sort `data` called `name` needs. `prime` goes behind every name.
-    pub(super) fn declare(terms: &mut Terms, (name, prime): (&str, &str), data: &Data, of: Declared<'_>) -> Symbols {
+    pub(super) fn declare(
+        terms: &mut Terms,
+        (name, prime): (&str, &str),
+        data: &Data,
+        of: Declared<'_>,
+    ) -> Symbols {
         let mut symbol = |stem: &str, sort| of.symbol(terms, &format!("{stem}{prime}"), sort);
         match data {
             Data::Unit => Symbols::Unit,
@@ -150,30 +162,40 @@ impl Symbols {
                 Data::Phase => Symbols::Optional(symbol(name, Sort::Time)),
                 _ => {
                     let some = symbol(&format!("has_{name}"), Sort::Bool);
-                    Symbols::Option(some, Box::new(Symbols::declare(terms, (name, prime), inner, of)))
+                    Symbols::Option(
+                        some,
+                        Box::new(Symbols::declare(terms, (name, prime), inner, of)),
+                    )
                 }
             },
-            Data::Set(element) => match element_sort(element).filter(|sort| *sort != LATTICE).and_then(Sort::set) {
-                Some(sort) => Symbols::Set(symbol(name, sort)),
-                None => Symbols::of_map(terms, (name, prime), (element, &Data::Unit), of),
-            },
+            Data::Set(element) => {
+                match element_sort(element).filter(|sort| *sort != LATTICE).and_then(Sort::set) {
+                    Some(sort) => Symbols::Set(symbol(name, sort)),
+                    None => Symbols::of_map(terms, (name, prime), (element, &Data::Unit), of),
+                }
+            }
             Data::Map(_, entry) if data.as_sequence().is_some() => {
                 let len = match data.array_len() {
                     Some(len) => Length::Fixed(len as i64),
                     None => Length::Symbol(symbol(&format!("len_of_{name}"), Sort::Int)),
                 };
                 let inner = Declared { arguments: &[of.arguments, &[Sort::Int]].concat(), ..of };
-                let entry = Box::new(Symbols::declare(terms, (&format!("{name}_at"), prime), entry, inner));
+                let entry =
+                    Box::new(Symbols::declare(terms, (&format!("{name}_at"), prime), entry, inner));
                 Symbols::Sequence { len, place: terms.variable("k", Sort::Int), entry }
             }
             Data::Map(key, payload) => Symbols::of_map(terms, (name, prime), (key, payload), of),
             Data::Tuple(sorts) => {
-                let part = |(k, sort)| Symbols::declare(terms, (&format!("{name}_{k}"), prime), sort, of);
+                let part =
+                    |(k, sort)| Symbols::declare(terms, (&format!("{name}_{k}"), prime), sort, of);
                 Symbols::Tuple(sorts.iter().enumerate().map(part).collect())
             }
             Data::Struct(type_name, fields) => {
                 let part = |(field, sort): &(&'static str, Data)| {
-                    (*field, Symbols::declare(terms, (&field_name(name, data, field), prime), sort, of))
+                    (
+                        *field,
+                        Symbols::declare(terms, (&field_name(name, data, field), prime), sort, of),
+                    )
                 };
                 Symbols::Struct(type_name, fields.iter().map(part).collect())
             }
@@ -182,7 +204,12 @@ impl Symbols {
                 let mut families = vec![];
                 for (variant, fields) in variants {
                     let part = |(field, sort): &(&'static str, Data)| {
-                        Symbols::declare(terms, (&format!("{name}_{variant}_{field}"), prime), sort, of)
+                        Symbols::declare(
+                            terms,
+                            (&format!("{name}_{variant}_{field}"), prime),
+                            sort,
+                            of,
+                        )
                     };
                     families.push(fields.iter().map(part).collect());
                 }
@@ -191,20 +218,36 @@ impl Symbols {
         }
     }
 
-    fn of_map(terms: &mut Terms, (name, prime): (&str, &str), (key, payload): (&Data, &Data), of: Declared<'_>) -> Symbols {
+    fn of_map(
+        terms: &mut Terms,
+        (name, prime): (&str, &str),
+        (key, payload): (&Data, &Data),
+        of: Declared<'_>,
+    ) -> Symbols {
         let variables = match keys::variables(terms, key) {
             Ok(variables) => variables,
             Err(reason) => return Symbols::Unknown(reason),
         };
-        let arguments: Vec<Sort> = of.arguments.iter().copied().chain(variables.iter().map(|v| terms.variable_sort(*v))).collect();
+        let arguments: Vec<Sort> = of
+            .arguments
+            .iter()
+            .copied()
+            .chain(variables.iter().map(|v| terms.variable_sort(*v)))
+            .collect();
         let inner = Declared { arguments: &arguments, ..of };
         let has = inner.symbol(terms, &format!("key_of_{name}{prime}"), Sort::Bool);
-        let payload = Box::new(Symbols::declare(terms, (&format!("{name}_at"), prime), payload, inner));
+        let payload =
+            Box::new(Symbols::declare(terms, (&format!("{name}_at"), prime), payload, inner));
         Symbols::Map { sort: key.clone(), variables, has, payload }
     }
 
     /// Declares symbols in the shape of `value`.
-    pub(super) fn like(terms: &mut Terms, name: &str, value: &Value, of: Declared<'_>) -> Fit<Symbols> {
+    pub(super) fn like(
+        terms: &mut Terms,
+        name: &str,
+        value: &Value,
+        of: Declared<'_>,
+    ) -> Fit<Symbols> {
         let mut symbol = |stem: &str, sort| terms.declare(stem, of.arguments, sort, of.role);
         Ok(match value {
             Value::Unit => Symbols::Unit,
@@ -226,8 +269,9 @@ impl Symbols {
                 Symbols::Tuple(items.iter().enumerate().map(part).collect::<Fit<_>>()?)
             }
             Value::Struct(type_name, fields) => {
-                let part =
-                    |(field, value): &(&'static str, Value)| Ok((*field, Symbols::like(terms, &format!("{name}_{field}"), value, of)?));
+                let part = |(field, value): &(&'static str, Value)| {
+                    Ok((*field, Symbols::like(terms, &format!("{name}_{field}"), value, of)?))
+                };
                 Symbols::Struct(type_name, fields.iter().map(part).collect::<Fit<_>>()?)
             }
             Value::Enum(type_name, tag, variants) => {
@@ -235,8 +279,11 @@ impl Symbols {
                 let tag = terms.declare(name, of.arguments, sort, of.role);
                 let mut families = vec![];
                 for (k, fields) in variants.iter().enumerate() {
-                    let part = |(field, value)| Symbols::like(terms, &format!("{name}_{k}_{field}"), value, of);
-                    families.push(fields.iter().flatten().enumerate().map(part).collect::<Fit<_>>()?);
+                    let part = |(field, value)| {
+                        Symbols::like(terms, &format!("{name}_{k}_{field}"), value, of)
+                    };
+                    families
+                        .push(fields.iter().flatten().enumerate().map(part).collect::<Fit<_>>()?);
                 }
                 Symbols::Enum(type_name, tag, families)
             }
@@ -255,28 +302,45 @@ impl Symbols {
             Symbols::Nothing => Value::none(terms),
             Symbols::Scalar(fun) => Value::Scalar(terms.app(*fun, arguments)),
             Symbols::Optional(fun) => Value::Optional(terms.app(*fun, arguments)),
-            Symbols::Option(some, value) => {
-                Value::Option { some: terms.app(*some, arguments), value: Some(Box::new(value.at(terms, arguments))) }
+            Symbols::Option(some, value) => Value::Option {
+                some: terms.app(*some, arguments),
+                value: Some(Box::new(value.at(terms, arguments))),
+            },
+            Symbols::Tuple(items) => {
+                Value::Tuple(items.iter().map(|s| s.at(terms, arguments)).collect())
             }
-            Symbols::Tuple(items) => Value::Tuple(items.iter().map(|s| s.at(terms, arguments)).collect()),
-            Symbols::Struct(name, fields) => {
-                Value::Struct(name, fields.iter().map(|(field, s)| (*field, s.at(terms, arguments))).collect())
-            }
+            Symbols::Struct(name, fields) => Value::Struct(
+                name,
+                fields.iter().map(|(field, s)| (*field, s.at(terms, arguments))).collect(),
+            ),
             Symbols::Enum(name, tag, variants) => {
                 let tag = terms.app(*tag, arguments);
-                // A message chosen from a mailbox has no symbols for a variant that is never sent: its fields are unknown, not empty.
-                let known = |fields: &Vec<Symbols>| (!fields.is_empty()).then(|| fields.iter().map(|s| s.at(terms, arguments)).collect());
+                // A message chosen from a mailbox has no symbols for a variant that is never sent:
+                // its fields are unknown, not empty.
+                let known = |fields: &Vec<Symbols>| {
+                    (!fields.is_empty())
+                        .then(|| fields.iter().map(|s| s.at(terms, arguments)).collect())
+                };
                 Value::Enum(name, tag, variants.iter().map(known).collect())
             }
             Symbols::Set(fun) => Value::Set(Some(terms.app(*fun, arguments))),
             Symbols::Unknown(reason) => Value::Unknown(reason.clone()),
             Symbols::Sequence { len, place, entry } => {
                 let inner = [arguments, &[terms.var(*place)]].concat();
-                Value::Sequence(Sequence::new(len.at(terms, arguments), *place, Some(entry.at(terms, &inner))))
+                Value::Sequence(Sequence::new(
+                    len.at(terms, arguments),
+                    *place,
+                    Some(entry.at(terms, &inner)),
+                ))
             }
             Symbols::Map { sort, variables, has, payload } => {
                 let inner = [arguments, &as_terms(terms, variables)].concat();
-                Value::Map(Map::new(sort.clone(), variables.clone(), terms.app(*has, &inner), payload.at(terms, &inner)))
+                Value::Map(Map::new(
+                    sort.clone(),
+                    variables.clone(),
+                    terms.app(*has, &inner),
+                    payload.at(terms, &inner),
+                ))
             }
         }
     }
@@ -286,12 +350,23 @@ impl Symbols {
         match self {
             Symbols::Sequence { len, place, entry } => {
                 let (len, own) = (len.at(terms, arguments), terms.var(*place));
-                let (arguments, present) = ([arguments, &[own]].concat(), is_place(terms, own, len));
-                Some(Contents { symbols: entry, variables: std::slice::from_ref(place), arguments, present })
+                let (arguments, present) =
+                    ([arguments, &[own]].concat(), is_place(terms, own, len));
+                Some(Contents {
+                    symbols: entry,
+                    variables: std::slice::from_ref(place),
+                    arguments,
+                    present,
+                })
             }
             Symbols::Map { variables, has, payload, .. } => {
                 let arguments = [arguments, &as_terms(terms, variables)].concat();
-                Some(Contents { symbols: payload, variables, present: terms.app(*has, &arguments), arguments })
+                Some(Contents {
+                    symbols: payload,
+                    variables,
+                    present: terms.app(*has, &arguments),
+                    arguments,
+                })
             }
             _ => None,
         }
@@ -303,7 +378,8 @@ impl Symbols {
             Symbols::Unit | Symbols::Nothing | Symbols::Unknown(_) => {}
             Symbols::Scalar(fun) | Symbols::Optional(fun) | Symbols::Set(fun) => out.push(*fun),
             Symbols::Sequence { len: Length::Fixed(_), entry, .. } => entry.leaves(out),
-            Symbols::Sequence { len: Length::Symbol(fun), entry: inner, .. } | Symbols::Map { has: fun, payload: inner, .. } => {
+            Symbols::Sequence { len: Length::Symbol(fun), entry: inner, .. }
+            | Symbols::Map { has: fun, payload: inner, .. } => {
                 out.push(*fun);
                 inner.leaves(out);
             }
@@ -320,9 +396,16 @@ impl Symbols {
         }
     }
 
-    /// In which range numbers are: for each symbol what is true of it at `arguments`, where `given` holds. What stands in the place of
-    /// an absent value is in no range. Places, keys and elements remain as free variables.
-    pub(super) fn ranges(&self, terms: &mut Terms, arguments: &[Term], given: Term, out: &mut Vec<(Fun, Term)>) {
+    /// In which range numbers are: for each symbol what is true of it at `arguments`, where `given`
+    /// holds. What stands in the place of an absent value is in no range. Places, keys and elements
+    /// remain as free variables.
+    pub(super) fn ranges(
+        &self,
+        terms: &mut Terms,
+        arguments: &[Term],
+        given: Term,
+        out: &mut Vec<(Fun, Term)>,
+    ) {
         let mut within = |terms: &mut Terms, fun: Fun, least: i64, most: Option<i64>| {
             let (value, least) = (terms.app(fun, arguments), terms.int(least));
             let mut bounds = vec![terms.le(least, value)];
@@ -334,15 +417,25 @@ impl Symbols {
             out.push((fun, terms.implies(given, bounds)));
         };
         match self {
-            Symbols::Scalar(fun) if matches!(terms.symbol(*fun).result, Sort::Int | Sort::Time) => within(terms, *fun, 0, None),
-            Symbols::Set(fun) if let Some(sort @ (Sort::Int | Sort::Time)) = terms.symbol(*fun).result.element() => {
+            Symbols::Scalar(fun) if matches!(terms.symbol(*fun).result, Sort::Int | Sort::Time) => {
+                within(terms, *fun, 0, None)
+            }
+            Symbols::Set(fun)
+                if let Some(sort @ (Sort::Int | Sort::Time)) =
+                    terms.symbol(*fun).result.element() =>
+            {
                 let variable = terms.variable("e", sort);
-                let (element, set, zero) = (terms.var(variable), terms.app(*fun, arguments), terms.int(0));
+                let (element, set, zero) =
+                    (terms.var(variable), terms.app(*fun, arguments), terms.int(0));
                 let (inside, natural) = (terms.member(element, set), terms.le(zero, element));
                 let given = terms.and([given, inside]);
                 out.push((*fun, terms.implies(given, natural)));
             }
-            Symbols::Unit | Symbols::Nothing | Symbols::Unknown(_) | Symbols::Scalar(_) | Symbols::Set(_) => {}
+            Symbols::Unit
+            | Symbols::Nothing
+            | Symbols::Unknown(_)
+            | Symbols::Scalar(_)
+            | Symbols::Set(_) => {}
             Symbols::Sequence { .. } | Symbols::Map { .. } => {
                 if let Symbols::Sequence { len: Length::Symbol(len), .. } = self {
                     within(terms, *len, 0, None);
@@ -350,7 +443,8 @@ impl Symbols {
                 let contents = self.contents(terms, arguments).expect("a collection has contents");
                 let given = terms.and([given, contents.present]);
                 if let Symbols::Map { sort, variables, has, .. } = self {
-                    let is_key = keys::is_key(terms, sort, variables).expect("a map with symbols has keys with parts");
+                    let is_key = keys::is_key(terms, sort, variables)
+                        .expect("a map with symbols has keys with parts");
                     out.push((*has, terms.implies(given, is_key)));
                 }
                 contents.symbols.ranges(terms, &contents.arguments, given, out);
@@ -361,8 +455,12 @@ impl Symbols {
                 let given = terms.and([given, some]);
                 value.ranges(terms, arguments, given, out);
             }
-            Symbols::Tuple(items) => items.iter().for_each(|s| s.ranges(terms, arguments, given, out)),
-            Symbols::Struct(_, fields) => fields.iter().for_each(|(_, s)| s.ranges(terms, arguments, given, out)),
+            Symbols::Tuple(items) => {
+                items.iter().for_each(|s| s.ranges(terms, arguments, given, out))
+            }
+            Symbols::Struct(_, fields) => {
+                fields.iter().for_each(|(_, s)| s.ranges(terms, arguments, given, out))
+            }
             Symbols::Enum(_, tag, variants) => {
                 within(terms, *tag, 0, Some(variants.len() as i64 - 1));
                 for (k, fields) in variants.iter().enumerate() {

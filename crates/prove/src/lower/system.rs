@@ -1,10 +1,12 @@
 //! The arguments of specification functions: states of all processes, and heard-of sets.
 //!
-//! Quantifiers over processes are quantifiers. `exists_value(φ)` ranges over the values that occur in a state, now or at the start, so it
-//! is `∃v. occurs(v) ∧ φ(v)`; `occurs(v)` is left out where φ(v) evidently implies it, because some process holds v ([`super::occurs`]).
-//! `exists_phase(φ)` ranges over the phases up to the current one.
+//! Quantifiers over processes are quantifiers. `exists_value(φ)` ranges over the values that occur
+//! in a state, now or at the start, so it is `∃v. occurs(v) ∧ φ(v)`; `occurs(v)` is left out where
+//! φ(v) evidently implies it, because some process holds v ([`super::occurs`]). `exists_phase(φ)`
+//! ranges over the phases up to the current one.
 //!
-//! A process that has halted neither hears nor is heard, and quantifiers over heard-of sets leave it out.
+//! A process that has halted neither hears nor is heard, and quantifiers over heard-of sets leave
+//! it out.
 
 use super::eval::{Eval, Hearing, Moment, Quantifier, closure, trouble};
 use super::occurs::{Holder, occurs, pinned};
@@ -29,10 +31,13 @@ impl<'a> Eval<'_, 'a> {
         self.has_state(at, process)?;
         self.world.state_at(place.copy, process)
     }
-    /// Byzantine processes have no state: it is asked for where a quantifier says that the process follows the text.
+    /// Byzantine processes have no state: it is asked for where a quantifier says that the process
+    /// follows the text.
     fn has_state(&mut self, at: Pos, process: Term) -> Lowered<()> {
         match self.world.correct(process) {
-            Some(correct) if !self.comes_with(correct) => trouble(at, "the state of a process that may be Byzantine"),
+            Some(correct) if !self.comes_with(correct) => {
+                trouble(at, "the state of a process that may be Byzantine")
+            }
             _ => Ok(()),
         }
     }
@@ -59,13 +64,16 @@ impl<'a> Eval<'_, 'a> {
     /// New variables, one for each parameter of a closure.
     fn variables(&mut self, l: &Lambda, sort: Sort) -> Vec<Var> {
         let mut variable = |pattern: &Pattern| match pattern {
-            Pattern::Bind(variable) | Pattern::At(variable, _) => self.world.terms.variable(&variable.name, sort),
+            Pattern::Bind(variable) | Pattern::At(variable, _) => {
+                self.world.terms.variable(&variable.name, sort)
+            }
             _ => self.world.terms.variable("e", sort),
         };
         l.params.iter().map(|(pattern, _)| variable(pattern)).collect()
     }
 
-    /// Quantifies a closure over the processes that satisfy `among`, with one process for each of its parameters.
+    /// Quantifies a closure over the processes that satisfy `among`, with one process for each of
+    /// its parameters.
     fn over_processes(
         &mut self,
         at: Pos,
@@ -76,14 +84,22 @@ impl<'a> Eval<'_, 'a> {
         let test = closure(test)?;
         let variables = self.variables(test, Sort::Process);
         let processes: Vec<Term> = variables.iter().map(|v| self.terms().var(*v)).collect();
-        let premises = processes.into_iter().map(|p| among(self, p)).collect::<Lowered<Vec<_>>>()?;
+        let premises =
+            processes.into_iter().map(|p| among(self, p)).collect::<Lowered<Vec<_>>>()?;
         let premise = self.terms().and(premises);
         self.quantify(at, quantifier, &variables, premise, test)
     }
 
-    pub(super) fn of_system(&mut self, e: &'a Expr, op: SystemOp, args: &'a [Expr]) -> Lowered<Value> {
+    pub(super) fn of_system(
+        &mut self,
+        e: &'a Expr,
+        op: SystemOp,
+        args: &'a [Expr],
+    ) -> Lowered<Value> {
         let (at, place) = (e.at, self.system(&args[0])?);
-        let over_processes = |eval: &mut Self, quantifier| eval.over_processes(at, quantifier, &args[1], |eval, p| Ok(eval.follows(p)));
+        let over_processes = |eval: &mut Self, quantifier| {
+            eval.over_processes(at, quantifier, &args[1], |eval, p| Ok(eval.follows(p)))
+        };
         Ok(match op {
             SystemOp::N => Value::Scalar(self.terms().n()),
             SystemOp::Round => Value::Scalar(self.world.round(place)),
@@ -102,8 +118,12 @@ impl<'a> Eval<'_, 'a> {
             SystemOp::Set => over_processes(self, Quantifier::Collect)?,
             SystemOp::Image => self.image(e, closure(&args[1])?)?,
             SystemOp::Join => self.join(at, closure(&args[1])?)?,
-            SystemOp::ExistsPhase => self.over_phases(at, Quantifier::Exists, place, closure(&args[1])?)?,
-            SystemOp::ForallPhase => self.over_phases(at, Quantifier::Forall, place, closure(&args[1])?)?,
+            SystemOp::ExistsPhase => {
+                self.over_phases(at, Quantifier::Exists, place, closure(&args[1])?)?
+            }
+            SystemOp::ForallPhase => {
+                self.over_phases(at, Quantifier::Forall, place, closure(&args[1])?)?
+            }
             SystemOp::ExistsValue | SystemOp::ForallValue => {
                 self.over_values(at, op == SystemOp::ExistsValue, place, closure(&args[1])?)?
             }
@@ -120,7 +140,9 @@ impl<'a> Eval<'_, 'a> {
         let result = self.apply(at, l, vec![Value::Scalar(i)]);
         self.release(mark);
         self.scope.pop();
-        let (some, Some(content)) = self.option_parts(at, &result?)? else { return Ok(Value::Set(None)) };
+        let (some, Some(content)) = self.option_parts(at, &result?)? else {
+            return Ok(Value::Set(None));
+        };
         let data = self.key_sort(at, &e.ty)?;
         let (Some(sort), &Value::Scalar(t)) = (element_sort(&data), &content) else {
             let guard = self.terms().and([follows, some]);
@@ -146,12 +168,22 @@ impl<'a> Eval<'_, 'a> {
         self.scope.pop();
         let payload = payload?;
         if self.lattice_element(&payload).is_none() {
-            return self.union_of(at, &l.body.ty, &Mailbox { sender: variable, guard: follows, payload: Box::new(payload) });
+            return self.union_of(
+                at,
+                &l.body.ty,
+                &Mailbox { sender: variable, guard: follows, payload: Box::new(payload) },
+            );
         }
         self.joined_over_processes(at, variable, follows, payload)
     }
 
-    fn over_phases(&mut self, at: Pos, quantifier: Quantifier, place: Place, test: &'a Lambda) -> Lowered<Value> {
+    fn over_phases(
+        &mut self,
+        at: Pos,
+        quantifier: Quantifier,
+        place: Place,
+        test: &'a Lambda,
+    ) -> Lowered<Value> {
         let variable = self.variables(test, Sort::Time)[0];
         let t = self.terms().var(variable);
         let (zero, phase) = (self.terms().int(0), self.world.phase(place));
@@ -160,11 +192,25 @@ impl<'a> Eval<'_, 'a> {
         self.quantify(at, quantifier, &[variable], among, test)
     }
 
-    fn over_values(&mut self, at: Pos, exists: bool, place: Place, l: &'a Lambda) -> Lowered<Value> {
+    fn over_values(
+        &mut self,
+        at: Pos,
+        exists: bool,
+        place: Place,
+        l: &'a Lambda,
+    ) -> Lowered<Value> {
         let ty = &l.params[0].1;
-        let Some(concrete) = self.world.algorithm.sort(ty) else { return trouble(at, format!("quantifiers over {ty} are unsupported")) };
+        let Some(concrete) = self.world.algorithm.sort(ty) else {
+            return trouble(at, format!("quantifiers over {ty} are unsupported"));
+        };
         if self.world.lattices_obscure(&concrete) {
-            return trouble(at, format!("quantifiers over {concrete} are unsupported in a state with a `JoinSemilattice` parameter"));
+            return trouble(
+                at,
+                format!(
+                    "quantifiers over {concrete} are unsupported in a state with a \
+                     `JoinSemilattice` parameter"
+                ),
+            );
         }
         let wanted = &self.world.abstracted(&concrete);
         let Some(sort) = super::symbols::scalar(wanted) else {
@@ -178,7 +224,8 @@ impl<'a> Eval<'_, 'a> {
         let holds = self.test(at, l, vec![Value::Scalar(v)]);
         self.scope.pop();
         let holds = holds?;
-        let pinned = exists && (pinned(self.world, holds, v, &holders) || injected(Bug::AnyValueOccurs));
+        let pinned =
+            exists && (pinned(self.world, holds, v, &holders) || injected(Bug::AnyValueOccurs));
         let among = |eval: &mut Self, v: Term, holds: Term| {
             let terms = &mut eval.world.terms;
             match (exists, pinned) {
@@ -196,7 +243,11 @@ impl<'a> Eval<'_, 'a> {
         if sort != Sort::Bool {
             let body = among(self, v, holds);
             let terms = self.terms();
-            return Ok(Value::Scalar(if exists { terms.exists(&[variable], body) } else { terms.forall(&[variable], body) }));
+            return Ok(Value::Scalar(if exists {
+                terms.exists(&[variable], body)
+            } else {
+                terms.forall(&[variable], body)
+            }));
         }
         // There are two truth values.
         self.obligations.truncate(before);
@@ -209,7 +260,8 @@ impl<'a> Eval<'_, 'a> {
         Ok(Value::Scalar(if exists { self.terms().or(cases) } else { self.terms().and(cases) }))
     }
 
-    /// Where values of a sort are held: `(process, condition, value)` for every place in the states now and at the start.
+    /// Where values of a sort are held: `(process, condition, value)` for every place in the states
+    /// now and at the start.
     fn holders(&mut self, place: Place, wanted: &Data) -> Lowered<Vec<Holder>> {
         let mut holders = vec![];
         let variable = self.terms().variable("h", Sort::Process);
@@ -219,7 +271,14 @@ impl<'a> Eval<'_, 'a> {
         let sort = self.world.abstracted(&self.world.algorithm.source.state);
         let always = self.follows(h);
         for state in [now, first] {
-            let found = super::occurs::holders(&mut self.world.terms, &state, &sort, wanted, (variable, &[], always), &mut holders);
+            let found = super::occurs::holders(
+                &mut self.world.terms,
+                &state,
+                &sort,
+                wanted,
+                (variable, &[], always),
+                &mut holders,
+            );
             self.fit(Pos::default(), found)?;
         }
         Ok(holders)
@@ -228,8 +287,9 @@ impl<'a> Eval<'_, 'a> {
     pub(super) fn of_heard(&mut self, at: Pos, op: HeardOfOp, args: &'a [Expr]) -> Lowered<Value> {
         let ho = if let Value::Heard(k) = self.eval(&args[0])? { self.heard[k] } else { None };
         let Some(ho) = ho else { return trouble(at, "no heard-of sets here") };
-        let over_processes =
-            |eval: &mut Self, quantifier| eval.over_processes(at, quantifier, &args[1], |eval, p| eval.counts(ho.place, p));
+        let over_processes = |eval: &mut Self, quantifier| {
+            eval.over_processes(at, quantifier, &args[1], |eval, p| eval.counts(ho.place, p))
+        };
         Ok(match op {
             HeardOfOp::N => Value::Scalar(self.terms().n()),
             HeardOfOp::Round => Value::Scalar(self.world.round(ho.place)),
@@ -259,7 +319,8 @@ impl<'a> Eval<'_, 'a> {
         })
     }
 
-    /// `{ q | q has not halted and every p that has not halted hears q }`; for the secure kernel, the message must also be unaltered.
+    /// `{ q | q has not halted and every p that has not halted hears q }`; for the secure kernel,
+    /// the message must also be unaltered.
     fn kernel(&mut self, ho: Hearing, secure: bool) -> Lowered<Term> {
         let variable = self.terms().variable("q", Sort::Process);
         let q = self.terms().var(variable);
@@ -268,7 +329,8 @@ impl<'a> Eval<'_, 'a> {
         let body = terms.and([active, by_all]);
         Ok(terms.comprehension(variable, body))
     }
-    /// The processes that all heard in every round before a place. A round intersects this set with its own kernel.
+    /// The processes that all heard in every round before a place. A round intersects this set with
+    /// its own kernel.
     fn kernel_at(&mut self, place: Place) -> Lowered<Term> {
         let new = !place.start && place.copy > 0 && self.world.kernel_symbol(place.copy).is_none();
         let kernel = self.world.kernel(place);
@@ -280,7 +342,8 @@ impl<'a> Eval<'_, 'a> {
             let earlier = self.kernel_at(before)?;
             let terms = self.terms();
             let (now, then) = (terms.member(q, kernel), terms.member(q, earlier));
-            let body = if injected(Bug::KernelForgets) { by_all } else { terms.and([then, by_all]) };
+            let body =
+                if injected(Bug::KernelForgets) { by_all } else { terms.and([then, by_all]) };
             let same = terms.eq(now, body);
             let formula = terms.forall(&[variable], same);
             self.world.facts.push(Fact { about, label: Origin::Kernel.to_string(), formula });
@@ -316,7 +379,8 @@ impl<'a> Eval<'_, 'a> {
         Ok(terms.exists(&[common], body))
     }
 
-    /// The size of the smallest heard-of set, n if all have halted. Comparisons with it are taken apart by [`Eval::of_each_heard`].
+    /// The size of the smallest heard-of set, n if all have halted. Comparisons with it are taken
+    /// apart by [`Eval::of_each_heard`].
     fn least(&mut self, ho: Hearing) -> Lowered<Term> {
         if let Some((fun, _)) = self.world.least.get(&ho.step) {
             let fun = *fun;
@@ -332,8 +396,14 @@ impl<'a> Eval<'_, 'a> {
         self.world.facts.push(Fact { about, label: Origin::Axiom("min_len").to_string(), formula });
         Ok(least)
     }
-    /// Something of the size of every heard-of set, and of n if all processes have halted; or of some such size.
-    fn each_size(&mut self, ho: Hearing, all: bool, say: &dyn Fn(&mut Terms, Term) -> Term) -> Lowered<Term> {
+    /// Something of the size of every heard-of set, and of n if all processes have halted; or of
+    /// some such size.
+    fn each_size(
+        &mut self,
+        ho: Hearing,
+        all: bool,
+        say: &dyn Fn(&mut Terms, Term) -> Term,
+    ) -> Lowered<Term> {
         let variable = self.terms().variable("p", Sort::Process);
         let p = self.terms().var(variable);
         let (active, heard) = (self.counts(ho.place, p)?, self.world.heard(ho.step, p)?);
@@ -355,7 +425,8 @@ impl<'a> Eval<'_, 'a> {
             Ok(terms.or([some, otherwise]))
         }
     }
-    /// A comparison with the size of the smallest heard-of set says something of each of them, or of some.
+    /// A comparison with the size of the smallest heard-of set says something of each of them, or
+    /// of some.
     pub(super) fn of_each_heard(&mut self, comparison: Term) -> Lowered<Term> {
         let mut result = comparison;
         for (step, (fun, place)) in self.world.least.clone() {
@@ -367,7 +438,9 @@ impl<'a> Eval<'_, 'a> {
             let Some(upwards) = direction(&self.world.terms, result, least) else { continue };
             let about = result;
             let put = move |terms: &mut Terms, size: Term| {
-                let rule = move |_: &mut Terms, node: &TermNode| matches!(node, TermNode::App(f, _) if *f == fun).then_some(size);
+                let rule = move |_: &mut Terms, node: &TermNode| {
+                    matches!(node, TermNode::App(f, _) if *f == fun).then_some(size)
+                };
                 terms.replace(about, &mut Default::default(), &rule)
             };
             result = self.each_size(Hearing { step, place }, upwards, &put)?;

@@ -1,8 +1,9 @@
-//! Structured values over scalar terms: tuples, options and structs are taken apart before a solver sees them.
+//! Structured values over scalar terms: tuples, options and structs are taken apart before a solver
+//! sees them.
 //!
-//! Worked example: `if c { Some(v) } else { None }` merges to an option whose `some` is `c` and whose value is `v`; what the value is
-//! where `some` does not hold is never asked. An optional phase or count is one number, −1 for `None`: the order `None < Some(0)` is
-//! that of the numbers.
+//! Worked example: `if c { Some(v) } else { None }` merges to an option whose `some` is `c` and
+//! whose value is `v`; what the value is where `some` does not hold is never asked. An optional
+//! phase or count is one number, −1 for `None`: the order `None < Some(0)` is that of the numbers.
 
 pub(crate) mod keys;
 mod map;
@@ -86,7 +87,9 @@ impl Value {
     /// `Some(value)`, in the form of its sort.
     pub(super) fn some(terms: &mut Terms, value: Value) -> Value {
         match value {
-            Value::Scalar(t) if matches!(terms.sort(t), Sort::Int | Sort::Time) => Value::Optional(t),
+            Value::Scalar(t) if matches!(terms.sort(t), Sort::Int | Sort::Time) => {
+                Value::Optional(t)
+            }
             value => Value::Option { some: terms.bool(true), value: Some(Box::new(value)) },
         }
     }
@@ -131,23 +134,38 @@ impl Value {
     }
     /// The error if something else was expected.
     pub(super) fn is_not(&self, expected: &str) -> String {
-        if let Value::Unknown(reason) = self { reason.clone() } else { format!("expected {expected}, found {self:?}") }
+        if let Value::Unknown(reason) = self {
+            reason.clone()
+        } else {
+            format!("expected {expected}, found {self:?}")
+        }
     }
     /// The terms and the values that it consists of.
     fn components(&self) -> (Option<Term>, Vec<&Value>) {
         match self {
-            Value::Scalar(t) | Value::Optional(t) | Value::Progress { blocks: t } => (Some(*t), vec![]),
+            Value::Scalar(t) | Value::Optional(t) | Value::Progress { blocks: t } => {
+                (Some(*t), vec![])
+            }
             Value::Option { some: t, value } | Value::Outbox { sent: t, message: value } => {
                 (Some(*t), value.as_deref().into_iter().collect())
             }
             Value::Mailbox(m) => (Some(m.guard), vec![&m.payload]),
             Value::Set(set) => (*set, vec![]),
-            Value::Sequence(sequence) => (Some(sequence.len), sequence.entry.as_deref().into_iter().collect()),
+            Value::Sequence(sequence) => {
+                (Some(sequence.len), sequence.entry.as_deref().into_iter().collect())
+            }
             Value::Map(map) => (Some(map.guard), vec![&map.payload]),
             Value::Tuple(items) => (None, items.iter().collect()),
             Value::Struct(_, fields) => (None, fields.iter().map(|(_, value)| value).collect()),
-            Value::Enum(_, tag, variants) => (Some(*tag), variants.iter().flatten().flatten().collect()),
-            Value::Unit | Value::Unknown(_) | Value::Context | Value::Faults(_) | Value::System(_) | Value::Heard(_) => (None, vec![]),
+            Value::Enum(_, tag, variants) => {
+                (Some(*tag), variants.iter().flatten().flatten().collect())
+            }
+            Value::Unit
+            | Value::Unknown(_)
+            | Value::Context
+            | Value::Faults(_)
+            | Value::System(_)
+            | Value::Heard(_) => (None, vec![]),
         }
     }
     /// Whether it contains a sequence, a map or a set that is not a single term.
@@ -158,7 +176,8 @@ impl Value {
     /// The variables that it depends on.
     pub(super) fn free(&self, terms: &Terms) -> BTreeSet<Var> {
         let (term, inner) = self.components();
-        let mut free: BTreeSet<Var> = inner.into_iter().flat_map(|value| value.free(terms)).collect();
+        let mut free: BTreeSet<Var> =
+            inner.into_iter().flat_map(|value| value.free(terms)).collect();
         free.extend(term.into_iter().flat_map(|term| terms.free(term)));
         let own = match self {
             Value::Sequence(sequence) => std::slice::from_ref(&sequence.place),
@@ -180,31 +199,60 @@ impl Value {
         extent.parts += 1;
         let (term, inner) = self.components();
         if let Some(term) = term.map(|term| terms.extent(term)) {
-            (extent.size, extent.depth) = (extent.size.max(term.size), extent.depth.max(term.depth));
+            (extent.size, extent.depth) =
+                (extent.size.max(term.size), extent.depth.max(term.depth));
         }
         inner.into_iter().for_each(|value| value.measure(terms, extent));
     }
     /// The value with every term changed.
     pub(super) fn map(&self, f: &mut dyn FnMut(Term) -> Term) -> Value {
-        let boxed = |value: &Option<Box<Value>>, f: &mut dyn FnMut(Term) -> Term| value.as_ref().map(|v| Box::new(v.map(f)));
+        let boxed = |value: &Option<Box<Value>>, f: &mut dyn FnMut(Term) -> Term| {
+            value.as_ref().map(|v| Box::new(v.map(f)))
+        };
         match self {
             Value::Scalar(t) => Value::Scalar(f(*t)),
             Value::Optional(t) => Value::Optional(f(*t)),
-            Value::Option { some, value } => Value::Option { some: f(*some), value: boxed(value, f) },
+            Value::Option { some, value } => {
+                Value::Option { some: f(*some), value: boxed(value, f) }
+            }
             Value::Tuple(items) => Value::Tuple(items.iter().map(|v| v.map(f)).collect()),
-            Value::Struct(name, fields) => Value::Struct(name, fields.iter().map(|(n, v)| (*n, v.map(f))).collect()),
+            Value::Struct(name, fields) => {
+                Value::Struct(name, fields.iter().map(|(n, v)| (*n, v.map(f))).collect())
+            }
             Value::Enum(name, tag, variants) => {
                 let tag = f(*tag);
-                let variants = variants.iter().map(|fields| fields.as_ref().map(|vs| vs.iter().map(|v| v.map(f)).collect()));
+                let variants = variants
+                    .iter()
+                    .map(|fields| fields.as_ref().map(|vs| vs.iter().map(|v| v.map(f)).collect()));
                 Value::Enum(name, tag, variants.collect())
             }
             Value::Set(set) => Value::Set(set.map(f)),
-            Value::Sequence(s) => Value::Sequence(Sequence { len: f(s.len), place: s.place, entry: boxed(&s.entry, f) }),
-            Value::Map(m) => Value::Map(Map::new(m.sort.clone(), m.variables.clone(), f(m.guard), m.payload.map(f))),
-            Value::Outbox { sent, message } => Value::Outbox { sent: f(*sent), message: boxed(message, f) },
+            Value::Sequence(s) => Value::Sequence(Sequence {
+                len: f(s.len),
+                place: s.place,
+                entry: boxed(&s.entry, f),
+            }),
+            Value::Map(m) => Value::Map(Map::new(
+                m.sort.clone(),
+                m.variables.clone(),
+                f(m.guard),
+                m.payload.map(f),
+            )),
+            Value::Outbox { sent, message } => {
+                Value::Outbox { sent: f(*sent), message: boxed(message, f) }
+            }
             Value::Progress { blocks } => Value::Progress { blocks: f(*blocks) },
-            Value::Mailbox(m) => Value::Mailbox(Mailbox { sender: m.sender, guard: f(m.guard), payload: Box::new(m.payload.map(f)) }),
-            Value::Unit | Value::Unknown(_) | Value::Context | Value::Faults(_) | Value::System(_) | Value::Heard(_) => self.clone(),
+            Value::Mailbox(m) => Value::Mailbox(Mailbox {
+                sender: m.sender,
+                guard: f(m.guard),
+                payload: Box::new(m.payload.map(f)),
+            }),
+            Value::Unit
+            | Value::Unknown(_)
+            | Value::Context
+            | Value::Faults(_)
+            | Value::System(_)
+            | Value::Heard(_) => self.clone(),
         }
     }
 }
@@ -225,11 +273,20 @@ pub(super) fn merge(terms: &mut Terms, c: Term, a: Value, b: Value) -> Fit<Value
             let none = terms.int(-1);
             Value::Optional(terms.ite(c, none, b))
         }
-        (a @ (Value::Option { .. } | Value::Optional(_)), b @ (Value::Option { .. } | Value::Optional(_))) => {
-            let ((a, va), (b, vb)) = (a.parts(terms).ok_or("not an option")?, b.parts(terms).ok_or("not an option")?);
-            Value::Option { some: terms.ite(c, a, b), value: merge_parts(terms, c, va, vb)?.map(Box::new) }
+        (
+            a @ (Value::Option { .. } | Value::Optional(_)),
+            b @ (Value::Option { .. } | Value::Optional(_)),
+        ) => {
+            let ((a, va), (b, vb)) =
+                (a.parts(terms).ok_or("not an option")?, b.parts(terms).ok_or("not an option")?);
+            Value::Option {
+                some: terms.ite(c, a, b),
+                value: merge_parts(terms, c, va, vb)?.map(Box::new),
+            }
         }
-        (Value::Tuple(a), Value::Tuple(b)) if a.len() == b.len() => Value::Tuple(merge_all(terms, c, a, b)?),
+        (Value::Tuple(a), Value::Tuple(b)) if a.len() == b.len() => {
+            Value::Tuple(merge_all(terms, c, a, b)?)
+        }
         (Value::Struct(name, a), Value::Struct(other, b)) if name == other => {
             let names: Vec<&str> = a.iter().map(|(n, _)| *n).collect();
             let values = |fields: Vec<(_, Value)>| fields.into_iter().map(|(_, v)| v).collect();
@@ -247,7 +304,9 @@ pub(super) fn merge(terms: &mut Terms, c: Term, a: Value, b: Value) -> Fit<Value
             Value::Enum(name, terms.ite(c, a, b), variants)
         }
         (Value::Set(a), Value::Set(b)) => Value::Set(merge_sets(terms, c, a, b)),
-        (Value::Sequence(a), Value::Sequence(b)) => Value::Sequence(Sequence::merge(terms, c, &a, &b)?),
+        (Value::Sequence(a), Value::Sequence(b)) => {
+            Value::Sequence(Sequence::merge(terms, c, &a, &b)?)
+        }
         (Value::Map(a), Value::Map(b)) => Value::Map(Map::merge(terms, c, &a, &b)?),
         (Value::Map(a), Value::Set(None)) => Value::Map(a.only_if(terms, c)),
         (Value::Set(None), Value::Map(b)) => {
@@ -259,7 +318,9 @@ pub(super) fn merge(terms: &mut Terms, c: Term, a: Value, b: Value) -> Fit<Value
             let message = merge_parts(terms, c, va.map(|v| *v), vb.map(|v| *v))?.map(Box::new);
             Value::Outbox { sent: either(terms, c, a, b), message }
         }
-        (Value::Progress { blocks: a }, Value::Progress { blocks: b }) => Value::Progress { blocks: either(terms, c, a, b) },
+        (Value::Progress { blocks: a }, Value::Progress { blocks: b }) => {
+            Value::Progress { blocks: either(terms, c, a, b) }
+        }
         (Value::System(_) | Value::Heard(_) | Value::Mailbox(_) | Value::Faults(_), _) => {
             return Err("a choice between systems, mailboxes or fault models is unsupported".into());
         }
@@ -282,7 +343,12 @@ pub(super) fn either(terms: &mut Terms, c: Term, a: Term, b: Term) -> Term {
     }
 }
 
-fn merge_parts(terms: &mut Terms, c: Term, a: Option<Value>, b: Option<Value>) -> Fit<Option<Value>> {
+fn merge_parts(
+    terms: &mut Terms,
+    c: Term,
+    a: Option<Value>,
+    b: Option<Value>,
+) -> Fit<Option<Value>> {
     match (a, b) {
         (Some(a), Some(b)) => merge(terms, c, a, b).map(Some),
         (a, b) => Ok(a.or(b)),
@@ -312,19 +378,30 @@ fn merge_sets(terms: &mut Terms, c: Term, a: Option<Term>, b: Option<Term>) -> O
 pub(super) fn equal(terms: &mut Terms, a: &Value, b: &Value) -> Fit<Term> {
     Ok(match (a, b) {
         (Value::Unit, Value::Unit) => terms.bool(true),
-        (Value::Scalar(a), Value::Scalar(b)) | (Value::Optional(a), Value::Optional(b)) => terms.eq(*a, *b),
+        (Value::Scalar(a), Value::Scalar(b)) | (Value::Optional(a), Value::Optional(b)) => {
+            terms.eq(*a, *b)
+        }
         (Value::Option { .. } | Value::Optional(_), Value::Option { .. } | Value::Optional(_)) => {
-            let ((a, va), (b, vb)) = (a.parts(terms).ok_or("not an option")?, b.parts(terms).ok_or("not an option")?);
+            let ((a, va), (b, vb)) =
+                (a.parts(terms).ok_or("not an option")?, b.parts(terms).ok_or("not an option")?);
             let same = terms.eq(a, b);
             let values = match (va, vb) {
                 (Some(va), Some(vb)) => equal(terms, &va, &vb)?,
                 _ => terms.bool(true),
             };
-            let values = if is_true(terms, a) || is_true(terms, b) { values } else { terms.implies(a, values) };
+            let values = if is_true(terms, a) || is_true(terms, b) {
+                values
+            } else {
+                terms.implies(a, values)
+            };
             terms.and([same, values])
         }
-        (Value::Tuple(a), Value::Tuple(b)) if a.len() == b.len() => all_equal(terms, a.iter().zip(b))?,
-        (Value::Struct(_, a), Value::Struct(_, b)) => all_equal(terms, a.iter().zip(b).map(|((_, a), (_, b))| (a, b)))?,
+        (Value::Tuple(a), Value::Tuple(b)) if a.len() == b.len() => {
+            all_equal(terms, a.iter().zip(b))?
+        }
+        (Value::Struct(_, a), Value::Struct(_, b)) => {
+            all_equal(terms, a.iter().zip(b).map(|((_, a), (_, b))| (a, b)))?
+        }
         (Value::Enum(_, a, va), Value::Enum(_, b, vb)) => {
             let mut parts = vec![terms.eq(*a, *b)];
             for (k, pair) in va.iter().zip(vb).enumerate() {
@@ -338,11 +415,15 @@ pub(super) fn equal(terms: &mut Terms, a: &Value, b: &Value) -> Fit<Term> {
             terms.and(parts)
         }
         (Value::Set(Some(a)), Value::Set(Some(b))) => terms.eq(*a, *b),
-        (Value::Set(Some(set)), Value::Set(None)) | (Value::Set(None), Value::Set(Some(set))) => is_empty(terms, *set),
+        (Value::Set(Some(set)), Value::Set(None)) | (Value::Set(None), Value::Set(Some(set))) => {
+            is_empty(terms, *set)
+        }
         (Value::Set(None), Value::Set(None)) => terms.bool(true),
         (Value::Sequence(a), Value::Sequence(b)) => a.equal(terms, b)?,
         (Value::Map(a), Value::Map(b)) => a.equal(terms, b)?,
-        (Value::Map(map), Value::Set(None)) | (Value::Set(None), Value::Map(map)) => map.is_empty(terms),
+        (Value::Map(map), Value::Set(None)) | (Value::Set(None), Value::Map(map)) => {
+            map.is_empty(terms)
+        }
         (Value::Unknown(reason), _) | (_, Value::Unknown(reason)) => return Err(reason.clone()),
         _ => return Err(format!("cannot compare {a:?} with {b:?}")),
     })
@@ -362,7 +443,10 @@ pub(super) fn is_empty(terms: &mut Terms, set: Term) -> Term {
     terms.not(some)
 }
 
-fn all_equal<'v>(terms: &mut Terms, pairs: impl Iterator<Item = (&'v Value, &'v Value)>) -> Fit<Term> {
+fn all_equal<'v>(
+    terms: &mut Terms,
+    pairs: impl Iterator<Item = (&'v Value, &'v Value)>,
+) -> Fit<Term> {
     let parts = pairs.map(|(a, b)| equal(terms, a, b)).collect::<Fit<Vec<_>>>()?;
     Ok(terms.and(parts))
 }
@@ -371,20 +455,23 @@ fn all_equal<'v>(terms: &mut Terms, pairs: impl Iterator<Item = (&'v Value, &'v 
 pub(super) fn less(terms: &mut Terms, a: &Value, b: &Value) -> Fit<Term> {
     Ok(match (a, b) {
         (Value::Unit, Value::Unit) => terms.bool(false),
-        (Value::Scalar(x), Value::Scalar(y)) | (Value::Optional(x), Value::Optional(y)) => match terms.sort(*x) {
-            Sort::Bool => {
-                let not_x = terms.not(*x);
-                terms.and([not_x, *y])
+        (Value::Scalar(x), Value::Scalar(y)) | (Value::Optional(x), Value::Optional(y)) => {
+            match terms.sort(*x) {
+                Sort::Bool => {
+                    let not_x = terms.not(*x);
+                    terms.and([not_x, *y])
+                }
+                sort if sort.is_number() => terms.lt(*x, *y),
+                Sort::Process => {
+                    let (x, y) = (index(terms, *x), index(terms, *y));
+                    terms.lt(x, y)
+                }
+                sort => return Err(format!("elements of {sort} have no order in the prover")),
             }
-            sort if sort.is_number() => terms.lt(*x, *y),
-            Sort::Process => {
-                let (x, y) = (index(terms, *x), index(terms, *y));
-                terms.lt(x, y)
-            }
-            sort => return Err(format!("elements of {sort} have no order in the prover")),
-        },
+        }
         (Value::Option { .. } | Value::Optional(_), Value::Option { .. } | Value::Optional(_)) => {
-            let ((x, vx), (y, vy)) = (a.parts(terms).ok_or("not an option")?, b.parts(terms).ok_or("not an option")?);
+            let ((x, vx), (y, vy)) =
+                (a.parts(terms).ok_or("not an option")?, b.parts(terms).ok_or("not an option")?);
             let none = terms.not(x);
             let first = terms.and([none, y]);
             let second = match (vx, vy) {
@@ -396,8 +483,12 @@ pub(super) fn less(terms: &mut Terms, a: &Value, b: &Value) -> Fit<Term> {
             };
             terms.or([first, second])
         }
-        (Value::Tuple(x), Value::Tuple(y)) if x.len() == y.len() => first_difference(terms, x.iter().zip(y).collect())?,
-        (Value::Struct(_, x), Value::Struct(_, y)) => first_difference(terms, x.iter().zip(y).map(|((_, x), (_, y))| (x, y)).collect())?,
+        (Value::Tuple(x), Value::Tuple(y)) if x.len() == y.len() => {
+            first_difference(terms, x.iter().zip(y).collect())?
+        }
+        (Value::Struct(_, x), Value::Struct(_, y)) => {
+            first_difference(terms, x.iter().zip(y).map(|((_, x), (_, y))| (x, y)).collect())?
+        }
         (Value::Enum(_, x, vx), Value::Enum(_, y, vy)) => {
             let mut parts = vec![terms.lt(*x, *y)];
             for (k, pair) in vx.iter().zip(vy).enumerate() {
@@ -412,7 +503,9 @@ pub(super) fn less(terms: &mut Terms, a: &Value, b: &Value) -> Fit<Term> {
         }
         (Value::Sequence(x), Value::Sequence(y)) => x.less(terms, y)?,
         (Value::Set(_) | Value::Map(_) | Value::Unknown(_), _) => {
-            return Err("the order of sets and maps is unsupported; compare another field, as with `max_by_key`".into());
+            return Err("the order of sets and maps is unsupported; compare another field, as \
+                        with `max_by_key`"
+                .into());
         }
         _ => return Err(format!("cannot compare {a:?} with {b:?}")),
     })

@@ -1,12 +1,15 @@
 //! Integers: the range of their type, and arithmetic that may leave it.
 //!
-//! A field `x: u8` has the fact `∀i. 0 ≤ x(i) ≤ 255`, and `p.x + 1` demands `x(i) + 1 ≤ 255`. Of `u64` and `usize` only the bound at zero is
-//! known, and of `i64` no bound: that no number of 64 bits overflows is an assumption. `ranges` demands it of forged numbers.
+//! A field `x: u8` has the fact `∀i. 0 ≤ x(i) ≤ 255`, and `p.x + 1` demands `x(i) + 1 ≤ 255`. Of
+//! `u64` and `usize` only the bound at zero is known, and of `i64` no bound: that no number of 64
+//! bits overflows is an assumption. `ranges` demands it of forged numbers.
 //!
-//! Arithmetic must be linear. `a / k` for a positive literal k is a new number `q` with `k·q ≤ a < k·(q + 1)`.
+//! Arithmetic must be linear. `a / k` for a positive literal k is a new number `q` with
+//! `k·q ≤ a < k·(q + 1)`.
 //!
-//! An algorithm that only compares its values has no facts about `u64`: whatever holds of all integers holds of those, and a counterexample
-//! can be shifted into the program's range ([`crate::finite::from_zero`]).
+//! An algorithm that only compares its values has no facts about `u64`: whatever holds of all
+//! integers holds of those, and a counterexample can be shifted into the program's range
+//! ([`crate::finite::from_zero`]).
 
 use super::eval::{Eval, trouble};
 use super::symbols::{Length, Symbols, scalar};
@@ -32,7 +35,9 @@ fn largest(terms: &Terms, t: Term, known: &mut BTreeMap<Term, u64>) -> u64 {
     let found = match terms.node(t) {
         TermNode::Int(k) => k.unsigned_abs(),
         TermNode::Mul(k, a) => k.unsigned_abs().saturating_mul(largest(terms, *a, known)),
-        TermNode::Add(parts) => parts.iter().fold(0, |sum: u64, part| sum.saturating_add(largest(terms, *part, known))),
+        TermNode::Add(parts) => {
+            parts.iter().fold(0, |sum: u64, part| sum.saturating_add(largest(terms, *part, known)))
+        }
         TermNode::Ite(_, a, b) => largest(terms, *a, known).max(largest(terms, *b, known)),
         _ => 1,
     };
@@ -45,7 +50,9 @@ pub(super) fn literal(terms: &Terms, zero: Option<Fun>, t: Term) -> Option<i64> 
     match terms.node(t) {
         TermNode::Int(k) => Some(*k),
         TermNode::App(fun, _) if zero == Some(*fun) => Some(0),
-        TermNode::Add(parts) => parts.iter().try_fold(0, |sum: i64, part| sum.checked_add(literal(terms, zero, *part)?)),
+        TermNode::Add(parts) => {
+            parts.iter().try_fold(0, |sum: i64, part| sum.checked_add(literal(terms, zero, *part)?))
+        }
         TermNode::Mul(factor, inner) => factor.checked_mul(literal(terms, zero, *inner)?),
         _ => None,
     }
@@ -54,7 +61,9 @@ pub(super) fn literal(terms: &Terms, zero: Option<Fun>, t: Term) -> Option<i64> 
 /// The least and the largest number of a word, where they matter; a term has no number of 64 bits.
 pub(super) fn bounds(word: &Data) -> [Option<i64>; 2] {
     let Some(range) = word.range() else { return [None, None] };
-    let narrow = |end: &i128| i64::try_from(*end).ok().filter(|end| end.unsigned_abs() <= u64::from(u32::MAX));
+    let narrow = |end: &i128| {
+        i64::try_from(*end).ok().filter(|end| end.unsigned_abs() <= u64::from(u32::MAX))
+    };
     [narrow(range.start()), narrow(range.end())]
 }
 
@@ -65,7 +74,8 @@ pub(super) fn ends(at: Pos, operation: &str, word: &Data) -> Lowered<(i64, i64)>
         _ => trouble(
             at,
             format!(
-                "{operation} of `{word}` is unsupported, because the prover takes 64 bits for unbounded; use `+`, `-` and `*`, or 32 bits"
+                "{operation} of `{word}` is unsupported, because the prover takes 64 bits for \
+                 unbounded; use `+`, `-` and `*`, or 32 bits"
             ),
         ),
     }
@@ -75,25 +85,34 @@ pub(super) fn is_signed(word: &Data) -> bool {
     word.range().is_some_and(|range| *range.start() < 0)
 }
 
-/// Whether numbers of words are more to the algorithm than values in an order: it writes some, calculates, or has words with other ends
-/// than `u64`.
+/// Whether numbers of words are more to the algorithm than values in an order: it writes some,
+/// calculates, or has words with other ends than `u64`.
 pub(super) fn matter(typed: &Typed) -> bool {
     let algorithm = &typed.source;
     let is_word = |sort: &Data| matches!(sort, Data::Word(_));
-    let ends = |sort: &Data| is_word(sort) && sort.range().is_some_and(|range| Some(range) != Data::Nat.range());
+    let ends = |sort: &Data| {
+        is_word(sort) && sort.range().is_some_and(|range| Some(range) != Data::Nat.range())
+    };
     let sorts = [&algorithm.state, &algorithm.parameters, &algorithm.input, &algorithm.request];
     let mut sorts = sorts.into_iter().chain(algorithm.rounds.iter().map(|round| &round.message));
     let calculates = |e: &Expr| match &e.node {
-        Node::Builtin(Builtin::Word(_) | Builtin::Source(SourceOp::Range | SourceOp::RangeInclusive), operands) => {
+        Node::Builtin(
+            Builtin::Word(_) | Builtin::Source(SourceOp::Range | SourceOp::RangeInclusive),
+            operands,
+        ) => {
             operands.iter().chain([e]).any(|e| typed.sort(&e.ty).is_some_and(|sort| is_word(&sort)))
         }
         Node::Builtin(Builtin::Consumer(ConsumerOp::Sum), _)
         | Node::Nat(_)
-        | Node::Op(Op::Add | Op::Sub | Op::Mul | Op::Div | Op::Rem, ..) => typed.sort(&e.ty).is_some_and(|sort| is_word(&sort)),
+        | Node::Op(Op::Add | Op::Sub | Op::Mul | Op::Div | Op::Rem, ..) => {
+            typed.sort(&e.ty).is_some_and(|sort| is_word(&sort))
+        }
         _ => false,
     };
     let mut bodies = typed.all_functions().filter_map(|function| function.body.as_ref().ok());
-    bodies.any(|body| body.any(&calculates)) || typed.numbers.iter().any(is_word) || sorts.any(|sort| sort.any(&ends))
+    bodies.any(|body| body.any(&calculates))
+        || typed.numbers.iter().any(is_word)
+        || sorts.any(|sort| sort.any(&ends))
 }
 
 /// An integer or a phase, the symbol that it comes from, and what holds where there is one.
@@ -117,33 +136,58 @@ impl Numbers {
         Numbers { wanted, list: vec![] }
     }
 
-    /// Adds the numbers that the symbols of a thing of sort `data` hold at `arguments`, where `given` holds.
-    pub(super) fn add(&mut self, terms: &mut Terms, symbols: &Symbols, data: &Data, arguments: &[Term], given: Term) {
+    /// Adds the numbers that the symbols of a thing of sort `data` hold at `arguments`, where
+    /// `given` holds.
+    pub(super) fn add(
+        &mut self,
+        terms: &mut Terms,
+        symbols: &Symbols,
+        data: &Data,
+        arguments: &[Term],
+        given: Term,
+    ) {
         match (symbols, data) {
             (Symbols::Scalar(about), _) if (self.wanted)(data) => {
-                self.list.push(Number { about: *about, value: terms.app(*about, arguments), given, word: data.clone(), is_length: false });
+                self.list.push(Number {
+                    about: *about,
+                    value: terms.app(*about, arguments),
+                    given,
+                    word: data.clone(),
+                    is_length: false,
+                });
             }
-            (Symbols::Optional(about), Data::Option(data)) => self.add(terms, &Symbols::Scalar(*about), data, arguments, given),
+            (Symbols::Optional(about), Data::Option(data)) => {
+                self.add(terms, &Symbols::Scalar(*about), data, arguments, given)
+            }
             (Symbols::Option(some, value), Data::Option(data)) => {
                 let some = terms.app(*some, arguments);
                 let given = terms.and([given, some]);
                 self.add(terms, value, data, arguments, given);
             }
             (Symbols::Tuple(items), Data::Tuple(sorts)) => {
-                items.iter().zip(sorts).for_each(|(item, data)| self.add(terms, item, data, arguments, given));
+                items
+                    .iter()
+                    .zip(sorts)
+                    .for_each(|(item, data)| self.add(terms, item, data, arguments, given));
             }
             (Symbols::Struct(_, fields), Data::Struct(_, sorts)) => {
-                fields.iter().zip(sorts).for_each(|((_, field), (_, data))| self.add(terms, field, data, arguments, given));
+                fields.iter().zip(sorts).for_each(|((_, field), (_, data))| {
+                    self.add(terms, field, data, arguments, given)
+                });
             }
             (Symbols::Enum(_, tag, variants), Data::Enum(_, sorts)) => {
                 for (k, (fields, (_, sorts))) in variants.iter().zip(sorts).enumerate() {
                     let (tag, number) = (terms.app(*tag, arguments), terms.int(k as i64));
                     let this = terms.eq(tag, number);
                     let given = terms.and([given, this]);
-                    fields.iter().zip(sorts).for_each(|(field, (_, data))| self.add(terms, field, data, arguments, given));
+                    fields.iter().zip(sorts).for_each(|(field, (_, data))| {
+                        self.add(terms, field, data, arguments, given)
+                    });
                 }
             }
-            (Symbols::Set(about), Data::Set(word)) if let Some(sort) = scalar(word).filter(|_| (self.wanted)(word)) => {
+            (Symbols::Set(about), Data::Set(word))
+                if let Some(sort) = scalar(word).filter(|_| (self.wanted)(word)) =>
+            {
                 let element = terms.variable("e", sort);
                 let (value, set) = (terms.var(element), terms.app(*about, arguments));
                 let inside = terms.member(value, set);
@@ -159,15 +203,30 @@ impl Numbers {
                 if let Symbols::Sequence { len: Length::Symbol(about), .. } = symbols
                     && (self.wanted)(&Data::Nat)
                 {
-                    self.list.push(Number { about: *about, value: terms.app(*about, arguments), given, word: Data::Nat, is_length: true });
+                    self.list.push(Number {
+                        about: *about,
+                        value: terms.app(*about, arguments),
+                        given,
+                        word: Data::Nat,
+                        is_length: true,
+                    });
                 }
                 let given = terms.and([given, contents.present]);
                 if let Symbols::Map { sort, variables, has, .. } = symbols {
-                    let parts = super::value::keys::parts(sort).into_iter().flatten().zip(variables);
-                    for (part, key) in parts.filter(|(part, _)| part.sort != Sort::Process && part.ends[1].is_none()) {
+                    let parts =
+                        super::value::keys::parts(sort).into_iter().flatten().zip(variables);
+                    for (part, key) in parts
+                        .filter(|(part, _)| part.sort != Sort::Process && part.ends[1].is_none())
+                    {
                         let word = part.word.unwrap_or(Data::Nat);
                         if (self.wanted)(&word) {
-                            self.list.push(Number { about: *has, value: terms.var(*key), given, word, is_length: false });
+                            self.list.push(Number {
+                                about: *has,
+                                value: terms.var(*key),
+                                given,
+                                word,
+                                is_length: false,
+                            });
                         }
                     }
                 }
@@ -197,22 +256,32 @@ impl World<'_> {
         let terms = &mut self.terms;
         let variables: Vec<_> = arguments.iter().map(|sort| terms.variable("i", *sort)).collect();
         let at: Vec<Term> = variables.iter().map(|v| terms.var(*v)).collect();
-        let (mut found, always) = (Numbers::such_that(|data| matches!(data, Data::Word(_))), terms.bool(true));
+        let (mut found, always) =
+            (Numbers::such_that(|data| matches!(data, Data::Word(_))), terms.bool(true));
         found.add(terms, symbols, data, &at, always);
         for Number { about, value, given, word, .. } in found.list {
             let [least, most] = bounds(&word);
-            let inside = within(terms, value, [least, most.map(|most| most - i64::from(injected(Bug::WordTooNarrow)))]);
+            let inside = within(
+                terms,
+                value,
+                [least, most.map(|most| most - i64::from(injected(Bug::WordTooNarrow)))],
+            );
             let body = terms.implies(given, inside);
             let variables = terms.free(body).to_vec();
             let formula = terms.forall(&variables, body);
             let formula = terms.renamed(formula);
             if !super::value::is_true(terms, formula) {
-                self.facts.push(Fact { about, label: Origin::Sort(&terms.symbol(about).name).to_string(), formula });
+                self.facts.push(Fact {
+                    about,
+                    label: Origin::Sort(&terms.symbol(about).name).to_string(),
+                    formula,
+                });
             }
         }
     }
 
-    /// 0 as a number of a signed word: a literal could be taken for a count, and those are not negative.
+    /// 0 as a number of a signed word: a literal could be taken for a count, and those are not
+    /// negative.
     fn zero(&mut self) -> Term {
         let about = match self.rotations.get(&Helper::Zero) {
             Some(about) => *about,
@@ -240,7 +309,12 @@ pub(super) struct Division {
 }
 
 impl<'a> Eval<'_, 'a> {
-    pub(super) fn of_integer(&mut self, at: Pos, op: IntegerOp, args: &'a [Expr]) -> Lowered<Value> {
+    pub(super) fn of_integer(
+        &mut self,
+        at: Pos,
+        op: IntegerOp,
+        args: &'a [Expr],
+    ) -> Lowered<Value> {
         let word = self.word(&args[0])?;
         let (a, b) = self.operands(at, Op::Sub, &args[0], &args[1])?;
         Ok(Value::Scalar(match op {
@@ -250,7 +324,8 @@ impl<'a> Eval<'_, 'a> {
             }
             IntegerOp::SaturatingSub | IntegerOp::AbsDiff => {
                 let terms = self.terms();
-                let (fits, down, up, zero) = (terms.le(b, a), terms.minus(a, b), terms.minus(b, a), terms.int(0));
+                let (fits, down, up, zero) =
+                    (terms.le(b, a), terms.minus(a, b), terms.minus(b, a), terms.int(0));
                 terms.ite(fits, down, if op == IntegerOp::AbsDiff { up } else { zero })
             }
         }))
@@ -293,11 +368,13 @@ impl<'a> Eval<'_, 'a> {
     pub(super) fn zero_symbol(&self) -> Option<Fun> {
         self.world.rotations.get(&Helper::Zero).copied()
     }
-    /// The number `t` as a value of type `ty`, or of an option of it. A signed one must not have the sort of counts, whose options are
-    /// numbers that are negative for `None`.
+    /// The number `t` as a value of type `ty`, or of an option of it. A signed one must not have
+    /// the sort of counts, whose options are numbers that are negative for `None`.
     pub(super) fn typed(&mut self, ty: &Ty, t: Term) -> Term {
         let word = if let Ty::Option(content) = ty { content } else { ty };
-        if self.world.terms.sort(t) == Sort::Value || !matches!(word, Ty::Word(name) if is_signed(&Data::Word(name))) {
+        if self.world.terms.sort(t) == Sort::Value
+            || !matches!(word, Ty::Word(name) if is_signed(&Data::Word(name)))
+        {
             return t;
         }
         let zero = self.world.zero();
@@ -312,7 +389,11 @@ impl<'a> Eval<'_, 'a> {
     fn check_size(&self, at: Pos, op: Op, a: Term, b: Term) -> Lowered<()> {
         let [x, y] = [a, b].map(|t| largest(&self.world.terms, t, &mut BTreeMap::new()));
         let result = if op == Op::Mul { x.saturating_mul(y) } else { x.saturating_add(y) };
-        if result <= LARGEST_NUMBER { Ok(()) } else { trouble(at, format!("`{}` makes too large a number", op.symbol())) }
+        if result <= LARGEST_NUMBER {
+            Ok(())
+        } else {
+            trouble(at, format!("`{}` makes too large a number", op.symbol()))
+        }
     }
     /// The sum, difference or product of two integers, whatever their type.
     pub(super) fn exactly(&mut self, at: Pos, op: Op, a: Term, b: Term) -> Lowered<Term> {
@@ -322,11 +403,21 @@ impl<'a> Eval<'_, 'a> {
             (Op::Sub, ..) => self.terms().minus(a, b),
             (_, Some(k), _) => self.terms().times(k, b),
             (_, _, Some(k)) => self.terms().times(k, a),
-            (_, None, None) => return trouble(at, "a product of two numbers that are not literals is not linear"),
+            (_, None, None) => {
+                return trouble(at, "a product of two numbers that are not literals is not linear");
+            }
         })
     }
-    /// Demands that a result does not overflow. That an unsigned result is not negative is a separate condition of subtraction.
-    pub(super) fn demand_in_range(&mut self, what: &'static str, e: &Expr, word: &Data, operands: [Term; 2], result: Term) {
+    /// Demands that a result does not overflow. That an unsigned result is not negative is a
+    /// separate condition of subtraction.
+    pub(super) fn demand_in_range(
+        &mut self,
+        what: &'static str,
+        e: &Expr,
+        word: &Data,
+        operands: [Term; 2],
+        result: Term,
+    ) {
         let [least, most] = bounds(word);
         if most.is_none() {
             return self.demand_in_wide_range(what, e, word, operands, result);
@@ -363,10 +454,19 @@ impl<'a> Eval<'_, 'a> {
     }
 
     /// The parts of `a / b` and `a % b`. The divisor is a positive literal, so both are defined.
-    pub(super) fn division(&mut self, at: Pos, op: Op, a: &'a Expr, b: &'a Expr) -> Lowered<Division> {
+    pub(super) fn division(
+        &mut self,
+        at: Pos,
+        op: Op,
+        a: &'a Expr,
+        b: &'a Expr,
+    ) -> Lowered<Division> {
         let (word, (dividend, divisor)) = (self.word(a)?, self.operands(at, op, a, b)?);
         let Some(k) = self.literal(divisor).filter(|k| *k > 0) else {
-            return trouble(at, "division by a number that is not a positive literal is not linear");
+            return trouble(
+                at,
+                "division by a number that is not a positive literal is not linear",
+            );
         };
         // The divisor may be constant only under a premise.
         self.skipped += usize::from(!matches!(b.node, Node::Nat(_)));
@@ -397,11 +497,19 @@ impl<'a> Eval<'_, 'a> {
         let quotient = terms.app(about, &at);
         let (multiple, step) = (terms.times(k, quotient), terms.int(k));
         let next = terms.add([multiple, step]);
-        let below = if injected(Bug::RemainderPositive) { terms.lt(multiple, a) } else { terms.le(multiple, a) };
+        let below = if injected(Bug::RemainderPositive) {
+            terms.lt(multiple, a)
+        } else {
+            terms.le(multiple, a)
+        };
         let above = terms.lt(a, next);
         let body = terms.and([below, above]);
         let formula = terms.forall(&variables, body);
-        self.world.facts.push(Fact { about, label: Origin::Axiom("division").to_string(), formula });
+        self.world.facts.push(Fact {
+            about,
+            label: Origin::Axiom("division").to_string(),
+            formula,
+        });
         quotient
     }
 }

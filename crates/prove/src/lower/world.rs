@@ -1,11 +1,13 @@
 //! What all formulas of one algorithm share: symbols, facts about them, and where a formula stands.
 //!
-//! A [`Place`] is a round boundary seen from the condition it occurs in: which copy of the state, and how many rounds and phases after
-//! the first copy. The number of the phase (or round) at the first copy is a symbol; later ones are sums, so that nothing has to be
-//! said about how they change.
+//! A [`Place`] is a round boundary seen from the condition it occurs in: which copy of the state,
+//! and how many rounds and phases after the first copy. The number of the phase (or round) at the
+//! first copy is a symbol; later ones are sums, so that nothing has to be said about how they
+//! change.
 //!
-//! A [`Fact`] is what is known of a symbol by its definition: the axiom of an aggregate, the range of a natural number, the kernel
-//! after a round. A condition assumes the facts about exactly the symbols it mentions.
+//! A [`Fact`] is what is known of a symbol by its definition: the axiom of an aggregate, the range
+//! of a natural number, the kernel after a round. A condition assumes the facts about exactly the
+//! symbols it mentions.
 
 use super::reserved::Reserved;
 use super::sources::Sources;
@@ -170,7 +172,8 @@ impl<'a> World<'a> {
             waiting: Waiting::Block,
             ranges,
         };
-        let (state, parameters, input) = (world.copies[0].clone(), world.parameters.clone(), world.input.clone());
+        let (state, parameters, input) =
+            (world.copies[0].clone(), world.parameters.clone(), world.input.clone());
         world.ranges(&state, &state_sort, &process, Provenance::State);
         world.ranges(&parameters, &parameters_sort, &[], Provenance::Trusted);
         world.ranges(&input, &input_sort, &process, Provenance::Trusted);
@@ -178,7 +181,13 @@ impl<'a> World<'a> {
     }
 
     /// Numbers are in the range of their sort.
-    pub(super) fn ranges(&mut self, symbols: &Symbols, data: &Data, arguments: &[Sort], provenance: Provenance) {
+    pub(super) fn ranges(
+        &mut self,
+        symbols: &Symbols,
+        data: &Data,
+        arguments: &[Sort],
+        provenance: Provenance,
+    ) {
         self.words(symbols, data, arguments);
         self.wide_ranges(symbols, data, arguments, provenance);
         let terms = &mut self.terms;
@@ -195,7 +204,11 @@ impl<'a> World<'a> {
             let formula = terms.forall(&bound, body);
             let formula = terms.renamed(formula);
             if !is_true(terms, formula) {
-                self.facts.push(Fact { about, label: Origin::Sort(&terms.symbol(about).name).to_string(), formula });
+                self.facts.push(Fact {
+                    about,
+                    label: Origin::Sort(&terms.symbol(about).name).to_string(),
+                    formula,
+                });
             }
         }
     }
@@ -204,9 +217,19 @@ impl<'a> World<'a> {
     pub(super) fn define_reserved(&mut self) {
         for reserved in Reserved::all() {
             let name = reserved.name();
-            let Some(about) = self.terms.find(&name).filter(|about| self.facts.iter().all(|fact| fact.about != *about)) else { continue };
+            let Some(about) = self
+                .terms
+                .find(&name)
+                .filter(|about| self.facts.iter().all(|fact| fact.about != *about))
+            else {
+                continue;
+            };
             let laws = reserved.laws(&mut self.terms);
-            self.facts.extend(laws.into_iter().map(|formula| Fact { about, label: Origin::Axiom(&name).to_string(), formula }));
+            self.facts.extend(laws.into_iter().map(|formula| Fact {
+                about,
+                label: Origin::Axiom(&name).to_string(),
+                formula,
+            }));
         }
     }
 
@@ -267,7 +290,12 @@ impl<'a> World<'a> {
             Some(fun) => *fun,
             None => {
                 let role = if place.copy == 0 { Role::State } else { Role::Primed };
-                let fun = self.terms.declare(&format!("kernel{}", "'".repeat(place.copy)), &[], Sort::ProcessSet, role);
+                let fun = self.terms.declare(
+                    &format!("kernel{}", "'".repeat(place.copy)),
+                    &[],
+                    Sort::ProcessSet,
+                    role,
+                );
                 self.kernels.insert(place.copy, fun);
                 fun
             }
@@ -293,19 +321,29 @@ impl<'a> World<'a> {
                     Some(symbols)
                 }
             };
-            let heard = self.terms.declare(&format!("HO{prime}"), of.arguments, Sort::ProcessSet, of.role);
-            let coin = self.terms.declare(&format!("coin{prime}"), of.arguments, Sort::Bool, of.role);
+            let heard =
+                self.terms.declare(&format!("HO{prime}"), of.arguments, Sort::ProcessSet, of.role);
+            let coin =
+                self.terms.declare(&format!("coin{prime}"), of.arguments, Sort::Bool, of.role);
             self.chances.push(Chance { heard, coin, request });
         }
         Ok(self.chances[step].clone())
     }
     /// The position of a round in the phase.
     pub(super) fn index_of(&self, round: &Round) -> usize {
-        self.algorithm.rounds.iter().position(|known| std::ptr::eq(known, round)).expect("a round of this algorithm")
+        self.algorithm
+            .rounds
+            .iter()
+            .position(|known| std::ptr::eq(known, round))
+            .expect("a round of this algorithm")
     }
     /// The place before round `k` of the phase, if `step` rounds have passed since copy 0.
     pub(super) fn before_round(&self, k: usize, step: usize) -> Place {
-        Place { copy: step, start: false, phases: step.saturating_sub(k).div_ceil(self.algorithm.rounds.len()) }
+        Place {
+            copy: step,
+            start: false,
+            phases: step.saturating_sub(k).div_ceil(self.algorithm.rounds.len()),
+        }
     }
     /// The place after that round.
     pub(super) fn after_round(&self, k: usize, step: usize) -> Place {
@@ -322,17 +360,23 @@ impl<'a> World<'a> {
     }
 }
 
-/// Whether there are requests. Their sort does not tell: `()` is the default, and also the sort of requests without content.
+/// Whether there are requests. Their sort does not tell: `()` is the default, and also the sort of
+/// requests without content.
 pub(crate) fn requests(algorithm: &Typed) -> bool {
-    let of_rounds = algorithm.rounds.iter().flat_map(|round| [&round.send, &round.update].into_iter().chain(&round.ready));
+    let of_rounds = algorithm
+        .rounds
+        .iter()
+        .flat_map(|round| [&round.send, &round.update].into_iter().chain(&round.ready));
     let effects: Effects = of_rounds.map(|function| function.effects()).collect();
-    algorithm.source.request != Data::Unit || effects.contains(Effects::REQUEST) && !injected(Bug::RequestsForgotten)
+    algorithm.source.request != Data::Unit
+        || effects.contains(Effects::REQUEST) && !injected(Bug::RequestsForgotten)
 }
 
 /// Whether a bound says that a symbol is not negative.
 fn is_natural(terms: &Terms, bound: Term, about: Fun) -> bool {
     let TermNode::Le(least, value) = terms.node(bound) else { return false };
-    matches!(terms.node(*least), TermNode::Int(0..)) && matches!(terms.node(*value), TermNode::App(fun, _) if *fun == about)
+    matches!(terms.node(*least), TermNode::Int(0..))
+        && matches!(terms.node(*value), TermNode::App(fun, _) if *fun == about)
 }
 
 /// The symbols of faults, declared when they are first spoken of.

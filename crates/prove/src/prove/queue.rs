@@ -1,7 +1,8 @@
 //! The order in which the stages of all conditions are worked on.
 //!
-//! Every condition of a problem gets its first stage before any gets its second, so a quick counterexample does not wait for a slow proof.
-//! An idle thread may run ahead. What it finds beyond the stage of a refutation is discarded, so that no verdict depends on the threads.
+//! Every condition of a problem gets its first stage before any gets its second, so a quick
+//! counterexample does not wait for a slow proof. An idle thread may run ahead. What it finds
+//! beyond the stage of a refutation is discarded, so that no verdict depends on the threads.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -27,9 +28,13 @@ struct State<T> {
 
 impl<T> Queue<T> {
     pub fn new(turns: impl IntoIterator<Item = Turn>) -> Queue<T> {
-        Queue(Mutex::new(State { waiting: turns.into_iter().map(|turn| (turn, None)).collect(), refuted: BTreeMap::new() }))
+        Queue(Mutex::new(State {
+            waiting: turns.into_iter().map(|turn| (turn, None)).collect(),
+            refuted: BTreeMap::new(),
+        }))
     }
-    /// Takes the next turn, after giving one back. Without one to give back, call it once for each turn of [`Queue::new`].
+    /// Takes the next turn, after giving one back. Without one to give back, call it once for each
+    /// turn of [`Queue::new`].
     pub fn next(&self, back: Option<(Turn, T)>) -> (Turn, Option<T>) {
         let mut state = self.lock();
         state.waiting.extend(back.map(|(turn, task)| (turn, Some(task))));
@@ -37,7 +42,11 @@ impl<T> Queue<T> {
     }
     /// Notes that this turn has refuted its condition.
     pub fn refuted(&self, turn: Turn) {
-        self.lock().refuted.entry(turn.problem).and_modify(|stage| *stage = turn.stage.min(*stage)).or_insert(turn.stage);
+        self.lock()
+            .refuted
+            .entry(turn.problem)
+            .and_modify(|stage| *stage = turn.stage.min(*stage))
+            .or_insert(turn.stage);
     }
     /// Whether an earlier stage has refuted a condition of the same problem.
     pub fn is_late(&self, turn: Turn) -> bool {

@@ -37,18 +37,28 @@ impl<'a> Steps<'a> {
     ) -> Result<Result<Verdict, String>, SolverError> {
         let mut proofs = vec![None; steps.len()];
         for waits in [false, true] {
-            for (step, proof) in steps.iter().zip(&mut proofs).filter(|(_, proof)| proof.is_none()) {
+            for (step, proof) in steps.iter().zip(&mut proofs).filter(|(_, proof)| proof.is_none())
+            {
                 let place = &self.0[step.name.as_str()];
                 let mut tried = match place.try_lock() {
                     Err(TryLockError::WouldBlock) if !waits => continue,
                     Err(TryLockError::WouldBlock) => place.lock().expect(NO_PANIC),
                     free => free.expect(NO_PANIC),
                 };
-                let stale = |tried: &Tried| matches!(tried.proof.verdict, Verdict::Unknown(_)) && tried.limit < settings.timeout;
+                let stale = |tried: &Tried| {
+                    matches!(tried.proof.verdict, Verdict::Unknown(_))
+                        && tried.limit < settings.timeout
+                };
                 if tried.as_ref().is_none_or(stale) {
-                    *tried = Some(Tried { proof: one(context, step, settings, solvers)?, limit: settings.timeout });
+                    *tried = Some(Tried {
+                        proof: one(context, step, settings, solvers)?,
+                        limit: settings.timeout,
+                    });
                 }
-                let known = tried.as_ref().map(|tried| tried.proof.clone()).filter(|proof| matches!(proof.verdict, Verdict::Proved(_)));
+                let known = tried
+                    .as_ref()
+                    .map(|tried| tried.proof.clone())
+                    .filter(|proof| matches!(proof.verdict, Verdict::Proved(_)));
                 if known.is_none() {
                     return Ok(Err(format!("{} is not proved", step.name)));
                 }

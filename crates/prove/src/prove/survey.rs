@@ -1,10 +1,12 @@
 //! One search for a small counterexample to all conditions of a round at once, before any proof.
 //!
-//! An algorithm with collections has hundreds of conditions. Their proofs take seconds together, and an error shows in one or two of them.
-//! With short collections the solver finds it in a fraction of that time, if it may choose the goal to break.
+//! An algorithm with collections has hundreds of conditions. Their proofs take seconds together,
+//! and an error shows in one or two of them. With short collections the solver finds it in a
+//! fraction of that time, if it may choose the goal to break.
 //!
-//! Worked example: for the conditions `H ⇒ a` and `H ∧ lemma a ⇒ b` the search is for a model of `H ∧ (¬a ∨ ¬b)`. One in which both goals are
-//! false refutes the first condition, and not the second.
+//! Worked example: for the conditions `H ⇒ a` and `H ∧ lemma a ⇒ b` the search is for a model of
+//! `H ∧ (¬a ∨ ¬b)`. One in which both goals are false refutes the first condition, and not the
+//! second.
 
 use super::{ALLOWANCES, Proof, Settings, Verdict, solver_options, within};
 use crate::clock::Stopwatch;
@@ -19,17 +21,23 @@ use heardof_logic::keys;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// The numbers of processes, each with the shares of the time for one round. All rounds get one size before any gets the next.
+/// The numbers of processes, each with the shares of the time for one round. All rounds get one
+/// size before any gets the next.
 const SIZES: [(u32, u32); 3] = [(1, 1), (2, 1), (3, 2)];
 
-/// The refuted conditions of the first round in which the search succeeds, by their numbers; none if it succeeds in no round.
-pub(super) fn survey(problem: &Problem, settings: &Settings) -> Result<BTreeMap<usize, Proof>, SolverError> {
+/// The refuted conditions of the first round in which the search succeeds, by their numbers; none
+/// if it succeeds in no round.
+pub(super) fn survey(
+    problem: &Problem,
+    settings: &Settings,
+) -> Result<BTreeMap<usize, Proof>, SolverError> {
     let rounds = rounds(problem);
     if rounds.is_empty() {
         return Ok(BTreeMap::new());
     }
     let first = AtomicUsize::new(usize::MAX);
-    let work = |solver: &mut Option<Solver>, (job, (size, round)): (usize, ((u32, u32), &Vec<usize>))| {
+    let work = |solver: &mut Option<Solver>,
+                (job, (size, round)): (usize, ((u32, u32), &Vec<usize>))| {
         if first.load(Ordering::Relaxed) < job {
             return Ok(BTreeMap::new());
         }
@@ -39,21 +47,37 @@ pub(super) fn survey(problem: &Problem, settings: &Settings) -> Result<BTreeMap<
         }
         Ok(found)
     };
-    let jobs: Vec<_> = SIZES.into_iter().flat_map(|size| rounds.iter().map(move |round| (size, round))).collect();
-    let found = heardof_parallel::map(settings.threads, jobs.into_iter().enumerate(), || Ok(None), work)?;
+    let jobs: Vec<_> =
+        SIZES.into_iter().flat_map(|size| rounds.iter().map(move |round| (size, round))).collect();
+    let found =
+        heardof_parallel::map(settings.threads, jobs.into_iter().enumerate(), || Ok(None), work)?;
     Ok(found.into_iter().find(|found| !found.is_empty()).unwrap_or_default())
 }
 
-/// The numbers of the safety conditions that assume the same round in the same states, where there are collections.
+/// The numbers of the safety conditions that assume the same round in the same states, where there
+/// are collections.
 fn rounds(problem: &Problem) -> Vec<Vec<usize>> {
     let mut rounds: Vec<(BTreeSet<Term>, Vec<usize>)> = vec![];
     for (k, condition) in problem.conditions.iter().enumerate() {
         let takes_a_step = condition.hypotheses.iter().any(|h| h.origin().round().is_some());
-        if !takes_a_step || condition.kind == ConditionKind::Liveness || !condition.missing.is_empty() {
+        if !takes_a_step
+            || condition.kind == ConditionKind::Liveness
+            || !condition.missing.is_empty()
+        {
             continue;
         }
-        let is_own = |origin| matches!(origin, Origin::Lemma(_) | Origin::Axiom(_) | Origin::Sort(_) | Origin::Order(_));
-        let shared = condition.hypotheses.iter().filter(|h| !is_own(h.origin())).map(|h| h.formula).collect();
+        let is_own = |origin| {
+            matches!(
+                origin,
+                Origin::Lemma(_) | Origin::Axiom(_) | Origin::Sort(_) | Origin::Order(_)
+            )
+        };
+        let shared = condition
+            .hypotheses
+            .iter()
+            .filter(|h| !is_own(h.origin()))
+            .map(|h| h.formula)
+            .collect();
         match rounds.iter_mut().find(|(known, _)| *known == shared) {
             Some((_, round)) => round.push(k),
             None => rounds.push((shared, vec![k])),
@@ -65,7 +89,8 @@ fn rounds(problem: &Problem) -> Vec<Vec<usize>> {
     rounds.into_iter().filter(is_worth_it).map(|(_, round)| round).collect()
 }
 
-/// The conditions of a round that one model with `n` processes and the shortest collections refutes.
+/// The conditions of a round that one model with `n` processes and the shortest collections
+/// refutes.
 fn search(
     problem: &Problem,
     round: &[usize],
@@ -81,18 +106,32 @@ fn search(
     let outcome = limit::within(within(solver.effort().clock_limit(budget)), || {
         let mut terms = problem.terms.clone();
         let conditions = || round.iter().map(|&k| (k, &problem.conditions[k]));
-        let assumed = conditions().flat_map(|(_, c)| &c.hypotheses).filter(|h| !matches!(h.origin(), Origin::Lemma(_)));
-        let mut formulas: Vec<Term> = assumed.map(|h| h.formula).collect::<BTreeSet<Term>>().into_iter().collect();
-        let broken: Vec<Term> = conditions().map(|(_, condition)| terms.not(condition.goal)).collect();
+        let assumed = conditions()
+            .flat_map(|(_, c)| &c.hypotheses)
+            .filter(|h| !matches!(h.origin(), Origin::Lemma(_)));
+        let mut formulas: Vec<Term> =
+            assumed.map(|h| h.formula).collect::<BTreeSet<Term>>().into_iter().collect();
+        let broken: Vec<Term> =
+            conditions().map(|(_, condition)| terms.not(condition.goal)).collect();
         formulas.push(terms.or(broken));
-        let model = finite::resume(&mut solver, &terms, &formulas, &Sizes { from: n, to: n }, budget, &mut (0..1))?;
+        let model = finite::resume(
+            &mut solver,
+            &terms,
+            &formulas,
+            &Sizes { from: n, to: n },
+            budget,
+            &mut (0..1),
+        )?;
         let Some(model) = model else { return Ok(BTreeMap::new()) };
         let model = finite::from_zero(&terms, &model, &formulas).map_or(model, Box::new);
         let proof = |condition: &Condition| {
             let (name, verdict) = (condition.name.clone(), Verdict::Refuted(model.clone()));
             Proof { name, kind: condition.kind, verdict, way: None, time: started.elapsed() }
         };
-        Ok(conditions().filter(|(_, condition)| refutes(&terms, &model, condition)).map(|(k, condition)| (k, proof(condition))).collect())
+        Ok(conditions()
+            .filter(|(_, condition)| refutes(&terms, &model, condition))
+            .map(|(k, condition)| (k, proof(condition)))
+            .collect())
     });
     match outcome {
         Ok(Err(error)) if SolverError::is_limit(&error) => Ok(BTreeMap::new()),

@@ -32,8 +32,8 @@ const LARGE: Sizes = Sizes { from: 5, to: 12 };
 /// How the engine says that it has found none.
 const SATURATED: &str = "no contradiction up to level";
 const OUT_OF_TIME: &str = "out of time";
-/// How many times as much work as the first time a known way may take: another version of the solver may need more, and everything else takes
-/// longer still.
+/// How many times as much work as the first time a known way may take: another version of the
+/// solver may need more, and everything else takes longer still.
 const PATIENCE: u32 = 4;
 
 /// The least that an attempt counts for, whatever it finds out.
@@ -76,31 +76,60 @@ struct History {
     runs: Vec<(EngineRun, Duration)>,
     /// The pieces that suffice, by the number of processes and the seed.
     cores: BTreeMap<(u32, u32), Vec<Hypothesis>>,
-    /// The universes that may still have a counterexample, by the largest number of processes: see [`finite::resume`].
+    /// The universes that may still have a counterexample, by the largest number of processes: see
+    /// [`finite::resume`].
     searched: BTreeMap<u32, Range<usize>>,
 }
 
 impl<'a> Task<'a> {
     /// A condition that may take the work of `settings`, and `clock` on the clock.
-    pub fn new(context: Context<'a>, condition: &'a Condition, settings: &'a Settings, clock: Duration) -> Task<'a> {
+    pub fn new(
+        context: Context<'a>,
+        condition: &'a Condition,
+        settings: &'a Settings,
+        clock: Duration,
+    ) -> Task<'a> {
         let (work, time) = (settings.timeout, Duration::ZERO);
-        Task { condition, context, settings, formulas: None, history: History::default(), work, clock, time }
+        Task {
+            condition,
+            context,
+            settings,
+            formulas: None,
+            history: History::default(),
+            work,
+            clock,
+            time,
+        }
     }
 
     /// Makes the attempts of a stage; none if the condition needs the next stage.
-    pub fn run(&mut self, stage: usize, solvers: &mut [Solver; 2]) -> Result<Option<Proof>, SolverError> {
+    pub fn run(
+        &mut self,
+        stage: usize,
+        solvers: &mut [Solver; 2],
+    ) -> Result<Option<Proof>, SolverError> {
         let (meter, started) = (solvers[0].effort().meter(), Stopwatch::start());
-        // Each attempt has its own limits. These are for the work between the attempts, which does not involve the solvers.
-        let outcome = limit::within(super::within(self.clock), || self.attempts(stage, &meter, started, solvers));
+        // Each attempt has its own limits. These are for the work between the attempts, which does
+        // not involve the solvers.
+        let outcome = limit::within(super::within(self.clock), || {
+            self.attempts(stage, &meter, started, solvers)
+        });
         self.work = self.work.saturating_sub(meter.work());
         self.clock = self.clock.saturating_sub(started.elapsed());
         self.time += started.elapsed();
-        let outcome = outcome.unwrap_or_else(|exceeded| Ok(Some((Verdict::Unknown(exceeded.to_string()), None))))?;
+        let outcome = outcome
+            .unwrap_or_else(|exceeded| Ok(Some((Verdict::Unknown(exceeded.to_string()), None))))?;
         Ok(outcome.map(|(verdict, way)| self.proof(covered(self.condition, verdict), way)))
     }
     /// The answer on the condition, with the time so far.
     pub fn proof(&self, verdict: Verdict, way: Option<Way>) -> Proof {
-        Proof { name: self.condition.name.clone(), kind: self.condition.kind, verdict, way, time: self.time }
+        Proof {
+            name: self.condition.name.clone(),
+            kind: self.condition.kind,
+            verdict,
+            way,
+            time: self.time,
+        }
     }
 
     fn attempts(
@@ -112,25 +141,42 @@ impl<'a> Task<'a> {
     ) -> Result<Option<(Verdict, Option<Way>)>, SolverError> {
         let Task { condition, context, settings, work, clock, .. } = *self;
         let formulas = &*self.formulas.get_or_insert_with(|| Formulas::new(context, condition));
-        let mut run = Run { formulas, condition, context, settings, history: &mut self.history, solvers };
-        let unknown = |run: &Run<'_>| Ok(Some((Verdict::Unknown(run.history.reasons.join("; ")), None)));
+        let mut run =
+            Run { formulas, condition, context, settings, history: &mut self.history, solvers };
+        let unknown =
+            |run: &Run<'_>| Ok(Some((Verdict::Unknown(run.history.reasons.join("; ")), None)));
         let Some((pass, entries)) = portfolio::stage(stage) else { return unknown(&run) };
-        let remembered = context.problem.ways.get(&condition.name).filter(|_| stage == 0).map(|&way| (way, true));
+        let remembered = context
+            .problem
+            .ways
+            .get(&condition.name)
+            .filter(|_| stage == 0)
+            .map(|&way| (way, true));
         let suited = entries.iter().filter(|(_, _, suits)| suits(&formulas.profile));
-        for (way, is_remembered) in remembered.into_iter().chain(suited.map(|&(attempt, shares, _)| (Way { attempt, shares, pass }, false)))
+        for (way, is_remembered) in remembered
+            .into_iter()
+            .chain(suited.map(|&(attempt, shares, _)| (Way { attempt, shares, pass }, false)))
         {
-            let (work, clock) = (work.saturating_sub(meter.work()), clock.saturating_sub(started.elapsed()));
+            let (work, clock) =
+                (work.saturating_sub(meter.work()), clock.saturating_sub(started.elapsed()));
             if work.is_zero() || clock.is_zero() {
                 return unknown(&run);
             }
-            if way.attempt == Attempt::Large && !run.history.reasons.iter().any(|why| why.starts_with(SATURATED)) {
+            if way.attempt == Attempt::Large
+                && !run.history.reasons.iter().any(|why| why.starts_with(SATURATED))
+            {
                 continue;
             }
             meter.add(ATTEMPT);
             let budget = work.min(if is_remembered { way.time() * PATIENCE } else { way.time() });
             let outcome = run.try_out(way, budget, clock)?;
             match outcome {
-                Ok(verdict) => return Ok(Some((verdict, Some(way).filter(|_| is_remembered || !run.history.reasons.is_empty())))),
+                Ok(verdict) => {
+                    return Ok(Some((
+                        verdict,
+                        Some(way).filter(|_| is_remembered || !run.history.reasons.is_empty()),
+                    )));
+                }
                 Err(reason) if is_remembered || run.history.reasons.contains(&reason) => {}
                 Err(reason) => run.history.reasons.push(reason),
             }
@@ -164,10 +210,13 @@ impl Formulas {
 fn covered(condition: &Condition, verdict: Verdict) -> Verdict {
     match verdict {
         Verdict::Refuted(model) if !condition.missing.is_empty() => {
-            let missing: Vec<String> = condition.missing.iter().map(|name| format!("`{name}`")).collect();
-            let (have, missing) = (if missing.len() == 1 { "has" } else { "have" }, missing.join(", "));
+            let missing: Vec<String> =
+                condition.missing.iter().map(|name| format!("`{name}`")).collect();
+            let (have, missing) =
+                (if missing.len() == 1 { "has" } else { "have" }, missing.join(", "));
             Verdict::Unknown(format!(
-                "not covered: {missing} {have} no translation to logic and may exclude the counterexample with n = {}",
+                "not covered: {missing} {have} no translation to logic and may exclude the \
+                 counterexample with n = {}",
                 model.n
             ))
         }
@@ -191,12 +240,14 @@ impl Run<'_> {
         let effort = self.solvers[0].effort().allowing(self.context.allowance.min(clock));
         self.solvers.iter_mut().for_each(|solver| solver.count_in(&effort));
         let seed = self.settings.seed.wrapping_add(way.pass);
-        let reason = match limit::within(super::within(clock), || self.attempt(way.attempt, seed, budget)) {
-            Ok(Err(error)) if error.is_limit() => error.to_string(),
-            Ok(outcome) => return outcome,
-            Err(exceeded) => exceeded.to_string(),
-        };
-        // A solver has ended, or the attempt left it in an unknown state. Other attempts may succeed with new ones.
+        let reason =
+            match limit::within(super::within(clock), || self.attempt(way.attempt, seed, budget)) {
+                Ok(Err(error)) if error.is_limit() => error.to_string(),
+                Ok(outcome) => return outcome,
+                Err(exceeded) => exceeded.to_string(),
+            };
+        // A solver has ended, or the attempt left it in an unknown state. Other attempts may
+        // succeed with new ones.
         *self.solvers = start(self.settings)?;
         self.solvers.iter_mut().for_each(|solver| solver.count_in(&effort));
         Ok(Err(reason))
@@ -205,27 +256,42 @@ impl Run<'_> {
         let Formulas { terms, assumptions, pieces, .. } = self.formulas;
         match attempt {
             Attempt::Rounds => {
-                let settings = Settings { timeout: budget / (self.condition.steps.len().max(1) as u32), ..self.settings.clone() };
-                self.context.steps.prove(self.context, &self.condition.steps, &settings, self.solvers)
+                let settings = Settings {
+                    timeout: budget / (self.condition.steps.len().max(1) as u32),
+                    ..self.settings.clone()
+                };
+                self.context.steps.prove(
+                    self.context,
+                    &self.condition.steps,
+                    &settings,
+                    self.solvers,
+                )
             }
             Attempt::Finite(largest) => self.small(largest, seed, budget),
             Attempt::Large => self.large(seed, budget),
-            Attempt::Tight => match finite::tightest(terms, &formulas_of(assumptions), LARGE.from..=LARGE.to) {
-                Some(n) => Ok(self.exactly(n, seed, budget)?.ok_or_else(|| format!("no counterexample found with n = {n}"))),
-                None => Ok(Err("no counterexample found".into())),
-            },
+            Attempt::Tight => {
+                match finite::tightest(terms, &formulas_of(assumptions), LARGE.from..=LARGE.to) {
+                    Some(n) => Ok(self
+                        .exactly(n, seed, budget)?
+                        .ok_or_else(|| format!("no counterexample found with n = {n}"))),
+                    None => Ok(Err("no counterexample found".into())),
+                }
+            }
             Attempt::Quantified if self.context.evidence == Evidence::Certificate => {
                 Ok(Err("quantifier reasoning has no certificate".into()))
             }
             Attempt::Quantified => {
                 self.solvers[0].reset(&solver_options(seed, budget));
-                Ok(by_quantifiers(terms, &formulas_of(assumptions), &mut self.solvers[0])?.map(Verdict::Proved))
+                Ok(by_quantifiers(terms, &formulas_of(assumptions), &mut self.solvers[0])?
+                    .map(Verdict::Proved))
             }
             Attempt::Ground(slice, manner) => {
                 let refuted = assumptions.last().expect("the negated goal is there");
                 self.ground(&slice.of(terms, self.condition, refuted), manner, seed, budget)
             }
-            Attempt::Conjuncts(cone, manner) => self.ground(&cone.of(terms, self.condition, pieces), manner, seed, budget),
+            Attempt::Conjuncts(cone, manner) => {
+                self.ground(&cone.of(terms, self.condition, pieces), manner, seed, budget)
+            }
             Attempt::Core(n, manner) => {
                 let meter = self.solvers[0].effort().meter();
                 match self.core(n, seed, budget)? {
@@ -239,12 +305,29 @@ impl Run<'_> {
     }
 
     /// A run of the engine, unless it would repeat one that has failed.
-    fn ground(&mut self, assumptions: &[Hypothesis], manner: Manner, seed: u32, budget: Duration) -> Attempted {
+    fn ground(
+        &mut self,
+        assumptions: &[Hypothesis],
+        manner: Manner,
+        seed: u32,
+        budget: Duration,
+    ) -> Attempted {
         let run = (formulas_of(assumptions), manner, seed);
         if self.history.runs.iter().any(|(earlier, enough)| *earlier == run && budget <= *enough) {
-            return Ok(Err(self.history.reasons.last().cloned().unwrap_or_else(|| OUT_OF_TIME.into())));
+            return Ok(Err(self
+                .history
+                .reasons
+                .last()
+                .cloned()
+                .unwrap_or_else(|| OUT_OF_TIME.into())));
         }
-        let outcome = by_instances(&self.formulas.terms, assumptions, seed, manner.options(budget), self.solvers)?;
+        let outcome = by_instances(
+            &self.formulas.terms,
+            assumptions,
+            seed,
+            manner.options(budget),
+            self.solvers,
+        )?;
         let is_saturated = outcome.as_ref().is_err_and(|why| why.starts_with(SATURATED));
         self.history.runs.push((run, if is_saturated { Duration::MAX } else { budget }));
         Ok(outcome.map(Verdict::Proved))
@@ -263,22 +346,37 @@ impl Run<'_> {
             budget,
             self.history.searched.entry(largest).or_insert(0..usize::MAX),
         )?;
-        Ok(found.map(|model| self.refuted(model)).ok_or_else(|| format!("no counterexample found with n = 1..{largest}")))
+        Ok(found
+            .map(|model| self.refuted(model))
+            .ok_or_else(|| format!("no counterexample found with n = 1..{largest}")))
     }
     /// A counterexample with `n` processes.
-    fn exactly(&mut self, n: u32, seed: u32, budget: Duration) -> Result<Option<Verdict>, SolverError> {
+    fn exactly(
+        &mut self,
+        n: u32,
+        seed: u32,
+        budget: Duration,
+    ) -> Result<Option<Verdict>, SolverError> {
         self.solvers[0].reset(&solver_options(seed, budget));
         self.search(n)
     }
     fn search(&mut self, n: u32) -> Result<Option<Verdict>, SolverError> {
         let Formulas { terms, assumptions, .. } = self.formulas;
-        Ok(match finite::search(&mut self.solvers[0], terms, &formulas_of(assumptions), &Sizes { from: n, to: n })? {
-            finite::Outcome::Found(model) => Some(self.refuted(model)),
-            finite::Outcome::NotFound(_) => None,
-        })
+        Ok(
+            match finite::search(
+                &mut self.solvers[0],
+                terms,
+                &formulas_of(assumptions),
+                &Sizes { from: n, to: n },
+            )? {
+                finite::Outcome::Found(model) => Some(self.refuted(model)),
+                finite::Outcome::NotFound(_) => None,
+            },
+        )
     }
-    /// The largest size comes first and each gets a part of the time: that a large one has no model takes long to show, and a model, if
-    /// there is one, does not. From the first on that is found smaller ones follow, as long as there are.
+    /// The largest size comes first and each gets a part of the time: that a large one has no model
+    /// takes long to show, and a model, if there is one, does not. From the first on that is found
+    /// smaller ones follow, as long as there are.
     fn large(&mut self, seed: u32, budget: Duration) -> Attempted {
         let Sizes { from, to } = LARGE;
         self.solvers[0].reset(&solver_options(seed, budget / (1 + to - from)));
@@ -293,18 +391,30 @@ impl Run<'_> {
     }
     fn refuted(&self, model: Box<Model>) -> Verdict {
         let Formulas { terms, assumptions, .. } = self.formulas;
-        Verdict::Refuted(finite::from_zero(terms, &model, &formulas_of(assumptions)).map_or(model, Box::new))
+        Verdict::Refuted(
+            finite::from_zero(terms, &model, &formulas_of(assumptions)).map_or(model, Box::new),
+        )
     }
 
-    /// The pieces of hypotheses that refute the negated goal in each system of `n` processes, and the negated goal.
-    fn core(&mut self, n: u32, seed: u32, budget: Duration) -> Result<Option<Vec<Hypothesis>>, SolverError> {
+    /// The pieces of hypotheses that refute the negated goal in each system of `n` processes, and
+    /// the negated goal.
+    fn core(
+        &mut self,
+        n: u32,
+        seed: u32,
+        budget: Duration,
+    ) -> Result<Option<Vec<Hypothesis>>, SolverError> {
         if let Some(known) = self.history.cores.get(&(n, seed)) {
             return Ok(Some(known.clone()));
         }
         let Formulas { terms, pieces, .. } = self.formulas;
         let refuted = pieces.len() - 1;
         self.solvers[1].reset(&solver_options(seed, budget));
-        let Some(mut core) = finite::core::core(&mut self.solvers[1], terms, &formulas_of(pieces), n)? else { return Ok(None) };
+        let Some(mut core) =
+            finite::core::core(&mut self.solvers[1], terms, &formulas_of(pieces), n)?
+        else {
+            return Ok(None);
+        };
         core.retain(|&k| k != refuted);
         core.push(refuted);
         let core: Vec<Hypothesis> = core.into_iter().map(|k| pieces[k].clone()).collect();
@@ -317,8 +427,13 @@ fn formulas_of(hypotheses: &[Hypothesis]) -> Vec<Term> {
     hypotheses.iter().map(|h| h.formula).collect()
 }
 
-/// What does not count goes to the solver with its quantifiers, if the goal does not. Leaving hypotheses out is sound.
-fn by_quantifiers(terms: &Terms, assumptions: &[Term], solver: &mut Solver) -> Result<Result<Method, String>, SolverError> {
+/// What does not count goes to the solver with its quantifiers, if the goal does not. Leaving
+/// hypotheses out is sound.
+fn by_quantifiers(
+    terms: &Terms,
+    assumptions: &[Term],
+    solver: &mut Solver,
+) -> Result<Result<Method, String>, SolverError> {
     let plain: Vec<Term> = assumptions.iter().copied().filter(|&f| !counts(terms, f)).collect();
     if plain.last() != assumptions.last() {
         return Ok(Err("the goal contains a cardinality".into()));
@@ -349,7 +464,8 @@ fn by_instances(
     for solver in solvers.iter_mut() {
         solver.reset(&solver_options(seed, options.budget));
         if !counts(&terms, goal) {
-            // Within a scope z3 is in its incremental mode from the first question on, and does not set up the other one.
+            // Within a scope z3 is in its incremental mode from the first question on, and does not
+            // set up the other one.
             solver.push();
         }
     }
@@ -358,9 +474,13 @@ fn by_instances(
     let outcome = engine.run()?;
     let figures = engine.figures;
     Ok(match outcome {
-        Outcome::Proved(facts) => {
-            Ok(Method::Ground { assumptions: assumptions.to_vec(), terms: Box::new(terms), clauses: Box::new(clauses), facts, figures })
-        }
+        Outcome::Proved(facts) => Ok(Method::Ground {
+            assumptions: assumptions.to_vec(),
+            terms: Box::new(terms),
+            clauses: Box::new(clauses),
+            facts,
+            figures,
+        }),
         Outcome::Saturated => Err(format!("{SATURATED} {}", figures.level)),
         Outcome::OutOfTime => Err(OUT_OF_TIME.into()),
         Outcome::SolverUnknown(why) => Err(format!("the solver answered: {why}")),
@@ -372,7 +492,11 @@ fn in_pieces(terms: &mut Terms, hypotheses: &[Hypothesis]) -> Vec<Hypothesis> {
     let mut all = Vec::new();
     for hypothesis in hypotheses {
         let parts = pieces::cut(terms, hypothesis.formula);
-        all.extend(parts.into_iter().map(|formula| Hypothesis { label: hypothesis.label.clone(), formula }));
+        all.extend(
+            parts
+                .into_iter()
+                .map(|formula| Hypothesis { label: hypothesis.label.clone(), formula }),
+        );
     }
     all
 }

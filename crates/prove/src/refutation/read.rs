@@ -1,7 +1,8 @@
 //! The state of a process in a finite model, as Rust would write it.
 //!
-//! Worked example: `has_decision_(p1)` is true and `decision_(p1)` is 0, so p1's field `decision` is `Some(0)` after the round.
-//! [`Datum::parse`](heardof_core::Datum::parse) reads what is written here. The names are those that the lowering gives.
+//! Worked example: `has_decision_(p1)` is true and `decision_(p1)` is 0, so p1's field `decision`
+//! is `Some(0)` after the round. [`Datum::parse`](heardof_core::Datum::parse) reads what is written
+//! here. The names are those that the lowering gives.
 
 use crate::finite::{Element, Model};
 use crate::lower::record::{Reserved, field_name, key_parts};
@@ -26,14 +27,19 @@ impl Reader<'_> {
     }
     /// What the model says of a symbol; none where no formula mentions it.
     pub(super) fn element(&self, name: &str, at: &[Element]) -> Option<&Element> {
-        let fun = self.symbol(name).filter(|fun| self.terms.symbol(*fun).arguments.len() == at.len())?;
+        let fun =
+            self.symbol(name).filter(|fun| self.terms.symbol(*fun).arguments.len() == at.len())?;
         self.model.apply(fun, at)
     }
 
-    /// An element a of a semilattice as a set: {b : a ⋢ b}. Then a ⊑ c is inclusion, and the join is the union.
+    /// An element a of a semilattice as a set: {b : a ⋢ b}. Then a ⊑ c is inclusion, and the join
+    /// is the union.
     fn beyond(&self, a: u32) -> Vec<String> {
         let elements = 0..self.model.opaque.first().copied().unwrap_or(0);
-        let below = |b: &u32| self.element("below", &[Element::Member(a), Element::Member(*b)]) == Some(&Element::Bool(true));
+        let below = |b: &u32| {
+            self.element("below", &[Element::Member(a), Element::Member(*b)])
+                == Some(&Element::Bool(true))
+        };
         elements.filter(|b| !below(b)).map(|b| b.to_string()).collect()
     }
 
@@ -44,7 +50,8 @@ impl Reader<'_> {
 
     /// Whether `to` receives from `from` something that may never have been sent.
     pub(super) fn is_forged(&self, from: u32, to: u32) -> bool {
-        let is_altered = self.element("altered", &[Element::Member(from), Element::Member(to)]) == Some(&Element::Bool(true));
+        let is_altered = self.element("altered", &[Element::Member(from), Element::Member(to)])
+            == Some(&Element::Bool(true));
         is_altered || self.is_faulty(Pid::new(from as usize))
     }
 
@@ -52,18 +59,40 @@ impl Reader<'_> {
     pub(super) fn symbols(name: &str, sort: &Sort) -> Vec<String> {
         match sort {
             Sort::Unit => vec![],
-            Sort::Option(inner) if matches!(**inner, Sort::Phase | Sort::Nat) => vec![name.to_string()],
-            Sort::Option(inner) => std::iter::once(format!("has_{name}")).chain(Self::symbols(name, inner)).collect(),
-            Sort::Tuple(sorts) => sorts.iter().enumerate().flat_map(|(k, sort)| Self::symbols(&format!("{name}_{k}"), sort)).collect(),
-            Sort::Struct(_, fields) => fields.iter().flat_map(|(field, of)| Self::symbols(&field_name(name, sort, field), of)).collect(),
-            Sort::Set(element) if !is_scalar(element) => vec![name.to_string(), format!("key_of_{name}")],
+            Sort::Option(inner) if matches!(**inner, Sort::Phase | Sort::Nat) => {
+                vec![name.to_string()]
+            }
+            Sort::Option(inner) => {
+                std::iter::once(format!("has_{name}")).chain(Self::symbols(name, inner)).collect()
+            }
+            Sort::Tuple(sorts) => sorts
+                .iter()
+                .enumerate()
+                .flat_map(|(k, sort)| Self::symbols(&format!("{name}_{k}"), sort))
+                .collect(),
+            Sort::Struct(_, fields) => fields
+                .iter()
+                .flat_map(|(field, of)| Self::symbols(&field_name(name, sort, field), of))
+                .collect(),
+            Sort::Set(element) if !is_scalar(element) => {
+                vec![name.to_string(), format!("key_of_{name}")]
+            }
             Sort::Map(_, entry) => {
-                let own = if sort.as_sequence().is_some() { format!("len_of_{name}") } else { format!("key_of_{name}") };
+                let own = if sort.as_sequence().is_some() {
+                    format!("len_of_{name}")
+                } else {
+                    format!("key_of_{name}")
+                };
                 std::iter::once(own).chain(Self::symbols(&format!("{name}_at"), entry)).collect()
             }
             Sort::Enum(_, variants) => {
                 let of = |(variant, fields): &heardof_core::datum::Variant| -> Vec<String> {
-                    fields.iter().flat_map(|(field, sort)| Self::symbols(&format!("{name}_{variant}_{field}"), sort)).collect()
+                    fields
+                        .iter()
+                        .flat_map(|(field, sort)| {
+                            Self::symbols(&format!("{name}_{variant}_{field}"), sort)
+                        })
+                        .collect()
                 };
                 std::iter::once(name.to_string()).chain(variants.iter().flat_map(of)).collect()
             }
@@ -71,39 +100,69 @@ impl Reader<'_> {
         }
     }
 
-    /// A thing of a sort, `prime` behind the names of its symbols. What no formula mentions can be anything, and is the least there is.
+    /// A thing of a sort, `prime` behind the names of its symbols. What no formula mentions can be
+    /// anything, and is the least there is.
     pub(super) fn text(&self, name: &str, prime: &str, sort: &Sort, at: &[Element]) -> String {
         let element = |name: &str| self.element(&format!("{name}{prime}"), at);
-        let number = |name: &str, otherwise: i64| if let Some(Element::Number(k)) = element(name) { *k } else { otherwise };
+        let number = |name: &str, otherwise: i64| {
+            if let Some(Element::Number(k)) = element(name) { *k } else { otherwise }
+        };
         match sort {
             Sort::Unit => "()".into(),
             Sort::Bool => (element(name) == Some(&Element::Bool(true))).to_string(),
-            Sort::Option(inner) if matches!(**inner, Sort::Phase | Sort::Nat) => match number(name, -1) {
-                -1 => "None".into(),
-                _ => format!("Some({})", self.text(name, prime, inner, at)),
-            },
+            Sort::Option(inner) if matches!(**inner, Sort::Phase | Sort::Nat) => {
+                match number(name, -1) {
+                    -1 => "None".into(),
+                    _ => format!("Some({})", self.text(name, prime, inner, at)),
+                }
+            }
             Sort::Option(inner) => match element(&format!("has_{name}")) {
                 Some(Element::Bool(true)) => format!("Some({})", self.text(name, prime, inner, at)),
                 _ => "None".into(),
             },
             Sort::Tuple(sorts) => {
-                let parts = sorts.iter().enumerate().map(|(k, sort)| self.text(&format!("{name}_{k}"), prime, sort, at));
+                let parts = sorts
+                    .iter()
+                    .enumerate()
+                    .map(|(k, sort)| self.text(&format!("{name}_{k}"), prime, sort, at));
                 format!("({})", parts.collect::<Vec<_>>().join(", "))
             }
             _ if let Some(contents) = sort.as_btree() => self.text(name, prime, contents, at),
             Sort::Map(_, entry) if sort.as_sequence().is_some() => {
-                let len = sort.array_len().map_or_else(|| number(&format!("len_of_{name}"), 0), |len| len as i64);
-                let entry = |place| self.text(&format!("{name}_at"), prime, entry, &[at, &[Element::Number(place)]].concat());
+                let len = sort
+                    .array_len()
+                    .map_or_else(|| number(&format!("len_of_{name}"), 0), |len| len as i64);
+                let entry = |place| {
+                    self.text(
+                        &format!("{name}_at"),
+                        prime,
+                        entry,
+                        &[at, &[Element::Number(place)]].concat(),
+                    )
+                };
                 let more = (len > MAX_ENTRIES).then(|| "..".to_string());
-                format!("[{}]", (1..=len.min(MAX_ENTRIES)).map(entry).chain(more).collect::<Vec<_>>().join(", "))
+                format!(
+                    "[{}]",
+                    (1..=len.min(MAX_ENTRIES))
+                        .map(entry)
+                        .chain(more)
+                        .collect::<Vec<_>>()
+                        .join(", ")
+                )
             }
             Sort::Map(key, payload) => self.entries(name, prime, (key, Some(payload)), at),
-            Sort::Set(key) if !is_scalar(key) && element(name).is_none() => self.entries(name, prime, (key, None), at),
+            Sort::Set(key) if !is_scalar(key) && element(name).is_none() => {
+                self.entries(name, prime, (key, None), at)
+            }
             Sort::Struct(type_name, fields) => self.fields(type_name, fields, name, prime, at),
-            Sort::Enum(_, variants) => match usize::try_from(number(name, 0)).ok().and_then(|k| variants.get(k)) {
-                Some((variant, fields)) => self.fields(variant, fields, &format!("{name}_{variant}"), prime, at),
-                None => "?".into(),
-            },
+            Sort::Enum(_, variants) => {
+                match usize::try_from(number(name, 0)).ok().and_then(|k| variants.get(k)) {
+                    Some((variant, fields)) => {
+                        self.fields(variant, fields, &format!("{name}_{variant}"), prime, at)
+                    }
+                    None => "?".into(),
+                }
+            }
             Sort::Set(inner) => {
                 let of = match element(name) {
                     Some(Element::Set(set)) => set.iter().map(|e| scalar(inner, e)).collect(),
@@ -117,14 +176,28 @@ impl Reader<'_> {
     }
 
     /// A map, or a set of records. One with infinitely many keys ends with `..`.
-    fn entries(&self, name: &str, prime: &str, (key, payload): (&Sort, Option<&Sort>), at: &[Element]) -> String {
-        let table = self.symbol(&format!("key_of_{name}{prime}")).map(|fun| &self.model.tables[&fun]);
-        let present = table.into_iter().flatten().filter(|(arguments, has)| arguments.starts_with(at) && **has == Element::Bool(true));
-        let (infinite, finite): (Vec<_>, Vec<_>) = present.partition(|(arguments, _)| arguments.contains(&Element::Elsewhere));
+    fn entries(
+        &self,
+        name: &str,
+        prime: &str,
+        (key, payload): (&Sort, Option<&Sort>),
+        at: &[Element],
+    ) -> String {
+        let table =
+            self.symbol(&format!("key_of_{name}{prime}")).map(|fun| &self.model.tables[&fun]);
+        let present = table
+            .into_iter()
+            .flatten()
+            .filter(|(arguments, has)| arguments.starts_with(at) && **has == Element::Bool(true));
+        let (infinite, finite): (Vec<_>, Vec<_>) =
+            present.partition(|(arguments, _)| arguments.contains(&Element::Elsewhere));
         let entry = |(arguments, _): (&Vec<Element>, _)| {
             let key = key_text(key, &mut arguments[at.len()..].iter());
             match payload {
-                Some(payload) => format!("{key}: {}", self.text(&format!("{name}_at"), prime, payload, arguments)),
+                Some(payload) => format!(
+                    "{key}: {}",
+                    self.text(&format!("{name}_at"), prime, payload, arguments)
+                ),
                 None => key,
             }
         };
@@ -132,8 +205,17 @@ impl Reader<'_> {
         format!("{{{}}}", finite.into_iter().map(entry).chain(more).collect::<Vec<_>>().join(", "))
     }
 
-    fn fields(&self, of: &str, fields: &[(&'static str, Sort)], name: &str, prime: &str, at: &[Element]) -> String {
-        record(of, fields, &mut |field, sort| self.text(&field_name(name, &Sort::Unit, field), prime, sort, at))
+    fn fields(
+        &self,
+        of: &str,
+        fields: &[(&'static str, Sort)],
+        name: &str,
+        prime: &str,
+        at: &[Element],
+    ) -> String {
+        record(of, fields, &mut |field, sort| {
+            self.text(&field_name(name, &Sort::Unit, field), prime, sort, at)
+        })
     }
 }
 
@@ -148,10 +230,18 @@ fn is_scalar(element: &Sort) -> bool {
 }
 
 /// A struct or a variant as Rust writes it: `Limits`, `At(3)` or `Range { from: 1, to: 2 }`.
-fn record(of: &str, fields: &[(&'static str, Sort)], text: &mut dyn FnMut(&str, &Sort) -> String) -> String {
+fn record(
+    of: &str,
+    fields: &[(&'static str, Sort)],
+    text: &mut dyn FnMut(&str, &Sort) -> String,
+) -> String {
     let is_tuple = fields.first().is_some_and(|(field, _)| *field == "0");
     let part = |(field, sort): &(&'static str, Sort)| {
-        if is_tuple { text(field, sort) } else { format!("{}: {}", shown_field(field), text(field, sort)) }
+        if is_tuple {
+            text(field, sort)
+        } else {
+            format!("{}: {}", shown_field(field), text(field, sort))
+        }
     };
     let parts = fields.iter().map(part).collect::<Vec<_>>().join(", ");
     match (fields.is_empty(), is_tuple) {
@@ -175,12 +265,21 @@ fn key_text(sort: &Sort, parts: &mut std::slice::Iter<'_, Element>) -> String {
             let (is_some, content) = (*next() == Element::Number(1), key_text(inner, parts));
             if is_some { format!("Some({content})") } else { "None".into() }
         }
-        Sort::Tuple(sorts) => format!("({})", sorts.iter().map(|sort| key_text(sort, parts)).collect::<Vec<_>>().join(", ")),
+        Sort::Tuple(sorts) => format!(
+            "({})",
+            sorts.iter().map(|sort| key_text(sort, parts)).collect::<Vec<_>>().join(", ")
+        ),
         Sort::Struct(name, fields) => record(name, fields, &mut |_, sort| key_text(sort, parts)),
         Sort::Enum(_, variants) => {
             let tag = next();
-            let all: Vec<String> = variants.iter().map(|(name, fields)| record(name, fields, &mut |_, of| key_text(of, parts))).collect();
-            (0..).zip(all).find(|(index, _)| *tag == Element::Number(*index)).map_or("?".into(), |(_, text)| text)
+            let all: Vec<String> = variants
+                .iter()
+                .map(|(name, fields)| record(name, fields, &mut |_, of| key_text(of, parts)))
+                .collect();
+            (0..)
+                .zip(all)
+                .find(|(index, _)| *tag == Element::Number(*index))
+                .map_or("?".into(), |(_, text)| text)
         }
         _ => scalar(sort, next()),
     }

@@ -1,7 +1,9 @@
-//! The program takes the step that a counterexample shows: the states before, the heard-of sets, coins and requests are given to the compiled
-//! `send` and `update`, and the states after are compared. Ties may be resolved in any way.
+//! The program takes the step that a counterexample shows: the states before, the heard-of sets,
+//! coins and requests are given to the compiled `send` and `update`, and the states after are
+//! compared. Ties may be resolved in any way.
 //!
-//! If the prover and the program agree on the step, the counterexample applies to the program and not only to its translation.
+//! If the prover and the program agree on the step, the counterexample applies to the program and
+//! not only to its translation.
 
 mod overflow;
 pub(super) mod witness;
@@ -39,22 +41,41 @@ pub enum Replay {
 const MOST_TIES: usize = 10_000;
 
 /// Replays the round of a counterexample, if the condition is about exactly one.
-pub fn replay(problem: &Problem, machine: &dyn Machine, condition: &Condition, model: &Model) -> Replay {
+pub fn replay(
+    problem: &Problem,
+    machine: &dyn Machine,
+    condition: &Condition,
+    model: &Model,
+) -> Replay {
     replay_within(problem, machine, condition, model, Duration::MAX)
 }
 
 /// As [`replay`], but gives up after `timeout`, as time on an idle machine.
-pub fn replay_within(problem: &Problem, machine: &dyn Machine, condition: &Condition, model: &Model, timeout: Duration) -> Replay {
+pub fn replay_within(
+    problem: &Problem,
+    machine: &dyn Machine,
+    condition: &Condition,
+    model: &Model,
+    timeout: Duration,
+) -> Replay {
     // A round that changes nothing, or nothing else, has one of the two.
-    let rounds: BTreeSet<String> = condition.hypotheses.iter().filter_map(|h| h.origin().round()).map(String::from).collect();
+    let rounds: BTreeSet<String> =
+        condition.hypotheses.iter().filter_map(|h| h.origin().round()).map(String::from).collect();
     let scale = Scale::of(&problem.terms, model);
     let overflows = scale.and_then(|_| overflow::place(&condition.name));
-    let rounds: BTreeSet<String> = overflows.map_or(rounds, |(round, _)| BTreeSet::from([round.to_string()]));
+    let rounds: BTreeSet<String> =
+        overflows.map_or(rounds, |(round, _)| BTreeSet::from([round.to_string()]));
     let [round] = rounds.iter().collect::<Vec<_>>()[..] else {
-        return Replay::Not(if rounds.is_empty() { "it shows no round".into() } else { "it shows several rounds".into() });
+        return Replay::Not(if rounds.is_empty() {
+            "it shows no round".into()
+        } else {
+            "it shows several rounds".into()
+        });
     };
     let algorithm = machine.algorithm();
-    let Some(k) = algorithm.rounds.iter().position(|r| r.name == *round) else { return Replay::Not(format!("no round is called {round}")) };
+    let Some(k) = algorithm.rounds.iter().position(|r| r.name == *round) else {
+        return Replay::Not(format!("no round is called {round}"));
+    };
     if algorithm.rounds[k + 1..].iter().any(|r| r.name == *round) {
         return Replay::Not(format!("{round} occurs more than once in the phase"));
     }
@@ -71,22 +92,30 @@ pub fn replay_within(problem: &Problem, machine: &dyn Machine, condition: &Condi
         Some((_, function)) => step.overflow(function, before, moment),
         None => step.replay(before, moment),
     };
-    let replayed = limit::within(limits(timeout, Duration::ZERO), || match step.in_first_state(replay) {
-        Ok(Replay::Different(_)) if names_no_process(problem, model, round) => Err("the id in `Pid::new` is out of range".into()),
-        replayed => replayed,
-    });
+    let replayed =
+        limit::within(limits(timeout, Duration::ZERO), || match step.in_first_state(replay) {
+            Ok(Replay::Different(_)) if names_no_process(problem, model, round) => {
+                Err("the id in `Pid::new` is out of range".into())
+            }
+            replayed => replayed,
+        });
     replayed.unwrap_or_else(|exceeded| Err(exceeded.to_string())).unwrap_or_else(Replay::Not)
 }
 
-/// Whether the counterexample shows a process that overflows on a forged number. [`Replay::Same`] then means that the program does.
+/// Whether the counterexample shows a process that overflows on a forged number. [`Replay::Same`]
+/// then means that the program does.
 pub fn is_forged_overflow(problem: &Problem, condition: &Condition, model: &Model) -> bool {
     Scale::of(&problem.terms, model).is_some() && overflow::place(&condition.name).is_some()
 }
 
-/// Whether some `Pid::new` of the round may get a number that no process has. The formulas then continue with any process.
+/// Whether some `Pid::new` of the round may get a number that no process has. The formulas then
+/// continue with any process.
 fn names_no_process(problem: &Problem, model: &Model, round: &str) -> bool {
     let prefix = format!("defined/{round}/");
-    let mut obligations = problem.conditions.iter().filter(|c| c.name.starts_with(&prefix) && c.name.contains(":pid@"));
+    let mut obligations = problem
+        .conditions
+        .iter()
+        .filter(|c| c.name.starts_with(&prefix) && c.name.contains(":pid@"));
     obligations.any(|obligation| holds(&problem.terms, model, obligation.goal) != Ok(true))
 }
 
@@ -104,33 +133,61 @@ type Moments<'f, 'm> = &'f dyn Fn(Pid) -> Moment<'m>;
 
 impl Step<'_> {
     /// Calls `replay` with the states before the round.
-    fn in_first_state<T>(&self, replay: impl FnOnce(&[Datum], Moments<'_, '_>) -> Result<T, String>) -> Result<T, String> {
+    fn in_first_state<T>(
+        &self,
+        replay: impl FnOnce(&[Datum], Moments<'_, '_>) -> Result<T, String>,
+    ) -> Result<T, String> {
         let algorithm = self.machine.algorithm();
         let n = self.reader.model.n as usize;
         let (phase, round) = self.when();
         let stem = if matches!(algorithm.parameters, Sort::Struct(..)) { "" } else { "parameters" };
-        let parameters = self.parsed(&self.reader.text(stem, "", &algorithm.parameters, &[]), &algorithm.parameters)?;
+        let parameters = self.parsed(
+            &self.reader.text(stem, "", &algorithm.parameters, &[]),
+            &algorithm.parameters,
+        )?;
         let coordinator = match self.reader.element("coord", &[Element::Number(phase as i64)]) {
             Some(Element::Member(p)) => Pid::new(*p as usize),
-            _ => self.machine.coordinator(Phase::new(phase), n, &parameters).map_err(|e| e.to_string())?,
+            _ => self
+                .machine
+                .coordinator(Phase::new(phase), n, &parameters)
+                .map_err(|e| e.to_string())?,
         };
-        let requests: Vec<Option<Datum>> = Pid::all(n).map(|p| self.request(p)).collect::<Result<_, _>>()?;
+        let requests: Vec<Option<Datum>> =
+            Pid::all(n).map(|p| self.request(p)).collect::<Result<_, _>>()?;
         let moment = |id: Pid| {
             let coin = self.reader.element("coin", &[at(id)]) == Some(&Element::Bool(true));
             let (phase, drew) = (Phase::new(phase), Cell::new(false));
-            Moment { id, n, round, phase, coordinator, parameters: &parameters, coin, request: requests[id.index()].as_ref(), drew }
+            Moment {
+                id,
+                n,
+                round,
+                phase,
+                coordinator,
+                parameters: &parameters,
+                coin,
+                request: requests[id.index()].as_ref(),
+                drew,
+            }
         };
         let before: Vec<Datum> = Pid::all(n).map(|p| self.state(p)).collect::<Result<_, _>>()?;
         replay(&before, &moment)
     }
-    fn messages(&self, p: Pid, before: &[Datum], moment: Moments<'_, '_>) -> Result<Vec<(Pid, Datum)>, String> {
+    fn messages(
+        &self,
+        p: Pid,
+        before: &[Datum],
+        moment: Moments<'_, '_>,
+    ) -> Result<Vec<(Pid, Datum)>, String> {
         let mut messages = vec![];
         for q in Pid::all(before.len()).filter(|q| self.hears(p, *q)) {
             if self.reader.is_forged(q.index() as u32, p.index() as u32) {
                 messages.push((q, self.forged(q, p)?));
                 continue;
             }
-            let sent = self.machine.send(self.k, &before[q.index()], &moment(q)).map_err(|e| format!("{p} is stuck: {e}"))?;
+            let sent = self
+                .machine
+                .send(self.k, &before[q.index()], &moment(q))
+                .map_err(|e| format!("{p} is stuck: {e}"))?;
             messages.extend(sent.message_to(p).map(|m| (q, m.clone())));
         }
         Ok(messages)
@@ -154,7 +211,10 @@ impl Step<'_> {
                 limit::check_time();
                 let tape = Tape::new(taken);
                 let mailbox: Mailbox<Datum> = messages.iter().cloned().collect();
-                let after = self.machine.update(self.k, state, &mailbox.with_ties(tape.clone()), &moment(p)).map_err(stuck)?;
+                let after = self
+                    .machine
+                    .update(self.k, state, &mailbox.with_ties(tape.clone()), &moment(p))
+                    .map_err(stuck)?;
                 last = self.differs(p, &after)?;
                 tried += 1;
                 if last.is_none() {
@@ -178,12 +238,14 @@ impl Step<'_> {
             _ => None,
         };
         let rounds = self.machine.algorithm().rounds.len();
-        let phase = number("phase").or_else(|| number("round").map(|round| round / rounds)).unwrap_or(0);
+        let phase =
+            number("phase").or_else(|| number("round").map(|round| round / rounds)).unwrap_or(0);
         (phase, number("round").unwrap_or(phase * rounds + self.k))
     }
     fn parsed(&self, text: &str, sort: &Sort) -> Result<Datum, String> {
         let text = self.scale.map_or_else(|| text.to_string(), |scale| scale.text(text));
-        Datum::parse(&text, sort).map_err(|e| format!("`{text}` is not a value of the program: {e}"))
+        Datum::parse(&text, sort)
+            .map_err(|e| format!("`{text}` is not a value of the program: {e}"))
     }
     fn state(&self, p: Pid) -> Result<Datum, String> {
         let sort = &self.machine.algorithm().state;
@@ -195,8 +257,12 @@ impl Step<'_> {
         }
         let (algorithm, terms) = (self.machine.algorithm(), self.reader.terms);
         let sort = Sort::Option(Box::new(algorithm.request.clone()));
-        let is_other =
-            |name: &String| terms.find(name).map(|fun| terms.symbol(fun)).is_some_and(|s| s.role != Role::Given || s.arguments.is_empty());
+        let is_other = |name: &String| {
+            terms
+                .find(name)
+                .map(|fun| terms.symbol(fun))
+                .is_some_and(|s| s.role != Role::Given || s.arguments.is_empty())
+        };
         if let Some(name) = Reader::symbols("request", &sort).into_iter().find(is_other) {
             return Err(format!("a field and a part of the request are both called `{name}`"));
         }
@@ -210,14 +276,24 @@ impl Step<'_> {
     }
     fn forged(&self, q: Pid, p: Pid) -> Result<Datum, String> {
         let round = &self.machine.algorithm().rounds[self.k];
-        self.parsed(&self.reader.text(&format!("{}_forged", round.name), "", &round.message, &[at(q), at(p)]), &round.message)
+        self.parsed(
+            &self.reader.text(
+                &format!("{}_forged", round.name),
+                "",
+                &round.message,
+                &[at(q), at(p)],
+            ),
+            &round.message,
+        )
     }
-    /// The first field in which a state is not what the model says of the state after the round. Of a field that is not mentioned
-    /// there, it says nothing.
+    /// The first field in which a state is not what the model says of the state after the round. Of
+    /// a field that is not mentioned there, it says nothing.
     fn differs(&self, p: Pid, after: &Datum) -> Result<Option<String>, String> {
-        for field in self.machine.algorithm().fields.iter().filter(|field| has_symbols(&field.sort)) {
-            let is_mentioned =
-                Reader::symbols(field.name, &field.sort).iter().any(|name| self.reader.symbol(&format!("{name}_")).is_some());
+        for field in self.machine.algorithm().fields.iter().filter(|field| has_symbols(&field.sort))
+        {
+            let is_mentioned = Reader::symbols(field.name, &field.sort)
+                .iter()
+                .any(|name| self.reader.symbol(&format!("{name}_")).is_some());
             let Some(found) = after.field(field.name).filter(|_| is_mentioned) else { continue };
             let said = self.reader.text(field.name, "_", &field.sort, &[at(p)]);
             if self.parsed(&said, &field.sort)? != *found {

@@ -1,9 +1,11 @@
 //! Translates the numbers of a counterexample to a range condition into those of the program.
 //!
-//! The model has a smaller value for the symbol 2^47 (`lower/ranges.rs`). A number keeps its distance from the next multiple of that
-//! value. This preserves order and equality, and maps the ends of each type to the real ends.
+//! The model has a smaller value for the symbol 2^47 (`lower/ranges.rs`). A number keeps its
+//! distance from the next multiple of that value. This preserves order and equality, and maps the
+//! ends of each type to the real ends.
 //!
-//! Example: if the symbol is 2^34, then 2^51 − 1 becomes `u64::MAX`, 2^50 becomes 2^63, and 7 stays 7.
+//! Example: if the symbol is 2^34, then 2^51 − 1 becomes `u64::MAX`, 2^50 becomes 2^63, and 7
+//! stays 7.
 
 use crate::finite::broken::Broken;
 use crate::finite::{Element, Model};
@@ -35,15 +37,29 @@ impl Scale {
 
     /// Translates the numbers in the explanation of a false goal.
     pub(super) fn translate(self, broken: &mut Broken) {
-        let texts = broken.with.iter_mut().map(|(_, value)| value).chain(&mut broken.premises).chain([&mut broken.part]);
+        let texts = broken
+            .with
+            .iter_mut()
+            .map(|(_, value)| value)
+            .chain(&mut broken.premises)
+            .chain([&mut broken.part]);
         texts.chain(&mut broken.figures).for_each(|text| *text = self.text(text));
         broken.because.iter_mut().for_each(|reason| self.translate(reason));
     }
 
     /// The text with each decimal number translated.
     pub(super) fn text(self, text: &str) -> String {
-        let pieces = text.as_bytes().chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit()).map(String::from_utf8_lossy);
-        pieces.map(|piece| piece.parse::<u64>().map_or_else(|_| piece.to_string(), |k| self.number(k.into()).to_string())).collect()
+        let pieces = text
+            .as_bytes()
+            .chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit())
+            .map(String::from_utf8_lossy);
+        pieces
+            .map(|piece| {
+                piece
+                    .parse::<u64>()
+                    .map_or_else(|_| piece.to_string(), |k| self.number(k.into()).to_string())
+            })
+            .collect()
     }
 }
 

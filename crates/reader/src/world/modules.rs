@@ -1,7 +1,8 @@
 //! The tree of modules, and the files that rustc would read for it.
 //!
-//! The file that was asked for may be the root of a crate or a module of one. `mod quorum;` in `algo.rs` is `quorum.rs` in the first case
-//! and `algo/quorum.rs` in the second. Either is read; if both exist, that is an error.
+//! The file that was asked for may be the root of a crate or a module of one. `mod quorum;` in
+//! `algo.rs` is `quorum.rs` in the first case and `algo/quorum.rs` in the second. Either is read;
+//! if both exist, that is an error.
 
 use crate::file::{self, File};
 use crate::items::{Child, Items};
@@ -48,14 +49,21 @@ impl World<'_> {
             }
         };
         self.report_all(file, errors);
-        let (beside, stem) = (folder_of(path), path.file_stem().map(|s| s.to_string_lossy().into_owned()).unwrap_or_default());
+        let (beside, stem) = (
+            folder_of(path),
+            path.file_stem().map(|s| s.to_string_lossy().into_owned()).unwrap_or_default(),
+        );
         let below = beside.join(&stem);
         let (folders, home) = match (origin, stem.as_str()) {
-            (Origin::Path(parent), _) | (Origin::Named(parent), "mod") => (vec![beside.clone()], Home::Inside(parent)),
+            (Origin::Path(parent), _) | (Origin::Named(parent), "mod") => {
+                (vec![beside.clone()], Home::Inside(parent))
+            }
             (Origin::Named(parent), _) => (vec![below], Home::Inside(parent)),
             (Origin::Undeclared, "lib" | "main") => (vec![beside.clone()], Home::Root),
             (Origin::Undeclared, "mod") => (vec![beside.clone()], Home::Folder(above(&beside))),
-            (Origin::Undeclared, _) if file == 0 => (vec![beside.clone(), below], Home::Folder(beside.clone())),
+            (Origin::Undeclared, _) if file == 0 => {
+                (vec![beside.clone(), below], Home::Folder(beside.clone()))
+            }
             (Origin::Undeclared, _) => (vec![below], Home::Folder(beside.clone())),
         };
         let module = self.of_items(file, items, home, folders, vec![beside]);
@@ -65,8 +73,16 @@ impl World<'_> {
         module
     }
 
-    /// A module of these items, and the modules written inside it. `#[path]` in it is relative to `bases`.
-    fn of_items(&self, file: usize, items: Vec<syn::Item>, home: Home, folders: Vec<PathBuf>, bases: Vec<PathBuf>) -> usize {
+    /// A module of these items, and the modules written inside it. `#[path]` in it is relative to
+    /// `bases`.
+    fn of_items(
+        &self,
+        file: usize,
+        items: Vec<syn::Item>,
+        home: Home,
+        folders: Vec<PathBuf>,
+        bases: Vec<PathBuf>,
+    ) -> usize {
         let mut errors = Errors::default();
         let mut items = Items::read(items, &mut errors);
         self.report_all(file, errors);
@@ -98,16 +114,26 @@ impl World<'_> {
             return None;
         }
         let (candidates, origin): (Vec<PathBuf>, _) = match declared.and_then(|c| c.path.as_ref()) {
-            Some(path) => (parent.bases.iter().map(|base| base.join(path)).collect(), Origin::Path(module)),
+            Some(path) => {
+                (parent.bases.iter().map(|base| base.join(path)).collect(), Origin::Path(module))
+            }
             None => {
-                let files = parent.folders.iter().flat_map(|f| [f.join(format!("{name}.rs")), f.join(name).join("mod.rs")]);
+                let files = parent
+                    .folders
+                    .iter()
+                    .flat_map(|f| [f.join(format!("{name}.rs")), f.join(name).join("mod.rs")]);
                 (files.collect(), Origin::Named(module))
             }
         };
         let found = match self.choose(module, &candidates) {
             Ok((path, bytes)) => {
                 // A file that was read before its parent is this module.
-                let known = self.known.borrow().get(path).copied().filter(|known| matches!(self.module(*known).home, Home::Folder(_)));
+                let known = self
+                    .known
+                    .borrow()
+                    .get(path)
+                    .copied()
+                    .filter(|known| matches!(self.module(*known).home, Home::Folder(_)));
                 Some(known.unwrap_or_else(|| self.file(path, bytes, origin)))
             }
             Err(fault) => {
@@ -120,33 +146,63 @@ impl World<'_> {
     }
 
     /// The one of `candidates` that exists.
-    fn choose<'p>(&self, parent: usize, candidates: &'p [PathBuf]) -> Result<(&'p Path, Vec<u8>), NoFile> {
+    fn choose<'p>(
+        &self,
+        parent: usize,
+        candidates: &'p [PathBuf],
+    ) -> Result<(&'p Path, Vec<u8>), NoFile> {
         if self.files.borrow().len() >= MAX_FILES {
             return Err(NoFile::TooMany);
         }
-        let enclosing: Vec<PathBuf> = self.ancestors(parent).into_iter().filter_map(|m| self.path(self.module(m).file)).collect();
+        let enclosing: Vec<PathBuf> = self
+            .ancestors(parent)
+            .into_iter()
+            .filter_map(|m| self.path(self.module(m).file))
+            .collect();
         // A file does not contain itself: `mod algo;` in `algo.rs` can only be `algo/algo.rs`.
         let possible = candidates.iter().filter(|path| !enclosing.contains(path));
-        let mut existing = possible.filter_map(|path| Some((path.as_path(), (self.load)(path).ok()?)));
+        let mut existing =
+            possible.filter_map(|path| Some((path.as_path(), (self.load)(path).ok()?)));
         match (existing.next(), existing.next()) {
             (Some(only), None) => Ok(only),
-            (Some((first, _)), Some((second, _))) => Err(NoFile::Two(first.to_path_buf(), second.to_path_buf())),
+            (Some((first, _)), Some((second, _))) => {
+                Err(NoFile::Two(first.to_path_buf(), second.to_path_buf()))
+            }
             (None, _) => Err(NoFile::Missing),
         }
     }
 
-    fn no_file(&self, module: usize, declared: Option<&Child>, name: &str, candidates: &[PathBuf], fault: &NoFile) {
+    fn no_file(
+        &self,
+        module: usize,
+        declared: Option<&Child>,
+        name: &str,
+        candidates: &[PathBuf],
+        fault: &NoFile,
+    ) {
         let (message, help) = match fault {
             NoFile::Missing if declared.is_none() => return,
             NoFile::Missing => (
                 format!("the file of the module `{name}` cannot be read"),
-                format!("write it to `{}`", candidates.first().cloned().unwrap_or_default().display()),
+                format!(
+                    "write it to `{}`",
+                    candidates.first().cloned().unwrap_or_default().display()
+                ),
             ),
             NoFile::Two(first, second) => (
-                format!("the module `{name}` could be `{}` or `{}`", first.display(), second.display()),
-                "name the file with `#[path = \"..\"]`, or give the root of the crate as the argument".to_string(),
+                format!(
+                    "the module `{name}` could be `{}` or `{}`",
+                    first.display(),
+                    second.display()
+                ),
+                "name the file with `#[path = \"..\"]`, or give the root of the crate as the \
+                 argument"
+                    .to_string(),
             ),
-            NoFile::TooMany => (format!("at most {MAX_FILES} files are read"), "look for modules that contain each other".to_string()),
+            NoFile::TooMany => (
+                format!("at most {MAX_FILES} files are read"),
+                "look for modules that contain each other".to_string(),
+            ),
         };
         match declared {
             Some(child) => self.report(module, &child.name, message, help),
@@ -165,11 +221,19 @@ impl World<'_> {
             return Some(*known);
         }
         let own = ["mod.rs", "lib.rs", "main.rs"].map(|name| folder.join(name));
-        let beside = folder.file_name().map(|name| folder.with_file_name(format!("{}.rs", name.to_string_lossy())));
-        let mut candidates = own.into_iter().chain(beside).filter(|_| self.files.borrow().len() < MAX_FILES);
-        let found = candidates.find_map(|path| Some(self.file(&path, (self.load)(&path).ok()?, Origin::Undeclared)));
+        let beside = folder
+            .file_name()
+            .map(|name| folder.with_file_name(format!("{}.rs", name.to_string_lossy())));
+        let mut candidates =
+            own.into_iter().chain(beside).filter(|_| self.files.borrow().len() < MAX_FILES);
+        let found = candidates
+            .find_map(|path| Some(self.file(&path, (self.load)(&path).ok()?, Origin::Undeclared)));
         let parent = found.unwrap_or_else(|| {
-            self.add(Module { folders: vec![folder.clone()], is_folder: true, ..Module::new(LANGUAGE, Items::default(), Home::Root) })
+            self.add(Module {
+                folders: vec![folder.clone()],
+                is_folder: true,
+                ..Module::new(LANGUAGE, Items::default(), Home::Root)
+            })
         });
         self.known.borrow_mut().insert(folder, parent);
         Some(parent)
@@ -185,13 +249,17 @@ impl World<'_> {
         std::iter::successors(Some(module), parent).collect()
     }
 
-    /// The module that `crate` means in front of `name`. The file that was asked for is the root if no module around it declares it, and
-    /// if it has a `main` or declares `name` itself.
+    /// The module that `crate` means in front of `name`. The file that was asked for is the root if
+    /// no module around it declares it, and if it has a `main` or declares `name` itself.
     pub fn root(&self, module: usize, name: Option<&str>) -> usize {
         let mut root = module;
         while let Some(parent) = self.parent(root) {
             let here = self.module(root);
-            if here.file == 0 && matches!(here.home, Home::Folder(_)) && !self.declares(parent, root) && here.items.may_be_root(name) {
+            if here.file == 0
+                && matches!(here.home, Home::Folder(_))
+                && !self.declares(parent, root)
+                && here.items.may_be_root(name)
+            {
                 break;
             }
             root = parent;
@@ -202,7 +270,11 @@ impl World<'_> {
     /// Whether `parent` has a `mod` item for the file of `module`.
     fn declares(&self, parent: usize, module: usize) -> bool {
         let Some(path) = self.path(self.module(module).file) else { return false };
-        let stem = if path.ends_with("mod.rs") { path.parent().and_then(Path::file_name) } else { path.file_stem() };
+        let stem = if path.ends_with("mod.rs") {
+            path.parent().and_then(Path::file_name)
+        } else {
+            path.file_stem()
+        };
         let is_it = |child: &Child| match &child.path {
             Some(written) => path.ends_with(written),
             None => stem.is_some_and(|stem| child.name.unraw() == stem.to_string_lossy()),
@@ -215,8 +287,14 @@ impl World<'_> {
         let (mut found, mut next) = (vec![module], 0);
         while let Some(&parent) = found.get(next) {
             let here = self.module(parent);
-            let names: std::collections::BTreeSet<String> = here.items.children.iter().map(|c| c.name.unraw().to_string()).collect();
-            found.extend(names.iter().filter_map(|name| self.child(parent, name)).filter(|child| *child > parent));
+            let names: std::collections::BTreeSet<String> =
+                here.items.children.iter().map(|c| c.name.unraw().to_string()).collect();
+            found.extend(
+                names
+                    .iter()
+                    .filter_map(|name| self.child(parent, name))
+                    .filter(|child| *child > parent),
+            );
             next += 1;
         }
         found
@@ -224,9 +302,13 @@ impl World<'_> {
 
     /// This module and those that are written inside its file.
     pub fn in_file(&self, module: usize) -> Vec<usize> {
-        let inner: Vec<usize> = self.module(module).children.borrow().values().flatten().copied().collect();
+        let inner: Vec<usize> =
+            self.module(module).children.borrow().values().flatten().copied().collect();
         let file = self.module(module).file;
-        let inner = inner.into_iter().filter(|k| self.module(*k).file == file).flat_map(|k| self.in_file(k));
+        let inner = inner
+            .into_iter()
+            .filter(|k| self.module(*k).file == file)
+            .flat_map(|k| self.in_file(k));
         std::iter::once(module).chain(inner).collect()
     }
 

@@ -1,7 +1,9 @@
-//! Name resolution, by the rules of rustc: in each namespace, the items and named imports of a module shadow its glob imports. A glob
-//! imports what is visible from the importing module, and a name with two meanings is an error where it is used.
+//! Name resolution, by the rules of rustc: in each namespace, the items and named imports of a
+//! module shadow its glob imports. A glob imports what is visible from the importing module, and a
+//! name with two meanings is an error where it is used.
 //!
-//! Worked example: with `use heardof::prelude::*;` and an own `pub struct Set;`, `Set` is the own struct, and `Map` is the language's.
+//! Worked example: with `use heardof::prelude::*;` and an own `pub struct Set;`, `Set` is the own
+//! struct, and `Map` is the language's.
 
 use crate::items::{Content, Declared, Import};
 use crate::paths::last_name;
@@ -20,7 +22,8 @@ const MAX_IMPORT_CHAIN: usize = 256;
 /// What has been resolved.
 #[derive(Default)]
 pub struct Cache {
-    /// By module, number of the import and namespace. An import that is being resolved has `None`, which ends a cycle.
+    /// By module, number of the import and namespace. An import that is being resolved has `None`,
+    /// which ends a cycle.
     imports: BTreeMap<(usize, usize, Space), Option<Meaning>>,
     /// How many are being resolved.
     depth: usize,
@@ -53,9 +56,13 @@ fn is_in(content: &Content, name: &str, space: Space) -> bool {
         (Content::Word, Space::Type) => name.starts_with(char::is_uppercase) && name != "Data",
         (Content::Word, Space::Value) => builtins::function(name).is_some(),
         (Content::Word, Space::Attribute) => {
-            matches!(name, "Data" | "State") || name.starts_with(char::is_lowercase) && builtins::function(name).is_none()
+            matches!(name, "Data" | "State")
+                || name.starts_with(char::is_lowercase) && builtins::function(name).is_none()
         }
-        (Content::Type(_) | Content::Alias(_) | Content::Problem(_) | Content::Trait, Space::Type) => true,
+        (
+            Content::Type(_) | Content::Alias(_) | Content::Problem(_) | Content::Trait,
+            Space::Type,
+        ) => true,
         (Content::Type(item), Space::Value) => item.is_constructor,
         (Content::Helper(_) | Content::Function | Content::Constant(_), Space::Value) => true,
         (Content::Other, _) => space != Space::Attribute,
@@ -77,22 +84,37 @@ impl World<'_> {
         Some(meaning.found)
     }
 
-    /// The name of the built-in type that a path means: a primitive type, `Option`, `String`, a collection, or a type of the language.
+    /// The name of the built-in type that a path means: a primitive type, `Option`, `String`, a
+    /// collection, or a type of the language.
     pub fn built_in_name(&self, module: usize, path: &Path) -> Option<String> {
-        let is_primitive = |name: &str| name == "bool" || INTEGERS.contains(&name) || OTHER_NUMBERS.contains(&name);
-        let (name, is_single) = (last_name(path), path.leading_colon.is_none() && path.segments.len() == 1);
+        let is_primitive = |name: &str| {
+            name == "bool" || INTEGERS.contains(&name) || OTHER_NUMBERS.contains(&name)
+        };
+        let (name, is_single) =
+            (last_name(path), path.leading_colon.is_none() && path.segments.len() == 1);
         match self.resolve(module, path, Space::Type) {
             Some(Found::Word(word)) => Some(word.to_string()),
             Some(Found::Standard("option::Option")) => Some("Option".to_string()),
             Some(Found::Standard("string::String")) => Some("String".to_string()),
             Some(Found::Standard("vec::Vec")) => Some("Vec".to_string()),
-            Some(Found::Standard("collections::BTreeSet" | "collections::btree_set::BTreeSet")) => Some("BTreeSet".to_string()),
-            Some(Found::Standard("collections::BTreeMap" | "collections::btree_map::BTreeMap")) => Some("BTreeMap".to_string()),
-            Some(Found::Standard(found)) if is_single && found == name => is_primitive(found).then_some(name),
-            Some(Found::Standard(found)) => found.strip_prefix("primitive::").filter(|name| is_primitive(name)).map(str::to_string),
+            Some(Found::Standard("collections::BTreeSet" | "collections::btree_set::BTreeSet")) => {
+                Some("BTreeSet".to_string())
+            }
+            Some(Found::Standard("collections::BTreeMap" | "collections::btree_map::BTreeMap")) => {
+                Some("BTreeMap".to_string())
+            }
+            Some(Found::Standard(found)) if is_single && found == name => {
+                is_primitive(found).then_some(name)
+            }
+            Some(Found::Standard(found)) => found
+                .strip_prefix("primitive::")
+                .filter(|name| is_primitive(name))
+                .map(str::to_string),
             // A module does not shadow a primitive type.
             Some(Found::Module(_)) => (is_single && is_primitive(&name)).then_some(name),
-            None => (is_single && (is_primitive(&name) || matches!(name.as_str(), "Option" | "String" | "Vec"))).then_some(name),
+            None => (is_single
+                && (is_primitive(&name) || matches!(name.as_str(), "Option" | "String" | "Vec")))
+            .then_some(name),
             Some(_) => None,
         }
     }
@@ -104,28 +126,45 @@ impl World<'_> {
         for import in &here.items.imports {
             let Some(last) = import.path.last() else { continue };
             let spaces = if import.name.is_some() { &SPACES[..] } else { &SPACES[..1] };
-            let meanings = spaces.iter().filter_map(|space| self.follow(module, import.is_absolute, &import.path, *space));
+            let meanings = spaces
+                .iter()
+                .filter_map(|space| self.follow(module, import.is_absolute, &import.path, *space));
             match meanings.min_by_key(|meaning| meaning.fault.is_some()) {
                 None => {
-                    let help = "look for a misspelt name; a file uses what is in its module tree, `mod name;`, and files beside it, \
-                                `use super::name::*;`";
+                    let help = "look for a misspelt name; a file uses what is in its module tree, \
+                                `mod name;`, and files beside it, `use super::name::*;`";
                     self.report(module, last, format!("cannot find `{last}` to import"), help);
                 }
-                Some(Meaning { found: Found::Foreign, .. }) if import.name.is_none() && here.items.has_language() => {
-                    let message = "the tools cannot tell which names this imports from another crate";
+                Some(Meaning { found: Found::Foreign, .. })
+                    if import.name.is_none() && here.items.has_language() =>
+                {
+                    let message =
+                        "the tools cannot tell which names this imports from another crate";
                     self.report(module, last, message, "import each name by itself");
                 }
                 Some(meaning) => self.report_fault(module, last, &last.to_string(), meaning.fault),
             }
         }
-        for (name, declarations) in here.items.names.iter().filter(|(_, declarations)| declarations.len() > 1) {
+        for (name, declarations) in
+            here.items.names.iter().filter(|(_, declarations)| declarations.len() > 1)
+        {
             for space in SPACES {
                 let is_own = |declared: &&Declared| {
-                    let found = self.meaning_of(module, **declared, name, space).map(|meaning| meaning.found);
-                    found.is_some_and(|found| !matches!(found, Found::Standard(_) | Found::Foreign) && !self.has_error(found))
+                    let found = self
+                        .meaning_of(module, **declared, name, space)
+                        .map(|meaning| meaning.found);
+                    found.is_some_and(|found| {
+                        !matches!(found, Found::Standard(_) | Found::Foreign)
+                            && !self.has_error(found)
+                    })
                 };
                 if let Some(second) = declarations.iter().filter(is_own).nth(1) {
-                    self.report(module, here.items.ident(*second), format!("`{name}` appears twice"), "give one of the two another name");
+                    self.report(
+                        module,
+                        here.items.ident(*second),
+                        format!("`{name}` appears twice"),
+                        "give one of the two another name",
+                    );
                 }
             }
         }
@@ -135,16 +174,38 @@ impl World<'_> {
         matches!(found, Found::Item(id) if matches!(self.entry(id).content, Content::Other))
     }
 
-    fn report_fault(&self, module: usize, place: impl quote::ToTokens, name: &str, fault: Option<Fault>) {
+    fn report_fault(
+        &self,
+        module: usize,
+        place: impl quote::ToTokens,
+        name: &str,
+        fault: Option<Fault>,
+    ) {
         match fault {
-            Some(Fault::Private) => self.report(module, place, format!("`{name}` is private here"), "write `pub` on it and on its modules"),
-            Some(Fault::Ambiguous) => self.report(module, place, format!("`{name}` is ambiguous"), "import the one that you mean by name"),
+            Some(Fault::Private) => self.report(
+                module,
+                place,
+                format!("`{name}` is private here"),
+                "write `pub` on it and on its modules",
+            ),
+            Some(Fault::Ambiguous) => self.report(
+                module,
+                place,
+                format!("`{name}` is ambiguous"),
+                "import the one that you mean by name",
+            ),
             None => {}
         }
     }
 
     /// What a path without arguments means.
-    fn follow(&self, module: usize, is_absolute: bool, path: &[Ident], space: Space) -> Option<Meaning> {
+    fn follow(
+        &self,
+        module: usize,
+        is_absolute: bool,
+        path: &[Ident],
+        space: Space,
+    ) -> Option<Meaning> {
         let names: Vec<String> = path.iter().map(|name| name.unraw().to_string()).collect();
         let (first, rest) = names.split_first()?;
         let mut meaning: Meaning = match first.as_str() {
@@ -152,13 +213,22 @@ impl World<'_> {
             "self" => Found::Module(module).into(),
             "super" => Found::Module(self.parent(module)?).into(),
             name => {
-                let local = (!is_absolute).then(|| self.lookup(module, module, name, if rest.is_empty() { space } else { Space::Type }));
+                let local = (!is_absolute).then(|| {
+                    self.lookup(
+                        module,
+                        module,
+                        name,
+                        if rest.is_empty() { space } else { Space::Type },
+                    )
+                });
                 match (local.flatten(), name) {
                     (Some(meaning), _) => meaning,
                     (None, _) if rest.is_empty() && space != Space::Type => return None,
                     (None, "heardof") => Found::Module(HEARDOF).into(),
                     (None, "std" | "core" | "alloc") => Found::Standard("").into(),
-                    (None, "Option") if !rest.is_empty() => Found::Standard("option::Option").into(),
+                    (None, "Option") if !rest.is_empty() => {
+                        Found::Standard("option::Option").into()
+                    }
                     (None, _) if rest.is_empty() && !is_absolute => return None,
                     (None, _) => Found::Foreign.into(),
                 }
@@ -167,13 +237,21 @@ impl World<'_> {
         for (k, name) in rest.iter().enumerate() {
             let space = if k + 1 == rest.len() { space } else { Space::Type };
             let next = match meaning.found {
-                Found::Module(inside) if name == "super" => Found::Module(self.parent(inside)?).into(),
-                Found::Module(HEARDOF) if name == "core" || name == "cli" && space == Space::Type => Found::Foreign.into(),
+                Found::Module(inside) if name == "super" => {
+                    Found::Module(self.parent(inside)?).into()
+                }
+                Found::Module(HEARDOF)
+                    if name == "core" || name == "cli" && space == Space::Type =>
+                {
+                    Found::Foreign.into()
+                }
                 Found::Module(inside) => self.lookup(module, inside, name, space)?,
                 // The standard library has no attribute that is named like one of the language.
                 Found::Standard(_) if space == Space::Attribute => return None,
                 Found::Standard("") => Found::Standard(interned(name)).into(),
-                Found::Standard(outer) => Found::Standard(interned(&format!("{outer}::{name}"))).into(),
+                Found::Standard(outer) => {
+                    Found::Standard(interned(&format!("{outer}::{name}"))).into()
+                }
                 Found::Foreign => Found::Foreign.into(),
                 _ if space == Space::Attribute => return None,
                 owner => self.variant(owner, name).unwrap_or(Found::Associated).into(),
@@ -192,9 +270,14 @@ impl World<'_> {
     /// What `name` means in `module`, seen from the module `viewer`.
     fn lookup(&self, viewer: usize, module: usize, name: &str, space: Space) -> Option<Meaning> {
         if let Some((meaning, is_visible)) = self.declared(viewer, module, name, space) {
-            return Some(if is_visible { meaning } else { Meaning { fault: Some(Fault::Private), ..meaning } });
+            return Some(if is_visible {
+                meaning
+            } else {
+                Meaning { fault: Some(Fault::Private), ..meaning }
+            });
         }
-        // A name that passes through several globs must be visible from every module on the way, and so from their common ancestor.
+        // A name that passes through several globs must be visible from every module on the way,
+        // and so from their common ancestor.
         let (mut pending, mut seen) = (vec![(viewer, module)], BTreeSet::new());
         let mut found: Vec<Meaning> = vec![];
         while let Some((viewer, module)) = pending.pop() {
@@ -204,51 +287,94 @@ impl World<'_> {
             let here = self.module(module);
             // A macro could declare the name.
             here.items.macros.iter().for_each(|call| self.unexpanded(module, call));
-            for &k in here.items.globs.iter().filter(|k| self.is_visible(&here.items.imports[**k].visibility, module, viewer)) {
+            for &k in
+                here.items.globs.iter().filter(|k| {
+                    self.is_visible(&here.items.imports[**k].visibility, module, viewer)
+                })
+            {
                 match self.imported(module, k, Space::Type).map(|meaning| meaning.found) {
                     Some(Found::Module(inside)) => {
                         let viewer = self.common_ancestor(viewer, module);
                         match self.declared(viewer, inside, name, space) {
-                            Some((meaning, is_visible)) => found.extend(is_visible.then_some(meaning)),
+                            Some((meaning, is_visible)) => {
+                                found.extend(is_visible.then_some(meaning))
+                            }
                             None => pending.push((viewer, inside)),
                         }
                     }
-                    Some(Found::Standard("collections")) if space == Space::Type && matches!(name, "BTreeSet" | "BTreeMap") => {
-                        found.push(Found::Standard(interned(&format!("collections::{name}"))).into());
+                    Some(Found::Standard("collections"))
+                        if space == Space::Type && matches!(name, "BTreeSet" | "BTreeMap") =>
+                    {
+                        found.push(
+                            Found::Standard(interned(&format!("collections::{name}"))).into(),
+                        );
                     }
-                    Some(owner) if space != Space::Attribute => found.extend(self.variant(owner, name).map(Meaning::from)),
+                    Some(owner) if space != Space::Attribute => {
+                        found.extend(self.variant(owner, name).map(Meaning::from))
+                    }
                     _ => {}
                 }
             }
         }
         let first = *found.first()?;
-        Some(if found.iter().all(|other| other.found == first.found) { first } else { Meaning { fault: Some(Fault::Ambiguous), ..first } })
+        Some(if found.iter().all(|other| other.found == first.found) {
+            first
+        } else {
+            Meaning { fault: Some(Fault::Ambiguous), ..first }
+        })
     }
 
     /// The item, module or named import called `name` in `module`, and whether `viewer` sees it.
-    fn declared(&self, viewer: usize, module: usize, name: &str, space: Space) -> Option<(Meaning, bool)> {
+    fn declared(
+        &self,
+        viewer: usize,
+        module: usize,
+        name: &str,
+        space: Space,
+    ) -> Option<(Meaning, bool)> {
         let here = self.module(module);
         let Some(declarations) = here.items.names.get(name) else {
             // Modules of the language and files of a directory have no `mod` item.
-            let child = (space == Space::Type && !self.is_users(module)).then(|| self.child(module, name)).flatten();
+            let child = (space == Space::Type && !self.is_users(module))
+                .then(|| self.child(module, name))
+                .flatten();
             return child.map(|child| (Found::Module(child).into(), true));
         };
-        let meanings = declarations.iter().filter_map(|declared| Some((self.meaning_of(module, *declared, name, space)?, *declared)));
-        // The namespace of an item of another crate is not known, so an item that is certainly in this one comes first.
-        let (meaning, declared) = meanings.min_by_key(|(meaning, _)| matches!(meaning.found, Found::Standard(_) | Found::Foreign))?;
+        let meanings = declarations.iter().filter_map(|declared| {
+            Some((self.meaning_of(module, *declared, name, space)?, *declared))
+        });
+        // The namespace of an item of another crate is not known, so an item that is certainly in
+        // this one comes first.
+        let (meaning, declared) = meanings.min_by_key(|(meaning, _)| {
+            matches!(meaning.found, Found::Standard(_) | Found::Foreign)
+        })?;
         Some((meaning, self.is_visible(here.items.visibility(declared), module, viewer)))
     }
 
-    fn meaning_of(&self, module: usize, declared: Declared, name: &str, space: Space) -> Option<Meaning> {
+    fn meaning_of(
+        &self,
+        module: usize,
+        declared: Declared,
+        name: &str,
+        space: Space,
+    ) -> Option<Meaning> {
         match declared {
             Declared::Entry(k) => {
                 let content = &self.entry((module, k)).content;
-                let found = if matches!(content, Content::Word) { Found::Word(interned(name)) } else { Found::Item((module, k)) };
+                let found = if matches!(content, Content::Word) {
+                    Found::Word(interned(name))
+                } else {
+                    Found::Item((module, k))
+                };
                 is_in(content, name, space).then(|| found.into())
             }
-            Declared::Child(_) if space == Space::Type => self.child(module, name).map(|child| Found::Module(child).into()),
+            Declared::Child(_) if space == Space::Type => {
+                self.child(module, name).map(|child| Found::Module(child).into())
+            }
             Declared::Child(_) => None,
-            Declared::Import(k) => self.imported(module, k, space).filter(|meaning| meaning.fault != Some(Fault::Private)),
+            Declared::Import(k) => self
+                .imported(module, k, space)
+                .filter(|meaning| meaning.fault != Some(Fault::Private)),
         }
     }
 
@@ -262,7 +388,12 @@ impl World<'_> {
         let Import { path, is_absolute, .. } = &here.items.imports[k];
         if self.resolved.borrow().depth == MAX_IMPORT_CHAIN {
             let message = format!("more than {MAX_IMPORT_CHAIN} imports depend on each other");
-            self.report(module, path.last(), message, "import from the module that declares the item");
+            self.report(
+                module,
+                path.last(),
+                message,
+                "import from the module that declares the item",
+            );
             self.resolved.borrow_mut().imports.insert(key, None);
             return None;
         }
@@ -276,7 +407,8 @@ impl World<'_> {
         if meaning.is_none() {
             resolved.failed.push(key);
         } else {
-            // An import that failed in the meantime may depend on this one, which had no meaning yet.
+            // An import that failed in the meantime may depend on this one, which had no meaning
+            // yet.
             for stale in resolved.failed.split_off(mark) {
                 resolved.imports.remove(&stale);
             }
@@ -292,9 +424,12 @@ impl World<'_> {
             Visibility::Inherited => Some(module),
             Visibility::Restricted(restricted) if restricted.path.is_ident("crate") => None,
             // A module that has not been read contains all that have.
-            Visibility::Restricted(restricted) if restricted.path.is_ident("super") => outward.get(1).copied(),
+            Visibility::Restricted(restricted) if restricted.path.is_ident("super") => {
+                outward.get(1).copied()
+            }
             Visibility::Restricted(restricted) => {
-                let path: Vec<Ident> = restricted.path.segments.iter().map(|s| s.ident.clone()).collect();
+                let path: Vec<Ident> =
+                    restricted.path.segments.iter().map(|s| s.ident.clone()).collect();
                 Some(self.enclosing(module, &path).unwrap_or(module))
             }
         };
@@ -312,7 +447,8 @@ impl World<'_> {
         })
     }
 
-    /// The innermost module that contains both; `a` if they are in different crates, where only `pub` counts.
+    /// The innermost module that contains both; `a` if they are in different crates, where only
+    /// `pub` counts.
     fn common_ancestor(&self, a: usize, b: usize) -> usize {
         let around = self.ancestors(b);
         self.ancestors(a).into_iter().find(|module| around.contains(module)).unwrap_or(a)

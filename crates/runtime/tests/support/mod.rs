@@ -14,12 +14,14 @@ pub struct Site {
 
 impl Site {
     pub fn new(name: &str, n: usize) -> Site {
-        let directory = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(format!("runtime-{name}-{}", std::process::id()));
+        let directory = PathBuf::from(env!("CARGO_TARGET_TMPDIR"))
+            .join(format!("runtime-{name}-{}", std::process::id()));
         let _ = std::fs::remove_dir_all(&directory);
         std::fs::create_dir_all(&directory).unwrap();
         let reserved = reserve_addresses(n).unwrap();
         let mut cluster = Cluster::local(name, TransportKind::Tcp, reserved.to_vec());
-        (cluster.round_timeout, cluster.certificates) = (Duration::from_millis(20), directory.join("certificates"));
+        (cluster.round_timeout, cluster.certificates) =
+            (Duration::from_millis(20), directory.join("certificates"));
         Site { cluster, directory, _reserved: reserved }
     }
 

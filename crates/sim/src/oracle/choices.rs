@@ -1,4 +1,5 @@
-//! Finds the results of `choose_from` in a recorded round again: the seed of the round is the one that gives the recorded state.
+//! Finds the results of `choose_from` in a recorded round again: the seed of the round is the one
+//! that gives the recorded state.
 
 use crate::task::is_true;
 use heardof_core::ir::Algorithm;
@@ -10,7 +11,9 @@ use heardof_core::{Context, Mailbox, Process, Round};
 /// Whether some `update` may call `choose_from`. Without a text it may.
 pub(super) fn may_choose(text: Option<&Algorithm>) -> bool {
     let typed = text.and_then(|algorithm| Typed::new(algorithm).ok());
-    typed.is_none_or(|typed| typed.rounds.iter().any(|round| round.update.effects().contains(Effects::CHOICE)))
+    typed.is_none_or(|typed| {
+        typed.rounds.iter().any(|round| round.update.effects().contains(Effects::CHOICE))
+    })
 }
 
 /// The first seed with which `update` leads from `state` to a state with the digest `recorded`.

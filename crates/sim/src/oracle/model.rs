@@ -1,12 +1,13 @@
 //! The execution of the model that a run is a part of.
 //!
-//! Properties compare all processes after the same number of rounds. But the recording of a process ends early if it crashed or adopted
-//! forwarded outputs, and its last state together with the others' later states is not a state of the model. So if a property fails on
-//! these states, the oracle completes the run and evaluates it again. An absent process executes the remaining rounds and hears some
-//! processes, but the recorded processes do not hear it.
+//! Properties compare all processes after the same number of rounds. But the recording of a process
+//! ends early if it crashed or adopted forwarded outputs, and its last state together with the
+//! others' later states is not a state of the model. So if a property fails on these states, the
+//! oracle completes the run and evaluates it again. An absent process executes the remaining rounds
+//! and hears some processes, but the recorded processes do not hear it.
 //!
-//! Example: every process is done after the first round. p2 crashes in it, so p2 is not done when p0 and p1 are. In the model p2 hears the
-//! same messages, and is done as well.
+//! Example: every process is done after the first round. p2 crashes in it, so p2 is not done when
+//! p0 and p1 are. In the model p2 hears the same messages, and is done as well.
 //!
 //! This is for benign faults. The module `faulty` completes the other runs.
 
@@ -22,13 +23,24 @@ use heardof_core::{HeardOf, Pid, Set, System, Value};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 impl<P: Specified> Oracle<P> {
-    /// The properties that do not hold in the completed execution, with the first round after which; of so many rounds.
-    pub(super) fn broken_in_model(&self, start: System<P>, recordings: &[Recording], rounds: usize) -> Vec<(&'static str, usize)> {
+    /// The properties that do not hold in the completed execution, with the first round after
+    /// which; of so many rounds.
+    pub(super) fn broken_in_model(
+        &self,
+        start: System<P>,
+        recordings: &[Recording],
+        rounds: usize,
+    ) -> Vec<(&'static str, usize)> {
         let (mut system, mut before, mut broken) = (start, None, vec![]);
         self.properties_of(None, &system, &mut broken);
         for round in 0..rounds {
-            let gone: Set<Pid> = Pid::all(recordings.len()).filter(|p| recordings[p.index()].rounds.len() <= round).collect();
-            let Some((choice, heard)) = self.completed(&system, recordings, &gone, before.as_ref()) else { return broken };
+            let gone: Set<Pid> = Pid::all(recordings.len())
+                .filter(|p| recordings[p.index()].rounds.len() <= round)
+                .collect();
+            let Some((choice, heard)) = self.completed(&system, recordings, &gone, before.as_ref())
+            else {
+                return broken;
+            };
             before = Some(heard);
             // The algorithm panics there, which is not a violation of a property.
             let Some(next) = self.complete(&system, &choice, recordings) else { return broken };
@@ -38,20 +50,41 @@ impl<P: Specified> Oracle<P> {
         broken
     }
 
-    /// The next state, with the recorded choices; or `None` if the algorithm panics: no node has executed this step before.
-    fn complete(&self, system: &System<P>, choice: &Choice<P>, recordings: &[Recording]) -> Option<System<P>> {
-        let next = |choice: &Choice<P>, seeds: &[u8]| catch_unwind(AssertUnwindSafe(|| step_seeded(system, choice, seeds))).ok();
+    /// The next state, with the recorded choices; or `None` if the algorithm panics: no node has
+    /// executed this step before.
+    fn complete(
+        &self,
+        system: &System<P>,
+        choice: &Choice<P>,
+        recordings: &[Recording],
+    ) -> Option<System<P>> {
+        let next = |choice: &Choice<P>, seeds: &[u8]| {
+            catch_unwind(AssertUnwindSafe(|| step_seeded(system, choice, seeds))).ok()
+        };
         let seed = |p: Pid| {
-            let record = recordings[p.index()].rounds.get(system.round()).filter(|record| self.chooses && record.state != NO_DIGEST)?;
+            let record = recordings[p.index()]
+                .rounds
+                .get(system.round())
+                .filter(|record| self.chooses && record.state != NO_DIGEST)?;
             let alone = choice.clone().with_acting(Set::of([p]));
-            (0..=u8::MAX).find(|seed| next(&alone, &vec![*seed; system.n()]).is_some_and(|after| digest(&after[p]) == record.state))
+            (0..=u8::MAX).find(|seed| {
+                next(&alone, &vec![*seed; system.n()])
+                    .is_some_and(|after| digest(&after[p]) == record.state)
+            })
         };
         next(choice, &Pid::all(system.n()).map(|p| seed(p).unwrap_or(0)).collect::<Vec<u8>>())
     }
 
     /// Adds the properties that do not hold of a state, and of the step that led to it.
-    pub(super) fn properties_of(&self, old: Option<&System<P>>, now: &System<P>, broken: &mut Vec<(&'static str, usize)>) {
-        for property in self.properties.iter().filter(|property| is_due::<P>(&property.kind, now.round())) {
+    pub(super) fn properties_of(
+        &self,
+        old: Option<&System<P>>,
+        now: &System<P>,
+        broken: &mut Vec<(&'static str, usize)>,
+    ) {
+        for property in
+            self.properties.iter().filter(|property| is_due::<P>(&property.kind, now.round()))
+        {
             let holds = is_true(|| property.run.of_state(old, now).unwrap_or(true));
             if !holds && broken.iter().all(|(name, _)| *name != property.name) {
                 broken.push((property.name, now.round()));
@@ -59,8 +92,8 @@ impl<P: Specified> Oracle<P> {
         }
     }
 
-    /// A round in which the absent processes hear all processes, or the same as another process, whichever the safety predicates allow.
-    /// `None` if they allow neither.
+    /// A round in which the absent processes hear all processes, or the same as another process,
+    /// whichever the safety predicates allow. `None` if they allow neither.
     fn completed(
         &self,
         system: &System<P>,
@@ -69,7 +102,9 @@ impl<P: Specified> Oracle<P> {
         before: Option<&HeardOf<P>>,
     ) -> Option<(Choice<P>, HeardOf<P>)> {
         let choice = recorded(system, recordings);
-        let others = Pid::all(system.n()).filter(|p| !gone.contains(p)).map(|p| choice.heard[p.index()].clone());
+        let others = Pid::all(system.n())
+            .filter(|p| !gone.contains(p))
+            .map(|p| choice.heard[p.index()].clone());
         let sets = std::iter::once(Pid::all(system.n()).collect()).chain(others);
         sets.map(|set: Set<Pid>| {
             let mut choice = choice.clone();
@@ -77,7 +112,9 @@ impl<P: Specified> Oracle<P> {
             let heard = heard_of(system, &choice);
             (choice, heard)
         })
-        .find(|(_, heard)| self.safety.iter().all(|predicate| is_true(|| allows(predicate, system, before, heard))))
+        .find(|(_, heard)| {
+            self.safety.iter().all(|predicate| is_true(|| allows(predicate, system, before, heard)))
+        })
     }
 }
 
@@ -85,7 +122,9 @@ impl<P: Specified> Oracle<P> {
 fn is_due<P: Process>(kind: &SpecKind, rounds: usize) -> bool {
     match kind {
         SpecKind::Invariant(Boundary::Phase) => rounds.is_multiple_of(P::Rounds::len()),
-        SpecKind::Invariant(Boundary::Before(names)) => names.iter().any(|name| name == P::Rounds::names()[rounds % P::Rounds::len()]),
+        SpecKind::Invariant(Boundary::Before(names)) => {
+            names.iter().any(|name| name == P::Rounds::names()[rounds % P::Rounds::len()])
+        }
         _ => true,
     }
 }
@@ -94,7 +133,9 @@ fn is_due<P: Process>(kind: &SpecKind, rounds: usize) -> bool {
 fn recorded<P: Process>(system: &System<P>, recordings: &[Recording]) -> Choice<P> {
     let round = system.round();
     let heard = |recording: &Recording| {
-        recording.rounds.get(round).map_or_else(Set::new, |record| record.heard.iter().map(|(q, _)| *q).collect::<Set<Pid>>())
+        recording.rounds.get(round).map_or_else(Set::new, |record| {
+            record.heard.iter().map(|(q, _)| *q).collect::<Set<Pid>>()
+        })
     };
     Choice::new(recordings.iter().map(heard).collect())
         .with_coins(recordings.iter().map(|recording| recording.coin(round)).collect())
@@ -104,7 +145,13 @@ fn recorded<P: Process>(system: &System<P>, recordings: &[Recording]) -> Choice<
 fn heard_of<P: Process>(system: &System<P>, choice: &Choice<P>) -> HeardOf<P> {
     let active = system.set(|p| !system[p].halted());
     let heard: Vec<Set<Pid>> = Pid::all(system.n())
-        .map(|p| if active.contains(&p) { choice.heard[p.index()].intersection(&active) } else { Set::new() })
+        .map(|p| {
+            if active.contains(&p) {
+                choice.heard[p.index()].intersection(&active)
+            } else {
+                Set::new()
+            }
+        })
         .collect();
     let data = HeardOfData {
         coins: choice.coins.clone(),
@@ -115,6 +162,11 @@ fn heard_of<P: Process>(system: &System<P>, choice: &Choice<P>) -> HeardOf<P> {
     HeardOf::from_data(data).expect("parameters written by `to_datum` are read by `from_datum`")
 }
 
-fn allows<P: Process>(predicate: &Spec<P>, system: &System<P>, before: Option<&HeardOf<P>>, heard: &HeardOf<P>) -> bool {
+fn allows<P: Process>(
+    predicate: &Spec<P>,
+    system: &System<P>,
+    before: Option<&HeardOf<P>>,
+    heard: &HeardOf<P>,
+) -> bool {
     predicate.run.of_round(Some(system), before, heard).unwrap_or(true)
 }

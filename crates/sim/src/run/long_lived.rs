@@ -1,8 +1,9 @@
-//! The course of a run of a long-lived algorithm. Each instance has its own nodes, and goes through periods with faults until a process has
-//! executed the planned rounds.
+//! The course of a run of a long-lived algorithm. Each instance has its own nodes, and goes through
+//! periods with faults until a process has executed the planned rounds.
 //!
-//! Only the first instance is long, and ends with a few phases without faults. The others are short, because many bugs need a certain
-//! order of events soon after the start. For example, a replica of a set that adds an element only once has one chance per instance.
+//! Only the first instance is long, and ends with a few phases without faults. The others are
+//! short, because many bugs need a certain order of events soon after the start. For example, a
+//! replica of a set that adds an element only once has one chance per instance.
 
 use super::{Event, Judge, Outcome, QUIET, Setup, World, mixed};
 use crate::adversary::Adversary;
@@ -28,7 +29,8 @@ const ALL_FAULTS_EVERY: usize = 5;
 /// The faults end early if no process advances in this many consecutive periods.
 const STALLED_PERIODS: u64 = 8;
 
-/// How often in a period each application wakes up to make a request, besides at the events of its node.
+/// How often in a period each application wakes up to make a request, besides at the events of its
+/// node.
 const WAKE_UPS: u64 = 4;
 
 /// After the faults, no process runs more than this many phases while the others catch up.
@@ -41,33 +43,67 @@ pub(super) fn run<P: Process>(
     settings: LongLived,
     judge: Judge<'_>,
 ) -> (Outcome, Coverage) {
-    let (phase, mut outcome, mut lies) = (P::Rounds::len(), Outcome::default(), Coverage::default());
+    let (phase, mut outcome, mut lies) =
+        (P::Rounds::len(), Outcome::default(), Coverage::default());
     for (instance, inputs) in task.inputs.iter().enumerate() {
-        let plan = Plan { seed: Chance::of(plan.seed, 30_000 + instance as u64).bits(), slots: 1, ..plan.clone() };
-        let plan = if instance.is_multiple_of(ALL_FAULTS_EVERY) { plan } else { with_loss_only(plan) };
-        let members = service::members::<P>(&plan, inputs, &task.parameters, settings, setup.requests, &setup.liars);
-        let mut world = World::new(&plan, members, Adversary::new::<P>(&setup.liars, plan.n, plan.seed));
-        world.machines.iter_mut().for_each(|machine| machine.durability = Some(Durability::default()));
+        let plan = Plan {
+            seed: Chance::of(plan.seed, 30_000 + instance as u64).bits(),
+            slots: 1,
+            ..plan.clone()
+        };
+        let plan =
+            if instance.is_multiple_of(ALL_FAULTS_EVERY) { plan } else { with_loss_only(plan) };
+        let members = service::members::<P>(
+            &plan,
+            inputs,
+            &task.parameters,
+            settings,
+            setup.requests,
+            &setup.liars,
+        );
+        let mut world =
+            World::new(&plan, members, Adversary::new::<P>(&setup.liars, plan.n, plan.seed));
+        world
+            .machines
+            .iter_mut()
+            .for_each(|machine| machine.durability = Some(Durability::default()));
         if instance > 0 {
             world.serve(setup.rounds.min(SHORT_PHASES * phase));
         } else {
             world.serve(setup.rounds);
-            world.resume(CALM_PHASES * phase, (0..phase).any(may_block::<P>), P::faults(&task.parameters));
+            world.resume(
+                CALM_PHASES * phase,
+                (0..phase).any(may_block::<P>),
+                P::faults(&task.parameters),
+            );
         }
         world.count_lies(&mut lies);
-        outcome.append(instance as InstanceId, world.judge(&mut |_, recordings, alive, forged| judge(instance, recordings, alive, forged)));
+        outcome.append(
+            instance as InstanceId,
+            world.judge(&mut |_, recordings, alive, forged| {
+                judge(instance, recordings, alive, forged)
+            }),
+        );
     }
     (outcome, lies)
 }
 
-/// The plan with loss as its only fault, if it has loss, and with rounds that wait for every message that is not lost. The other faults test
-/// the node, but mostly give the algorithm empty mailboxes. Independent losses give it the most varied heard-of sets.
+/// The plan with loss as its only fault, if it has loss, and with rounds that wait for every
+/// message that is not lost. The other faults test the node, but mostly give the algorithm empty
+/// mailboxes. Independent losses give it the most varied heard-of sets.
 fn with_loss_only(plan: Plan) -> Plan {
     let (loss, timeout) = (plan.weather.share(FaultKind::Loss), plan.timeout.max(10 * MS));
     if loss == 0 {
         return plan;
     }
-    Plan { weather: FaultPlan::default().with(FaultKind::Loss, loss), durable: false, timeout, grace: timeout, turn: timeout / 4, ..plan }
+    Plan {
+        weather: FaultPlan::default().with(FaultKind::Loss, loss),
+        durable: false,
+        timeout,
+        grace: timeout,
+        turn: timeout / 4,
+        ..plan
+    }
 }
 
 impl Outcome {
@@ -78,7 +114,12 @@ impl Outcome {
         }
         self.findings.extend(other.findings);
         self.alarms.extend(other.alarms.into_iter().map(|(p, _, alarm)| (p, instance, alarm)));
-        self.recoveries.extend(other.recoveries.into_iter().map(|(p, what)| (p, format!("in instance {instance}, {what}"))));
+        self.recoveries.extend(
+            other
+                .recoveries
+                .into_iter()
+                .map(|(p, what)| (p, format!("in instance {instance}, {what}"))),
+        );
         self.undecided.extend(other.undecided.into_iter().map(|(p, _)| (p, instance)));
         self.forgot = self.forgot.or(other.forgot);
         self.fired.add(&other.fired);
@@ -100,7 +141,8 @@ impl World<'_> {
         }
     }
 
-    /// Ends the faults, and runs `rounds` more rounds. Unless the algorithm `may_block`, it is a failure if the rounds stop before that.
+    /// Ends the faults, and runs `rounds` more rounds. Unless the algorithm `may_block`, it is a
+    /// failure if the rounds stop before that.
     fn resume(&mut self, rounds: usize, may_block: bool, faults: Faults) {
         self.heal();
         self.news = self.news.max(self.now);
@@ -117,7 +159,8 @@ impl World<'_> {
         }
     }
 
-    /// Schedules the faults and wake-ups of a period. The faults of the first one are those of any run.
+    /// Schedules the faults and wake-ups of a period. The faults of the first one are those of any
+    /// run.
     fn begin_period(&mut self, period: u64) {
         let (plan, start) = (self.plan, period * self.plan.stormy);
         let seed = Chance::of(plan.seed, 20_000 + period).bits();
@@ -126,7 +169,9 @@ impl World<'_> {
             if plan.durable {
                 self.schedule_restarts(seed, start);
             }
-            self.windows.iter_mut().for_each(|window| (window.from, window.until) = (start + window.from, start + window.until));
+            self.windows.iter_mut().for_each(|window| {
+                (window.from, window.until) = (start + window.from, start + window.until)
+            });
             self.network.replace_windows(&self.windows);
         }
         let mut chance = Chance::of(seed, 9103);
@@ -140,9 +185,11 @@ impl World<'_> {
         self.machines.iter().map(|machine| machine.recordings[0].rounds.len()).max().unwrap_or(0)
     }
 
-    /// Whether a process has executed `rounds` rounds, recording has stopped, or no process runs or will restart.
+    /// Whether a process has executed `rounds` rounds, recording has stopped, or no process runs or
+    /// will restart.
     fn is_over(&self, rounds: usize) -> bool {
-        let goes_on = self.machines.iter().any(|machine| machine.life == Life::Down || machine.is_running());
+        let goes_on =
+            self.machines.iter().any(|machine| machine.life == Life::Down || machine.is_running());
         self.furthest() >= rounds || self.outcome.forgot.is_some() || !goes_on
     }
 }

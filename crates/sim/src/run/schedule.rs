@@ -1,6 +1,8 @@
-//! The events of a run that do not depend on what the nodes do: starts, proposals, clock jumps and crashes.
+//! The events of a run that do not depend on what the nodes do: starts, proposals, clock jumps and
+//! crashes.
 //!
-//! Example: with the fault `blackout`, every process crashes at the same moment and restarts within four time-outs.
+//! Example: with the fault `blackout`, every process crashes at the same moment and restarts within
+//! four time-outs.
 
 use super::{Event, World};
 use crate::chance::Chance;
@@ -38,10 +40,16 @@ impl World<'_> {
         }
     }
 
-    /// Crashes of which processes come back, in the period that begins at `start`. The windows are relative to that time.
+    /// Crashes of which processes come back, in the period that begins at `start`. The windows are
+    /// relative to that time.
     pub(super) fn schedule_restarts(&mut self, seed: u64, start: u64) {
         let plan = self.plan;
-        let crash = |world: &mut Self, kind: FaultKind, chance: &mut Chance, p: usize, at: u64, away: u64| {
+        let crash = |world: &mut Self,
+                     kind: FaultKind,
+                     chance: &mut Chance,
+                     p: usize,
+                     at: u64,
+                     away: u64| {
             world.outcome.fired.count(kind);
             let (frames, back) = (how_far(chance), Some(1 + chance.below(away)));
             world.agenda.put(start + at, p, Event::Crash(Crash { frames, back }));
@@ -56,9 +64,12 @@ impl World<'_> {
         let mut chance = Chance::of(seed, 7900);
         if chance.permille(plan.weather.share(FaultKind::Blackout)) {
             let at = self.moment(&mut chance, 0);
-            (0..plan.n).for_each(|p| crash(self, FaultKind::Blackout, &mut chance, p, at, 4 * plan.timeout));
+            (0..plan.n).for_each(|p| {
+                crash(self, FaultKind::Blackout, &mut chance, p, at, 4 * plan.timeout)
+            });
         }
-        let storms: Vec<Window> = self.windows.iter().filter(|w| w.kind == FaultKind::RestartStorm).cloned().collect();
+        let storms: Vec<Window> =
+            self.windows.iter().filter(|w| w.kind == FaultKind::RestartStorm).cloned().collect();
         for storm in storms {
             let mut at = storm.from;
             while at < storm.until {
@@ -68,8 +79,9 @@ impl World<'_> {
         }
     }
 
-    /// When a process crashes: at any time, or while something else is wrong with it, or while an instance has just begun. Trouble seldom
-    /// comes alone, and the crash of a process that has nothing to do shows nothing.
+    /// When a process crashes: at any time, or while something else is wrong with it, or while an
+    /// instance has just begun. Trouble seldom comes alone, and the crash of a process that has
+    /// nothing to do shows nothing.
     fn moment(&self, chance: &mut Chance, p: usize) -> u64 {
         let wrong: Vec<&Window> = self.windows.iter().filter(|w| w.pair[0] == p).collect();
         match chance.below(3) {
@@ -77,7 +89,9 @@ impl World<'_> {
                 let window = chance.of_these(&wrong);
                 chance.between(window.from, window.until)
             }
-            1 if !self.starts.is_empty() => (chance.of_these(&self.starts).2 + chance.below(FEW_ROUNDS)).min(self.plan.stormy - 1),
+            1 if !self.starts.is_empty() => (chance.of_these(&self.starts).2
+                + chance.below(FEW_ROUNDS))
+            .min(self.plan.stormy - 1),
             _ => chance.below(self.plan.stormy),
         }
     }

@@ -17,7 +17,11 @@ pub fn fetch(admin: &Admin, file: &str) -> Result<(), OperationError> {
     let backup = admin.backup_with_progress(file, |bytes| {
         if next_report.remaining().is_none() {
             // A closed terminal must not abort the backup.
-            let _ = writeln!(std::io::stderr(), "{file}: received {:.1} MB", bytes as f64 / f64::from(1 << 20));
+            let _ = writeln!(
+                std::io::stderr(),
+                "{file}: received {:.1} MB",
+                bytes as f64 / f64::from(1 << 20)
+            );
             next_report = Deadline::after(PROGRESS_INTERVAL);
         }
     })?;
@@ -33,13 +37,22 @@ pub fn verify(file: &str) -> Result<(), Error> {
 pub fn restore(file: &str, config: Config) -> Result<(), Error> {
     let restored = Builder::new(config).restore_machine(file, Store::default())?;
     println!("{file}: {}", describe(&restored.backup));
-    println!("restored as the new cluster {}. Start this replica with --id 0, then add others with --join", restored.cluster);
+    println!(
+        "restored as the new cluster {}. Start this replica with --id 0, then add others with \
+         --join",
+        restored.cluster
+    );
     Ok(())
 }
 
 fn describe(backup: &Backup) -> String {
-    let cluster = backup.cluster.map(|cluster| format!(" of cluster {cluster}")).unwrap_or_default();
+    let cluster =
+        backup.cluster.map(|cluster| format!(" of cluster {cluster}")).unwrap_or_default();
     // The clock of the log starts with its first command.
-    let date = if backup.time.is_zero() { "before any command".into() } else { events::date(backup.time.as_millis() as u64) };
+    let date = if backup.time.is_zero() {
+        "before any command".into()
+    } else {
+        events::date(backup.time.as_millis() as u64)
+    };
     format!("backup{cluster} at slot {}, {date}, {} bytes", backup.slot, backup.bytes)
 }

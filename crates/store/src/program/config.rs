@@ -1,4 +1,5 @@
-//! The configuration file: what the command line says, for all replicas in one place. `deploy/heardof-store.toml` is an example.
+//! The configuration file: what the command line says, for all replicas in one place.
+//! `deploy/heardof-store.toml` is an example.
 
 use super::error::Error;
 use super::settings::Settings;
@@ -13,15 +14,22 @@ use std::path::{Path, PathBuf};
 pub fn read(path: &Path) -> Result<Settings, Error> {
     let text = read_text(path).map_err(|source| Error::ReadConfig { path: path.into(), source })?;
     let file: File = toml::from_str(&text).map_err(|error| {
-        let line = error.span().map_or(1, |span| 1 + text[..span.start.min(text.len())].matches('\n').count());
+        let line = error
+            .span()
+            .map_or(1, |span| 1 + text[..span.start.min(text.len())].matches('\n').count());
         Error::ParseConfig { path: path.into(), line, problem: error.message().replace('\n', ", ") }
     })?;
     let folder = path.parent().unwrap_or(Path::new(""));
     let resolve = |relative: PathBuf| folder.join(relative).display().to_string();
-    let list = |entry: fn(&Replica) -> String| file.replica.iter().map(entry).collect::<Vec<_>>().join(",");
+    let list = |entry: fn(&Replica) -> String| {
+        file.replica.iter().map(entry).collect::<Vec<_>>().join(",")
+    };
     Ok(Settings {
         id: file.id.map(|id| id.to_string()),
-        peers: Some(list(|replica| replica.name.as_ref().map_or(String::new(), |name| format!("{name}=")) + &replica.peers.to_string())),
+        peers: Some(list(|replica| {
+            replica.name.as_ref().map_or(String::new(), |name| format!("{name}="))
+                + &replica.peers.to_string()
+        })),
         clients: Some(list(|replica| replica.clients.to_string())),
         listen_peers: file.listen_peers.map(|address| address.to_string()),
         listen_clients: file.listen_clients.map(|address| address.to_string()),
@@ -65,7 +73,9 @@ fn address<'de, D: serde::Deserializer<'de>>(from: D) -> Result<Address, D::Erro
     String::deserialize(from)?.parse().map_err(de::Error::custom)
 }
 
-fn optional_address<'de, D: serde::Deserializer<'de>>(from: D) -> Result<Option<Address>, D::Error> {
+fn optional_address<'de, D: serde::Deserializer<'de>>(
+    from: D,
+) -> Result<Option<Address>, D::Error> {
     address(from).map(Some)
 }
 
@@ -88,11 +98,17 @@ impl Visitor<'_> for TimeVisitor {
     }
 
     fn visit_i64<E: de::Error>(self, number: i64) -> Result<String, E> {
-        if number < 0 { Err(E::invalid_value(Unexpected::Signed(number), &self)) } else { Ok(number.to_string()) }
+        if number < 0 {
+            Err(E::invalid_value(Unexpected::Signed(number), &self))
+        } else {
+            Ok(number.to_string())
+        }
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<String, E> {
-        heardof_net::cluster::duration(text).map(|_| text.into()).ok_or_else(|| E::invalid_type(Unexpected::Str(text), &self))
+        heardof_net::cluster::duration(text)
+            .map(|_| text.into())
+            .ok_or_else(|| E::invalid_type(Unexpected::Str(text), &self))
     }
 }
 
@@ -100,10 +116,12 @@ impl Visitor<'_> for TimeVisitor {
 mod tests {
     use super::*;
 
-    const CLEAN: &str = "# A comment\nid = 0\npassword = \"password\"\n[[replica]]\npeers = \"127.0.0.1:1\"\nclients = \"127.0.0.1:2\"\n";
+    const CLEAN: &str = "# A comment\nid = 0\npassword = \"password\"\n[[replica]]\npeers = \
+                         \"127.0.0.1:1\"\nclients = \"127.0.0.1:2\"\n";
 
     fn with_file<T>(name: &str, bytes: &[u8], read: fn(&Path) -> T) -> T {
-        let path = std::env::temp_dir().join(format!("heardof-config-{name}-{}", std::process::id()));
+        let path =
+            std::env::temp_dir().join(format!("heardof-config-{name}-{}", std::process::id()));
         std::fs::write(&path, bytes).expect("the file can be created");
         let result = read(&path);
         std::fs::remove_file(&path).expect("it exists");
@@ -115,28 +133,42 @@ mod tests {
         let expected = with_file("windows", CLEAN.as_bytes(), read).expect("it is valid");
         for (mark, line_end) in [("\u{feff}", "\n"), ("", "\r\n"), ("\u{feff}", "\r\n")] {
             let text = format!("{mark}{}", CLEAN.replace('\n', line_end));
-            assert_eq!(with_file("windows", text.as_bytes(), read).expect("it is valid"), expected, "{text:?}");
+            assert_eq!(
+                with_file("windows", text.as_bytes(), read).expect("it is valid"),
+                expected,
+                "{text:?}"
+            );
         }
     }
 
     #[test]
     fn a_time_is_a_number_or_has_a_unit() {
-        let timeout = |value: &str| with_file("time", format!("timeout = {value}\n{CLEAN}").as_bytes(), read).ok()?.timeout;
+        let timeout = |value: &str| {
+            with_file("time", format!("timeout = {value}\n{CLEAN}").as_bytes(), read).ok()?.timeout
+        };
         assert_eq!(["70", "\"2s\""].map(timeout), [Some("70".into()), Some("2s".into())]);
         assert_eq!(["-1", "1.5", "\"70\"", "\"long\""].map(timeout), [None, None, None, None]);
     }
 
     #[test]
     fn a_byte_order_mark_is_no_part_of_the_text() {
-        assert_eq!(with_file("text", "\u{feff}sesame\r\n".as_bytes(), read_text).expect("it is UTF-8"), "sesame\r\n");
+        assert_eq!(
+            with_file("text", "\u{feff}sesame\r\n".as_bytes(), read_text).expect("it is UTF-8"),
+            "sesame\r\n"
+        );
     }
 
     #[test]
     fn a_file_in_utf_16_is_refused_with_the_cause() {
         for encode in [u16::to_le_bytes, u16::to_be_bytes] {
-            let bytes: Vec<u8> = format!("\u{feff}{CLEAN}").encode_utf16().flat_map(encode).collect();
-            let message = with_file("utf-16", &bytes, read).expect_err("it is not UTF-8").to_string();
-            assert!(message.ends_with("the file is encoded as UTF-16; save it as UTF-8"), "{message}");
+            let bytes: Vec<u8> =
+                format!("\u{feff}{CLEAN}").encode_utf16().flat_map(encode).collect();
+            let message =
+                with_file("utf-16", &bytes, read).expect_err("it is not UTF-8").to_string();
+            assert!(
+                message.ends_with("the file is encoded as UTF-16; save it as UTF-8"),
+                "{message}"
+            );
         }
     }
 }

@@ -1,4 +1,5 @@
-//! The event log. A separate thread writes it, so that a slow or stopped reader never delays a client.
+//! The event log. A separate thread writes it, so that a slow or stopped reader never delays a
+//! client.
 
 use std::io::Write;
 use std::sync::Arc;
@@ -96,10 +97,15 @@ mod tests {
         lines.end();
         lines.put("the last one".into());
         lines.end();
-        let text = String::from_utf8(read.lock().expect("nobody panics").clone()).expect("it is text");
+        let text =
+            String::from_utf8(read.lock().expect("nobody panics").clone()).expect("it is text");
         let (first, last) = text.trim_end().rsplit_once('\n').expect("several lines");
         let written = first.lines().count();
-        assert!(first.lines().enumerate().all(|(k, line)| line == format!("line {k}")) && written >= MOST, "{text}");
+        assert!(
+            first.lines().enumerate().all(|(k, line)| line == format!("line {k}"))
+                && written >= MOST,
+            "{text}"
+        );
         assert_eq!(last, format!("the last one lines_lost={}", all - written));
     }
 }

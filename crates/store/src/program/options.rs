@@ -1,4 +1,5 @@
-//! Parses the command line into the task that it asks for: `--members db1:6380` is a [`Task::Request`].
+//! Parses the command line into the task that it asks for: `--members db1:6380` is a
+//! [`Task::Request`].
 
 use super::config;
 use super::error::Error;
@@ -11,9 +12,11 @@ use std::ffi::OsString;
 use std::path::Path;
 
 const USAGE: &str = "\
-heardof-store --id NUMBER --peers ADDRESS,.. --clients ADDRESS,.. [--storage FOLDER] [--timeout MILLISECONDS]
+heardof-store --id NUMBER --peers ADDRESS,.. --clients ADDRESS,.. [--storage FOLDER] [--timeout \
+                     MILLISECONDS]
        heardof-store --config FILE [--id NUMBER] ..
-       heardof-store --join ADDRESS --peers ADDRESS --clients ADDRESS --storage FOLDER [--timeout MILLISECONDS]
+       heardof-store --join ADDRESS --peers ADDRESS --clients ADDRESS --storage FOLDER [--timeout \
+                     MILLISECONDS]
        heardof-store --follow ADDRESS --peers ADDRESS --clients ADDRESS
        heardof-store --members ADDRESS [--remove NAME | --transfer-leader NAME]
        heardof-store --snapshot ADDRESS | --reload-certificates ADDRESS
@@ -25,18 +28,23 @@ heardof-store --id NUMBER --peers ADDRESS,.. --clients ADDRESS,.. [--storage FOL
 
 const EXAMPLE: &str = "\
 Example, each in a terminal of its own:
-  heardof-store --id 0 --peers 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 --clients 127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382
+  heardof-store --id 0 --peers 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 --clients \
+                       127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382
   heardof-store --id 1 ..the same..
   heardof-store --id 2 ..the same..
   redis-cli -p 6381 set greeting hello
 
-Every replica has the whole state in memory. With --storage a command is answered once it is on the disks of a majority,
-and all replicas may stop at once. Without it, a restarted replica fetches the state from the others: at least half of all
+Every replica has the whole state in memory. With --storage a command is answered once it is on \
+                       the disks of a majority,
+and all replicas may stop at once. Without it, a restarted replica fetches the state from the \
+                       others: at least half of all
 replicas must still have it.
-SIGTERM and SIGINT stop a replica: it answers the commands it has accepted and hands over leadership.
+SIGTERM and SIGINT stop a replica: it answers the commands it has accepted and hands over \
+                       leadership.
 SIGHUP makes a replica with --certificates read them again.
 Events are logged to standard output, one per line, as key=value pairs.
-Exit codes: 2 usage, environment, data that is damaged or of another cluster, or a state that differs from that of the others";
+Exit codes: 2 usage, environment, data that is damaged or of another cluster, or a state that \
+                       differs from that of the others";
 
 /// What the program does.
 #[derive(Debug)]
@@ -69,7 +77,8 @@ pub struct Options {
     config: Option<String>,
     #[command(flatten)]
     settings: Settings,
-    /// Join a cluster through a member's client address; --peers and --clients are the new replica's own addresses
+    /// Join a cluster through a member's client address; --peers and --clients are the new
+    /// replica's own addresses
     #[arg(long, value_name = "ADDRESS", help_heading = "The replica")]
     join: Option<String>,
     /// Like --join, but as a learner, which serves clients, does not vote and has no folder
@@ -110,13 +119,15 @@ struct Requests {
 #[derive(clap::Args, Debug)]
 #[command(next_help_heading = "Commands on files and folders")]
 struct Offline {
-    /// Create a new cluster from this backup in the empty folder --storage; --peers and --clients are its only member's addresses
+    /// Create a new cluster from this backup in the empty folder --storage; --peers and --clients
+    /// are its only member's addresses
     #[arg(long, value_name = "FILE")]
     restore: Option<String>,
     /// Check that this backup is complete and undamaged
     #[arg(long, value_name = "FILE")]
     verify_backup: Option<String>,
-    /// After most disks are lost: make the stopped replica in this folder the only member. Writes it lacks are lost
+    /// After most disks are lost: make the stopped replica in this folder the only member. Writes
+    /// it lacks are lost
     #[arg(long, value_name = "FOLDER")]
     recover: Option<String>,
     /// Create certificates for these replicas, and a certificate authority if the folder has none
@@ -125,13 +136,16 @@ struct Offline {
 }
 
 impl Options {
-    /// Parses the arguments after the program's name. The error may be the help or the version, which is no failure.
+    /// Parses the arguments after the program's name. The error may be the help or the version,
+    /// which is no failure.
     ///
-    /// A repeated option replaces the earlier one, a value may begin with a hyphen, and `--help` wins at any position.
+    /// A repeated option replaces the earlier one, a value may begin with a hyphen, and `--help`
+    /// wins at any position.
     pub fn read(arguments: &[OsString]) -> Result<Options, clap::Error> {
         let command = Options::command().no_binary_name(true);
         let mut command = command.mut_args(|option| option.allow_hyphen_values(true));
-        let wants_help = arguments.is_empty() || arguments.iter().any(|argument| argument == "--help" || argument == "-h");
+        let wants_help = arguments.is_empty()
+            || arguments.iter().any(|argument| argument == "--help" || argument == "-h");
         let help = ["--help".into()];
         let matches = command.try_get_matches_from_mut(if wants_help { &help } else { arguments });
         Options::from_arg_matches(&matches.map_err(|error| with_expectation(error, &command))?)
@@ -139,13 +153,15 @@ impl Options {
 
     /// A warning about an option that has no effect, and that the operator may rely on.
     pub fn warning(&self) -> Option<&'static str> {
-        (self.requests.remove.is_some() && self.requests.members.is_none()).then_some("--remove has no effect without --members")
+        (self.requests.remove.is_some() && self.requests.members.is_none())
+            .then_some("--remove has no effect without --members")
     }
 
     /// Reads the files that the task needs, and validates the values that it uses.
     pub fn task(self) -> Result<Task, Error> {
         self.check_commands()?;
-        let defaults = self.config.as_ref().map(|file| config::read(Path::new(file))).transpose()?;
+        let defaults =
+            self.config.as_ref().map(|file| config::read(Path::new(file))).transpose()?;
         let settings = self.settings.or(defaults.unwrap_or_default());
         if let Some(folder) = self.offline.certify {
             return Ok(Task::Certify { folder, replicas: settings.replicas()? });
@@ -158,25 +174,33 @@ impl Options {
             return Ok(Task::Restore { file, config: Config { storage, ..settings.replicas()? } });
         }
         if let Some((address, request)) = self.requests.request()? {
-            let access = Access::of(&settings.secret()?, settings.certificates.as_ref().map(Path::new))?;
+            let access =
+                Access::of(&settings.secret()?, settings.certificates.as_ref().map(Path::new))?;
             return Ok(Task::Request { address, access, request });
         }
         let start = start(&settings, &self.join, &self.follow)?;
         let config = settings.replica(&start)?;
         Ok(match self.offline.recover {
-            Some(folder) => Task::Recover { config: Config { storage: Some((&folder).into()), ..config }, folder },
+            Some(folder) => Task::Recover {
+                config: Config { storage: Some((&folder).into()), ..config },
+                folder,
+            },
             None => Task::Serve { config, start, listen: settings.listen()? },
         })
     }
 
-    /// Refuses an option that would be ignored. Among the commands of `ranked`, scripts may rely on the order in [`Options::task`].
+    /// Refuses an option that would be ignored. Among the commands of `ranked`, scripts may rely on
+    /// the order in [`Options::task`].
     fn check_commands(&self) -> Result<(), Error> {
         let Options { requests, offline, .. } = self;
         if requests.to.is_some() && requests.backup.is_none() {
             return Err(Error::Combination { option: "--to", expected: "--backup with it" });
         }
         if requests.transfer_leader.is_some() && requests.members.is_none() {
-            return Err(Error::Combination { option: "--transfer-leader", expected: "--members with it, for the address of any replica" });
+            return Err(Error::Combination {
+                option: "--transfer-leader",
+                expected: "--members with it, for the address of any replica",
+            });
         }
         let exclusive = given([
             ("--transfer-leader", requests.transfer_leader.is_some()),
@@ -195,7 +219,9 @@ impl Options {
             ("--follow", self.follow.is_some()),
         ]);
         match (&exclusive[..], &ranked[..]) {
-            ([first, second, ..], _) | ([first], [second, ..]) => Err(Error::Conflict(first, second)),
+            ([first, second, ..], _) | ([first], [second, ..]) => {
+                Err(Error::Conflict(first, second))
+            }
             _ => Ok(()),
         }
     }
@@ -207,7 +233,10 @@ impl Requests {
             return Ok(Some((address, Request::Snapshot)));
         }
         if let Some(address) = address("--backup", &self.backup)? {
-            return Ok(Some((address, Request::Backup { file: required("--to", &self.to)?.into() })));
+            return Ok(Some((
+                address,
+                Request::Backup { file: required("--to", &self.to)?.into() },
+            )));
         }
         if let Some(address) = address("--reload-certificates", &self.reload_certificates)? {
             return Ok(Some((address, Request::ReloadCertificates)));
@@ -227,36 +256,58 @@ fn given(options: impl IntoIterator<Item = (&'static str, bool)>) -> Vec<&'stati
 }
 
 /// How the replica enters the cluster.
-fn start(settings: &Settings, join: &Option<String>, follow: &Option<String>) -> Result<Start, Error> {
-    let (is_alone, has_disk) = (settings.replicas()?.peer_addresses.len() == 1, settings.storage.is_some());
+fn start(
+    settings: &Settings,
+    join: &Option<String>,
+    follow: &Option<String>,
+) -> Result<Start, Error> {
+    let (is_alone, has_disk) =
+        (settings.replicas()?.peer_addresses.len() == 1, settings.storage.is_some());
     match (address("--join", join)?, address("--follow", follow)?) {
         (None, None) => Ok(Start::Member),
         (Some(member), None) if is_alone && has_disk => Ok(Start::Join(member)),
         (None, Some(member)) if is_alone && !has_disk => Ok(Start::Learner(member)),
-        (Some(_), None) => {
-            Err(Error::Combination { option: "--join", expected: "one address for --peers and --clients each, and --storage" })
-        }
+        (Some(_), None) => Err(Error::Combination {
+            option: "--join",
+            expected: "one address for --peers and --clients each, and --storage",
+        }),
         (_, Some(_)) => Err(Error::Combination {
             option: "--follow",
-            expected: "one address for --peers and --clients each, and neither --storage nor --join",
+            expected: "one address for --peers and --clients each, and neither --storage nor \
+                       --join",
         }),
     }
 }
 
-/// Words an unknown option and a missing value as all other errors of the program: `OPTION: expected ..`.
+/// Words an unknown option and a missing value as all other errors of the program:
+/// `OPTION: expected ..`.
 fn with_expectation(error: clap::Error, command: &clap::Command) -> clap::Error {
-    let Some(argument) = error.get(ContextKind::InvalidArg).map(ToString::to_string) else { return error };
+    let Some(argument) = error.get(ContextKind::InvalidArg).map(ToString::to_string) else {
+        return error;
+    };
     let message = match error.kind() {
         ErrorKind::UnknownArgument => {
             // The options of a replica come first.
             let mut options: Vec<&clap::Arg> = command.get_arguments().collect();
             options.sort_by_key(|option| option.get_help_heading().is_none());
-            let names: Vec<String> = options.iter().filter_map(|option| Some(format!("--{}", option.get_long()?))).collect();
-            let similar = error.get(ContextKind::SuggestedArg).map(|name| format!("; the most similar is {name}"));
-            format!("{argument}: expected one of {}{}", names.join(", "), similar.unwrap_or_default())
+            let names: Vec<String> = options
+                .iter()
+                .filter_map(|option| Some(format!("--{}", option.get_long()?)))
+                .collect();
+            let similar = error
+                .get(ContextKind::SuggestedArg)
+                .map(|name| format!("; the most similar is {name}"));
+            format!(
+                "{argument}: expected one of {}{}",
+                names.join(", "),
+                similar.unwrap_or_default()
+            )
         }
-        // No option has a list of valid values, so the value is missing. The argument is shown as `--id <NUMBER>`.
-        ErrorKind::InvalidValue => format!("{}: expected a value after it", argument.split(' ').next().unwrap_or_default()),
+        // No option has a list of valid values, so the value is missing. The argument is shown as
+        // `--id <NUMBER>`.
+        ErrorKind::InvalidValue => {
+            format!("{}: expected a value after it", argument.split(' ').next().unwrap_or_default())
+        }
         _ => return error,
     };
     clap::Error::raw(error.kind(), format!("{message}; --help shows an example\n"))

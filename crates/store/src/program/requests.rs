@@ -15,7 +15,9 @@ pub fn send(admin: &Admin, request: &Request) -> Result<(), RequestError> {
         Request::Remove { name } => {
             // Ask first: the replica that answers may be the one that is removed.
             let progress = admin.progress()?;
-            if !progress.is_empty() && progress.iter().all(|replica| replica.identity != heardof_log::identity(name)) {
+            if !progress.is_empty()
+                && progress.iter().all(|replica| replica.identity != heardof_log::identity(name))
+            {
                 eprintln!("warning: {name} is not a member");
             }
             print_members(&admin.remove(name)?, &progress);
@@ -37,13 +39,26 @@ pub fn send(admin: &Admin, request: &Request) -> Result<(), RequestError> {
 /// Prints the epoch, the members, and then the learners.
 fn print_members(members: &Members, progress: &[Progress]) {
     let line = |replica: &Progress, life: u64| {
-        let location = replica.location.as_ref().map_or_else(|| format!("{} ?", replica.identity), Location::to_string);
-        format!("{location} {life} {} behind={}", replica.role.name(), replica.behind.map_or("?".into(), |slots| slots.to_string()))
+        let location = replica
+            .location
+            .as_ref()
+            .map_or_else(|| format!("{} ?", replica.identity), Location::to_string);
+        format!(
+            "{location} {life} {} behind={}",
+            replica.role.name(),
+            replica.behind.map_or("?".into(), |slots| slots.to_string())
+        )
     };
     println!("epoch {}", members.epoch);
     for member in &members.list {
         let replica = progress.iter().find(|replica| replica.identity == member.peer);
-        println!("{}", replica.map_or_else(|| member.to_string(), |replica| line(replica, member.life)));
+        println!(
+            "{}",
+            replica.map_or_else(|| member.to_string(), |replica| line(replica, member.life))
+        );
     }
-    progress.iter().filter(|replica| replica.role == Role::Learner).for_each(|replica| println!("{}", line(replica, 0)));
+    progress
+        .iter()
+        .filter(|replica| replica.role == Role::Learner)
+        .for_each(|replica| println!("{}", line(replica, 0)));
 }

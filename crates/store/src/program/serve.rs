@@ -18,7 +18,9 @@ pub fn serve(config: Config, start: Start, listen: Listen) -> Result<(), Error> 
     let lines = Arc::new(Lines::to(std::io::stdout()));
     let log = {
         let lines = lines.clone();
-        move |event: &Event| lines.put(format!("time={} {event}", events::date(heardof_net::unix_time())))
+        move |event: &Event| {
+            lines.put(format!("time={} {event}", events::date(heardof_net::unix_time())))
+        }
     };
     log(&start_event(&config, &listen));
     let protocol = Resp(config.secret.clone());
@@ -52,8 +54,13 @@ fn flag_of(signals: &[c_int]) -> Result<Arc<AtomicBool>, Error> {
 
 fn start_event(config: &Config, listen: &Listen) -> Event {
     let Config { me, peer_addresses, client_addresses, storage, certificates, .. } = config;
-    let event = Event::info("starts").with("clients", &client_addresses[*me]).with("peers", &peer_addresses[*me]);
-    let mut event = event.with("replicas", peer_addresses.len()).with("disk", storage.is_some()).with("tls", certificates.is_some());
+    let event = Event::info("starts")
+        .with("clients", &client_addresses[*me])
+        .with("peers", &peer_addresses[*me]);
+    let mut event = event
+        .with("replicas", peer_addresses.len())
+        .with("disk", storage.is_some())
+        .with("tls", certificates.is_some());
     for (name, address) in [("listen_clients", &listen.clients), ("listen_peers", &listen.peers)] {
         event.fields.extend(address.as_ref().map(|address| (name, address.to_string())));
     }

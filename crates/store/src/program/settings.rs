@@ -70,7 +70,8 @@ impl Settings {
 
     /// The address lists alone.
     pub fn replicas(&self) -> Result<Config, Error> {
-        Config::parse(0, required("--peers", &self.peers)?, required("--clients", &self.clients)?).map_err(Error::Replicas)
+        Config::parse(0, required("--peers", &self.peers)?, required("--clients", &self.clients)?)
+            .map_err(Error::Replicas)
     }
 
     /// The configuration of this replica. One that joins or follows lists only itself, so it ignores `--id`.
@@ -78,11 +79,17 @@ impl Settings {
         let defaults = self.replicas()?;
         let count = defaults.peer_addresses.len();
         let id = if *start == Start::Member { required("--id", &self.id)? } else { "0" };
-        let out_of_range = || Error::Value { option: "--id", value: id.into(), expected: format!("0 to {}", count - 1) };
+        let out_of_range = || Error::Value {
+            option: "--id",
+            value: id.into(),
+            expected: format!("0 to {}", count - 1),
+        };
         Ok(Config {
             me: id.parse().ok().filter(|me| *me < count).ok_or_else(out_of_range)?,
-            timeout: duration("--timeout", &self.timeout, ("milliseconds", Duration::from_millis))?.unwrap_or(defaults.timeout),
-            compare_every: duration("--compare", &self.compare, ("seconds", Duration::from_secs))?.unwrap_or(defaults.compare_every),
+            timeout: duration("--timeout", &self.timeout, ("milliseconds", Duration::from_millis))?
+                .unwrap_or(defaults.timeout),
+            compare_every: duration("--compare", &self.compare, ("seconds", Duration::from_secs))?
+                .unwrap_or(defaults.compare_every),
             storage: self.storage.as_ref().map(Into::into),
             secret: self.secret()?,
             certificates: self.certificates.as_ref().map(Into::into),
@@ -91,13 +98,17 @@ impl Settings {
     }
 
     pub fn listen(&self) -> Result<Listen, Error> {
-        Ok(Listen { peers: address("--listen-peers", &self.listen_peers)?, clients: address("--listen-clients", &self.listen_clients)? })
+        Ok(Listen {
+            peers: address("--listen-peers", &self.listen_peers)?,
+            clients: address("--listen-clients", &self.listen_clients)?,
+        })
     }
 
     /// The content of the password file; empty without one.
     pub fn secret(&self) -> Result<String, Error> {
         let Some(path) = &self.password else { return Ok(String::new()) };
-        let text = read_text(Path::new(path)).map_err(|source| Error::ReadPassword { path: path.clone(), source })?;
+        let text = read_text(Path::new(path))
+            .map_err(|source| Error::ReadPassword { path: path.clone(), source })?;
         match text.trim() {
             "" => Err(Error::EmptyPassword),
             password => Ok(password.into()),
@@ -110,14 +121,25 @@ pub fn required<'a>(option: &'static str, value: &'a Option<String>) -> Result<&
 }
 
 pub fn address(option: &'static str, value: &Option<String>) -> Result<Option<Address>, Error> {
-    value.as_ref().map(|address| address.parse().map_err(|problem| Error::Address { option, problem })).transpose()
+    value
+        .as_ref()
+        .map(|address| address.parse().map_err(|problem| Error::Address { option, problem }))
+        .transpose()
 }
 
 /// The name of the unit that a bare number has, and the conversion from it.
 type DefaultUnit = (&'static str, fn(u64) -> Duration);
 
-fn duration(option: &'static str, value: &Option<String>, (unit, from_number): DefaultUnit) -> Result<Option<Duration>, Error> {
+fn duration(
+    option: &'static str,
+    value: &Option<String>,
+    (unit, from_number): DefaultUnit,
+) -> Result<Option<Duration>, Error> {
     let Some(text) = value else { return Ok(None) };
     let time = text.parse().map(from_number).ok().or_else(|| heardof_net::cluster::duration(text));
-    time.map(Some).ok_or_else(|| Error::Value { option, value: text.clone(), expected: format!("{unit}, or a time such as 200ms or 5m") })
+    time.map(Some).ok_or_else(|| Error::Value {
+        option,
+        value: text.clone(),
+        expected: format!("{unit}, or a time such as 200ms or 5m"),
+    })
 }

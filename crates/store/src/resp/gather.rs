@@ -14,7 +14,10 @@ pub(super) struct Gathered {
 /// Omits the bytes: the request may be an `AUTH` or a `HELLO` with the password.
 impl std::fmt::Debug for Gathered {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Gathered").field("at", &self.at).field("missing", &self.missing).finish_non_exhaustive()
+        f.debug_struct("Gathered")
+            .field("at", &self.at)
+            .field("missing", &self.missing)
+            .finish_non_exhaustive()
     }
 }
 

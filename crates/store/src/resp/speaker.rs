@@ -1,9 +1,10 @@
-//! What is known of a connection: its transaction, what it watches and waits for, and which parts of a long command have gone.
+//! What is known of a connection: its transaction, what it watches and waits for, and which parts
+//! of a long command have gone.
 
 use super::figures::{VERSION, info};
 use super::{
-    AGAIN, MAX_REQUEST, NEW, PART, Resp, SAYS, SEED, THREE, TOGETHER, UNCHANGED, UNTOUCHED, WAIT, WATCH, WATCH_KEYS, WRONG_PASSWORD,
-    put_bulk, put_request,
+    AGAIN, MAX_REQUEST, NEW, PART, Resp, SAYS, SEED, THREE, TOGETHER, UNCHANGED, UNTOUCHED, WAIT,
+    WATCH, WATCH_KEYS, WRONG_PASSWORD, put_bulk, put_request,
 };
 use crate::store::commands::{Command, CommandKind, Group, find, refusal};
 use crate::store::parts::{HEAD, part};
@@ -11,7 +12,8 @@ use heardof_log::batch::MAX_COMMAND;
 use heardof_log::server::{ReplicaHandle, Wait, Wake};
 use std::time::Duration;
 
-/// What [`ReplicaHandle::version`] says while replicas may take part that do not know the [marked](NEW) commands.
+/// What [`ReplicaHandle::version`] says while replicas may take part that do not know the
+/// [marked](NEW) commands.
 const EARLIER: u32 = 1;
 const TAKE_PART: &str = "replicas of an earlier version may take part";
 
@@ -30,7 +32,8 @@ pub struct Speaker {
     answered: u64,
     /// How many commands are not answered.
     open: usize,
-    /// What comes next has to wait until all are, or until the replica knows by which commands the log goes.
+    /// What comes next has to wait until all are, or until the replica knows by which commands the
+    /// log goes.
     holds: bool,
     unknown: bool,
     name: Vec<u8>,
@@ -82,14 +85,25 @@ struct Waits {
 impl Waits {
     fn new(name: &str, words: &[&[u8]], request: &[u8]) -> Option<Waits> {
         let (keys, time) = match (name, words) {
-            ("BLMPOP" | "BZMPOP", [_, time, number, rest @ ..]) => (rest.get(..std::str::from_utf8(number).ok()?.parse().ok()?)?, time),
+            ("BLMPOP" | "BZMPOP", [_, time, number, rest @ ..]) => {
+                (rest.get(..std::str::from_utf8(number).ok()?.parse().ok()?)?, time)
+            }
             ("BRPOPLPUSH" | "BLMOVE", [_, _, .., time]) => (&words[1..2], time),
             (_, [_, keys @ .., time]) => (keys, time),
             _ => return None,
         };
-        let time = std::str::from_utf8(time).ok()?.parse().ok().and_then(|time| Duration::try_from_secs_f64(time).ok())?;
+        let time = std::str::from_utf8(time)
+            .ok()?
+            .parse()
+            .ok()
+            .and_then(|time| Duration::try_from_secs_f64(time).ok())?;
         let keys = keys.iter().map(|key| key.to_vec()).collect();
-        Some(Waits { command: request.to_vec(), keys, time: Some(time).filter(|time| !time.is_zero()), in_vain: false })
+        Some(Waits {
+            command: request.to_vec(),
+            keys,
+            time: Some(time).filter(|time| !time.is_zero()),
+            in_vain: false,
+        })
     }
 }
 
@@ -98,10 +112,14 @@ impl Speaker {
     #[inline]
     fn submit(&mut self, command: &[u8], replica: &mut dyn ReplicaHandle) {
         if command.len() > MAX_COMMAND && replica.version() == Some(EARLIER) {
-            return self.says(replica, &format!("-ERR a request may have {MAX_COMMAND} bytes as long as {TAKE_PART}"));
+            return self.says(
+                replica,
+                &format!("-ERR a request may have {MAX_COMMAND} bytes as long as {TAKE_PART}"),
+            );
         }
         if command.len() > MAX_COMMAND {
-            self.parts = Some(Parts { number: replica.random(), command: command.to_vec(), from: 0 });
+            self.parts =
+                Some(Parts { number: replica.random(), command: command.to_vec(), from: 0 });
             return self.send_parts(replica);
         }
         self.open += 1;
@@ -114,7 +132,13 @@ impl Speaker {
             && replica.room() > 0
         {
             let mut command = vec![PART];
-            parts.from = part(parts.number, &parts.command, parts.from, MAX_COMMAND - HEAD - 1, &mut command);
+            parts.from = part(
+                parts.number,
+                &parts.command,
+                parts.from,
+                MAX_COMMAND - HEAD - 1,
+                &mut command,
+            );
             if parts.from == parts.command.len() {
                 self.parts = None;
             }
@@ -135,7 +159,11 @@ impl Speaker {
     }
 
     /// Whether a request has to wait; `None`: the connection ends.
-    pub(super) fn has_to_wait(&mut self, words: &[&[u8]], replica: &mut dyn ReplicaHandle) -> Option<bool> {
+    pub(super) fn has_to_wait(
+        &mut self,
+        words: &[&[u8]],
+        replica: &mut dyn ReplicaHandle,
+    ) -> Option<bool> {
         let Some(word) = words.first() else { return Some(false) };
         let is = |name: &str| word.eq_ignore_ascii_case(name.as_bytes());
         if is("QUIT") && self.open == 0 {
@@ -143,8 +171,12 @@ impl Speaker {
             return None;
         }
         self.unknown = replica.version().is_none()
-            && find(word).is_some_and(|command| command.kind != CommandKind::Reads || matches!(command.name, "WATCH" | "EXEC"));
-        self.holds = self.unknown || is("QUIT") || is("EXEC") && self.watched.iter().any(|watched| watched.digest.is_none());
+            && find(word).is_some_and(|command| {
+                command.kind != CommandKind::Reads || matches!(command.name, "WATCH" | "EXEC")
+            });
+        self.holds = self.unknown
+            || is("QUIT")
+            || is("EXEC") && self.watched.iter().any(|watched| watched.digest.is_none());
         Some(self.holds)
     }
 
@@ -159,7 +191,13 @@ impl Speaker {
         self.submit(&answer, replica);
     }
 
-    pub(super) fn request(&mut self, word: &[u8], words: &[&[u8]], request: &[u8], replica: &mut dyn ReplicaHandle) {
+    pub(super) fn request(
+        &mut self,
+        word: &[u8],
+        words: &[&[u8]],
+        request: &[u8],
+        replica: &mut dyn ReplicaHandle,
+    ) {
         // What is asked most often is not looked for.
         let is = |name: &str| word.eq_ignore_ascii_case(name.as_bytes());
         let is_plain = self.together.is_none() && !self.three && request.first() == Some(&b'*');
@@ -172,13 +210,19 @@ impl Speaker {
             }
             return self.says(replica, &refusal(words).unwrap_or_default());
         };
-        let is_unknown = matches!(command.kind, CommandKind::New | CommandKind::Waits) && replica.version() == Some(EARLIER);
+        let is_unknown = matches!(command.kind, CommandKind::New | CommandKind::Waits)
+            && replica.version() == Some(EARLIER);
         match &mut self.together {
             together if is_unknown => {
                 together.iter_mut().for_each(|together| together.spoilt = true);
-                self.says(replica, &format!("-ERR {} is not known as long as {TAKE_PART}", command.name));
+                self.says(
+                    replica,
+                    &format!("-ERR {} is not known as long as {TAKE_PART}", command.name),
+                );
             }
-            _ if command.group == Group::Connection => self.of_connection(command.name, words, replica),
+            _ if command.group == Group::Connection => {
+                self.of_connection(command.name, words, replica)
+            }
             None => self.execute(command, words, request, replica),
             Some(together) if together.requests.len() + request.len() + 16 > MAX_REQUEST => {
                 together.spoilt = true;
@@ -192,14 +236,24 @@ impl Speaker {
         }
     }
 
-    fn execute(&mut self, command: &Command, words: &[&[u8]], request: &[u8], replica: &mut dyn ReplicaHandle) {
+    fn execute(
+        &mut self,
+        command: &Command,
+        words: &[&[u8]],
+        request: &[u8],
+        replica: &mut dyn ReplicaHandle,
+    ) {
         let is_marked = match replica.version() {
             // The first one says for all that follow by which commands the log goes.
             Some(0) => command.kind != CommandKind::Reads,
             Some(EARLIER) => false,
             _ => command.kind.is_marked(),
         };
-        if request.first() == Some(&b'*') && !self.three && !is_marked && command.kind != CommandKind::Random {
+        if request.first() == Some(&b'*')
+            && !self.three
+            && !is_marked
+            && command.kind != CommandKind::Random
+        {
             return self.submit(request, replica);
         }
         let mut whole = self.head(command.kind == CommandKind::Random, is_marked, replica);
@@ -241,7 +295,11 @@ impl Speaker {
                 let mut keys = vec![];
                 put_request(&mut keys, &words[1..]);
                 self.asked += 1;
-                let (asks, mark) = if replica.version() == Some(EARLIER) { (WATCH, UNCHANGED) } else { (WATCH_KEYS, UNTOUCHED) };
+                let (asks, mark) = if replica.version() == Some(EARLIER) {
+                    (WATCH, UNCHANGED)
+                } else {
+                    (WATCH_KEYS, UNTOUCHED)
+                };
                 self.submit(&[&[asks], &keys[..]].concat(), replica);
                 self.watched.push(Watched { question: self.asked, digest: None, keys, mark });
             }
@@ -250,7 +308,8 @@ impl Speaker {
                 self.says(replica, "+OK");
             }
             ("RESET", _) => {
-                (self.together, self.watched, self.three, self.known) = (None, vec![], false, false);
+                (self.together, self.watched, self.three, self.known) =
+                    (None, vec![], false, false);
                 self.name.clear();
                 self.says(replica, "+RESET");
             }
@@ -277,9 +336,11 @@ impl Speaker {
 
     /// Has what came since `MULTI` done.
     fn exec(&mut self, replica: &mut dyn ReplicaHandle) {
-        let (together, watched) = (self.together.take().unwrap_or_default(), std::mem::take(&mut self.watched));
+        let (together, watched) =
+            (self.together.take().unwrap_or_default(), std::mem::take(&mut self.watched));
         if together.spoilt {
-            return self.says(replica, "-EXECABORT Transaction discarded because of previous errors.");
+            return self
+                .says(replica, "-EXECABORT Transaction discarded because of previous errors.");
         }
         let mut command = self.head(together.random, replica.version() != Some(EARLIER), replica);
         command.push(TOGETHER);
@@ -304,7 +365,8 @@ impl Speaker {
             }
             [WATCH | WATCH_KEYS, digest @ ..] => {
                 self.answered += 1;
-                let watched = self.watched.iter_mut().find(|watched| watched.question == self.answered);
+                let watched =
+                    self.watched.iter_mut().find(|watched| watched.question == self.answered);
                 watched.into_iter().for_each(|watched| watched.digest = digest.try_into().ok());
                 out.extend_from_slice(b"+OK\r\n");
             }
@@ -319,7 +381,10 @@ impl Speaker {
 
     pub(super) fn waits(&self) -> Option<Wait<'_>> {
         match &self.waits {
-            Some(waits) if waits.in_vain => Some(Wait { names: waits.keys.iter().map(Vec::as_slice).collect(), time: waits.time }),
+            Some(waits) if waits.in_vain => Some(Wait {
+                names: waits.keys.iter().map(Vec::as_slice).collect(),
+                time: waits.time,
+            }),
             _ => (self.holds && (self.open > 0 || self.unknown)).then(Wait::default),
         }
     }
@@ -345,9 +410,15 @@ impl Speaker {
     }
 
     /// `HELLO version AUTH user password SETNAME name`, all of it optional.
-    pub(super) fn hello(&mut self, options: &[&[u8]], protocol: &Resp, replica: &mut dyn ReplicaHandle) {
-        let (version, mut rest) =
-            options.split_first().map_or((if self.three { &b"3"[..] } else { b"2" }, options), |(v, rest)| (*v, rest));
+    pub(super) fn hello(
+        &mut self,
+        options: &[&[u8]],
+        protocol: &Resp,
+        replica: &mut dyn ReplicaHandle,
+    ) {
+        let (version, mut rest) = options
+            .split_first()
+            .map_or((if self.three { &b"3"[..] } else { b"2" }, options), |(v, rest)| (*v, rest));
         if !matches!(version, b"2" | b"3") {
             return self.says(replica, "-NOPROTO unsupported protocol version");
         }
@@ -369,30 +440,46 @@ impl Speaker {
             };
         }
         if !protocol.0.is_empty() && !self.known {
-            return self.says(replica, "-NOAUTH HELLO must say AUTH with the user's name and the password");
+            return self.says(
+                replica,
+                "-NOAUTH HELLO must say AUTH with the user's name and the password",
+            );
         }
         self.name = name.unwrap_or_else(|| std::mem::take(&mut self.name));
         self.three = version == b"3";
         let mut text = if self.three { b"%7\r\n".to_vec() } else { b"*14\r\n".to_vec() };
-        for (name, value) in [("server", "redis"), ("version", VERSION), ("mode", "standalone"), ("role", "master")] {
+        for (name, value) in
+            [("server", "redis"), ("version", VERSION), ("mode", "standalone"), ("role", "master")]
+        {
             put_bulk(&mut text, name.as_bytes());
             put_bulk(&mut text, value.as_bytes());
         }
-        text.extend_from_slice(format!("$5\r\nproto\r\n:{}\r\n", if self.three { 3 } else { 2 }).as_bytes());
-        text.extend_from_slice(format!("$2\r\nid\r\n:{}\r\n$7\r\nmodules\r\n*0", replica.client()).as_bytes());
+        text.extend_from_slice(
+            format!("$5\r\nproto\r\n:{}\r\n", if self.three { 3 } else { 2 }).as_bytes(),
+        );
+        text.extend_from_slice(
+            format!("$2\r\nid\r\n:{}\r\n$7\r\nmodules\r\n*0", replica.client()).as_bytes(),
+        );
         self.says(replica, &String::from_utf8_lossy(&text));
     }
 
     /// `CLIENT`: what has no effect here is refused.
     fn client(&mut self, words: &[&[u8]], replica: &mut dyn ReplicaHandle) {
-        let word = |at: usize| words.get(at).map(|word| String::from_utf8_lossy(word).to_ascii_uppercase()).unwrap_or_default();
+        let word = |at: usize| {
+            words
+                .get(at)
+                .map(|word| String::from_utf8_lossy(word).to_ascii_uppercase())
+                .unwrap_or_default()
+        };
         let number = words.get(1).and_then(|id| std::str::from_utf8(id).ok()?.parse::<u64>().ok());
         match (&*word(0), &*word(1), words.len()) {
             ("ID", _, 1) => {
                 let id = replica.client();
                 self.says(replica, &format!(":{id}"));
             }
-            ("GETNAME", _, 1) if self.name.is_empty() => self.says(replica, if self.three { "_" } else { "$-1" }),
+            ("GETNAME", _, 1) if self.name.is_empty() => {
+                self.says(replica, if self.three { "_" } else { "$-1" })
+            }
             ("GETNAME", _, 1) => {
                 let name = self.name.clone();
                 self.says_bytes(replica, &name);
@@ -401,21 +488,39 @@ impl Speaker {
                 self.name = words[1].to_vec();
                 self.says(replica, "+OK");
             }
-            ("SETNAME", _, 2) => self.says(replica, "-ERR Client names cannot contain spaces, newlines or special characters."),
-            // SETINFO only describes the client; nothing is ever evicted or tracked; and replies are always on.
-            ("SETINFO", _, 3) | ("NO-EVICT", "ON" | "OFF", 2) | ("TRACKING", "OFF", 2) | ("REPLY", "ON", 2) => self.says(replica, "+OK"),
-            ("TRACKING", ..) => self.says(replica, "-ERR CLIENT TRACKING: the store does not tell clients which keys have changed"),
+            ("SETNAME", _, 2) => self.says(
+                replica,
+                "-ERR Client names cannot contain spaces, newlines or special characters.",
+            ),
+            // SETINFO only describes the client; nothing is ever evicted or tracked; and replies
+            // are always on.
+            ("SETINFO", _, 3)
+            | ("NO-EVICT", "ON" | "OFF", 2)
+            | ("TRACKING", "OFF", 2)
+            | ("REPLY", "ON", 2) => self.says(replica, "+OK"),
+            ("TRACKING", ..) => self.says(
+                replica,
+                "-ERR CLIENT TRACKING: the store does not tell clients which keys have changed",
+            ),
             ("UNBLOCK", _, 2 | 3) => match (number, &*word(2)) {
                 (Some(client), how @ ("" | "TIMEOUT" | "ERROR")) => {
-                    let was = replica.unblock(client, if how == "ERROR" { Wake::Refused } else { Wake::Over });
+                    let was = replica
+                        .unblock(client, if how == "ERROR" { Wake::Refused } else { Wake::Over });
                     self.says(replica, if was { ":1" } else { ":0" });
                 }
                 (None, _) => self.says(replica, "-ERR value is not an integer or out of range"),
                 _ => self.says(replica, "-ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR"),
             },
             (name, ..) => {
-                let name: String = name.chars().filter(|character| !character.is_control()).take(64).collect();
-                self.says(replica, &format!("-ERR unknown subcommand, or a wrong number of arguments, for 'client {name}'"));
+                let name: String =
+                    name.chars().filter(|character| !character.is_control()).take(64).collect();
+                self.says(
+                    replica,
+                    &format!(
+                        "-ERR unknown subcommand, or a wrong number of arguments, for 'client \
+                         {name}'"
+                    ),
+                );
             }
         }
     }

@@ -53,10 +53,17 @@ fn requests_are_commands() {
         ("GET k\r\n".into(), vec!["*2 $3 GET $1 k "]),
         (format!("{get}\r\n{get}"), vec!["*2 $3 GET $1 k ", "*2 $3 GET $1 k "]),
         (format!("MULTI\r\n{get}EXEC\r\n"), vec!["!+OK ", "!+QUEUED ", "NT*2 $3 GET $1 k "]),
-        (format!("MULTI\r\n{get}DISCARD\r\nEXEC\r\n"), vec!["!+OK ", "!+QUEUED ", "!+OK ", "!-ERR EXEC without MULTI "]),
+        (
+            format!("MULTI\r\n{get}DISCARD\r\nEXEC\r\n"),
+            vec!["!+OK ", "!+QUEUED ", "!+OK ", "!-ERR EXEC without MULTI "],
+        ),
     ] {
         let (heard, used) = heard(&text);
-        assert_eq!((heard.commands, used), (commands.iter().map(|c| c.to_string()).collect(), Some(text.len())), "{text:?}");
+        assert_eq!(
+            (heard.commands, used),
+            (commands.iter().map(|c| c.to_string()).collect(), Some(text.len())),
+            "{text:?}"
+        );
     }
 }
 
@@ -64,7 +71,10 @@ fn requests_are_commands() {
 fn says(speaker: &mut Speaker, text: &str, answer: &str) -> (Heard, Option<usize>, String) {
     let (mut heard, mut out) = (Heard { version: 2, ..Heard::default() }, vec![]);
     let used = Resp::default().hear(speaker, text.as_bytes(), &mut heard);
-    heard.commands.iter().for_each(|_| Resp::default().answer(speaker, answer.as_bytes(), &mut out));
+    heard
+        .commands
+        .iter()
+        .for_each(|_| Resp::default().answer(speaker, answer.as_bytes(), &mut out));
     (heard, used, String::from_utf8_lossy(&out).into_owned())
 }
 
@@ -72,19 +82,32 @@ fn says(speaker: &mut Speaker, text: &str, answer: &str) -> (Heard, Option<usize
 fn long_commands_go_in_parts() {
     let word = "k".repeat(100_000);
     let sets: String = (0..5000).map(|k| format!("SET key{k} value\r\n")).collect();
-    for text in [format!("*2\r\n$3\r\nGET\r\n$100000\r\n{word}\r\n"), format!("MULTI\r\n{sets}EXEC\r\n")] {
-        let (mut speaker, mut heard, mut at) = (Speaker::default(), Heard { version: 2, ..Heard::default() }, 0);
+    for text in
+        [format!("*2\r\n$3\r\nGET\r\n$100000\r\n{word}\r\n"), format!("MULTI\r\n{sets}EXEC\r\n")]
+    {
+        let (mut speaker, mut heard, mut at) =
+            (Speaker::default(), Heard { version: 2, ..Heard::default() }, 0);
         // As it comes over a network; what is not used comes again.
         let mut end = 0;
         while end < text.len() {
             end = text.len().min(end + 5000);
-            at += Resp::default().hear(&mut speaker, &text.as_bytes()[at..end], &mut heard).expect("it goes on");
+            at += Resp::default()
+                .hear(&mut speaker, &text.as_bytes()[at..end], &mut heard)
+                .expect("it goes on");
         }
         while at < text.len() {
-            at += Resp::default().hear(&mut speaker, &text.as_bytes()[at..], &mut heard).expect("it goes on");
+            at += Resp::default()
+                .hear(&mut speaker, &text.as_bytes()[at..], &mut heard)
+                .expect("it goes on");
         }
-        let parts: Vec<&String> = heard.commands.iter().filter(|command| command.starts_with('P')).collect();
-        assert!(parts.len() > 2 && heard.longest <= MAX_COMMAND, "{} parts, {} bytes", parts.len(), heard.longest);
+        let parts: Vec<&String> =
+            heard.commands.iter().filter(|command| command.starts_with('P')).collect();
+        assert!(
+            parts.len() > 2 && heard.longest <= MAX_COMMAND,
+            "{} parts, {} bytes",
+            parts.len(),
+            heard.longest
+        );
         assert!(!speaker.has_parts());
     }
 }
@@ -101,7 +124,10 @@ fn what_is_watched_is_asked_for_and_has_to_be_the_same() {
     let mut speaker = Speaker::default();
     let (heard, _, out) = says(&mut speaker, "WATCH k\r\n", "w12345678");
     assert_eq!((&heard.commands[..], &*out), (&["w*1 $1 k ".to_string()][..], "+OK\r\n"));
-    assert_eq!(says(&mut speaker, "MULTI\r\nPING\r\nEXEC\r\n", "").0.commands[2], "NTu12345678*1 $1 k *1 $4 PING ");
+    assert_eq!(
+        says(&mut speaker, "MULTI\r\nPING\r\nEXEC\r\n", "").0.commands[2],
+        "NTu12345678*1 $1 k *1 $4 PING "
+    );
     // A transaction waits for what it depends on.
     let text = "WATCH k\r\nMULTI\r\nPING\r\nEXEC\r\n";
     let (heard, used, _) = says(&mut speaker, text, "w12345678");
@@ -115,7 +141,11 @@ fn what_is_refused_in_a_transaction_refuses_all_of_it() {
     for wrong in ["NONE", "GET", "GET a b", "INFO", "CLIENT ID"] {
         let (heard, _) = heard(&format!("MULTI\r\nSET k v\r\n{wrong}\r\nEXEC\r\nPING\r\n"));
         assert!(heard.commands[2].starts_with("!-ERR "), "{wrong}: {:?}", heard.commands);
-        assert_eq!(heard.commands[3..], ["!-EXECABORT Transaction discarded because of previous errors. ", "*1 $4 PING "], "{wrong}");
+        assert_eq!(
+            heard.commands[3..],
+            ["!-EXECABORT Transaction discarded because of previous errors. ", "*1 $4 PING "],
+            "{wrong}"
+        );
     }
 }
 
@@ -138,7 +168,10 @@ fn what_has_no_effect_is_refused() {
         ("CLIENT SETNAME me", "!+OK"),
         ("CLIENT ID", "!:1"),
         ("CLIENT UNBLOCK 7", "!:0"),
-        ("AUTH sesame", "!-ERR AUTH <password> called without any password configured for the default user."),
+        (
+            "AUTH sesame",
+            "!-ERR AUTH <password> called without any password configured for the default user.",
+        ),
         ("AUTH default sesame", "!+OK"),
         ("AUTH somebody sesame", "!-WRONGPASS"),
         ("HELLO 3 AUTH default sesame", "!%7"),
@@ -157,7 +190,10 @@ fn a_client_waits_until_there_is_something() {
     let (heard, used, out) = says(&mut speaker, &format!("{text}GET k\r\n"), "B");
     assert_eq!((heard.commands.len(), used, &*out), (1, Some(text.len()), ""));
     let wait = speaker.waits().expect("it waits");
-    assert_eq!((&wait.names[..], wait.time), (&[&b"a"[..], b"b"][..], Some(std::time::Duration::from_millis(2500))));
+    assert_eq!(
+        (&wait.names[..], wait.time),
+        (&[&b"a"[..], b"b"][..], Some(std::time::Duration::from_millis(2500)))
+    );
     // Another one was faster.
     for (answer, waits) in [("B", true), ("*2\r\n", false)] {
         let (mut heard, mut out) = (Heard { version: 2, ..Heard::default() }, vec![]);
@@ -166,7 +202,10 @@ fn a_client_waits_until_there_is_something() {
         speaker.answer(answer.as_bytes(), &mut out);
         assert_eq!((speaker.waits().is_some(), out.is_empty()), (waits, waits));
     }
-    for (why, expected) in [(Wake::Over, "*-1\r\n"), (Wake::Refused, "-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n")] {
+    for (why, expected) in [
+        (Wake::Over, "*-1\r\n"),
+        (Wake::Refused, "-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n"),
+    ] {
         says(&mut speaker, text, "B");
         let mut heard = Heard { version: 2, ..Heard::default() };
         speaker.wake(why, &mut heard);
@@ -176,16 +215,25 @@ fn a_client_waits_until_there_is_something() {
 
 #[test]
 fn both_versions_of_the_protocol_are_spoken() {
-    let (heard, _) = heard_with("sesame", "HELLO 3\r\nHELLO 3 AUTH default sesame SETNAME me\r\nGET k\r\nHELLO 2\r\nGET k\r\nHELLO 4\r\n");
-    let begin: Vec<&str> = heard.commands.iter().map(|command| &command[..command.len().min(5)]).collect();
+    let (heard, _) = heard_with(
+        "sesame",
+        "HELLO 3\r\nHELLO 3 AUTH default sesame SETNAME me\r\nGET k\r\nHELLO 2\r\nGET k\r\nHELLO \
+         4\r\n",
+    );
+    let begin: Vec<&str> =
+        heard.commands.iter().map(|command| &command[..command.len().min(5)]).collect();
     assert_eq!(begin, ["!-NOA", "!%7 $", "3*2 $", "!*14 ", "*2 $3", "!-NOP"]);
 }
 
 #[test]
 fn nothing_is_done_before_the_password_is_said() {
-    let (heard, _) = heard_with("open sesame", "GET k\r\nAUTH sesame\r\nMULTI\r\nAUTH user \"open\r\n");
+    let (heard, _) =
+        heard_with("open sesame", "GET k\r\nAUTH sesame\r\nMULTI\r\nAUTH user \"open\r\n");
     assert!(
-        heard.commands.iter().all(|command| command.starts_with("!-NOAUTH") || command.starts_with("!-WRONGPASS")),
+        heard
+            .commands
+            .iter()
+            .all(|command| command.starts_with("!-NOAUTH") || command.starts_with("!-WRONGPASS")),
         "{:?}",
         heard.commands
     );
@@ -197,7 +245,10 @@ fn nothing_is_done_before_the_password_is_said() {
 fn who_looks_after_a_replica_is_told_figures() {
     let (heard, used) = heard("GET /metrics HTTP/1.1\r\nHost: here\r\n\r\n");
     assert!(used.is_none() && heard.said.starts_with("HTTP/1.1 200 OK\r\n"), "{}", heard.said);
-    assert!(heard.said.contains("\nheardof_disk_full_total 0\n") && heard.said.contains("\nheardof_slots_applied_total 17\n"));
+    assert!(
+        heard.said.contains("\nheardof_disk_full_total 0\n")
+            && heard.said.contains("\nheardof_slots_applied_total 17\n")
+    );
     assert!(self::heard("GET /ready HTTP/1.1\r\n").0.said.starts_with("HTTP/1.1 503 "));
     assert!(self::heard("INFO\r\n").0.commands[0].contains("slots_applied_total:17"));
 }
@@ -212,9 +263,20 @@ fn a_request_may_come_in_parts() {
 
 #[test]
 fn other_protocols_are_refused() {
-    for text in ["*x\r\n", "*-1\r\n", "*1\r\n:3\r\n", "*1\r\n$1\r\nabc", "*99999999\r\n", "*1\r\n$99999999999\r\n"] {
+    for text in [
+        "*x\r\n",
+        "*-1\r\n",
+        "*1\r\n:3\r\n",
+        "*1\r\n$1\r\nabc",
+        "*99999999\r\n",
+        "*1\r\n$99999999999\r\n",
+    ] {
         let (heard, used) = heard(text);
-        assert!(used.is_none() && heard.said.starts_with("-ERR Protocol error: "), "{text:?}: {}", heard.said);
+        assert!(
+            used.is_none() && heard.said.starts_with("-ERR Protocol error: "),
+            "{text:?}: {}",
+            heard.said
+        );
     }
     assert!(heard(&"x".repeat(LONGEST + 1)).1.is_none(), "a line without end");
 }
@@ -224,7 +286,9 @@ fn other_protocols_are_refused() {
 fn the_log_goes_by_commands_that_all_replicas_know() {
     let heard = |version: u32, text: &str| {
         let mut heard = Heard { version, ..Heard::default() };
-        let used = Resp::default().hear(&mut Speaker::default(), text.as_bytes(), &mut heard).expect("it goes on");
+        let used = Resp::default()
+            .hear(&mut Speaker::default(), text.as_bytes(), &mut heard)
+            .expect("it goes on");
         (heard.commands, used == text.len())
     };
     let set = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n";
@@ -238,20 +302,27 @@ fn the_log_goes_by_commands_that_all_replicas_know() {
     ] {
         for (version, expected) in [(1, earlier), (0, first), (2, later)] {
             let (commands, _) = heard(version, text);
-            assert!(commands[0].starts_with(expected), "{text:?} by version {version}: {commands:?}");
+            assert!(
+                commands[0].starts_with(expected),
+                "{text:?} by version {version}: {commands:?}"
+            );
         }
         // As long as a replica does not know, what could change something waits.
         assert_eq!(heard(9, text).1, text.starts_with("GET"), "{text:?}");
     }
     assert_eq!(heard(1, &format!("MULTI\r\n{set}EXEC\r\n")).0[2], "T*3 $3 SET $1 k $1 v ");
-    assert!(heard(1, &format!("GET {}\r\n", "k".repeat(MAX_COMMAND))).0[0].starts_with("!-ERR a request may have"));
+    assert!(
+        heard(1, &format!("GET {}\r\n", "k".repeat(MAX_COMMAND))).0[0]
+            .starts_with("!-ERR a request may have")
+    );
 }
 
 #[test]
 fn debug_output_hides_the_password() {
     let (mut protocol, mut speaker) = (Resp("sesame".into()), Speaker::default());
     // The connection buffers this request, because it is long and incomplete.
-    let words = "*7 $5 HELLO $1 3 $4 AUTH $7 default $6 sesame $7 SETNAME $9000000 ".replace(' ', "\r\n");
+    let words =
+        "*7 $5 HELLO $1 3 $4 AUTH $7 default $6 sesame $7 SETNAME $9000000 ".replace(' ', "\r\n");
     protocol.hear(&mut speaker, (words + &"n".repeat(LONGEST)).as_bytes(), &mut Heard::default());
     assert!(speaker.gathered.is_some());
     let (output, as_numbers) = (format!("{protocol:?} {speaker:?}"), format!("{:?}", b"sesame"));

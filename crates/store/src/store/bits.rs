@@ -5,14 +5,19 @@ use super::reply::Reply;
 use super::{Answer, Bytes, LONGEST, SYNTAX, Store, held, look};
 
 const NO_OFFSET: &str = "-ERR bit offset is not an integer or out of range\r\n";
-const NO_TYPE: &str = "-ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.\r\n";
+const NO_TYPE: &str = "-ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is \
+                       not supported but i64 is.\r\n";
 
 fn bit(bytes: &[u8], at: usize) -> bool {
     bytes.get(at / 8).is_some_and(|byte| byte >> (7 - at % 8) & 1 == 1)
 }
 
 fn offset(word: &[u8]) -> Result<usize, &'static str> {
-    integer(word).ok().and_then(|at| usize::try_from(at).ok()).filter(|at| *at < 8 * LONGEST).ok_or(NO_OFFSET)
+    integer(word)
+        .ok()
+        .and_then(|at| usize::try_from(at).ok())
+        .filter(|at| *at < 8 * LONGEST)
+        .ok_or(NO_OFFSET)
 }
 
 /// `start end BYTE|BIT` as bits.
@@ -21,7 +26,9 @@ fn bits(words: &[&[u8]], length: usize) -> Result<std::ops::Range<usize>, &'stat
         [] => (0, -1, false),
         [from] => (integer(from)?, -1, false),
         [from, to] => (integer(from)?, integer(to)?, false),
-        [from, to, unit] if is(unit, "BYTE") || is(unit, "BIT") => (integer(from)?, integer(to)?, is(unit, "BIT")),
+        [from, to, unit] if is(unit, "BYTE") || is(unit, "BIT") => {
+            (integer(from)?, integer(to)?, is(unit, "BIT"))
+        }
         _ => return Err(SYNTAX),
     };
     if from < 0 && to < 0 && from > to {
@@ -39,7 +46,8 @@ fn count(bytes: &[u8], range: std::ops::Range<usize>) -> usize {
     if first >= last {
         return range.filter(|at| bit(bytes, *at)).count();
     }
-    let whole: usize = bytes[first / 8..last / 8].iter().map(|byte| byte.count_ones() as usize).sum();
+    let whole: usize =
+        bytes[first / 8..last / 8].iter().map(|byte| byte.count_ones() as usize).sum();
     whole + (range.start..first).chain(last..range.end).filter(|at| bit(bytes, *at)).count()
 }
 
@@ -86,13 +94,21 @@ impl Store {
                 out.number(position(held, bits, one).or(behind).map_or(-1, |at| at as i64));
             }
             ("BITOP", [operation, to, keys @ ..]) => self.combine_bits(operation, to, keys, out)?,
-            ("BITFIELD" | "BITFIELD_RO", [key, words @ ..]) => self.bit_fields(key, words, name == "BITFIELD", out)?,
+            ("BITFIELD" | "BITFIELD_RO", [key, words @ ..]) => {
+                self.bit_fields(key, words, name == "BITFIELD", out)?
+            }
             _ => return Err(SYNTAX),
         }
         Ok(())
     }
 
-    fn combine_bits(&mut self, operation: &[u8], to: &[u8], keys: &[&[u8]], out: &mut Reply<'_>) -> Answer {
+    fn combine_bits(
+        &mut self,
+        operation: &[u8],
+        to: &[u8],
+        keys: &[&[u8]],
+        out: &mut Reply<'_>,
+    ) -> Answer {
         let combine: fn(u8, u8) -> u8 = match operation {
             _ if is(operation, "AND") => |a, b| a & b,
             _ if is(operation, "OR") => |a, b| a | b,
@@ -103,7 +119,8 @@ impl Store {
         if is(operation, "NOT") && keys.len() != 1 {
             return Err("-ERR BITOP NOT must be called with a single source key.\r\n");
         }
-        let texts = keys.iter().map(|key| Ok(look!(self, key, Text).map_or(&[][..], Vec::as_slice)));
+        let texts =
+            keys.iter().map(|key| Ok(look!(self, key, Text).map_or(&[][..], Vec::as_slice)));
         let texts = texts.collect::<Result<Vec<&[u8]>, &'static str>>()?;
         let length = texts.iter().map(|text| text.len()).max().unwrap_or(0);
         let mut combined: Bytes = texts[0].to_vec();
@@ -124,7 +141,13 @@ impl Store {
         Ok(())
     }
 
-    fn bit_fields(&mut self, key: &[u8], words: &[&[u8]], writes: bool, out: &mut Reply<'_>) -> Answer {
+    fn bit_fields(
+        &mut self,
+        key: &[u8],
+        words: &[&[u8]],
+        writes: bool,
+        out: &mut Reply<'_>,
+    ) -> Answer {
         let fields = Field::read(words)?;
         if !writes && fields.iter().any(|field| field.does != Does::Get) {
             return Err("-ERR BITFIELD_RO only supports the GET subcommand\r\n");
@@ -138,7 +161,11 @@ impl Store {
             }
             let held = held!(self, key, Text);
             let old = field.of(held);
-            let new = field.fitting(if field.does == Does::Set { field.number.into() } else { old + i128::from(field.number) });
+            let new = field.fitting(if field.does == Does::Set {
+                field.number.into()
+            } else {
+                old + i128::from(field.number)
+            });
             // The text is as long as if it were written in any case.
             set(held, field.at, field.width, new.unwrap_or(old) as u64);
             match new {
@@ -221,11 +248,19 @@ impl Field {
             };
             let [kind, at, rest @ ..] = rest else { return Err(SYNTAX) };
             let signed = kind.first().is_some_and(|first| first.eq_ignore_ascii_case(&b'i'));
-            let is_type = signed || kind.first().is_some_and(|first| first.eq_ignore_ascii_case(&b'u'));
-            let width = integer(kind.get(1..).unwrap_or_default()).ok().and_then(|width| usize::try_from(width).ok());
-            let width = width.filter(|width| is_type && (1..=63 + usize::from(signed)).contains(width)).ok_or(NO_TYPE)?;
+            let is_type =
+                signed || kind.first().is_some_and(|first| first.eq_ignore_ascii_case(&b'u'));
+            let width = integer(kind.get(1..).unwrap_or_default())
+                .ok()
+                .and_then(|width| usize::try_from(width).ok());
+            let width = width
+                .filter(|width| is_type && (1..=63 + usize::from(signed)).contains(width))
+                .ok_or(NO_TYPE)?;
             let at = match at.strip_prefix(b"#") {
-                Some(number) => offset(number)?.checked_mul(width).filter(|at| *at < 8 * LONGEST).ok_or(NO_OFFSET)?,
+                Some(number) => offset(number)?
+                    .checked_mul(width)
+                    .filter(|at| *at < 8 * LONGEST)
+                    .ok_or(NO_OFFSET)?,
                 None => offset(at)?,
             };
             let (number, rest) = match (does, rest) {
@@ -243,13 +278,22 @@ impl Field {
     }
 
     fn of(&self, bytes: &[u8]) -> i128 {
-        let value = (0..self.width).fold(0_i128, |value, k| value << 1 | i128::from(bit(bytes, self.at + k)));
-        if self.signed && value >> (self.width - 1) == 1 { value - (1 << self.width) } else { value }
+        let value = (0..self.width)
+            .fold(0_i128, |value, k| value << 1 | i128::from(bit(bytes, self.at + k)));
+        if self.signed && value >> (self.width - 1) == 1 {
+            value - (1 << self.width)
+        } else {
+            value
+        }
     }
 
     /// The value as it fits, if it may be changed for that.
     fn fitting(&self, value: i128) -> Option<i128> {
-        let (low, high) = if self.signed { (-(1 << (self.width - 1)), (1 << (self.width - 1)) - 1) } else { (0, (1 << self.width) - 1) };
+        let (low, high) = if self.signed {
+            (-(1 << (self.width - 1)), (1 << (self.width - 1)) - 1)
+        } else {
+            (0, (1 << self.width) - 1)
+        };
         match self.overflow {
             _ if (low..=high).contains(&value) => Some(value),
             Overflow::Fail => None,

@@ -1,4 +1,5 @@
-//! What several sorted sets have together, in any, or in the first alone. Sets take part with scores of 1.
+//! What several sorted sets have together, in any, or in the first alone. Sets take part with
+//! scores of 1.
 
 use super::lists::numbered;
 use super::numbers::{float, integer, is};
@@ -44,7 +45,9 @@ impl Sources<'_> {
     fn visit(&self, source: usize, mut visit: impl FnMut(&[u8], f64)) {
         let weight = self.weights[source];
         match self.held[source] {
-            Some(Held::Sorted(held)) => held.scores.iter().for_each(|(member, score)| visit(member, number(score * weight))),
+            Some(Held::Sorted(held)) => {
+                held.scores.iter().for_each(|(member, score)| visit(member, number(score * weight)))
+            }
             Some(Held::Set(held)) => held.names().for_each(|member| visit(member, weight)),
             _ => {}
         }
@@ -52,7 +55,9 @@ impl Sources<'_> {
 
     fn score(&self, source: usize, member: &[u8]) -> Option<f64> {
         match self.held[source]? {
-            Held::Sorted(held) => held.scores.get(member).map(|score| number(score * self.weights[source])),
+            Held::Sorted(held) => {
+                held.scores.get(member).map(|score| number(score * self.weights[source]))
+            }
             Held::Set(held) => held.get(member).map(|()| self.weights[source]),
             _ => None,
         }
@@ -71,9 +76,14 @@ impl Sources<'_> {
         let all = 0..self.held.len();
         if name.starts_with("ZI") {
             // The shortest is looked through.
-            let Some(shortest) = all.clone().min_by_key(|source| self.length(*source)) else { return sorted };
+            let Some(shortest) = all.clone().min_by_key(|source| self.length(*source)) else {
+                return sorted;
+            };
             self.visit(shortest, |member, _| {
-                let scores = all.clone().map(|source| self.score(source, member)).collect::<Option<Vec<_>>>();
+                let scores = all
+                    .clone()
+                    .map(|source| self.score(source, member))
+                    .collect::<Option<Vec<_>>>();
                 if let Some(score) = scores
                     .filter(|_| sorted.ranked.len() < most)
                     .and_then(|scores| scores.into_iter().reduce(|a, b| self.aggregate.of(a, b)))
@@ -102,14 +112,16 @@ impl Sources<'_> {
 }
 
 impl Store {
-    /// `numkeys key .. WEIGHTS weight .. AGGREGATE SUM|MIN|MAX WITHSCORES`, and the same with a key for the result before it.
+    /// `numkeys key .. WEIGHTS weight .. AGGREGATE SUM|MIN|MAX WITHSCORES`, and the same with a key
+    /// for the result before it.
     pub(super) fn combine(&mut self, name: &str, words: &[&[u8]], out: &mut Reply<'_>) -> Answer {
         let (to, words) = match words {
             [to, words @ ..] if name.ends_with("STORE") => (Some(*to), words),
             words => (None, words),
         };
         integer(words.first().ok_or(SYNTAX)?)?;
-        let (keys, options) = numbered(words, "-ERR at least 1 input key is needed for '@' command\r\n")?;
+        let (keys, options) =
+            numbered(words, "-ERR at least 1 input key is needed for '@' command\r\n")?;
         if name == "ZINTERCARD" {
             let most = limit(options)?;
             out.count(self.sources(name, keys, &[])?.combined(name, most).ranked.len());
@@ -127,7 +139,12 @@ impl Store {
         Ok(())
     }
 
-    fn sources(&self, name: &str, keys: &[&[u8]], mut options: &[&[u8]]) -> Result<Sources<'_>, &'static str> {
+    fn sources(
+        &self,
+        name: &str,
+        keys: &[&[u8]],
+        mut options: &[&[u8]],
+    ) -> Result<Sources<'_>, &'static str> {
         let mut held = vec![];
         for key in keys {
             let found: Option<&Arc<Held>> = self.keys.get(key);
@@ -136,13 +153,23 @@ impl Store {
             }
             held.push(found.map(|held| &**held));
         }
-        let mut sources = Sources { weights: vec![1.0; held.len()], held, aggregate: Aggregate::Sum, scores: false };
+        let mut sources = Sources {
+            weights: vec![1.0; held.len()],
+            held,
+            aggregate: Aggregate::Sum,
+            scores: false,
+        };
         while let Some((word, rest)) = options.split_first() {
             options = rest;
             match (word, rest) {
-                (word, rest) if is(word, "WEIGHTS") && !name.starts_with("ZD") && rest.len() >= keys.len() => {
+                (word, rest)
+                    if is(word, "WEIGHTS")
+                        && !name.starts_with("ZD")
+                        && rest.len() >= keys.len() =>
+                {
                     for (weight, word) in sources.weights.iter_mut().zip(rest) {
-                        *weight = float(word).map_err(|_| "-ERR weight value is not a float\r\n")?;
+                        *weight =
+                            float(word).map_err(|_| "-ERR weight value is not a float\r\n")?;
                     }
                     options = &rest[keys.len()..];
                 }
@@ -155,7 +182,9 @@ impl Store {
                     };
                     options = rest;
                 }
-                (word, _) if is(word, "WITHSCORES") && !name.ends_with("STORE") => sources.scores = true,
+                (word, _) if is(word, "WITHSCORES") && !name.ends_with("STORE") => {
+                    sources.scores = true
+                }
                 _ => return Err(SYNTAX),
             }
         }

@@ -21,7 +21,8 @@ pub(crate) enum Group {
 pub(crate) enum CommandKind {
     /// It may change something.
     Writes,
-    /// The same, and in logs of commit 4b19c3d, which do not [mark](crate::encoding::NEW) it, it did that in another way.
+    /// The same, and in logs of commit 4b19c3d, which do not [mark](crate::encoding::NEW) it, it
+    /// did that in another way.
     Changed,
     /// The same, and there it was unknown.
     New,
@@ -52,7 +53,11 @@ pub(crate) struct Command {
 
 impl Command {
     pub(crate) fn takes(&self, words: usize) -> bool {
-        if self.words < 0 { words >= usize::from(self.words.unsigned_abs()) } else { words == usize::from(self.words.unsigned_abs()) }
+        if self.words < 0 {
+            words >= usize::from(self.words.unsigned_abs())
+        } else {
+            words == usize::from(self.words.unsigned_abs())
+        }
     }
 }
 
@@ -62,19 +67,31 @@ pub(crate) fn find(name: &[u8]) -> Option<&'static Command> {
     let upper = upper.get_mut(..name.len())?;
     upper.copy_from_slice(name);
     upper.make_ascii_uppercase();
-    COMMANDS.binary_search_by(|command| command.name.as_bytes().cmp(upper)).ok().map(|at| &COMMANDS[at])
+    COMMANDS
+        .binary_search_by(|command| command.name.as_bytes().cmp(upper))
+        .ok()
+        .map(|at| &COMMANDS[at])
 }
 
 /// What a request with a wrong name or a wrong number of words is told.
 pub(crate) fn refusal(words: &[&[u8]]) -> Option<String> {
     let (name, arguments) = words.split_first()?;
-    let shown = |word: &[u8]| String::from_utf8_lossy(&word[..word.len().min(128)]).replace(['\r', '\n'], " ");
+    let shown = |word: &[u8]| {
+        String::from_utf8_lossy(&word[..word.len().min(128)]).replace(['\r', '\n'], " ")
+    };
     match find(name) {
         Some(command) if command.takes(words.len()) => None,
-        Some(command) => Some(format!("-ERR wrong number of arguments for '{}' command", command.name.to_lowercase())),
+        Some(command) => Some(format!(
+            "-ERR wrong number of arguments for '{}' command",
+            command.name.to_lowercase()
+        )),
         None => {
-            let arguments: String = arguments.iter().take(8).map(|word| format!("'{}' ", shown(word))).collect();
-            Some(format!("-ERR unknown command '{}', with args beginning with: {arguments}", shown(name)))
+            let arguments: String =
+                arguments.iter().take(8).map(|word| format!("'{}' ", shown(word))).collect();
+            Some(format!(
+                "-ERR unknown command '{}', with args beginning with: {arguments}",
+                shown(name)
+            ))
         }
     }
 }
@@ -161,15 +178,24 @@ mod tests {
     #[test]
     fn each_command_is_found() {
         assert!(COMMANDS.is_sorted_by(|a, b| a.name < b.name), "each once, in order");
-        assert!(COMMANDS.iter().all(|command| find(command.name.to_lowercase().as_bytes()) == Some(command)));
+        assert!(
+            COMMANDS
+                .iter()
+                .all(|command| find(command.name.to_lowercase().as_bytes()) == Some(command))
+        );
         assert_eq!(find(b"a name that no command has"), None);
     }
 
     #[test]
     fn the_book_names_each_command() {
-        let page = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/book/src/store-redis.md");
+        let page = std::path::Path::new(env!("CARGO_MANIFEST_DIR"))
+            .join("../../docs/book/src/store-redis.md");
         let text = std::fs::read_to_string(page).expect("the page on the store");
-        let missing: Vec<&str> = COMMANDS.iter().map(|command| command.name).filter(|name| !text.contains(&format!("`{name}`"))).collect();
+        let missing: Vec<&str> = COMMANDS
+            .iter()
+            .map(|command| command.name)
+            .filter(|name| !text.contains(&format!("`{name}`")))
+            .collect();
         assert!(missing.is_empty(), "{missing:?} are not in the table of the book");
     }
 }

@@ -23,7 +23,8 @@ fn longest(a: &[u8], b: &[u8]) -> (Vec<u8>, Vec<Match>) {
             };
         }
     }
-    let (mut i, mut j, mut text, mut matches): (_, _, _, Vec<Match>) = (a.len(), b.len(), vec![], vec![]);
+    let (mut i, mut j, mut text, mut matches): (_, _, _, Vec<Match>) =
+        (a.len(), b.len(), vec![], vec![]);
     while i > 0 && j > 0 {
         if a[i - 1] == b[j - 1] {
             (i, j) = (i - 1, j - 1);
@@ -43,9 +44,16 @@ fn longest(a: &[u8], b: &[u8]) -> (Vec<u8>, Vec<Match>) {
 }
 
 impl Store {
-    pub(super) fn common(&self, one: &[u8], other: &[u8], mut options: &[&[u8]], out: &mut Reply<'_>) -> Answer {
+    pub(super) fn common(
+        &self,
+        one: &[u8],
+        other: &[u8],
+        mut options: &[&[u8]],
+        out: &mut Reply<'_>,
+    ) -> Answer {
         let text = |key: &[u8]| Ok(look!(self, key, Text).map_or(&[][..], Vec::as_slice));
-        let texts: Result<[&[u8]; 2], &'static str> = text(one).and_then(|one| Ok([one, text(other)?]));
+        let texts: Result<[&[u8]; 2], &'static str> =
+            text(one).and_then(|one| Ok([one, text(other)?]));
         let [a, b] = texts.map_err(|_| "-ERR The specified keys must contain string values\r\n")?;
         let (mut length, mut places, mut lengths, mut least) = (false, false, false, 0);
         while let Some((word, rest)) = options.split_first() {
@@ -65,14 +73,17 @@ impl Store {
             return Err("-ERR If you want both the length and indexes, please just use IDX.\r\n");
         }
         if (a.len() + 1).saturating_mul(b.len() + 1) > MOST {
-            return Err("-ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len\r\n");
+            return Err(
+                "-ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len\r\n",
+            );
         }
         let (text, matches) = longest(a, b);
         if length {
             out.count(text.len());
         } else if places {
             let size = |found: &Match| found[0].1 + 1 - found[0].0;
-            let matches: Vec<&Match> = matches.iter().filter(|found| size(found) >= least).collect();
+            let matches: Vec<&Match> =
+                matches.iter().filter(|found| size(found) >= least).collect();
             out.map(2);
             out.bulk(b"matches");
             out.list(matches.len());

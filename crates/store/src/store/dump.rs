@@ -4,7 +4,8 @@
 //!   request │ request │ .. │ version 1 │ digest 8
 //! ```
 //!
-//! The requests make the key `k` what it was, as in a snapshot. What Redis dumps is something else, and refused.
+//! The requests make the key `k` what it was, as in a snapshot. What Redis dumps is something else,
+//! and refused.
 
 use super::numbers::{integer, is};
 use super::reply::Reply;
@@ -62,15 +63,23 @@ impl Store {
 /// What is in a dump, if it is one.
 fn made(dump: &[u8]) -> Option<std::sync::Arc<super::Held>> {
     let (rest, digest) = dump.split_last_chunk::<8>()?;
-    let (VERSION, mut requests) = rest.split_last().map(|(version, requests)| (*version, requests))? else { return None };
+    let (VERSION, mut requests) =
+        rest.split_last().map(|(version, requests)| (*version, requests))?
+    else {
+        return None;
+    };
     if digest_bytes(rest) != u64::from_le_bytes(*digest) {
         return None;
     }
     let (mut store, mut answers) = (Store::default(), vec![]);
     while !requests.is_empty() {
         let Parsed::Request(words, length) = parse(requests) else { return None };
-        let may = matches!(words[..], [b"SET" | b"HSET" | b"RPUSH" | b"SADD" | b"ZADD", b"k", _, ..]);
-        if !may || store.request(&words, &mut Reply::new(&mut answers)).is_err() || answers.starts_with(b"-") {
+        let may =
+            matches!(words[..], [b"SET" | b"HSET" | b"RPUSH" | b"SADD" | b"ZADD", b"k", _, ..]);
+        if !may
+            || store.request(&words, &mut Reply::new(&mut answers)).is_err()
+            || answers.starts_with(b"-")
+        {
             return None;
         }
         answers.clear();

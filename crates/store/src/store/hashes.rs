@@ -11,7 +11,10 @@ impl Store {
             ("HSET" | "HMSET", [key, pairs @ ..]) => {
                 let (pairs, []) = pairs.as_chunks::<2>() else { return Err(WORDS) };
                 let held = held!(self, key, Hash);
-                let new = pairs.iter().filter(|[field, value]| held.insert(field, value.to_vec()).is_none()).count();
+                let new = pairs
+                    .iter()
+                    .filter(|[field, value]| held.insert(field, value.to_vec()).is_none())
+                    .count();
                 self.changed(key);
                 if name == "HSET" { out.count(new) } else { out.ok() }
             }
@@ -23,7 +26,9 @@ impl Store {
                 }
                 out.flag(!there);
             }
-            ("HGET", [key, field]) => out.maybe(look!(self, key, Hash).and_then(|held| held.get(field))),
+            ("HGET", [key, field]) => {
+                out.maybe(look!(self, key, Hash).and_then(|held| held.get(field)))
+            }
             ("HMGET", [key, fields @ ..]) => {
                 let held = look!(self, key, Hash);
                 out.list(fields.len());
@@ -42,12 +47,20 @@ impl Store {
                 out.count(gone);
             }
             ("HLEN", [key]) => out.count(look!(self, key, Hash).map_or(0, Table::len)),
-            ("HEXISTS", [key, field]) => out.flag(look!(self, key, Hash).is_some_and(|held| held.contains(field))),
-            ("HSTRLEN", [key, field]) => out.count(look!(self, key, Hash).and_then(|held| held.get(field)).map_or(0, Vec::len)),
+            ("HEXISTS", [key, field]) => {
+                out.flag(look!(self, key, Hash).is_some_and(|held| held.contains(field)))
+            }
+            ("HSTRLEN", [key, field]) => out
+                .count(look!(self, key, Hash).and_then(|held| held.get(field)).map_or(0, Vec::len)),
             ("HINCRBY", [key, field, by]) => {
                 let by = integer(by)?;
                 let now = look!(self, key, Hash).and_then(|held| held.get(field));
-                let new = sum(now.map_or(Ok(0), |held| integer(held).map_err(|_| "-ERR hash value is not an integer\r\n"))?, by)?;
+                let new = sum(
+                    now.map_or(Ok(0), |held| {
+                        integer(held).map_err(|_| "-ERR hash value is not an integer\r\n")
+                    })?,
+                    by,
+                )?;
                 held!(self, key, Hash).insert(field, new.to_string().into_bytes());
                 self.changed(key);
                 out.number(new);
@@ -75,9 +88,13 @@ impl Store {
                 let held = look!(self, key, Hash);
                 out.list(held.map_or(0, Table::len));
                 let all = held.iter().flat_map(|held| held.iter());
-                all.for_each(|(field, value)| out.bulk(if name == "HKEYS" { field } else { value }));
+                all.for_each(|(field, value)| {
+                    out.bulk(if name == "HKEYS" { field } else { value })
+                });
             }
-            ("HSCAN", [key, from, options @ ..]) => self.scan_held("+hash", key, from, options, out)?,
+            ("HSCAN", [key, from, options @ ..]) => {
+                self.scan_held("+hash", key, from, options, out)?
+            }
             ("HRANDFIELD", [key]) => {
                 let random = out.random();
                 match look!(self, key, Hash).and_then(|held| held.pick(random)) {
@@ -86,7 +103,8 @@ impl Store {
                 }
             }
             ("HRANDFIELD", [key, count, options @ ..]) => {
-                let chosen = random_elements(look!(self, key, Hash), count, options, "WITHVALUES", out)?;
+                let chosen =
+                    random_elements(look!(self, key, Hash), count, options, "WITHVALUES", out)?;
                 put_chosen(&chosen, !options.is_empty(), out, |value, out| out.bulk(value));
             }
             _ => return Err(SYNTAX),
@@ -117,10 +135,12 @@ pub(super) fn random_elements<'a, V: Clone>(
         return Ok(held.choose(most, || out.random()));
     }
     if most > MOST {
-        return Err("-ERR value is out of range: at most 1048576 elements, if each may come several times\r\n");
+        return Err("-ERR value is out of range: at most 1048576 elements, if each may come \
+                    several times\r\n");
     }
     if out.is_too_long() {
-        // The reply will be discarded, but a later `SPOP` in the same transaction depends on the state of the generator.
+        // The reply will be discarded, but a later `SPOP` in the same transaction depends on the
+        // state of the generator.
         out.skip_random(most as u64);
         return Ok(vec![]);
     }
@@ -131,7 +151,12 @@ pub(super) fn random_elements<'a, V: Clone>(
 const MOST: usize = 1 << 20;
 
 /// Elements, or pairs of them and what belongs to them.
-pub(super) fn put_chosen<V>(chosen: &[(&[u8], &V)], pairs: bool, out: &mut Reply<'_>, put: impl Fn(&V, &mut Reply<'_>)) {
+pub(super) fn put_chosen<V>(
+    chosen: &[(&[u8], &V)],
+    pairs: bool,
+    out: &mut Reply<'_>,
+    put: impl Fn(&V, &mut Reply<'_>),
+) {
     if !pairs {
         return out.all(chosen.iter().map(|(name, _)| name));
     }

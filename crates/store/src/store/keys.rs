@@ -47,9 +47,15 @@ impl When {
 impl Store {
     pub(super) fn of_keys(&mut self, name: &str, words: &[&[u8]], out: &mut Reply<'_>) -> Answer {
         match (name, words) {
-            ("EXPIRE", [key, time, when @ ..]) => self.expires(key, (time, 1000), self.now, when, out)?,
-            ("PEXPIRE", [key, time, when @ ..]) => self.expires(key, (time, 1), self.now, when, out)?,
-            ("EXPIREAT", [key, time, when @ ..]) => self.expires(key, (time, 1000), 0, when, out)?,
+            ("EXPIRE", [key, time, when @ ..]) => {
+                self.expires(key, (time, 1000), self.now, when, out)?
+            }
+            ("PEXPIRE", [key, time, when @ ..]) => {
+                self.expires(key, (time, 1), self.now, when, out)?
+            }
+            ("EXPIREAT", [key, time, when @ ..]) => {
+                self.expires(key, (time, 1000), 0, when, out)?
+            }
             ("PEXPIREAT", [key, time, when @ ..]) => self.expires(key, (time, 1), 0, when, out)?,
             ("TTL" | "PTTL" | "EXPIRETIME" | "PEXPIRETIME", [key]) => {
                 let from = if name.ends_with("TTL") { self.now } else { 0 };
@@ -65,8 +71,12 @@ impl Store {
                 }
                 out.flag(!lasted);
             }
-            ("DEL" | "UNLINK", keys) => out.count(keys.iter().filter(|key| self.remove(key)).count()),
-            ("EXISTS" | "TOUCH", keys) => out.count(keys.iter().filter(|key| self.keys.contains(key)).count()),
+            ("DEL" | "UNLINK", keys) => {
+                out.count(keys.iter().filter(|key| self.remove(key)).count())
+            }
+            ("EXISTS" | "TOUCH", keys) => {
+                out.count(keys.iter().filter(|key| self.keys.contains(key)).count())
+            }
             ("TYPE", [key]) => out.line(self.keys.get(key).map_or("+none", |held| held.kind())),
             ("RENAME" | "RENAMENX", [from, to]) => {
                 if !self.keys.contains(from) {
@@ -109,7 +119,8 @@ impl Store {
                 out.ok();
             }
             ("KEYS", [pattern]) => {
-                let found: Vec<&[u8]> = self.keys.names().filter(|key| is_like(pattern, key)).collect();
+                let found: Vec<&[u8]> =
+                    self.keys.names().filter(|key| is_like(pattern, key)).collect();
                 out.all(found.into_iter());
             }
             ("SCAN", [from, options @ ..]) => self.scan(from, options, out)?,
@@ -122,7 +133,9 @@ impl Store {
                 true => out.number(1),
                 false => out.nothing(),
             },
-            ("MEMORY" | "OBJECT", _) => return Err("-ERR unknown subcommand, or a wrong number of arguments, for '@'\r\n"),
+            ("MEMORY" | "OBJECT", _) => {
+                return Err("-ERR unknown subcommand, or a wrong number of arguments, for '@'\r\n");
+            }
             _ => return Err(SYNTAX),
         }
         Ok(())
@@ -161,7 +174,13 @@ impl Store {
         }
     }
 
-    fn copy_if(&mut self, from: &[u8], to: &[u8], mut options: &[&[u8]], out: &mut Reply<'_>) -> Answer {
+    fn copy_if(
+        &mut self,
+        from: &[u8],
+        to: &[u8],
+        mut options: &[&[u8]],
+        out: &mut Reply<'_>,
+    ) -> Answer {
         let mut replaces = false;
         while let Some((word, rest)) = options.split_first() {
             options = rest;
@@ -200,9 +219,19 @@ impl Store {
     }
 
     /// The key, if it is there, expires so many units after `from`: always, or if conditions hold.
-    fn expires(&mut self, key: &[u8], (time, unit): (&[u8], i64), from: u64, when: &[&[u8]], out: &mut Reply<'_>) -> Answer {
-        if let Some(word) = when.iter().find(|word| !["NX", "XX", "GT", "LT"].iter().any(|name| is(word, name))) {
-            let word = String::from_utf8_lossy(&word[..word.len().min(64)]).replace(['\r', '\n'], " ");
+    fn expires(
+        &mut self,
+        key: &[u8],
+        (time, unit): (&[u8], i64),
+        from: u64,
+        when: &[&[u8]],
+        out: &mut Reply<'_>,
+    ) -> Answer {
+        if let Some(word) =
+            when.iter().find(|word| !["NX", "XX", "GT", "LT"].iter().any(|name| is(word, name)))
+        {
+            let word =
+                String::from_utf8_lossy(&word[..word.len().min(64)]).replace(['\r', '\n'], " ");
             out.line(&format!("-ERR Unsupported option {word}"));
             return Ok(());
         }
@@ -210,7 +239,10 @@ impl Store {
             return Err(SYNTAX);
         }
         let when = When::read(when)?;
-        let until = integer(time)?.checked_mul(unit).and_then(|after| after.checked_add(from as i64)).ok_or(NO_TIME)?;
+        let until = integer(time)?
+            .checked_mul(unit)
+            .and_then(|after| after.checked_add(from as i64))
+            .ok_or(NO_TIME)?;
         let there = self.keys.contains(key) && when.holds(self.until.get(key).copied(), until);
         if there {
             self.expire_at(key, until.max(0) as u64);

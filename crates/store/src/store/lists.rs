@@ -16,7 +16,9 @@ fn is_left(word: &[u8]) -> Result<bool, &'static str> {
 
 /// An element of a list as Redis counts: from the end if it is negative.
 fn element(at: i64, length: usize) -> Option<usize> {
-    usize::try_from(if at < 0 { at.saturating_add(length as i64) } else { at }).ok().filter(|at| *at < length)
+    usize::try_from(if at < 0 { at.saturating_add(length as i64) } else { at })
+        .ok()
+        .filter(|at| *at < length)
 }
 
 /// Validates a time-out in seconds. The client's connection does the waiting.
@@ -33,9 +35,15 @@ type Words<'a, 'b> = &'b [&'a [u8]];
 pub(super) const NO_KEYS: &str = "-ERR numkeys should be greater than 0\r\n";
 
 /// `numkeys key .. rest`: the keys and the rest. `no_keys` is told if there are none.
-pub(super) fn numbered<'a, 'b>(words: Words<'a, 'b>, no_keys: &'static str) -> Result<(Words<'a, 'b>, Words<'a, 'b>), &'static str> {
+pub(super) fn numbered<'a, 'b>(
+    words: Words<'a, 'b>,
+    no_keys: &'static str,
+) -> Result<(Words<'a, 'b>, Words<'a, 'b>), &'static str> {
     let (number, rest) = words.split_first().ok_or(SYNTAX)?;
-    let number = integer(number).ok().and_then(|number| usize::try_from(number).ok()).filter(|number| *number > 0);
+    let number = integer(number)
+        .ok()
+        .and_then(|number| usize::try_from(number).ok())
+        .filter(|number| *number > 0);
     rest.split_at_checked(number.ok_or(no_keys)?).ok_or(SYNTAX)
 }
 
@@ -44,7 +52,10 @@ pub(super) fn how_many(options: &[&[u8]]) -> Result<usize, &'static str> {
     match options {
         [] => Ok(1),
         [word, number] if is(word, "COUNT") => {
-            let number = integer(number).ok().and_then(|number| usize::try_from(number).ok()).filter(|number| *number > 0);
+            let number = integer(number)
+                .ok()
+                .and_then(|number| usize::try_from(number).ok())
+                .filter(|number| *number > 0);
             number.ok_or("-ERR count should be greater than 0\r\n")
         }
         _ => Err(SYNTAX),
@@ -61,7 +72,11 @@ impl Store {
                 }
                 let held = held!(self, key, List);
                 for value in values {
-                    if name.starts_with('L') { held.push_front(value.to_vec()) } else { held.push_back(value.to_vec()) }
+                    if name.starts_with('L') {
+                        held.push_front(value.to_vec())
+                    } else {
+                        held.push_back(value.to_vec())
+                    }
                 }
                 out.count(held.len());
                 self.changed(key);
@@ -70,7 +85,9 @@ impl Store {
             ("LLEN", [key]) => out.count(look!(self, key, List).map_or(0, VecDeque::len)),
             ("LINDEX", [key, at]) => {
                 let at = integer(at)?;
-                out.maybe(look!(self, key, List).and_then(|held| held.get(element(at, held.len())?)));
+                out.maybe(
+                    look!(self, key, List).and_then(|held| held.get(element(at, held.len())?)),
+                );
             }
             ("LSET", [key, at, value]) => {
                 if look!(self, key, List).is_none() {
@@ -88,7 +105,9 @@ impl Store {
                 let held = look!(self, key, List);
                 let range = range(from, to, held.map_or(0, VecDeque::len));
                 out.list(range.len());
-                held.into_iter().flat_map(|held| held.range(range.clone())).for_each(|bytes| out.bulk(bytes));
+                held.into_iter()
+                    .flat_map(|held| held.range(range.clone()))
+                    .for_each(|bytes| out.bulk(bytes));
             }
             ("LTRIM", [key, from, to]) => {
                 let (from, to) = (integer(from)?, integer(to)?);
@@ -104,7 +123,9 @@ impl Store {
             }
             ("LPOS", [key, value, options @ ..]) => self.places(key, value, options, out)?,
             ("RPOPLPUSH", [from, to]) => self.move_element((from, false), (to, true), out)?,
-            ("LMOVE", [from, to, one, other]) => self.move_element((from, is_left(one)?), (to, is_left(other)?), out)?,
+            ("LMOVE", [from, to, one, other]) => {
+                self.move_element((from, is_left(one)?), (to, is_left(other)?), out)?
+            }
             ("LREM" | "LINSERT", _) => return self.inside(name, words, out),
             _ => return self.wait_for_lists(name, words, out),
         }
@@ -117,7 +138,8 @@ impl Store {
                 let count = integer(count)?;
                 let most = if count == 0 { usize::MAX } else { count.unsigned_abs() as usize };
                 let mut gone = 0;
-                if look!(self, key, List).is_some_and(|held| held.iter().any(|held| held == value)) {
+                if look!(self, key, List).is_some_and(|held| held.iter().any(|held| held == value))
+                {
                     let held = held!(self, key, List);
                     let mut stays = |held: &Bytes| {
                         let goes = gone < most && held == value;
@@ -125,7 +147,11 @@ impl Store {
                         !goes
                     };
                     if count < 0 {
-                        let mut kept: VecDeque<Bytes> = std::mem::take(held).into_iter().rev().filter(|held| stays(held)).collect();
+                        let mut kept: VecDeque<Bytes> = std::mem::take(held)
+                            .into_iter()
+                            .rev()
+                            .filter(|held| stays(held))
+                            .collect();
                         kept.make_contiguous().reverse();
                         *held = kept;
                     } else {
@@ -212,9 +238,16 @@ impl Store {
                 }
             }
             ("BRPOPLPUSH" | "BLMOVE", [from, to, rest @ .., time]) => {
-                let (left, to_left) = if let [one, other] = rest { (is_left(one)?, is_left(other)?) } else { (false, true) };
+                let (left, to_left) = if let [one, other] = rest {
+                    (is_left(one)?, is_left(other)?)
+                } else {
+                    (false, true)
+                };
                 check_patience(time)?;
-                if self.first_with(&[from], |held| matches!(held, Held::List(_)), out.again)?.is_some() {
+                if self
+                    .first_with(&[from], |held| matches!(held, Held::List(_)), out.again)?
+                    .is_some()
+                {
                     self.move_element((from, left), (to, to_left), out)?;
                 } else if out.together {
                     out.nothing();
@@ -257,23 +290,37 @@ impl Store {
             let number = integer(number)?;
             match name {
                 _ if is(name, "RANK") => rank = number,
-                _ if is(name, "COUNT") => count = Some(usize::try_from(number).map_err(|_| "-ERR COUNT can't be negative\r\n")?),
-                _ if is(name, "MAXLEN") => most = usize::try_from(number).map_err(|_| "-ERR MAXLEN can't be negative\r\n")?,
+                _ if is(name, "COUNT") => {
+                    count = Some(
+                        usize::try_from(number).map_err(|_| "-ERR COUNT can't be negative\r\n")?,
+                    )
+                }
+                _ if is(name, "MAXLEN") => {
+                    most =
+                        usize::try_from(number).map_err(|_| "-ERR MAXLEN can't be negative\r\n")?
+                }
                 _ => return Err(SYNTAX),
             }
         }
         if rank == 0 {
-            return Err("-ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... \
-                        or use negative to start from the end of the list\r\n");
+            return Err("-ERR RANK can't be zero: use 1 to start from the first match, 2 from \
+                        the second ... or use negative to start from the end of the list\r\n");
         }
         if rank == i64::MIN {
-            return Err("-ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807\r\n");
+            return Err("-ERR value is out of range, value must between -9223372036854775807 and \
+                        9223372036854775807\r\n");
         }
         let held = look!(self, key, List);
         let length = held.map_or(0, VecDeque::len);
-        let (seen, wanted) = (if most == 0 { length } else { most }, count.map_or(1, |count| if count == 0 { usize::MAX } else { count }));
+        let (seen, wanted) = (
+            if most == 0 { length } else { most },
+            count.map_or(1, |count| if count == 0 { usize::MAX } else { count }),
+        );
         let place = |k: usize| if rank > 0 { k } else { length - 1 - k };
-        let found = (0..length).take(seen).map(place).filter(|at| held.is_some_and(|held| held[*at] == value));
+        let found = (0..length)
+            .take(seen)
+            .map(place)
+            .filter(|at| held.is_some_and(|held| held[*at] == value));
         let found: Vec<usize> = found.skip(rank.unsigned_abs() as usize - 1).take(wanted).collect();
         match (count, found.first()) {
             (Some(_), _) => {
@@ -287,7 +334,12 @@ impl Store {
     }
 
     /// From an end of a list to an end of another one.
-    fn move_element(&mut self, (from, first): (&[u8], bool), (to, left): (&[u8], bool), out: &mut Reply<'_>) -> Answer {
+    fn move_element(
+        &mut self,
+        (from, first): (&[u8], bool),
+        (to, left): (&[u8], bool),
+        out: &mut Reply<'_>,
+    ) -> Answer {
         if look!(self, from, List).is_none() {
             out.nothing();
             return Ok(());

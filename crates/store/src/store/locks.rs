@@ -7,10 +7,12 @@
 //!   END worker-7              how many of its locks are free now
 //! ```
 //!
-//! After a pause, an owner may believe that it still holds a lock that has passed to another. So it sends its number with every request to
-//! the protected resource, which refuses numbers below the greatest it has seen (a fencing token).
+//! After a pause, an owner may believe that it still holds a lock that has passed to another. So it
+//! sends its number with every request to the protected resource, which refuses numbers below the
+//! greatest it has seen (a fencing token).
 //!
-//! Source of both ideas: Burrows, The Chubby lock service for loosely-coupled distributed systems, OSDI 2006, sections 2.4 and 2.8.
+//! Source of both ideas: Burrows, The Chubby lock service for loosely-coupled distributed systems,
+//! OSDI 2006, sections 2.4 and 2.8.
 
 use super::reply::Reply;
 use super::{Answer, Bytes, NO_TIME, SYNTAX, integer};
@@ -30,13 +32,22 @@ pub(super) struct Locks {
     last: i64,
 }
 
-const NO_LEASE: &str = "-NOLEASE the owner has no lease, or it has ended: LEASE owner milliseconds\r\n";
+const NO_LEASE: &str =
+    "-NOLEASE the owner has no lease, or it has ended: LEASE owner milliseconds\r\n";
 
 impl Locks {
-    pub(super) fn request(&mut self, now: u64, name: &str, words: &[&[u8]], out: &mut Reply<'_>) -> Answer {
+    pub(super) fn request(
+        &mut self,
+        now: u64,
+        name: &str,
+        words: &[&[u8]],
+        out: &mut Reply<'_>,
+    ) -> Answer {
         match (name, words) {
             ("LEASE", [owner, time]) => {
-                let until = Some(integer(time)?).filter(|time| *time > 0).and_then(|time| time.checked_add(now as i64));
+                let until = Some(integer(time)?)
+                    .filter(|time| *time > 0)
+                    .and_then(|time| time.checked_add(now as i64));
                 self.lease(owner, until.ok_or(NO_TIME)? as u64);
                 out.ok();
             }
@@ -45,7 +56,8 @@ impl Locks {
                     return Err(NO_LEASE);
                 }
                 let next = self.last + 1;
-                let (by, number) = self.held.entry(lock.to_vec()).or_insert_with(|| (owner.to_vec(), next));
+                let (by, number) =
+                    self.held.entry(lock.to_vec()).or_insert_with(|| (owner.to_vec(), next));
                 self.last = self.last.max(*number);
                 // An owner that retries after a lost reply gets the same number.
                 if by == owner { out.number(*number) } else { out.nothing() }
@@ -118,12 +130,13 @@ impl Locks {
         match words {
             // Times beyond 63 bits were accepted once.
             [b"LEASED", owner, until] => {
-                let until = std::str::from_utf8(until).ok().and_then(|until| until.parse::<u64>().ok());
+                let until =
+                    std::str::from_utf8(until).ok().and_then(|until| until.parse::<u64>().ok());
                 until.map(|until| self.lease(owner, until.min(i64::MAX as u64))).is_some()
             }
-            [b"LOCKED", lock, owner, number] => {
-                integer(number).map(|number| self.held.insert(lock.to_vec(), (owner.to_vec(), number))).is_ok()
-            }
+            [b"LOCKED", lock, owner, number] => integer(number)
+                .map(|number| self.held.insert(lock.to_vec(), (owner.to_vec(), number)))
+                .is_ok(),
             [b"LOCKS", last] => integer(last).map(|last| self.last = last).is_ok(),
             _ => false,
         }

@@ -9,7 +9,11 @@ pub(super) fn integer(bytes: &[u8]) -> Result<i64, &'static str> {
         [b'0'] => bytes.len() == 1,
         digits => digits.first().is_some_and(|first| (b'1'..=b'9').contains(first)),
     };
-    std::str::from_utf8(bytes).ok().filter(|_| is_plain).and_then(|text| text.parse().ok()).ok_or(NOT_A_NUMBER)
+    std::str::from_utf8(bytes)
+        .ok()
+        .filter(|_| is_plain)
+        .and_then(|text| text.parse().ok())
+        .ok_or(NOT_A_NUMBER)
 }
 
 /// How many of something.
@@ -23,7 +27,11 @@ pub(super) fn sum(one: i64, other: i64) -> Result<i64, &'static str> {
 
 /// A number that may be infinite.
 pub(super) fn float(bytes: &[u8]) -> Result<f64, &'static str> {
-    std::str::from_utf8(bytes).ok().and_then(|text| text.parse().ok()).filter(|number: &f64| !number.is_nan()).ok_or(NOT_DECIMAL)
+    std::str::from_utf8(bytes)
+        .ok()
+        .and_then(|text| text.parse().ok())
+        .filter(|number: &f64| !number.is_nan())
+        .ok_or(NOT_DECIMAL)
 }
 
 /// Places behind the point that a sum of decimal numbers has at most.
@@ -49,7 +57,8 @@ fn exact(bytes: &[u8]) -> Option<i128> {
     Some(if is_negative { -number } else { number })
 }
 
-/// The sum of two decimal numbers, as written: exact, if both have at most 17 places behind the point and 20 before it.
+/// The sum of two decimal numbers, as written: exact, if both have at most 17 places behind the
+/// point and 20 before it.
 pub(super) fn decimal_sum(one: &[u8], other: &[u8]) -> Result<Bytes, &'static str> {
     let both = (float(one)?, float(other)?);
     let sum = both.0 + both.1;
@@ -70,12 +79,20 @@ pub(super) fn decimal_sum(one: &[u8], other: &[u8]) -> Result<Bytes, &'static st
 
 /// The same as logs of commit 4b19c3d have it: as the sum of two floating-point numbers.
 pub(super) fn old_sum(one: &[u8], other: &[u8]) -> Result<Bytes, &'static str> {
-    let finite = |bytes: &[u8]| float(bytes).and_then(|number| if number.is_finite() { Ok(number) } else { Err(NOT_DECIMAL) });
+    let finite = |bytes: &[u8]| {
+        float(bytes)
+            .and_then(|number| if number.is_finite() { Ok(number) } else { Err(NOT_DECIMAL) })
+    };
     let sum = finite(one)? + finite(other)?;
-    if sum.is_finite() { Ok(sum.to_string().into_bytes()) } else { Err("-ERR increment would produce NaN or Infinity\r\n") }
+    if sum.is_finite() {
+        Ok(sum.to_string().into_bytes())
+    } else {
+        Err("-ERR increment would produce NaN or Infinity\r\n")
+    }
 }
 
-/// Appends the shortest text that is read as this number again, with an exponent where there would be more than 17 digits before the point, or four zeros behind it.
+/// Appends the shortest text that is read as this number again, with an exponent where there would
+/// be more than 17 digits before the point, or four zeros behind it.
 pub(super) fn put_score(out: &mut Vec<u8>, score: f64) {
     let exponent = if score == 0.0 { 0.0 } else { score.abs().log10().floor() };
     let done = if score.is_infinite() {
@@ -85,7 +102,8 @@ pub(super) fn put_score(out: &mut Vec<u8>, score: f64) {
     } else {
         let text = format!("{score:e}");
         let (digits, exponent) = text.split_once('e').unwrap_or((&text, "0"));
-        let (sign, exponent) = exponent.strip_prefix('-').map_or(('+', exponent), |exponent| ('-', exponent));
+        let (sign, exponent) =
+            exponent.strip_prefix('-').map_or(('+', exponent), |exponent| ('-', exponent));
         write!(out, "{digits}e{sign}{exponent:0>2}")
     };
     done.expect("a vector takes everything");

@@ -1,16 +1,19 @@
-//! Commands that are longer than the log takes at once: they come in parts, and are executed when the last one has come.
+//! Commands that are longer than the log takes at once: they come in parts, and are executed when
+//! the last one has come.
 //!
 //! ```text
 //!   command 8 │ from 8 │ length 8 │ bytes
 //! ```
 //!
-//! `command` is a number that no other command has, `length` that of the whole. What a replica that has died leaves unfinished is forgotten.
+//! `command` is a number that no other command has, `length` that of the whole. What a replica that
+//! has died leaves unfinished is forgotten.
 
 use crate::encoding::put_request;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// How many bytes of unfinished commands there are at most: the one that has waited longest for its next part makes room.
+/// How many bytes of unfinished commands there are at most: the one that has waited longest for its
+/// next part makes room.
 const MOST: usize = 1 << 30;
 /// How long a command may wait for its next part, in milliseconds.
 const PATIENCE: u64 = 60_000;
@@ -25,9 +28,17 @@ struct Part {
 pub(super) struct Parts(BTreeMap<u64, Part>);
 
 /// A command in parts of this many bytes at most, to be executed one after the other.
-pub(crate) fn part(number: u64, command: &[u8], from: usize, most: usize, out: &mut Vec<u8>) -> usize {
+pub(crate) fn part(
+    number: u64,
+    command: &[u8],
+    from: usize,
+    most: usize,
+    out: &mut Vec<u8>,
+) -> usize {
     let to = command.len().min(from + most);
-    [number, from as u64, command.len() as u64].iter().for_each(|word| out.extend_from_slice(&word.to_le_bytes()));
+    [number, from as u64, command.len() as u64]
+        .iter()
+        .for_each(|word| out.extend_from_slice(&word.to_le_bytes()));
     out.extend_from_slice(&command[from..to]);
     to
 }
@@ -38,8 +49,12 @@ pub(crate) const HEAD: usize = 24;
 impl Parts {
     /// The whole command, if this was its last part.
     pub(super) fn put(&mut self, now: u64, part: &[u8]) -> Result<Option<Vec<u8>>, &'static str> {
-        let Some((head, bytes)) = part.split_first_chunk::<HEAD>() else { return Err("-ERR syntax error\r\n") };
-        let word = |k: usize| u64::from_le_bytes(*head[8 * k..].first_chunk().expect("there are three words"));
+        let Some((head, bytes)) = part.split_first_chunk::<HEAD>() else {
+            return Err("-ERR syntax error\r\n");
+        };
+        let word = |k: usize| {
+            u64::from_le_bytes(*head[8 * k..].first_chunk().expect("there are three words"))
+        };
         let (number, from, length) = (word(0), word(1) as usize, word(2) as usize);
         let known = self.0.entry(number).or_default();
         if known.bytes.len() != from {
@@ -48,7 +63,8 @@ impl Parts {
                 // The last part is told.
                 return Ok(None);
             }
-            return Err("-ERR a part of the request was forgotten, and nothing is done: the replicas were busy for too long\r\n");
+            return Err("-ERR a part of the request was forgotten, and nothing is done: the \
+                        replicas were busy for too long\r\n");
         }
         known.since = now;
         let all = Arc::make_mut(&mut known.bytes);
@@ -57,7 +73,11 @@ impl Parts {
             return Ok(self.0.remove(&number).map(|part| Arc::unwrap_or_clone(part.bytes)));
         }
         while self.0.values().map(|part| part.bytes.len()).sum::<usize>() > MOST {
-            let oldest = self.0.iter().min_by_key(|(number, part)| (part.since, **number)).map(|(number, _)| *number);
+            let oldest = self
+                .0
+                .iter()
+                .min_by_key(|(number, part)| (part.since, **number))
+                .map(|(number, _)| *number);
             oldest.map(|number| self.0.remove(&number));
         }
         Ok(None)
@@ -72,7 +92,15 @@ impl Parts {
     /// As requests that only a snapshot has.
     pub(super) fn snapshot(&self, out: &mut Vec<u8>) {
         for (number, part) in &self.0 {
-            put_request(out, &[b"PARTED", number.to_string().as_bytes(), part.since.to_string().as_bytes(), &part.bytes]);
+            put_request(
+                out,
+                &[
+                    b"PARTED",
+                    number.to_string().as_bytes(),
+                    part.since.to_string().as_bytes(),
+                    &part.bytes,
+                ],
+            );
         }
     }
 

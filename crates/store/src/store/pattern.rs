@@ -1,6 +1,7 @@
 //! Patterns, as `KEYS` has them.
 
-/// Whether a text is like a pattern: `*` for any characters, `?` for one, `[a-z]` and `[^x]` for one of some, `\*` for a star.
+/// Whether a text is like a pattern: `*` for any characters, `?` for one, `[a-z]` and `[^x]` for
+/// one of some, `\*` for a star.
 pub(super) fn is_like(pattern: &[u8], text: &[u8]) -> bool {
     let (mut p, mut t, mut star) = (0, 0, None);
     while t < text.len() {
@@ -30,7 +31,8 @@ fn one(pattern: &[u8], character: u8) -> Option<usize> {
         [b'\\', escaped, ..] => (*escaped == character).then_some(2),
         [b'[', set @ ..] => {
             let (not, set) = set.strip_prefix(b"^").map_or((false, set), |set| (true, set));
-            let (end, mut k, mut found) = (set.iter().position(|byte| *byte == b']').unwrap_or(set.len()), 0, false);
+            let (end, mut k, mut found) =
+                (set.iter().position(|byte| *byte == b']').unwrap_or(set.len()), 0, false);
             while k < end {
                 let to = if k + 2 < end && set[k + 1] == b'-' { set[k + 2] } else { set[k] };
                 found |= (set[k].min(to)..=set[k].max(to)).contains(&character);

@@ -24,15 +24,28 @@ pub(super) struct Query<'a> {
 }
 
 impl<'a> Query<'a> {
-    /// The range of a command by its name: `ZRANGE` and `ZRANGESTORE` say the rest in their options.
-    pub(super) fn read(name: &str, from: &'a [u8], to: &'a [u8], mut options: &[&[u8]]) -> Result<Query<'a>, &'static str> {
+    /// The range of a command by its name: `ZRANGE` and `ZRANGESTORE` say the rest in their
+    /// options.
+    pub(super) fn read(
+        name: &str,
+        from: &'a [u8],
+        to: &'a [u8],
+        mut options: &[&[u8]],
+    ) -> Result<Query<'a>, &'static str> {
         let by = match name {
             _ if name.ends_with("BYSCORE") => By::Score,
             _ if name.ends_with("BYLEX") => By::Bytes,
             _ => By::Place,
         };
         let says_all = matches!(name, "ZRANGE" | "ZRANGESTORE");
-        let mut query = Query { by, reverse: name.starts_with("ZREVRANGE"), scores: false, from, to, limit: None };
+        let mut query = Query {
+            by,
+            reverse: name.starts_with("ZREVRANGE"),
+            scores: false,
+            from,
+            to,
+            limit: None,
+        };
         while let Some((word, rest)) = options.split_first() {
             options = rest;
             match (word, rest) {
@@ -47,10 +60,13 @@ impl<'a> Query<'a> {
             }
         }
         if query.limit.is_some() && query.by == By::Place {
-            return Err("-ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX\r\n");
+            return Err("-ERR syntax error, LIMIT is only supported in combination with either \
+                        BYSCORE or BYLEX\r\n");
         }
         if query.scores && query.by == By::Bytes {
-            return Err("-ERR syntax error, WITHSCORES not supported in combination with BYLEX\r\n");
+            return Err(
+                "-ERR syntax error, WITHSCORES not supported in combination with BYLEX\r\n",
+            );
         }
         if query.reverse && query.by != By::Place {
             (query.from, query.to) = (query.to, query.from);
@@ -72,8 +88,14 @@ impl<'a> Query<'a> {
         let Some((skip, most)) = self.limit else { return Ok(found) };
         let Ok(skip) = usize::try_from(skip) else { return Ok(0..0) };
         let skip = skip.min(found.len());
-        let most = usize::try_from(most).map_or(found.len(), |most| most.min(found.len())).min(found.len() - skip);
-        Ok(if self.reverse { found.end - skip - most..found.end - skip } else { found.start + skip..found.start + skip + most })
+        let most = usize::try_from(most)
+            .map_or(found.len(), |most| most.min(found.len()))
+            .min(found.len() - skip);
+        Ok(if self.reverse {
+            found.end - skip - most..found.end - skip
+        } else {
+            found.start + skip..found.start + skip + most
+        })
     }
 
     /// What is wanted, in its order.
@@ -89,14 +111,22 @@ fn score(word: &[u8]) -> Result<(f64, bool), &'static str> {
     float(bare).map(|score| (score, open)).map_err(|_| "-ERR min or max is not a float\r\n")
 }
 
-pub(super) fn by_score(ranked: &Ranked, from: &[u8], to: &[u8]) -> Result<Range<usize>, &'static str> {
+pub(super) fn by_score(
+    ranked: &Ranked,
+    from: &[u8],
+    to: &[u8],
+) -> Result<Range<usize>, &'static str> {
     let ((from, is_open), (to, ends_open)) = (score(from)?, score(to)?);
     let start = ranked.count(|(score, _)| if is_open { *score <= from } else { *score < from });
     let end = ranked.count(|(score, _)| if ends_open { *score < to } else { *score <= to });
     Ok(start..end.max(start))
 }
 
-pub(super) fn by_bytes(ranked: &Ranked, from: &[u8], to: &[u8]) -> Result<Range<usize>, &'static str> {
+pub(super) fn by_bytes(
+    ranked: &Ranked,
+    from: &[u8],
+    to: &[u8],
+) -> Result<Range<usize>, &'static str> {
     let place = |word: &[u8], is_end: bool| match word {
         b"-" => Ok(0),
         b"+" => Ok(ranked.len()),
@@ -110,6 +140,10 @@ pub(super) fn by_bytes(ranked: &Ranked, from: &[u8], to: &[u8]) -> Result<Range<
 }
 
 /// Places from the first to the last, both included.
-pub(super) fn by_place(ranked: &Ranked, from: &[u8], to: &[u8]) -> Result<Range<usize>, &'static str> {
+pub(super) fn by_place(
+    ranked: &Ranked,
+    from: &[u8],
+    to: &[u8],
+) -> Result<Range<usize>, &'static str> {
     Ok(numbers::range(integer(from)?, integer(to)?, ranked.len()))
 }

@@ -1,6 +1,8 @@
-//! Members of a sorted set in the order of their scores, and of their bytes where these are the same.
+//! Members of a sorted set in the order of their scores, and of their bytes where these are the
+//! same.
 //!
-//! They lie in parts of a few hundred: so a place is found, and a member put in, without touching the others.
+//! They lie in parts of a few hundred: so a place is found, and a member put in, without touching
+//! the others.
 
 use std::cmp::Ordering;
 use std::ops::Range;

@@ -1,13 +1,14 @@
 //! Answers, as either version of the protocol has them.
 //!
-//! A reply has a limit. The writer ignores what would exceed it, so a command runs to its end and has its usual effect on the state.
-//! [`Reply::finish`] then replaces the reply by an error.
+//! A reply has a limit. The writer ignores what would exceed it, so a command runs to its end and
+//! has its usual effect on the state. [`Reply::finish`] then replaces the reply by an error.
 
 use super::numbers::put_score;
 use crate::encoding::{WAIT, put_bulk};
 use std::io::Write;
 
-/// The longest reply to one request or transaction, in bytes. No client can receive a longer one: it would be disconnected.
+/// The longest reply to one request or transaction, in bytes. No client can receive a longer one:
+/// it would be disconnected.
 pub(super) const MAX_REPLY_BYTES: usize = heardof_net::clients::TOO_MUCH_TO_READ;
 
 /// What the random generator adds to its state for each number.
@@ -15,7 +16,8 @@ pub(super) const SEED_INCREMENT: u64 = 0x9e37_79b9_7f4a_7c15;
 /// The multiplicative inverse of [`SEED_INCREMENT`] modulo 2^64.
 const SEED_INCREMENT_INVERSE: u64 = 0xf1de_83e1_9937_733d;
 
-/// What a reply belongs to. The error for a reply above the limit tells the client whether the state may have changed.
+/// What a reply belongs to. The error for a reply above the limit tells the client whether the
+/// state may have changed.
 #[derive(Clone, Copy)]
 pub(super) enum Executed {
     Read,
@@ -50,7 +52,8 @@ pub(super) struct Reply<'a> {
     pub(super) together: bool,
     /// It has waited: a key that holds something else by now is passed over.
     pub(super) again: bool,
-    /// From which random numbers are made, so that all replicas have the same. 0: there are none, everything is the first.
+    /// From which random numbers are made, so that all replicas have the same. 0: there are none,
+    /// everything is the first.
     pub(super) seed: u64,
 }
 
@@ -60,18 +63,31 @@ impl<'a> Reply<'a> {
     }
     pub(super) fn with_limit(out: &'a mut Vec<u8>, limit: usize) -> Reply<'a> {
         let (start, initial_capacity) = (out.len(), out.capacity());
-        Reply { out, start, initial_capacity, limit, has_dropped: false, three: false, new: true, together: false, again: false, seed: 0 }
+        Reply {
+            out,
+            start,
+            initial_capacity,
+            limit,
+            has_dropped: false,
+            three: false,
+            new: true,
+            together: false,
+            again: false,
+            seed: 0,
+        }
     }
     /// The reply so far.
     pub(super) fn written(&self) -> &[u8] {
         &self.out[self.start..]
     }
-    /// Whether the reply exceeds the limit. Work that only produces more of the reply can stop then.
+    /// Whether the reply exceeds the limit. Work that only produces more of the reply can stop
+    /// then.
     #[inline]
     pub(super) fn is_too_long(&self) -> bool {
         self.has_dropped || self.out.len() - self.start > self.limit
     }
-    /// Announces that at least `length` more bytes follow. Returns false, and marks the reply as too long, if they do not fit.
+    /// Announces that at least `length` more bytes follow. Returns false, and marks the reply as
+    /// too long, if they do not fit.
     #[inline]
     pub(super) fn admit(&mut self, length: usize) -> bool {
         self.has_dropped |= self.out.len() - self.start + length > self.limit;
@@ -95,19 +111,26 @@ impl<'a> Reply<'a> {
     #[cold]
     fn replace_by_error(self, executed: Executed) {
         self.out.truncate(self.start);
-        // The caller reuses the buffer, which would otherwise keep the memory of the discarded reply.
+        // The caller reuses the buffer, which would otherwise keep the memory of the discarded
+        // reply.
         self.out.shrink_to(self.initial_capacity);
         let limit = format!("the limit of {} MB", MAX_REPLY_BYTES >> 20);
         let error = match executed {
             Executed::Read => format!("the reply would exceed {limit}; request less data at once"),
-            Executed::Write => format!("the command was executed, but its reply exceeds {limit} and was discarded"),
+            Executed::Write => {
+                format!("the command was executed, but its reply exceeds {limit} and was discarded")
+            }
             Executed::Transaction => {
-                format!("the transaction was executed, including its writes, but its reply exceeds {limit} and was discarded")
+                format!(
+                    "the transaction was executed, including its writes, but its reply exceeds \
+                     {limit} and was discarded"
+                )
             }
         };
         write!(self.out, "-ERR {error}\r\n").expect("a vector takes everything");
     }
-    /// A random number (Steele, Lea, Flood: Fast splittable pseudorandom number generators, OOPSLA 2014).
+    /// A random number (Steele, Lea, Flood: Fast splittable pseudorandom number generators, OOPSLA
+    /// 2014).
     pub(super) fn random(&mut self) -> u64 {
         if self.seed == 0 {
             return 0;
@@ -122,10 +145,14 @@ impl<'a> Reply<'a> {
         if self.seed == 0 {
             return;
         }
-        // `random` replaces a state of 0 by 1. From 1, the next 0 is about 10^18 steps away, which no count reaches.
+        // `random` replaces a state of 0 by 1. From 1, the next 0 is about 10^18 steps away, which
+        // no count reaches.
         let steps_to_zero = self.seed.wrapping_neg().wrapping_mul(SEED_INCREMENT_INVERSE);
         let passes_zero = steps_to_zero <= count;
-        self.seed = self.seed.wrapping_add(SEED_INCREMENT.wrapping_mul(count)).wrapping_add(passes_zero.into());
+        self.seed = self
+            .seed
+            .wrapping_add(SEED_INCREMENT.wrapping_mul(count))
+            .wrapping_add(passes_zero.into());
     }
     /// Appends bytes that are already encoded.
     #[inline]
@@ -220,7 +247,8 @@ impl<'a> Reply<'a> {
     pub(super) fn map(&mut self, length: usize) {
         if self.three { self.head('%', length) } else { self.list(2 * length) }
     }
-    /// So many pairs follow, each begun by [`pair`](Reply::pair): version 3 has them in lists of their own.
+    /// So many pairs follow, each begun by [`pair`](Reply::pair): version 3 has them in lists of
+    /// their own.
     pub(super) fn pairs(&mut self, length: usize) {
         self.list(if self.three { length } else { 2 * length });
     }

@@ -18,14 +18,22 @@ struct Scan<'a> {
 
 impl<'a> Scan<'a> {
     fn read(from: &[u8], options: &[&'a [u8]]) -> Result<Scan<'a>, &'static str> {
-        let from = std::str::from_utf8(from).ok().and_then(|from| from.parse().ok()).ok_or("-ERR invalid cursor\r\n")?;
+        let from = std::str::from_utf8(from)
+            .ok()
+            .and_then(|from| from.parse().ok())
+            .ok_or("-ERR invalid cursor\r\n")?;
         let mut scan = Scan { from, pattern: None, count: SOME, kind: None };
         for option in options.chunks(2) {
             match option {
-                [name, value] if is(name, "MATCH") => scan.pattern = Some(*value).filter(|pattern| *pattern != b"*"),
+                [name, value] if is(name, "MATCH") => {
+                    scan.pattern = Some(*value).filter(|pattern| *pattern != b"*")
+                }
                 [name, value] if is(name, "TYPE") => scan.kind = Some(*value),
                 [name, value] if is(name, "COUNT") => {
-                    scan.count = usize::try_from(integer(value)?).ok().filter(|count| *count > 0).ok_or(SYNTAX)?;
+                    scan.count = usize::try_from(integer(value)?)
+                        .ok()
+                        .filter(|count| *count > 0)
+                        .ok_or(SYNTAX)?;
                 }
                 _ => return Err(SYNTAX),
             }
@@ -53,7 +61,14 @@ impl Store {
     }
 
     /// `kind`: as `TYPE` says it.
-    pub(super) fn scan_held(&self, kind: &str, key: &[u8], from: &[u8], options: &[&[u8]], out: &mut Reply<'_>) -> Answer {
+    pub(super) fn scan_held(
+        &self,
+        kind: &str,
+        key: &[u8],
+        from: &[u8],
+        options: &[&[u8]],
+        out: &mut Reply<'_>,
+    ) -> Answer {
         let scan = Scan::read(from, options)?;
         if scan.kind.is_some() {
             return Err(SYNTAX);
@@ -64,7 +79,9 @@ impl Store {
             return Err(WRONG_TYPE);
         }
         let next = match held {
-            Some(Held::Set(held)) => held.scan(scan.from, scan.count, |member, ()| found.extend(scan.fits(member).then(|| member.into()))),
+            Some(Held::Set(held)) => held.scan(scan.from, scan.count, |member, ()| {
+                found.extend(scan.fits(member).then(|| member.into()))
+            }),
             Some(Held::Hash(held)) => held.scan(scan.from, scan.count, |field, value| {
                 if scan.fits(field) {
                     found.extend([field.into(), value.into()]);

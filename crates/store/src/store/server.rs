@@ -6,7 +6,8 @@ use super::pattern::is_like;
 use super::reply::Reply;
 use super::{Answer, Store, WORDS, integer};
 
-/// Settings of Redis that cannot matter to clients, as they only say how values lie in memory: each may be set to any number.
+/// Settings of Redis that cannot matter to clients, as they only say how values lie in memory: each
+/// may be set to any number.
 const LAYOUT: [(&[u8], &[u8]); 12] = [
     (b"hash-max-listpack-entries", b"512"),
     (b"hash-max-listpack-value", b"64"),
@@ -22,7 +23,8 @@ const LAYOUT: [(&[u8], &[u8]); 12] = [
     (b"zset-max-ziplist-value", b"64"),
 ];
 
-/// Settings that are as they are: how long a text may be, and that nothing is ever evicted. Tools want to know whether it writes to a disk as Redis does.
+/// Settings that are as they are: how long a text may be, and that nothing is ever evicted. Tools
+/// want to know whether it writes to a disk as Redis does.
 const FIXED: [(&[u8], &[u8]); 6] = [
     (b"appendonly", b""),
     (b"databases", b"1"),
@@ -47,18 +49,32 @@ pub(super) fn request(store: &Store, name: &str, words: &[&[u8]], out: &mut Repl
         },
         ("CONFIG", [what, names @ ..]) if is(what, "GET") && !names.is_empty() => {
             let all = LAYOUT.into_iter().chain(FIXED);
-            let found: Vec<_> = all.filter(|(name, _)| names.iter().any(|said| is_like(&said.to_ascii_lowercase(), name))).collect();
+            let found: Vec<_> = all
+                .filter(|(name, _)| {
+                    names.iter().any(|said| is_like(&said.to_ascii_lowercase(), name))
+                })
+                .collect();
             out.map(found.len());
             for (name, value) in found {
                 out.bulk(name);
                 out.bulk(value);
             }
         }
-        ("CONFIG", [what, pairs @ ..]) if is(what, "SET") && !pairs.is_empty() && pairs.len().is_multiple_of(2) => {
-            let is_layout = |pair: &[&[u8]]| LAYOUT.iter().any(|(name, _)| name.eq_ignore_ascii_case(pair[0])) && integer(pair[1]).is_ok();
-            let is_so = |pair: &[&[u8]]| FIXED.iter().any(|(name, value)| name.eq_ignore_ascii_case(pair[0]) && *value == pair[1]);
+        ("CONFIG", [what, pairs @ ..])
+            if is(what, "SET") && !pairs.is_empty() && pairs.len().is_multiple_of(2) =>
+        {
+            let is_layout = |pair: &[&[u8]]| {
+                LAYOUT.iter().any(|(name, _)| name.eq_ignore_ascii_case(pair[0]))
+                    && integer(pair[1]).is_ok()
+            };
+            let is_so = |pair: &[&[u8]]| {
+                FIXED
+                    .iter()
+                    .any(|(name, value)| name.eq_ignore_ascii_case(pair[0]) && *value == pair[1])
+            };
             if !pairs.chunks(2).all(|pair| is_layout(pair) || is_so(pair)) {
-                return Err("-ERR CONFIG SET failed: the store has no such setting, or it cannot be changed\r\n");
+                return Err("-ERR CONFIG SET failed: the store has no such setting, or it cannot \
+                            be changed\r\n");
             }
             out.ok();
         }
@@ -67,10 +83,15 @@ pub(super) fn request(store: &Store, name: &str, words: &[&[u8]], out: &mut Repl
         ("COMMAND", []) => out.list(0),
         ("COMMAND", [what, ..]) if is(what, "DOCS") => out.map(0),
         ("COMMAND", [what]) if is(what, "COUNT") => out.count(COMMANDS.len()),
-        ("COMMAND", [what]) if is(what, "LIST") => out.all(COMMANDS.iter().map(|command| command.name.to_lowercase())),
+        ("COMMAND", [what]) if is(what, "LIST") => {
+            out.all(COMMANDS.iter().map(|command| command.name.to_lowercase()))
+        }
         ("CONFIG" | "COMMAND" | "DEBUG", [what, ..]) => {
-            let what = String::from_utf8_lossy(&what[..what.len().min(64)]).replace(['\r', '\n'], " ");
-            out.line(&format!("-ERR unknown subcommand, or a wrong number of arguments, for '{what}'"));
+            let what =
+                String::from_utf8_lossy(&what[..what.len().min(64)]).replace(['\r', '\n'], " ");
+            out.line(&format!(
+                "-ERR unknown subcommand, or a wrong number of arguments, for '{what}'"
+            ));
         }
         // What concerns a connection cannot come from a transaction.
         _ if name != "PING" => return Err("-ERR '@' is not allowed in transactions\r\n"),

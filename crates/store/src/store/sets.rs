@@ -33,17 +33,24 @@ impl Store {
                 out.flag(there);
             }
             ("SCARD", [key]) => out.count(look!(self, key, Set).map_or(0, Table::len)),
-            ("SISMEMBER", [key, member]) => out.flag(look!(self, key, Set).is_some_and(|held| held.contains(member))),
+            ("SISMEMBER", [key, member]) => {
+                out.flag(look!(self, key, Set).is_some_and(|held| held.contains(member)))
+            }
             ("SMISMEMBER", [key, members @ ..]) => {
                 let held = look!(self, key, Set);
                 out.list(members.len());
-                members.iter().for_each(|member| out.flag(held.is_some_and(|held| held.contains(member))));
+                members
+                    .iter()
+                    .for_each(|member| out.flag(held.is_some_and(|held| held.contains(member))));
             }
             ("SMEMBERS", [key]) => put_members(look!(self, key, Set), out),
-            ("SINTER" | "SUNION" | "SDIFF", keys) => put_members(Some(&self.combined(name, keys, usize::MAX)?), out),
+            ("SINTER" | "SUNION" | "SDIFF", keys) => {
+                put_members(Some(&self.combined(name, keys, usize::MAX)?), out)
+            }
             ("SINTERCARD", words) => {
                 let too_many = "-ERR Number of keys can't be greater than number of args\r\n";
-                let (keys, options) = numbered(words, NO_KEYS).map_err(|why| if why == SYNTAX { too_many } else { why })?;
+                let (keys, options) = numbered(words, NO_KEYS)
+                    .map_err(|why| if why == SYNTAX { too_many } else { why })?;
                 let most = limit(options)?;
                 out.count(self.combined(name, keys, most)?.len());
             }
@@ -67,7 +74,9 @@ impl Store {
                 let chosen = random_elements(look!(self, key, Set), count, &[], "", out)?;
                 put_chosen(&chosen, false, out, |(), _| ());
             }
-            ("SSCAN", [key, from, options @ ..]) => self.scan_held("+set", key, from, options, out)?,
+            ("SSCAN", [key, from, options @ ..]) => {
+                self.scan_held("+set", key, from, options, out)?
+            }
             ("SRANDMEMBER", _) => return Err(SYNTAX),
             _ => return Err(WORDS),
         }
@@ -87,7 +96,8 @@ impl Store {
         Ok(gone)
     }
 
-    /// `SPOP`: random members. Logs of commit 4b19c3d have no random numbers: there the smallest ones went.
+    /// `SPOP`: random members. Logs of commit 4b19c3d have no random numbers: there the smallest
+    /// ones went.
     fn pop_members(&mut self, key: &[u8], most: &[&[u8]], out: &mut Reply<'_>) -> Answer {
         let wanted = match most {
             [] => None,
@@ -101,7 +111,11 @@ impl Store {
                 all.sort_unstable();
                 all.into_iter().take(wanted.unwrap_or(1)).map(<[u8]>::to_vec).collect()
             }
-            Some(held) => held.choose(wanted.unwrap_or(1), || out.random()).into_iter().map(|(member, ())| member.to_vec()).collect(),
+            Some(held) => held
+                .choose(wanted.unwrap_or(1), || out.random())
+                .into_iter()
+                .map(|(member, ())| member.to_vec())
+                .collect(),
         };
         self.remove_members(key, &chosen.iter().map(Vec::as_slice).collect::<Vec<_>>())?;
         if wanted.is_none() {
@@ -113,14 +127,22 @@ impl Store {
         Ok(())
     }
 
-    /// What is in all of these sets, but no more than `most`, or what is in any, or in the first alone.
+    /// What is in all of these sets, but no more than `most`, or what is in any, or in the first
+    /// alone.
     fn combined(&self, name: &str, keys: &[&[u8]], most: usize) -> Result<Table<()>, &'static str> {
-        let sets = keys.iter().map(|key| Ok(look!(self, key, Set))).collect::<Result<Vec<_>, &'static str>>()?;
+        let sets = keys
+            .iter()
+            .map(|key| Ok(look!(self, key, Set)))
+            .collect::<Result<Vec<_>, &'static str>>()?;
         let mut combined = Table::default();
         if name.starts_with("SI") {
             // The shortest is looked through.
-            let Some(sets) = sets.into_iter().collect::<Option<Vec<_>>>() else { return Ok(combined) };
-            let Some(shortest) = sets.iter().min_by_key(|set| set.len()) else { return Ok(combined) };
+            let Some(sets) = sets.into_iter().collect::<Option<Vec<_>>>() else {
+                return Ok(combined);
+            };
+            let Some(shortest) = sets.iter().min_by_key(|set| set.len()) else {
+                return Ok(combined);
+            };
             let all = shortest.names().filter(|member| sets.iter().all(|set| set.contains(member)));
             all.take(most).for_each(|member| _ = combined.insert(member, ()));
         } else if let Some((first, rest)) = sets.split_first() {
@@ -141,10 +163,12 @@ impl Store {
 pub(super) fn limit(options: &[&[u8]]) -> Result<usize, &'static str> {
     match options {
         [] => Ok(usize::MAX),
-        [word, number] if is(word, "LIMIT") => match integer(number).ok().and_then(|number| usize::try_from(number).ok()) {
-            Some(0) => Ok(usize::MAX),
-            number => number.ok_or("-ERR LIMIT can't be negative\r\n"),
-        },
+        [word, number] if is(word, "LIMIT") => {
+            match integer(number).ok().and_then(|number| usize::try_from(number).ok()) {
+                Some(0) => Ok(usize::MAX),
+                number => number.ok_or("-ERR LIMIT can't be negative\r\n"),
+            }
+        }
         _ => Err(SYNTAX),
     }
 }

@@ -50,10 +50,16 @@ impl Held {
         ELEMENT
             + match self {
                 Held::Text(text) => text.len(),
-                Held::Hash(hash) => elements(2 * hash.len(), hash.iter().map(|(field, value)| field.len() + value.len()).sum()),
+                Held::Hash(hash) => elements(
+                    2 * hash.len(),
+                    hash.iter().map(|(field, value)| field.len() + value.len()).sum(),
+                ),
                 Held::List(list) => elements(list.len(), list.iter().map(Vec::len).sum()),
                 Held::Set(set) => elements(set.len(), set.names().map(<[u8]>::len).sum()),
-                Held::Sorted(sorted) => elements(2 * sorted.scores.len(), sorted.scores.names().map(|member| 2 * member.len()).sum()),
+                Held::Sorted(sorted) => elements(
+                    2 * sorted.scores.len(),
+                    sorted.scores.names().map(|member| 2 * member.len()).sum(),
+                ),
             }
     }
 
@@ -77,7 +83,10 @@ impl Held {
     fn parts(&self) -> (&'static [u8], Vec<Cow<'_, [u8]>>) {
         match self {
             Held::Text(text) => (b"SET", vec![text.into()]),
-            Held::Hash(hash) => (b"HSET", hash.iter().flat_map(|(field, value)| [field.into(), value.into()]).collect()),
+            Held::Hash(hash) => (
+                b"HSET",
+                hash.iter().flat_map(|(field, value)| [field.into(), value.into()]).collect(),
+            ),
             Held::List(list) => (b"RPUSH", list.iter().map(Cow::from).collect()),
             Held::Set(set) => (b"SADD", set.names().map(Cow::from).collect()),
             Held::Sorted(sorted) => {
@@ -86,15 +95,29 @@ impl Held {
                     put_score(&mut text, score);
                     text.into()
                 };
-                (b"ZADD", sorted.scores.iter().flat_map(|(member, at)| [score(*at), member.into()]).collect())
+                (
+                    b"ZADD",
+                    sorted
+                        .scores
+                        .iter()
+                        .flat_map(|(member, at)| [score(*at), member.into()])
+                        .collect(),
+                )
             }
         }
     }
 }
 
-fn put(out: &mut Vec<u8>, key: &[u8], command: &[u8], parts: &[Cow<'_, [u8]>], written: &mut dyn FnMut(&mut Vec<u8>)) {
+fn put(
+    out: &mut Vec<u8>,
+    key: &[u8],
+    command: &[u8],
+    parts: &[Cow<'_, [u8]>],
+    written: &mut dyn FnMut(&mut Vec<u8>),
+) {
     for parts in parts.chunks(AT_ONCE) {
-        let words: Vec<&[u8]> = [command, key].into_iter().chain(parts.iter().map(|part| &**part)).collect();
+        let words: Vec<&[u8]> =
+            [command, key].into_iter().chain(parts.iter().map(|part| &**part)).collect();
         put_request(out, &words);
         written(out);
     }
@@ -160,7 +183,8 @@ impl Store {
         Box::new(Reading::default())
     }
 
-    /// Becomes what a [reader](Store::reader) has read; false: that was something else, or not all of it.
+    /// Becomes what a [reader](Store::reader) has read; false: that was something else, or not all
+    /// of it.
     pub(super) fn become_read(&mut self, reader: Box<dyn SnapshotReader>) -> bool {
         let reader: Box<dyn Any> = reader;
         let Ok(reading) = reader.downcast::<Reading>() else { return false };
@@ -169,14 +193,20 @@ impl Store {
         self.appeared = std::mem::take(&mut before.appeared);
         if let Some(appeared) = &mut self.appeared.0 {
             let can_be_taken = |held: &Held| matches!(held, Held::List(_) | Held::Sorted(_));
-            appeared.extend(self.keys.iter().filter(|(_, held)| can_be_taken(held)).map(|(key, _)| key.to_vec()));
+            appeared.extend(
+                self.keys
+                    .iter()
+                    .filter(|(_, held)| can_be_taken(held))
+                    .map(|(key, _)| key.to_vec()),
+            );
         }
         // That takes long if there is much of it.
         std::thread::spawn(move || drop(before));
         rest.is_empty()
     }
 
-    /// Executes all requests of a snapshot that are whole. How many bytes they are; `None`: they are something else.
+    /// Executes all requests of a snapshot that are whole. How many bytes they are; `None`: they
+    /// are something else.
     fn read_requests(&mut self, snapshot: &[u8]) -> Option<usize> {
         let (mut answers, mut used) = (vec![], 0);
         while let Parsed::Request(words, length) = parse(&snapshot[used..]) {
@@ -192,7 +222,10 @@ impl Store {
                 self.expire_at(key, until.min(i64::MAX as u64));
                 continue;
             }
-            if self.locks.restore(&words) || self.watched.restore(&words) || self.parts.restore(&words) {
+            if self.locks.restore(&words)
+                || self.watched.restore(&words)
+                || self.parts.restore(&words)
+            {
                 continue;
             }
             let done = self.request(&words, &mut Reply::new(&mut answers));
@@ -204,10 +237,14 @@ impl Store {
         Some(used)
     }
 
-    /// A digest of keys, times and locks. The version is left out: a read sets it at one replica alone.
+    /// A digest of keys, times and locks. The version is left out: a read sets it at one replica
+    /// alone.
     pub(super) fn digest_data(&self) -> u64 {
         let mut digest = 0;
-        let mut add = |bytes: &[u8]| digest = digest_bytes([digest, digest_bytes(bytes)].map(u64::to_le_bytes).as_flattened());
+        let mut add = |bytes: &[u8]| {
+            digest =
+                digest_bytes([digest, digest_bytes(bytes)].map(u64::to_le_bytes).as_flattened())
+        };
         for (key, held) in self.keys.iter() {
             let (command, parts) = held.parts();
             [command, key].into_iter().chain(parts.iter().map(|part| &**part)).for_each(&mut add);
@@ -223,7 +260,8 @@ impl Store {
         digest
     }
 
-    /// What these keys hold, in short, as transactions of logs that were written by commit 4b19c3d compare it.
+    /// What these keys hold, in short, as transactions of logs that were written by commit 4b19c3d
+    /// compare it.
     pub(super) fn digest_keys(&self, keys: &[&[u8]]) -> u64 {
         let mut held = vec![];
         for key in keys {
@@ -238,7 +276,13 @@ impl Store {
                     Held::Set(_) => parts.sort(),
                     _ => {}
                 }
-                put(&mut held, key, command, &parts.into_iter().map(Cow::Owned).collect::<Vec<_>>(), &mut |_| ());
+                put(
+                    &mut held,
+                    key,
+                    command,
+                    &parts.into_iter().map(Cow::Owned).collect::<Vec<_>>(),
+                    &mut |_| (),
+                );
             }
             held.push(0);
         }

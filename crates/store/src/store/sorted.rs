@@ -86,7 +86,9 @@ impl Options {
     fn allow(&self, before: Option<f64>, score: f64) -> bool {
         match before {
             None => !self.old,
-            Some(before) => !(self.new || self.greater && score <= before || self.less && score >= before),
+            Some(before) => {
+                !(self.new || self.greater && score <= before || self.less && score >= before)
+            }
         }
     }
 }
@@ -108,14 +110,20 @@ impl Store {
                 }
                 out.count(gone);
             }
-            ("ZCARD", [key]) => out.count(look!(self, key, Sorted).map_or(0, |held| held.ranked.len())),
+            ("ZCARD", [key]) => {
+                out.count(look!(self, key, Sorted).map_or(0, |held| held.ranked.len()))
+            }
             ("ZSCORE", [key, member]) => {
-                out.maybe_score(look!(self, key, Sorted).and_then(|held| held.scores.get(member)).copied());
+                out.maybe_score(
+                    look!(self, key, Sorted).and_then(|held| held.scores.get(member)).copied(),
+                );
             }
             ("ZMSCORE", [key, members @ ..]) => {
                 let held = look!(self, key, Sorted);
                 out.list(members.len());
-                members.iter().for_each(|member| out.maybe_score(held.and_then(|held| held.scores.get(member)).copied()));
+                members.iter().for_each(|member| {
+                    out.maybe_score(held.and_then(|held| held.scores.get(member)).copied())
+                });
             }
             ("ZRANK" | "ZREVRANK", [key, member]) => {
                 let rank = look!(self, key, Sorted).and_then(|held| {
@@ -130,11 +138,24 @@ impl Store {
             ("ZCOUNT" | "ZLEXCOUNT", [key, from, to]) => {
                 let (none, held) = (Ranked::default(), look!(self, key, Sorted));
                 let ranked = held.map_or(&none, |held| &held.ranked);
-                out.count(if name == "ZCOUNT" { by_score(ranked, from, to)? } else { by_bytes(ranked, from, to)? }.len());
+                out.count(
+                    if name == "ZCOUNT" {
+                        by_score(ranked, from, to)?
+                    } else {
+                        by_bytes(ranked, from, to)?
+                    }
+                    .len(),
+                );
             }
-            ("ZPOPMIN" | "ZPOPMAX", [key, most @ ..]) => self.pop_scores(key, name == "ZPOPMIN", most, out)?,
-            ("ZMPOP" | "BZMPOP" | "BZPOPMIN" | "BZPOPMAX", _) => self.wait_for_sorted(name, words, out)?,
-            ("ZSCAN", [key, from, options @ ..]) => self.scan_held("+zset", key, from, options, out)?,
+            ("ZPOPMIN" | "ZPOPMAX", [key, most @ ..]) => {
+                self.pop_scores(key, name == "ZPOPMIN", most, out)?
+            }
+            ("ZMPOP" | "BZMPOP" | "BZPOPMIN" | "BZPOPMAX", _) => {
+                self.wait_for_sorted(name, words, out)?
+            }
+            ("ZSCAN", [key, from, options @ ..]) => {
+                self.scan_held("+zset", key, from, options, out)?
+            }
             ("ZRANDMEMBER", [key]) => {
                 let random = out.random();
                 match look!(self, key, Sorted).and_then(|held| held.scores.pick(random)) {
@@ -161,7 +182,10 @@ impl Store {
                 // What is wrong with the range is to be told, also if there is nothing.
                 let none = Ranked::default();
                 let ranked = look!(self, key, Sorted).map_or(&none, |held| &held.ranked);
-                query.find(ranked)?.into_iter().for_each(|(score, member)| _ = sorted.put(member, *score));
+                query
+                    .find(ranked)?
+                    .into_iter()
+                    .for_each(|(score, member)| _ = sorted.put(member, *score));
                 self.put_sorted(to, sorted, out);
             }
             ("ZREMRANGEBYRANK" | "ZREMRANGEBYSCORE" | "ZREMRANGEBYLEX", [key, from, to]) => {
@@ -172,7 +196,10 @@ impl Store {
                 };
                 let (none, held) = (Ranked::default(), look!(self, key, Sorted));
                 let ranked = held.map_or(&none, |held| &held.ranked);
-                let gone: Vec<Box<[u8]>> = ranked.range(find(ranked, from, to)?).map(|(_, member)| member.clone()).collect();
+                let gone: Vec<Box<[u8]>> = ranked
+                    .range(find(ranked, from, to)?)
+                    .map(|(_, member)| member.clone())
+                    .collect();
                 out.count(gone.len());
                 if !gone.is_empty() {
                     let held = held!(self, key, Sorted);
@@ -194,7 +221,10 @@ impl Store {
 
     fn add_scores(&mut self, key: &[u8], words: &[&[u8]], out: &mut Reply<'_>) -> Answer {
         let (options, pairs) = Options::read(words)?;
-        let scores = pairs.chunks(2).map(|pair| Ok((float(pair[0])?, pair[1]))).collect::<Result<Vec<_>, &'static str>>()?;
+        let scores = pairs
+            .chunks(2)
+            .map(|pair| Ok((float(pair[0])?, pair[1])))
+            .collect::<Result<Vec<_>, &'static str>>()?;
         if look!(self, key, Sorted).is_none() && options.old {
             if options.add {
                 out.nothing()
@@ -230,7 +260,12 @@ impl Store {
     }
 
     /// Takes members from an end.
-    fn take_scores(&mut self, key: &[u8], lowest: bool, most: usize) -> Result<Vec<Entry>, &'static str> {
+    fn take_scores(
+        &mut self,
+        key: &[u8],
+        lowest: bool,
+        most: usize,
+    ) -> Result<Vec<Entry>, &'static str> {
         if look!(self, key, Sorted).is_none() {
             return Ok(vec![]);
         }
@@ -248,7 +283,13 @@ impl Store {
         Ok(taken)
     }
 
-    fn pop_scores(&mut self, key: &[u8], lowest: bool, most: &[&[u8]], out: &mut Reply<'_>) -> Answer {
+    fn pop_scores(
+        &mut self,
+        key: &[u8],
+        lowest: bool,
+        most: &[&[u8]],
+        out: &mut Reply<'_>,
+    ) -> Answer {
         let wanted = match most {
             [] => None,
             [most] => Some(count(most)?),
@@ -270,7 +311,9 @@ impl Store {
         match (name, words) {
             ("BZPOPMIN" | "BZPOPMAX", [keys @ .., time]) => {
                 check_patience(time)?;
-                let Some(key) = self.first_with(keys, |held| matches!(held, Held::Sorted(_)), out.again)? else {
+                let Some(key) =
+                    self.first_with(keys, |held| matches!(held, Held::Sorted(_)), out.again)?
+                else {
                     out.waits();
                     return Ok(());
                 };

@@ -1,4 +1,5 @@
-//! `SORT`: the elements of a list or a set in order, or what keys hold whose names are made of them.
+//! `SORT`: the elements of a list or a set in order, or what keys hold whose names are made of
+//! them.
 
 use super::numbers::{float, integer, is};
 use super::reply::Reply;
@@ -60,13 +61,21 @@ impl<'a> Options<'a> {
 }
 
 impl Store {
-    pub(super) fn sort(&mut self, name: &str, key: &[u8], words: &[&[u8]], out: &mut Reply<'_>) -> Answer {
+    pub(super) fn sort(
+        &mut self,
+        name: &str,
+        key: &[u8],
+        words: &[&[u8]],
+        out: &mut Reply<'_>,
+    ) -> Answer {
         let options = Options::read(name, words)?;
         let mut elements: Vec<&[u8]> = match self.keys.get(key).map(|held| &**held) {
             None => vec![],
             Some(Held::List(held)) => held.iter().map(Vec::as_slice).collect(),
             Some(Held::Set(held)) => held.names().collect(),
-            Some(Held::Sorted(held)) => held.ranked.range(0..held.ranked.len()).map(|(_, member)| &**member).collect(),
+            Some(Held::Sorted(held)) => {
+                held.ranked.range(0..held.ranked.len()).map(|(_, member)| &**member).collect()
+            }
             Some(_) => return Err(WRONG_TYPE),
         };
         // A name without a star is the same for all: they stay in their order.
@@ -77,8 +86,11 @@ impl Store {
         }
         let elements = &elements[options.places(elements.len())];
         let patterns: &[&[u8]] = if options.get.is_empty() { &[b"#"] } else { &options.get };
-        // There is a value for each pair of element and pattern, which can be far more than the state holds. Look them up one by one.
-        let values = elements.iter().flat_map(|element| patterns.iter().map(|pattern| self.named(pattern, element)));
+        // There is a value for each pair of element and pattern, which can be far more than the
+        // state holds. Look them up one by one.
+        let values = elements
+            .iter()
+            .flat_map(|element| patterns.iter().map(|pattern| self.named(pattern, element)));
         let Some(to) = options.to else {
             out.list(elements.len().saturating_mul(patterns.len()));
             for value in values {
@@ -90,7 +102,8 @@ impl Store {
             }
             return Ok(());
         };
-        let list: VecDeque<Bytes> = values.map(|value| value.unwrap_or_default().to_vec()).collect();
+        let list: VecDeque<Bytes> =
+            values.map(|value| value.unwrap_or_default().to_vec()).collect();
         out.count(list.len());
         self.remove(to);
         if !list.is_empty() {
@@ -100,24 +113,34 @@ impl Store {
         Ok(())
     }
 
-    fn in_order<'a>(&self, elements: Vec<&'a [u8]>, options: &Options<'_>) -> Result<Vec<&'a [u8]>, &'static str> {
+    fn in_order<'a>(
+        &self,
+        elements: Vec<&'a [u8]>,
+        options: &Options<'_>,
+    ) -> Result<Vec<&'a [u8]>, &'static str> {
         let mut weighed = vec![];
         for element in elements {
             let text = options.by.map_or(Some(element), |by| self.named(by, element));
             let number = match text {
-                Some(text) if !options.as_text => float(text).map_err(|_| "-ERR One or more scores can't be converted into double\r\n")?,
+                Some(text) if !options.as_text => float(text)
+                    .map_err(|_| "-ERR One or more scores can't be converted into double\r\n")?,
                 _ => 0.0,
             };
             weighed.push((number, text.filter(|_| options.as_text), element));
         }
         weighed.sort_by(|(number, text, element), (other, others, last)| {
-            let order = number.partial_cmp(other).unwrap_or(Ordering::Equal).then_with(|| text.cmp(others)).then_with(|| element.cmp(last));
+            let order = number
+                .partial_cmp(other)
+                .unwrap_or(Ordering::Equal)
+                .then_with(|| text.cmp(others))
+                .then_with(|| element.cmp(last));
             if options.descending { order.reverse() } else { order }
         });
         Ok(weighed.into_iter().map(|(.., element)| element).collect())
     }
 
-    /// What the key holds whose name is this one with the element for its star; `key_*->field` is a field of a hash, `#` the element itself.
+    /// What the key holds whose name is this one with the element for its star; `key_*->field` is a
+    /// field of a hash, `#` the element itself.
     fn named<'a>(&'a self, pattern: &[u8], element: &'a [u8]) -> Option<&'a [u8]> {
         if pattern == b"#" {
             return Some(element);

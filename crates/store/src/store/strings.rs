@@ -41,7 +41,12 @@ impl<'a> Options<'a> {
 }
 
 impl Store {
-    pub(super) fn of_strings(&mut self, name: &str, words: &[&[u8]], out: &mut Reply<'_>) -> Answer {
+    pub(super) fn of_strings(
+        &mut self,
+        name: &str,
+        words: &[&[u8]],
+        out: &mut Reply<'_>,
+    ) -> Answer {
         match (name, words) {
             ("GET", [key]) => out.maybe(look!(self, key, Text)),
             ("SET", [key, value, options @ ..]) => self.set(key, value, options, out)?,
@@ -67,7 +72,13 @@ impl Store {
             ("MGET", keys) => {
                 out.list(keys.len());
                 for key in keys {
-                    out.maybe(if let Some(Held::Text(held)) = self.keys.get(key).map(|held| &**held) { Some(held) } else { None });
+                    out.maybe(
+                        if let Some(Held::Text(held)) = self.keys.get(key).map(|held| &**held) {
+                            Some(held)
+                        } else {
+                            None
+                        },
+                    );
                 }
             }
             ("MSET" | "MSETNX", pairs) => {
@@ -82,7 +93,11 @@ impl Store {
             ("INCR", [key]) => self.add(key, 1, out)?,
             ("DECR", [key]) => self.add(key, -1, out)?,
             ("INCRBY", [key, by]) => self.add(key, integer(by)?, out)?,
-            ("DECRBY", [key, by]) => self.add(key, integer(by)?.checked_neg().ok_or("-ERR decrement would overflow\r\n")?, out)?,
+            ("DECRBY", [key, by]) => self.add(
+                key,
+                integer(by)?.checked_neg().ok_or("-ERR decrement would overflow\r\n")?,
+                out,
+            )?,
             _ => return self.of_parts(name, words, out),
         }
         Ok(())
@@ -110,12 +125,15 @@ impl Store {
             ("GETRANGE" | "SUBSTR", [key, from, to]) => {
                 let (from, to) = (integer(from)?, integer(to)?);
                 let held = look!(self, key, Text).map_or(&[][..], Vec::as_slice);
-                // An end before the text is its first character, unless it is before the start that was said.
-                let to = if from < 0 && to < from { i64::MIN } else { to.max(-(held.len() as i64)) };
+                // An end before the text is its first character, unless it is before the start that
+                // was said.
+                let to =
+                    if from < 0 && to < from { i64::MIN } else { to.max(-(held.len() as i64)) };
                 out.bulk(&held[range(from, to, held.len())]);
             }
             ("SETRANGE", [key, at, part]) => {
-                let at = usize::try_from(integer(at)?).map_err(|_| "-ERR offset is out of range\r\n")?;
+                let at =
+                    usize::try_from(integer(at)?).map_err(|_| "-ERR offset is out of range\r\n")?;
                 if part.is_empty() {
                     out.count(look!(self, key, Text).map_or(0, Vec::len));
                     return Ok(());
@@ -140,7 +158,10 @@ impl Store {
     fn until(&self, (word, time): (&[u8], &[u8])) -> Result<u64, &'static str> {
         let unit = if word[0].eq_ignore_ascii_case(&b'E') { 1000 } else { 1 };
         let from = if word.len() > 2 { 0 } else { self.now as i64 };
-        let until = integer(time)?.checked_mul(unit).filter(|time| *time > 0).and_then(|time| time.checked_add(from));
+        let until = integer(time)?
+            .checked_mul(unit)
+            .filter(|time| *time > 0)
+            .and_then(|time| time.checked_add(from));
         until.map(|until| until as u64).ok_or(NO_TIME)
     }
 

@@ -1,15 +1,18 @@
 //! Maps from byte strings, in the order of digests: of keys, of fields and of members.
 //!
-//! So a scan goes on where it was by a number alone, in parts of bounded size, whatever the strings begin with; and a random element is found without walking to it.
+//! So a scan goes on where it was by a number alone, in parts of bounded size, whatever the strings
+//! begin with; and a random element is found without walking to it.
 
 use equivalent::{Comparable, Equivalent};
 use heardof_core::value::digest_bytes;
 use imbl::OrdMap;
 use std::cmp::Ordering;
 
-/// Digests, which are the cursors of scans, have 52 bits: many clients read numbers as floating-point numbers of 64 bits.
+/// Digests, which are the cursors of scans, have 52 bits: many clients read numbers as
+/// floating-point numbers of 64 bits.
 const UNUSED_BITS: u32 = 12;
-/// A random element of a map that is not longer is chosen by its place: each is as likely as any other.
+/// A random element of a map that is not longer is chosen by its place: each is as likely as any
+/// other.
 const SHORT: usize = 1024;
 /// In a longer one it is one of so many after a random digest.
 const NEAR: u64 = 64;
@@ -95,9 +98,15 @@ impl<V: Clone> Table<V> {
         self.0.keys().map(|name| &*name.bytes)
     }
 
-    /// Visits `count` elements from a cursor on, and more if their digests are the same; the next cursor, 0 at the end. Whatever else comes and goes, scans meet
-    /// every element that is there all the time.
-    pub(super) fn scan<'a>(&'a self, from: u64, count: usize, mut visit: impl FnMut(&'a [u8], &'a V)) -> u64 {
+    /// Visits `count` elements from a cursor on, and more if their digests are the same; the next
+    /// cursor, 0 at the end. Whatever else comes and goes, scans meet every element that is there
+    /// all the time.
+    pub(super) fn scan<'a>(
+        &'a self,
+        from: u64,
+        count: usize,
+        mut visit: impl FnMut(&'a [u8], &'a V),
+    ) -> u64 {
         let mut last = 0;
         for (k, (name, value)) in self.0.range(Sought(from, &[])..).enumerate() {
             if k >= count && name.digest != last {
@@ -121,7 +130,11 @@ impl<V: Clone> Table<V> {
     }
 
     /// The results of `count` calls of [`pick`](Table::pick).
-    pub(super) fn pick_many(&self, count: usize, mut random: impl FnMut() -> u64) -> Vec<(&[u8], &V)> {
+    pub(super) fn pick_many(
+        &self,
+        count: usize,
+        mut random: impl FnMut() -> u64,
+    ) -> Vec<(&[u8], &V)> {
         if count > 1 && (1..=SHORT).contains(&self.len()) {
             // `pick` would walk through a short map once for each element.
             let all: Vec<_> = self.iter().collect();

@@ -10,14 +10,18 @@ mod replies;
 mod sorted;
 mod transactions;
 
-/// What the store says to a request as one types it, with spaces for ends of lines. `@ 5` is the clock of the log instead.
+/// What the store says to a request as one types it, with spaces for ends of lines. `@ 5` is the
+/// clock of the log instead.
 fn said(store: &mut Store, request: &str) -> String {
     if let Some(now) = request.strip_prefix("@ ") {
         store.time(now.parse().expect("a number"));
         return String::new();
     }
     let (mut answer, mut command) = (vec![], vec![]);
-    crate::encoding::put_request(&mut command, &request.split(' ').map(str::as_bytes).collect::<Vec<_>>());
+    crate::encoding::put_request(
+        &mut command,
+        &request.split(' ').map(str::as_bytes).collect::<Vec<_>>(),
+    );
     let before = store.is_read(&command).then(|| store.clone());
     if before.is_none() {
         command.insert(0, NEW);
@@ -214,7 +218,11 @@ fn a_dump_makes_another_key_the_same() {
         store.apply(&command, &mut answer);
         answer
     };
-    for (made, read) in [("SET a v", "GET b"), ("ZADD a 1.5 x -inf y", "ZRANGE b 0 -1 WITHSCORES"), ("RPUSH a 1 2 3", "LRANGE b 0 -1")] {
+    for (made, read) in [
+        ("SET a v", "GET b"),
+        ("ZADD a 1.5 x -inf y", "ZRANGE b 0 -1 WITHSCORES"),
+        ("RPUSH a 1 2 3", "LRANGE b 0 -1"),
+    ] {
         says(&[b"DEL", b"a"]);
         says(&made.split(' ').map(str::as_bytes).collect::<Vec<_>>());
         let dump = says(&[b"DUMP", b"a"]);
@@ -225,10 +233,15 @@ fn a_dump_makes_another_key_the_same() {
         for at in 0..dump.len() {
             let mut damaged = dump.to_vec();
             damaged[at] ^= 1;
-            assert!(says(&[b"RESTORE", b"c", b"0", &damaged]).starts_with(b"-ERR DUMP payload"), "{made}: byte {at}");
+            assert!(
+                says(&[b"RESTORE", b"c", b"0", &damaged]).starts_with(b"-ERR DUMP payload"),
+                "{made}: byte {at}"
+            );
         }
         let read = |key: &str| read.replace(" b", key).into_bytes();
-        let [one, other] = [" a", " b"].map(read).map(|request| says(&request.split(|byte| *byte == b' ').collect::<Vec<_>>()));
+        let [one, other] = [" a", " b"]
+            .map(read)
+            .map(|request| says(&request.split(|byte| *byte == b' ').collect::<Vec<_>>()));
         assert_eq!(one, other);
     }
 }
@@ -252,9 +265,16 @@ fn version_3_tells_maps_and_sets_from_lists() {
         ("LPOP none 2", "_"),
     ] {
         let (mut answer, mut command) = (vec![], vec![THREE]);
-        crate::encoding::put_request(&mut command, &request.split(' ').map(str::as_bytes).collect::<Vec<_>>());
+        crate::encoding::put_request(
+            &mut command,
+            &request.split(' ').map(str::as_bytes).collect::<Vec<_>>(),
+        );
         store.apply(&command, &mut answer);
-        assert_eq!(String::from_utf8_lossy(&answer).replace("\r\n", " ").trim_end(), expected, "{request}");
+        assert_eq!(
+            String::from_utf8_lossy(&answer).replace("\r\n", " ").trim_end(),
+            expected,
+            "{request}"
+        );
     }
 }
 
@@ -262,7 +282,12 @@ fn version_3_tells_maps_and_sets_from_lists() {
 fn nothing_is_done_if_what_was_watched_has_changed() {
     let (mut store, mut watched) = (Store::default(), vec![]);
     store.apply(b"W*1\r\n$1\r\na\r\n", &mut watched);
-    let both = [&[TOGETHER, UNCHANGED][..], &watched[1..], b"*1\r\n$1\r\na\r\n*2\r\n$4\r\nINCR\r\n$1\r\na\r\n"].concat();
+    let both = [
+        &[TOGETHER, UNCHANGED][..],
+        &watched[1..],
+        b"*1\r\n$1\r\na\r\n*2\r\n$4\r\nINCR\r\n$1\r\na\r\n",
+    ]
+    .concat();
     for expected in ["*1\r\n:1\r\n", "*-1\r\n"] {
         let mut answer = vec![];
         store.apply(&both, &mut answer);
@@ -270,7 +295,8 @@ fn nothing_is_done_if_what_was_watched_has_changed() {
     }
 }
 
-/// Replicas may have come to different places in such a log: all have to find there what was found then.
+/// Replicas may have come to different places in such a log: all have to find there what was found
+/// then.
 #[test]
 fn old_logs_mean_what_they_meant() {
     let mut store = Store::default();
@@ -287,9 +313,16 @@ fn old_logs_mean_what_they_meant() {
         ("DBSIZE", ":3"),
     ] {
         let (mut answer, mut command) = (vec![], vec![]);
-        crate::encoding::put_request(&mut command, &request.split(' ').map(str::as_bytes).collect::<Vec<_>>());
+        crate::encoding::put_request(
+            &mut command,
+            &request.split(' ').map(str::as_bytes).collect::<Vec<_>>(),
+        );
         store.apply(&command, &mut answer);
-        assert_eq!(String::from_utf8_lossy(&answer).replace("\r\n", " ").trim_end(), expected, "{request}");
+        assert_eq!(
+            String::from_utf8_lossy(&answer).replace("\r\n", " ").trim_end(),
+            expected,
+            "{request}"
+        );
     }
 }
 
@@ -297,14 +330,18 @@ fn old_logs_mean_what_they_meant() {
 #[test]
 fn a_scan_meets_every_key() {
     let mut store = Store::default();
-    let key = |k: u32| format!("{}{k}", ["", "a long beginning ", "\u{f0}"][k as usize % 3]).into_bytes();
+    let key =
+        |k: u32| format!("{}{k}", ["", "a long beginning ", "\u{f0}"][k as usize % 3]).into_bytes();
     (0..300).for_each(|k| store.put(&key(k), b""));
     let (mut cursor, mut met, mut steps) = (b"0".to_vec(), BTreeSet::new(), 0);
     while steps == 0 || cursor != b"0" {
         let (mut answer, mut command) = (vec![], vec![]);
         crate::encoding::put_request(&mut command, &[b"SCAN", &cursor]);
         store.apply(&command, &mut answer);
-        let said: Vec<&[u8]> = answer.split(|byte| *byte == b'\n').map(|line| line.strip_suffix(b"\r").unwrap_or(line)).collect();
+        let said: Vec<&[u8]> = answer
+            .split(|byte| *byte == b'\n')
+            .map(|line| line.strip_suffix(b"\r").unwrap_or(line))
+            .collect();
         cursor = said[2].to_vec();
         assert!(cursor.len() < 17, "a floating-point number holds it");
         assert!(said.len() <= 6 + 2 * 10, "no more come at once than were asked for");
@@ -313,7 +350,11 @@ fn a_scan_meets_every_key() {
         store.remove(&key(steps % 10));
         steps += 1;
     }
-    assert!((10..300).all(|k| met.contains(&key(k))) && steps > 10, "{} keys in {steps} steps", met.len());
+    assert!(
+        (10..300).all(|k| met.contains(&key(k))) && steps > 10,
+        "{} keys in {steps} steps",
+        met.len()
+    );
 }
 
 /// `@` is the clock of the log.
@@ -323,7 +364,10 @@ fn a_lock_has_one_owner_and_a_number_that_grows() {
     says(
         &mut store,
         &[
-            ("LOCK printer a", "-NOLEASE the owner has no lease, or it has ended: LEASE owner milliseconds"),
+            (
+                "LOCK printer a",
+                "-NOLEASE the owner has no lease, or it has ended: LEASE owner milliseconds",
+            ),
             ("LEASE a 100", "+OK"),
             ("LEASE b 1000", "+OK"),
             ("LOCK printer a", ":1"),
@@ -339,7 +383,10 @@ fn a_lock_has_one_owner_and_a_number_that_grows() {
             ("@ 199", ""),
             ("LOCK printer b", ":2"),
             ("LOCK door b", ":3"),
-            ("LOCK printer a", "-NOLEASE the owner has no lease, or it has ended: LEASE owner milliseconds"),
+            (
+                "LOCK printer a",
+                "-NOLEASE the owner has no lease, or it has ended: LEASE owner milliseconds",
+            ),
             ("UNLOCK printer b", ":1"),
             ("OWNER printer", "*-1"),
             ("LOCK printer b", ":4"),

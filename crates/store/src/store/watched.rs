@@ -1,21 +1,24 @@
 //! Keys that clients watch, each with a number until it changes.
 //!
-//! `WATCH` gives a key its number, or finds the one it has; whatever happens to the key takes it away. So `EXEC` knows whether anything has happened, also if the key
-//! holds the same as before; and clients that have gone leave nothing behind but a number.
+//! `WATCH` gives a key its number, or finds the one it has; whatever happens to the key takes it
+//! away. So `EXEC` knows whether anything has happened, also if the key holds the same as before;
+//! and clients that have gone leave nothing behind but a number.
 
 use super::numbers::integer;
 use crate::encoding::put_request;
 use heardof_core::value::digest_bytes;
 use imbl::OrdMap;
 
-/// How many keys are watched at most. The transaction of a client that watches the oldest one is refused, as if it had changed.
+/// How many keys are watched at most. The transaction of a client that watches the oldest one is
+/// refused, as if it had changed.
 const MOST: usize = 1 << 16;
 /// How long a key is watched, in milliseconds: a day.
 const LONGEST: u64 = 24 * 60 * 60 * 1000;
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct Watched {
-    /// By the digest of the key: a change of another key with the same one refuses a transaction without need, and does no harm.
+    /// By the digest of the key: a change of another key with the same one refuses a transaction
+    /// without need, and does no harm.
     numbers: OrdMap<u64, u64>,
     /// Digest of the key, and since when it is watched, by number.
     since: OrdMap<u64, (u64, u64)>,
@@ -28,7 +31,8 @@ impl Watched {
         self.numbers.is_empty()
     }
 
-    /// From now on changes of these keys show in their [`digest`](Watched::digest), which comes back.
+    /// From now on changes of these keys show in their [`digest`](Watched::digest), which comes
+    /// back.
     pub(super) fn watch(&mut self, now: u64, keys: &[&[u8]]) -> u64 {
         for key in keys {
             let key = digest_bytes(key);
@@ -50,7 +54,9 @@ impl Watched {
 
     /// The numbers of these keys, in short; `None`: some have changed.
     pub(super) fn digest(&self, keys: &[&[u8]]) -> Option<u64> {
-        let numbers = keys.iter().map(|key| self.numbers.get(&digest_bytes(key)).map(|number| number.to_le_bytes()));
+        let numbers = keys
+            .iter()
+            .map(|key| self.numbers.get(&digest_bytes(key)).map(|number| number.to_le_bytes()));
         numbers.collect::<Option<Vec<_>>>().map(|numbers| digest_bytes(numbers.as_flattened()))
     }
 
@@ -68,7 +74,11 @@ impl Watched {
     }
 
     pub(super) fn time(&mut self, now: u64) {
-        while self.since.get_min().is_some_and(|(_, (_, since))| since.saturating_add(LONGEST) <= now) {
+        while self
+            .since
+            .get_min()
+            .is_some_and(|(_, (_, since))| since.saturating_add(LONGEST) <= now)
+        {
             self.forget_oldest();
         }
     }
@@ -77,9 +87,15 @@ impl Watched {
     pub(super) fn snapshot(&self, out: &mut Vec<u8>) {
         let mut put = |name: &[u8], numbers: &[u64]| {
             let numbers: Vec<String> = numbers.iter().map(u64::to_string).collect();
-            put_request(out, &[&[name], &numbers.iter().map(|number| number.as_bytes()).collect::<Vec<_>>()[..]].concat());
+            put_request(
+                out,
+                &[&[name], &numbers.iter().map(|number| number.as_bytes()).collect::<Vec<_>>()[..]]
+                    .concat(),
+            );
         };
-        self.since.iter().for_each(|(number, (key, since))| put(b"WATCHED", &[*number, *key, *since]));
+        self.since
+            .iter()
+            .for_each(|(number, (key, since))| put(b"WATCHED", &[*number, *key, *since]));
         if self.last > 0 {
             put(b"WATCHES", &[self.last]);
         }

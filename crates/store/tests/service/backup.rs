@@ -1,8 +1,12 @@
 //! Backups under load, and the clusters that are restored from them.
 //!
-//! `BACKUPS=20 BACKUP_MB=200 cargo test --release -p heardof-store --test service backup -- --nocapture` restores twenty backups of 200 MB.
+//! `BACKUPS=20 BACKUP_MB=200 cargo test --release -p heardof-store --test service backup --
+//! --nocapture` restores twenty backups of 200 MB.
 
-use crate::cluster::{Client, Cluster, Ends, PATIENCE, STORE, answer, eventually, fails, folder, members, metric, now, spawned};
+use crate::cluster::{
+    Client, Cluster, Ends, PATIENCE, STORE, answer, eventually, fails, folder, members, metric,
+    now, spawned,
+};
 use crate::cluster::{succeeds, takes_part};
 use std::net::SocketAddr;
 use std::path::Path;
@@ -12,7 +16,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 const FILLER_BYTES: usize = 16 << 10;
 
 fn setting(name: &str, default: usize) -> usize {
-    std::env::var(name).map_or(default, |text| text.parse().unwrap_or_else(|_| panic!("{name} is a number")))
+    std::env::var(name)
+        .map_or(default, |text| text.parse().unwrap_or_else(|_| panic!("{name} is a number")))
 }
 
 fn connect(address: SocketAddr) -> Client {
@@ -27,31 +32,53 @@ fn filler(key: usize) -> String {
 fn write(address: SocketAddr, writer: usize, acknowledged: &AtomicU64, stop: &AtomicBool) {
     let mut client = connect(address);
     for number in (1..).take_while(|_| !stop.load(Ordering::Relaxed)) {
-        assert_eq!(client.ask(&format!("RPUSH list{writer} {number:012}")), Some(format!(":{number}")));
+        assert_eq!(
+            client.ask(&format!("RPUSH list{writer} {number:012}")),
+            Some(format!(":{number}"))
+        );
         acknowledged.store(number, Ordering::SeqCst);
     }
 }
 
-/// Asserts that each list is 1, 2, 3, .. at least up to the acknowledged number, and that all filler is there.
+/// Asserts that each list is 1, 2, 3, .. at least up to the acknowledged number, and that all
+/// filler is there.
 fn assert_has(address: SocketAddr, acknowledged: &[u64], fillers: usize) {
     let mut client = connect(address);
     for (writer, least) in acknowledged.iter().enumerate() {
         let head = client.ask(&format!("LRANGE list{writer} 0 -1")).expect("it answers");
         let length: u64 = head[1..].parse().expect("the length of an array");
-        assert!(length >= *least, "writer {writer}: {least} writes were acknowledged before the backup, which has {length}");
+        assert!(
+            length >= *least,
+            "writer {writer}: {least} writes were acknowledged before the backup, which has \
+             {length}"
+        );
         for number in 1..=length {
-            assert_eq!([client.line(), client.line()], [Some("$12".into()), Some(format!("{number:012}"))], "writer {writer}");
+            assert_eq!(
+                [client.line(), client.line()],
+                [Some("$12".into()), Some(format!("{number:012}"))],
+                "writer {writer}"
+            );
         }
     }
     for key in 0..fillers {
-        assert!(client.text(&format!("GET filler{key}")).is_some_and(|value| value.trim_end() == filler(key)), "filler {key}");
+        assert!(
+            client
+                .text(&format!("GET filler{key}"))
+                .is_some_and(|value| value.trim_end() == filler(key)),
+            "filler {key}"
+        );
     }
 }
 
 /// The options of a replica that lists only itself.
 fn alone(cluster: &Cluster, id: usize, storage: &Path) -> Command {
     let mut command = Command::new(STORE);
-    command.args(["--peers", &cluster.peers[id].to_string(), "--clients", &cluster.client_addresses[id].to_string()]);
+    command.args([
+        "--peers",
+        &cluster.peers[id].to_string(),
+        "--clients",
+        &cluster.client_addresses[id].to_string(),
+    ]);
     command.arg("--storage").arg(storage);
     command
 }
@@ -62,7 +89,10 @@ fn back_up(address: SocketAddr, file: &Path) -> String {
 
 /// Restores the file as replica 0 of the cluster, and starts that.
 fn restore(cluster: &Cluster, file: &Path, storage: &Path) -> std::process::Child {
-    assert!(succeeds(alone(cluster, 0, storage).arg("--restore").arg(file)).contains("restored as the new cluster "));
+    assert!(
+        succeeds(alone(cluster, 0, storage).arg("--restore").arg(file))
+            .contains("restored as the new cluster ")
+    );
     spawned(alone(cluster, 0, storage).args(["--id", "0"]))
 }
 
@@ -73,22 +103,29 @@ fn restored_cluster(file: &Path, folder: &Path) -> Cluster {
     let first = cluster.client_addresses[0];
     assert!(takes_part(first), "the restored replica is ready");
     for id in 1..3 {
-        cluster.replicas.push(spawned(alone(&cluster, id, &folder.join(id.to_string())).args(["--join", &first.to_string()])));
+        cluster.replicas.push(spawned(
+            alone(&cluster, id, &folder.join(id.to_string())).args(["--join", &first.to_string()]),
+        ));
         assert!(takes_part(cluster.client_addresses[id]), "replica {id} has joined");
     }
-    eventually("all know of three", || cluster.client_addresses.iter().all(|address| metric(*address, "replicas") == Some(3)));
+    eventually("all know of three", || {
+        cluster.client_addresses.iter().all(|address| metric(*address, "replicas") == Some(3))
+    });
     cluster.kill(0);
     cluster
 }
 
 #[test]
 fn a_backup_under_load_has_every_acknowledged_write() {
-    let (backups, fillers) = (setting("BACKUPS", 1), (setting("BACKUP_MB", 1) << 20) / FILLER_BYTES);
+    let (backups, fillers) =
+        (setting("BACKUPS", 1), (setting("BACKUP_MB", 1) << 20) / FILLER_BYTES);
     let directory = folder("backup");
     let old = Cluster::with(3, Some(directory.clone()));
     assert!(old.client_addresses.iter().all(|address| takes_part(*address)));
     let mut client = connect(old.client_addresses[0]);
-    (0..fillers).for_each(|key| assert_eq!(client.ask(&format!("SET filler{key} {}", filler(key))).as_deref(), Some("+OK")));
+    (0..fillers).for_each(|key| {
+        assert_eq!(client.ask(&format!("SET filler{key} {}", filler(key))).as_deref(), Some("+OK"))
+    });
 
     let (acknowledged, stop) = (<[AtomicU64; 6]>::default(), AtomicBool::new(false));
     let counts = || acknowledged.each_ref().map(|count| count.load(Ordering::SeqCst));
@@ -100,22 +137,30 @@ fn a_backup_under_load_has_every_acknowledged_write() {
         }
         for round in 0..backups {
             let earlier = counts();
-            eventually("all writers go on", || counts().iter().zip(earlier).all(|(count, earlier)| *count >= earlier + 10));
+            eventually("all writers go on", || {
+                counts().iter().zip(earlier).all(|(count, earlier)| *count >= earlier + 10)
+            });
             let (directory, source) = (folder("backup restored"), (old.leader() + 1 + round) % 3);
             let (file, begun, before) = (directory.join("backup"), now(), counts());
             let printed = back_up(old.client_addresses[source], &file);
-            let (took, during) = (begun.elapsed(), counts().iter().sum::<u64>() - before.iter().sum::<u64>());
+            let (took, during) =
+                (begun.elapsed(), counts().iter().sum::<u64>() - before.iter().sum::<u64>());
             assert_eq!(succeeds(Command::new(STORE).arg("--verify-backup").arg(&file)), printed);
             let new = restored_cluster(&file, &directory);
             assert_has(new.client_addresses[2], &before, fillers);
             assert_eq!(answer(new.client_addresses[1], "INCR restored"), ":1");
-            println!("{} writes before, {during} during {took:.2?} at replica {source}: {}", before.iter().sum::<u64>(), printed.trim());
+            println!(
+                "{} writes before, {during} during {took:.2?} at replica {source}: {}",
+                before.iter().sum::<u64>(),
+                printed.trim()
+            );
         }
     });
     assert_eq!(answer(old.client_addresses[1], "EXISTS restored"), ":0");
 }
 
-/// The restored replica has the name and the addresses of an old member, so the other old members call it.
+/// The restored replica has the name and the addresses of an old member, so the other old members
+/// call it.
 #[test]
 fn old_members_cannot_join_a_restored_cluster() {
     let directory = folder("backup and old members");
@@ -129,15 +174,21 @@ fn old_members_cannot_join_a_restored_cluster() {
     cluster.replicas[0] = restore(&cluster, &file, &directory.join("restored"));
     assert!(takes_part(addresses[0]));
 
-    let refusal = fails(alone(&cluster, 1, &directory.join("1")).args(["--join", &addresses[0].to_string()]));
+    let refusal =
+        fails(alone(&cluster, 1, &directory.join("1")).args(["--join", &addresses[0].to_string()]));
     assert!(refusal.contains("cluster"), "{refusal}");
     for id in 1..3 {
         cluster.replicas[id] = cluster.replica(id);
     }
     cluster.wait_for_event(0, "other_cluster");
     // The old majority is still a cluster of its own. No write crosses in either direction.
-    assert_eq!([answer(addresses[1], "SET old 1"), answer(addresses[0], "SET new 1")], ["+OK", "+OK"]);
-    let exist = |address| ["before", "after", "old", "new"].map(|key| answer(address, &format!("EXISTS {key}")));
+    assert_eq!(
+        [answer(addresses[1], "SET old 1"), answer(addresses[0], "SET new 1")],
+        ["+OK", "+OK"]
+    );
+    let exist = |address| {
+        ["before", "after", "old", "new"].map(|key| answer(address, &format!("EXISTS {key}")))
+    };
     assert_eq!(exist(addresses[0]), [":1", ":0", ":0", ":1"]);
     assert_eq!(exist(addresses[2]), [":1", ":1", ":1", ":0"]);
     assert_eq!(members(addresses[0]).lines().count(), 2, "the epoch and one member");
@@ -153,7 +204,11 @@ fn a_restore_refuses_a_damaged_backup_a_used_folder_and_several_members() {
     assert_eq!(answer(address, "SET greeting later"), "+OK");
     cluster.kill(0);
 
-    let (whole, damaged, empty) = (std::fs::read(&file).expect("it was written"), directory.join("damaged"), directory.join("empty"));
+    let (whole, damaged, empty) = (
+        std::fs::read(&file).expect("it was written"),
+        directory.join("damaged"),
+        directory.join("empty"),
+    );
     let mut flipped = whole.clone();
     flipped[whole.len() / 2] ^= 1;
     for bytes in [&whole[..whole.len() - 1], &flipped, &[], b"REDIS0011"] {
@@ -161,12 +216,19 @@ fn a_restore_refuses_a_damaged_backup_a_used_folder_and_several_members() {
         fails(Command::new(STORE).arg("--verify-backup").arg(&damaged));
         fails(alone(&cluster, 0, &empty).arg("--restore").arg(&damaged));
     }
-    fails(Cluster::new(3).command(0, STORE).arg("--storage").arg(&empty).arg("--restore").arg(&file));
+    fails(
+        Cluster::new(3).command(0, STORE).arg("--storage").arg(&empty).arg("--restore").arg(&file),
+    );
     fails(cluster.command(0, STORE).arg("--restore").arg(&file));
 
     for (replica, expected) in [(None, "later"), (Some(&empty), "hello")] {
-        cluster.replicas[0] = replica.map_or_else(|| cluster.replica(0), |storage| restore(&cluster, &file, storage));
-        assert_eq!(connect(address).text("GET greeting").as_deref().map(str::trim_end), Some(expected), "no failure changed a folder");
+        cluster.replicas[0] =
+            replica.map_or_else(|| cluster.replica(0), |storage| restore(&cluster, &file, storage));
+        assert_eq!(
+            connect(address).text("GET greeting").as_deref().map(str::trim_end),
+            Some(expected),
+            "no failure changed a folder"
+        );
         cluster.kill(0);
     }
 }

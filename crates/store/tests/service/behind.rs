@@ -32,8 +32,9 @@ pub fn heard(stream: &mut TcpStream, patience: Duration) -> Option<Vec<u8>> {
     Some(said)
 }
 
-/// Once, each part of an answer made it ask for the rest again, part of which was on its way. Replicas that were behind, as all are for a moment under
-/// load, kept the others busy with that, and so fell further behind.
+/// Once, each part of an answer made it ask for the rest again, part of which was on its way.
+/// Replicas that were behind, as all are for a moment under load, kept the others busy with that,
+/// and so fell further behind.
 #[test]
 fn a_part_of_the_log_is_asked_for_once() {
     const PARTS: u64 = 40;
@@ -53,20 +54,27 @@ fn a_part_of_the_log_is_asked_for_once() {
     while asked.is_empty() {
         assert!(now() < until, "it asks for the log");
         match heard(&mut stream, PATIENCE) {
-            Some(said) if said[0] == WHERE => {
-                say(&mut stream, HERE, &[&7_u64.to_le_bytes(), &1_u16.to_le_bytes(), &1000_u64.to_le_bytes()])
-            }
+            Some(said) if said[0] == WHERE => say(
+                &mut stream,
+                HERE,
+                &[&7_u64.to_le_bytes(), &1_u16.to_le_bytes(), &1000_u64.to_le_bytes()],
+            ),
             Some(said) if said[0] == ASK => asked.push(said[1..9].to_vec()),
             _ => {}
         }
     }
     for slot in 0..PARTS {
-        say(&mut stream, DECIDED, &[&slot.to_le_bytes(), Batch::new(7, slot, None, 0, &[]).bytes()]);
+        say(
+            &mut stream,
+            DECIDED,
+            &[&slot.to_le_bytes(), Batch::new(7, slot, None, 0, &[]).bytes()],
+        );
         while let Some(said) = heard(&mut stream, Duration::from_millis(10)) {
             asked.extend((said[0] == ASK).then(|| said[1..9].to_vec()));
         }
     }
-    // Not once for each part. It takes the rest for lost when nothing comes for a while, as it does if this process is slow, and asks again.
+    // Not once for each part. It takes the rest for lost when nothing comes for a while, as it does
+    // if this process is slow, and asks again.
     let lost = begun.elapsed().as_nanos() as u64 / ASK_AGAIN;
     assert!(
         asked.len() as u64 <= 1 + lost,

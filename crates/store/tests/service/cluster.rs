@@ -10,7 +10,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 pub const STORE: &str = env!("CARGO_BIN_EXE_heardof-store");
-/// How long clients wait for an answer; an operation without one may have happened or not. Far above what any takes, also on a busy machine.
+/// How long clients wait for an answer; an operation without one may have happened or not. Far
+/// above what any takes, also on a busy machine.
 pub const PATIENCE: Duration = Duration::from_secs(60);
 /// How often each client is answered at least when what happens is over.
 const ANSWERS: usize = 30;
@@ -77,11 +78,20 @@ impl Cluster {
 
     /// What starts a replica. An option that is added replaces the one of the same name.
     pub fn command(&self, id: usize, program: &str) -> Command {
-        let list = |of: &[SocketAddr]| of.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",");
-        let words: Vec<String> = self.by.get(id).into_iter().flatten().cloned().chain([program.into()]).collect();
+        let list =
+            |of: &[SocketAddr]| of.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",");
+        let words: Vec<String> =
+            self.by.get(id).into_iter().flatten().cloned().chain([program.into()]).collect();
         let mut command = Command::new(&words[0]);
         command.args(&words[1..]).args(&self.options);
-        command.args(["--id", &id.to_string(), "--peers", &list(&self.peers), "--clients", &list(&self.client_addresses)]);
+        command.args([
+            "--id",
+            &id.to_string(),
+            "--peers",
+            &list(&self.peers),
+            "--clients",
+            &list(&self.client_addresses),
+        ]);
         if let Some(folder) = &self.storage {
             command.arg("--storage").arg(folder.join(id.to_string()));
         }
@@ -90,17 +100,23 @@ impl Cluster {
 
     /// Sends a signal to a replica.
     pub fn signal(&self, id: usize, signal: &str) {
-        let sent = Command::new("kill").args([signal, &self.replicas[id].id().to_string()]).status();
+        let sent =
+            Command::new("kill").args([signal, &self.replicas[id].id().to_string()]).status();
         assert!(sent.is_ok_and(|status| status.success()), "kill {signal}");
     }
 
     /// Reads the log of a replica up to the next event of this name.
     pub fn wait_for_event(&mut self, id: usize, event: &str) {
-        let (log, wanted) = (self.replicas[id].stdout.take().expect("it is piped"), format!("event={event}"));
+        let (log, wanted) =
+            (self.replicas[id].stdout.take().expect("it is piped"), format!("event={event}"));
         let (sender, found) = std::sync::mpsc::channel();
         std::thread::spawn(move || {
             let mut log = BufReader::new(log);
-            let is_logged = log.by_ref().lines().map_while(Result::ok).any(|line| line.split(' ').any(|word| word == wanted));
+            let is_logged = log
+                .by_ref()
+                .lines()
+                .map_while(Result::ok)
+                .any(|line| line.split(' ').any(|word| word == wanted));
             // The test may have given up.
             let _ = sender.send(is_logged.then(|| log.into_inner()));
         });
@@ -117,7 +133,9 @@ impl Cluster {
             client.text("INFO").filter(|text| text.contains("\nleads:1\r"))
         };
         loop {
-            if let Some(leader) = self.client_addresses.iter().position(|address| leads(address).is_some()) {
+            if let Some(leader) =
+                self.client_addresses.iter().position(|address| leads(address).is_some())
+            {
                 return leader;
             }
             assert!(now() < until, "somebody leads");
@@ -129,7 +147,9 @@ impl Cluster {
 pub fn spawned(command: &mut Command) -> Child {
     let mut replica = command.stdout(Stdio::piped()).spawn().expect("it starts");
     let mut line = String::new();
-    BufReader::new(replica.stdout.as_mut().expect("it is piped")).read_line(&mut line).expect("it speaks");
+    BufReader::new(replica.stdout.as_mut().expect("it is piped"))
+        .read_line(&mut line)
+        .expect("it speaks");
     assert!(line.contains("event=starts"), "{line}");
     replica
 }
@@ -162,8 +182,11 @@ impl Drop for Cluster {
 
 /// What a replica has in memory, in megabytes.
 pub fn memory(cluster: &Cluster, id: usize) -> u64 {
-    let status = std::fs::read_to_string(format!("/proc/{}/status", cluster.replicas[id].id())).expect("it runs");
-    let kilobytes = status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.trim().strip_suffix(" kB")?.parse::<u64>().ok());
+    let status = std::fs::read_to_string(format!("/proc/{}/status", cluster.replicas[id].id()))
+        .expect("it runs");
+    let kilobytes = status.lines().find_map(|line| {
+        line.strip_prefix("VmRSS:")?.trim().strip_suffix(" kB")?.parse::<u64>().ok()
+    });
     kilobytes.expect("it has some") / 1024
 }
 
@@ -207,7 +230,8 @@ impl Client {
     }
 }
 
-/// Whether a replica takes part (again) before patience ends. Only then can the others do without one more.
+/// Whether a replica takes part (again) before patience ends. Only then can the others do without
+/// one more.
 pub fn takes_part(address: SocketAddr) -> bool {
     let until = now() + PATIENCE;
     let asked = || Client::new(address, until)?.ask("GET /ready HTTP/1.1\r\n");
@@ -230,19 +254,26 @@ pub fn eventually(what: &str, mut is_so: impl FnMut() -> bool) {
 
 /// The first line of the answer to a request.
 pub fn answer(address: SocketAddr, request: &str) -> String {
-    Client::new(address, now() + PATIENCE).and_then(|mut client| client.ask(request)).unwrap_or_default()
+    Client::new(address, now() + PATIENCE)
+        .and_then(|mut client| client.ask(request))
+        .unwrap_or_default()
 }
 
 /// The value of a line of `/metrics`.
 pub fn metric(address: SocketAddr, name: &str) -> Option<u64> {
     let mut client = Client::new(address, now() + PATIENCE)?;
     client.ask("GET /metrics HTTP/1.1\r\n")?;
-    client.0.lines().map_while(Result::ok).find_map(|line| line.strip_prefix(&format!("heardof_{name} "))?.parse().ok())
+    client
+        .0
+        .lines()
+        .map_while(Result::ok)
+        .find_map(|line| line.strip_prefix(&format!("heardof_{name} "))?.parse().ok())
 }
 
 /// What `--members` prints.
 pub fn members(address: SocketAddr) -> String {
-    let output = Command::new(STORE).args(["--members", &address.to_string()]).output().expect("it starts");
+    let output =
+        Command::new(STORE).args(["--members", &address.to_string()]).output().expect("it starts");
     String::from_utf8_lossy(&output.stdout).into()
 }
 
@@ -257,7 +288,12 @@ impl Object for Counter {
 }
 
 /// Adds to counters until the end, at one replica, or the next if that one is gone.
-pub fn work(client_addresses: &[SocketAddr], first: usize, start: Instant, end: Instant) -> Vec<Operation<Counter>> {
+pub fn work(
+    client_addresses: &[SocketAddr],
+    first: usize,
+    start: Instant,
+    end: Instant,
+) -> Vec<Operation<Counter>> {
     let (mut address, mut history, mut bits) = (first, vec![], first as u64 + 1);
     let mut client = None;
     while now() < end {
@@ -271,8 +307,12 @@ pub fn work(client_addresses: &[SocketAddr], first: usize, start: Instant, end: 
         let nanos = || start.elapsed().as_nanos() as u64;
         let called = nanos();
         let answer = asks.ask(&format!("INCRBY {key} {by}"));
-        let sum =
-            answer.as_ref().map(|answer| answer.strip_prefix(':').and_then(|sum| sum.parse().ok()).unwrap_or_else(|| panic!("{answer}")));
+        let sum = answer.as_ref().map(|answer| {
+            answer
+                .strip_prefix(':')
+                .and_then(|sum| sum.parse().ok())
+                .unwrap_or_else(|| panic!("{answer}"))
+        });
         history.push(Operation { key, input: by, called, returned: sum.map(|sum| (nanos(), sum)) });
         if sum.is_none() {
             (client, address) = (None, address + 1);
@@ -290,8 +330,13 @@ impl Drop for Ends<'_> {
     }
 }
 
-/// What four clients of these replicas see while something happens to them, and until each has been answered some more times.
-pub fn under_load(client_addresses: &[SocketAddr], start: Instant, happens: impl FnOnce()) -> Vec<Operation<Counter>> {
+/// What four clients of these replicas see while something happens to them, and until each has been
+/// answered some more times.
+pub fn under_load(
+    client_addresses: &[SocketAddr],
+    start: Instant,
+    happens: impl FnOnce(),
+) -> Vec<Operation<Counter>> {
     let stop = AtomicBool::new(false);
     let until_stopped = |k: usize| {
         let mut history = vec![];
@@ -300,7 +345,10 @@ pub fn under_load(client_addresses: &[SocketAddr], start: Instant, happens: impl
             let more = work(client_addresses, k, start, now() + Duration::from_millis(50));
             if stop.load(Ordering::Relaxed) {
                 after += more.iter().filter(|operation| operation.returned.is_some()).count();
-                assert!(now() < *until.get_or_insert_with(|| now() + PATIENCE), "client {k} is answered again");
+                assert!(
+                    now() < *until.get_or_insert_with(|| now() + PATIENCE),
+                    "client {k} is answered again"
+                );
             }
             history.extend(more);
         }
@@ -316,9 +364,14 @@ pub fn under_load(client_addresses: &[SocketAddr], start: Instant, happens: impl
     })
 }
 
-/// The longest gap between answers, in milliseconds, between the times `from` and `to`, in nanoseconds.
+/// The longest gap between answers, in milliseconds, between the times `from` and `to`, in
+/// nanoseconds.
 pub fn silence(history: &[Operation<Counter>], from: u64, to: u64) -> u64 {
-    let mut times: Vec<u64> = history.iter().filter_map(|o| o.returned.map(|(at, _)| at)).filter(|at| (from..to).contains(at)).collect();
+    let mut times: Vec<u64> = history
+        .iter()
+        .filter_map(|o| o.returned.map(|(at, _)| at))
+        .filter(|at| (from..to).contains(at))
+        .collect();
     times.extend([from, to]);
     times.sort_unstable();
     times.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or(0) / 1_000_000

@@ -30,7 +30,8 @@ fn line(client: &mut Client) -> String {
 #[test]
 fn long_values_and_transactions_reach_every_replica() {
     let cluster = Cluster::start(3);
-    let value: Vec<u8> = (0..8_u32 << 20).map(|k| (k.wrapping_mul(2_654_435_761) >> 17) as u8).collect();
+    let value: Vec<u8> =
+        (0..8_u32 << 20).map(|k| (k.wrapping_mul(2_654_435_761) >> 17) as u8).collect();
     let [mut one, mut other] = [1, 2].map(|id| client(&cluster, id));
     says(&mut one, &[b"SET", b"long", &value]);
     assert_eq!(line(&mut one), "+OK");
@@ -63,7 +64,8 @@ fn a_client_that_dies_in_the_middle_leaves_nothing() {
     while !other.text("INFO").expect("an answer").contains("blocked_clients:1\r") {}
     drop(waits);
     while !other.text("INFO").expect("an answer").contains("blocked_clients:0\r") {}
-    for (asked, expected) in [("RPUSH queue a", ":1"), ("LLEN queue", ":1"), ("EXISTS half", ":0")] {
+    for (asked, expected) in [("RPUSH queue a", ":1"), ("LLEN queue", ":1"), ("EXISTS half", ":0")]
+    {
         assert_eq!(other.ask(asked).expect("an answer"), expected, "{asked}");
     }
 }
@@ -72,13 +74,20 @@ fn a_client_that_dies_in_the_middle_leaves_nothing() {
 fn who_waits_is_served_by_any_replica() {
     let cluster = Cluster::start(3);
     let [mut worker, mut second, mut pushes] = [1, 1, 2].map(|id| client(&cluster, id));
-    for (waiting, asked) in [(&mut worker, "BLPOP none queue 0"), (&mut second, "BLMOVE queue done LEFT RIGHT 0")] {
-        waiting.0.get_mut().write_all(format!("{asked}\r\nPING\r\n").as_bytes()).expect("it takes everything");
+    for (waiting, asked) in
+        [(&mut worker, "BLPOP none queue 0"), (&mut second, "BLMOVE queue done LEFT RIGHT 0")]
+    {
+        waiting
+            .0
+            .get_mut()
+            .write_all(format!("{asked}\r\nPING\r\n").as_bytes())
+            .expect("it takes everything");
     }
     let mut other = client(&cluster, 1);
     while !other.text("INFO").expect("an answer").contains("blocked_clients:2\r") {}
     assert_eq!(pushes.ask("RPUSH queue a b c").expect("an answer"), ":3");
-    let answers = |client: &mut Client, count: usize| (0..count).map(|_| line(client)).collect::<Vec<_>>();
+    let answers =
+        |client: &mut Client, count: usize| (0..count).map(|_| line(client)).collect::<Vec<_>>();
     let mut taken = [answers(&mut worker, 6), answers(&mut second, 3)];
     assert_eq!(taken[0][..4], ["*2", "$5", "queue", "$1"]);
     // What they said while they waited comes afterwards.

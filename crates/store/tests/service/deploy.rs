@@ -15,14 +15,23 @@ fn values<'a>(text: &'a str, name: &str) -> Vec<&'a str> {
 #[test]
 fn the_image_is_built_from_all_members_of_the_workspace() {
     let (workspace, container) = (read("../../Cargo.toml"), read("deploy/Containerfile"));
-    let copied: Vec<&str> = container.lines().filter_map(|line| line.strip_prefix("COPY ")?.split(' ').next()).collect();
+    let copied: Vec<&str> = container
+        .lines()
+        .filter_map(|line| line.strip_prefix("COPY ")?.split(' ').next())
+        .collect();
     let workspace: toml::Table = workspace.parse().expect("it is TOML");
     for member in workspace["workspace"]["members"].as_array().expect("a list") {
         let member = member.as_str().expect("a path");
-        assert!(copied.contains(&member.split('/').next().expect("a folder")), "{member} is not copied");
+        assert!(
+            copied.contains(&member.split('/').next().expect("a folder")),
+            "{member} is not copied"
+        );
     }
     let version = workspace["workspace"]["package"]["rust-version"].as_str().expect("a version");
-    assert!(container.contains(&format!("/rust:{version}-")), "the image has another compiler than {version}");
+    assert!(
+        container.contains(&format!("/rust:{version}-")),
+        "the image has another compiler than {version}"
+    );
 }
 
 #[test]
@@ -34,8 +43,17 @@ fn the_service_is_started_again_and_reads_what_belongs_to_root() {
     assert!(command.starts_with(values(&service, "ExecStart")[0]), "the same, and more");
     let (own, address) = (([127, 0, 0, 1], 7100).into(), ([127, 0, 0, 1], 6380).into());
     let certificate = heardof_log::certificate_names(own, address)[0].replace(".heardof-store", "");
-    for file in ["password".into(), "ca.pem".into(), format!("{certificate}.pem"), format!("{certificate}.key")] {
-        let given = credentials.iter().find(|credential| credential.starts_with(&format!("{file}:")));
-        assert!(given.is_some_and(|given| given.ends_with(&format!("/{file}"))), "{file} is not given to the service");
+    for file in [
+        "password".into(),
+        "ca.pem".into(),
+        format!("{certificate}.pem"),
+        format!("{certificate}.key"),
+    ] {
+        let given =
+            credentials.iter().find(|credential| credential.starts_with(&format!("{file}:")));
+        assert!(
+            given.is_some_and(|given| given.ends_with(&format!("/{file}"))),
+            "{file} is not given to the service"
+        );
     }
 }

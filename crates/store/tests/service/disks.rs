@@ -1,4 +1,5 @@
-//! Disks without room, and what is found on them: a replica without a network, whose slots this process decides.
+//! Disks without room, and what is found on them: a replica without a network, whose slots this
+//! process decides.
 
 use crate::cluster::folder;
 use heardof_algorithms::SlotVoting;
@@ -31,7 +32,10 @@ impl Small {
     fn new(name: &str, size: &str) -> Option<Small> {
         let small = Small(folder(name));
         let mut mount = Command::new("mount");
-        mount.args(["-t", "tmpfs", "-o", &format!("size={size}"), "none"]).arg(&small.0).stderr(Stdio::null());
+        mount
+            .args(["-t", "tmpfs", "-o", &format!("size={size}"), "none"])
+            .arg(&small.0)
+            .stderr(Stdio::null());
         if mount.status().is_ok_and(|status| status.success()) {
             return Some(small);
         }
@@ -58,7 +62,12 @@ impl Drop for Small {
 /// A slot that sets one of eight keys.
 fn batch(slot: u64) -> Batch {
     let (key, value) = (slot % 8, vec![b'a' + (slot % 23) as u8; 30_000]);
-    let request = [format!("*3\r\n$3\r\nSET\r\n$1\r\n{key}\r\n${}\r\n", value.len()).as_bytes(), &value, b"\r\n"].concat();
+    let request = [
+        format!("*3\r\n$3\r\nSET\r\n$1\r\n{key}\r\n${}\r\n", value.len()).as_bytes(),
+        &value,
+        b"\r\n",
+    ]
+    .concat();
     let mut records = vec![];
     put_command(&mut records, 0, 1 + slot as u32, &request);
     Batch::new(7, slot, None, 0, &records)
@@ -73,14 +82,21 @@ struct Host {
 impl Host {
     fn start(folder: &Path) -> Host {
         let (mut disk, past) = Disk::open(folder, owner()).expect("it can be read");
-        let mut replica = Replica::recovered(Pid::new(0), 1, 9, Store::default(), past).expect("its own state");
+        let mut replica =
+            Replica::recovered(Pid::new(0), 1, 9, Store::default(), past).expect("its own state");
         disk.begin(&mut replica).expect("it can be written");
         Host { disk, replica, now: 0 }
     }
 
     /// Votes in a slot.
     fn votes(&mut self, slot: u64) {
-        let state = SlotVoting { x: batch(slot), ts: Some(Phase::new(0)), vote: None, ready: false, decision: None };
+        let state = SlotVoting {
+            x: batch(slot),
+            ts: Some(Phase::new(0)),
+            vote: None,
+            ready: false,
+            decision: None,
+        };
         self.replica.keep(slot, 2, &state);
     }
 
@@ -118,7 +134,11 @@ fn a_small_disk_does_not_fill_with_journals() {
     let Host { disk, replica: before, .. } = host;
     drop(disk);
     let mut host = Host::start(&small.0);
-    assert!(host.replica.applied() + 1 >= slots, "{} of {slots} slots are there", host.replica.applied());
+    assert!(
+        host.replica.applied() + 1 >= slots,
+        "{} of {slots} slots are there",
+        host.replica.applied()
+    );
     host.replica.learn(slots - 1, batch(slots - 1));
     assert!(host.replica.machine() == before.machine(), "it has the state of before");
     host.goes_on(slots..slots + 100);
@@ -166,10 +186,15 @@ fn what_was_not_written_to_its_end_is_removed() {
         std::fs::write(folder.join(name), [1; 1000]).expect("there is room");
     }
     let host = Host::start(&folder);
-    assert!(host.replica.applied() >= 2 && !folder.join("new.3").exists() && !folder.join("new.17").exists());
+    assert!(
+        host.replica.applied() >= 2
+            && !folder.join("new.3").exists()
+            && !folder.join("new.17").exists()
+    );
 }
 
-/// `testdata/log3` was written by a replica at 127.0.0.1:7100 whose log was of version 3 and that was killed twice, without the zeros at the end of its journal.
+/// `testdata/log3` was written by a replica at 127.0.0.1:7100 whose log was of version 3 and that
+/// was killed twice, without the zeros at the end of its journal.
 #[test]
 fn a_log_of_an_earlier_release_opens_whole() {
     let folder = folder("log3");
@@ -178,8 +203,11 @@ fn a_log_of_an_earlier_release_opens_whole() {
         std::fs::copy(from, folder.join(name)).expect("there is room");
     }
     let cluster = digest_bytes(b"127.0.0.1:7100");
-    let (_disk, past) = Disk::open(&folder, Owner { cluster, fingerprint: fingerprint(), ..owner() }).expect("it is understood");
-    let replica = Replica::recovered(Pid::new(0), 1, 9, Store::default(), past).expect("it is a state of the store");
+    let (_disk, past) =
+        Disk::open(&folder, Owner { cluster, fingerprint: fingerprint(), ..owner() })
+            .expect("it is understood");
+    let replica = Replica::recovered(Pid::new(0), 1, 9, Store::default(), past)
+        .expect("it is a state of the store");
     let mut store = replica.machine().clone();
     for (request, expected) in [
         ("GET greeting", "$5\r\nhello\r\n"),

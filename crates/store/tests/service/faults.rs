@@ -1,7 +1,9 @@
-//! Paused replicas, network partitions and full disks: acknowledged results stay valid, and clients are soon answered again.
+//! Paused replicas, network partitions and full disks: acknowledged results stay valid, and clients
+//! are soon answered again.
 //!
-//! `FAULTS=20 cargo test --release -p heardof-store --test service faults -- --nocapture` injects each twenty times and prints the length
-//! of the outages. The test creates its networks and disks (namespaces, tmpfs). That needs root; without it, the test is skipped.
+//! `FAULTS=20 cargo test --release -p heardof-store --test service faults -- --nocapture` injects
+//! each twenty times and prints the length of the outages. The test creates its networks and disks
+//! (namespaces, tmpfs). That needs root; without it, the test is skipped.
 
 use crate::cluster::{Client, Cluster, PATIENCE, folder, now, silence, under_load};
 use heardof_linear::broken;
@@ -19,7 +21,12 @@ fn times(few: u64) -> u64 {
 fn does(words: &str) -> bool {
     let mut words = words.split(' ');
     let mut command = Command::new(words.next().expect("a program"));
-    command.args(words).stdout(Stdio::null()).stderr(Stdio::null()).status().is_ok_and(|status| status.success())
+    command
+        .args(words)
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .status()
+        .is_ok_and(|status| status.success())
 }
 
 /// Replicas in networks of their own, which this process reaches as long as they are there.
@@ -31,14 +38,17 @@ struct Nets {
 
 impl Nets {
     fn new(n: usize) -> Option<Nets> {
-        // The test that creates this bridge owns its addresses. Other names are unique to the test: the system is slow to release them.
-        let number = (0..250).find(|number| does(&format!("ip link add heardof{number} type bridge")))?;
+        // The test that creates this bridge owns its addresses. Other names are unique to the test:
+        // the system is slow to release them.
+        let number =
+            (0..250).find(|number| does(&format!("ip link add heardof{number} type bridge")))?;
         let bridge = format!("heardof{number}");
         let names: Vec<String> = (0..n).map(|k| format!("hd{}-{k}", std::process::id())).collect();
         let addresses = (0..n).map(|k| [10, 213, number as u8, 1 + k as u8].into()).collect();
         let nets = Nets { names, bridge, addresses };
         let Nets { names, bridge, .. } = &nets;
-        let made = does(&format!("ip addr add 10.213.{number}.254/24 dev {bridge}")) && does(&format!("ip link set {bridge} up"));
+        let made = does(&format!("ip addr add 10.213.{number}.254/24 dev {bridge}"))
+            && does(&format!("ip link set {bridge} up"));
         let own = |(name, address): (&String, &IpAddr)| {
             does(&format!("ip netns add {name}"))
                 && does(&format!("ip link add {name} type veth peer name eth0 netns {name}"))
@@ -54,7 +64,10 @@ impl Nets {
     fn loses(&self, from: usize, to: usize, is_lost: bool) {
         let change = if is_lost { "add" } else { "del" };
         assert!(
-            does(&format!("ip -n {} route {change} blackhole {}/32", self.names[from], self.addresses[to])),
+            does(&format!(
+                "ip -n {} route {change} blackhole {}/32",
+                self.names[from], self.addresses[to]
+            )),
             "{from} to {to}: {change}"
         );
     }
@@ -96,7 +109,12 @@ impl Fault {
 /// Each fault strikes the leader several times, under load.
 fn strikes(cluster: &Cluster, nets: Option<&Nets>, faults: &[Fault], how_long: Duration) {
     let start = now();
-    assert!(Client::new(cluster.client_addresses[2], start + PATIENCE).and_then(|mut client| client.ask("PING")).is_some(), "it answers");
+    assert!(
+        Client::new(cluster.client_addresses[2], start + PATIENCE)
+            .and_then(|mut client| client.ask("PING"))
+            .is_some(),
+        "it answers"
+    );
     let struck = Mutex::new(vec![]);
     let time = || start.elapsed().as_nanos() as u64;
     let history = under_load(&cluster.client_addresses, start, || {
@@ -105,16 +123,25 @@ fn strikes(cluster: &Cluster, nets: Option<&Nets>, faults: &[Fault], how_long: D
                 let leader = cluster.leader();
                 let cuts = fault.cuts(cluster.peers.len(), leader);
                 let begun = time();
-                let all = |is_lost| cuts.iter().for_each(|(from, to)| nets.expect("they have nets").loses(*from, *to, is_lost));
+                let all = |is_lost| {
+                    cuts.iter().for_each(|(from, to)| {
+                        nets.expect("they have nets").loses(*from, *to, is_lost)
+                    })
+                };
                 if let Fault::Paused = fault {
                     cluster.signal(leader, "-STOP")
                 } else {
                     all(true)
                 }
-                let other = (0..cluster.client_addresses.len()).rfind(|id| *id != leader).expect("there are others");
-                let answers =
-                    Client::new(cluster.client_addresses[other], now() + PATIENCE).and_then(|mut client| client.ask("INCRBY 0 0"));
-                assert!(answers.is_some(), "round {round}: {fault:?}: the others go on while it lasts");
+                let other = (0..cluster.client_addresses.len())
+                    .rfind(|id| *id != leader)
+                    .expect("there are others");
+                let answers = Client::new(cluster.client_addresses[other], now() + PATIENCE)
+                    .and_then(|mut client| client.ask("INCRBY 0 0"));
+                assert!(
+                    answers.is_some(),
+                    "round {round}: {fault:?}: the others go on while it lasts"
+                );
                 std::thread::park_timeout(how_long);
                 if let Fault::Paused = fault {
                     cluster.signal(leader, "-CONT")
@@ -123,10 +150,16 @@ fn strikes(cluster: &Cluster, nets: Option<&Nets>, faults: &[Fault], how_long: D
                 }
                 let healed = time();
                 for address in &cluster.client_addresses {
-                    let answers = Client::new(*address, now() + PATIENCE).and_then(|mut client| client.ask("PING"));
+                    let answers = Client::new(*address, now() + PATIENCE)
+                        .and_then(|mut client| client.ask("PING"));
                     assert!(answers.is_some(), "round {round}: {fault:?}: {address} answers again");
                 }
-                struck.lock().expect("nobody panics").push((format!("{fault:?}"), begun, healed, time()));
+                struck.lock().expect("nobody panics").push((
+                    format!("{fault:?}"),
+                    begun,
+                    healed,
+                    time(),
+                ));
                 std::thread::park_timeout(Duration::from_millis(200));
             }
         }
@@ -138,12 +171,15 @@ fn strikes(cluster: &Cluster, nets: Option<&Nets>, faults: &[Fault], how_long: D
     let struck = struck.into_inner().expect("nobody panics");
     for fault in faults.iter().map(|fault| format!("{fault:?}")) {
         let of = || struck.iter().filter(|(name, ..)| *name == fault);
-        let mut silences: Vec<u64> = of().map(|(_, begun, healed, _)| silence(&history, *begun, *healed)).collect();
+        let mut silences: Vec<u64> =
+            of().map(|(_, begun, healed, _)| silence(&history, *begun, *healed)).collect();
         silences.sort_unstable();
-        let again = of().map(|(_, _, healed, again)| (again - healed) / 1_000_000).max().unwrap_or(0);
+        let again =
+            of().map(|(_, _, healed, again)| (again - healed) / 1_000_000).max().unwrap_or(0);
         let (median, most) = (silences[silences.len() / 2], silences[silences.len() - 1]);
         println!(
-            "{fault}: {} times; nobody was answered for {median} ms (median), at most {most} ms; all answer {again} ms after it at most",
+            "{fault}: {} times; nobody was answered for {median} ms (median), at most {most} ms; \
+             all answer {again} ms after it at most",
             silences.len()
         );
     }
@@ -159,10 +195,17 @@ fn a_leader_may_pause() {
 fn networks_may_part_replicas() {
     let mut cluster = Cluster::new(3);
     let Some(_) = require(Tool::Ip) else { return };
-    let Some(nets) = Nets::new(3) else { return not_tested("creating network namespaces needs root") };
+    let Some(nets) = Nets::new(3) else {
+        return not_tested("creating network namespaces needs root");
+    };
     let at = |port| nets.addresses.iter().map(|address| SocketAddr::new(*address, port)).collect();
-    (cluster.peers, cluster.client_addresses) = (at(cluster.peers[0].port()), at(cluster.client_addresses[0].port()));
-    cluster.by = nets.names.iter().map(|name| ["ip", "netns", "exec", name].map(String::from).into()).collect();
+    (cluster.peers, cluster.client_addresses) =
+        (at(cluster.peers[0].port()), at(cluster.client_addresses[0].port()));
+    cluster.by = nets
+        .names
+        .iter()
+        .map(|name| ["ip", "netns", "exec", name].map(String::from).into())
+        .collect();
     let cluster = cluster.started();
     let faults = [Fault::Isolated, Fault::Mute, Fault::Deaf, Fault::ApartFromOne];
     strikes(&cluster, Some(&nets), &faults, Duration::from_millis(1500));
@@ -187,23 +230,32 @@ fn a_disk_may_be_full() {
     }
     let cluster = Cluster::with(3, Some(folder));
     let start = now();
-    let mut client = Client::new(cluster.client_addresses[2], start + PATIENCE).expect("it answers");
+    let mut client =
+        Client::new(cluster.client_addresses[2], start + PATIENCE).expect("it answers");
     assert!(client.ask("PING").is_some(), "it answers");
     let history = under_load(&cluster.client_addresses, start, || {
         let (value, other) = ("x".repeat(30_000), small.0.join("of somebody else"));
         // Whatever the journals have left.
         std::fs::write(&other, vec![1; 30 << 20]).expect("there is room");
         for k in 0..1300 {
-            assert_eq!(client.ask(&format!("SET key{} {value}", k % 8)).as_deref(), Some("+OK"), "the others go on");
+            assert_eq!(
+                client.ask(&format!("SET key{} {value}", k % 8)).as_deref(),
+                Some("+OK"),
+                "the others go on"
+            );
         }
         // It does not vote, so it learns what was decided from the others, and is behind.
-        let ask = || Client::new(cluster.client_addresses[1], now() + PATIENCE).and_then(|mut client| client.text("INFO"));
+        let ask = || {
+            Client::new(cluster.client_addresses[1], now() + PATIENCE)
+                .and_then(|mut client| client.text("INFO"))
+        };
         let until = now() + PATIENCE;
         while ask().is_none_or(|figures| figures.contains("disk_full_total:0")) {
             assert!(now() < until, "it says that its disk is full");
         }
         std::fs::remove_file(other).expect("it is there");
-        let answers = Client::new(cluster.client_addresses[1], now() + PATIENCE).and_then(|mut client| client.ask("INCRBY 0 0"));
+        let answers = Client::new(cluster.client_addresses[1], now() + PATIENCE)
+            .and_then(|mut client| client.ask("INCRBY 0 0"));
         assert!(answers.is_some(), "it goes on when there is room");
     });
     assert_eq!(broken(&history), None, "a counter whose history is not linearizable");

@@ -1,6 +1,7 @@
 //! Hostile or faulty clients do not affect other clients.
 //!
-//! `CLIENTS=10000 cargo test --release -p heardof-store --test service hostile -- --nocapture` has ten thousand of them at once, and says what that costs.
+//! `CLIENTS=10000 cargo test --release -p heardof-store --test service hostile -- --nocapture` has
+//! ten thousand of them at once, and says what that costs.
 
 use crate::cluster::{Client, Cluster, PATIENCE, memory, now};
 use std::io::{ErrorKind, Read, Write};
@@ -25,7 +26,10 @@ fn others_wait(address: SocketAddr) -> Duration {
     let mut client = Client::new(address, now() + PATIENCE).expect("it lets clients in");
     let one = |_| {
         let asked = now();
-        assert!(client.ask("INCR calm").is_some_and(|answer| answer.starts_with(':')), "it answers others");
+        assert!(
+            client.ask("INCR calm").is_some_and(|answer| answer.starts_with(':')),
+            "it answers others"
+        );
         asked.elapsed()
     };
     (0..50).map(one).max().unwrap_or_default()
@@ -37,14 +41,23 @@ fn who_says_nonsense_is_told_so() {
     let address = cluster.client_addresses[1];
     others_wait(address);
     let before = memory(&cluster, 1);
-    let noise: Vec<u8> = (0..1_000_000_u32).map(|k| (k.wrapping_mul(2_654_435_761) >> 13) as u8 | 1).collect();
+    let noise: Vec<u8> =
+        (0..1_000_000_u32).map(|k| (k.wrapping_mul(2_654_435_761) >> 13) as u8 | 1).collect();
     let endless = [&b"*2\r\n$3\r\nGET\r\n$500000000\r\n"[..], &vec![b'x'; 20 << 20]].concat();
     for (name, said, expected) in [
         ("a request without end", &endless[..], "-ERR Protocol error: a request is too long"),
-        ("a line without end", &vec![b'x'; 20 << 20], "-ERR Protocol error: too big inline request"),
+        (
+            "a line without end",
+            &vec![b'x'; 20 << 20],
+            "-ERR Protocol error: too big inline request",
+        ),
         ("too many words", b"*99999999\r\n", "-ERR Protocol error: invalid multibulk length"),
         ("another protocol", b"*1\r\n+GET\r\n", "-ERR Protocol error: expected '$' and a length"),
-        ("one error among many requests", &[&b"PING\r\n".repeat(100)[..], b"*x\r\n"].concat(), "-ERR Protocol error"),
+        (
+            "one error among many requests",
+            &[&b"PING\r\n".repeat(100)[..], b"*x\r\n"].concat(),
+            "-ERR Protocol error",
+        ),
     ] {
         let answer = told(address, said);
         assert!(answer.contains(expected), "{name}: {answer:?}");
@@ -52,7 +65,10 @@ fn who_says_nonsense_is_told_so() {
     // However the noise is parsed, the connection ends and other clients are unaffected.
     told(address, &[&noise, &b"\r\n*x\r\n"[..]].concat());
     let after = memory(&cluster, 1);
-    println!("{before} MB before, {after} MB after; others wait {:?} at most", others_wait(address));
+    println!(
+        "{before} MB before, {after} MB after; others wait {:?} at most",
+        others_wait(address)
+    );
     assert!(after < before + 100, "{before} MB, then {after} MB");
 }
 
@@ -73,7 +89,10 @@ fn who_does_not_read_is_not_listened_to() {
                 asked.is_ok()
                     || asked.is_err_and(|error| matches!(
                         error.kind(),
-                        ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::ConnectionReset | ErrorKind::BrokenPipe
+                        ErrorKind::WouldBlock
+                            | ErrorKind::TimedOut
+                            | ErrorKind::ConnectionReset
+                            | ErrorKind::BrokenPipe
                     ))
             );
             stream
@@ -81,13 +100,17 @@ fn who_does_not_read_is_not_listened_to() {
         .collect();
     let wait = others_wait(address);
     let after = memory(&cluster, 1);
-    println!("{} slow clients: {before} MB before, {after} MB after; others wait {wait:?} at most", slow.len());
+    println!(
+        "{} slow clients: {before} MB before, {after} MB after; others wait {wait:?} at most",
+        slow.len()
+    );
     assert!(after < before + 200, "{before} MB, then {after} MB");
 }
 
 #[test]
 fn many_may_come_and_say_little() {
-    let count = std::env::var("CLIENTS").map_or(400, |text| text.parse().expect("CLIENTS is a number"));
+    let count =
+        std::env::var("CLIENTS").map_or(400, |text| text.parse().expect("CLIENTS is a number"));
     let cluster = Cluster::start(3);
     let address = cluster.client_addresses[1];
     let (alone, before) = (others_wait(address), memory(&cluster, 1));
@@ -100,7 +123,11 @@ fn many_may_come_and_say_little() {
         })
         .collect();
     let (wait, after) = (others_wait(address), memory(&cluster, 1));
-    println!("{} clients: {before} MB before, {after} MB after; others wait {wait:?} at most, {alone:?} before", all.len());
+    println!(
+        "{} clients: {before} MB before, {after} MB after; others wait {wait:?} at most, \
+         {alone:?} before",
+        all.len()
+    );
     assert!(after < before + 100, "{before} MB, then {after} MB");
     // Each can still finish what it has begun.
     let mut last = all.into_iter().next_back().expect("there is one");

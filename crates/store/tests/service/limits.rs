@@ -19,14 +19,22 @@ fn clients_leave_files_for_the_disk() {
     cluster.storage = Some(folder("files"));
     cluster.by = vec![["sh", "-c", r#"ulimit -n 150 && exec "$0" "$@""#].map(String::from).into()];
     let mut cluster = cluster.started();
-    let mut client = Client::new(cluster.client_addresses[0], now() + PATIENCE).expect("it lets clients in");
+    let mut client =
+        Client::new(cluster.client_addresses[0], now() + PATIENCE).expect("it lets clients in");
     assert_eq!(client.ask("PING").as_deref(), Some("+PONG"));
-    let _others: Vec<TcpStream> = (0..200).map(|_| TcpStream::connect(cluster.client_addresses[0]).expect("the system takes it")).collect();
+    let _others: Vec<TcpStream> = (0..200)
+        .map(|_| TcpStream::connect(cluster.client_addresses[0]).expect("the system takes it"))
+        .collect();
     // More than one journal has room for.
     let value = "x".repeat(40_000);
     for k in 0..1000 {
         let answer = client.ask(&format!("SET key{} {value}", k % 8));
-        assert_eq!(answer.as_deref(), Some("+OK"), "write {k}: {:?}", cluster.replicas[0].try_wait());
+        assert_eq!(
+            answer.as_deref(),
+            Some("+OK"),
+            "write {k}: {:?}",
+            cluster.replicas[0].try_wait()
+        );
     }
     assert!(open_files(&cluster, 0) < 150);
 }
@@ -34,14 +42,16 @@ fn clients_leave_files_for_the_disk() {
 #[test]
 fn idle_clients_do_not_keep_replicas_and_health_checks_out() {
     let mut cluster = Cluster::new(3);
-    cluster.by = vec![["sh", "-c", r#"ulimit -n 150 && exec "$0" "$@""#].map(String::from).into(); 3];
+    cluster.by =
+        vec![["sh", "-c", r#"ulimit -n 150 && exec "$0" "$@""#].map(String::from).into(); 3];
     let mut cluster = cluster.started();
     let addresses = cluster.client_addresses.clone();
     assert!(addresses.iter().all(|address| takes_part(*address)));
     cluster.kill(2);
     assert_eq!(answer(addresses[0], "SET key value"), "+OK");
     let connect = |address| TcpStream::connect(address).expect("the system takes it");
-    let idle: Vec<TcpStream> = addresses[..2].iter().flat_map(|address| [address; 150]).map(connect).collect();
+    let idle: Vec<TcpStream> =
+        addresses[..2].iter().flat_map(|address| [address; 150]).map(connect).collect();
     cluster.replicas[2] = cluster.replica(2);
     assert_eq!(answer(addresses[2], "STRLEN key"), ":5");
     assert!(answer(addresses[0], "GET /health HTTP/1.0\r\n").contains("200"));
@@ -58,13 +68,19 @@ fn pipelined_reads_of_a_large_value_take_bounded_memory() {
     let mut stream = TcpStream::connect(address).expect("it listens");
     // After short answers, a client may have thousands of requests in flight.
     for _ in 0..120 {
-        stream.write_all(b"GET missing\r\n").and_then(|()| stream.read_exact(&mut [0; 5])).expect("it answers");
+        stream
+            .write_all(b"GET missing\r\n")
+            .and_then(|()| stream.read_exact(&mut [0; 5]))
+            .expect("it answers");
     }
     stream.write_all(&b"GET large\r\n".repeat(1000)).expect("it reads");
     // The first byte of an answer, or the end of the connection.
     let _ = stream.read(&mut [0]);
-    let status = std::fs::read_to_string(format!("/proc/{}/status", cluster.replicas[0].id())).expect("it runs");
-    let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.split_whitespace().next()?.parse::<u64>().ok());
+    let status = std::fs::read_to_string(format!("/proc/{}/status", cluster.replicas[0].id()))
+        .expect("it runs");
+    let peak = status.lines().find_map(|line| {
+        line.strip_prefix("VmHWM:")?.split_whitespace().next()?.parse::<u64>().ok()
+    });
     assert!(peak.is_some_and(|kilobytes| kilobytes < 700_000), "{peak:?} KB");
     assert_eq!(answer(address, "PING"), "+PONG");
 }
@@ -90,19 +106,28 @@ fn who_has_gone_leaves_no_connection() {
     }
 }
 
-/// Machines and networks go without a word. `/proc/net/tcp` says of each connection which timer runs: 2 asks now and then whether the other side is there.
+/// Machines and networks go without a word. `/proc/net/tcp` says of each connection which timer
+/// runs: 2 asks now and then whether the other side is there.
 #[test]
 fn connections_on_which_nothing_is_said_are_looked_after() {
     let cluster = Cluster::start(1);
-    let mut client = Client::new(cluster.client_addresses[0], now() + PATIENCE).expect("it lets clients in");
+    let mut client =
+        Client::new(cluster.client_addresses[0], now() + PATIENCE).expect("it lets clients in");
     assert_eq!(client.ask("PING").as_deref(), Some("+PONG"));
     let at = |port: u16| format!("0100007F:{port:04X}");
-    let (own, other) = (at(cluster.client_addresses[0].port()), at(client.0.get_ref().local_addr().expect("it is bound").port()));
+    let (own, other) = (
+        at(cluster.client_addresses[0].port()),
+        at(client.0.get_ref().local_addr().expect("it is bound").port()),
+    );
     let until = now() + PATIENCE;
     let timer = || {
         let table = std::fs::read_to_string("/proc/net/tcp").expect("Linux has it");
         let words = |line: &str| line.split_whitespace().map(String::from).collect::<Vec<_>>();
-        table.lines().map(words).find(|words| words[1] == own && words[2] == other).map(|words| words[5][..2].to_string())
+        table
+            .lines()
+            .map(words)
+            .find(|words| words[1] == own && words[2] == other)
+            .map(|words| words[5][..2].to_string())
     };
     while timer().as_deref() != Some("02") {
         assert!(now() < until, "nobody asks: {:?}", timer());
@@ -116,7 +141,10 @@ struct Sum(i64);
 
 impl StateMachine for Sum {
     fn apply(&mut self, command: &[u8], answer: &mut Vec<u8>) {
-        self.0 += std::str::from_utf8(command).ok().and_then(|text| text.trim().parse().ok()).unwrap_or(0);
+        self.0 += std::str::from_utf8(command)
+            .ok()
+            .and_then(|text| text.trim().parse().ok())
+            .unwrap_or(0);
         answer.extend_from_slice(format!("{}\n", self.0).as_bytes());
     }
     fn snapshot(&self, out: &mut Vec<u8>) {
@@ -131,7 +159,12 @@ struct Lines;
 
 impl Protocol for Lines {
     type Connection = ();
-    fn hear(&mut self, (): &mut (), bytes: &[u8], replica: &mut dyn ReplicaHandle) -> Option<usize> {
+    fn hear(
+        &mut self,
+        (): &mut (),
+        bytes: &[u8],
+        replica: &mut dyn ReplicaHandle,
+    ) -> Option<usize> {
         let whole = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
         bytes[..whole].split_inclusive(|byte| *byte == b'\n').for_each(|line| replica.submit(line));
         Some(whole)
@@ -146,7 +179,10 @@ static ENDS: AtomicBool = AtomicBool::new(false);
 #[test]
 fn a_line_that_is_too_long_is_refused_to_its_client() {
     let addresses = reserve_addresses(2).expect("there are free ports").leak();
-    let setup = Setup { ends: || ENDS.load(Ordering::Relaxed), ..Setup::new(0, vec![addresses[0]], vec![addresses[1]]) };
+    let setup = Setup {
+        ends: || ENDS.load(Ordering::Relaxed),
+        ..Setup::new(0, vec![addresses[0]], vec![addresses[1]])
+    };
     std::thread::scope(|scope| {
         let replica = scope.spawn(|| heardof_log::run(&setup, Sum::default(), Lines).map(|_| ()));
         let until = now() + PATIENCE;
@@ -161,11 +197,17 @@ fn a_line_that_is_too_long_is_refused_to_its_client() {
             let _ = client.write_all(&vec![b'1'; length]);
             let _ = client.write_all(if length == MAX_COMMAND { b"\n" } else { b"1" });
             let end = client.read(&mut [0; 9]);
-            ends.push(matches!(end, Ok(0)) || end.is_err_and(|error| error.kind() == ErrorKind::ConnectionReset));
+            ends.push(
+                matches!(end, Ok(0))
+                    || end.is_err_and(|error| error.kind() == ErrorKind::ConnectionReset),
+            );
         }
         let after = answers(&mut other, "7");
         ENDS.store(true, Ordering::Relaxed);
         assert!(replica.join().is_ok_and(|ended| ended.is_ok()), "it ends as it was told");
-        assert_eq!((before.as_deref(), ends, after.as_deref()), (Some("5"), vec![true, true], Some("12")));
+        assert_eq!(
+            (before.as_deref(), ends, after.as_deref()),
+            (Some("5"), vec![true, true], Some("12"))
+        );
     });
 }

@@ -1,6 +1,9 @@
 //! Operating replicas: the configuration file, certificates, signals, metrics.
 
-use crate::cluster::{Client, Cluster, PATIENCE, STORE, eventually, folder, now, silence, spawned, succeeds, under_load};
+use crate::cluster::{
+    Client, Cluster, PATIENCE, STORE, eventually, folder, now, silence, spawned, succeeds,
+    under_load,
+};
 use heardof_linear::broken;
 use heardof_log::{admin, certificate_names};
 use heardof_net::Access;
@@ -13,16 +16,21 @@ fn the_example_of_a_configuration_starts() {
     let mut example = include_str!("../../deploy/heardof-store.toml").to_string();
     for id in 0..3 {
         example = example.replace(&format!("127.0.0.1:710{id}"), &cluster.peers[id].to_string());
-        example = example.replace(&format!("127.0.0.1:638{id}"), &cluster.client_addresses[id].to_string());
+        example = example
+            .replace(&format!("127.0.0.1:638{id}"), &cluster.client_addresses[id].to_string());
     }
     for id in 0..3 {
         // On a machine of its own, each has one folder.
         let file = folder.join(id.to_string()).with_extension("toml");
-        std::fs::write(&file, example.replace("\"data\"", &format!("\"data{id}\""))).expect("there is room");
+        std::fs::write(&file, example.replace("\"data\"", &format!("\"data{id}\"")))
+            .expect("there is room");
         let mut command = Command::new(env!("CARGO_BIN_EXE_heardof-store"));
-        cluster.replicas.push(spawned(command.arg("--config").arg(file).args(["--id", &id.to_string()])));
+        cluster
+            .replicas
+            .push(spawned(command.arg("--config").arg(file).args(["--id", &id.to_string()])));
     }
-    let mut client = Client::new(cluster.client_addresses[1], now() + PATIENCE).expect("it lets clients in");
+    let mut client =
+        Client::new(cluster.client_addresses[1], now() + PATIENCE).expect("it lets clients in");
     assert_eq!(client.ask("SET greeting hello").as_deref(), Some("+OK"));
     assert!(folder.join("data2").join("lock").exists(), "its folder is beside the file");
 }
@@ -31,12 +39,22 @@ fn the_example_of_a_configuration_starts() {
 fn what_is_wrong_in_a_configuration_has_a_line() {
     let file = folder("wrong").join("store.toml");
     for (text, expected) in [
-        ("id = 0\ntimeout = \"long\"\n", "store.toml:2: invalid type: string \"long\", expected u64"),
+        (
+            "id = 0\ntimeout = \"long\"\n",
+            "store.toml:2: invalid type: string \"long\", expected u64",
+        ),
         ("id = 0\ncolour = 1\n", "store.toml:2: unknown field `colour`"),
-        ("id = 0\n\n[[replica]]\npeers = \"here\"\n", "store.toml:4: here: expected an address such as"),
+        (
+            "id = 0\n\n[[replica]]\npeers = \"here\"\n",
+            "store.toml:4: here: expected an address such as",
+        ),
     ] {
         std::fs::write(&file, text).expect("there is room");
-        let ended = Command::new(env!("CARGO_BIN_EXE_heardof-store")).arg("--config").arg(&file).output().expect("it starts");
+        let ended = Command::new(env!("CARGO_BIN_EXE_heardof-store"))
+            .arg("--config")
+            .arg(&file)
+            .output()
+            .expect("it starts");
         let said = String::from_utf8_lossy(&ended.stderr);
         assert!(ended.status.code() == Some(2) && said.contains(expected), "{said}");
     }
@@ -54,12 +72,17 @@ fn asked(cluster: &Cluster, access: &Access, request: &str, end: &str) -> Option
 fn with_certificates_nobody_else_speaks_or_listens() {
     let (certificates, others) = (folder("certificates"), folder("other certificates"));
     let mut cluster = Cluster::new(3);
-    let names: Vec<_> =
-        cluster.peers.iter().zip(&cluster.client_addresses).map(|(peer, address)| certificate_names(*peer, *address)).collect();
+    let names: Vec<_> = cluster
+        .peers
+        .iter()
+        .zip(&cluster.client_addresses)
+        .map(|(peer, address)| certificate_names(*peer, *address))
+        .collect();
     for folder in [&certificates, &others] {
         heardof_net::issue_certificates(folder, &names[..2]).expect("made");
     }
-    heardof_net::issue_certificates(&certificates, &names[2..]).expect("one more, by the same authority");
+    heardof_net::issue_certificates(&certificates, &names[2..])
+        .expect("one more, by the same authority");
     cluster.options = ["--certificates".into(), certificates.display().to_string()].into();
     let cluster = cluster.started();
     let access = Access::open(&certificates).expect("they are there");
@@ -67,15 +90,27 @@ fn with_certificates_nobody_else_speaks_or_listens() {
     while asked(&cluster, &access, "SET greeting hello\r\n", "\r\n").as_deref() != Some("+OK\r\n") {
         assert!(now() < until, "they find each other");
     }
-    eventually("it is ready", || asked(&cluster, &access, "GET /ready HTTP/1.1\r\n\r\n", "200 OK").is_some());
+    eventually("it is ready", || {
+        asked(&cluster, &access, "GET /ready HTTP/1.1\r\n\r\n", "200 OK").is_some()
+    });
     let stranger = Access::open(&others).expect("they are there");
     assert_eq!(asked(&cluster, &stranger, "GET greeting\r\n", "hello"), None, "another authority");
     assert!(
-        Client::new(cluster.client_addresses[1], until).expect("it listens").ask("GET greeting").is_none_or(|said| !said.contains("hello"))
+        Client::new(cluster.client_addresses[1], until)
+            .expect("it listens")
+            .ask("GET greeting")
+            .is_none_or(|said| !said.contains("hello"))
     );
     // A membership change requires a certificate.
-    let of = |folder: &std::path::Path| admin::Access::of("", Some(folder)).expect("they are there");
-    assert_eq!(admin::members(&of(&certificates), cluster.client_addresses[0]).expect("it answers").list.len(), 3);
+    let of =
+        |folder: &std::path::Path| admin::Access::of("", Some(folder)).expect("they are there");
+    assert_eq!(
+        admin::members(&of(&certificates), cluster.client_addresses[0])
+            .expect("it answers")
+            .list
+            .len(),
+        3
+    );
     assert!(
         admin::members(&of(&others), cluster.client_addresses[0]).is_err()
             && admin::members(&admin::Access::default(), cluster.client_addresses[0]).is_err()
@@ -87,7 +122,12 @@ fn with_certificates_nobody_else_speaks_or_listens() {
 fn who_is_asked_to_end_hands_over() {
     let mut cluster = Cluster::with(3, Some(folder("signals")));
     let start = now();
-    assert!(Client::new(cluster.client_addresses[2], start + PATIENCE).and_then(|mut client| client.ask("PING")).is_some(), "it answers");
+    assert!(
+        Client::new(cluster.client_addresses[2], start + PATIENCE)
+            .and_then(|mut client| client.ask("PING"))
+            .is_some(),
+        "it answers"
+    );
     let client_addresses = cluster.client_addresses.clone();
     let history = under_load(&client_addresses, start, || {
         for (id, address) in client_addresses.iter().enumerate() {
@@ -96,27 +136,45 @@ fn who_is_asked_to_end_hands_over() {
             assert!(cluster.replicas[id].wait().expect("it ends").success());
             let ended = begun.elapsed();
             cluster.replicas[id] = cluster.replica(id);
-            let answers = Client::new(*address, now() + PATIENCE).and_then(|mut client| client.ask("PING"));
+            let answers =
+                Client::new(*address, now() + PATIENCE).and_then(|mut client| client.ask("PING"));
             assert!(answers.is_some(), "replica {id} answers again");
-            println!("replica {id} ended after {} ms, and answered again after {} ms", ended.as_millis(), begun.elapsed().as_millis());
+            println!(
+                "replica {id} ended after {} ms, and answered again after {} ms",
+                ended.as_millis(),
+                begun.elapsed().as_millis()
+            );
             std::thread::park_timeout(Duration::from_millis(100));
         }
     });
     assert_eq!(broken(&history), None, "a counter whose history is not linearizable");
     let unanswered = history.iter().filter(|o| o.returned.is_none()).count();
     let end = start.elapsed().as_nanos() as u64;
-    println!("{} operations, {unanswered} unanswered; nobody was answered for {} ms at most", history.len(), silence(&history, 0, end));
+    println!(
+        "{} operations, {unanswered} unanswered; nobody was answered for {} ms at most",
+        history.len(),
+        silence(&history, 0, end)
+    );
 }
 
 #[test]
 fn a_wrong_word_is_an_error() {
-    let ended =
-        Command::new(env!("CARGO_BIN_EXE_heardof-store")).args(["--colour", "red"]).stdout(Stdio::null()).output().expect("it starts");
-    assert!(ended.status.code() == Some(2) && String::from_utf8_lossy(&ended.stderr).contains("--colour: expected one of --id"));
+    let ended = Command::new(env!("CARGO_BIN_EXE_heardof-store"))
+        .args(["--colour", "red"])
+        .stdout(Stdio::null())
+        .output()
+        .expect("it starts");
+    assert!(
+        ended.status.code() == Some(2)
+            && String::from_utf8_lossy(&ended.stderr).contains("--colour: expected one of --id")
+    );
 }
 
 #[test]
 fn the_version_and_the_help_are_no_errors() {
-    assert_eq!(succeeds(Command::new(STORE).arg("--version")), concat!("heardof-store ", env!("CARGO_PKG_VERSION"), "\n"));
+    assert_eq!(
+        succeeds(Command::new(STORE).arg("--version")),
+        concat!("heardof-store ", env!("CARGO_PKG_VERSION"), "\n")
+    );
     assert!(succeeds(&mut Command::new(STORE)).contains("Usage: heardof-store --id NUMBER"));
 }

@@ -1,6 +1,10 @@
-//! What an operator changes in running replicas: the leader, the snapshot and the certificates. Also replicas behind forwarded ports.
+//! What an operator changes in running replicas: the leader, the snapshot and the certificates.
+//! Also replicas behind forwarded ports.
 
-use crate::cluster::{Cluster, PATIENCE, STORE, answer, eventually, fails, folder, members, metric, now, spawned, succeeds};
+use crate::cluster::{
+    Cluster, PATIENCE, STORE, answer, eventually, fails, folder, members, metric, now, spawned,
+    succeeds,
+};
 use crate::cluster::{takes_part, under_load};
 use heardof_linear::broken;
 use heardof_net::{Access, reserve_addresses};
@@ -34,7 +38,10 @@ fn the_leader_is_transferred_while_clients_go_on() {
         }
     });
     assert_eq!(broken(&history), None, "a counter whose history is not linearizable");
-    assert!(history.iter().all(|operation| operation.returned.is_some()), "no connection was closed");
+    assert!(
+        history.iter().all(|operation| operation.returned.is_some()),
+        "no connection was closed"
+    );
     assert!(fails(&mut transfer("nobody")).contains("nobody"));
 }
 
@@ -44,14 +51,22 @@ fn a_snapshot_is_written_on_demand() {
     let mut cluster = Cluster::with(1, Some(directory.clone()));
     let address = cluster.client_addresses[0];
     let snapshots = || -> Vec<_> {
-        let names = fs::read_dir(directory.join("0")).expect("it exists").map(|entry| entry.expect("it is readable").file_name());
+        let names = fs::read_dir(directory.join("0"))
+            .expect("it exists")
+            .map(|entry| entry.expect("it is readable").file_name());
         names.filter(|name| name.to_string_lossy().starts_with("snapshot.")).collect()
     };
     assert_eq!(answer(address, "INCR count"), ":1");
     let (before, applied) = (snapshots(), metric(address, "slots_applied_total"));
     let printed = succeeds(&mut request("--snapshot", address));
-    assert!(printed.trim().rsplit(' ').next().and_then(|slot| slot.parse().ok()) >= applied, "{printed}");
-    assert!(snapshots().iter().any(|name| !before.contains(name)), "there is a new one besides {before:?}");
+    assert!(
+        printed.trim().rsplit(' ').next().and_then(|slot| slot.parse().ok()) >= applied,
+        "{printed}"
+    );
+    assert!(
+        snapshots().iter().any(|name| !before.contains(name)),
+        "there is a new one besides {before:?}"
+    );
     cluster.kill(0);
     cluster.replicas[0] = cluster.replica(0);
     assert_eq!(answer(address, "INCR count"), ":2");
@@ -87,18 +102,27 @@ fn certificates_are_replaced_without_a_restart() {
     cluster.options = ["--certificates".into(), live.display().to_string()].into();
     let mut cluster = cluster.started();
     let (addresses, options) = (cluster.client_addresses.clone(), cluster.options.clone());
-    let [old_client, new_client] = [&live, &new].map(|folder| Access::open(folder).expect("they were made"));
+    let [old_client, new_client] =
+        [&live, &new].map(|folder| Access::open(folder).expect("they were made"));
     let writes = |client: &Access, id: usize| {
-        let answer = heardof_net::ask(addresses[id], Some(client), b"SET a b\r\n", PATIENCE, |answer| answer.ends_with(b"\n"));
+        let answer =
+            heardof_net::ask(addresses[id], Some(client), b"SET a b\r\n", PATIENCE, |answer| {
+                answer.ends_with(b"\n")
+            });
         answer.is_ok_and(|answer| answer == b"+OK\r\n")
     };
     eventually("they find each other", || (0..3).all(|id| writes(&old_client, id)));
 
-    let authorities = [&live, &new].map(|folder| fs::read(folder.join("ca.pem")).expect("it was made"));
+    let authorities =
+        [&live, &new].map(|folder| fs::read(folder.join("ca.pem")).expect("it was made"));
     fs::write(live.join("ca.pem"), authorities.concat()).expect("there is room");
-    addresses.iter().for_each(|address| drop(succeeds(request("--reload-certificates", *address).args(&options))));
+    addresses.iter().for_each(|address| {
+        drop(succeeds(request("--reload-certificates", *address).args(&options)))
+    });
     assert!(!writes(&new_client, 0), "the replica still has its old certificate");
-    let names = fs::read_dir(&new).expect("it exists").map(|entry| entry.expect("it is readable").file_name());
+    let names = fs::read_dir(&new)
+        .expect("it exists")
+        .map(|entry| entry.expect("it is readable").file_name());
     for name in names.filter(|name| name.to_string_lossy().starts_with("replica-")) {
         fs::copy(new.join(&name), live.join(&name)).expect("there is room");
     }
@@ -115,17 +139,24 @@ fn certificates_are_replaced_without_a_restart() {
     eventually("it is back", || writes(&new_client, 2));
 
     fs::write(live.join("ca.pem"), "damaged").expect("there is room");
-    assert!(fails(request("--reload-certificates", addresses[0]).arg("--certificates").arg(&new)).contains("ca.pem"));
+    assert!(
+        fails(request("--reload-certificates", addresses[0]).arg("--certificates").arg(&new))
+            .contains("ca.pem")
+    );
     cluster.signal(1, "-HUP");
     cluster.wait_for_event(1, "certificates_refused");
-    assert!(writes(&new_client, 0) && writes(&new_client, 1), "the earlier certificates stay in use");
+    assert!(
+        writes(&new_client, 0) && writes(&new_client, 1),
+        "the earlier certificates stay in use"
+    );
 }
 
 /// Forwards connections until the tests end, as the published port of a container does.
 fn forward(from: SocketAddr, to: SocketAddr) {
     let listener = TcpListener::bind(from).expect("the port is reserved");
     let copy = |source: &TcpStream, sink: &TcpStream| {
-        let [mut source, mut sink] = [source, sink].map(|stream| stream.try_clone().expect("a socket"));
+        let [mut source, mut sink] =
+            [source, sink].map(|stream| stream.try_clone().expect("a socket"));
         std::thread::spawn(move || {
             // Either side may close at any time.
             let _ = sink.set_nodelay(true).and_then(|()| std::io::copy(&mut source, &mut sink));
@@ -150,13 +181,24 @@ fn replicas_listen_at_other_addresses_than_they_advertise() {
         forward(cluster.peers[id], peers);
         forward(cluster.client_addresses[id], clients);
         let file = directory.join(format!("{id}.toml"));
-        fs::write(&file, format!("listen_clients = \"{clients}\"\nreplica = []\n")).expect("there is room");
-        cluster.replicas.push(spawned(cluster.command(id, STORE).arg("--config").arg(file).args(["--listen-peers", &peers.to_string()])));
+        fs::write(&file, format!("listen_clients = \"{clients}\"\nreplica = []\n"))
+            .expect("there is room");
+        cluster.replicas.push(spawned(
+            cluster
+                .command(id, STORE)
+                .arg("--config")
+                .arg(file)
+                .args(["--listen-peers", &peers.to_string()]),
+        ));
     }
     assert!(cluster.client_addresses.iter().all(|address| takes_part(*address)));
     for (count, address) in (1..).zip(&cluster.client_addresses) {
         assert_eq!(answer(*address, "INCR count"), format!(":{count}"));
     }
     let listed = members(inner[3]);
-    assert!((0..3).all(|id| listed.contains(&format!("{} {} ", cluster.peers[id], cluster.client_addresses[id]))), "{listed}");
+    assert!(
+        (0..3).all(|id| listed
+            .contains(&format!("{} {} ", cluster.peers[id], cluster.client_addresses[id]))),
+        "{listed}"
+    );
 }

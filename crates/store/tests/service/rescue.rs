@@ -1,6 +1,8 @@
 //! What an operator sees when replicas fail, and the way back when most disks are gone.
 
-use crate::cluster::{Cluster, STORE, answer, eventually, folder, members, metric, spawned, takes_part};
+use crate::cluster::{
+    Cluster, STORE, answer, eventually, folder, members, metric, spawned, takes_part,
+};
 use std::process::Command;
 
 #[test]
@@ -8,16 +10,22 @@ fn a_follower_that_is_behind_shows() {
     let mut cluster = Cluster::new(3);
     cluster.options = ["--compare", "1"].map(String::from).into();
     let mut cluster = cluster.started();
-    let (address, name) = (cluster.client_addresses[0], format!("replica_slots_behind{{replica=\"{}\"}}", cluster.peers[2]));
+    let (address, name) = (
+        cluster.client_addresses[0],
+        format!("replica_slots_behind{{replica=\"{}\"}}", cluster.peers[2]),
+    );
     assert!(cluster.client_addresses.iter().all(|address| takes_part(*address)));
     eventually("it has reported", || metric(address, &name) == Some(0));
     cluster.kill(2);
     (0..20).for_each(|_| assert_eq!(answer(address, "SET a b"), "+OK"));
-    eventually("it is behind", || metric(address, &name) >= Some(20) && members(address).contains(" silent behind="));
+    eventually("it is behind", || {
+        metric(address, &name) >= Some(20) && members(address).contains(" silent behind=")
+    });
     cluster.replicas[2] = cluster.replica(2);
     eventually("it has caught up", || members(address).matches(" behind=0").count() == 3);
     eventually("its state is compared", || {
-        answer(address, "SET a b") == "+OK" && metric(cluster.client_addresses[2], "verified_slot") > Some(20)
+        answer(address, "SET a b") == "+OK"
+            && metric(cluster.client_addresses[2], "verified_slot") > Some(20)
     });
 }
 
@@ -29,17 +37,33 @@ fn one_disk_of_three_is_enough_to_go_on() {
     assert!(client_addresses.iter().all(|address| takes_part(*address)));
     // So the disk of replica 2 has a vote for each write, and for the last one nothing else.
     cluster.kill(1);
-    (1..=50).for_each(|count| assert_eq!(answer(client_addresses[0], "INCR count"), format!(":{count}")));
+    (1..=50).for_each(|count| {
+        assert_eq!(answer(client_addresses[0], "INCR count"), format!(":{count}"))
+    });
     cluster.kill(0);
     for id in 0..2 {
         std::fs::remove_dir_all(folder.join(id.to_string())).expect("it was there");
         cluster.replicas[id] = cluster.replica(id);
     }
-    eventually("all are connected", || members(client_addresses[2]).matches(" starting ").count() == 2);
-    assert!(client_addresses.iter().all(|address| answer(*address, "GET /ready HTTP/1.1\r\n").contains("503")), "none can answer");
+    eventually("all are connected", || {
+        members(client_addresses[2]).matches(" starting ").count() == 2
+    });
+    assert!(
+        client_addresses
+            .iter()
+            .all(|address| answer(*address, "GET /ready HTTP/1.1\r\n").contains("503")),
+        "none can answer"
+    );
 
     let recover = |cluster: &Cluster, name: &str| {
-        cluster.command(2, STORE).arg("--recover").arg(folder.join(name)).output().expect("it starts").status.code()
+        cluster
+            .command(2, STORE)
+            .arg("--recover")
+            .arg(folder.join(name))
+            .output()
+            .expect("it starts")
+            .status
+            .code()
     };
     assert_eq!(recover(&cluster, "2"), Some(2), "it is running");
     (0..3).for_each(|id| cluster.kill(id));
@@ -47,11 +71,18 @@ fn one_disk_of_three_is_enough_to_go_on() {
     cluster.replicas[2] = cluster.replica(2);
     assert_eq!(answer(client_addresses[2], "INCR count"), ":51");
     for id in 0..2 {
-        let options = format!("--join {} --peers {} --clients {} --storage", client_addresses[2], cluster.peers[id], client_addresses[id]);
-        cluster.replicas[id] = spawned(Command::new(STORE).args(options.split(' ')).arg(folder.join(format!("new {id}"))));
+        let options = format!(
+            "--join {} --peers {} --clients {} --storage",
+            client_addresses[2], cluster.peers[id], client_addresses[id]
+        );
+        cluster.replicas[id] = spawned(
+            Command::new(STORE).args(options.split(' ')).arg(folder.join(format!("new {id}"))),
+        );
         assert!(takes_part(client_addresses[id]), "replica {id} has joined");
     }
-    eventually("all know of three", || client_addresses.iter().all(|address| metric(*address, "replicas") == Some(3)));
+    eventually("all know of three", || {
+        client_addresses.iter().all(|address| metric(*address, "replicas") == Some(3))
+    });
     cluster.kill(2);
     assert!(takes_part(client_addresses[0]));
     assert_eq!(answer(client_addresses[0], "INCR count"), ":52");

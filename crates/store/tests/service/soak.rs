@@ -1,13 +1,18 @@
 //! Steady load for long: whether memory, disks and latency stay what they are.
 //!
-//! `SOAK=30 cargo test --release -p heardof-store --test service soak -- --nocapture` goes on for thirty minutes, and draws what it sees.
+//! `SOAK=30 cargo test --release -p heardof-store --test service soak -- --nocapture` goes on for
+//! thirty minutes, and draws what it sees.
 //!
-//! First it finds out how many commands a second the replicas take, if each of 32 connections sends 16 and waits for the answers. Then it sends 80 % of it, or the share that `SHARE` says, on as
-//! many connections, 16 commands at a time, whether others are answered or not. Half of them are `SET`, with values of 100 bytes in 100 000 keys. Times are counted from when a command was to be
+//! First it finds out how many commands a second the replicas take, if each of 32 connections sends
+//! 16 and waits for the answers. Then it sends 80 % of it, or the share that `SHARE` says, on as
+//! many connections, 16 commands at a time, whether others are answered or not. Half of them are
+//! `SET`, with values of 100 bytes in 100 000 keys. Times are counted from when a command was to be
 //! sent, whether it could be or not (no coordinated omission).
 //!
-//! Where other virtual machines take a part of the processors, the peak is so much lower, and 80 % of it, too: otherwise that would soon be more than the replicas can do, and what is seen a backlog.
-//! A latency says little about the replicas meanwhile, nor while others hold up the disk, so both are drawn beside it.
+//! Where other virtual machines take a part of the processors, the peak is so much lower, and 80 %
+//! of it, too: otherwise that would soon be more than the replicas can do, and what is seen a
+//! backlog. A latency says little about the replicas meanwhile, nor while others hold up the disk,
+//! so both are drawn beside it.
 
 use crate::cluster::{Client, Cluster, PATIENCE, folder, memory, now};
 use std::fs::File;
@@ -69,10 +74,17 @@ impl Sender {
     fn send(&mut self) -> io::Result<()> {
         self.request.clear();
         for k in 0..AT_ONCE {
-            self.bits = self.bits.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+            self.bits = self
+                .bits
+                .wrapping_mul(6_364_136_223_846_793_005)
+                .wrapping_add(1_442_695_040_888_963_407);
             let key = (self.bits >> 33) % KEYS;
             if k % 2 == 0 {
-                write!(self.request, "*3\r\n$3\r\nSET\r\n$9\r\nkey{key:06}\r\n$100\r\n{:0100}\r\n", self.bits)?;
+                write!(
+                    self.request,
+                    "*3\r\n$3\r\nSET\r\n$9\r\nkey{key:06}\r\n$100\r\n{:0100}\r\n",
+                    self.bits
+                )?;
             } else {
                 write!(self.request, "*2\r\n$6\r\nSTRLEN\r\n$9\r\nkey{key:06}\r\n")?;
             }
@@ -87,7 +99,9 @@ impl Reader {
         while self.lines < AT_ONCE {
             let count = self.stream.read(&mut self.answer)?;
             if count == 0 || self.answer.starts_with(b"-") {
-                return Err(io::Error::other(String::from_utf8_lossy(&self.answer[..count]).into_owned()));
+                return Err(io::Error::other(
+                    String::from_utf8_lossy(&self.answer[..count]).into_owned(),
+                ));
             }
             self.lines += self.answer[..count].iter().filter(|byte| **byte == b'\n').count();
         }
@@ -100,7 +114,8 @@ impl Reader {
 fn peak(client_addresses: &[SocketAddr], how_long: Duration) -> io::Result<f64> {
     let end = now() + how_long;
     let work = |k: usize| {
-        let ((mut sender, mut reader), mut count) = (connect(client_addresses[k % client_addresses.len()], k)?, 0);
+        let ((mut sender, mut reader), mut count) =
+            (connect(client_addresses[k % client_addresses.len()], k)?, 0);
         while now() < end {
             sender.send()?;
             reader.read()?;
@@ -110,7 +125,10 @@ fn peak(client_addresses: &[SocketAddr], how_long: Duration) -> io::Result<f64> 
     };
     std::thread::scope(|scope| {
         let all: Vec<_> = (0..CONNECTIONS).map(|k| scope.spawn(move || work(k))).collect();
-        let counts = all.into_iter().map(|one| one.join().expect("it does not panic")).collect::<io::Result<Vec<usize>>>()?;
+        let counts = all
+            .into_iter()
+            .map(|one| one.join().expect("it does not panic"))
+            .collect::<io::Result<Vec<usize>>>()?;
         Ok(counts.iter().sum::<usize>() as f64 / how_long.as_secs_f64())
     })
 }
@@ -124,7 +142,8 @@ fn disk(folder: &Path) -> f64 {
     (0..3).map(of).fold(0.0, f64::max) / f64::from(1 << 20)
 }
 
-/// Writes 4 KB ten times a second until then; how long the slowest took until it was on the disk, in milliseconds.
+/// Writes 4 KB ten times a second until then; how long the slowest took until it was on the disk,
+/// in milliseconds.
 fn slowest_write(folder: &Path, until: Instant) -> io::Result<f64> {
     let (mut file, mut slowest) = (File::create(folder.join("probe"))?, 0.0f64);
     while now() < until {
@@ -133,16 +152,28 @@ fn slowest_write(folder: &Path, until: Instant) -> io::Result<f64> {
         file.write_all(&[1; 4096])?;
         file.sync_data()?;
         slowest = slowest.max(start.elapsed().as_secs_f64() * 1000.0);
-        std::thread::park_timeout(Duration::from_millis(100).min(until.saturating_duration_since(now())));
+        std::thread::park_timeout(
+            Duration::from_millis(100).min(until.saturating_duration_since(now())),
+        );
     }
     Ok(slowest)
 }
 
-/// Ticks that the processors worked, and those that they were wanted and elsewhere, since the machine started (`man 5 proc_stat`).
+/// Ticks that the processors worked, and those that they were wanted and elsewhere, since the
+/// machine started (`man 5 proc_stat`).
 fn processors() -> (f64, f64) {
     let text = std::fs::read_to_string("/proc/stat").expect("it is Linux");
-    let ticks: Vec<f64> = text.lines().next().into_iter().flat_map(str::split_whitespace).filter_map(|tick| tick.parse().ok()).collect();
-    let [user, nice, system, _idle, _disk, interrupts, soft_interrupts, stolen, ..] = ticks[..] else { panic!("{text}") };
+    let ticks: Vec<f64> = text
+        .lines()
+        .next()
+        .into_iter()
+        .flat_map(str::split_whitespace)
+        .filter_map(|tick| tick.parse().ok())
+        .collect();
+    let [user, nice, system, _idle, _disk, interrupts, soft_interrupts, stolen, ..] = ticks[..]
+    else {
+        panic!("{text}")
+    };
     (user + nice + system + interrupts + soft_interrupts, stolen)
 }
 
@@ -153,9 +184,11 @@ fn had((worked, elsewhere): (f64, f64)) -> f64 {
     worked.max(1.0) / (worked + elsewhere).max(1.0)
 }
 
-/// Sends so many commands a second until the end, if it has all of the processors, and as many less as it has less; what was seen every ten seconds.
+/// Sends so many commands a second until the end, if it has all of the processors, and as many less
+/// as it has less; what was seen every ten seconds.
 fn steady(cluster: &Cluster, rate: f64, how_long: Duration) -> io::Result<Vec<Point>> {
-    let (client_addresses, folder) = (&cluster.client_addresses, cluster.storage.as_ref().expect("they have disks"));
+    let (client_addresses, folder) =
+        (&cluster.client_addresses, cluster.storage.as_ref().expect("they have disks"));
     let each = POINT.min(how_long / POINTS);
     let (start, times) = (now(), Mutex::new(vec![]));
     let end = start + how_long;
@@ -192,9 +225,14 @@ fn steady(cluster: &Cluster, rate: f64, how_long: Duration) -> io::Result<Vec<Po
     std::thread::scope(|scope| {
         let mut all = vec![];
         for k in 0..CONNECTIONS {
-            let ((sender, reader), send, read) = (connect(client_addresses[k % client_addresses.len()], k)?, &send, &read);
-            let ((sent, received), first) = (channel(), start + Duration::from_secs_f64(every * k as f64 / CONNECTIONS as f64));
-            all.extend([scope.spawn(move || send(sender, first, sent)), scope.spawn(move || read(reader, received))]);
+            let ((sender, reader), send, read) =
+                (connect(client_addresses[k % client_addresses.len()], k)?, &send, &read);
+            let ((sent, received), first) =
+                (channel(), start + Duration::from_secs_f64(every * k as f64 / CONNECTIONS as f64));
+            all.extend([
+                scope.spawn(move || send(sender, first, sent)),
+                scope.spawn(move || read(reader, received)),
+            ]);
         }
         scope.spawn(watch);
         while now() < end {
@@ -203,15 +241,26 @@ fn steady(cluster: &Cluster, rate: f64, how_long: Duration) -> io::Result<Vec<Po
             let stolen = 100.0 * (1.0 - had(before));
             let mut seen = std::mem::take(&mut *times.lock().expect("nobody panics"));
             seen.sort_by(f64::total_cmp);
-            let at = |share: f64| seen.get((seen.len() as f64 * share) as usize).copied().unwrap_or(f64::NAN);
+            let at = |share: f64| {
+                seen.get((seen.len() as f64 * share) as usize).copied().unwrap_or(f64::NAN)
+            };
             let minutes = start.elapsed().as_secs_f64() / 60.0;
             let memory = (0..3).map(|id| memory(cluster, id)).max().unwrap_or(0) as f64;
-            let point = Point { minutes, half: at(0.5), most: at(0.99), memory, disk: disk(folder), write, stolen };
+            let point = Point {
+                minutes,
+                half: at(0.5),
+                most: at(0.99),
+                memory,
+                disk: disk(folder),
+                write,
+                stolen,
+            };
             let Point { half, most, memory, disk, .. } = point;
             let rate = (seen.len() * AT_ONCE) as f64 / each.as_secs_f64();
             println!(
-                "{minutes:6.1} min  {rate:8.0} a second  median {half:7.2} ms  p99 {most:7.2} ms  {memory:6.0} MB memory  {disk:6.0} MB disk  \
-                 slowest write {write:7.2} ms  {stolen:4.1} % stolen"
+                "{minutes:6.1} min  {rate:8.0} a second  median {half:7.2} ms  p99 {most:7.2} ms  \
+                 {memory:6.0} MB memory  {disk:6.0} MB disk  slowest write {write:7.2} ms  \
+                 {stolen:4.1} % stolen"
             );
             points.push(point);
         }
@@ -234,45 +283,80 @@ fn drawn(points: &[Point], title: &str) -> String {
     ];
     let height = 72 + 122 * curves.len();
     let mut svg = format!(
-        "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"760\" height=\"{height}\" viewBox=\"0 0 760 {height}\" font-family=\"sans-serif\" font-size=\"13\">\n\
-         <rect width=\"760\" height=\"{height}\" fill=\"white\"/>\n<text x=\"60\" y=\"26\" font-size=\"16\">{title}</text>\n"
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"760\" height=\"{height}\" viewBox=\"0 \
+         0 760 {height}\" font-family=\"sans-serif\" font-size=\"13\">\n<rect width=\"760\" \
+         height=\"{height}\" fill=\"white\"/>\n<text x=\"60\" y=\"26\" \
+         font-size=\"16\">{title}</text>\n"
     );
     for (k, (name, value)) in curves.iter().enumerate() {
-        let (top, most) = (60.0 + 122.0 * k as f64, points.iter().map(value).fold(0.0, f64::max).max(f64::MIN_POSITIVE));
-        let places = points.iter().map(|p| format!("{:.1},{:.1}", 60.0 + wide * p.minutes / last, top + high * (1.0 - value(p) / most)));
+        let (top, most) = (
+            60.0 + 122.0 * k as f64,
+            points.iter().map(value).fold(0.0, f64::max).max(f64::MIN_POSITIVE),
+        );
+        let places = points.iter().map(|p| {
+            format!(
+                "{:.1},{:.1}",
+                60.0 + wide * p.minutes / last,
+                top + high * (1.0 - value(p) / most)
+            )
+        });
         let places: Vec<String> = places.collect();
         svg += &format!(
-            "<text x=\"60\" y=\"{:.0}\">{name}</text>\n<text x=\"54\" y=\"{:.0}\" text-anchor=\"end\">{most:.1}</text>\n\
-             <text x=\"54\" y=\"{:.0}\" text-anchor=\"end\">0</text>\n<path d=\"M60 {top} v{high} h{wide}\" fill=\"none\" stroke=\"#888\"/>\n\
-             <polyline points=\"{}\" fill=\"none\" stroke=\"#1f5fa8\" stroke-width=\"1.5\"/>\n",
+            "<text x=\"60\" y=\"{:.0}\">{name}</text>\n<text x=\"54\" y=\"{:.0}\" \
+             text-anchor=\"end\">{most:.1}</text>\n<text x=\"54\" y=\"{:.0}\" \
+             text-anchor=\"end\">0</text>\n<path d=\"M60 {top} v{high} h{wide}\" fill=\"none\" \
+             stroke=\"#888\"/>\n<polyline points=\"{}\" fill=\"none\" stroke=\"#1f5fa8\" \
+             stroke-width=\"1.5\"/>\n",
             top - 6.0,
             top + 10.0,
             top + high,
             places.join(" ")
         );
     }
-    svg + &format!("<text x=\"700\" y=\"{}\" text-anchor=\"end\">{last:.0} minutes</text>\n</svg>\n", height - 8)
+    svg + &format!(
+        "<text x=\"700\" y=\"{}\" text-anchor=\"end\">{last:.0} minutes</text>\n</svg>\n",
+        height - 8
+    )
 }
 
 #[test]
 fn memory_and_disks_stay_what_they_are() {
-    let given = |name: &str, else_is: f64| std::env::var(name).map_or(else_is, |text| text.parse().expect("a number"));
-    let (how_long, share) = (Duration::from_secs_f64(60.0 * given("SOAK", 0.05)), given("SHARE", 0.8));
+    let given = |name: &str, else_is: f64| {
+        std::env::var(name).map_or(else_is, |text| text.parse().expect("a number"))
+    };
+    let (how_long, share) =
+        (Duration::from_secs_f64(60.0 * given("SOAK", 0.05)), given("SHARE", 0.8));
     let folder = folder("soak");
     let cluster = Cluster::with(3, Some(folder.clone()));
     for address in &cluster.client_addresses {
-        assert!(Client::new(*address, now() + PATIENCE).and_then(|mut client| client.ask("PING")).is_some(), "it answers");
+        assert!(
+            Client::new(*address, now() + PATIENCE)
+                .and_then(|mut client| client.ask("PING"))
+                .is_some(),
+            "it answers"
+        );
     }
     let before = processors();
-    let peak = peak(&cluster.client_addresses, POINT.min(how_long / POINTS)).expect("they answer") / had(before);
+    let peak = peak(&cluster.client_addresses, POINT.min(how_long / POINTS)).expect("they answer")
+        / had(before);
     println!("peak: {peak:.0} commands a second; now {:.0}", share * peak);
     let points = steady(&cluster, share * peak, how_long).expect("they answer");
-    let title = format!("{:.0} commands a second, {:.0} % of the peak", share * peak, 100.0 * share);
+    let title =
+        format!("{:.0} commands a second, {:.0} % of the peak", share * peak, 100.0 * share);
     std::fs::write(folder.join("soak.svg"), drawn(&points, &title)).expect("there is room");
     println!("{}", folder.join("soak.svg").display());
     // The log is kept up to 64 MB in memory, journals up to 256 MB and what is being written.
     let (first, last) = points.split_at(points.len() / 2);
     let most = |of: &[Point]| of.iter().map(|point| point.memory).fold(0.0, f64::max);
-    assert!(most(last) < 1.5 * most(first) + 100.0, "{} MB in memory, then {}", most(first), most(last));
-    assert!(points.iter().all(|point| point.disk < 1000.0), "{} MB on a disk", points.iter().map(|point| point.disk).fold(0.0, f64::max));
+    assert!(
+        most(last) < 1.5 * most(first) + 100.0,
+        "{} MB in memory, then {}",
+        most(first),
+        most(last)
+    );
+    assert!(
+        points.iter().all(|point| point.disk < 1000.0),
+        "{} MB on a disk",
+        points.iter().map(|point| point.disk).fold(0.0, f64::max)
+    );
 }

@@ -1,6 +1,8 @@
 //! Rolling upgrades under load, from the releases that `cargo run -p xtask -- earlier` builds.
 
-use crate::cluster::{Cluster, answer, eventually, folder, members, metric, now, spawned, takes_part, under_load};
+use crate::cluster::{
+    Cluster, answer, eventually, folder, members, metric, now, spawned, takes_part, under_load,
+};
 use heardof_linear::broken;
 use heardof_test_support::earlier_program;
 
@@ -14,7 +16,8 @@ fn replicas_of_3ca6a6a_are_replaced_one_by_one() {
     upgrade_from("3ca6a6a", true);
 }
 
-/// `reports_role` says whether the heartbeats of that release contain a role. If not, `--members` lists a replica as `earlier-release`.
+/// `reports_role` says whether the heartbeats of that release contain a role. If not, `--members`
+/// lists a replica as `earlier-release`.
 fn upgrade_from(commit: &str, reports_role: bool) {
     let Some(earlier) = earlier_program(&format!("heardof-store-{commit}")) else { return };
     let earlier = earlier.to_str().expect("the path is UTF-8");
@@ -34,16 +37,24 @@ fn upgrade_from(commit: &str, reports_role: bool) {
             assert!(cluster.replicas[id].wait().expect("it ends").success());
             cluster.replicas[id] = cluster.replica(id);
             assert!(takes_part(client_addresses[id]), "replica {id} votes again");
-            assert!(client_addresses.iter().all(|address| answer(*address, "SCARD before") == ":3"), "both releases answer");
+            assert!(
+                client_addresses.iter().all(|address| answer(*address, "SCARD before") == ":3"),
+                "both releases answer"
+            );
             let without_role = if reports_role { 0 } else { 2 - id };
             eventually("every replica is listed with its role", || {
                 let listed = members(client_addresses[id]);
                 let count = |role: &str| listed.matches(role).count();
-                count("earlier-release") == without_role && count("leader") + count("follower") == 3 - without_role
+                count("earlier-release") == without_role
+                    && count("leader") + count("follower") == 3 - without_role
             });
         }
-        eventually("the states are equal", || client_addresses.iter().all(|address| metric(*address, "verified_slot") > Some(0)));
+        eventually("the states are equal", || {
+            client_addresses.iter().all(|address| metric(*address, "verified_slot") > Some(0))
+        });
     });
     assert_eq!(broken(&history), None, "a counter whose history is not linearizable");
-    eventually("new commands are accepted", || answer(client_addresses[1], "ZADD after 1 a") == ":1");
+    eventually("new commands are accepted", || {
+        answer(client_addresses[1], "ZADD after 1 a") == ":1"
+    });
 }

@@ -1,4 +1,5 @@
-//! `#[process] impl Process for P`: `init`, `coordinator`, `halted` and `faults`, and the type parameters.
+//! `#[process] impl Process for P`: `init`, `coordinator`, `halted` and `faults`, and the type
+//! parameters.
 
 use super::{Read, lower_impl, wrong_item};
 use crate::errors::Errors;
@@ -44,7 +45,8 @@ pub fn process(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Proc
     let native = take_native(&mut item.attrs, errors);
     NoCfg(errors).visit_item_impl(&item);
     let wanted = ["init", "coordinator", "halted", "faults"];
-    let functions = lower_impl(&mut item, &wanted, native.as_deref(), &Rules::of(Place::Process), errors);
+    let functions =
+        lower_impl(&mut item, &wanted, native.as_deref(), &Rules::of(Place::Process), errors);
     if valid::implements(&item, "Process", HELP, errors).is_none() {
         return Err(Box::new(Item::Impl(item)));
     }
@@ -70,13 +72,16 @@ fn type_parameters(generics: &Generics) -> Vec<TypeParameter> {
     let mut out = vec![];
     for param in generics.type_params() {
         let bounds = bounds(generics, param);
-        let is_round =
-            |b: &&TypeParamBound| matches!(b, TypeParamBound::Trait(t) if t.path.segments.last().is_some_and(|s| s.ident == "Round"));
+        let is_round = |b: &&TypeParamBound| matches!(b, TypeParamBound::Trait(t) if t.path.segments.last().is_some_and(|s| s.ident == "Round"));
         if bounds.iter().any(is_round) {
             continue;
         }
         let written: Vec<String> = bounds.iter().map(|b| tidy(b.to_token_stream())).collect();
-        out.push(TypeParameter { ident: param.ident.clone(), name: param.ident.unraw().to_string(), bounds: written.join(" + ") });
+        out.push(TypeParameter {
+            ident: param.ident.clone(),
+            name: param.ident.unraw().to_string(),
+            bounds: written.join(" + "),
+        });
     }
     out
 }

@@ -1,4 +1,5 @@
-//! `#[pure]`: on a free function, a helper that every body may call; on `impl Problem for P`, the methods that the problem asks for.
+//! `#[pure]`: on a free function, a helper that every body may call; on `impl Problem for P`, the
+//! methods that the problem asks for.
 
 use super::{Read, lower_impl, wrong_item};
 use crate::errors::Errors;
@@ -11,7 +12,8 @@ use syn::ext::IdentExt;
 use syn::visit::Visit;
 use syn::{FnArg, Ident, ImplItem, Item, ItemFn, ItemImpl, Path};
 
-const HELP: &str = "write it above a function, a constant, `impl Type { .. }`, or `impl Problem for State { .. }`";
+const HELP: &str =
+    "write it above a function, a constant, `impl Type { .. }`, or `impl Problem for State { .. }`";
 
 /// What `#[pure]` stands on.
 pub enum Pure {
@@ -41,7 +43,8 @@ pub struct Methods {
     pub functions: Vec<Lowered>,
 }
 
-/// Reads the function or the methods of a problem below `#[pure]`. [`Members`](super::Members) has the other items.
+/// Reads the function or the methods of a problem below `#[pure]`. [`Members`](super::Members) has
+/// the other items.
 pub fn pure(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Pure> {
     valid::no_arguments("pure", args, errors);
     match item {
@@ -61,9 +64,19 @@ pub(super) fn helper(mut item: ItemFn, errors: &mut Errors) -> Helper {
         let help = "write `#[pure]` above the whole `impl`";
         errors.add(receiver, "`#[pure]` is for free functions", help);
     }
-    KnownAttributes::new(native.is_none().then(|| item.sig.ident.clone()).into_iter().collect(), errors).visit_item_fn(&item);
+    KnownAttributes::new(
+        native.is_none().then(|| item.sig.ident.clone()).into_iter().collect(),
+        errors,
+    )
+    .visit_item_fn(&item);
     valid::free_name(&item.sig.ident, false, errors);
-    let function = lower::function(&item.sig, &item.block, native.as_deref(), &Rules::of(Place::Helper), errors);
+    let function = lower::function(
+        &item.sig,
+        &item.block,
+        native.as_deref(),
+        &Rules::of(Place::Helper),
+        errors,
+    );
     Helper { item, function }
 }
 
@@ -71,7 +84,11 @@ fn methods(mut item: ItemImpl, errors: &mut Errors) -> Read<Pure> {
     let native = take_native(&mut item.attrs, errors);
     NoCfg(errors).visit_item_impl(&item);
     let Some((problem, _)) = item.trait_.clone() else {
-        errors.add(&item.self_ty, "this is not the `impl` of a problem", "write `impl Problem for State`");
+        errors.add(
+            &item.self_ty,
+            "this is not the `impl` of a problem",
+            "write `impl Problem for State`",
+        );
         return Err(Box::new(Item::Impl(item)));
     };
     if problem.segments.last().is_some_and(|s| s.ident == "Then") {
@@ -83,11 +100,15 @@ fn methods(mut item: ItemImpl, errors: &mut Errors) -> Read<Pure> {
         let ImplItem::Fn(f) = part else { continue };
         let method = f.sig.receiver().is_some();
         valid::free_name(&f.sig.ident, method, errors);
-        rules.siblings.insert(f.sig.ident.unraw().to_string(), if method { Sibling::Method } else { Sibling::Function });
+        rules.siblings.insert(
+            f.sig.ident.unraw().to_string(),
+            if method { Sibling::Method } else { Sibling::Function },
+        );
         idents.push(f.sig.ident.clone());
     }
     let functions = lower_impl(&mut item, &[], native.as_deref(), &rules, errors);
-    let calls: Vec<(Ident, Vec<String>)> = idents.into_iter().zip(functions.iter().map(|f| f.calls.clone())).collect();
+    let calls: Vec<(Ident, Vec<String>)> =
+        idents.into_iter().zip(functions.iter().map(|f| f.calls.clone())).collect();
     valid::no_cycles(&calls, errors);
     Ok(Pure::Methods(Methods { item, problem, functions }))
 }

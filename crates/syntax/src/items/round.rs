@@ -1,4 +1,5 @@
-//! `#[round] impl Round<P> for R`: `send`, `update` and `ready`, and whether a node may have to wait in this round without limit.
+//! `#[round] impl Round<P> for R`: `send`, `update` and `ready`, and whether a node may have to
+//! wait in this round without limit.
 
 use super::{Read, lower_impl, wrong_item};
 use crate::errors::Errors;
@@ -36,14 +37,22 @@ pub fn round(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Round>
     };
     let native = take_native(&mut item.attrs, errors);
     NoCfg(errors).visit_item_impl(&item);
-    let functions = lower_impl(&mut item, &["send", "update", "ready"], native.as_deref(), &Rules::of(Place::Round), errors);
-    let Some(path) = valid::implements(&item, "Round", HELP, errors).cloned() else { return Err(Box::new(Item::Impl(item))) };
+    let functions = lower_impl(
+        &mut item,
+        &["send", "update", "ready"],
+        native.as_deref(),
+        &Rules::of(Place::Round),
+        errors,
+    );
+    let Some(path) = valid::implements(&item, "Round", HELP, errors).cloned() else {
+        return Err(Box::new(Item::Impl(item)));
+    };
     let (doc, may_block) = (doc(&item.attrs), native.is_some() || may_block(&item, &functions));
     Ok(Round { item, path, functions, doc, may_block })
 }
 
-/// Whether `ready` could answer `Block` or `Sync`: it names one of them, calls a helper that might, or has no text. Also if the user
-/// says it himself.
+/// Whether `ready` could answer `Block` or `Sync`: it names one of them, calls a helper that might,
+/// or has no text. Also if the user says it himself.
 fn may_block(item: &ItemImpl, functions: &[Lowered]) -> bool {
     let said = item.items.iter().any(|part| matches!(part, ImplItem::Const(_)));
     let ready = item.items.iter().find_map(|part| match part {
@@ -51,7 +60,10 @@ fn may_block(item: &ItemImpl, functions: &[Lowered]) -> bool {
         _ => None,
     });
     let Some(ready) = ready else { return said };
-    let unread = |f: &Lowered| f.text.starts_with("(native ready") || f.text.starts_with("(fn ready") && !f.helpers.is_empty();
+    let unread = |f: &Lowered| {
+        f.text.starts_with("(native ready")
+            || f.text.starts_with("(fn ready") && !f.helpers.is_empty()
+    };
     said || names_waiting(ready.to_token_stream()) || functions.iter().any(unread)
 }
 

@@ -1,6 +1,7 @@
-//! `#[spec(Consensus)] impl P { .. }`: the specification of an algorithm; `#[problem] trait Consensus: Process { .. }`: one that many
-//! algorithms take over. Marked functions are formulas; unmarked ones are helpers of the block, or methods that an algorithm gives by
-//! `#[pure] impl Consensus for ..`.
+//! `#[spec(Consensus)] impl P { .. }`: the specification of an algorithm;
+//! `#[problem] trait Consensus: Process { .. }`: one that many algorithms take over. Marked
+//! functions are formulas; unmarked ones are helpers of the block, or methods that an algorithm
+//! gives by `#[pure] impl Consensus for ..`.
 
 use super::{Read, standard, wrong_item};
 use crate::errors::Errors;
@@ -15,10 +16,12 @@ use syn::parse::Parser;
 use syn::punctuated::Punctuated;
 use syn::visit::Visit;
 use syn::{
-    Attribute, Block, Ident, ImplItem, Item, ItemImpl, ItemTrait, Path, Signature, Token, TraitItem, Type, TypeParamBound, WherePredicate,
+    Attribute, Block, Ident, ImplItem, Item, ItemImpl, ItemTrait, Path, Signature, Token,
+    TraitItem, Type, TypeParamBound, WherePredicate,
 };
 
-const SPEC: &str = "write it above `impl State { .. }`, with the problems solved: `#[spec(Consensus)]`";
+const SPEC: &str =
+    "write it above `impl State { .. }`, with the problems solved: `#[spec(Consensus)]`";
 const PROBLEM: &str = "write it above `pub trait Name: Process { .. }`";
 
 /// The specification of an algorithm.
@@ -66,7 +69,8 @@ struct Part {
 }
 
 impl Part {
-    /// Takes marks and `#[native]` off the attributes; `fits` looks at the arguments of a good mark.
+    /// Takes marks and `#[native]` off the attributes; `fits` looks at the arguments of a good
+    /// mark.
     fn new(
         sig: &Signature,
         attrs: &mut Vec<Attribute>,
@@ -85,7 +89,11 @@ impl Part {
 }
 
 fn with_text(parts: &[Part]) -> Vec<Ident> {
-    parts.iter().filter(|part| part.native.is_none() && part.body.is_some()).map(|part| part.sig.ident.clone()).collect()
+    parts
+        .iter()
+        .filter(|part| part.native.is_none() && part.body.is_some())
+        .map(|part| part.sig.ident.clone())
+        .collect()
 }
 
 /// Which functions of a block may be called, and how.
@@ -123,9 +131,19 @@ pub fn spec(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Spec> {
     for part in parts.iter().filter(|p| !p.marked) {
         valid::free_name(&part.sig.ident, part.sig.receiver().is_some(), errors);
     }
-    let texts = texts(Outer { generics: &item.generics, ty: Some(&item.self_ty) }, &parts, |_| true, &rules, errors);
-    let calls: Vec<(Ident, Vec<String>)> =
-        parts.iter().zip(&texts).filter(|(p, _)| !p.marked).map(|(p, t)| (p.sig.ident.clone(), t.calls.clone())).collect();
+    let texts = texts(
+        Outer { generics: &item.generics, ty: Some(&item.self_ty) },
+        &parts,
+        |_| true,
+        &rules,
+        errors,
+    );
+    let calls: Vec<(Ident, Vec<String>)> = parts
+        .iter()
+        .zip(&texts)
+        .filter(|(p, _)| !p.marked)
+        .map(|(p, t)| (p.sig.ident.clone(), t.calls.clone()))
+        .collect();
     valid::no_cycles(&calls, errors);
     let (marked, helpers) = sorted(parts, texts);
     Ok(Spec { item, problems, marked, helpers })
@@ -135,16 +153,27 @@ fn problems(args: &TokenStream, errors: &mut Errors) -> Vec<Path> {
     match Punctuated::<Path, Token![,]>::parse_terminated.parse2(args.clone()) {
         Ok(paths) => paths.into_iter().collect(),
         Err(_) => {
-            errors.add(args, "`#[spec]` takes the names of problems", "write `#[spec(Consensus)]`, or `#[spec]` for none");
+            errors.add(
+                args,
+                "`#[spec]` takes the names of problems",
+                "write `#[spec(Consensus)]`, or `#[spec]` for none",
+            );
             vec![]
         }
     }
 }
 
-fn texts(outer: Outer<'_>, parts: &[Part], wanted: impl Fn(&Part) -> bool, rules: &Rules, errors: &mut Errors) -> Vec<Lowered> {
+fn texts(
+    outer: Outer<'_>,
+    parts: &[Part],
+    wanted: impl Fn(&Part) -> bool,
+    rules: &Rules,
+    errors: &mut Errors,
+) -> Vec<Lowered> {
     let text = |p: &Part| {
         let body = p.body.as_ref().filter(|_| wanted(p));
-        body.map(|b| lower::member(outer, &p.sig, b, p.native.as_deref(), rules, errors)).unwrap_or_default()
+        body.map(|b| lower::member(outer, &p.sig, b, p.native.as_deref(), rules, errors))
+            .unwrap_or_default()
     };
     parts.iter().map(text).collect()
 }
@@ -172,15 +201,24 @@ pub fn problem(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Prob
     standard::expand(&mut item, errors);
     NoCfg(errors).visit_item_trait(&item);
     if take_native(&mut item.attrs, errors).is_some() {
-        errors.add(&item.ident, "a problem cannot be native", "write `#[native(\"why\")]` on single functions of it");
+        errors.add(
+            &item.ident,
+            "a problem cannot be native",
+            "write `#[native(\"why\")]` on single functions of it",
+        );
     }
     if !item.generics.params.is_empty() {
-        errors.add(&item.generics, "a problem cannot have generic parameters", "use associated types");
+        errors.add(
+            &item.generics,
+            "a problem cannot have generic parameters",
+            "use associated types",
+        );
     }
     let mut parts: Vec<Part> = vec![];
     for function in &mut item.items {
         let TraitItem::Fn(f) = function else { continue };
-        let fits = |m: &Mark, errors: &mut Errors| of_a_problem(m, &f.sig, f.default.is_some(), errors);
+        let fits =
+            |m: &Mark, errors: &mut Errors| of_a_problem(m, &f.sig, f.default.is_some(), errors);
         let part = Part::new(&f.sig, &mut f.attrs, f.default.as_ref(), fits, errors);
         if !part.marked && part.body.is_some() {
             let help = "mark it, delete its body, or write a free `#[pure] fn`";
@@ -193,10 +231,15 @@ pub fn problem(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Prob
     }
     KnownAttributes::new(with_text(&parts), errors).visit_item_trait(&item);
     for member in item.items.iter().filter(|member| matches!(member, TraitItem::Verbatim(_))) {
-        errors.add(member, "the tools cannot read this member of a problem", "write the code that it expands to");
+        errors.add(
+            member,
+            "the tools cannot read this member of a problem",
+            "write the code that it expands to",
+        );
     }
     let rules = Rules { item: Place::Problem, siblings: siblings(&parts) };
-    let texts = texts(Outer { generics: &item.generics, ty: None }, &parts, |p| p.marked, &rules, errors);
+    let texts =
+        texts(Outer { generics: &item.generics, ty: None }, &parts, |p| p.marked, &rules, errors);
     let (marked, _) = sorted(parts, texts);
     Ok(Problem { item, marked })
 }
@@ -211,12 +254,20 @@ pub fn supertraits(item: &ItemTrait) -> Vec<&Path> {
         _ => None,
     });
     let bounds = item.supertraits.iter().chain(of_self.flatten());
-    bounds.filter_map(|bound| if let TypeParamBound::Trait(bound) = bound { Some(&bound.path) } else { None }).collect()
+    bounds
+        .filter_map(
+            |bound| if let TypeParamBound::Trait(bound) = bound { Some(&bound.path) } else { None },
+        )
+        .collect()
 }
 
 fn of_a_problem(mark: &Mark, sig: &Signature, has_body: bool, errors: &mut Errors) -> bool {
     if let Some(round) = mark.kind.rounds().first() {
-        errors.add(round, "a problem cannot refer to rounds", "state it in the `#[spec]` block of an algorithm");
+        errors.add(
+            round,
+            "a problem cannot refer to rounds",
+            "state it in the `#[spec]` block of an algorithm",
+        );
         return false;
     }
     if !has_body {

@@ -1,11 +1,16 @@
-//! The properties that many problems share. In a problem, `standard!(agreement(decision));` stands for the function `agreement` below.
+//! The properties that many problems share. In a problem, `standard!(agreement(decision));` stands
+//! for the function `agreement` below.
 
 use crate::errors::Errors;
 use syn::parse::ParseStream;
 use syn::punctuated::Punctuated;
-use syn::{Ident, ItemTrait, Token, TraitItem, TraitItemFn, TraitItemMacro, parenthesized, parse_quote_spanned};
+use syn::{
+    Ident, ItemTrait, Token, TraitItem, TraitItemFn, TraitItemMacro, parenthesized,
+    parse_quote_spanned,
+};
 
-const HELP: &str = "write `agreement(output)`, `validity(output, input)`, `irrevocability(output)` or `termination(output)`";
+const HELP: &str = "write `agreement(output)`, `validity(output, input)`, \
+                    `irrevocability(output)` or `termination(output)`";
 
 fn function(name: &Ident, methods: &[Ident]) -> Option<TraitItemFn> {
     let span = name.span();
@@ -41,7 +46,9 @@ fn function(name: &Ident, methods: &[Ident]) -> Option<TraitItemFn> {
 /// Replaces each `standard!(..)` of a problem by its function. A wrong one is reported and removed.
 pub(super) fn expand(problem: &mut ItemTrait, errors: &mut Errors) {
     let expanded = problem.items.iter().filter_map(|item| match item {
-        TraitItem::Macro(call) if call.mac.path.is_ident("standard") => one(call, problem, errors).map(TraitItem::Fn),
+        TraitItem::Macro(call) if call.mac.path.is_ident("standard") => {
+            one(call, problem, errors).map(TraitItem::Fn)
+        }
         other => Some(other.clone()),
     });
     problem.items = expanded.collect();
@@ -49,13 +56,21 @@ pub(super) fn expand(problem: &mut ItemTrait, errors: &mut Errors) {
 
 fn one(call: &TraitItemMacro, problem: &ItemTrait, errors: &mut Errors) -> Option<TraitItemFn> {
     let parsed = call.mac.parse_body_with(arguments).ok();
-    let Some((mut function, methods)) = parsed.and_then(|(name, methods)| Some((function(&name, &methods)?, methods))) else {
+    let Some((mut function, methods)) =
+        parsed.and_then(|(name, methods)| Some((function(&name, &methods)?, methods)))
+    else {
         errors.add(&call.mac, "this is not a standard property", HELP);
         return None;
     };
-    let is_declared = |method: &Ident| problem.items.iter().any(|item| matches!(item, TraitItem::Fn(f) if f.sig.ident == *method));
+    let is_declared = |method: &Ident| {
+        problem.items.iter().any(|item| matches!(item, TraitItem::Fn(f) if f.sig.ident == *method))
+    };
     if let Some(method) = methods.iter().find(|method| !is_declared(method)) {
-        errors.add(method, format!("`{}` has no method `{method}`", problem.ident), "declare it in the problem");
+        errors.add(
+            method,
+            format!("`{}` has no method `{method}`", problem.ident),
+            "declare it in the problem",
+        );
         return None;
     }
     function.attrs.extend(call.attrs.iter().cloned());

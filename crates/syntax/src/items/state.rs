@@ -41,7 +41,13 @@ pub fn state(input: &DeriveInput, errors: &mut Errors) -> Option<State> {
     misplaced(&input.attrs, ["output", "ghost"], "a field", errors);
     let parameters = associated(&input.attrs, "parameters", "Thresholds", errors);
     let request = associated(&input.attrs, "requests", "Command", errors);
-    Some(State { shape, parameters, request, fields: fields(input, errors), doc: doc(&input.attrs) })
+    Some(State {
+        shape,
+        parameters,
+        request,
+        fields: fields(input, errors),
+        doc: doc(&input.attrs),
+    })
 }
 
 fn is_called(attr: &Attribute, name: &str) -> bool {
@@ -59,11 +65,19 @@ fn associated(attrs: &[Attribute], name: &str, example: &str, errors: &mut Error
     let mut found: Option<Type> = None;
     for attr in attrs.iter().filter(|attr| is_called(attr, name)) {
         if found.is_some() {
-            errors.add(attr, format!("a second `#[{name}]`"), "put all of them into one struct with `#[derive(Data)]`");
+            errors.add(
+                attr,
+                format!("a second `#[{name}]`"),
+                "put all of them into one struct with `#[derive(Data)]`",
+            );
         }
         match attr.parse_args::<Type>() {
             Ok(ty) => found = Some(ty),
-            Err(_) => errors.add(attr, format!("`#[{name}]` takes one type"), format!("write `#[{name}({example})]`")),
+            Err(_) => errors.add(
+                attr,
+                format!("`#[{name}]` takes one type"),
+                format!("write `#[{name}({example})]`"),
+            ),
         }
     }
     found.unwrap_or_else(|| parse_quote!(()))
@@ -97,10 +111,17 @@ fn fields(input: &DeriveInput, errors: &mut Errors) -> Vec<StateField> {
         let output = marked(&field.attrs, "output", errors);
         let ghost = marked(&field.attrs, "ghost", errors);
         if output && ghost {
-            let help = "a node reports an output, but a ghost field is only for the specification: delete one of the two";
+            let help = "a node reports an output, but a ghost field is only for the \
+                        specification: delete one of the two";
             errors.add(&field.ident, "a field is `#[output]` and `#[ghost]`", help);
         }
-        let named = |ident: Ident| StateField { name: ident.unraw().to_string(), ident, ty: field.ty.clone(), output, ghost };
+        let named = |ident: Ident| StateField {
+            name: ident.unraw().to_string(),
+            ident,
+            ty: field.ty.clone(),
+            output,
+            ghost,
+        };
         out.extend(field.ident.clone().map(named));
     }
     out

@@ -23,16 +23,24 @@ impl Lower<'_> {
         }
         let mut targets = vec![];
         let mut steps = vec![Step::Bind(self.assignee(&e.left, &mut targets), value)];
-        steps.extend(targets.into_iter().map(|(target, variable)| Step::Run(self.store(target, at, variable, true))));
+        steps.extend(
+            targets
+                .into_iter()
+                .map(|(target, variable)| Step::Run(self.store(target, at, variable, true))),
+        );
         preceded(at, &steps, unit(at))
     }
 
-    /// The pattern for the left side of a destructuring assignment. `targets` gets its places, each with its variable.
+    /// The pattern for the left side of a destructuring assignment. `targets` gets its places, each
+    /// with its variable.
     fn assignee<'e>(&mut self, e: &'e Expr, targets: &mut Vec<(&'e Expr, String)>) -> String {
         match strip(e) {
             Expr::Infer(_) => "_".to_string(),
             Expr::Tuple(tuple) if tuple.elems.is_empty() => "_".to_string(),
-            Expr::Tuple(tuple) => plain("tp", tuple.elems.iter().map(|e| self.assignee(e, targets)).collect::<Vec<_>>()),
+            Expr::Tuple(tuple) => plain(
+                "tp",
+                tuple.elems.iter().map(|e| self.assignee(e, targets)).collect::<Vec<_>>(),
+            ),
             target => {
                 let variable = self.fresh("value");
                 targets.push((target, variable.clone()));
@@ -46,9 +54,14 @@ impl Lower<'_> {
         let place = self.place(target, Used::Once, &mut steps);
         if let Some((variable, Variable::Place, _)) = self.root(self.origin(target)) {
             let captures = |body: &str| body.split([' ', '(', ')']).any(|word| word == variable);
-            self.flow.closures.values_mut().for_each(|closure| closure.is_stale |= captures(&closure.body));
+            self.flow
+                .closures
+                .values_mut()
+                .for_each(|closure| closure.is_stale |= captures(&closure.body));
         }
-        let is_ordered = is_constant || steps.is_empty() && (is_fixed(&place) || !has_effects(&place) && !has_effects(&value));
+        let is_ordered = is_constant
+            || steps.is_empty()
+                && (is_fixed(&place) || !has_effects(&place) && !has_effects(&value));
         let value = if is_ordered { value } else { self.first(value, &mut steps) };
         preceded(at, &steps, list("set", at, [place, value]))
     }
@@ -58,9 +71,14 @@ impl Lower<'_> {
         let (at, mut steps) = (e.op.span(), vec![]);
         let mut value = self.read(&e.right);
         let place = self.place(&e.left, Used::Repeatedly, &mut steps);
-        let is_ordered = self.is_constant(&e.right) || steps.is_empty() && self.leaves_alone(&e.right, &mut value, &place);
+        let is_ordered = self.is_constant(&e.right)
+            || steps.is_empty() && self.leaves_alone(&e.right, &mut value, &place);
         let value = if is_ordered { value } else { self.first(value, &mut steps) };
-        preceded(at, &steps, list("set", at, [place.clone(), operation(at, symbol, &place, &value)]))
+        preceded(
+            at,
+            &steps,
+            list("set", at, [place.clone(), operation(at, symbol, &place, &value)]),
+        )
     }
 
     /// A variable that is bound to `value` before all `steps`.
@@ -70,26 +88,38 @@ impl Lower<'_> {
         variable
     }
 
-    /// Whether the number at `place` can be read before `value`, the text of `source`. A helper that gets the whole state of `update` by
-    /// its name loses the permission to change it.
+    /// Whether the number at `place` can be read before `value`, the text of `source`. A helper
+    /// that gets the whole state of `update` by its name loses the permission to change it.
     fn leaves_alone(&self, source: &Expr, value: &mut String, place: &str) -> bool {
-        let (Some(mut tree), Some(place)) = (Tree::parse(value), Tree::parse(place)) else { return true };
-        let is_by_name = self.rules.item == Item::Round && !has_name(source.to_token_stream(), &["mut"]);
+        let (Some(mut tree), Some(place)) = (Tree::parse(value), Tree::parse(place)) else {
+            return true;
+        };
+        let is_by_name =
+            self.rules.item == Item::Round && !has_name(source.to_token_stream(), &["mut"]);
         tree.rewrite(&mut |node| {
             let is_helper = node.head == "call" && !node.word.contains("::") && is_by_name;
             for argument in node.parts.iter_mut().filter(|_| is_helper) {
-                if argument.is_changeable() && argument.parts[0].is_atom() && self.is_parameter(&argument.parts[0].word) {
+                if argument.is_changeable()
+                    && argument.parts[0].is_atom()
+                    && self.is_parameter(&argument.parts[0].word)
+                {
                     argument.word = quoted(UNCHANGEABLE);
                 }
             }
         });
         let changes = |node: &Tree| {
-            let is_of_number = |target: &Tree| node.head == "method" && node.parts[0].is_changeable() && is_same(target, &place);
+            let is_of_number = |target: &Tree| {
+                node.head == "method" && node.parts[0].is_changeable() && is_same(target, &place)
+            };
             let only_reads = node.is("method", "min") || node.is("method", "max");
             !only_reads
-                && node.targets().any(|target| target.overlaps(&place) && !(std::ptr::eq(target, &node.parts[0]) && is_of_number(target)))
+                && node.targets().any(|target| {
+                    target.overlaps(&place)
+                        && !(std::ptr::eq(target, &node.parts[0]) && is_of_number(target))
+                })
         };
-        let is_left_alone = !tree.any(&changes) && (!has_exit(value) || is_fixed(&place.to_string()));
+        let is_left_alone =
+            !tree.any(&changes) && (!has_exit(value) || is_fixed(&place.to_string()));
         if is_left_alone {
             *value = tree.to_string();
         }

@@ -1,6 +1,7 @@
 //! Blocks and statements.
 //!
-//! Example: `let Some(x) = e else { return }; rest` is `if let Some(x) = e { rest } else { return }`.
+//! Example: `let Some(x) = e else { return }; rest` is
+//! `if let Some(x) = e { rest } else { return }`.
 
 use super::expr::strip;
 use super::place::{called, is_entry};
@@ -27,11 +28,16 @@ impl Lower<'_> {
     /// `{ a; b; c }`: one statement is itself, none is `(unit)`.
     pub(super) fn block(&mut self, block: &Block) -> String {
         let at = block.brace_token.span.open();
-        let statements: Vec<Statement> = self.scoped(|lower| block.stmts.iter().map(|statement| lower.statement(statement)).collect());
-        let mut reversed = if block.stmts.last().is_some_and(has_value) { vec![] } else { vec![unit(at)] };
+        let statements: Vec<Statement> = self.scoped(|lower| {
+            block.stmts.iter().map(|statement| lower.statement(statement)).collect()
+        });
+        let mut reversed =
+            if block.stmts.last().is_some_and(has_value) { vec![] } else { vec![unit(at)] };
         for statement in statements.into_iter().rev() {
             match statement {
-                Statement::Plain(texts) if reversed.is_empty() && block.stmts.last().is_some_and(discards_value) => {
+                Statement::Plain(texts)
+                    if reversed.is_empty() && block.stmts.last().is_some_and(discards_value) =>
+                {
                     reversed.extend(texts.into_iter().map(|text| ascribed(DISCARDED, at, text)));
                 }
                 Statement::Plain(texts) => reversed.extend(texts.into_iter().rev()),
@@ -72,7 +78,9 @@ impl Lower<'_> {
     /// `let pat = e;`
     fn binding(&mut self, local: &Local) -> Statement {
         let (at, mut steps) = (local.let_token.span, vec![]);
-        let Some(init) = &local.init else { return Statement::Plain(vec![self.suspect(|lower| lower.deferred(local))]) };
+        let Some(init) = &local.init else {
+            return Statement::Plain(vec![self.suspect(|lower| lower.deferred(local))]);
+        };
         let otherwise = init.diverge.as_ref().map(|(_, block)| self.diverging(block));
         self.suspect(|lower| match (&local.pat, strip(&init.expr)) {
             (Pat::Ident(name), Expr::Closure(closure)) if name.subpat.is_none() => lower.store_closure(name, closure, &mut steps),
@@ -93,7 +101,8 @@ impl Lower<'_> {
     fn deferred(&mut self, local: &Local) -> String {
         let (at, mark) = (local.let_token.span, self.scope.len());
         let variable = self.pattern(&local.pat, &Shape::Value, &mut vec![]);
-        let Some((_, kind)) = self.scope[mark..].first_mut().filter(|(name, _)| *name == variable) else {
+        let Some((_, kind)) = self.scope[mark..].first_mut().filter(|(name, _)| *name == variable)
+        else {
             return self.refuse(
                 local,
                 "a pattern without a value is outside the subset",
@@ -102,8 +111,16 @@ impl Lower<'_> {
         };
         *kind = Variable::Place;
         self.flow.deferred.insert(variable.clone());
-        let ty = if let Pat::Type(typed) = &local.pat { self.written(&typed.ty) } else { ANY.to_string() };
-        Step::Bind(variable, if ty == ANY { none(at) } else { ascribed(&format!("Option<{ty}>"), at, none(at)) }).statement(at)
+        let ty = if let Pat::Type(typed) = &local.pat {
+            self.written(&typed.ty)
+        } else {
+            ANY.to_string()
+        };
+        Step::Bind(
+            variable,
+            if ty == ANY { none(at) } else { ascribed(&format!("Option<{ty}>"), at, none(at)) },
+        )
+        .statement(at)
     }
 
     /// `value` with the types that the pattern of a `let` or of a parameter gives it.
@@ -123,13 +140,18 @@ impl Lower<'_> {
         let count = self.errors.len();
         let text = self.value(block);
         if self.errors.len() == count && Tree::parse(&text).is_some_and(|tree| !tree.diverges()) {
-            self.errors.add(block, "the `else` of a `let` must not go on", "end it with `return`, `break`, `continue` or `panic!()`");
+            self.errors.add(
+                block,
+                "the `else` of a `let` must not go on",
+                "end it with `return`, `break`, `continue` or `panic!()`",
+            );
         }
         text
     }
 }
 
-/// Whether the text of the last statement has the value of the block: an expression without `;`, or a change, whose value is `()`.
+/// Whether the text of the last statement has the value of the block: an expression without `;`, or
+/// a change, whose value is `()`.
 fn has_value(last: &Stmt) -> bool {
     match last {
         Stmt::Expr(e, semicolon) => match strip(e) {
@@ -142,7 +164,8 @@ fn has_value(last: &Stmt) -> bool {
     }
 }
 
-/// Whether the statement is `x.insert(..);` or `x.remove(..);`, whose value is `()` for `Set` and `Map` only.
+/// Whether the statement is `x.insert(..);` or `x.remove(..);`, whose value is `()` for `Set` and
+/// `Map` only.
 fn discards_value(statement: &Stmt) -> bool {
     matches!(statement, Stmt::Expr(e, Some(_)) if called(e).is_some_and(|(_, name)| name == "insert" || name == "remove"))
 }

@@ -1,7 +1,7 @@
 //! Matched values that contain mutable references.
 //!
-//! The pattern is matched against a copy, and each of its variables is an alias of a place. In `if let Some(e) = v.get_mut(k)` the copy
-//! is `v.get(k)`, and `e` stands for `v[k]`.
+//! The pattern is matched against a copy, and each of its variables is an alias of a place. In
+//! `if let Some(e) = v.get_mut(k)` the copy is `v.get(k)`, and `e` stands for `v[k]`.
 
 use super::expr::strip;
 use super::place::{Used, called, is_entry};
@@ -16,13 +16,27 @@ use syn::{Expr, Pat, PatIdent};
 
 impl Lower<'_> {
     /// The value that `patterns` are matched against, after `steps`.
-    pub(super) fn subject(&mut self, e: &Expr, patterns: &[&Pat], steps: &mut Vec<Step>) -> (String, Shape) {
+    pub(super) fn subject(
+        &mut self,
+        e: &Expr,
+        patterns: &[&Pat],
+        steps: &mut Vec<Step>,
+    ) -> (String, Shape) {
         match strip(e) {
-            e if self.is_unknown(e) => (self.value(e), Shape::Reference(Borrowed { place: None, kind: Variable::Unknown })),
-            e if is_entry(e) && patterns.iter().any(|pattern| has_name(pattern.to_token_stream(), &["Vacant", "Occupied"])) => {
+            e if self.is_unknown(e) => {
+                (self.value(e), Shape::Reference(Borrowed { place: None, kind: Variable::Unknown }))
+            }
+            e if is_entry(e)
+                && patterns.iter().any(|pattern| {
+                    has_name(pattern.to_token_stream(), &["Vacant", "Occupied"])
+                }) =>
+            {
                 let help = "match on `get_mut(&key)`, and call `insert` in the arm `None`";
                 let unknown = Shape::Reference(Borrowed { place: None, kind: Variable::Unknown });
-                (self.refuse(e, "matching on an entry of a map is outside the subset", help), unknown)
+                (
+                    self.refuse(e, "matching on an entry of a map is outside the subset", help),
+                    unknown,
+                )
             }
             e if self.holds_mutable_reference(e) => self.with_references(e, steps),
             e if patterns.iter().any(|pattern| has_ref_mut(pattern)) => {
@@ -42,16 +56,21 @@ impl Lower<'_> {
 
     fn with_references(&mut self, e: &Expr, steps: &mut Vec<Step>) -> (String, Shape) {
         if let Some((name, variable, k)) = self.root(e) {
-            let is_of_state = variable == Variable::Part || variable == Variable::Reference && self.rules.item == Item::Round;
+            let is_of_state = variable == Variable::Part
+                || variable == Variable::Reference && self.rules.item == Item::Round;
             let kind = if is_of_state { Variable::Part } else { Variable::Alias };
-            return (name.clone(), Shape::Reference(Borrowed { place: self.may_change(k).then_some(name), kind }));
+            return (
+                name.clone(),
+                Shape::Reference(Borrowed { place: self.may_change(k).then_some(name), kind }),
+            );
         }
         if let Expr::Tuple(tuple) = e {
             let element = |e| {
                 let (value, shape) = self.subject(e, &[], steps);
                 (self.held("value", value, steps), shape)
             };
-            let (values, shapes): (Vec<String>, Vec<Shape>) = tuple.elems.iter().map(element).unzip();
+            let (values, shapes): (Vec<String>, Vec<Shape>) =
+                tuple.elems.iter().map(element).unzip();
             return (list("tuple", tuple.paren_token.span.open(), values), Shape::Tuple(shapes));
         }
         if self.borrows(e) {
@@ -66,26 +85,37 @@ impl Lower<'_> {
     pub(super) fn borrows_optionally(&self, e: &Expr) -> bool {
         called(e).is_some_and(|(call, name)| match (name.as_str(), call.args.len()) {
             ("as_mut" | "first_mut" | "last_mut", 0) | ("get_mut", 1) => true,
-            ("next" | "next_back" | "last", 0) | ("find" | "nth" | "max_by_key" | "min_by_key", 1) => {
+            ("next" | "next_back" | "last", 0)
+            | ("find" | "nth" | "max_by_key" | "min_by_key", 1) => {
                 self.is_mutable_iterator(&call.receiver)
             }
             _ => false,
         })
     }
 
-    /// For `e` that [borrows optionally](Self::borrows_optionally): a copy of the option, and the shape of its content.
-    pub(super) fn optional(&mut self, e: &Expr, used: Used, steps: &mut Vec<Step>) -> (String, Shape) {
+    /// For `e` that [borrows optionally](Self::borrows_optionally): a copy of the option, and the
+    /// shape of its content.
+    pub(super) fn optional(
+        &mut self,
+        e: &Expr,
+        used: Used,
+        steps: &mut Vec<Step>,
+    ) -> (String, Shape) {
         let Some((call, name)) = called(e) else { return (HOLE.to_string(), Shape::Value) };
         if !name.ends_with("_mut") {
             return self.selected(call, &name, steps);
         }
-        let (at, used) = (call.method.span(), if name == "last_mut" { Used::Repeatedly } else { used });
+        let (at, used) =
+            (call.method.span(), if name == "last_mut" { Used::Repeatedly } else { used });
         let (place, value) = self.standard_receiver(call, used, steps);
         let (option, key) = match name.as_str() {
             "as_mut" => return (value, Shape::reference(method(at, "unwrap", &[&place]))),
             "first_mut" => (method(at, "first", &[&value]), "0".to_string()),
             // The length cannot change while the last element is borrowed.
-            "last_mut" => (method(at, "last", &[&value]), method(at, "saturating_sub", &[&method(at, "len", &[&value]), "1"])),
+            "last_mut" => (
+                method(at, "last", &[&value]),
+                method(at, "saturating_sub", &[&method(at, "len", &[&value]), "1"]),
+            ),
             _ => {
                 let key = self.key(&call.args[0], used, steps);
                 (method(at, "get", &[&value, &key]), key)

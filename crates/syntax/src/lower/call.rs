@@ -11,9 +11,11 @@ use syn::punctuated::Punctuated;
 use syn::spanned::Spanned;
 use syn::{Expr, ExprCall, ExprPath, Path, Token};
 
-/// `match message { Some(v) => broadcast(v), None => silent() }`: the text has no word of its own for it.
+/// `match message { Some(v) => broadcast(v), None => silent() }`: the text has no word of its own
+/// for it.
 fn broadcast_some(message: &str, at: Span) -> String {
-    let broadcast = plain("arm", ["(pv Some ((0 v)))".to_string(), list("call", at, ["broadcast", "v"])]);
+    let broadcast =
+        plain("arm", ["(pv Some ((0 v)))".to_string(), list("call", at, ["broadcast", "v"])]);
     let silent = plain("arm", ["(pv None ())".to_string(), list("call", at, ["silent"])]);
     list("match", at, [message, &broadcast, &silent])
 }
@@ -25,17 +27,28 @@ impl Lower<'_> {
     pub(super) fn call(&mut self, e: &ExprCall) -> String {
         let at = e.func.span();
         let Expr::Path(path) = strip(&e.func) else {
-            self.errors.add(&e.func, "a call of a computed function is outside the subset", "call a `#[pure] fn` by its name");
+            self.errors.add(
+                &e.func,
+                "a call of a computed function is outside the subset",
+                "call a `#[pure] fn` by its name",
+            );
             return HOLE.to_string();
         };
-        if let Some(variable) = path.path.get_ident().map(|i| self.name(i)).filter(|n| self.variable(n).is_some()) {
+        if let Some(variable) =
+            path.path.get_ident().map(|i| self.name(i)).filter(|n| self.variable(n).is_some())
+        {
             if self.is_unknown(&e.func) {
                 return HOLE.to_string();
             }
-            self.errors.add(path, format!("a call of the variable `{variable}` is outside the subset"), "make it a `#[pure] fn`");
+            self.errors.add(
+                path,
+                format!("a call of the variable `{variable}` is outside the subset"),
+                "make it a `#[pure] fn`",
+            );
             return HOLE.to_string();
         }
-        let is_sibling = matches!(classify(path), Name::Own(name) if self.rules.siblings.contains_key(&name));
+        let is_sibling =
+            matches!(classify(path), Name::Own(name) if self.rules.siblings.contains_key(&name));
         if let Some(function) = names::standard(path).filter(|_| !is_sibling) {
             return self.standard_call(e, path, function);
         }
@@ -47,11 +60,15 @@ impl Lower<'_> {
             Name::Variant(name) => list("variant", at, [name, self.positional(&e.args)]),
             Name::Struct(name) => list("struct", at, [name, self.positional(&e.args)]),
             // A constant cannot be called.
-            Name::Constant(name) if path.path.segments.len() == 1 => list("struct", at, [name, self.positional(&e.args)]),
+            Name::Constant(name) if path.path.segments.len() == 1 => {
+                list("struct", at, [name, self.positional(&e.args)])
+            }
             Name::Builtin(name) => self.builtin_call(e, path, &name),
             Name::Own(name) => self.own_call(e, path, &name),
             Name::Helper(_) => self.helper_call(e, path),
-            Name::Associated(owner, name) if self.is_users(&owner) && !builtins::COMPOSITION.contains(&name.as_str()) => {
+            Name::Associated(owner, name)
+                if self.is_users(&owner) && !builtins::COMPOSITION.contains(&name.as_str()) =>
+            {
                 self.helper_call(e, path)
             }
             other => {
@@ -68,7 +85,12 @@ impl Lower<'_> {
     }
 
     fn positional(&mut self, args: &Arguments) -> String {
-        named(args.iter().enumerate().map(|(k, e)| (k.to_string(), self.value(e))).collect::<Vec<_>>())
+        named(
+            args.iter()
+                .enumerate()
+                .map(|(k, e)| (k.to_string(), self.value(e)))
+                .collect::<Vec<_>>(),
+        )
     }
 
     /// Records that the text takes `path` for the built-in function `name`.
@@ -83,9 +105,15 @@ impl Lower<'_> {
         self.rely_on(&path.path, name);
         let shape = builtins::function(name).unwrap_or_default();
         let parts = match (shape, e.args.first().map(strip)) {
-            ("[..]", Some(Expr::Array(array))) if e.args.len() == 1 => array.elems.iter().map(|e| self.value(e)).collect(),
+            ("[..]", Some(Expr::Array(array))) if e.args.len() == 1 => {
+                array.elems.iter().map(|e| self.value(e)).collect()
+            }
             ("[..]", _) => {
-                self.errors.add(e, format!("`{name}` takes one array literal"), format!("write `{name}([a, b])`"));
+                self.errors.add(
+                    e,
+                    format!("`{name}` takes one array literal"),
+                    format!("write `{name}([a, b])`"),
+                );
                 vec![]
             }
             _ => self.shaped(name, &[shape], &e.args, e),
@@ -106,11 +134,20 @@ impl Lower<'_> {
         match self.rules.siblings.get(name) {
             Some(Sibling::Function) => self.calls.push(name.to_string()),
             Some(Sibling::Method) => {
-                self.errors.add(&e.func, format!("`{name}` is a method"), format!("write `x.{name}()`"));
+                self.errors.add(
+                    &e.func,
+                    format!("`{name}` is a method"),
+                    format!("write `x.{name}()`"),
+                );
             }
             Some(Sibling::Marked) => {
-                let help = "move the formula into an unmarked function of the block and call that from both";
-                self.errors.add(&e.func, format!("`{name}` is marked, so it cannot be called"), help);
+                let help = "move the formula into an unmarked function of the block and call that \
+                            from both";
+                self.errors.add(
+                    &e.func,
+                    format!("`{name}` is marked, so it cannot be called"),
+                    help,
+                );
             }
             None if builtins::COMPOSITION.contains(&name) => {
                 let (message, help) = reject::composition();
@@ -131,16 +168,25 @@ impl Lower<'_> {
         self.user_call(e, path, &name)
     }
 
-    /// The name in the text of the `#[pure]` function or constant at `path`. Its hidden twin, which knows its text, is recorded.
+    /// The name in the text of the `#[pure]` function or constant at `path`. Its hidden twin, which
+    /// knows its text, is recorded.
     pub(super) fn helper(&mut self, path: &Path) -> String {
         let mut hidden = without_arguments(&self.owner_of(path));
         let Some(last) = path.segments.last().map(|last| &last.ident) else { return String::new() };
         let (name, twin) = match hidden.segments.last().filter(|_| names::is_type(&hidden)) {
-            Some(owner) => (format!("{}::{}", self.name(&owner.ident), self.name(last)), hidden_member(&owner.ident, last)),
+            Some(owner) => (
+                format!("{}::{}", self.name(&owner.ident), self.name(last)),
+                hidden_member(&owner.ident, last),
+            ),
             None => (self.name(last), hidden_name(last)),
         };
-        if self.rules.item == Item::Helper && name == self.own && path.segments.len() == name.split("::").count() {
-            let help = format!("express it with a `for` loop, `all`, `any`, `count` or a quantifier, or {NATIVE}");
+        if self.rules.item == Item::Helper
+            && name == self.own
+            && path.segments.len() == name.split("::").count()
+        {
+            let help = format!(
+                "express it with a `for` loop, `all`, `any`, `count` or a quantifier, or {NATIVE}"
+            );
             self.errors.add(path, "recursion is outside the subset", help);
         }
         hidden.segments.push(twin.into());
@@ -159,15 +205,18 @@ impl Lower<'_> {
     /// Whether a type of this name can have a `#[pure] impl`.
     pub(super) fn is_users(&self, name: &str) -> bool {
         const BUILT_IN: [&str; 14] = [
-            "Option", "Vec", "Set", "Map", "BTreeSet", "BTreeMap", "HashSet", "HashMap", "VecDeque", "Box", "String", "Pid", "Phase", "Ord",
+            "Option", "Vec", "Set", "Map", "BTreeSet", "BTreeMap", "HashSet", "HashMap",
+            "VecDeque", "Box", "String", "Pid", "Phase", "Ord",
         ];
         !BUILT_IN.contains(&name) && !self.type_parameters.iter().any(|parameter| parameter == name)
     }
 
-    /// The call of one of the user's functions. Its type arguments may decide the type of any argument, and of the result.
+    /// The call of one of the user's functions. Its type arguments may decide the type of any
+    /// argument, and of the result.
     fn user_call(&mut self, e: &ExprCall, path: &ExprPath, name: &str) -> String {
         let (at, ty) = (e.func.span(), self.instantiated(&path.path));
-        let args: Vec<String> = e.args.iter().map(|arg| ascribed(&ty, at, self.passed(arg))).collect();
+        let args: Vec<String> =
+            e.args.iter().map(|arg| ascribed(&ty, at, self.passed(arg))).collect();
         ascribed(&ty, at, list("call", at, [name.to_string()].into_iter().chain(args)))
     }
 }

@@ -1,7 +1,7 @@
 //! `if` and `match`.
 //!
-//! A `match` whose patterns the IR lacks becomes a chain of conditions: `match x { 1..=3 => a, _ => b }` is
-//! `if 1 <= x && x <= 3 { a } else { b }`.
+//! A `match` whose patterns the IR lacks becomes a chain of conditions:
+//! `match x { 1..=3 => a, _ => b }` is `if 1 <= x && x <= 3 { a } else { b }`.
 
 use super::Lower;
 use super::scope::Shape;
@@ -24,7 +24,8 @@ struct Case {
 impl Lower<'_> {
     /// `if c { a } else { b }`
     pub(super) fn conditional(&mut self, e: &ExprIf) -> String {
-        let [condition, then] = self.scoped(|lower| [lower.condition(&e.cond), lower.block(&e.then_branch)]);
+        let [condition, then] =
+            self.scoped(|lower| [lower.condition(&e.cond), lower.block(&e.then_branch)]);
         let otherwise = match &e.else_branch {
             Some((_, branch)) => self.value(branch),
             None => unit(e.if_token.span),
@@ -50,24 +51,43 @@ impl Lower<'_> {
         }
     }
 
-    fn scrutinee(&mut self, e: &Expr, patterns: &[&Pat], at: Span, steps: &mut Vec<Step>) -> (String, Shape) {
+    fn scrutinee(
+        &mut self,
+        e: &Expr,
+        patterns: &[&Pat],
+        at: Span,
+        steps: &mut Vec<Step>,
+    ) -> (String, Shape) {
         let (value, shape) = self.subject(e, patterns, steps);
         (self.matched(patterns.iter().copied(), at, value), shape)
     }
 
     pub(super) fn matching(&mut self, e: &ExprMatch) -> String {
         let (at, mut steps) = (e.match_token.span, vec![]);
-        let (value, shape) = self.scrutinee(&e.expr, &e.arms.iter().map(unguarded).collect::<Vec<_>>(), at, &mut steps);
-        let cases: Vec<Case> = e.arms.iter().map(|arm| self.scoped(|lower| lower.case(arm, &shape))).collect();
+        let (value, shape) = self.scrutinee(
+            &e.expr,
+            &e.arms.iter().map(unguarded).collect::<Vec<_>>(),
+            at,
+            &mut steps,
+        );
+        let cases: Vec<Case> =
+            e.arms.iter().map(|arm| self.scoped(|lower| lower.case(arm, &shape))).collect();
         if cases.iter().all(|case| case.is_plain) {
-            let arms = cases.into_iter().map(|case| plain("arm", [case.pattern].into_iter().chain(case.guard).chain([case.body])));
+            let arms = cases.into_iter().map(|case| {
+                plain("arm", [case.pattern].into_iter().chain(case.guard).chain([case.body]))
+            });
             return preceded(at, &steps, list("match", at, [value].into_iter().chain(arms)));
         }
         let value = self.held("value", value, &mut steps);
         let chain = cases.into_iter().rev().fold(call(at, "$panic", &[]), |otherwise, case| {
             let matches = (case.pattern != "_").then(|| Step::Bind(case.pattern, value.clone()));
-            let tests: Vec<Step> = matches.into_iter().chain(case.steps).chain(case.guard.map(Step::Test)).collect();
-            if tests.is_empty() { case.body } else { choice(at, &conjunction(at, &tests), &case.body, &otherwise) }
+            let tests: Vec<Step> =
+                matches.into_iter().chain(case.steps).chain(case.guard.map(Step::Test)).collect();
+            if tests.is_empty() {
+                case.body
+            } else {
+                choice(at, &conjunction(at, &tests), &case.body, &otherwise)
+            }
         });
         preceded(at, &steps, chain)
     }
@@ -78,7 +98,11 @@ impl Lower<'_> {
         let (mut guard, mut is_plain) = (None, steps.is_empty());
         if let Pat::Guard(guarded) = &arm.pat {
             let may_repeat = self.check_guard(&guarded.pat, &guarded.guard);
-            let text = if may_repeat { self.frozen(|lower| lower.condition(&guarded.guard)) } else { self.condition(&guarded.guard) };
+            let text = if may_repeat {
+                self.frozen(|lower| lower.condition(&guarded.guard))
+            } else {
+                self.condition(&guarded.guard)
+            };
             is_plain &= !has_exit(&text) && !has_let(&guarded.guard);
             guard = Some(text);
         }
@@ -92,7 +116,9 @@ fn unguarded(arm: &Arm) -> &Pat {
 
 fn has_let(condition: &Expr) -> bool {
     match condition {
-        Expr::Binary(ExprBinary { left, op: BinOp::And(_), right, .. }) => has_let(left) || has_let(right),
+        Expr::Binary(ExprBinary { left, op: BinOp::And(_), right, .. }) => {
+            has_let(left) || has_let(right)
+        }
         other => matches!(other, Expr::Let(_)),
     }
 }

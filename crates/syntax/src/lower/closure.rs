@@ -1,7 +1,8 @@
 //! Closures: as arguments of operations, in variables, and functions in their place.
 //!
-//! A closure in a variable is inlined: after `let quorum = |k| k > n / 2;` the call `quorum(3)` is `{ let k = 3; k > n / 2 }`.
-//! A function in place of a closure is called by one: `map(Some)` is `map(|x| Some(x))`.
+//! A closure in a variable is inlined: after `let quorum = |k| k > n / 2;` the call `quorum(3)` is
+//! `{ let k = 3; k > n / 2 }`. A function in place of a closure is called by one: `map(Some)` is
+//! `map(|x| Some(x))`.
 
 use super::expr::strip;
 use super::flow::{StoredClosure, StoredParameter};
@@ -16,23 +17,32 @@ use crate::sexp::{list, names, plain, quoted, tidy};
 use quote::{ToTokens, format_ident};
 use std::borrow::Cow;
 use syn::spanned::Spanned;
-use syn::{Expr, ExprCall, ExprClosure, ExprPath, Ident, Pat, PatIdent, ReturnType, Type, parse_quote_spanned};
+use syn::{
+    Expr, ExprCall, ExprClosure, ExprPath, Ident, Pat, PatIdent, ReturnType, Type,
+    parse_quote_spanned,
+};
 
-/// How many bytes the calls of closures in variables may add to a function. Closures that call each other multiply.
+/// How many bytes the calls of closures in variables may add to a function. Closures that call each
+/// other multiply.
 const MAX_INLINED_BYTES: usize = 200_000;
 
-/// The type of an inlined parameter or result that the closure does not write. It is no name, so that nothing resolves it.
+/// The type of an inlined parameter or result that the closure does not write. It is no name, so
+/// that nothing resolves it.
 const UNTYPED: &str = "a parameter or result of the closure";
 
 /// The types and traits of the standard library whose methods a path can name.
-const STANDARD_OWNERS: [&str; 10] = ["Option", "Vec", "Set", "Map", "BTreeSet", "BTreeMap", "Pid", "Phase", "Clone", "Ord"];
+const STANDARD_OWNERS: [&str; 10] =
+    ["Option", "Vec", "Set", "Map", "BTreeSet", "BTreeMap", "Pid", "Phase", "Clone", "Ord"];
 
 impl Lower<'_> {
     /// Whether `e` is a closure, or a variable that holds one.
     pub(super) fn is_closure(&self, e: &Expr) -> bool {
         match strip(e) {
             Expr::Reference(reference) => self.is_closure(&reference.expr),
-            e => matches!(e, Expr::Closure(_)) || matches!(self.root(e), Some((_, Variable::Closure, _))),
+            e => {
+                matches!(e, Expr::Closure(_))
+                    || matches!(self.root(e), Some((_, Variable::Closure, _)))
+            }
         }
     }
 
@@ -41,7 +51,9 @@ impl Lower<'_> {
         let arity = match strip(e) {
             Expr::Reference(reference) => return self.has_other_arity(&reference.expr, kind),
             Expr::Closure(closure) => Some(closure.inputs.len()),
-            e => self.root(e).and_then(|(variable, ..)| Some(self.flow.closures.get(&variable)?.parameters.len())),
+            e => self.root(e).and_then(|(variable, ..)| {
+                Some(self.flow.closures.get(&variable)?.parameters.len())
+            }),
         };
         arity.is_some_and(|arity| kind.to_string() != arity.to_string())
     }
@@ -51,13 +63,15 @@ impl Lower<'_> {
         match strip(e) {
             Expr::Closure(closure) => Some(Cow::Borrowed(closure)),
             Expr::Reference(reference) => self.as_closure(&reference.expr, arity),
-            e @ Expr::Path(path) if self.root(e).is_none() || self.is_closure(e) => Some(Cow::Owned(calling(path, arity))),
+            e @ Expr::Path(path) if self.root(e).is_none() || self.is_closure(e) => {
+                Some(Cow::Owned(calling(path, arity)))
+            }
             _ => None,
         }
     }
 
-    /// `|x, (a, _)| body` as an argument of an operation. It cannot change the variables around it, nor its second
-    /// parameter if the operation `lends_second` mutably, as `retain` of a map does.
+    /// `|x, (a, _)| body` as an argument of an operation. It cannot change the variables around it,
+    /// nor its second parameter if the operation `lends_second` mutably, as `retain` of a map does.
     pub(super) fn closure(&mut self, e: &ExprClosure, arity: usize, lends_second: bool) -> String {
         self.check_head(e, arity);
         let parts = self.frozen(|lower| {
@@ -65,15 +79,29 @@ impl Lower<'_> {
                 let mut steps = vec![];
                 let lent = Shape::Reference(Borrowed { place: None, kind: Variable::Alias });
                 let parameter = |(k, pat): (usize, &Pat)| {
-                    let text = lower.parameter(pat, if lends_second && k == 1 { &lent } else { &Shape::Value }, &mut steps);
-                    if let Pat::Type(typed) = pat { plain("typed", [text, quoted(&tidy(typed.ty.to_token_stream()))]) } else { text }
+                    let text = lower.parameter(
+                        pat,
+                        if lends_second && k == 1 { &lent } else { &Shape::Value },
+                        &mut steps,
+                    );
+                    if let Pat::Type(typed) = pat {
+                        plain("typed", [text, quoted(&tidy(typed.ty.to_token_stream()))])
+                    } else {
+                        text
+                    }
                 };
                 let parameters: Vec<String> = e.inputs.iter().enumerate().map(parameter).collect();
                 let mut body = lower.closure_body(e, &steps);
-                // The IR keeps the spelling of a parameter's type. The ascription lets the reader resolve an alias in it.
+                // The IR keeps the spelling of a parameter's type. The ascription lets the reader
+                // resolve an alias in it.
                 for (k, input) in e.inputs.iter().enumerate() {
                     if let Pat::Type(typed) = input {
-                        body = lower.ascribe_variable(&format!("{CLOSURE_PARAMETER}{k}"), &typed.ty, typed.colon_token.span, body);
+                        body = lower.ascribe_variable(
+                            &format!("{CLOSURE_PARAMETER}{k}"),
+                            &typed.ty,
+                            typed.colon_token.span,
+                            body,
+                        );
                     }
                 }
                 [names(parameters), body]
@@ -87,36 +115,63 @@ impl Lower<'_> {
             self.errors.add(word, "`async` and `await` are outside the subset", "delete it");
         }
         if e.inputs.len() != arity {
-            let help = format!("write `{}`", builtins::describe(&arity.to_string()).trim_matches(['(', ')']));
-            self.errors.add(e, format!("a closure with {arity} parameter{} is expected here", if arity == 1 { "" } else { "s" }), help);
+            let help = format!(
+                "write `{}`",
+                builtins::describe(&arity.to_string()).trim_matches(['(', ')'])
+            );
+            self.errors.add(
+                e,
+                format!(
+                    "a closure with {arity} parameter{} is expected here",
+                    if arity == 1 { "" } else { "s" }
+                ),
+                help,
+            );
         }
     }
 
     fn parameter(&mut self, pat: &Pat, shape: &Shape, steps: &mut Vec<Step>) -> String {
         if names_a_type(pat) {
             let help = "write it behind the pattern: `|x: u8|`";
-            self.errors.add(pat, "a type inside the pattern of a parameter is outside the subset", help);
+            self.errors.add(
+                pat,
+                "a type inside the pattern of a parameter is outside the subset",
+                help,
+            );
         }
         self.pattern(pat, shape, steps)
     }
 
     fn closure_body(&mut self, e: &ExprClosure, steps: &[Step]) -> String {
-        let body = preceded(e.inputs_begin.span, steps, self.returning(|lower| lower.value(&e.body)));
-        if let ReturnType::Type(arrow, ty) = &e.output { self.ascribe(ty, arrow.spans[0], body) } else { body }
+        let body =
+            preceded(e.inputs_begin.span, steps, self.returning(|lower| lower.value(&e.body)));
+        if let ReturnType::Type(arrow, ty) = &e.output {
+            self.ascribe(ty, arrow.spans[0], body)
+        } else {
+            body
+        }
     }
 
-    /// Brings into scope the copies that a `move` closure makes of variables which can change. `steps` make them, ahead of the
-    /// expressions `earlier`, which Rust evaluates first.
+    /// Brings into scope the copies that a `move` closure makes of variables which can change.
+    /// `steps` make them, ahead of the expressions `earlier`, which Rust evaluates first.
     pub(super) fn capture(&mut self, e: &ExprClosure, earlier: &[&str], steps: &mut Vec<Step>) {
         for k in (0..self.scope.len()).filter(|_| e.capture.is_some()) {
             let (variable, kind) = self.scope[k].clone();
             let name = untagged(&variable);
-            if kind != Variable::Place || self.variable(name) != Some(k) || !has_name(e.body.to_token_stream(), &[name]) {
+            if kind != Variable::Place
+                || self.variable(name) != Some(k)
+                || !has_name(e.body.to_token_stream(), &[name])
+            {
                 continue;
             }
             if earlier.iter().any(|text| may_change(text, &variable)) {
-                let help = format!("delete `move`, or bind `let copy = {name};` first and use the copy");
-                self.errors.add(e.capture, format!("`{name}` may change just before this closure copies it"), help);
+                let help =
+                    format!("delete `move`, or bind `let copy = {name};` first and use the copy");
+                self.errors.add(
+                    e.capture,
+                    format!("`{name}` may change just before this closure copies it"),
+                    help,
+                );
             }
             let copy = self.held(name, variable.clone(), steps);
             self.scope.push((copy, Variable::Place));
@@ -131,13 +186,27 @@ impl Lower<'_> {
     }
 
     /// The call of a closure in each iteration over `source`. `steps` precede the loop.
-    pub(super) fn applied_repeatedly(&mut self, e: &Expr, argument: (String, Shape), source: &str, steps: &mut Vec<Step>) -> String {
+    pub(super) fn applied_repeatedly(
+        &mut self,
+        e: &Expr,
+        argument: (String, Shape),
+        source: &str,
+        steps: &mut Vec<Step>,
+    ) -> String {
         self.application(e, Some(argument), &[source], steps)
     }
 
-    fn application(&mut self, e: &Expr, argument: Option<(String, Shape)>, earlier: &[&str], steps: &mut Vec<Step>) -> String {
+    fn application(
+        &mut self,
+        e: &Expr,
+        argument: Option<(String, Shape)>,
+        earlier: &[&str],
+        steps: &mut Vec<Step>,
+    ) -> String {
         let arity = usize::from(argument.is_some());
-        let Some(closure) = self.as_closure(e, arity) else { return self.refuse(e, "a closure is expected here", "write the closure") };
+        let Some(closure) = self.as_closure(e, arity) else {
+            return self.refuse(e, "a closure is expected here", "write the closure");
+        };
         self.check_head(&closure, arity);
         self.capture(&closure, earlier, steps);
         let mut bindings = vec![];
@@ -149,15 +218,26 @@ impl Lower<'_> {
     }
 
     /// `let name = |..| ..;`
-    pub(super) fn store_closure(&mut self, name: &PatIdent, e: &ExprClosure, steps: &mut Vec<Step>) {
+    pub(super) fn store_closure(
+        &mut self,
+        name: &PatIdent,
+        e: &ExprClosure,
+        steps: &mut Vec<Step>,
+    ) {
         self.check_head(e, e.inputs.len());
         let is_mutable = name.mutability.is_some();
         let translate = |lower: &mut Self| {
             let mut bindings = vec![];
-            let parameters: Vec<StoredParameter> = e.inputs.iter().map(|pat| lower.stored_parameter(pat, &mut bindings)).collect();
+            let parameters: Vec<StoredParameter> =
+                e.inputs.iter().map(|pat| lower.stored_parameter(pat, &mut bindings)).collect();
             let body = lower.closure_body(e, &bindings);
             let is_typed = matches!(&e.output, ReturnType::Type(_, ty) if is_complete(ty));
-            StoredClosure { parameters, body: if is_typed { body } else { ascribed(UNTYPED, e.span(), body) }, is_mutable, is_stale: false }
+            StoredClosure {
+                parameters,
+                body: if is_typed { body } else { ascribed(UNTYPED, e.span(), body) },
+                is_mutable,
+                is_stale: false,
+            }
         };
         let closure = self.scoped(|lower| {
             lower.capture(e, &[], steps);
@@ -169,12 +249,15 @@ impl Lower<'_> {
         self.scope.push((variable, Variable::Closure));
     }
 
-    /// Rust gives a parameter one type for all calls. The copies cannot share it, so an integer type that one call leaves open is unknown.
+    /// Rust gives a parameter one type for all calls. The copies cannot share it, so an integer
+    /// type that one call leaves open is unknown.
     fn stored_parameter(&mut self, pat: &Pat, steps: &mut Vec<Step>) -> StoredParameter {
         let written = if let Pat::Type(typed) = pat { Some(&*typed.ty) } else { None };
         StoredParameter {
             pattern: self.parameter(pat, &Shape::Value, steps),
-            ty: written.filter(|ty| is_complete(ty)).map_or(UNTYPED.to_string(), |ty| self.written(ty)),
+            ty: written
+                .filter(|ty| is_complete(ty))
+                .map_or(UNTYPED.to_string(), |ty| self.written(ty)),
             is_shared: matches!(written, Some(Type::Reference(reference)) if reference.mutability.is_none()),
         }
     }
@@ -183,31 +266,56 @@ impl Lower<'_> {
     pub(super) fn inline(&mut self, e: &ExprCall, k: usize) -> String {
         let variable = self.scope[k].0.clone();
         let (name, at) = (untagged(&variable), e.func.span());
-        let Some(closure) = self.flow.closures.get(&variable).cloned() else { return HOLE.to_string() };
+        let Some(closure) = self.flow.closures.get(&variable).cloned() else {
+            return HOLE.to_string();
+        };
         if closure.parameters.len() != e.args.len() {
-            return self.refuse(e, format!("`{name}` does not take these arguments"), "give it one for each parameter");
+            return self.refuse(
+                e,
+                format!("`{name}` does not take these arguments"),
+                "give it one for each parameter",
+            );
         }
         if closure.is_mutable && k < self.floor {
-            let message = format!("`{name}` may change variables, so another closure cannot call it");
-            return self.refuse(&e.func, message, "call it in a `for` loop; if it changes nothing, declare it without `mut`");
+            let message =
+                format!("`{name}` may change variables, so another closure cannot call it");
+            return self.refuse(
+                &e.func,
+                message,
+                "call it in a `for` loop; if it changes nothing, declare it without `mut`",
+            );
         }
         if closure.is_stale {
-            let message = format!("a variable of `{name}` is assigned to between the closure and this call");
-            return self.refuse(&e.func, message, "declare the closure after the assignment, or pass the variable as an argument");
+            let message =
+                format!("a variable of `{name}` is assigned to between the closure and this call");
+            return self.refuse(
+                &e.func,
+                message,
+                "declare the closure after the assignment, or pass the variable as an argument",
+            );
         }
         let was_within_limit = self.flow.inlined <= MAX_INLINED_BYTES;
         self.flow.inlined += closure.body.len();
         if self.flow.inlined > MAX_INLINED_BYTES {
             if was_within_limit {
-                self.errors.add(&e.func, "the closures of this function are called too often", "make them `#[pure]` functions");
+                self.errors.add(
+                    &e.func,
+                    "the closures of this function are called too often",
+                    "make them `#[pure]` functions",
+                );
             }
             return HOLE.to_string();
         }
         let (mut steps, mut bindings) = (vec![], vec![]);
         for (parameter, argument) in closure.parameters.into_iter().zip(&e.args) {
-            let value = ascribed(&parameter.ty, at, if parameter.is_shared { self.read(argument) } else { self.value(argument) });
+            let value = ascribed(
+                &parameter.ty,
+                at,
+                if parameter.is_shared { self.read(argument) } else { self.value(argument) },
+            );
             // An argument may call the same closure, which binds the same variables.
-            let value = if e.args.len() == 1 { value } else { self.held("argument", value, &mut steps) };
+            let value =
+                if e.args.len() == 1 { value } else { self.held("argument", value, &mut steps) };
             bindings.push(Step::Bind(parameter.pattern, value));
         }
         steps.extend(bindings);
@@ -224,14 +332,16 @@ fn is_complete(ty: &Type) -> bool {
 fn calling(path: &ExprPath, arity: usize) -> ExprClosure {
     let (at, words) = (path.span(), segments(&path.path));
     let name = |letter: &&str| format_ident!("{letter}", span = at);
-    let parameters: Vec<Ident> = ["x", "y", "z"].iter().filter(|letter| words != [**letter]).take(arity).map(name).collect();
+    let parameters: Vec<Ident> =
+        ["x", "y", "z"].iter().filter(|letter| words != [**letter]).take(arity).map(name).collect();
     if let ([.., owner, function], [receiver, others @ ..], Some(last)) =
         (words.as_slice(), parameters.as_slice(), path.path.segments.last())
         && path.qself.is_none()
         && STANDARD_OWNERS.contains(&owner.as_str())
         && path.path.segments.iter().all(|segment| segment.arguments.is_none())
         && builtins::function(&format!("{owner}::{function}")).is_none()
-        && (builtins::method(function).is_some() && function != "from" || builtins::ERASED.contains(&function.as_str()))
+        && (builtins::method(function).is_some() && function != "from"
+            || builtins::ERASED.contains(&function.as_str()))
     {
         let method = &last.ident;
         return parse_quote_spanned!(at=> |#(#parameters),*| #receiver.#method(#(#others),*));

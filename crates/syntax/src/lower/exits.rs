@@ -1,14 +1,16 @@
 //! Restructures `return`, `?`, `break` and `continue` into `if` and `match`.
 //!
-//! What follows a statement with an exit moves into the only branch that goes on: `if c { return; } rest` becomes
-//! `if c { } else { rest }`. If several branches go on, or if the exit leaves a loop, a flag records the exit:
+//! What follows a statement with an exit moves into the only branch that goes on:
+//! `if c { return; } rest` becomes `if c { } else { rest }`. If several branches go on, or if the
+//! exit leaves a loop, a flag records the exit:
 //!
 //! ```text
 //! for x in v { if x > 1 { return false; } } true
 //! let done = false; for x in v { if x > 1 { done = true } } until done; if done { false } else { true }
 //! ```
 //!
-//! Only code of at most [`MAX_COPIED_NODES`] is copied, so the result is linear in the size of the source.
+//! Only code of at most [`MAX_COPIED_NODES`] is copied, so the result is linear in the size of the
+//! source.
 
 use super::hygiene::tagged;
 use super::text::{UNCHANGEABLE, some_pattern};
@@ -17,9 +19,11 @@ use crate::sexp::quoted;
 use std::collections::VecDeque;
 use std::mem::take;
 
-/// How many nodes code may have that is copied into several branches instead of being guarded by a flag.
+/// How many nodes code may have that is copied into several branches instead of being guarded by a
+/// flag.
 const MAX_COPIED_NODES: usize = 4;
-/// How many statements with exits may be nested or follow each other. Each adds a level to the text.
+/// How many statements with exits may be nested or follow each other. Each adds a level to the
+/// text.
 const MAX_NESTING: usize = 200;
 
 /// The state of the pass.
@@ -32,7 +36,8 @@ pub struct Exits {
     pub is_too_deep: bool,
 }
 
-/// The variables that record the exits to one scope: those with one constant value, or those with a computed one.
+/// The variables that record the exits to one scope: those with one constant value, or those with a
+/// computed one.
 struct Flag {
     label: String,
     at: String,
@@ -68,22 +73,34 @@ impl Exits {
     /// `$for`, and after it the exits that leave its body.
     fn repeat(&mut self, Tree { at, word: label, mut parts, .. }: Tree) -> Tree {
         let mut body = parts[1].parts.remove(0);
-        let flags = self.record(&mut body, &|target| target != label, &exit(&at, &label, unit(&at)));
+        let flags =
+            self.record(&mut body, &|target| target != label, &exit(&at, &label, unit(&at)));
         parts[1].parts.push(self.close(&label, body));
-        parts.extend(flags.iter().map(Flag::is_set).reduce(|a, b| Tree::new("op", &at, "||", vec![a, b])));
+        parts.extend(
+            flags.iter().map(Flag::is_set).reduce(|a, b| Tree::new("op", &at, "||", vec![a, b])),
+        );
         let statements = self.with_flags(&flags, Tree::new("call", &at, "$for", parts));
         block(&at, statements)
     }
 
-    /// Replaces the exits to the labels that `is_recorded` by an assignment to a flag, followed by `instead`.
-    fn record(&mut self, tree: &mut Tree, is_recorded: &dyn Fn(&str) -> bool, instead: &Tree) -> Vec<Flag> {
+    /// Replaces the exits to the labels that `is_recorded` by an assignment to a flag, followed by
+    /// `instead`.
+    fn record(
+        &mut self,
+        tree: &mut Tree,
+        is_recorded: &dyn Fn(&str) -> bool,
+        instead: &Tree,
+    ) -> Vec<Flag> {
         let mut flags: Vec<Flag> = vec![];
         tree.rewrite(&mut |node| {
             if node.head != "exit" || !is_recorded(&node.word) {
                 return;
             }
             let value = node.parts.remove(0);
-            let k = flags.iter().position(|flag| flag.label == node.word && flag.constant() == constant(&value)).unwrap_or(flags.len());
+            let k = flags
+                .iter()
+                .position(|flag| flag.label == node.word && flag.constant() == constant(&value))
+                .unwrap_or(flags.len());
             if k == flags.len() {
                 flags.push(self.flag(node, &value));
             }
@@ -97,15 +114,19 @@ impl Exits {
     fn flag(&mut self, exit: &Tree, value: &Tree) -> Flag {
         let (name, value) = match constant(value) {
             Some(_) => ("done", Recorded::Constant(value.clone())),
-            None if self.outbox.as_ref() == Some(&exit.word) => ("done", Recorded::Outbox(self.fresh("result"))),
+            None if self.outbox.as_ref() == Some(&exit.word) => {
+                ("done", Recorded::Outbox(self.fresh("result")))
+            }
             None => ("result", Recorded::Optional),
         };
         Flag { label: exit.word.clone(), at: exit.at.clone(), name: self.fresh(name), value }
     }
 
-    /// The declarations of the flags, the statement that sets them, and the exits that they stand for.
+    /// The declarations of the flags, the statement that sets them, and the exits that they stand
+    /// for.
     fn with_flags(&mut self, flags: &[Flag], statement: Tree) -> Vec<Tree> {
-        let resumed: Vec<Tree> = flags.iter().map(|flag| flag.resume(&self.fresh("value"))).collect();
+        let resumed: Vec<Tree> =
+            flags.iter().map(|flag| flag.resume(&self.fresh("value"))).collect();
         flags.iter().flat_map(Flag::declarations).chain([statement]).chain(resumed).collect()
     }
 
@@ -157,28 +178,49 @@ impl Exits {
     }
 
     /// Moves the statements that follow a choice into its branches.
-    fn distribute(&mut self, label: &str, mut choice: Tree, pattern: Option<&str>, rest: &VecDeque<Tree>) -> Tree {
+    fn distribute(
+        &mut self,
+        label: &str,
+        mut choice: Tree,
+        pattern: Option<&str>,
+        rest: &VecDeque<Tree>,
+    ) -> Tree {
         let at = choice.at.clone();
         for part in &mut choice.parts[1..] {
-            let branch = if part.head == "arm" { part.parts.last_mut().expect("an arm has a body") } else { part };
+            let branch = if part.head == "arm" {
+                part.parts.last_mut().expect("an arm has a body")
+            } else {
+                part
+            };
             let mut statements = if branch.diverges() { VecDeque::new() } else { rest.clone() };
             let pattern = pattern.filter(|_| !statements.is_empty());
             statements.push_front(bound(pattern, take(branch)));
             *branch = self.statements(label, &at, statements);
         }
-        let does_nothing = choice.head == "if" && choice.parts[0].is_atom() && choice.parts[1..].iter().all(|part| part.head == "unit");
+        let does_nothing = choice.head == "if"
+            && choice.parts[0].is_atom()
+            && choice.parts[1..].iter().all(|part| part.head == "unit");
         if does_nothing { unit(&at) } else { choice }
     }
 
-    /// Statements for a choice with several branches that go on: it runs to its end, and one test decides whether to leave.
-    fn join(&mut self, label: &str, mut choice: Tree, pattern: Option<&str>, rest: &mut VecDeque<Tree>) -> Vec<Tree> {
+    /// Statements for a choice with several branches that go on: it runs to its end, and one test
+    /// decides whether to leave.
+    fn join(
+        &mut self,
+        label: &str,
+        mut choice: Tree,
+        pattern: Option<&str>,
+        rest: &mut VecDeque<Tree>,
+    ) -> Vec<Tree> {
         let (at, inner) = (choice.at.clone(), self.fresh("scope"));
         let Some(pattern) = pattern else {
-            let flags = self.record(&mut choice, &|target| target == label, &exit(&at, &inner, unit(&at)));
+            let flags =
+                self.record(&mut choice, &|target| target == label, &exit(&at, &inner, unit(&at)));
             let closed = self.close(&inner, block(&at, vec![choice, unit(&at)]));
             return self.with_flags(&flags, closed);
         };
-        let (value, outcome, skip) = (self.fresh("value"), self.fresh("outcome"), exit(&at, &inner, none(&at)));
+        let (value, outcome, skip) =
+            (self.fresh("value"), self.fresh("outcome"), exit(&at, &inner, none(&at)));
         let only = only_exit(&choice, label);
         if only.is_some() {
             choice.rewrite(&mut |node| {
@@ -188,29 +230,44 @@ impl Exits {
             });
         }
         let flags = self.record(&mut choice, &|target| target == label, &skip);
-        let closed = self.close(&inner, block(&at, vec![bound(Some(&value), choice), Tree::some(&at, Tree::atom(&value))]));
+        let closed = self.close(
+            &inner,
+            block(&at, vec![bound(Some(&value), choice), Tree::some(&at, Tree::atom(&value))]),
+        );
         let mut statements = self.with_flags(&flags, bound(Some(&outcome), closed));
         statements.push(match only {
             Some(leave) => {
-                let test = Tree::new("letc", &at, &some_pattern(pattern), vec![Tree::atom(&outcome)]);
+                let test =
+                    Tree::new("letc", &at, &some_pattern(pattern), vec![Tree::atom(&outcome)]);
                 branch("", test, block(&at, take(rest).into()), leave)
             }
-            None => bound(Some(pattern), Tree::new("method", &at, "unwrap", vec![Tree::atom(&outcome)])),
+            None => {
+                bound(Some(pattern), Tree::new("method", &at, "unwrap", vec![Tree::atom(&outcome)]))
+            }
         });
         statements
     }
 
-    /// Takes one step towards an exit, or a choice whose exits are in its branches. False if `value` is one already.
+    /// Takes one step towards an exit, or a choice whose exits are in its branches. False if
+    /// `value` is one already.
     fn expose(&mut self, label: &str, value: &mut Tree, before: &mut Vec<Tree>) -> bool {
         let at = value.at.clone();
         match value.head.as_str() {
-            "if" if leaves(&value.parts[0], label) => *value = self.split_condition(label, take(value), before),
-            "exit" | "match" if leaves(&value.parts[0], label) => self.hoist(label, &mut value.parts[0], before),
+            "if" if leaves(&value.parts[0], label) => {
+                *value = self.split_condition(label, take(value), before)
+            }
+            "exit" | "match" if leaves(&value.parts[0], label) => {
+                self.hoist(label, &mut value.parts[0], before)
+            }
             "if" => return merge_conditions(value),
             "exit" | "match" => return false,
             _ if is_lazy(value, label) => {
                 let (right, left) = (value.parts.remove(1), value.parts.remove(0));
-                let [then, otherwise] = if value.word == "&&" { [right, Tree::atom("false")] } else { [Tree::atom("true"), right] };
+                let [then, otherwise] = if value.word == "&&" {
+                    [right, Tree::atom("false")]
+                } else {
+                    [Tree::atom("true"), right]
+                };
                 *value = branch(&at, left, then, otherwise);
             }
             _ => self.hoist_operands(label, value, before),
@@ -218,8 +275,14 @@ impl Exits {
         true
     }
 
-    /// `if a && b { .. }` with an exit in `b` is `if a { if b { .. } }`, and an exit in `a` precedes the `if`.
-    fn split_condition(&mut self, label: &str, Tree { at, mut parts, .. }: Tree, before: &mut Vec<Tree>) -> Tree {
+    /// `if a && b { .. }` with an exit in `b` is `if a { if b { .. } }`, and an exit in `a`
+    /// precedes the `if`.
+    fn split_condition(
+        &mut self,
+        label: &str,
+        Tree { at, mut parts, .. }: Tree,
+        before: &mut Vec<Tree>,
+    ) -> Tree {
         let (otherwise, then) = (parts.remove(2), parts.remove(1));
         let mut first = conjuncts(parts.remove(0));
         let k = first.iter().position(|conjunct| leaves(conjunct, label)).unwrap_or(0);
@@ -233,13 +296,16 @@ impl Exits {
             return branch(&at, first, branch(&at, second, then, otherwise.clone()), otherwise);
         }
         let inner = self.fresh("scope");
-        let attempt = branch(&at, first, branch(&at, second, exit(&at, &inner, then), unit(&at)), unit(&at));
+        let attempt =
+            branch(&at, first, branch(&at, second, exit(&at, &inner, then), unit(&at)), unit(&at));
         self.close(&inner, block(&at, vec![attempt, otherwise]))
     }
 
     /// Moves the exits of an operand into statements before its expression.
     fn hoist(&mut self, label: &str, operand: &mut Tree, before: &mut Vec<Tree>) {
-        if matches!(operand.head.as_str(), "if" | "match" | "block" | "exit") || is_lazy(operand, label) {
+        if matches!(operand.head.as_str(), "if" | "match" | "block" | "exit")
+            || is_lazy(operand, label)
+        {
             self.name(operand, before);
         } else {
             self.hoist_operands(label, operand, before);
@@ -257,7 +323,8 @@ impl Exits {
         self.hoist(label, &mut tree.parts[last], before);
     }
 
-    /// Evaluates an operand ahead of the `later` ones. A place that the call may change stays, with its indices evaluated.
+    /// Evaluates an operand ahead of the `later` ones. A place that the call may change stays, with
+    /// its indices evaluated.
     fn evaluate_early(&mut self, operand: &mut Tree, later: &[Tree], before: &mut Vec<Tree>) {
         let is_stable = operand.is_atom() && !later.iter().any(|other| other.may_change(operand));
         if is_stable || operand.head == "lam" || operand.is("ascribe", &quoted(UNCHANGEABLE)) {
@@ -299,7 +366,10 @@ impl Flag {
             Recorded::Constant(_) => vec![declare(&self.name, Tree::atom("false"))],
             Recorded::Optional => vec![declare(&self.name, none(&self.at))],
             Recorded::Outbox(name) => {
-                vec![declare(&self.name, Tree::atom("false")), declare(name, Tree::new("call", &self.at, "silent", vec![]))]
+                vec![
+                    declare(&self.name, Tree::atom("false")),
+                    declare(name, Tree::new("call", &self.at, "silent", vec![])),
+                ]
             }
         }
     }
@@ -315,15 +385,23 @@ impl Flag {
 
     fn is_set(&self) -> Tree {
         let flag = Tree::atom(&self.name);
-        if matches!(self.value, Recorded::Optional) { Tree::new("method", &self.at, "is_some", vec![flag]) } else { flag }
+        if matches!(self.value, Recorded::Optional) {
+            Tree::new("method", &self.at, "is_some", vec![flag])
+        } else {
+            flag
+        }
     }
 
-    /// Takes the exit if the flag is set. The `if` has no position, because the source has no such branch.
+    /// Takes the exit if the flag is set. The `if` has no position, because the source has no such
+    /// branch.
     fn resume(&self, variable: &str) -> Tree {
         let flag = Tree::atom(&self.name);
         let (test, value) = match &self.value {
             Recorded::Constant(value) => (flag, value.clone()),
-            Recorded::Optional => (Tree::new("letc", &self.at, &some_pattern(variable), vec![flag]), Tree::atom(variable)),
+            Recorded::Optional => (
+                Tree::new("letc", &self.at, &some_pattern(variable), vec![flag]),
+                Tree::atom(variable),
+            ),
             Recorded::Outbox(name) => (flag, Tree::atom(name)),
         };
         branch("", test, exit(&self.at, &self.label, value), unit(&self.at))
@@ -342,8 +420,10 @@ fn is_lazy(tree: &Tree, label: &str) -> bool {
 
 /// The value without its positions, if it is a literal, a variant without fields or `silent()`.
 fn constant(value: &Tree) -> Option<String> {
-    let is_literal = value.is_atom() && (value.word.parse::<u64>().is_ok() || value.word.parse::<bool>().is_ok());
-    let is_empty = value.parts.is_empty() && (matches!(value.head.as_str(), "unit" | "variant") || value.is("call", "silent"));
+    let is_literal = value.is_atom()
+        && (value.word.parse::<u64>().is_ok() || value.word.parse::<bool>().is_ok());
+    let is_empty = value.parts.is_empty()
+        && (matches!(value.head.as_str(), "unit" | "variant") || value.is("call", "silent"));
     (is_literal || is_empty).then(|| format!("{} {}", value.head, value.word))
 }
 
@@ -352,18 +432,24 @@ fn only_exit(tree: &Tree, label: &str) -> Option<Tree> {
     let mut exits = vec![];
     tree.walk(&mut |node| exits.extend(node.is("exit", label).then_some(node)));
     let value = constant(&exits.first()?.parts[0])?;
-    exits.iter().all(|exit| constant(&exit.parts[0]).as_ref() == Some(&value)).then(|| exits[0].clone())
+    exits
+        .iter()
+        .all(|exit| constant(&exit.parts[0]).as_ref() == Some(&value))
+        .then(|| exits[0].clone())
 }
 
 fn can_distribute(choice: &Tree, pattern: Option<&str>, rest: &VecDeque<Tree>) -> bool {
-    let is_small = pattern.is_none_or(|pattern| !pattern.starts_with('(')) && rest.iter().map(size).sum::<usize>() <= MAX_COPIED_NODES;
+    let is_small = pattern.is_none_or(|pattern| !pattern.starts_with('('))
+        && rest.iter().map(size).sum::<usize>() <= MAX_COPIED_NODES;
     is_small || choice.parts[1..].iter().filter(|branch| !branch.diverges()).count() <= 1
 }
 
 /// Turns `if a { if b { .. } }` into `if a && b { .. }`, of which fewer branches go on.
 fn merge_conditions(outer: &mut Tree) -> bool {
     let is_without_else = |tree: &Tree| tree.head == "if" && tree.parts[2].head == "unit";
-    let merges = is_without_else(outer) && is_without_else(&outer.parts[1]) && !outer.parts[1].parts[0].any(&|node| node.head == "exit");
+    let merges = is_without_else(outer)
+        && is_without_else(&outer.parts[1])
+        && !outer.parts[1].parts[0].any(&|node| node.head == "exit");
     if merges {
         let mut inner = take(&mut outer.parts[1]);
         let mut all = conjuncts(take(&mut outer.parts[0]));
@@ -383,11 +469,18 @@ fn cut_after_divergence(statements: &mut Vec<Tree>) {
 }
 
 fn conjuncts(condition: Tree) -> Vec<Tree> {
-    if condition.is("op", "&&") { condition.parts.into_iter().flat_map(conjuncts).collect() } else { vec![condition] }
+    if condition.is("op", "&&") {
+        condition.parts.into_iter().flat_map(conjuncts).collect()
+    } else {
+        vec![condition]
+    }
 }
 
 fn conjunction(at: &str, conjuncts: Vec<Tree>) -> Tree {
-    conjuncts.into_iter().reduce(|a, b| Tree::new("op", at, "&&", vec![a, b])).unwrap_or_else(|| Tree::atom("true"))
+    conjuncts
+        .into_iter()
+        .reduce(|a, b| Tree::new("op", at, "&&", vec![a, b]))
+        .unwrap_or_else(|| Tree::atom("true"))
 }
 
 fn size(tree: &Tree) -> usize {
@@ -396,7 +489,11 @@ fn size(tree: &Tree) -> usize {
 
 /// The pattern of a `let`, and the value of a statement.
 fn unbound(mut statement: Tree) -> (Option<String>, Tree) {
-    if statement.head == "let" { (Some(statement.word), statement.parts.remove(0)) } else { (None, statement) }
+    if statement.head == "let" {
+        (Some(statement.word), statement.parts.remove(0))
+    } else {
+        (None, statement)
+    }
 }
 
 fn bound(pattern: Option<&str>, value: Tree) -> Tree {
@@ -414,10 +511,16 @@ fn block(at: &str, mut statements: Vec<Tree>) -> Tree {
     }
     if last.head == "block" {
         statements.extend(last.parts);
-    } else if last.head != "unit" || statements.last().is_none_or(|statement| statement.head != "set") {
+    } else if last.head != "unit"
+        || statements.last().is_none_or(|statement| statement.head != "set")
+    {
         statements.push(last);
     }
-    if statements.len() == 1 { statements.remove(0) } else { Tree::new("block", at, "", statements) }
+    if statements.len() == 1 {
+        statements.remove(0)
+    } else {
+        Tree::new("block", at, "", statements)
+    }
 }
 
 fn branch(at: &str, condition: Tree, then: Tree, otherwise: Tree) -> Tree {

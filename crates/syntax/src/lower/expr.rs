@@ -1,4 +1,5 @@
-//! Expressions. [`Lower::expr`] knows every kind; [`reject`](super::reject) has the words for those outside the subset.
+//! Expressions. [`Lower::expr`] knows every kind; [`reject`](super::reject) has the words for those
+//! outside the subset.
 
 use super::hygiene::untagged;
 use super::text::{ARRAY, method, op, unit};
@@ -8,11 +9,14 @@ use crate::sexp::{list, named};
 use proc_macro2::Span;
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
-use syn::{BinOp, Expr, ExprBinary, ExprCall, ExprCast, ExprField, ExprLit, ExprPath, ExprStruct, ExprUnary, Lit, LitInt, Member, UnOp};
+use syn::{
+    BinOp, Expr, ExprBinary, ExprCall, ExprCast, ExprField, ExprLit, ExprPath, ExprStruct,
+    ExprUnary, Lit, LitInt, Member, UnOp,
+};
 
 impl Lower<'_> {
-    /// An expression in a position where a mutable reference is as good as a shared one: before a field, behind `&` and `*`, as an
-    /// operand.
+    /// An expression in a position where a mutable reference is as good as a shared one: before a
+    /// field, behind `&` and `*`, as an operand.
     pub(super) fn read(&mut self, e: &Expr) -> String {
         match self.root(strip(e)) {
             Some((text, variable, _)) if variable.is_mutable_reference() => text,
@@ -36,7 +40,11 @@ impl Lower<'_> {
     fn by_kind(&mut self, e: &Expr) -> String {
         match e {
             _ if self.borrows(e) || self.borrows_optionally(e) || self.is_mutable_iterator(e) => {
-                let (message, help) = if self.is_mutable_iterator(e) { reject::mutable_iterator() } else { reject::mutable_value() };
+                let (message, help) = if self.is_mutable_iterator(e) {
+                    reject::mutable_iterator()
+                } else {
+                    reject::mutable_value()
+                };
                 self.refuse(e, message, help)
             }
             Expr::Paren(e) => self.value(&e.expr),
@@ -116,9 +124,14 @@ impl Lower<'_> {
     /// `-k` is `0 - k`. The magnitude of the least number of a type is outside the type.
     fn negative(&mut self, k: &LitInt) -> String {
         let at = k.span();
-        let magnitude = self.number(&LitInt::new(&format!("{}{}", k.base10_digits().trim_start_matches('-'), k.suffix()), at));
+        let magnitude = self.number(&LitInt::new(
+            &format!("{}{}", k.base10_digits().trim_start_matches('-'), k.suffix()),
+            at,
+        ));
         let text = match magnitude.parse::<u64>() {
-            Ok(least) if least == 1 << 31 || least == 1 << 63 => op(at, "-", &op(at, "-", "0", &(least - 1).to_string()), "1"),
+            Ok(least) if least == 1 << 31 || least == 1 << 63 => {
+                op(at, "-", &op(at, "-", "0", &(least - 1).to_string()), "1")
+            }
             _ => op(at, "-", "0", &magnitude),
         };
         if k.suffix().is_empty() { text } else { ascribed(k.suffix(), at, text) }
@@ -129,19 +142,29 @@ impl Lower<'_> {
         fn is_literal(e: &Expr) -> bool {
             match strip(e) {
                 Expr::Unary(e) => !matches!(e.op, UnOp::Deref(_)) && is_literal(&e.expr),
-                Expr::Block(e) => matches!(e.block.stmts.last(), Some(syn::Stmt::Expr(last, None)) if is_literal(last)),
-                other => matches!(other, Expr::Lit(ExprLit { lit: Lit::Int(k), .. }) if k.suffix().is_empty()),
+                Expr::Block(e) => {
+                    matches!(e.block.stmts.last(), Some(syn::Stmt::Expr(last, None)) if is_literal(last))
+                }
+                other => {
+                    matches!(other, Expr::Lit(ExprLit { lit: Lit::Int(k), .. }) if k.suffix().is_empty())
+                }
             }
         }
         let (at, value) = (e.as_token.span, self.value(&e.expr));
-        self.ascribe(&e.ty, at, if is_literal(&e.expr) { value } else { method(at, "$cast", &[&value]) })
+        self.ascribe(
+            &e.ty,
+            at,
+            if is_literal(&e.expr) { value } else { method(at, "$cast", &[&value]) },
+        )
     }
 
     fn literal(&mut self, e: &ExprLit) -> String {
         match &e.lit {
             Lit::Bool(b) => b.value.to_string(),
             Lit::Int(k) if k.base10_digits().starts_with('-') => self.negative(k),
-            Lit::Int(k) if INTEGERS.contains(&k.suffix()) => ascribed(k.suffix(), k.span(), self.number(k)),
+            Lit::Int(k) if INTEGERS.contains(&k.suffix()) => {
+                ascribed(k.suffix(), k.span(), self.number(k))
+            }
             Lit::Int(k) => self.number(k),
             other => {
                 let (message, help) = reject::literal(other);
@@ -160,14 +183,20 @@ impl Lower<'_> {
         match k.base10_parse::<u64>() {
             Ok(value) => value.to_string(),
             Err(_) => {
-                self.errors.add(k, "this is not a natural number of 64 bits", "numbers are 0 ..= 18446744073709551615");
+                self.errors.add(
+                    k,
+                    "this is not a natural number of 64 bits",
+                    "numbers are 0 ..= 18446744073709551615",
+                );
                 HOLE.to_string()
             }
         }
     }
 
     fn path(&mut self, e: &ExprPath) -> String {
-        let Some(k) = e.path.get_ident().and_then(|ident| self.variable(&self.name(ident))) else { return self.item_path(e) };
+        let Some(k) = e.path.get_ident().and_then(|ident| self.variable(&self.name(ident))) else {
+            return self.item_path(e);
+        };
         let (text, variable) = self.scope[k].clone();
         let name = untagged(&text);
         if variable.is_mutable_reference() {
@@ -203,7 +232,13 @@ impl Lower<'_> {
             BinOp::BitXor(_) => "^",
             BinOp::Shl(_) => "<<",
             BinOp::Shr(_) => ">>",
-            other => return self.refuse(other, "this operator is outside the subset", crate::errors::NATIVE),
+            other => {
+                return self.refuse(
+                    other,
+                    "this operator is outside the subset",
+                    crate::errors::NATIVE,
+                );
+            }
         };
         let [left, right] = [&*e.left, &*e.right].map(|operand| self.read(operand));
         operation(e.op.span(), symbol, &left, &right)
@@ -215,7 +250,8 @@ impl Lower<'_> {
         if name == "Self" && !self.rules.item.self_is_state() {
             self.errors.add(&e.path, "`Self` is not the state here", "write the name of the state");
         }
-        let fields: Vec<(String, String)> = e.fields.iter().map(|f| (member(&f.member), self.value(&f.expr))).collect();
+        let fields: Vec<(String, String)> =
+            e.fields.iter().map(|f| (member(&f.member), self.value(&f.expr))).collect();
         let fields = named(fields);
         match &e.rest {
             Some(base) => {
@@ -228,7 +264,8 @@ impl Lower<'_> {
     }
 }
 
-/// The place of a field access. In `x.0.1` both accesses are at the first dot: `0.1` is one token, which a macro cannot split.
+/// The place of a field access. In `x.0.1` both accesses are at the first dot: `0.1` is one token,
+/// which a macro cannot split.
 pub(super) fn field_position(e: &ExprField) -> Span {
     match &*e.base {
         Expr::Field(base) if matches!(base.member, Member::Unnamed(_)) => field_position(base),

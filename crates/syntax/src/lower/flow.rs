@@ -1,7 +1,7 @@
 //! Control flow: `return`, `?`, `for`, `break`, `continue` and labelled blocks.
 //!
-//! Each becomes a scope or an exit of the [`tree`](super::tree): `return 1` is `(exit L 1)` in the body `(scope L ..)`.
-//! [`Lower::finished`] then runs the passes that leave the forms of the IR.
+//! Each becomes a scope or an exit of the [`tree`](super::tree): `return 1` is `(exit L 1)` in the
+//! body `(scope L ..)`. [`Lower::finished`] then runs the passes that leave the forms of the IR.
 
 use super::exits::Exits;
 use super::text::{ARRAY, Step, lambda, none, some_pattern, unit};
@@ -11,7 +11,9 @@ use crate::sexp::{list, plain, quoted};
 use proc_macro2::Span;
 use quote::ToTokens;
 use std::collections::{BTreeMap, BTreeSet};
-use syn::{Block, ExprBreak, ExprContinue, ExprReturn, Label, Lifetime, ReturnType, Signature, Type};
+use syn::{
+    Block, ExprBreak, ExprContinue, ExprReturn, Label, Lifetime, ReturnType, Signature, Type,
+};
 
 /// What the translation of a body remembers besides the variables in scope.
 #[derive(Default)]
@@ -38,7 +40,8 @@ pub(super) struct StoredClosure {
     pub body: String,
     /// Whether it is declared with `mut`, and so may change the variables around it.
     pub is_mutable: bool,
-    /// Whether a variable that it reads has been assigned to since. It may have moved the old value.
+    /// Whether a variable that it reads has been assigned to since. It may have moved the old
+    /// value.
     pub is_stale: bool,
 }
 
@@ -81,11 +84,19 @@ impl Lower<'_> {
         let text = f(self);
         let tree = Tree::parse(&text);
         self.is_too_deep |= tree.is_none();
-        let Some(mut tree) = tree.filter(|_| self.errors.len() == count && !self.is_too_deep) else { return HOLE.to_string() };
+        let Some(mut tree) = tree.filter(|_| self.errors.len() == count && !self.is_too_deep)
+        else {
+            return HOLE.to_string();
+        };
         hygiene::resolve_aliases(&mut tree, &self.flow.aliases);
         hygiene::resolve_deferred(&mut tree, &self.flow.deferred);
         drop_array_types(&mut tree);
-        let mut exits = Exits { id: self.flow.id, outbox: self.flow.outbox.take(), nesting: 0, is_too_deep: false };
+        let mut exits = Exits {
+            id: self.flow.id,
+            outbox: self.flow.outbox.take(),
+            nesting: 0,
+            is_too_deep: false,
+        };
         exits.eliminate(&mut tree);
         self.is_too_deep |= exits.is_too_deep;
         hygiene::without_tags(&tree)
@@ -106,13 +117,19 @@ impl Lower<'_> {
     }
 
     fn body_label(&self) -> Option<String> {
-        self.flow.targets.iter().rev().find_map(|target| if let Target::Body(label) = target { Some(label.clone()) } else { None })
+        self.flow.targets.iter().rev().find_map(|target| {
+            if let Target::Body(label) = target { Some(label.clone()) } else { None }
+        })
     }
 
     /// Leaves the function or the closure with `value`.
     pub(super) fn leave(&mut self, word: impl ToTokens, at: Span, value: &str) -> String {
         let Some(label) = self.body_label() else {
-            self.errors.add(word, "there is no function to leave here", "write `if .. { .. } else { .. }`");
+            self.errors.add(
+                word,
+                "there is no function to leave here",
+                "write `if .. { .. } else { .. }`",
+            );
             return HOLE.to_string();
         };
         list("exit", at, [&label, value])
@@ -128,7 +145,15 @@ impl Lower<'_> {
     pub(super) fn question(&mut self, mark: syn::Token![?], option: &str) -> String {
         let (at, value) = (mark.span, self.fresh("value"));
         let leave = self.leave(mark, at, &none(at));
-        list("match", at, [option, &plain("arm", [some_pattern(&value), value]), &plain("arm", ["(pv None ())", &leave])])
+        list(
+            "match",
+            at,
+            [
+                option,
+                &plain("arm", [some_pattern(&value), value]),
+                &plain("arm", ["(pv None ())", &leave]),
+            ],
+        )
     }
 
     /// A loop over `source`. `body` writes one iteration, in which `item` is bound.
@@ -141,7 +166,11 @@ impl Lower<'_> {
         body: impl FnOnce(&mut Self) -> String,
     ) -> String {
         let (whole, iteration) = (self.fresh("loop"), self.fresh("iteration"));
-        let target = Target::Loop { name: label.map(|label| label.name.clone()), whole: whole.clone(), iteration: iteration.clone() };
+        let target = Target::Loop {
+            name: label.map(|label| label.name.clone()),
+            whole: whole.clone(),
+            iteration: iteration.clone(),
+        };
         let body = self.within(target, body);
         plain("scope", [whole, list("loop", at, [&iteration, source, &lambda(at, item, &body)])])
     }
@@ -149,7 +178,8 @@ impl Lower<'_> {
     /// `'name: { .. }`
     pub(super) fn labelled(&mut self, name: &Label, block: &Block) -> String {
         let label = self.fresh("block");
-        let body = self.within(Target::Block(name.name.clone(), label.clone()), |lower| lower.block(block));
+        let body = self
+            .within(Target::Block(name.name.clone(), label.clone()), |lower| lower.block(block));
         plain("scope", [label, body])
     }
 
@@ -158,7 +188,13 @@ impl Lower<'_> {
         let label = match self.target(e.label.as_ref()) {
             Some(Target::Loop { whole, .. }) if e.expr.is_none() => whole.clone(),
             Some(Target::Block(_, label)) => label.clone(),
-            _ => return self.refuse(e, "this `break` has nothing to leave", "write `break;` in a `for` loop, outside closures"),
+            _ => {
+                return self.refuse(
+                    e,
+                    "this `break` has nothing to leave",
+                    "write `break;` in a `for` loop, outside closures",
+                );
+            }
         };
         let value = e.expr.as_ref().map_or_else(|| unit(at), |value| self.value(value));
         list("exit", at, [label, value])
@@ -168,21 +204,32 @@ impl Lower<'_> {
         let at = e.continue_token.span;
         match self.target(e.label.as_ref()) {
             Some(Target::Loop { iteration, .. }) => list("exit", at, [iteration, &unit(at)]),
-            _ => self.refuse(e, "this `continue` has no loop", "write it in a `for` loop, outside closures"),
+            _ => self.refuse(
+                e,
+                "this `continue` has no loop",
+                "write it in a `for` loop, outside closures",
+            ),
         }
     }
 
     /// The loop or block with this name; without a name the innermost loop.
     fn target(&self, wanted: Option<&Lifetime>) -> Option<&Target> {
-        self.flow.targets.iter().rev().take_while(|target| !matches!(target, Target::Body(_))).find(|target| match target {
-            Target::Loop { name, .. } => wanted.is_none() || name.as_ref() == wanted,
-            Target::Block(name, _) => Some(name) == wanted,
-            Target::Body(_) => false,
-        })
+        self.flow.targets.iter().rev().take_while(|target| !matches!(target, Target::Body(_))).find(
+            |target| match target {
+                Target::Loop { name, .. } => wanted.is_none() || name.as_ref() == wanted,
+                Target::Block(name, _) => Some(name) == wanted,
+                Target::Body(_) => false,
+            },
+        )
     }
 
     /// Reports an error, and returns what stands in its place.
-    pub(super) fn refuse(&mut self, tokens: impl ToTokens, message: impl AsRef<str>, help: impl AsRef<str>) -> String {
+    pub(super) fn refuse(
+        &mut self,
+        tokens: impl ToTokens,
+        message: impl AsRef<str>,
+        help: impl AsRef<str>,
+    ) -> String {
         self.errors.add(tokens, message, help);
         HOLE.to_string()
     }
@@ -195,13 +242,20 @@ impl Lower<'_> {
     }
 }
 
-/// Removes the types of the array literals that no default can replace: all in a body without one, and those that are only iterated.
+/// Removes the types of the array literals that no default can replace: all in a body without one,
+/// and those that are only iterated.
 fn drop_array_types(body: &mut Tree) {
-    let has_default = body.any(&|node| node.is("call", "$default") || node.is("method", "unwrap_or_default"));
+    let has_default =
+        body.any(&|node| node.is("call", "$default") || node.is("method", "unwrap_or_default"));
     let array = quoted(ARRAY);
     body.rewrite(&mut |node| {
-        let iterates = node.head == "loop" || ["iter", "into_iter"].iter().any(|name| node.is("method", name));
-        for part in node.parts.iter_mut().filter(|part| part.is("ascribe", &array) && (iterates || !has_default)) {
+        let iterates =
+            node.head == "loop" || ["iter", "into_iter"].iter().any(|name| node.is("method", name));
+        for part in node
+            .parts
+            .iter_mut()
+            .filter(|part| part.is("ascribe", &array) && (iterates || !has_default))
+        {
             *part = part.parts.remove(0);
         }
     });

@@ -1,5 +1,6 @@
-//! Guards on alternatives. Rust evaluates the guard again for each alternative that matches; the IR evaluates it for the first one only.
-//! The two agree if at most one alternative can match, or if the guard reads nothing that the alternatives bind.
+//! Guards on alternatives. Rust evaluates the guard again for each alternative that matches; the IR
+//! evaluates it for the first one only. The two agree if at most one alternative can match, or if
+//! the guard reads nothing that the alternatives bind.
 
 use super::Lower;
 use super::expr::member;
@@ -11,19 +12,27 @@ use syn::visit::{self, Visit};
 use syn::{Expr, ExprPath, Lit, Pat, PatIdent, PatOr};
 
 impl Lower<'_> {
-    /// Reports the alternatives of `pattern` for which `guard` could be evaluated twice with different results. Returns whether it
-    /// may be evaluated twice at all.
+    /// Reports the alternatives of `pattern` for which `guard` could be evaluated twice with
+    /// different results. Returns whether it may be evaluated twice at all.
     pub(super) fn check_guard(&mut self, pattern: &Pat, guard: &Expr) -> bool {
         let mut may_repeat = false;
         for alternatives in Parts::of(pattern).alternatives {
             let cases: Vec<&Pat> = alternatives.cases.iter().collect();
             let bound = cases.first().map(|case| Parts::of(case).bound).unwrap_or_default();
-            let is_read = has_name(guard.to_token_stream(), &bound.iter().map(String::as_str).collect::<Vec<_>>());
-            let overlap = cases.iter().enumerate().any(|(k, a)| cases[..k].iter().any(|b| !disjoint(a, b)));
+            let is_read = has_name(
+                guard.to_token_stream(),
+                &bound.iter().map(String::as_str).collect::<Vec<_>>(),
+            );
+            let overlap =
+                cases.iter().enumerate().any(|(k, a)| cases[..k].iter().any(|b| !disjoint(a, b)));
             may_repeat |= overlap;
             if is_read && overlap {
                 let help = "write an arm with the guard for each alternative";
-                self.errors.add(alternatives, "a guard on overlapping alternatives is outside the subset", help);
+                self.errors.add(
+                    alternatives,
+                    "a guard on overlapping alternatives is outside the subset",
+                    help,
+                );
             }
         }
         may_repeat
@@ -55,7 +64,10 @@ impl<'a> Parts<'a> {
 
 impl<'a> Visit<'a> for Parts<'a> {
     fn visit_pat_ident(&mut self, pattern: &'a PatIdent) {
-        self.bound.extend(Some(pattern.ident.unraw().to_string()).filter(|name| !name.starts_with(char::is_uppercase)));
+        self.bound.extend(
+            Some(pattern.ident.unraw().to_string())
+                .filter(|name| !name.starts_with(char::is_uppercase)),
+        );
         visit::visit_pat_ident(self, pattern);
     }
     fn visit_pat_or(&mut self, pattern: &'a PatOr) {
@@ -67,10 +79,14 @@ impl<'a> Visit<'a> for Parts<'a> {
 /// Whether no value matches both patterns. False if in doubt.
 fn disjoint(a: &Pat, b: &Pat) -> bool {
     match (inner(a), inner(b)) {
-        (Pat::Or(alternatives), other) | (other, Pat::Or(alternatives)) => alternatives.cases.iter().all(|case| disjoint(case, other)),
+        (Pat::Or(alternatives), other) | (other, Pat::Or(alternatives)) => {
+            alternatives.cases.iter().all(|case| disjoint(case, other))
+        }
         (a, b) => match (split(a), split(b)) {
             (Some((a, _)), Some((b, _))) if a != b => !a.is_empty() && !b.is_empty(),
-            (Some((_, a)), Some((_, b))) => a.iter().any(|(field, a)| b.iter().any(|(other, b)| field == other && disjoint(a, b))),
+            (Some((_, a)), Some((_, b))) => a
+                .iter()
+                .any(|(field, a)| b.iter().any(|(other, b)| field == other && disjoint(a, b))),
             _ => false,
         },
     }
@@ -103,7 +119,10 @@ fn split(pattern: &Pat) -> Option<(String, Vec<(String, &Pat)>)> {
         Pat::Path(path) if !is_constant(path) => (variant(&path.path), vec![]),
         Pat::Tuple(tuple) => (String::new(), numbered(&tuple.elems)),
         Pat::TupleStruct(tuple) => (variant(&tuple.path), numbered(&tuple.elems)),
-        Pat::Struct(named) => (variant(&named.path), named.fields.iter().map(|f| (member(&f.member), &*f.pat)).collect()),
+        Pat::Struct(named) => (
+            variant(&named.path),
+            named.fields.iter().map(|f| (member(&f.member), &*f.pat)).collect(),
+        ),
         _ => return None,
     })
 }

@@ -1,7 +1,8 @@
 //! From tagged variables to the names of the IR.
 //!
-//! While a body is translated, each of its variables carries a tag, `x#3;`, so that code can move without capturing a name. At the end
-//! the tags go. A variable gets a new name only if it would hide one that is still needed: `(let x#1; ..) (let x#2; ..) x#1;` becomes
+//! While a body is translated, each of its variables carries a tag, `x#3;`, so that code can move
+//! without capturing a name. At the end the tags go. A variable gets a new name only if it would
+//! hide one that is still needed: `(let x#1; ..) (let x#2; ..) x#1;` becomes
 //! `(let x ..) (let x_2 ..) x`.
 
 use super::tree::Tree;
@@ -17,8 +18,8 @@ pub fn untagged(variable: &str) -> &str {
     variable.split('#').next().unwrap_or(variable)
 }
 
-/// Replaces each mutable reference through which something may change by its place. The others stay copies: nothing else can change
-/// a place while it is borrowed.
+/// Replaces each mutable reference through which something may change by its place. The others stay
+/// copies: nothing else can change a place while it is borrowed.
 pub fn resolve_aliases(body: &mut Tree, aliases: &BTreeMap<String, Option<String>>) {
     let mut roots: Vec<String> = vec![];
     body.walk(&mut |node| roots.extend(node.targets().map(|place| place.path()[0].to_string())));
@@ -64,11 +65,16 @@ pub fn without_tags(body: &Tree) -> String {
         let candidates = (2..=taken.len() + 2).map(|k| format!("{}_{k}", untagged(variable)));
         candidates.into_iter().find(|name| taken.insert(name.clone())).unwrap_or_default()
     };
-    let renamed: BTreeMap<&str, String> = scopes.hiding.into_iter().map(|variable| (variable, fresh(variable))).collect();
+    let renamed: BTreeMap<&str, String> =
+        scopes.hiding.into_iter().map(|variable| (variable, fresh(variable))).collect();
     let mut out = String::new();
     for piece in text.split_inclusive(SEPARATORS) {
         let word = piece.trim_end_matches(SEPARATORS);
-        out.push_str(renamed.get(word).map_or(if is_tagged(word) { untagged(word) } else { word }, String::as_str));
+        out.push_str(
+            renamed
+                .get(word)
+                .map_or(if is_tagged(word) { untagged(word) } else { word }, String::as_str),
+        );
         out.push_str(&piece[word.len()..]);
     }
     out
@@ -97,14 +103,17 @@ impl<'a> Scopes<'a> {
         let mark = self.visible.len();
         match tree.head.as_str() {
             _ if tree.is_atom() => {
-                let start = self.visible.iter().rposition(|variable| *variable == tree.word).unwrap_or(0);
+                let start =
+                    self.visible.iter().rposition(|variable| *variable == tree.word).unwrap_or(0);
                 self.separate(&tree.word, start);
             }
             "let" | "letc" => {
                 self.visit(&tree.parts[0]);
                 return self.bind(&tree.word);
             }
-            "op" if tree.word == "&&" => return tree.parts.iter().for_each(|part| self.visit(part)),
+            "op" if tree.word == "&&" => {
+                return tree.parts.iter().for_each(|part| self.visit(part));
+            }
             "if" => {
                 tree.parts[..2].iter().for_each(|part| self.visit(part));
                 self.visible.truncate(mark);
@@ -130,6 +139,10 @@ impl<'a> Scopes<'a> {
 
     /// Notes the other variables from `start` on that have the name of this one.
     fn separate(&mut self, variable: &str, start: usize) {
-        self.hiding.extend(self.visible[start..].iter().filter(|other| **other != variable && untagged(other) == untagged(variable)));
+        self.hiding.extend(
+            self.visible[start..]
+                .iter()
+                .filter(|other| **other != variable && untagged(other) == untagged(variable)),
+        );
     }
 }

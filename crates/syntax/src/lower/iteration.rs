@@ -1,7 +1,8 @@
 //! `for` loops, `for_each`, and iterators over mutable references.
 //!
-//! An iterator over mutable references runs over the indices or keys instead. In `for e in v.iter_mut().rev()` the source is
-//! `v.$keys().rev()`, and `e` is an alias of the element at the key.
+//! An iterator over mutable references runs over the indices or keys instead. In
+//! `for e in v.iter_mut().rev()` the source is `v.$keys().rev()`, and `e` is an alias of the
+//! element at the key.
 
 use super::expr::strip;
 use super::place::{Used, called};
@@ -32,8 +33,14 @@ impl Item {
             Item::Element(collection) => method(at, "$element", &[collection, key]),
             Item::Value(collection) => list("index", at, [collection, key]),
             Item::Pair(first, second) => {
-                let (first, second) = (first.at(at, &list("field", at, [key, "0"])), second.at(at, &list("field", at, [key, "1"])));
-                return (list("tuple", at, [first.0, second.0]), Shape::Tuple(vec![first.1, second.1]));
+                let (first, second) = (
+                    first.at(at, &list("field", at, [key, "0"])),
+                    second.at(at, &list("field", at, [key, "1"])),
+                );
+                return (
+                    list("tuple", at, [first.0, second.0]),
+                    Shape::Tuple(vec![first.1, second.1]),
+                );
             }
         };
         (place.clone(), Shape::reference(place))
@@ -55,7 +62,9 @@ impl Lower<'_> {
                 lower.bind(&e.pat, value, &shape, &mut bindings);
                 key
             };
-            lower.repeated(at, e.label.as_ref(), &source, &parameter, |lower| preceded(at, &bindings, lower.block(&e.body)))
+            lower.repeated(at, e.label.as_ref(), &source, &parameter, |lower| {
+                preceded(at, &bindings, lower.block(&e.body))
+            })
         });
         preceded(at, &steps, text)
     }
@@ -65,7 +74,8 @@ impl Lower<'_> {
         let (at, key, mut steps) = (e.method.span(), self.fresh("item"), vec![]);
         let (source, item) = self.iterator(&e.receiver, &mut steps);
         let text = self.scoped(|lower| {
-            // The copies of a `move` closure live as long as the loop, but the source is evaluated before they are made.
+            // The copies of a `move` closure live as long as the loop, but the source is evaluated
+            // before they are made.
             let body = lower.applied_repeatedly(&e.args[0], item.at(at, &key), &source, &mut steps);
             lower.repeated(at, None, &source, &key, |_| sequence(at, vec![body, unit(at)]))
         });
@@ -78,7 +88,8 @@ impl Lower<'_> {
             ("iter_mut" | "values_mut", 0) => true,
             ("into_iter", 0) => self.is_mutable_iterable(&call.receiver),
             ("zip", 1) if self.is_mutable_iterable(&call.args[0]) => true,
-            ("enumerate" | "rev", 0) | ("zip" | "skip" | "take" | "step_by" | "filter" | "skip_while" | "take_while", 1) => {
+            ("enumerate" | "rev", 0)
+            | ("zip" | "skip" | "take" | "step_by" | "filter" | "skip_while" | "take_while", 1) => {
                 self.is_mutable_iterator(&call.receiver)
             }
             _ => false,
@@ -93,7 +104,8 @@ impl Lower<'_> {
         if !self.is_mutable_reference(e) {
             return self.iterator(e, steps);
         }
-        let collection = if let Expr::Reference(reference) = strip(e) { &reference.expr } else { e };
+        let collection =
+            if let Expr::Reference(reference) = strip(e) { &reference.expr } else { e };
         let (keys, place) = self.keys(collection, steps);
         (keys, Item::Element(place))
     }
@@ -116,13 +128,18 @@ impl Lower<'_> {
     }
 
     fn iterator(&mut self, e: &Expr, steps: &mut Vec<Step>) -> (String, Item) {
-        let Some((e, name)) = called(e).filter(|_| self.is_mutable_iterator(e)) else { return (self.value(e), Item::Same) };
+        let Some((e, name)) = called(e).filter(|_| self.is_mutable_iterator(e)) else {
+            return (self.value(e), Item::Same);
+        };
         let at = e.method.span();
         match name.as_str() {
             "into_iter" => return self.iterable(&e.receiver, steps),
             "iter_mut" | "values_mut" => {
                 let (keys, place) = self.keys(&e.receiver, steps);
-                return (keys, if name == "iter_mut" { Item::Element(place) } else { Item::Value(place) });
+                return (
+                    keys,
+                    if name == "iter_mut" { Item::Element(place) } else { Item::Value(place) },
+                );
             }
             _ => {}
         }
@@ -132,12 +149,26 @@ impl Lower<'_> {
             let (other, second) = self.iterable(&e.args[0], &mut later);
             if !later.is_empty() {
                 let help = "borrow the collection first: `let other = &mut ..;`, then `zip(other)`";
-                self.errors.add(&e.args[0], "a computed place in `zip` is outside the subset", help);
+                self.errors.add(
+                    &e.args[0],
+                    "a computed place in `zip` is outside the subset",
+                    help,
+                );
             }
-            return (method(at, "zip", &[&source, &other]), Item::Pair(Box::new(item), Box::new(second)));
+            return (
+                method(at, "zip", &[&source, &other]),
+                Item::Pair(Box::new(item), Box::new(second)),
+            );
         }
         let source = self.on_keys(e, &name, &source, &item);
-        (source, if name == "enumerate" { Item::Pair(Box::new(Item::Same), Box::new(item)) } else { item })
+        (
+            source,
+            if name == "enumerate" {
+                Item::Pair(Box::new(Item::Same), Box::new(item))
+            } else {
+                item
+            },
+        )
     }
 
     /// A method of an iterator that keeps or selects items, applied to their keys.
@@ -159,11 +190,19 @@ impl Lower<'_> {
     }
 
     /// `v.iter_mut().find(..)` and its like: a copy of the option, and the shape of its content.
-    pub(super) fn selected(&mut self, e: &ExprMethodCall, name: &str, steps: &mut Vec<Step>) -> (String, Shape) {
+    pub(super) fn selected(
+        &mut self,
+        e: &ExprMethodCall,
+        name: &str,
+        steps: &mut Vec<Step>,
+    ) -> (String, Shape) {
         let (at, key) = (e.method.span(), self.fresh("key"));
         let (source, item) = self.iterator(&e.receiver, steps);
         let found = self.on_keys(e, name, &source, &item);
         let found = self.held("found", found, steps);
-        (method(at, "map", &[&found, &lambda(at, &key, &item.at(at, &key).0)]), item.at(at, &method(at, "unwrap", &[&found])).1)
+        (
+            method(at, "map", &[&found, &lambda(at, &key, &item.at(at, &key).0)]),
+            item.at(at, &method(at, "unwrap", &[&found])).1,
+        )
     }
 }

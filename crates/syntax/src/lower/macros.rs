@@ -1,4 +1,5 @@
-//! The macros of the standard library. The message of a panic is dropped: it is evaluated only after the panic is certain.
+//! The macros of the standard library. The message of a panic is dropped: it is evaluated only
+//! after the panic is certain.
 //!
 //! Example: `assert!(c, "why")` is `(if c (unit) (call $assertion))`.
 
@@ -17,13 +18,20 @@ impl Lower<'_> {
         let (words, at) = (segments(&mac.path), mac.path.span());
         let name = match words.as_slice() {
             [name] => name.as_str(),
-            [library, name] if matches!(library.as_str(), "std" | "core" | "alloc") => name.as_str(),
+            [library, name] if matches!(library.as_str(), "std" | "core" | "alloc") => {
+                name.as_str()
+            }
             _ => "",
         };
         let text = match name {
             "panic" | "unreachable" => Ok(call(at, "$panic", &[])),
-            "vec" => syn::parse2(Group::new(Delimiter::Bracket, mac.tokens.clone()).into_token_stream()).map(|e: Expr| self.array(&e, at)),
-            "matches" => mac.parse_body_with(|input: ParseStream<'_>| matching(input, at)).map(|e| self.matching(&e)),
+            "vec" => {
+                syn::parse2(Group::new(Delimiter::Bracket, mac.tokens.clone()).into_token_stream())
+                    .map(|e: Expr| self.array(&e, at))
+            }
+            "matches" => mac
+                .parse_body_with(|input: ParseStream<'_>| matching(input, at))
+                .map(|e| self.matching(&e)),
             "assert" | "debug_assert" => self.assertion(mac, None),
             "assert_eq" | "debug_assert_eq" => self.assertion(mac, Some("==")),
             "assert_ne" | "debug_assert_ne" => self.assertion(mac, Some("!=")),
@@ -32,7 +40,9 @@ impl Lower<'_> {
                 return self.refuse(mac, message, help);
             }
         };
-        text.unwrap_or_else(|error| self.refuse(mac, format!("these are not the arguments of `{name}!`"), error.to_string()))
+        text.unwrap_or_else(|error| {
+            self.refuse(mac, format!("these are not the arguments of `{name}!`"), error.to_string())
+        })
     }
 
     fn assertion(&mut self, mac: &Macro, comparison: Option<&str>) -> syn::Result<String> {
@@ -40,7 +50,9 @@ impl Lower<'_> {
         let arguments = mac.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated)?;
         let translate = |lower: &mut Self| match (comparison, arguments.first(), arguments.get(1)) {
             (None, Some(condition), _) => Ok(lower.value(condition)),
-            (Some(symbol), Some(left), Some(right)) => Ok(op(at, symbol, &lower.read(left), &lower.read(right))),
+            (Some(symbol), Some(left), Some(right)) => {
+                Ok(op(at, symbol, &lower.read(left), &lower.read(right)))
+            }
             _ => Err(syn::Error::new(at, "write what is asserted")),
         };
         // A release build skips a debug assertion, so it must not change anything.

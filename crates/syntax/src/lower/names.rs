@@ -1,4 +1,5 @@
-//! What a path stands for, by its spelling: the conventions of Rust's names are the only types a proc macro has.
+//! What a path stands for, by its spelling: the conventions of Rust's names are the only types a
+//! proc macro has.
 //!
 //! | path | is |
 //! |---|---|
@@ -46,13 +47,14 @@ pub enum Name {
 }
 
 const PRIMITIVE: &[&str] = &[
-    "std", "core", "alloc", "bool", "usize", "u8", "u16", "u32", "u64", "u128", "isize", "i8", "i16", "i32", "i64", "i128", "f32", "f64",
-    "str", "char",
+    "std", "core", "alloc", "bool", "usize", "u8", "u16", "u32", "u64", "u128", "isize", "i8",
+    "i16", "i32", "i64", "i128", "f32", "f64", "str", "char",
 ];
 
 /// Whether `name` is written like a type or a variant.
 pub fn camel(name: &str) -> bool {
-    name.starts_with(char::is_uppercase) && (name.chars().count() == 1 || name.contains(char::is_lowercase))
+    name.starts_with(char::is_uppercase)
+        && (name.chars().count() == 1 || name.contains(char::is_lowercase))
 }
 
 /// Whether `name` is written like a constant.
@@ -89,7 +91,10 @@ pub fn is_type(path: &Path) -> bool {
 
 /// The path without its last segment.
 pub fn parent(path: &Path) -> Path {
-    Path { leading_colon: path.leading_colon, segments: path.segments.iter().take(path.segments.len() - 1).cloned().collect() }
+    Path {
+        leading_colon: path.leading_colon,
+        segments: path.segments.iter().take(path.segments.len() - 1).cloned().collect(),
+    }
 }
 
 const HIDDEN: &str = "__heardof_pure_";
@@ -99,21 +104,29 @@ pub fn hidden_name(name: &Ident) -> Ident {
     format_ident!("{HIDDEN}{}", name.unraw(), span = name.span())
 }
 
-/// The hidden function of the type `owner` that knows the text of its member `name`. A call through an alias of the type does not find it.
+/// The hidden function of the type `owner` that knows the text of its member `name`. A call through
+/// an alias of the type does not find it.
 pub fn hidden_member(owner: &Ident, name: &Ident) -> Ident {
     format_ident!("{HIDDEN}{}_of_{}", name.unraw(), owner.unraw(), span = name.span())
 }
 
 /// The path of the helper or the member that a hidden function belongs to.
 pub fn visible_path(hidden: &Path) -> Path {
-    let suffix = segments(&parent(hidden)).pop().filter(|_| is_type(&parent(hidden))).map(|owner| format!("_of_{owner}"));
+    let suffix = segments(&parent(hidden))
+        .pop()
+        .filter(|_| is_type(&parent(hidden)))
+        .map(|owner| format!("_of_{owner}"));
     let mut path = hidden.clone();
     if let Some(last) = path.segments.last_mut() {
         let name = last.ident.to_string();
         let name = name.strip_prefix(HIDDEN).unwrap_or(&name);
         let name = suffix.and_then(|suffix| name.strip_suffix(&suffix)).unwrap_or(name);
         let is_keyword = syn::parse_str::<Ident>(name).is_err();
-        last.ident = if is_keyword { Ident::new_raw(name, last.ident.span()) } else { Ident::new(name, last.ident.span()) };
+        last.ident = if is_keyword {
+            Ident::new_raw(name, last.ident.span())
+        } else {
+            Ident::new(name, last.ident.span())
+        };
     }
     path
 }
@@ -131,20 +144,35 @@ pub enum Standard {
 
 /// The function of the standard library that a path stands for.
 pub fn standard(e: &ExprPath) -> Option<Standard> {
-    const FUNCTIONS: [&str; 8] =
-        ["cmp::min", "cmp::max", "mem::take", "mem::replace", "mem::swap", "iter::once", "iter::empty", "iter::repeat_n"];
+    const FUNCTIONS: [&str; 8] = [
+        "cmp::min",
+        "cmp::max",
+        "mem::take",
+        "mem::replace",
+        "mem::swap",
+        "iter::once",
+        "iter::empty",
+        "iter::repeat_n",
+    ];
     let names = segments(&e.path);
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
     match (names.as_slice(), &e.qself) {
         (["default"] | [.., "Default", "default"], Some(_)) => Some(Standard::Default),
         (_, Some(_)) => None,
-        ([.., owner, "default"], _) if owner.starts_with(char::is_uppercase) || *owner == "bool" || INTEGERS.contains(owner) => {
+        ([.., owner, "default"], _)
+            if owner.starts_with(char::is_uppercase)
+                || *owner == "bool"
+                || INTEGERS.contains(owner) =>
+        {
             Some(Standard::Default)
         }
-        ([integer, name], _) if INTEGERS.contains(integer) => Some(Standard::OfInteger(integer.to_string(), name.to_string())),
-        ([module, name] | ["std" | "core", module, name], _) => {
-            FUNCTIONS.into_iter().find(|known| known.split_once("::") == Some((module, name))).map(Standard::Function)
+        ([integer, name], _) if INTEGERS.contains(integer) => {
+            Some(Standard::OfInteger(integer.to_string(), name.to_string()))
         }
+        ([module, name] | ["std" | "core", module, name], _) => FUNCTIONS
+            .into_iter()
+            .find(|known| known.split_once("::") == Some((module, name)))
+            .map(Standard::Function),
         _ => None,
     }
 }
@@ -178,7 +206,9 @@ impl Constructor {
 /// A path is a variant if its last two segments are in camel case.
 pub fn constructor(path: &Path) -> Constructor {
     match segments(path).as_slice() {
-        [.., owner, name] if owner != "Option" && camel(owner) && camel(name) => Constructor::Variant(owner.clone(), name.clone()),
+        [.., owner, name] if owner != "Option" && camel(owner) && camel(name) => {
+            Constructor::Variant(owner.clone(), name.clone())
+        }
         [.., name] if name == "Some" => Constructor::Some,
         [.., name] if name == "None" => Constructor::None,
         names => Constructor::Struct(names.last().cloned().unwrap_or_default()),
@@ -196,13 +226,19 @@ pub fn classify(e: &ExprPath) -> Name {
         [name] => single(name),
         [.., owner, name] if owner == "Option" && name == "Some" => Name::Some,
         [.., owner, name] if owner == "Option" && name == "None" => Name::None,
-        [.., owner, name] if builtins::function(&format!("{owner}::{name}")).is_some() => Name::Builtin(format!("{owner}::{name}")),
+        [.., owner, name] if builtins::function(&format!("{owner}::{name}")).is_some() => {
+            Name::Builtin(format!("{owner}::{name}"))
+        }
         [.., name] if language && builtins::function(name).is_some() => Name::Builtin(name.clone()),
         [owner, name] if owner == "Self" => Name::Own(name.clone()),
-        [.., owner, name] if camel(owner) && camel(name) => Name::Variant(format!("{owner}::{name}")),
+        [.., owner, name] if camel(owner) && camel(name) => {
+            Name::Variant(format!("{owner}::{name}"))
+        }
         [.., name] if constant(name) => Name::Constant(names.join("::")),
         [first, ..] if PRIMITIVE.contains(&first.as_str()) => Name::Standard(names.join("::")),
-        [.., owner, name] if owner.starts_with(char::is_uppercase) => Name::Associated(owner.clone(), name.clone()),
+        [.., owner, name] if owner.starts_with(char::is_uppercase) => {
+            Name::Associated(owner.clone(), name.clone())
+        }
         [.., name] if camel(name) => Name::Struct(name.clone()),
         _ => Name::Helper(names.last().cloned().unwrap_or_default()),
     }
@@ -226,7 +262,9 @@ mod tests {
 
     #[test]
     fn paths_are_told_apart_by_spelling() {
-        let check = |text: &str, want: Name| assert_eq!(classify(&syn::parse_str(text).expect("a path")), want, "{text}");
+        let check = |text: &str, want: Name| {
+            assert_eq!(classify(&syn::parse_str(text).expect("a path")), want, "{text}")
+        };
         check("Some", Name::Some);
         check("Option::None", Name::None);
         check("Reply::None", Name::Variant("Reply::None".into()));

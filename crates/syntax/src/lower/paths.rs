@@ -15,7 +15,11 @@ impl Lower<'_> {
             return value;
         }
         match classify(e) {
-            Name::None => ascribed(&self.constructed("Option", &e.path), e.span(), list("variant", e.span(), ["None", "()"])),
+            Name::None => ascribed(
+                &self.constructed("Option", &e.path),
+                e.span(),
+                list("variant", e.span(), ["None", "()"]),
+            ),
             Name::Variant(name) => list("variant", e.span(), [name.as_str(), "()"]),
             Name::Struct(name) => list("struct", e.span(), [name.as_str(), "()"]),
             other => {
@@ -30,10 +34,14 @@ impl Lower<'_> {
     fn constant(&mut self, e: &ExprPath) -> Option<String> {
         let (names, at) = (segments(&e.path), e.span());
         let is_users = match (classify(e), names.as_slice()) {
-            (Name::Constant(_), [integer, name]) if INTEGERS.contains(&integer.as_str()) => return integer_constant(integer, name, at),
+            (Name::Constant(_), [integer, name]) if INTEGERS.contains(&integer.as_str()) => {
+                return integer_constant(integer, name, at);
+            }
             (Name::Own(name), _) => constant(&name) && self.owner.is_some(),
             (Name::Constant(_), [first, ..]) if first == "std" || first == "core" => false,
-            (Name::Constant(_), [.., owner, _]) => self.is_users(owner) && !OTHER_NUMBERS.contains(&owner.as_str()),
+            (Name::Constant(_), [.., owner, _]) => {
+                self.is_users(owner) && !OTHER_NUMBERS.contains(&owner.as_str())
+            }
             (name, _) => matches!(name, Name::Constant(_)),
         };
         is_users.then(|| list("call", at, [self.helper(&e.path)]))
@@ -42,13 +50,21 @@ impl Lower<'_> {
     /// The name of a struct or a variant in the IR: `Leader`, `Self`, `Faults::Value`, `Some`.
     pub(super) fn type_name(&mut self, qself: Option<&QSelf>, path: &Path) -> String {
         if let Some(qself) = qself {
-            self.errors.add(&qself.ty, "a qualified path is outside the subset", "write the name of the type");
+            self.errors.add(
+                &qself.ty,
+                "a qualified path is outside the subset",
+                "write the name of the type",
+            );
         }
         match constructor(path) {
             Constructor::Struct(name) => name,
             variant => {
                 if matches!(&variant, Constructor::Variant(owner, _) if owner == "Self") {
-                    self.errors.add(path, "a variant of `Self` is outside the subset", "write the name of the enum");
+                    self.errors.add(
+                        path,
+                        "a variant of `Self` is outside the subset",
+                        "write the name of the enum",
+                    );
                 }
                 variant.variant().unwrap_or_default()
             }

@@ -1,12 +1,14 @@
 //! The places that may change, and the mutable references to them.
 //!
-//! A mutable reference is never a value: it stands for its place. `*m.entry(k).or_insert(0)` is the place `(index m k)`, after a step
-//! that inserts the key if it is missing.
+//! A mutable reference is never a value: it stands for its place. `*m.entry(k).or_insert(0)` is the
+//! place `(index m k)`, after a step that inserts the key if it is missing.
 
 use super::expr::{field_position, member, strip};
 use super::hygiene::untagged;
 use super::scope::Shape;
-use super::text::{Step, call, changeable, choice, has_exit, method, preceded, sequence, some, unit};
+use super::text::{
+    Step, call, changeable, choice, has_exit, method, preceded, sequence, some, unit,
+};
 use super::types::erased;
 use super::{HOLE, Lower, Variable, reject};
 use crate::sexp::list;
@@ -30,7 +32,10 @@ pub(super) fn called(e: &Expr) -> Option<(&ExprMethodCall, String)> {
 
 /// Whether `e` is `map.entry(key)`, possibly followed by `and_modify`.
 pub(super) fn is_entry(e: &Expr) -> bool {
-    called(e).is_some_and(|(call, name)| call.args.len() == 1 && (name == "entry" || name == "and_modify" && is_entry(&call.receiver)))
+    called(e).is_some_and(|(call, name)| {
+        call.args.len() == 1
+            && (name == "entry" || name == "and_modify" && is_entry(&call.receiver))
+    })
 }
 
 impl Lower<'_> {
@@ -56,7 +61,9 @@ impl Lower<'_> {
 
     /// The name that `e` is, if it is that of a mutable reference.
     pub(super) fn mutable_reference(&self, e: &Expr) -> Option<String> {
-        self.root(strip(e)).filter(|(_, variable, _)| variable.is_mutable_reference()).map(|(name, ..)| untagged(&name).to_string())
+        self.root(strip(e))
+            .filter(|(_, variable, _)| variable.is_mutable_reference())
+            .map(|(name, ..)| untagged(&name).to_string())
     }
 
     /// The value behind `e`, which [borrows](Self::borrows).
@@ -70,8 +77,14 @@ impl Lower<'_> {
     pub(super) fn origin<'e>(&self, e: &'e Expr) -> &'e Expr {
         match strip(e) {
             Expr::Field(field) => self.origin(&field.base),
-            Expr::Index(index) if !matches!(strip(&index.index), Expr::Range(_)) => self.origin(&index.expr),
-            Expr::Unary(unary) if matches!(unary.op, UnOp::Deref(_)) && self.is_mutable_reference(&unary.expr) => strip(&unary.expr),
+            Expr::Index(index) if !matches!(strip(&index.index), Expr::Range(_)) => {
+                self.origin(&index.expr)
+            }
+            Expr::Unary(unary)
+                if matches!(unary.op, UnOp::Deref(_)) && self.is_mutable_reference(&unary.expr) =>
+            {
+                strip(&unary.expr)
+            }
             other => other,
         }
     }
@@ -79,10 +92,16 @@ impl Lower<'_> {
     /// The place that `e` is or points to, which must be changeable here. `steps` precede its use.
     pub(super) fn place(&mut self, e: &Expr, used: Used, steps: &mut Vec<Step>) -> String {
         match strip(e) {
-            Expr::Field(e) => list("field", field_position(e), [self.place(&e.base, used, steps), member(&e.member)]),
-            Expr::Index(index) if matches!(strip(&index.index), Expr::Range(_)) => {
-                self.refuse(e, "a change of a slice is outside the subset", "change its elements: `for k in a..b { v[k] = .. }`")
-            }
+            Expr::Field(e) => list(
+                "field",
+                field_position(e),
+                [self.place(&e.base, used, steps), member(&e.member)],
+            ),
+            Expr::Index(index) if matches!(strip(&index.index), Expr::Range(_)) => self.refuse(
+                e,
+                "a change of a slice is outside the subset",
+                "change its elements: `for k in a..b { v[k] = .. }`",
+            ),
             Expr::Index(e) => {
                 let base = self.place(&e.expr, used, steps);
                 list("index", e.bracket_token.span.open(), [base, self.key(&e.index, used, steps)])
@@ -91,10 +110,13 @@ impl Lower<'_> {
                 if self.is_mutable_reference(&unary.expr) || self.is_unknown(&unary.expr) {
                     return self.place(&unary.expr, used, steps);
                 }
-                let (message, help) = reject::place("what this reference points to cannot be changed");
+                let (message, help) =
+                    reject::place("what this reference points to cannot be changed");
                 self.refuse(e, message, help)
             }
-            Expr::Reference(reference) if reference.mutability.is_some() => self.place(&reference.expr, used, steps),
+            Expr::Reference(reference) if reference.mutability.is_some() => {
+                self.place(&reference.expr, used, steps)
+            }
             e if self.borrows(e) => self.borrowed_place(e, used, steps),
             e => self.changed_variable(e),
         }
@@ -108,11 +130,14 @@ impl Lower<'_> {
         let name = untagged(&text);
         let (message, help) = match variable {
             _ if variable == Variable::Unknown || self.may_change(k) => return text,
-            Variable::Value | Variable::Closure => reject::place(format!("`{name}` is not mutable")),
+            Variable::Value | Variable::Closure => {
+                reject::place(format!("`{name}` is not mutable"))
+            }
             _ if k < self.floor => reject::frozen(name),
             _ => {
-                let help =
-                    "write an arm for each alternative that binds it; for `retain`, change the values in a `for` loop first".to_string();
+                let help = "write an arm for each alternative that binds it; for `retain`, change \
+                            the values in a `for` loop first"
+                    .to_string();
                 (format!("`{name}` does not point to one place that can change here"), help)
             }
         };
@@ -123,7 +148,11 @@ impl Lower<'_> {
     pub(super) fn key(&mut self, e: &Expr, used: Used, steps: &mut Vec<Step>) -> String {
         let text = self.read(e);
         if has_exit(&text) {
-            return self.refuse(e, "an exit in the index of a mutable place is outside the subset", "bind the index with `let` first");
+            return self.refuse(
+                e,
+                "an exit in the index of a mutable place is outside the subset",
+                "bind the index with `let` first",
+            );
         }
         if used == Used::Once || self.is_constant(e) { text } else { self.held("key", text, steps) }
     }
@@ -133,13 +162,21 @@ impl Lower<'_> {
         match strip(e) {
             Expr::Lit(_) => true,
             Expr::Reference(reference) => self.is_constant(&reference.expr),
-            Expr::Unary(unary) => matches!(unary.op, UnOp::Deref(_)) && self.is_constant(&unary.expr),
+            Expr::Unary(unary) => {
+                matches!(unary.op, UnOp::Deref(_)) && self.is_constant(&unary.expr)
+            }
             other => matches!(self.root(other), Some((_, Variable::Value, _))),
         }
     }
 
-    /// The receiver of a method of the standard library that the text replaces. Inference refuses a type with an own method of that name.
-    pub(super) fn standard_receiver(&mut self, call: &ExprMethodCall, used: Used, steps: &mut Vec<Step>) -> (String, String) {
+    /// The receiver of a method of the standard library that the text replaces. Inference refuses a
+    /// type with an own method of that name.
+    pub(super) fn standard_receiver(
+        &mut self,
+        call: &ExprMethodCall,
+        used: Used,
+        steps: &mut Vec<Step>,
+    ) -> (String, String) {
         let place = self.place(&call.receiver, used, steps);
         let value = erased(&self.name(&call.method), true, call.method.span(), place.clone());
         (place, value)
@@ -156,7 +193,11 @@ impl Lower<'_> {
         match name.as_str() {
             "unwrap" | "expect" => {
                 if e.args.iter().any(|message| !is_text(message)) {
-                    self.errors.add(&e.args, "the message of `expect` must be a string literal", "write `expect(\"why\")`");
+                    self.errors.add(
+                        &e.args,
+                        "the message of `expect` must be a string literal",
+                        "write `expect(\"why\")`",
+                    );
                 }
                 // The place panics where the option is `None`.
                 let (_, shape) = self.optional(&e.receiver, used, steps);
@@ -170,13 +211,24 @@ impl Lower<'_> {
             "get_or_insert" | "get_or_insert_with" => {
                 let (place, option) = self.standard_receiver(e, Used::Repeatedly, steps);
                 let fill = list("set", at, [place.clone(), some(at, &self.filler(e, steps))]);
-                steps.push(Step::Run(choice(at, &method(at, "is_none", &[&option]), &fill, &unit(at))));
+                steps.push(Step::Run(choice(
+                    at,
+                    &method(at, "is_none", &[&option]),
+                    &fill,
+                    &unit(at),
+                )));
                 method(at, "unwrap", &[&place])
             }
             _ => {
                 let [map, key, is_present] = self.entry(&e.receiver, steps);
-                let insert = method(at, "insert", &[&changeable(at, &map), &key, &self.filler(e, steps)]);
-                steps.push(Step::Run(choice(at, &is_present, &unit(at), &sequence(at, vec![insert, unit(at)]))));
+                let insert =
+                    method(at, "insert", &[&changeable(at, &map), &key, &self.filler(e, steps)]);
+                steps.push(Step::Run(choice(
+                    at,
+                    &is_present,
+                    &unit(at),
+                    &sequence(at, vec![insert, unit(at)]),
+                )));
                 list("index", at, [map, key])
             }
         }
@@ -188,7 +240,11 @@ impl Lower<'_> {
         {
             return place;
         }
-        self.refuse(e, "this option holds more than a mutable reference", "take it apart with `if let Some((a, b)) = ..`")
+        self.refuse(
+            e,
+            "this option holds more than a mutable reference",
+            "take it apart with `if let Some((a, b)) = ..`",
+        )
     }
 
     /// The value that `or_insert` and its like store. Only a closure is evaluated lazily.
@@ -204,7 +260,8 @@ impl Lower<'_> {
         }
     }
 
-    /// The place of the map, the key, and the test whether it is present, for `e` that [`is_entry`].
+    /// The place of the map, the key, and the test whether it is present, for `e` that
+    /// [`is_entry`].
     pub(super) fn entry(&mut self, e: &Expr, steps: &mut Vec<Step>) -> [String; 3] {
         let Some((e, name)) = called(e) else { return [HOLE; 3].map(String::from) };
         let at = e.method.span();

@@ -13,21 +13,29 @@ fn words(message: impl Into<String>, help: impl Into<String>) -> Words {
 }
 
 fn outside(what: &str, help: &str) -> Words {
-    words(format!("{what} outside the subset"), if help.is_empty() { NATIVE.to_string() } else { format!("{help}, or {NATIVE}") })
+    words(
+        format!("{what} outside the subset"),
+        if help.is_empty() { NATIVE.to_string() } else { format!("{help}, or {NATIVE}") },
+    )
 }
 
 /// A kind of expression that is never accepted, or not where it stands.
 pub fn expression(e: &Expr) -> Words {
     match e {
-        Expr::While(_) | Expr::Loop(_) => {
-            outside("`while` and `loop` are", "bound the number of iterations: `for _ in 0..limit { if done { break; } .. }`")
-        }
+        Expr::While(_) | Expr::Loop(_) => outside(
+            "`while` and `loop` are",
+            "bound the number of iterations: `for _ in 0..limit { if done { break; } .. }`",
+        ),
         Expr::Unsafe(_) => outside("`unsafe` is", ""),
-        Expr::Async(_) | Expr::Await(_) => {
-            outside("`async` and `await` are", "a round is a pure function of state and mailbox: nothing to wait for")
-        }
+        Expr::Async(_) | Expr::Await(_) => outside(
+            "`async` and `await` are",
+            "a round is a pure function of state and mailbox: nothing to wait for",
+        ),
         Expr::Closure(_) => closure_value(),
-        Expr::Let(_) => words("`let` can be a condition only in an `if`", "write `if let .. = .. { .. } else { .. }`, or a `match`"),
+        Expr::Let(_) => words(
+            "`let` can be a condition only in an `if`",
+            "write `if let .. = .. { .. } else { .. }`, or a `match`",
+        ),
         Expr::Const(_) => outside("`const` blocks are", "declare a `#[pure] const`"),
         Expr::Infer(_) => words("`_` is not a value", "write the value"),
         _ => outside("this expression is", ""),
@@ -37,7 +45,10 @@ pub fn expression(e: &Expr) -> Words {
 /// A literal that is no natural number and no truth value.
 pub fn literal(lit: &Lit) -> Words {
     match lit {
-        Lit::Float(_) => outside("floating point is", "scale to natural numbers: `3 * len > 2 * n` instead of `len > 0.66 * n`"),
+        Lit::Float(_) => outside(
+            "floating point is",
+            "scale to natural numbers: `3 * len > 2 * n` instead of `len > 0.66 * n`",
+        ),
         Lit::Str(_) | Lit::ByteStr(_) | Lit::CStr(_) | Lit::Char(_) | Lit::Byte(_) => {
             outside("strings and characters are", "use a number or an enum")
         }
@@ -49,11 +60,12 @@ pub fn literal(lit: &Lit) -> Words {
 pub fn macro_call(mac: &Macro) -> Words {
     let name = mac.path.segments.last().map(|s| s.ident.to_string()).unwrap_or_default();
     let help = match name.as_str() {
-        "println" | "print" | "eprintln" | "eprint" | "dbg" | "trace" | "debug" | "info" | "warn" | "error" => {
-            "rounds are pure: delete it; traces show every state"
-        }
+        "println" | "print" | "eprintln" | "eprint" | "dbg" | "trace" | "debug" | "info"
+        | "warn" | "error" => "rounds are pure: delete it; traces show every state",
         "todo" | "unimplemented" => "write the code, or `panic!()` if the case must not occur",
-        "format" | "concat" | "stringify" => "strings are outside the subset: use a number or an enum",
+        "format" | "concat" | "stringify" => {
+            "strings are outside the subset: use a number or an enum"
+        }
         _ => "write the code that it expands to",
     };
     outside(&format!("the macro `{name}!` is"), help)
@@ -61,7 +73,10 @@ pub fn macro_call(mac: &Macro) -> Words {
 
 /// A change of what is not a mutable place.
 pub fn place(message: impl Into<String>) -> Words {
-    words(message, "change a field of the state, a variable declared by `let mut`, or what a `&mut` points to")
+    words(
+        message,
+        "change a field of the state, a variable declared by `let mut`, or what a `&mut` points to",
+    )
 }
 
 /// A change of the variable `name` where no variable from outside may change.
@@ -76,20 +91,25 @@ pub fn frozen(name: &str) -> Words {
 pub fn mutable_value() -> Words {
     words(
         "a mutable reference as a value is outside the subset",
-        "bind it directly with `let`, `if let` or `match`, in each branch by itself; to read only, borrow with `&`, `get` or `as_ref`",
+        "bind it directly with `let`, `if let` or `match`, in each branch by itself; to read \
+         only, borrow with `&`, `get` or `as_ref`",
     )
 }
 
 /// An iterator over mutable references that is not the source of a loop.
 pub fn mutable_iterator() -> Words {
-    words("this use of an iterator over mutable references is outside the subset", "loop over it with `for`; to read only, write `iter()`")
+    words(
+        "this use of an iterator over mutable references is outside the subset",
+        "loop over it with `for`; to read only, write `iter()`",
+    )
 }
 
 /// A closure that is neither called nor an argument of an operation.
 pub fn closure_value() -> Words {
     words(
         "a closure as a value is outside the subset",
-        "bind it with `let f = |x| ..;` and call it, or pass it to a method of the language: `mailbox.count(|m| ..)`",
+        "bind it with `let f = |x| ..;` and call it, or pass it to a method of the language: \
+         `mailbox.count(|m| ..)`",
     )
 }
 
@@ -108,7 +128,8 @@ pub fn method(name: &str, takes_closure: bool, arguments: usize) -> Option<Words
         return Some(outside(&format!("`{name}` is"), help));
     }
     (takes_closure && builtins::method(name).is_none()).then(|| {
-        let help = match builtins::nearest(name, builtins::METHODS.iter().map(|(known, _)| *known)) {
+        let help = match builtins::nearest(name, builtins::METHODS.iter().map(|(known, _)| *known))
+        {
             Some(near) => format!("did you mean `{near}`?"),
             None => format!("write a `for` loop or a `match` for what it does, or {NATIVE}"),
         };
@@ -123,12 +144,17 @@ pub fn path(name: &Name) -> Words {
             format!("the constant `{name}` is outside the subset: the tools cannot read its value"),
             "write the number, or declare it as a `#[pure] const`",
         ),
-        Name::Some | Name::Result(_) | Name::Builtin(_) | Name::Own(_) | Name::Associated(..) | Name::Standard(_) | Name::Qualified => {
-            function_value()
-        }
+        Name::Some
+        | Name::Result(_)
+        | Name::Builtin(_)
+        | Name::Own(_)
+        | Name::Associated(..)
+        | Name::Standard(_)
+        | Name::Qualified => function_value(),
         Name::Helper(name) => words(
             format!("`{name}` is not a variable of this function"),
-            "if it is a function, call it; if it is a static, make it a `#[pure] const` with a name in upper case",
+            "if it is a function, call it; if it is a static, make it a `#[pure] const` with a \
+             name in upper case",
         ),
         Name::None | Name::Variant(_) | Name::Struct(_) => outside("this path is", ""),
     }
@@ -141,18 +167,28 @@ fn function_value() -> Words {
 /// A call of something that is not a helper.
 pub fn callee(name: &Name) -> Words {
     match name {
-        Name::Associated(_, function) if builtins::COMPOSITION.contains(&function.as_str()) => composition(),
-        Name::Associated(owner, _) if matches!(owner.as_str(), "HashMap" | "HashSet" | "VecDeque") => {
+        Name::Associated(_, function) if builtins::COMPOSITION.contains(&function.as_str()) => {
+            composition()
+        }
+        Name::Associated(owner, _)
+            if matches!(owner.as_str(), "HashMap" | "HashSet" | "VecDeque") =>
+        {
             outside(&format!("`{owner}` is"), "write `BTreeMap`, `BTreeSet` or `Vec`")
         }
         Name::Associated(owner, function) => outside(
             &format!("the associated function `{owner}::{function}` is"),
-            &format!("build a collection with `new()`, `vec![..]` or `collect()`; call a method as `a.{function}(b)`"),
+            &format!(
+                "build a collection with `new()`, `vec![..]` or `collect()`; call a method as \
+                 `a.{function}(b)`"
+            ),
         ),
-        Name::Standard(name) => {
-            outside(&format!("`{name}` is"), "write the method form, such as `a.max(b)`, or the statements that it stands for")
+        Name::Standard(name) => outside(
+            &format!("`{name}` is"),
+            "write the method form, such as `a.max(b)`, or the statements that it stands for",
+        ),
+        Name::Result(name) => {
+            outside(&format!("`{name}` is"), "write an `Option`, or an enum with `#[derive(Data)]`")
         }
-        Name::Result(name) => outside(&format!("`{name}` is"), "write an `Option`, or an enum with `#[derive(Data)]`"),
         Name::Constant(name) => outside(&format!("a call of `{name}` is"), "write a `#[pure] fn`"),
         Name::Qualified => outside("`<T as Trait>::f(..)` is", "write the method form, `a.f(b)`"),
         Name::None => words("`None` takes no value", "write `None`"),

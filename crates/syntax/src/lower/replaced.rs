@@ -19,18 +19,26 @@ impl Lower<'_> {
         let Expr::Path(path) = strip(&e.func) else { return None };
         let (words, at) = (segments(&path.path), e.func.span());
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
-        let (["std" | "core", module, name] | [module, name]) = words.as_slice() else { return None };
+        let (["std" | "core", module, name] | [module, name]) = words.as_slice() else {
+            return None;
+        };
         let arguments: Vec<&Expr> = e.args.iter().collect();
-        if path.qself.is_some() || path.path.segments.iter().any(|segment| !segment.arguments.is_none()) {
+        if path.qself.is_some()
+            || path.path.segments.iter().any(|segment| !segment.arguments.is_none())
+        {
             return None;
         }
         let sequence = match (*module, *name, arguments.as_slice()) {
-            ("mem", "take", [target]) | ("mem", "replace" | "swap", [target, _]) if self.is_mutable_reference(target) => {
+            ("mem", "take", [target]) | ("mem", "replace" | "swap", [target, _])
+                if self.is_mutable_reference(target) =>
+            {
                 return Some(self.exchange(e, name));
             }
             ("iter", "empty", []) => call(at, "$vec", &[]),
             ("iter", "once", [item]) => call(at, "$vec", &[&self.value(item)]),
-            ("iter", "repeat_n", [item, count]) => call(at, "$repeat", &[&self.value(item), &self.value(count)]),
+            ("iter", "repeat_n", [item, count]) => {
+                call(at, "$repeat", &[&self.value(item), &self.value(count)])
+            }
             _ => return None,
         };
         Some(method(at, "into_iter", &[&sequence]))
@@ -57,7 +65,9 @@ impl Lower<'_> {
         let at = e.method.span();
         let argument = e.args.first().filter(|_| e.args.len() == 1).map(strip);
         Some(match (name, argument) {
-            ("for_each", Some(closure)) if self.as_closure(closure, 1).is_some() => self.for_each(e),
+            ("for_each", Some(closure)) if self.as_closure(closure, 1).is_some() => {
+                self.for_each(e)
+            }
             ("append", Some(other)) if self.is_mutable_reference(other) => self.append(e, other),
             ("get", Some(Expr::Range(range))) => {
                 let sequence = self.read(&e.receiver);
@@ -76,7 +86,11 @@ impl Lower<'_> {
             ("as_deref", None) if e.args.is_empty() => {
                 let item = self.fresh("value");
                 let slice = method(at, "as_slice", &[&erased(name, true, at, item.clone())]);
-                method(at, "map", &[&erased(name, true, at, self.read(&e.receiver)), &lambda(at, &item, &slice)])
+                method(
+                    at,
+                    "map",
+                    &[&erased(name, true, at, self.read(&e.receiver)), &lambda(at, &item, &slice)],
+                )
             }
             _ => return None,
         })
@@ -88,7 +102,12 @@ impl Lower<'_> {
         let (target, value) = self.standard_receiver(e, Used::Repeatedly, &mut steps);
         steps.push(Step::Run(value));
         let moved = match strip(other) {
-            Expr::Reference(temporary) if matches!(strip(&temporary.expr), Expr::Call(_) | Expr::MethodCall(_) | Expr::Macro(_)) => {
+            Expr::Reference(temporary)
+                if matches!(
+                    strip(&temporary.expr),
+                    Expr::Call(_) | Expr::MethodCall(_) | Expr::Macro(_)
+                ) =>
+            {
                 self.value(&temporary.expr)
             }
             _ => {
@@ -102,31 +121,69 @@ impl Lower<'_> {
     }
 
     /// `items.zip(start..)`, or `(start..).zip(items)` if the counter `is_first`.
-    fn counted(&mut self, e: &ExprMethodCall, items: &Expr, start: &Expr, is_first: bool) -> String {
+    fn counted(
+        &mut self,
+        e: &ExprMethodCall,
+        items: &Expr,
+        start: &Expr,
+        is_first: bool,
+    ) -> String {
         let (at, index, item) = (e.method.span(), self.fresh("index"), self.fresh("item"));
         let (mut before, mut steps) = (vec![], vec![]);
         let (first, items) = (self.value(start), self.value(items));
-        if !is_first && !self.is_constant(start) && (has_exit(&first) || interferes(&first, &items) || interferes(&items, &first)) {
-            return self.refuse(start, "the start of this range may depend on the order of evaluation", "bind it with `let` first");
+        if !is_first
+            && !self.is_constant(start)
+            && (has_exit(&first) || interferes(&first, &items) || interferes(&items, &first))
+        {
+            return self.refuse(
+                start,
+                "the start of this range may depend on the order of evaluation",
+                "bind it with `let` first",
+            );
         }
         let start = self.held("start", first, &mut before);
-        let counter = self.held("counter", op(at, "+", &start, &method(at, "$cast", &[&index])), &mut steps);
-        // An open range computes the successor of what it yields. As the first of the two it yields once more.
+        let counter =
+            self.held("counter", op(at, "+", &start, &method(at, "$cast", &[&index])), &mut steps);
+        // An open range computes the successor of what it yields. As the first of the two it yields
+        // once more.
         steps.push(Step::Run(op(at, "+", &counter, if is_first { "2" } else { "1" })));
         let pair = list("tuple", at, if is_first { [&counter, &item] } else { [&item, &counter] });
-        let numbered = method(at, "enumerate", &[&if is_first { method(at, "into_iter", &[&items]) } else { items }]);
-        preceded(at, &before, method(at, "map", &[&numbered, &lambda(at, &format!("(tp {index} {item})"), &preceded(at, &steps, pair))]))
+        let numbered = method(
+            at,
+            "enumerate",
+            &[&if is_first { method(at, "into_iter", &[&items]) } else { items }],
+        );
+        preceded(
+            at,
+            &before,
+            method(
+                at,
+                "map",
+                &[
+                    &numbered,
+                    &lambda(at, &format!("(tp {index} {item})"), &preceded(at, &steps, pair)),
+                ],
+            ),
+        )
     }
 }
 
 /// Whether `first` may change what `second` reads. `iter` and `len` are taken to change nothing.
 fn interferes(first: &str, second: &str) -> bool {
-    let (Some(first), Some(second)) = (Tree::parse(first), Tree::parse(second)) else { return true };
+    let (Some(first), Some(second)) = (Tree::parse(first), Tree::parse(second)) else {
+        return true;
+    };
     let is_read = |place: &Tree| second.any(&|node| node.is_atom() && node.overlaps(place));
-    first.any(&|node| !node.is("method", "iter") && !node.is("method", "len") && node.targets().any(is_read))
+    first.any(&|node| {
+        !node.is("method", "iter") && !node.is("method", "len") && node.targets().any(is_read)
+    })
 }
 
 /// The start of `start..`.
 fn open_range(e: &Expr) -> Option<&Expr> {
-    if let Expr::Range(ExprRange { start: Some(start), end: None, .. }) = strip(e) { Some(start) } else { None }
+    if let Expr::Range(ExprRange { start: Some(start), end: None, .. }) = strip(e) {
+        Some(start)
+    } else {
+        None
+    }
 }

@@ -1,6 +1,7 @@
 //! The variables in scope, and which of them may change.
 //!
-//! Example: after `let e = &mut p.log[k];` the variable `e` is an alias of the place `(index (field p log) k)`.
+//! Example: after `let e = &mut p.log[k];` the variable `e` is an alias of the place
+//! `(index (field p log) k)`.
 
 use super::Lower;
 use super::hygiene::{tagged, untagged};
@@ -17,7 +18,8 @@ pub(super) enum Variable {
     Reference,
     /// A mutable reference to a place.
     Alias,
-    /// An alias that is bound by taking the state of `update` apart. Only a call that is known to change it may do so.
+    /// An alias that is bound by taking the state of `update` apart. Only a call that is known to
+    /// change it may do so.
     Part,
     /// A closure, which is inlined where it is called.
     Closure,
@@ -40,7 +42,8 @@ pub(super) enum Shape {
     Place(String),
     /// The value is one.
     Reference(Borrowed),
-    /// Each variable that a pattern binds is one: the value is a part of what a mutable reference points to.
+    /// Each variable that a pattern binds is one: the value is a part of what a mutable reference
+    /// points to.
     Behind(Borrowed),
     /// `Option<&mut T>`
     Optional(Box<Shape>),
@@ -62,13 +65,15 @@ impl Shape {
         Shape::Reference(Borrowed { place: Some(place), kind: Variable::Alias })
     }
 
-    /// The shape of a part that a pattern selects. `step` leads from the place of the whole to that of the part.
+    /// The shape of a part that a pattern selects. `step` leads from the place of the whole to that
+    /// of the part.
     pub(super) fn part(&self, step: impl FnOnce(&str) -> Option<String>) -> Shape {
         match self {
             Shape::Place(place) => step(place).map_or(Shape::Value, Shape::Place),
-            Shape::Reference(whole) | Shape::Behind(whole) => {
-                Shape::Behind(Borrowed { place: whole.place.as_deref().and_then(step), kind: whole.kind })
-            }
+            Shape::Reference(whole) | Shape::Behind(whole) => Shape::Behind(Borrowed {
+                place: whole.place.as_deref().and_then(step),
+                kind: whole.kind,
+            }),
             Shape::Value | Shape::Optional(_) | Shape::Tuple(_) => Shape::Value,
         }
     }

@@ -19,14 +19,24 @@ impl Lower<'_> {
         }
         let (mut key, mut steps) = (self.read(&e.index), vec![]);
         // Rust reads an array after its index, which may change it.
-        if self.root(self.origin(&e.expr)).is_some() && !base.contains("(index@") && may_change(&key, &base) {
+        if self.root(self.origin(&e.expr)).is_some()
+            && !base.contains("(index@")
+            && may_change(&key, &base)
+        {
             key = self.held("key", key, &mut steps);
         }
         preceded(at, &steps, list("index", at, [base, key]))
     }
 
-    /// A method of a sequence that takes a range: `closed` with its two bounds, or `open` with its start.
-    pub(super) fn ranged(&mut self, at: Span, [closed, open]: [&str; 2], sequence: &str, range: &ExprRange) -> String {
+    /// A method of a sequence that takes a range: `closed` with its two bounds, or `open` with its
+    /// start.
+    pub(super) fn ranged(
+        &mut self,
+        at: Span,
+        [closed, open]: [&str; 2],
+        sequence: &str,
+        range: &ExprRange,
+    ) -> String {
         match self.bounds(range) {
             (start, Some(end)) => method(at, closed, &[sequence, &start, &end]),
             (start, None) => method(at, open, &[sequence, &start]),
@@ -38,7 +48,10 @@ impl Lower<'_> {
         let start = range.start.as_ref().map_or("0".to_string(), |start| self.value(start));
         let end = range.end.as_ref().map(|end| self.value(end));
         let is_inclusive = matches!(range.limits, RangeLimits::Closed(_));
-        (start, end.map(|end| if is_inclusive { op(range.limits.span(), "+", &end, "1") } else { end }))
+        (
+            start,
+            end.map(|end| if is_inclusive { op(range.limits.span(), "+", &end, "1") } else { end }),
+        )
     }
 
     pub(super) fn range(&mut self, e: &ExprRange) -> String {
@@ -49,7 +62,8 @@ impl Lower<'_> {
                 "write both, `a..b`, or compare with `<=`; for `range`, write `iter().filter(..)`",
             );
         };
-        let name = if matches!(e.limits, RangeLimits::Closed(_)) { "$range-inclusive" } else { "$range" };
+        let name =
+            if matches!(e.limits, RangeLimits::Closed(_)) { "$range-inclusive" } else { "$range" };
         call(e.limits.span(), name, &[&self.value(start), &self.value(end)])
     }
 

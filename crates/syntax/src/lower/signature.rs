@@ -1,6 +1,8 @@
-//! The head of a function: its parameters, and the marks and written types that it puts around the body.
+//! The head of a function: its parameters, and the marks and written types that it puts around the
+//! body.
 //!
-//! Worked example: `fn bump(k: &mut u8, (a, _): (u8, bool)) { .. }` becomes, without the written types,
+//! Worked example: `fn bump(k: &mut u8, (a, _): (u8, bool)) { .. }` becomes, without the written
+//! types,
 //!
 //! ```text
 //! (fn bump (k __argument1) (call $mut k (block (let (tp a _) __argument1) ..)))
@@ -9,9 +11,13 @@
 use super::{Item, Lower, Sibling, Variable, types};
 use crate::sexp::{list, quoted};
 use std::borrow::Cow;
-use syn::{Block, FnArg, Ident, Pat, PatType, Receiver, ReceiverKind, ReturnType, Signature, Type, parse_quote_spanned};
+use syn::{
+    Block, FnArg, Ident, Pat, PatType, Receiver, ReceiverKind, ReturnType, Signature, Type,
+    parse_quote_spanned,
+};
 
-const IMPURE: &str = "move it into a `#[pure] fn` or a `#[pure] impl` of the type, or return the new value";
+const IMPURE: &str =
+    "move it into a `#[pure] fn` or a `#[pure] impl` of the type, or return the new value";
 
 /// The type without parentheses.
 fn bare(ty: &Type) -> &Type {
@@ -28,7 +34,9 @@ fn is_mutable_reference(ty: &Type) -> bool {
 
 fn is_changed(input: &FnArg) -> bool {
     match input {
-        FnArg::Receiver(receiver) => matches!(receiver.kind, ReceiverKind::Reference(_, _, Some(_))),
+        FnArg::Receiver(receiver) => {
+            matches!(receiver.kind, ReceiverKind::Reference(_, _, Some(_)))
+        }
         FnArg::Typed(typed) => is_mutable_reference(&typed.ty),
     }
 }
@@ -57,15 +65,25 @@ impl Lower<'_> {
     pub(super) fn parameters(&mut self, sig: &Signature) -> Vec<String> {
         let mut names = vec![];
         if let Some(word) = &sig.asyncness {
-            self.errors.add(word, "`async` and `await` are outside the subset", "delete it: there is nothing to wait for");
+            self.errors.add(
+                word,
+                "`async` and `await` are outside the subset",
+                "delete it: there is nothing to wait for",
+            );
         }
         for (position, input) in sig.inputs.iter().enumerate() {
             let (name, variable) = match input {
                 FnArg::Receiver(receiver) => ("self".to_string(), self.receiver_kind(receiver)),
-                FnArg::Typed(typed) => (self.parameter_name(typed, position), self.parameter_kind(typed)),
+                FnArg::Typed(typed) => {
+                    (self.parameter_name(typed, position), self.parameter_kind(typed))
+                }
             };
             if name != "_" && names.contains(&name) {
-                self.errors.add(input, format!("`{name}` is bound twice"), "give one of the two another name");
+                self.errors.add(
+                    input,
+                    format!("`{name}` is bound twice"),
+                    "give one of the two another name",
+                );
             }
             self.scope.push((name.clone(), variable));
             names.push(name);
@@ -73,23 +91,36 @@ impl Lower<'_> {
         names
     }
 
-    /// The body of a function. The types in its signature are ascribed, unless a trait of the language or a mark fixes them.
+    /// The body of a function. The types in its signature are ascribed, unless a trait of the
+    /// language or a mark fixes them.
     pub(super) fn body(&mut self, sig: &Signature, names: &[String], body: &Block) -> String {
         let at = body.brace_token.span.open();
-        let changed: Vec<String> =
-            names.iter().zip(&sig.inputs).filter(|(name, input)| is_changed(input) && *name != "_").map(|(n, _)| n.clone()).collect();
+        let changed: Vec<String> = names
+            .iter()
+            .zip(&sig.inputs)
+            .filter(|(name, input)| is_changed(input) && *name != "_")
+            .map(|(n, _)| n.clone())
+            .collect();
         let body = self.destructured(sig, names, body);
         let mut text = self.function_body(sig, &body);
-        if matches!(self.rules.item, Item::Process | Item::Round) || self.rules.siblings.get(&self.own) == Some(&Sibling::Marked) {
+        if matches!(self.rules.item, Item::Process | Item::Round)
+            || self.rules.siblings.get(&self.own) == Some(&Sibling::Marked)
+        {
             return text;
         }
         if !changed.is_empty() {
             self.refuse_mutable_result(sig);
             text = list("call", at, ["$mut".to_string()].into_iter().chain(changed).chain([text]));
         }
-        for (k, input) in sig.inputs.iter().enumerate().filter(|_| self.rules.item == Item::Helper) {
-            if matches!(input, FnArg::Typed(typed) if !is_mutable_reference(&typed.ty) && types::may_be_mutable_reference(&typed.ty)) {
-                text = list("ascribe-variable", at, [k.to_string(), quoted(types::OPAQUE_PARAMETER), text]);
+        for (k, input) in sig.inputs.iter().enumerate().filter(|_| self.rules.item == Item::Helper)
+        {
+            if matches!(input, FnArg::Typed(typed) if !is_mutable_reference(&typed.ty) && types::may_be_mutable_reference(&typed.ty))
+            {
+                text = list(
+                    "ascribe-variable",
+                    at,
+                    [k.to_string(), quoted(types::OPAQUE_PARAMETER), text],
+                );
             }
         }
         if let ReturnType::Type(_, ty) = &sig.output {
@@ -104,15 +135,25 @@ impl Lower<'_> {
     }
 
     /// The body behind a `let` for each parameter that is a pattern.
-    fn destructured<'b>(&mut self, sig: &Signature, names: &[String], body: &'b Block) -> Cow<'b, Block> {
+    fn destructured<'b>(
+        &mut self,
+        sig: &Signature,
+        names: &[String],
+        body: &'b Block,
+    ) -> Cow<'b, Block> {
         let (at, mut body) = (body.brace_token.span.open(), Cow::Borrowed(body));
         for (position, (input, name)) in sig.inputs.iter().zip(names).enumerate().rev() {
             let FnArg::Typed(PatType { pat, ty, .. }) = input else { continue };
-            if *name != unnamed(position) || matches!(&**pat, Pat::Ident(own) if own.ident == name) {
+            if *name != unnamed(position) || matches!(&**pat, Pat::Ident(own) if own.ident == name)
+            {
                 continue;
             }
             if is_mutable_reference(ty) {
-                self.errors.add(pat, "a pattern for a `&mut` parameter is outside the subset", "give it a name, and use its fields");
+                self.errors.add(
+                    pat,
+                    "a pattern for a `&mut` parameter is outside the subset",
+                    "give it a name, and use its fields",
+                );
             }
             let name = Ident::new(name, at);
             body.to_mut().stmts.insert(0, parse_quote_spanned!(at=> let #pat = #name;));
@@ -124,7 +165,11 @@ impl Lower<'_> {
         if let ReturnType::Type(_, ty) = &sig.output
             && contains_mutable_reference(ty)
         {
-            self.errors.add(ty, "a `&mut` as a result is outside the subset", "make the change in this function, or return the index");
+            self.errors.add(
+                ty,
+                "a `&mut` as a result is outside the subset",
+                "make the change in this function, or return the index",
+            );
         }
     }
 
@@ -132,7 +177,11 @@ impl Lower<'_> {
         let is_changed = match &receiver.kind {
             ReceiverKind::Reference(_, _, mutability) => mutability.is_some(),
             ReceiverKind::Typed(_, ty) if contains_mutable_reference(ty) => {
-                self.errors.add(receiver, "this form of `self` is outside the subset", "write `&mut self`");
+                self.errors.add(
+                    receiver,
+                    "this form of `self` is outside the subset",
+                    "write `&mut self`",
+                );
                 return Variable::Unknown;
             }
             _ => false,
@@ -152,7 +201,9 @@ impl Lower<'_> {
         match &*typed.pat {
             Pat::Wild(_) => "_".to_string(),
             Pat::Tuple(unit) if unit.elems.is_empty() => "_".to_string(),
-            Pat::Ident(ident) if ident.subpat.is_none() && ident.by_ref.is_none() => self.variable_name(&ident.ident),
+            Pat::Ident(ident) if ident.subpat.is_none() && ident.by_ref.is_none() => {
+                self.variable_name(&ident.ident)
+            }
             _ => unnamed(position),
         }
     }
@@ -160,14 +211,24 @@ impl Lower<'_> {
     fn parameter_kind(&mut self, typed: &PatType) -> Variable {
         let is_mutable = matches!(&*typed.pat, Pat::Ident(ident) if ident.mutability.is_some());
         match self.rules.item {
-            _ if !is_mutable_reference(&typed.ty) => [Variable::Value, Variable::Place][usize::from(is_mutable)],
+            _ if !is_mutable_reference(&typed.ty) => {
+                [Variable::Value, Variable::Place][usize::from(is_mutable)]
+            }
             Item::Helper if is_mutable => {
-                self.errors.add(&typed.pat, "a `&mut` parameter that is itself `mut` is outside the subset", "delete the first `mut`");
+                self.errors.add(
+                    &typed.pat,
+                    "a `&mut` parameter that is itself `mut` is outside the subset",
+                    "delete the first `mut`",
+                );
                 Variable::Unknown
             }
             Item::Round | Item::Helper => Variable::Reference,
             _ => {
-                self.errors.add(&typed.ty, "a function of this block cannot change its argument", IMPURE);
+                self.errors.add(
+                    &typed.ty,
+                    "a function of this block cannot change its argument",
+                    IMPURE,
+                );
                 Variable::Unknown
             }
         }

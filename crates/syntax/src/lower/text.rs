@@ -9,7 +9,8 @@ use proc_macro2::Span;
 pub const CHANGEABLE: &str = ".&mut";
 /// Marks an argument that is a mutable reference, but that the call must not change.
 pub const UNCHANGEABLE: &str = ".&mut-part";
-/// The type of an array literal. Inference needs it only to refuse a default, which would be an empty sequence.
+/// The type of an array literal. Inference needs it only to refuse a default, which would be an
+/// empty sequence.
 pub const ARRAY: &str = "[_; _]";
 
 /// What precedes an expression, as a statement or as a conjunct of a condition.
@@ -49,7 +50,11 @@ pub fn preceded(at: Span, steps: &[Step], value: String) -> String {
 
 /// The condition that all steps succeed.
 pub fn conjunction(at: Span, steps: &[Step]) -> String {
-    steps.iter().map(|step| step.conjunct(at)).reduce(|a, b| op(at, "&&", &a, &b)).unwrap_or_else(|| "true".to_string())
+    steps
+        .iter()
+        .map(|step| step.conjunct(at))
+        .reduce(|a, b| op(at, "&&", &a, &b))
+        .unwrap_or_else(|| "true".to_string())
 }
 
 /// A block; one statement is itself.

@@ -111,7 +111,11 @@ impl Tree {
 
     /// The places that this node itself assigns to, or lets a call change.
     pub fn targets(&self) -> impl Iterator<Item = &Tree> {
-        self.parts.iter().enumerate().filter(|(k, part)| part.is_changeable() || *k == 0 && self.head == "set").map(|(_, part)| part)
+        self.parts
+            .iter()
+            .enumerate()
+            .filter(|(k, part)| part.is_changeable() || *k == 0 && self.head == "set")
+            .map(|(_, part)| part)
     }
 
     /// Whether evaluating it may change a part of `place`.
@@ -135,7 +139,8 @@ impl fmt::Display for Tree {
             _ if word.is_empty() => write!(f, "({head}{at}")?,
             _ => write!(f, "({head}{at} {word}")?,
         }
-        let (fields, others) = parts.split_at(parts.iter().take_while(|part| part.head == FIELD_VALUE).count());
+        let (fields, others) =
+            parts.split_at(parts.iter().take_while(|part| part.head == FIELD_VALUE).count());
         if head == "struct" || head == "variant" {
             write!(f, " {}", sexp::names(fields.iter().map(Tree::to_string)))?;
         }
@@ -217,9 +222,11 @@ mod tests {
     fn what_is_parsed_prints_back() {
         for text in [
             "x",
-            "(if@7:9 (letc (pv Some ((0 v))) (field@1:2 p set)) (set (field p x) (variant None ())) (unit))",
+            "(if@7:9 (letc (pv Some ((0 v))) (field@1:2 p set)) (set (field p x) (variant None \
+             ())) (unit))",
             "(struct Self ((set (tuple a b)) (field 1)) (ascribe \"(u8, _)\" base))",
-            "(method any s (lam ((typed v \"&(V, \\\")\") _) (ascribe-variable closure-0 \"u8\" (match v (arm _ a b)))))",
+            "(method any s (lam ((typed v \"&(V, \\\")\") _) (ascribe-variable closure-0 \"u8\" \
+             (match v (arm _ a b)))))",
             "(method then a (lam () 1))",
         ] {
             assert_eq!(Tree::parse(text).expect("it is shallow").to_string(), text);

@@ -1,7 +1,9 @@
-//! Written types. The IR needs them because they can decide the type of an integer, of `collect()` and of `Default::default()`.
+//! Written types. The IR needs them because they can decide the type of an integer, of `collect()`
+//! and of `Default::default()`.
 //!
-//! A macro cannot resolve a name, so every name other than an integer type or a collection is written with [`UNRESOLVED`]
-//! behind it. Inference reports arithmetic whose type depends on such a name; the reader replaces it by what it resolves to.
+//! A macro cannot resolve a name, so every name other than an integer type or a collection is
+//! written with [`UNRESOLVED`] behind it. Inference reports arithmetic whose type depends on such a
+//! name; the reader replaces it by what it resolves to.
 //!
 //! | written | ascribed |
 //! |---|---|
@@ -25,13 +27,15 @@ pub const INTEGERS: [&str; 7] = ["usize", "u8", "u16", "u32", "u64", "i32", "i64
 pub const OTHER_NUMBERS: [&str; 7] = ["i8", "i16", "i128", "u128", "isize", "f32", "f64"];
 /// The generic types that an ascription spells out.
 pub const CONTAINERS: [&str; 3] = ["Option", "Set", "Map"];
-/// The collections of the standard library that the language has, with the number of their type arguments.
+/// The collections of the standard library that the language has, with the number of their type
+/// arguments.
 pub const COLLECTIONS: [(&str, usize); 3] = [("Vec", 1), ("BTreeSet", 1), ("BTreeMap", 2)];
 /// The operations whose meaning depends on the type of their result.
 pub(crate) const DECIDED_BY_RESULT: [&str; 3] = ["collect", "default", "unwrap_or_default"];
 /// The suffix of a type whose name has not been resolved.
 pub const UNRESOLVED: char = '?';
-/// The variable of an ascription that stands for a parameter of the enclosing closure; its position follows.
+/// The variable of an ascription that stands for a parameter of the enclosing closure; its position
+/// follows.
 pub const CLOSURE_PARAMETER: &str = "closure-";
 /// Marks a parameter that would keep a mutable reference mutable: see [`may_be_mutable_reference`].
 pub(super) const OPAQUE_PARAMETER: &str = ".opaque";
@@ -40,31 +44,43 @@ pub const ANY: &str = "_";
 
 /// The message and the hint for one of [`OTHER_NUMBERS`].
 pub fn unsupported_number(name: &str) -> (String, String) {
-    (format!("`{name}` is not a number type of the language"), format!("write one of {}", INTEGERS.map(|n| format!("`{n}`")).join(", ")))
+    (
+        format!("`{name}` is not a number type of the language"),
+        format!("write one of {}", INTEGERS.map(|n| format!("`{n}`")).join(", ")),
+    )
 }
 
 /// Whether the types in a function's text matter beyond their integers.
 pub fn needs_exact_types(text: &str) -> bool {
     let name = text.split(' ').nth(1).unwrap_or_default();
-    name.contains("::") || [" $default)", " collect ", " unwrap_or_default "].iter().any(|operation| text.contains(operation))
+    name.contains("::")
+        || [" $default)", " collect ", " unwrap_or_default "]
+            .iter()
+            .any(|operation| text.contains(operation))
 }
 
 /// The name of the collection of the standard library that a type is spelled like.
 pub(crate) fn collection(path: &Path) -> Option<&'static str> {
     let last = path.segments.last()?;
-    let is_it = |(name, arity): &(&str, usize)| last.ident == name && arguments(&last.arguments).len() == *arity;
+    let is_it = |(name, arity): &(&str, usize)| {
+        last.ident == name && arguments(&last.arguments).len() == *arity
+    };
     COLLECTIONS.into_iter().find(is_it).map(|(name, _)| name)
 }
 
 /// The type arguments of a segment.
 pub(crate) fn arguments(arguments: &PathArguments) -> Vec<&Type> {
     let PathArguments::AngleBracketed(list) = arguments else { return vec![] };
-    list.args.iter().filter_map(|arg| if let GenericArgument::Type(ty) = arg { Some(ty) } else { None }).collect()
+    list.args
+        .iter()
+        .filter_map(|arg| if let GenericArgument::Type(ty) = arg { Some(ty) } else { None })
+        .collect()
 }
 
 /// The name of a path with one segment.
 pub(crate) fn single(path: &Path) -> Option<String> {
-    (path.leading_colon.is_none() && path.segments.len() == 1).then(|| path.segments[0].ident.unraw().to_string())
+    (path.leading_colon.is_none() && path.segments.len() == 1)
+        .then(|| path.segments[0].ident.unraw().to_string())
 }
 
 /// Whether a written type may stand for `&mut T`, as a type parameter or an alias may.
@@ -96,27 +112,51 @@ impl Lower<'_> {
     }
 
     /// `body`, in which the variable `name` has the written type.
-    pub(super) fn ascribe_variable(&mut self, name: &str, ty: &Type, at: Span, body: String) -> String {
+    pub(super) fn ascribe_variable(
+        &mut self,
+        name: &str,
+        ty: &Type,
+        at: Span,
+        body: String,
+    ) -> String {
         let ty = self.written(ty);
         if ty == ANY { body } else { list("ascribe-variable", at, [name, &quoted(&ty), &body]) }
     }
 
-    /// The type of a constructor such as `Set::<u8>::new` or `None::<u8>`, which builds a `container`.
+    /// The type of a constructor such as `Set::<u8>::new` or `None::<u8>`, which builds a
+    /// `container`.
     pub(super) fn constructed(&mut self, container: &str, path: &Path) -> String {
-        let given: Vec<String> = path.segments.iter().flat_map(|s| arguments(&s.arguments)).map(|ty| self.written(ty)).collect();
-        if given.iter().all(|ty| ty == ANY) { ANY.to_string() } else { format!("{container}<{}>", given.join(", ")) }
+        let given: Vec<String> = path
+            .segments
+            .iter()
+            .flat_map(|s| arguments(&s.arguments))
+            .map(|ty| self.written(ty))
+            .collect();
+        if given.iter().all(|ty| ty == ANY) {
+            ANY.to_string()
+        } else {
+            format!("{container}<{}>", given.join(", "))
+        }
     }
 
-    /// The type of the arguments and the result of a call such as `f::<u8>(..)`. The call does not show which of them have that type.
+    /// The type of the arguments and the result of a call such as `f::<u8>(..)`. The call does not
+    /// show which of them have that type.
     pub(super) fn instantiated(&mut self, path: &Path) -> String {
         if self.constructed("", path) == ANY { ANY.to_string() } else { UNKNOWN.to_string() }
     }
 
     /// `value`, which is matched against these patterns.
-    pub(super) fn matched<'p>(&mut self, patterns: impl IntoIterator<Item = &'p Pat>, at: Span, value: String) -> String {
-        let typed: Vec<&Pat> = patterns.into_iter().filter(|pattern| names_a_type(pattern)).collect();
+    pub(super) fn matched<'p>(
+        &mut self,
+        patterns: impl IntoIterator<Item = &'p Pat>,
+        at: Span,
+        value: String,
+    ) -> String {
+        let typed: Vec<&Pat> =
+            patterns.into_iter().filter(|pattern| names_a_type(pattern)).collect();
         let value = if typed.is_empty() { value } else { ascribed(UNKNOWN, at, value) };
-        let shown: std::collections::BTreeSet<String> = typed.into_iter().flat_map(suffix_types).collect();
+        let shown: std::collections::BTreeSet<String> =
+            typed.into_iter().flat_map(suffix_types).collect();
         shown.iter().fold(value, |value, ty| ascribed(ty, at, value))
     }
 
@@ -129,7 +169,11 @@ impl Lower<'_> {
             Type::Infer(_) => ANY.to_string(),
             Type::Tuple(tuple) => {
                 let parts: Vec<String> = tuple.elems.iter().map(|ty| self.written(ty)).collect();
-                if parts.iter().all(|ty| ty == ANY) { ANY.to_string() } else { format!("({})", tuple_of(&parts)) }
+                if parts.iter().all(|ty| ty == ANY) {
+                    ANY.to_string()
+                } else {
+                    format!("({})", tuple_of(&parts))
+                }
             }
             Type::Slice(slice) => format!("Vec<{}>", self.written(&slice.elem)),
             Type::Array(array) => format!("[{}; _]", self.written(&array.elem)),
@@ -141,8 +185,12 @@ impl Lower<'_> {
     /// The text of a built-in generic type, with `_` for the arguments that are not written.
     pub(super) fn container(&mut self, path: &Path) -> Option<String> {
         let last = path.segments.last()?;
-        let (name, arity) = [("Option", 1), ("Set", 1), ("Map", 2)].into_iter().chain(COLLECTIONS).find(|(name, _)| last.ident == name)?;
-        let mut given: Vec<String> = arguments(&last.arguments).into_iter().map(|ty| self.written(ty)).collect();
+        let (name, arity) = [("Option", 1), ("Set", 1), ("Map", 2)]
+            .into_iter()
+            .chain(COLLECTIONS)
+            .find(|(name, _)| last.ident == name)?;
+        let mut given: Vec<String> =
+            arguments(&last.arguments).into_iter().map(|ty| self.written(ty)).collect();
         given.resize(arity, ANY.to_string());
         Some(format!("{name}<{}>", given.join(", ")))
     }
@@ -155,15 +203,29 @@ impl Lower<'_> {
             return ANY.to_string();
         }
         let has_array = path.to_token_stream().to_string().contains(';');
-        let is_spelled = (self.spells_containers || has_array) && path.segments.len() == 1 && !path.segments[0].arguments.is_none();
-        if let Some(container) = (is_spelled || collection(path).is_some()).then(|| self.container(path)).flatten() {
+        let is_spelled = (self.spells_containers || has_array)
+            && path.segments.len() == 1
+            && !path.segments[0].arguments.is_none();
+        if let Some(container) =
+            (is_spelled || collection(path).is_some()).then(|| self.container(path)).flatten()
+        {
             return container;
         }
         let applied = self.constructed(&last, path);
         match single(path).as_deref() {
-            Some(name) if name == "bool" || name == "Self" || self.type_parameters.iter().any(|p| p == name) => ANY.to_string(),
+            Some(name)
+                if name == "bool"
+                    || name == "Self"
+                    || self.type_parameters.iter().any(|p| p == name) =>
+            {
+                ANY.to_string()
+            }
             Some(name) if INTEGERS.contains(&name) => last,
-            Some(name) if CONTAINERS.contains(&name) && has_name(path.to_token_stream(), &INTEGERS) => applied,
+            Some(name)
+                if CONTAINERS.contains(&name) && has_name(path.to_token_stream(), &INTEGERS) =>
+            {
+                applied
+            }
             _ => format!("{}{UNRESOLVED}", tidy(self.without_parameters(path.to_token_stream()))),
         }
     }
@@ -171,8 +233,12 @@ impl Lower<'_> {
     /// The tokens with `_` for each type parameter.
     fn without_parameters(&self, tokens: TokenStream) -> TokenStream {
         let replace = |token| match token {
-            TokenTree::Ident(ident) if self.type_parameters.iter().any(|p| ident.unraw() == p) => Ident::new(ANY, ident.span()).into(),
-            TokenTree::Group(group) => Group::new(group.delimiter(), self.without_parameters(group.stream())).into(),
+            TokenTree::Ident(ident) if self.type_parameters.iter().any(|p| ident.unraw() == p) => {
+                Ident::new(ANY, ident.span()).into()
+            }
+            TokenTree::Group(group) => {
+                Group::new(group.delimiter(), self.without_parameters(group.stream())).into()
+            }
             other => other,
         };
         tokens.into_iter().map(replace).collect()
@@ -192,29 +258,48 @@ pub(super) fn ascribed(ty: &str, at: Span, value: String) -> String {
     if ty == ANY { value } else { list("ascribe", at, [quoted(ty), value]) }
 }
 
-/// The types that the suffixed literals of a pattern give the matched value: `(_, Some(0u8))` gives `(_, Option<u8>)`.
+/// The types that the suffixed literals of a pattern give the matched value: `(_, Some(0u8))` gives
+/// `(_, Option<u8>)`.
 fn suffix_types(pattern: &Pat) -> Vec<String> {
     match pattern {
-        Pat::Lit(syn::PatLit { lit: syn::Lit::Int(k), .. }) if INTEGERS.contains(&k.suffix()) => vec![k.suffix().to_string()],
+        Pat::Lit(syn::PatLit { lit: syn::Lit::Int(k), .. }) if INTEGERS.contains(&k.suffix()) => {
+            vec![k.suffix().to_string()]
+        }
         Pat::Paren(inner) => suffix_types(&inner.pat),
         Pat::Reference(inner) => suffix_types(&inner.pat),
-        Pat::Ident(binding) => binding.subpat.iter().flat_map(|(_, inner)| suffix_types(inner)).collect(),
+        Pat::Ident(binding) => {
+            binding.subpat.iter().flat_map(|(_, inner)| suffix_types(inner)).collect()
+        }
         Pat::Or(alternatives) => alternatives.cases.iter().flat_map(suffix_types).collect(),
         Pat::TupleStruct(some) if some.path.is_ident("Some") => {
             some.elems.iter().flat_map(suffix_types).map(|ty| format!("Option<{ty}>")).collect()
         }
         Pat::Tuple(tuple) => {
-            let at = |k, ty: String| (0..tuple.elems.len()).map(|j| if j == k { ty.clone() } else { ANY.to_string() }).collect::<Vec<_>>();
-            let parts = tuple.elems.iter().enumerate().flat_map(|(k, part)| suffix_types(part).into_iter().map(move |ty| (k, ty)));
+            let at = |k, ty: String| {
+                (0..tuple.elems.len())
+                    .map(|j| if j == k { ty.clone() } else { ANY.to_string() })
+                    .collect::<Vec<_>>()
+            };
+            let parts = tuple
+                .elems
+                .iter()
+                .enumerate()
+                .flat_map(|(k, part)| suffix_types(part).into_iter().map(move |ty| (k, ty)));
             parts.map(|(k, ty)| format!("({})", tuple_of(&at(k, ty)))).collect()
         }
         _ => vec![],
     }
 }
 
-/// `receiver`, to which the source applies an operation that the IR erases. Inference refuses the operation if it is the user's own.
-/// `is_never_standard` says that it always is on a struct or an enum.
-pub(super) fn erased(operation: &str, is_never_standard: bool, at: Span, receiver: String) -> String {
+/// `receiver`, to which the source applies an operation that the IR erases. Inference refuses the
+/// operation if it is the user's own. `is_never_standard` says that it always is on a struct or an
+/// enum.
+pub(super) fn erased(
+    operation: &str,
+    is_never_standard: bool,
+    at: Span,
+    receiver: String,
+) -> String {
     ascribed(&format!(".{operation}{}", if is_never_standard { "!" } else { "" }), at, receiver)
 }
 
@@ -229,7 +314,10 @@ pub(super) fn names_a_type(pattern: &Pat) -> bool {
             self.0 |= !arguments.is_none();
         }
         fn visit_pat(&mut self, pattern: &'ast Pat) {
-            visit::visit_pat(self, if let Pat::Type(typed) = pattern { &typed.pat } else { pattern });
+            visit::visit_pat(
+                self,
+                if let Pat::Type(typed) = pattern { &typed.pat } else { pattern },
+            );
         }
     }
     let mut finder = Finder(false);

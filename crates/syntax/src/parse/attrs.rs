@@ -1,7 +1,7 @@
 //! Documentation, `#[native("reason")]`, and what must not be on a function whose text is read.
 //!
-//! `#[native("why")]` below (or, moved there by the macro `native`, above) another attribute takes an item or one of its functions out
-//! of the subset: its text is `(native send (p ctx) "why")`.
+//! `#[native("why")]` below (or, moved there by the macro `native`, above) another attribute takes
+//! an item or one of its functions out of the subset: its text is `(native send (p ctx) "why")`.
 
 use crate::errors::Errors;
 use crate::lower::builtins::nearest;
@@ -11,8 +11,18 @@ use syn::visit::Visit;
 use syn::{Attribute, Expr, ExprLit, Lit, LitStr, Meta};
 
 /// The names of the marks.
-pub(crate) const MARKS: [&str; 10] =
-    ["property", "invariant", "lemma", "progress", "safety", "liveness", "initial", "resilience", "termination", "sometimes"];
+pub(crate) const MARKS: [&str; 10] = [
+    "property",
+    "invariant",
+    "lemma",
+    "progress",
+    "safety",
+    "liveness",
+    "initial",
+    "resilience",
+    "termination",
+    "sometimes",
+];
 
 /// The documentation: lines trimmed, joined by line breaks.
 pub fn doc(attrs: &[Attribute]) -> String {
@@ -31,7 +41,8 @@ pub fn is(attr: &Attribute, name: &str) -> bool {
     attr.path().segments.last().is_some_and(|s| s.ident == name)
 }
 
-/// Takes `#[native("reason")]` off and returns the reason. A wrong one counts as native, so that nothing else is reported.
+/// Takes `#[native("reason")]` off and returns the reason. A wrong one counts as native, so that
+/// nothing else is reported.
 pub fn take_native(attrs: &mut Vec<Attribute>, errors: &mut Errors) -> Option<String> {
     let mut found = None;
     attrs.retain(|attr| {
@@ -62,15 +73,17 @@ pub fn native_reason(args: TokenStream) -> syn::Result<String> {
     match syn::parse2::<LitStr>(args.clone()) {
         Ok(reason) if !reason.value().trim().is_empty() => Ok(reason.value()),
         Ok(reason) => Err(missing_reason(&reason)),
-        Err(_) => {
-            Err(syn::Error::new_spanned(args, "`#[native]` takes one string\nhelp: write `#[native(\"why this is outside the subset\")]`"))
-        }
+        Err(_) => Err(syn::Error::new_spanned(
+            args,
+            "`#[native]` takes one string\nhelp: write `#[native(\"why this is outside the \
+             subset\")]`",
+        )),
     }
 }
 
 fn missing_reason(tokens: &impl quote::ToTokens) -> syn::Error {
-    let message =
-        "`#[native]` without a reason\nhelp: write `#[native(\"why this is outside the subset\")]`: the reason is shown by every tool";
+    let message = "`#[native]` without a reason\nhelp: write `#[native(\"why this is outside the \
+                   subset\")]`: the reason is shown by every tool";
     syn::Error::new_spanned(tokens, message)
 }
 
@@ -79,7 +92,8 @@ pub fn is_conditional(attr: &Attribute) -> bool {
     attr.path().get_ident().is_some_and(|name| name.unraw() == "cfg" || name.unraw() == "cfg_attr")
 }
 
-/// Whether the attribute cannot change what an item means: documentation, lints, and hints for the compiler and its tools.
+/// Whether the attribute cannot change what an item means: documentation, lints, and hints for the
+/// compiler and its tools.
 pub fn is_inert(attr: &Attribute) -> bool {
     const BUILT_IN: [&str; 12] = [
         "doc",
@@ -103,17 +117,24 @@ pub fn is_inert(attr: &Attribute) -> bool {
 
 /// Whether the attribute ends with the name of a mark.
 pub fn is_mark(attr: &Attribute) -> bool {
-    attr.path().segments.last().is_some_and(|last| MARKS.iter().any(|mark| last.ident.unraw() == mark))
+    attr.path()
+        .segments
+        .last()
+        .is_some_and(|last| MARKS.iter().any(|mark| last.ident.unraw() == mark))
 }
 
 /// Reports a mark where no tool would see it.
 pub fn misplaced_mark(attr: &Attribute, errors: &mut Errors) {
     let name = attr.path().segments.last().map(|s| s.ident.unraw().to_string()).unwrap_or_default();
-    let help = format!("write `#[{name}]`, without a path, on a function of the `#[spec]` block or of a `#[problem]` trait");
+    let help = format!(
+        "write `#[{name}]`, without a path, on a function of the `#[spec]` block or of a \
+         `#[problem]` trait"
+    );
     errors.add(attr, format!("`{name}` is not a mark here"), help);
 }
 
-/// Reports the attributes of an item that are not inert: an attribute macro could rewrite the code after its text was taken.
+/// Reports the attributes of an item that are not inert: an attribute macro could rewrite the code
+/// after its text was taken.
 pub(crate) struct KnownAttributes<'a> {
     errors: &'a mut Errors,
     /// The functions of the item that have a text. The others are ordinary Rust.
@@ -154,7 +175,8 @@ impl<'ast> Visit<'ast> for KnownAttributes<'_> {
         if !self.reaches_text {
             return;
         }
-        let name = attr.path().segments.iter().map(|s| s.ident.to_string()).collect::<Vec<_>>().join("::");
+        let name =
+            attr.path().segments.iter().map(|s| s.ident.to_string()).collect::<Vec<_>>().join("::");
         let help = match nearest(&name, ["native"]) {
             Some(near) if near != name => format!("did you mean `{near}`?"),
             _ => "delete it: the tools cannot tell how it changes the code".to_string(),
@@ -163,7 +185,8 @@ impl<'ast> Visit<'ast> for KnownAttributes<'_> {
     }
 }
 
-/// Reports conditional compilation inside an item: the text would not know which branch was compiled.
+/// Reports conditional compilation inside an item: the text would not know which branch was
+/// compiled.
 pub struct NoCfg<'a>(pub &'a mut Errors);
 
 impl<'ast> Visit<'ast> for NoCfg<'_> {

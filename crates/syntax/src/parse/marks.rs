@@ -31,7 +31,8 @@ pub enum MarkKind {
     Always,
     /// `#[invariant(before(A, B))]`
     Before(Vec<Path>),
-    /// `#[liveness(rounds(A, B), stage = k)]`; `eventually_always` is the stage [`EVENTUALLY_ALWAYS`]
+    /// `#[liveness(rounds(A, B), stage = k)]`; `eventually_always` is the stage
+    /// [`EVENTUALLY_ALWAYS`]
     Liveness(Vec<Path>, Option<usize>),
     /// `#[progress(stage = k, before(A, B))]`
     Progress(usize, Vec<Path>),
@@ -41,7 +42,10 @@ impl MarkKind {
     /// The rounds that the mark names.
     pub fn rounds(&self) -> &[Path] {
         match self {
-            MarkKind::Before(rounds) | MarkKind::Lemma(rounds) | MarkKind::Liveness(rounds, _) | MarkKind::Progress(_, rounds) => rounds,
+            MarkKind::Before(rounds)
+            | MarkKind::Lemma(rounds)
+            | MarkKind::Liveness(rounds, _)
+            | MarkKind::Progress(_, rounds) => rounds,
             _ => &[],
         }
     }
@@ -62,7 +66,8 @@ impl Mark {
     }
 }
 
-/// The highest stage of progress. Every stage up to the highest that is written costs the tools a good phase.
+/// The highest stage of progress. Every stage up to the highest that is written costs the tools a
+/// good phase.
 pub const MAX_STAGE: usize = 100;
 
 /// The stage that stands for `eventually_always` in the IR.
@@ -100,11 +105,19 @@ pub fn take_mark(attrs: &mut Vec<Attribute>, errors: &mut Errors) -> Taken {
             return true;
         }
         failed = true;
-        errors.add(attr, format!("unknown mark `{text}`"), format!("the marks are {}", MARKS.map(|m| format!("`{m}`")).join(", ")));
+        errors.add(
+            attr,
+            format!("unknown mark `{text}`"),
+            format!("the marks are {}", MARKS.map(|m| format!("`{m}`")).join(", ")),
+        );
         false
     });
     for (attr, _) in marks.iter().skip(1) {
-        errors.add(attr, "a second mark on one function", "write a function for each mark; shared formulas go to an unmarked function");
+        errors.add(
+            attr,
+            "a second mark on one function",
+            "write a function for each mark; shared formulas go to an unmarked function",
+        );
         failed = true;
     }
     match marks.into_iter().next() {
@@ -137,7 +150,10 @@ impl Parse for Word {
             "eventually_always" => Ok(Word::Stage(name, EVENTUALLY_ALWAYS)),
             "before" | "rounds" => {
                 if !input.peek(syn::token::Paren) {
-                    return Err(syn::Error::new_spanned(&name, format!("`{name}` names rounds\nhelp: write `{name}(Collect, Propose)`")));
+                    return Err(syn::Error::new_spanned(
+                        &name,
+                        format!("`{name}` names rounds\nhelp: write `{name}(Collect, Propose)`"),
+                    ));
                 }
                 let inner;
                 parenthesized!(inner in input);
@@ -152,29 +168,48 @@ impl Parse for Word {
             }
             "stage" => {
                 let wrong = |tokens: &dyn ToTokens| {
-                    syn::Error::new_spanned(tokens.to_token_stream(), "a stage is a number from 1\nhelp: write `stage = 1`")
+                    syn::Error::new_spanned(
+                        tokens.to_token_stream(),
+                        "a stage is a number from 1\nhelp: write `stage = 1`",
+                    )
                 };
                 input.parse::<Token![=]>().map_err(|_| wrong(&name))?;
                 let literal: LitInt = input.parse().map_err(|_| wrong(&name))?;
                 let stage = literal.base10_parse::<usize>().map_err(|_| wrong(&literal))?;
                 if stage > MAX_STAGE {
-                    let message = format!("a stage is at most {MAX_STAGE}\nhelp: number the stages 1, 2, 3, ..: each takes one good phase");
+                    let message = format!(
+                        "a stage is at most {MAX_STAGE}\nhelp: number the stages 1, 2, 3, ..: \
+                         each takes one good phase"
+                    );
                     return Err(syn::Error::new_spanned(&literal, message));
                 }
                 if stage == 0 { Err(wrong(&literal)) } else { Ok(Word::Stage(name, stage)) }
             }
-            _ => Err(syn::Error::new_spanned(&name, format!("unknown word `{name}` in a mark\nhelp: {USE}"))),
+            _ => Err(syn::Error::new_spanned(
+                &name,
+                format!("unknown word `{name}` in a mark\nhelp: {USE}"),
+            )),
         }
     }
 }
 
-const USE: &str = "the forms are `invariant(always)`, `invariant(before(A, B))`, `lemma(rounds(A))`, `liveness(rounds(A), stage = 1)`, `liveness(eventually_always)` and `progress(stage = 1, before(A))`";
+const USE: &str = "the forms are `invariant(always)`, `invariant(before(A, B))`, \
+                   `lemma(rounds(A))`, `liveness(rounds(A), stage = 1)`, \
+                   `liveness(eventually_always)` and `progress(stage = 1, before(A))`";
 
 fn parse_mark(name: &Ident, attr: &Attribute) -> syn::Result<MarkKind> {
     let words = match &attr.meta {
         Meta::Path(_) => vec![],
-        Meta::List(list) => list.parse_args_with(Punctuated::<Word, Token![,]>::parse_terminated)?.into_iter().collect(),
-        Meta::NameValue(meta) => return Err(syn::Error::new_spanned(meta, format!("a mark takes its words in parentheses\nhelp: {USE}"))),
+        Meta::List(list) => list
+            .parse_args_with(Punctuated::<Word, Token![,]>::parse_terminated)?
+            .into_iter()
+            .collect(),
+        Meta::NameValue(meta) => {
+            return Err(syn::Error::new_spanned(
+                meta,
+                format!("a mark takes its words in parentheses\nhelp: {USE}"),
+            ));
+        }
     };
     let allowed: &[&str] = match name.to_string().as_str() {
         "invariant" => &["always", "before"],
@@ -186,7 +221,10 @@ fn parse_mark(name: &Ident, attr: &Attribute) -> syn::Result<MarkKind> {
     for (k, word) in words.iter().enumerate() {
         let word_name = word.name().to_string();
         if !allowed.contains(&word_name.as_str()) {
-            return Err(syn::Error::new_spanned(word.name(), format!("`{name}` takes no `{word_name}`\nhelp: {USE}")));
+            return Err(syn::Error::new_spanned(
+                word.name(),
+                format!("`{name}` takes no `{word_name}`\nhelp: {USE}"),
+            ));
         }
         if words[..k].iter().any(|w| w.name() == word.name()) {
             return Err(syn::Error::new_spanned(
@@ -206,7 +244,10 @@ fn assemble(name: &Ident, attr: &Attribute, words: Vec<Word>) -> syn::Result<Mar
             Word::Rounds(_, paths) => rounds = paths,
             Word::Stage(word, _) if stage.is_some() => {
                 let help = "`eventually_always` applies to every stage: delete one of them";
-                return Err(syn::Error::new_spanned(word, format!("`eventually_always` and `stage` in one mark\nhelp: {help}")));
+                return Err(syn::Error::new_spanned(
+                    word,
+                    format!("`eventually_always` and `stage` in one mark\nhelp: {help}"),
+                ));
             }
             Word::Stage(_, k) => stage = Some(k),
         }
@@ -215,7 +256,8 @@ fn assemble(name: &Ident, attr: &Attribute, words: Vec<Word>) -> syn::Result<Mar
         ("invariant", Some(word), _) if !rounds.is_empty() => {
             return Err(syn::Error::new_spanned(
                 word,
-                "`always` and `before` in one mark\nhelp: `always` is before every round: delete the other",
+                "`always` and `before` in one mark\nhelp: `always` is before every round: delete \
+                 the other",
             ));
         }
         ("invariant", Some(_), _) => MarkKind::Always,
@@ -224,7 +266,10 @@ fn assemble(name: &Ident, attr: &Attribute, words: Vec<Word>) -> syn::Result<Mar
         ("liveness", _, stage) => MarkKind::Liveness(rounds, stage),
         ("progress", _, Some(stage)) => MarkKind::Progress(stage, rounds),
         ("progress", _, None) => {
-            return Err(syn::Error::new_spanned(attr, "`progress` without a stage\nhelp: write `#[progress(stage = 1)]`"));
+            return Err(syn::Error::new_spanned(
+                attr,
+                "`progress` without a stage\nhelp: write `#[progress(stage = 1)]`",
+            ));
         }
         ("property" | "sometimes", ..) => MarkKind::Property,
         ("lemma", ..) => MarkKind::Lemma(rounds),
@@ -245,30 +290,50 @@ mod tests {
         match take_mark(&mut vec![attr], &mut errors) {
             Taken::Mark(mark) => Ok(mark.kind),
             Taken::Nothing => Err("it is no mark".into()),
-            Taken::Wrong => Err(errors.messages().join(";").lines().next().unwrap_or_default().to_string()),
+            Taken::Wrong => {
+                Err(errors.messages().join(";").lines().next().unwrap_or_default().to_string())
+            }
         }
     }
 
     #[test]
     fn every_form_is_read() {
-        let rounds = |names: &[&str]| names.iter().map(|n| syn::parse_str(n).expect("a path")).collect::<Vec<Path>>();
+        let rounds = |names: &[&str]| {
+            names.iter().map(|n| syn::parse_str(n).expect("a path")).collect::<Vec<Path>>()
+        };
         assert_eq!(mark(parse_quote!(#[property])), Ok(MarkKind::Property));
         assert_eq!(mark(parse_quote!(#[lemma])), Ok(MarkKind::Lemma(vec![])));
-        assert_eq!(mark(parse_quote!(#[lemma(rounds(A, B))])), Ok(MarkKind::Lemma(rounds(&["A", "B"]))));
+        assert_eq!(
+            mark(parse_quote!(#[lemma(rounds(A, B))])),
+            Ok(MarkKind::Lemma(rounds(&["A", "B"])))
+        );
         assert_eq!(mark(parse_quote!(#[invariant])), Ok(MarkKind::Invariant));
         assert_eq!(mark(parse_quote!(#[invariant(always)])), Ok(MarkKind::Always));
-        assert_eq!(mark(parse_quote!(#[invariant(before(A, B<V>))])), Ok(MarkKind::Before(rounds(&["A", "B<V>"]))));
+        assert_eq!(
+            mark(parse_quote!(#[invariant(before(A, B<V>))])),
+            Ok(MarkKind::Before(rounds(&["A", "B<V>"])))
+        );
         assert_eq!(mark(parse_quote!(#[progress(stage = 2)])), Ok(MarkKind::Progress(2, vec![])));
-        assert_eq!(mark(parse_quote!(#[progress(before(A), stage = 1)])), Ok(MarkKind::Progress(1, rounds(&["A"]))));
+        assert_eq!(
+            mark(parse_quote!(#[progress(before(A), stage = 1)])),
+            Ok(MarkKind::Progress(1, rounds(&["A"])))
+        );
         assert_eq!(mark(parse_quote!(#[liveness])), Ok(MarkKind::Liveness(vec![], None)));
-        assert_eq!(mark(parse_quote!(#[liveness(rounds(A), stage = 1)])), Ok(MarkKind::Liveness(rounds(&["A"]), Some(1))));
-        assert_eq!(mark(parse_quote!(#[liveness(eventually_always)])), Ok(MarkKind::Liveness(vec![], Some(EVENTUALLY_ALWAYS))));
+        assert_eq!(
+            mark(parse_quote!(#[liveness(rounds(A), stage = 1)])),
+            Ok(MarkKind::Liveness(rounds(&["A"]), Some(1)))
+        );
+        assert_eq!(
+            mark(parse_quote!(#[liveness(eventually_always)])),
+            Ok(MarkKind::Liveness(vec![], Some(EVENTUALLY_ALWAYS)))
+        );
         assert_eq!(mark(parse_quote!(#[termination])), Ok(MarkKind::Termination));
     }
 
     #[test]
     fn every_other_form_is_refused() {
-        let check = |attr: Attribute, message: &str| assert_eq!(mark(attr), Err(message.to_string()));
+        let check =
+            |attr: Attribute, message: &str| assert_eq!(mark(attr), Err(message.to_string()));
         check(parse_quote!(#[invariants]), "unknown mark `invariants`");
         check(parse_quote!(#[property(always)]), "`property` takes no `always`");
         check(parse_quote!(#[invariant(sometimes)]), "unknown word `sometimes` in a mark");
@@ -277,8 +342,14 @@ mod tests {
         check(parse_quote!(#[invariant(before())]), "`before` without a round");
         check(parse_quote!(#[invariant(before)]), "`before` names rounds");
         check(parse_quote!(#[liveness(stage = 0)]), "a stage is a number from 1");
-        check(parse_quote!(#[liveness(eventually_always, stage = 1)]), "`eventually_always` and `stage` in one mark");
-        check(parse_quote!(#[progress(eventually_always)]), "`progress` takes no `eventually_always`");
+        check(
+            parse_quote!(#[liveness(eventually_always, stage = 1)]),
+            "`eventually_always` and `stage` in one mark",
+        );
+        check(
+            parse_quote!(#[progress(eventually_always)]),
+            "`progress` takes no `eventually_always`",
+        );
         check(parse_quote!(#[progress]), "`progress` without a stage");
         check(parse_quote!(#[progress(stage = 0)]), "a stage is a number from 1");
         check(parse_quote!(#[liveness(stage = 101)]), "a stage is at most 100");

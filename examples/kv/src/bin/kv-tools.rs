@@ -1,4 +1,5 @@
-//! Replays the recordings of the service: `cargo run --release --features tools --bin kv-tools -- replay data/p?.trace`.
+//! Replays the recordings of the service:
+//! `cargo run --release --features tools --bin kv-tools -- replay data/p?.trace`.
 
 use heardof_algorithms::Raft;
 use heardof_runtime::Batch;

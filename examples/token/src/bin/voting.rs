@@ -1,6 +1,8 @@
-//! An exercise: UniformVoting with a coordinator that all agree on, first without what it needs, then with it.
+//! An exercise: UniformVoting with a coordinator that all agree on, first without what it needs,
+//! then with it.
 //!
-//! `cargo run --bin voting -- check first_try`, `cargo run --bin voting -- check voting`, `cargo run --bin voting -- prove voting`
+//! `cargo run --bin voting -- check first_try`, `cargo run --bin voting -- check voting`,
+//! `cargo run --bin voting -- prove voting`
 
 use heardof::prelude::*;
 

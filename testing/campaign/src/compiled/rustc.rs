@@ -1,7 +1,8 @@
 //! Runs rustc on batches of sources.
 //!
-//! A batch links the libraries that Cargo built for the running program, so nothing else is compiled and nothing is downloaded. All
-//! algorithms of a batch are modules of one unoptimized crate, in which they share the instantiations of generic code.
+//! A batch links the libraries that Cargo built for the running program, so nothing else is
+//! compiled and nothing is downloaded. All algorithms of a batch are modules of one unoptimized
+//! crate, in which they share the instantiations of generic code.
 
 use super::{Disagreement, Outcome, driver};
 use crate::tree::STATE_NAME;
@@ -25,7 +26,8 @@ pub struct Compiler {
 pub enum CompilerError {
     /// A file could not be read or written, or a program could not be started.
     Io(PathBuf, io::Error),
-    /// This directory does not have the library that the running program was built from. The string is rustc's last error.
+    /// This directory does not have the library that the running program was built from. The string
+    /// is rustc's last error.
     NoLibrary(PathBuf, String),
     /// rustc failed with this output, which names none of the sources.
     Rustc(String),
@@ -36,9 +38,16 @@ impl fmt::Display for CompilerError {
         match self {
             CompilerError::Io(path, error) => write!(f, "{}: {error}", path.display()),
             CompilerError::NoLibrary(directory, error) => {
-                write!(f, "{} has no library of this build of heardof-campaign; start it with `cargo run`\n{error}", directory.display())
+                write!(
+                    f,
+                    "{} has no library of this build of heardof-campaign; start it with `cargo \
+                     run`\n{error}",
+                    directory.display()
+                )
             }
-            CompilerError::Rustc(output) => write!(f, "rustc failed outside the generated algorithms:\n{output}"),
+            CompilerError::Rustc(output) => {
+                write!(f, "rustc failed outside the generated algorithms:\n{output}")
+            }
         }
     }
 }
@@ -47,9 +56,13 @@ impl std::error::Error for CompilerError {}
 
 const ROOT: &str = "batch.rs";
 const PROGRAM: &str = "batch";
-/// The lines of `ROOT` before those of the sources. The batch is itself the crate `heardof`, so only one library has to be identified.
-const HEADER: [&str; 3] =
-    ["extern crate self as heardof;", "pub use heardof_campaign::compiled::driver::heardof::*;", "use heardof_campaign::compiled::driver;"];
+/// The lines of `ROOT` before those of the sources. The batch is itself the crate `heardof`, so
+/// only one library has to be identified.
+const HEADER: [&str; 3] = [
+    "extern crate self as heardof;",
+    "pub use heardof_campaign::compiled::driver::heardof::*;",
+    "use heardof_campaign::compiled::driver;",
+];
 
 #[derive(Clone, Copy)]
 enum Emit {
@@ -62,7 +75,8 @@ fn at(path: &Path) -> impl Fn(io::Error) -> CompilerError {
 }
 
 impl Compiler {
-    /// Finds the libraries in the target directory of the running program. The environment variable `RUSTC` names another compiler.
+    /// Finds the libraries in the target directory of the running program. The environment variable
+    /// `RUSTC` names another compiler.
     ///
     /// # Errors
     /// If rustc cannot be run, or the program was copied out of its target directory.
@@ -70,24 +84,44 @@ impl Compiler {
         static COUNT: AtomicUsize = AtomicUsize::new(0);
         let program = std::env::current_exe().map_err(at(Path::new("the running program")))?;
         // Tests are in `deps`, and programs beside it.
-        let profile = program.ancestors().skip(1).find(|directory| !directory.ends_with("deps")).unwrap_or(&program);
+        let profile = program
+            .ancestors()
+            .skip(1)
+            .find(|directory| !directory.ends_with("deps"))
+            .unwrap_or(&program);
         let dependencies = profile.join("deps");
         let is_library = |path: &PathBuf| {
             path.extension().is_some_and(|extension| extension == "rlib")
-                && path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("libheardof_campaign-"))
+                && path
+                    .file_name()
+                    .is_some_and(|name| name.to_string_lossy().starts_with("libheardof_campaign-"))
         };
         let entries = fs::read_dir(&dependencies).into_iter().flatten().flatten();
-        let mut libraries: Vec<PathBuf> = entries.map(|entry| entry.path()).filter(is_library).collect();
-        libraries.sort_by_key(|path| std::cmp::Reverse(path.metadata().and_then(|metadata| metadata.modified()).ok()));
-        let scratch = profile.join(format!("campaign-{}-{}", std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed)));
+        let mut libraries: Vec<PathBuf> =
+            entries.map(|entry| entry.path()).filter(is_library).collect();
+        libraries.sort_by_key(|path| {
+            std::cmp::Reverse(path.metadata().and_then(|metadata| metadata.modified()).ok())
+        });
+        let scratch = profile.join(format!(
+            "campaign-{}-{}",
+            std::process::id(),
+            COUNT.fetch_add(1, Ordering::Relaxed)
+        ));
         fs::create_dir_all(&scratch).map_err(at(&scratch))?;
-        let (mut compiler, mut last_error) = (Compiler { dependencies, library: PathBuf::new(), scratch }, String::new());
-        // Cargo keeps a library for each set of features. Only the one inside this program is known to be up to date.
-        compiler.write(ROOT, "fn main() { print!(\"{}\", heardof_campaign::compiled::driver::build_id()); }")?;
+        let (mut compiler, mut last_error) =
+            (Compiler { dependencies, library: PathBuf::new(), scratch }, String::new());
+        // Cargo keeps a library for each set of features. Only the one inside this program is known
+        // to be up to date.
+        compiler.write(
+            ROOT,
+            "fn main() { print!(\"{}\", heardof_campaign::compiled::driver::build_id()); }",
+        )?;
         for library in libraries {
             compiler.library = library;
             let output = compiler.rustc(Emit::Program)?;
-            if output.status.success() && compiler.execute(0)?.stdout == driver::build_id().as_bytes() {
+            if output.status.success()
+                && compiler.execute(0)?.stdout == driver::build_id().as_bytes()
+            {
                 return Ok(compiler);
             }
             last_error = String::from_utf8_lossy(&output.stderr).into_owned();
@@ -96,28 +130,47 @@ impl Compiler {
     }
 
     /// For each source, rustc's first error.
-    pub(super) fn type_check(&self, texts: &[&str]) -> Result<Vec<Result<(), String>>, CompilerError> {
+    pub(super) fn type_check(
+        &self,
+        texts: &[&str],
+    ) -> Result<Vec<Result<(), String>>, CompilerError> {
         self.build(texts, Emit::Metadata)
     }
 
     /// For each source, rustc's first error or the outcome of the driver.
-    pub(super) fn run(&self, texts: &[&str]) -> Result<Vec<Result<Outcome, String>>, CompilerError> {
+    pub(super) fn run(
+        &self,
+        texts: &[&str],
+    ) -> Result<Vec<Result<Outcome, String>>, CompilerError> {
         let built = self.build(texts, Emit::Program)?;
         let (count, mut outcomes) = (built.iter().flatten().count(), Vec::<Outcome>::new());
         while outcomes.len() < count {
             let output = self.execute(outcomes.len())?;
-            outcomes.extend(String::from_utf8_lossy(&output.stdout).lines().map_while(|line| serde_json::from_str(line).ok()));
+            outcomes.extend(
+                String::from_utf8_lossy(&output.stdout)
+                    .lines()
+                    .map_while(|line| serde_json::from_str(line).ok()),
+            );
             // The source after the last answer ended the process. The next run starts behind it.
             if outcomes.len() < count {
                 let error = String::from_utf8_lossy(&output.stderr);
-                outcomes.push(Outcome::Disagree(Disagreement::Crash, format!("{}: {}", output.status, error.trim())));
+                outcomes.push(Outcome::Disagree(
+                    Disagreement::Crash,
+                    format!("{}: {}", output.status, error.trim()),
+                ));
             }
         }
         let mut outcomes = outcomes.into_iter();
-        Ok(built.into_iter().map(|built| built.map(|()| outcomes.next().expect("every compiled source has an outcome"))).collect())
+        Ok(built
+            .into_iter()
+            .map(|built| {
+                built.map(|()| outcomes.next().expect("every compiled source has an outcome"))
+            })
+            .collect())
     }
 
-    /// Compiles the sources, and again without those that have errors: an error can hide those of later compiler passes.
+    /// Compiles the sources, and again without those that have errors: an error can hide those of
+    /// later compiler passes.
     fn build(&self, texts: &[&str], emit: Emit) -> Result<Vec<Result<(), String>>, CompilerError> {
         for (k, text) in texts.iter().enumerate() {
             self.write(&format!("case{k}.rs"), text)?;
@@ -134,7 +187,8 @@ impl Compiler {
                 return Ok(results);
             }
             let output = String::from_utf8_lossy(&output.stderr);
-            let errors: Vec<(usize, &str)> = output.lines().filter_map(|line| located_error(line, &remaining)).collect();
+            let errors: Vec<(usize, &str)> =
+                output.lines().filter_map(|line| located_error(line, &remaining)).collect();
             if errors.is_empty() {
                 return Err(CompilerError::Rustc(output.into_owned()));
             }
@@ -152,11 +206,25 @@ impl Compiler {
     fn rustc(&self, emit: Emit) -> Result<Output, CompilerError> {
         let rustc = PathBuf::from(std::env::var_os("RUSTC").unwrap_or_else(|| "rustc".into()));
         let mut command = Command::new(&rustc);
-        command.current_dir(&self.scratch).args([ROOT, "--edition=2024", "--error-format=short", "--crate-name", PROGRAM]);
-        command.args(["-Copt-level=0", "-Cdebuginfo=0", "-Ccodegen-units=1", "-Cembed-bitcode=no", "-Cstrip=symbols"]);
-        // Debug assertions would only add the standard library's pointer checks to every instantiation.
+        command.current_dir(&self.scratch).args([
+            ROOT,
+            "--edition=2024",
+            "--error-format=short",
+            "--crate-name",
+            PROGRAM,
+        ]);
+        command.args([
+            "-Copt-level=0",
+            "-Cdebuginfo=0",
+            "-Ccodegen-units=1",
+            "-Cembed-bitcode=no",
+            "-Cstrip=symbols",
+        ]);
+        // Debug assertions would only add the standard library's pointer checks to every
+        // instantiation.
         command.args(["-Coverflow-checks=yes", "-Cdebug-assertions=no"]);
-        // The last two lints refuse code that is certain to panic. Such code has a meaning, which is to be compared.
+        // The last two lints refuse code that is certain to panic. Such code has a meaning, which
+        // is to be compared.
         command.args(["-Awarnings", "-Aarithmetic_overflow", "-Aunconditional_panic"]);
         command.arg(match emit {
             Emit::Metadata => "--emit=metadata",
@@ -184,18 +252,30 @@ impl Drop for Compiler {
 fn root(cases: &[usize]) -> String {
     let mut text = HEADER.join("\n") + "\n";
     for k in cases {
-        let _ = writeln!(text, "mod case{k}; const CASE{k}: driver::Constructor = driver::machine::<case{k}::{STATE_NAME}>;");
+        let _ = writeln!(
+            text,
+            "mod case{k}; const CASE{k}: driver::Constructor = \
+             driver::machine::<case{k}::{STATE_NAME}>;"
+        );
     }
-    let list: Vec<String> = cases.iter().map(|k| format!("(include_str!(\"case{k}.rs\"), CASE{k})")).collect();
+    let list: Vec<String> =
+        cases.iter().map(|k| format!("(include_str!(\"case{k}.rs\"), CASE{k})")).collect();
     text + &format!("fn main() {{ driver::main(&[{}]); }}\n", list.join(", "))
 }
 
-/// The source that a line of rustc's output blames, and the error: `case3.rs:7:5: error[E0308]: ..`.
+/// The source that a line of rustc's output blames, and the error:
+/// `case3.rs:7:5: error[E0308]: ..`.
 fn located_error<'a>(line: &'a str, cases: &[usize]) -> Option<(usize, &'a str)> {
     let (file, error) = line.split_once(':').filter(|(_, error)| error.contains(": error"))?;
     let case = match file {
-        ROOT => *cases.get(error.split(':').next()?.parse::<usize>().ok()?.checked_sub(HEADER.len() + 1)?)?,
-        _ => file.strip_prefix("case")?.strip_suffix(".rs")?.parse().ok().filter(|case| cases.contains(case))?,
+        ROOT => *cases
+            .get(error.split(':').next()?.parse::<usize>().ok()?.checked_sub(HEADER.len() + 1)?)?,
+        _ => file
+            .strip_prefix("case")?
+            .strip_suffix(".rs")?
+            .parse()
+            .ok()
+            .filter(|case| cases.contains(case))?,
     };
     Some((case, error))
 }

@@ -9,11 +9,22 @@ use std::fmt::Write;
 pub fn spec(shape: &Shape, dice: &mut Dice, out: &mut String) {
     let _ = writeln!(out, "#[spec]\nimpl {NAME} {{");
     let mut function = |attribute: &str, name: &str, arguments: &str, body: &str| {
-        let _ = write!(out, "    #[{attribute}]\n    pub fn {name}({arguments}) -> bool {{\n        {body}\n    }}\n");
+        let _ = write!(
+            out,
+            "    #[{attribute}]\n    pub fn {name}({arguments}) -> bool {{\n        {body}\n    \
+             }}\n"
+        );
     };
     if shape.parameter && dice.percent(70) {
-        let body =
-            *dice.one_of(&["n > p.f", "n > 2 * p.f", "p.f <= 1", "n > 3 * p.f && p.f > 0", "p.f < n - 1", "n - 2 >= p.f", "n - 3 > p.f"]);
+        let body = *dice.one_of(&[
+            "n > p.f",
+            "n > 2 * p.f",
+            "p.f <= 1",
+            "n > 3 * p.f && p.f > 0",
+            "p.f < n - 1",
+            "n - 2 >= p.f",
+            "n - 3 > p.f",
+        ]);
         function("resilience", "limits", "n: usize, p: &Limits", body);
     }
     const HEARD: &str = "ho: &HeardOf<Self>";
@@ -45,10 +56,19 @@ pub fn spec(shape: &Shape, dice: &mut Dice, out: &mut String) {
         function("property", ["claim", "fact"][k], "s: &System<Self>", &of_state(shape, dice));
     }
     for k in 0..dice.below(if themed { 2 } else { 3 }) {
-        function("property", ["stays", "moves"][k], "old: &System<Self>, new: &System<Self>", &of_step(shape, dice));
+        function(
+            "property",
+            ["stays", "moves"][k],
+            "old: &System<Self>, new: &System<Self>",
+            &of_step(shape, dice),
+        );
     }
     if !themed && dice.percent(20) {
-        let good: &&str = dice.one_of(&["ho.min_len() == ho.n()", "ho.uniform()", "ho.forall(|p| 2 * ho.of(p).len() > ho.n())"]);
+        let good: &&str = dice.one_of(&[
+            "ho.min_len() == ho.n()",
+            "ho.uniform()",
+            "ho.forall(|p| 2 * ho.of(p).len() > ho.n())",
+        ]);
         function("liveness", "good", HEARD, good);
         let reached = of_state(shape, dice);
         function("progress(stage = 1)", "reached", "s: &System<Self>", &reached);
@@ -61,7 +81,11 @@ pub fn spec(shape: &Shape, dice: &mut Dice, out: &mut String) {
 
 /// A predicate over heard-of sets.
 fn predicate(shape: &Shape, dice: &mut Dice) -> String {
-    let coordinator = if shape.coordinator { "ho.of(ho.coordinator()).contains(&ho.coordinator())" } else { "ho.min_len() > 0" };
+    let coordinator = if shape.coordinator {
+        "ho.of(ho.coordinator()).contains(&ho.coordinator())"
+    } else {
+        "ho.min_len() > 0"
+    };
     let known = [
         "ho.forall(|p| 2 * ho.of(p).len() > ho.n())",
         "ho.forall(|p| ho.of(p).contains(&p))",
@@ -76,8 +100,12 @@ fn predicate(shape: &Shape, dice: &mut Dice) -> String {
     if dice.percent(40) {
         return dice.one_of(&known).to_string();
     }
-    let numbers = ["ho.n()", "ho.min_len()", "ho.min_len()"].map(|name| (Type::Count, name.to_string())).into();
-    if let Some(size) = twice(dice, &Scope { atoms: numbers, ..Scope::default() }).filter(|_| dice.percent(50)) {
+    let numbers = ["ho.n()", "ho.min_len()", "ho.min_len()"]
+        .map(|name| (Type::Count, name.to_string()))
+        .into();
+    if let Some(size) =
+        twice(dice, &Scope { atoms: numbers, ..Scope::default() }).filter(|_| dice.percent(50))
+    {
         return format!("{size} {} ho.n()", dice.one_of(&[">", ">=", "<="]));
     }
     let scope = Scope {
@@ -120,13 +148,18 @@ fn of_state(shape: &Shape, dice: &mut Dice) -> String {
         Scope { atoms, ..Scope::default() }
     };
     match dice.below(13) {
-        // A number that is the phase's, and the phase that it makes. Beside `||` a part that is constant would simplify that away.
+        // A number that is the phase's, and the phase that it makes. Beside `||` a part that is
+        // constant would simplify that away.
         12 => {
             let mut scope = about("i", dice);
-            scope.atoms.extend([(Type::Count, "*k".into()), (Type::Count, "s.phase().number()".into())]);
-            let (one, other) = (value(dice, &scope, Type::Bool, 1), value(dice, &scope, Type::Bool, 1));
+            scope
+                .atoms
+                .extend([(Type::Count, "*k".into()), (Type::Count, "s.phase().number()".into())]);
+            let (one, other) =
+                (value(dice, &scope, Type::Bool, 1), value(dice, &scope, Type::Bool, 1));
             format!(
-                "s.forall(|i| s.exists_value(|k: &usize| *k == s.phase().number() && (Phase::new(*k) == s.phase()) == ({one})) == ({other}))"
+                "s.forall(|i| s.exists_value(|k: &usize| *k == s.phase().number() && \
+                 (Phase::new(*k) == s.phase()) == ({one})) == ({other}))"
             )
         }
         0..=4 => {
@@ -141,16 +174,23 @@ fn of_state(shape: &Shape, dice: &mut Dice) -> String {
         6 => format!("s.forall(|i| s.exists(|j| s[i].{field} == s.initially(j).{field}))"),
         7 => {
             let scope = about("i", dice);
-            let (what, bound) = (value(dice, &scope, Type::Bool, 2), *dice.one_of(&["<= 1", "< s.n()", "<= s.n()", "> 0"]));
+            let (what, bound) = (
+                value(dice, &scope, Type::Bool, 2),
+                *dice.one_of(&["<= 1", "< s.n()", "<= s.n()", "> 0"]),
+            );
             format!("s.count(|i| {what}) {bound}")
         }
         8 => format!("s.forall_pairs(|i, j| s[i].{field} == s[j].{field})"),
         9 if ty.inside().is_some() => {
-            format!("s.forall_pairs(|i, j| s[i].{field}.is_none() || s[j].{field}.is_none() || s[i].{field} == s[j].{field})")
+            format!(
+                "s.forall_pairs(|i, j| s[i].{field}.is_none() || s[j].{field}.is_none() || \
+                 s[i].{field} == s[j].{field})"
+            )
         }
         10 => {
             let scope = about("i", dice);
-            let (premise, conclusion) = (value(dice, &scope, Type::Bool, 1), value(dice, &scope, Type::Bool, 2));
+            let (premise, conclusion) =
+                (value(dice, &scope, Type::Bool, 1), value(dice, &scope, Type::Bool, 2));
             format!("implies(s.exists(|i| {premise}), s.forall(|i| {conclusion}))")
         }
         11 if ty.inside().is_some() => format!("s.image(|i| s[i].{field}).len() <= 1"),
@@ -167,7 +207,9 @@ fn of_step(shape: &Shape, dice: &mut Dice) -> String {
     match (dice.below(5), ty) {
         (0, _) => format!("new.forall(|i| old[i].{field} == new[i].{field})"),
         (1 | 2, Type::Bool) => format!("new.forall(|i| !old[i].{field} || new[i].{field})"),
-        (1 | 2, Type::Count | Type::Word) => format!("new.forall(|i| old[i].{field} <= new[i].{field})"),
+        (1 | 2, Type::Count | Type::Word) => {
+            format!("new.forall(|i| old[i].{field} <= new[i].{field})")
+        }
         (1 | 2, Type::Pids) => format!("new.forall(|i| old[i].{field}.is_subset(&new[i].{field}))"),
         (1 | 2, Type::MaybeBool | Type::MaybeCount | Type::MaybeWord) => {
             format!("new.forall(|i| old[i].{field}.is_none() || new[i].{field} == old[i].{field})")
@@ -175,7 +217,10 @@ fn of_step(shape: &Shape, dice: &mut Dice) -> String {
         _ => {
             let mut atoms = vec![(Type::Pid, "i".to_string()), (Type::Count, "new.n()".into())];
             atoms.extend(shape.fields_of("old[i]").chain(shape.fields_of("new[i]")));
-            format!("new.forall(|i| {})", value(dice, &Scope { atoms, ..Scope::default() }, Type::Bool, 2))
+            format!(
+                "new.forall(|i| {})",
+                value(dice, &Scope { atoms, ..Scope::default() }, Type::Bool, 2)
+            )
         }
     }
 }

@@ -30,7 +30,8 @@ pub struct Broken {
     pub how: String,
     /// The condition that says that it is not so; none: all that have to do with it together do.
     pub condition: Option<String>,
-    /// What has to be proved for the state to be one that the claim covers: conditions whose names begin so.
+    /// What has to be proved for the state to be one that the claim covers: conditions whose names
+    /// begin so.
     pub needs: &'static [&'static str],
 }
 
@@ -56,7 +57,10 @@ pub fn is_large(algorithm: &Algorithm) -> bool {
 }
 
 fn is_invariant(algorithm: &Algorithm, name: &str) -> bool {
-    algorithm.specs.iter().any(|spec| spec.name == name && matches!(spec.kind, SpecKind::Invariant(_)))
+    algorithm
+        .specs
+        .iter()
+        .any(|spec| spec.name == name && matches!(spec.kind, SpecKind::Invariant(_)))
 }
 
 fn is_of_a_step(algorithm: &Algorithm, name: &str) -> bool {
@@ -69,14 +73,22 @@ pub fn explored(algorithm: &Algorithm, findings: &mut Findings) -> Explored {
     let program = match Program::new(algorithm) {
         Ok(program) => program,
         Err(error) => {
-            findings.faults.push(Fault::new("a text that can be read does not run", error.to_string()));
+            findings
+                .faults
+                .push(Fault::new("a text that can be read does not run", error.to_string()));
             return Explored::default();
         }
     };
     let mut explored = Explored::default();
     for n in 1..=3 {
         let look = |reduce: bool| {
-            let options = Options { n: Some(n..=n), reduce, limit_asked: Some(LIMIT), limit_states: LIMIT, ..Options::default() };
+            let options = Options {
+                n: Some(n..=n),
+                reduce,
+                limit_asked: Some(LIMIT),
+                limit_states: LIMIT,
+                ..Options::default()
+            };
             guarded(|| check(&program, &options, &|_| {}))
         };
         let (reduced, whole) = match (look(true), look(false)) {
@@ -90,7 +102,10 @@ pub fn explored(algorithm: &Algorithm, findings: &mut Findings) -> Explored {
         if let (Some(left), Some(right)) = (&left, &right)
             && left != right
         {
-            findings.faults.push(Fault::new("reduction changes the verdict", format!("n = {n}: {left:?}, and without it {right:?}")));
+            findings.faults.push(Fault::new(
+                "reduction changes the verdict",
+                format!("n = {n}: {left:?}, and without it {right:?}"),
+            ));
         }
         for report in [&reduced, &whole] {
             explored.note(n, report, &machine, findings);
@@ -111,7 +126,8 @@ pub fn explored(algorithm: &Algorithm, findings: &mut Findings) -> Explored {
 /// As many phases as the checker follows a run that does not terminate.
 const MANY: usize = 20;
 
-/// What terminates stage by stage terminates: the checker has to see that without being told the stages.
+/// What terminates stage by stage terminates: the checker has to see that without being told the
+/// stages.
 fn without_stages(algorithm: &Algorithm, findings: &mut Findings) {
     let is = |wanted: fn(&SpecKind) -> bool| algorithm.specs.iter().any(|spec| wanted(&spec.kind));
 
@@ -125,17 +141,32 @@ fn without_stages(algorithm: &Algorithm, findings: &mut Findings) {
     told_less.specs.retain(|spec| !matches!(spec.kind, SpecKind::Progress { .. }));
     for n in 1..=2 {
         let look = |algorithm: &Algorithm, phases: Option<usize>| {
-            let options = Options { n: Some(n..=n), phases, limit_asked: Some(LIMIT), limit_states: LIMIT, ..Options::default() };
+            let options = Options {
+                n: Some(n..=n),
+                phases,
+                limit_asked: Some(LIMIT),
+                limit_states: LIMIT,
+                ..Options::default()
+            };
             guarded(|| check(&Interpreted::new(algorithm.clone()), &options, &|_| {}))
         };
-        let (Ok(staged), Ok(bare)) = (look(algorithm, Some(MANY)), look(&told_less, None)) else { return };
+        let (Ok(staged), Ok(bare)) = (look(algorithm, Some(MANY)), look(&told_less, None)) else {
+            return;
+        };
         if verdict(&staged) != Some(BTreeSet::new()) {
             return;
         }
         // That no phase can be good is said only where phases are not counted.
-        let is_vacuous =
-            |name: &String| bare.iter().flat_map(|report| &report.violations).any(|v| v.kind == "vacuous" && v.property == *name);
-        let broken: BTreeSet<String> = verdict(&bare).unwrap_or_default().into_iter().filter(|name| !is_vacuous(name)).collect();
+        let is_vacuous = |name: &String| {
+            bare.iter()
+                .flat_map(|report| &report.violations)
+                .any(|v| v.kind == "vacuous" && v.property == *name)
+        };
+        let broken: BTreeSet<String> = verdict(&bare)
+            .unwrap_or_default()
+            .into_iter()
+            .filter(|name| !is_vacuous(name))
+            .collect();
         if !broken.is_empty() {
             let what = format!("n = {n}: {broken:?} only without the stages of progress");
             findings.faults.push(Fault::new("a termination is violated without its stages", what));
@@ -143,9 +174,11 @@ fn without_stages(algorithm: &Algorithm, findings: &mut Findings) {
     }
 }
 
-/// How much was explored, parameters counted twice: with one process more there are more of them, too.
+/// How much was explored, parameters counted twice: with one process more there are more of them,
+/// too.
 fn weight(report: &Report) -> u64 {
-    report.figures.iter().map(|figures| figures.generated).sum::<u64>() * report.figures.len() as u64
+    report.figures.iter().map(|figures| figures.generated).sum::<u64>()
+        * report.figures.len() as u64
 }
 
 /// What is violated, or why nothing is said; none where it would take too long.
@@ -161,14 +194,21 @@ fn verdict(result: &Result<Report, CheckError>) -> Option<BTreeSet<String>> {
 }
 
 impl Explored {
-    fn note(&mut self, n: usize, result: &Result<Report, CheckError>, machine: &Interpreted, findings: &mut Findings) {
+    fn note(
+        &mut self,
+        n: usize,
+        result: &Result<Report, CheckError>,
+        machine: &Interpreted,
+        findings: &mut Findings,
+    ) {
         match result {
             Ok(report) => {
                 for violation in &report.violations {
                     if let Err(error) = violation.run.replay(machine) {
-                        findings
-                            .faults
-                            .push(Fault::new("a run that is shown is none", format!("n = {n}, `{}`: {error}", violation.property)));
+                        findings.faults.push(Fault::new(
+                            "a run that is shown is none",
+                            format!("n = {n}, `{}`: {error}", violation.property),
+                        ));
                     }
                     if violation.kind != "vacuous" && !violation.explanation.contains(ILL_TYPED) {
                         let (name, stuck) = (violation.property.clone(), violation.kind == "stuck");
@@ -185,19 +225,34 @@ impl Explored {
             }
             Err(CheckError::Stuck { function, why }) => {
                 let how = format!("n = {n}: `{function}` has no result: {why}");
-                self.broken.insert(Broken { name: function.clone(), stuck: true, how, condition: None, needs: REACHED });
+                self.broken.insert(Broken {
+                    name: function.clone(),
+                    stuck: true,
+                    how,
+                    condition: None,
+                    needs: REACHED,
+                });
             }
             Err(error) if error.to_string().contains("defect") => {
-                findings.faults.push(Fault::new("the checker reports a defect", format!("n = {n}: {error}")));
+                findings
+                    .faults
+                    .push(Fault::new("the checker reports a defect", format!("n = {n}: {error}")));
             }
             Err(_) => {}
         }
     }
 
     /// Looks at every state that satisfies the invariants; false where that is too much.
-    fn induction(&mut self, n: usize, algorithm: &Algorithm, machine: &Interpreted, findings: &mut Findings) -> bool {
+    fn induction(
+        &mut self,
+        n: usize,
+        algorithm: &Algorithm,
+        machine: &Interpreted,
+        findings: &mut Findings,
+    ) -> bool {
         let bounds = Bounds { n, values: 2, phases: 2, nat: n };
-        let locals = algorithm.state.enumerate(&bounds).len() * algorithm.input.enumerate(&bounds).len().max(1);
+        let locals = algorithm.state.enumerate(&bounds).len()
+            * algorithm.input.enumerate(&bounds).len().max(1);
         if (locals as f64).powi(n as i32) > COMBINATIONS {
             return false;
         }
@@ -205,12 +260,25 @@ impl Explored {
         let report = match guarded(|| induction(machine, &options, &|_, _| {})) {
             Ok(Ok(report)) => report,
             // An invariant is also asked of states that do not satisfy the others.
-            Ok(Err(CheckError::Stuck { function, .. })) if is_invariant(algorithm, &function) => return true,
+            Ok(Err(CheckError::Stuck { function, .. })) if is_invariant(algorithm, &function) => {
+                return true;
+            }
             Ok(Err(CheckError::Stuck { function, why })) => {
-                let how = format!("n = {n}, in a state that satisfies the invariants: `{function}` has no result: {why}");
-                // What speaks of a step is proved to be defined where the invariants hold after it as well.
-                let needs: &[&str] = if is_of_a_step(algorithm, &function) { &["inductive/"] } else { &[] };
-                self.broken.insert(Broken { name: function, stuck: true, how, condition: None, needs });
+                let how = format!(
+                    "n = {n}, in a state that satisfies the invariants: `{function}` has no \
+                     result: {why}"
+                );
+                // What speaks of a step is proved to be defined where the invariants hold after it
+                // as well.
+                let needs: &[&str] =
+                    if is_of_a_step(algorithm, &function) { &["inductive/"] } else { &[] };
+                self.broken.insert(Broken {
+                    name: function,
+                    stuck: true,
+                    how,
+                    condition: None,
+                    needs,
+                });
                 return true;
             }
             Ok(Err(_)) => return false,
@@ -224,7 +292,11 @@ impl Explored {
                 continue;
             }
             let (name, said) = (violation.property, violation.explanation);
-            let between = |from: &str, to: &str| said.split_once(from).and_then(|(_, rest)| rest.split_once(to)).map(|(round, _)| round);
+            let between = |from: &str, to: &str| {
+                said.split_once(from)
+                    .and_then(|(_, rest)| rest.split_once(to))
+                    .map(|(round, _)| round)
+            };
             let condition = if let Some(round) = between("the invariants hold before ", ";") {
                 Some(format!("inductive/{round}/{name}"))
             } else if let Some(round) = between("the invariants before ", " do not imply") {

@@ -25,7 +25,8 @@ const RUNS: usize = 8;
 type Judged<'a> = (&'a Algorithm, Explored, Findings);
 
 impl Judge {
-    /// The conditions of each text, and what the prover says of them. Where it fails, they are none.
+    /// The conditions of each text, and what the prover says of them. Where it fails, they are
+    /// none.
     pub(super) fn problems(&self, all: &mut [Judged<'_>]) -> Vec<(Problem, Vec<Proof>)> {
         let mut problems = vec![];
         for (algorithm, _, findings) in all.iter_mut() {
@@ -36,10 +37,12 @@ impl Judge {
                 nothing()
             }));
         }
-        let settings = Settings { solver: self.solver.clone(), seed: 0, timeout: self.timeout, threads: 1 };
+        let settings =
+            Settings { solver: self.solver.clone(), seed: 0, timeout: self.timeout, threads: 1 };
         let together = guarded(|| {
             let mut proofs = vec![];
-            prove_each(&problems, &settings, &|_, _| (), &mut |_, found| proofs.push(found)).map(|()| proofs)
+            prove_each(&problems, &settings, &|_, _| (), &mut |_, found| proofs.push(found))
+                .map(|()| proofs)
         });
         if let Ok(Ok(proofs)) = together {
             // A thread that panics ends the answers early.
@@ -81,7 +84,10 @@ impl Judge {
                         Ok(Replay::Same) => findings.figures.replayed += 1,
                         Ok(Replay::Not(_)) => {}
                         Ok(Replay::Different(how)) => {
-                            findings.faults.push(Fault::new("a counterexample is no step", format!("{}: {how}", condition.name)));
+                            findings.faults.push(Fault::new(
+                                "a counterexample is no step",
+                                format!("{}: {how}", condition.name),
+                            ));
                         }
                         Err(panic) => findings.faults.push(Fault::new("replay panics", panic)),
                     }
@@ -91,7 +97,8 @@ impl Judge {
         }
         let mut found = Claims { algorithm, problem, proofs }.compare(explored);
         if !found.is_empty() {
-            found = Claims { algorithm, problem, proofs: &self.not_vacuous(problem, proofs) }.compare(explored);
+            found = Claims { algorithm, problem, proofs: &self.not_vacuous(problem, proofs) }
+                .compare(explored);
         }
         findings.figures.compared += proofs.iter().filter(|proof| is_proved(proof)).count();
         findings.faults.extend(found);
@@ -101,19 +108,29 @@ impl Judge {
         }
     }
 
-    /// The same proofs, but for those from hypotheses that contradict each other: `prove` calls them vacuous, which takes time to find out.
+    /// The same proofs, but for those from hypotheses that contradict each other: `prove` calls
+    /// them vacuous, which takes time to find out.
     fn not_vacuous(&self, problem: &Problem, proofs: &[Proof]) -> Vec<Proof> {
-        let settings = Settings { solver: self.solver.clone(), seed: 0, timeout: self.timeout, threads: 1 };
+        let settings =
+            Settings { solver: self.solver.clone(), seed: 0, timeout: self.timeout, threads: 1 };
         let found = guarded(|| consistency(problem, &settings));
         let Ok(Ok(found)) = found else { return proofs.to_vec() };
         let judged = |(proof, found): (&Proof, &Consistency)| match found {
-            Consistency::Contradictory => Proof { verdict: Verdict::Unknown("vacuous".into()), ..proof.clone() },
+            Consistency::Contradictory => {
+                Proof { verdict: Verdict::Unknown("vacuous".into()), ..proof.clone() }
+            }
             _ => proof.clone(),
         };
         proofs.iter().zip(&found).map(judged).collect()
     }
 
-    fn certified(&self, problem: &Problem, condition: &Condition, proof: &Proof, findings: &mut Findings) {
+    fn certified(
+        &self,
+        problem: &Problem,
+        condition: &Condition,
+        proof: &Proof,
+        findings: &mut Findings,
+    ) {
         for (of, text) in proof.certificates(condition) {
             // What is proved round by round has a certificate for each round.
             let step = condition.steps.iter().find(|step| step.name == of).unwrap_or(condition);
@@ -122,24 +139,41 @@ impl Judge {
                 Ok(_) => findings.figures.certificates += 1,
                 // A solver that needs longer is no defect.
                 Err(rejected) if rejected.why.contains("took longer") => {}
-                Err(rejected) => findings.faults.push(Fault::new("a certificate is rejected", format!("{of}: {rejected}"))),
+                Err(rejected) => findings
+                    .faults
+                    .push(Fault::new("a certificate is rejected", format!("{of}: {rejected}"))),
             }
         }
     }
 }
 
-/// Compares the formulas with the evaluator in both directions: they allow its steps, and no others.
+/// Compares the formulas with the evaluator in both directions: they allow its steps, and no
+/// others.
 fn cross_checked(algorithm: &Algorithm, lowering: &Lowering, findings: &mut Findings) {
-    match guarded(|| cross_check(lowering, &Interpreted::new(algorithm.clone()), &Options::default().runs(RUNS).exact())) {
+    match guarded(|| {
+        cross_check(
+            lowering,
+            &Interpreted::new(algorithm.clone()),
+            &Options::default().runs(RUNS).exact(),
+        )
+    }) {
         Ok(Ok(report)) => findings.figures.evaluated += report.comparisons(),
-        Ok(Err(disagreement)) => findings.faults.push(Fault::new("a formula means something else", disagreement.to_string())),
+        Ok(Err(disagreement)) => findings
+            .faults
+            .push(Fault::new("a formula means something else", disagreement.to_string())),
         Err(panic) => findings.faults.push(Fault::new("an evaluation panics", panic)),
     }
 }
 
 /// No conditions.
 fn nothing() -> Problem {
-    Problem { terms: Terms::new(), conditions: vec![], assumed: vec![], uncovered: vec![], ways: Ways::new() }
+    Problem {
+        terms: Terms::new(),
+        conditions: vec![],
+        assumed: vec![],
+        uncovered: vec![],
+        ways: Ways::new(),
+    }
 }
 
 /// What is proved, as claims about the text.
@@ -150,9 +184,15 @@ struct Claims<'a> {
 }
 
 impl Claims<'_> {
-    /// Whether there are conditions of this name, with or without a number behind it, and all are proved.
+    /// Whether there are conditions of this name, with or without a number behind it, and all are
+    /// proved.
     fn proved(&self, stem: &str) -> bool {
-        let named = |proof: &&Proof| proof.name.strip_prefix(stem).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '#']));
+        let named = |proof: &&Proof| {
+            proof
+                .name
+                .strip_prefix(stem)
+                .is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '#']))
+        };
         let mut those = self.proofs.iter().filter(named).peekable();
         those.peek().is_some() && those.all(is_proved)
     }
@@ -160,26 +200,36 @@ impl Claims<'_> {
     fn all(&self, beginnings: &[&str]) -> bool {
         let begins = |name: &str| beginnings.iter().any(|beginning| name.starts_with(beginning));
         // The reason stands behind the name, which may be that of all such conditions.
-        let gap = |gap: &String| gap.starts_with("everything") || begins(&format!("{}/", gap.split(':').next().unwrap_or_default()));
-        self.proofs.iter().filter(|proof| begins(&proof.name)).all(is_proved) && !self.problem.uncovered.iter().any(gap)
+        let gap = |gap: &String| {
+            gap.starts_with("everything")
+                || begins(&format!("{}/", gap.split(':').next().unwrap_or_default()))
+        };
+        self.proofs.iter().filter(|proof| begins(&proof.name)).all(is_proved)
+            && !self.problem.uncovered.iter().any(gap)
     }
-    /// Whether all proof obligations of a function are proved. If a process has no next state, any of its functions may be undefined, and
-    /// so may a predicate that constrains its heard-of set.
+    /// Whether all proof obligations of a function are proved. If a process has no next state, any
+    /// of its functions may be undefined, and so may a predicate that constrains its heard-of set.
     fn defined(&self, function: &str) -> bool {
         let limits = |kind: &SpecKind| matches!(kind, SpecKind::Safety | SpecKind::Liveness { .. });
-        let claims = |name: &str| self.algorithm.specs.iter().any(|spec| spec.name == name && !limits(&spec.kind));
+        let claims = |name: &str| {
+            self.algorithm.specs.iter().any(|spec| spec.name == name && !limits(&spec.kind))
+        };
         let is_it = |part: &str| if function == "stuck" { !claims(part) } else { part == function };
         let about = |name: &str| {
             let owed = name.strip_prefix("defined/").and_then(|rest| rest.split(':').next());
             owed.and_then(|of| of.split('/').next_back()).is_some_and(is_it)
         };
-        let gap = |gap: &String| gap.starts_with("everything") || about(gap) || gap.split(':').next() == Some(function);
-        self.proofs.iter().filter(|proof| about(&proof.name)).all(is_proved) && !self.problem.uncovered.iter().any(gap)
+        let gap = |gap: &String| {
+            gap.starts_with("everything") || about(gap) || gap.split(':').next() == Some(function)
+        };
+        self.proofs.iter().filter(|proof| about(&proof.name)).all(is_proved)
+            && !self.problem.uncovered.iter().any(gap)
     }
     fn compare(&self, explored: &Explored) -> Vec<Fault> {
-        // Runs end where something is not defined, and what is proved holds up to there. But a rotation over too many processes gives one that
-        // does not exist, and the run goes on.
-        let exist = self.all(&["defined/coordinator"]) && self.proofs.iter().filter(|proof| proof.name.contains(":ring@")).all(is_proved);
+        // Runs end where something is not defined, and what is proved holds up to there. But a
+        // rotation over too many processes gives one that does not exist, and the run goes on.
+        let exist = self.all(&["defined/coordinator"])
+            && self.proofs.iter().filter(|proof| proof.name.contains(":ring@")).all(is_proved);
         let mut faults = vec![];
         for Broken { name, stuck, how, condition, needs } in &explored.broken {
             let claimed = match condition {
@@ -188,7 +238,8 @@ impl Claims<'_> {
                 None => self.claims(name),
             };
             if claimed && self.all(needs) && self.all(&["lemma/"]) && exist {
-                let kind = if *stuck { "proved to be defined, and is stuck" } else { "proved, and false" };
+                let kind =
+                    if *stuck { "proved to be defined, and is stuck" } else { "proved, and false" };
                 faults.push(Fault::new(kind, format!("`{name}`, {how}")));
             }
         }
@@ -196,12 +247,22 @@ impl Claims<'_> {
     }
     /// Whether everything that is said of a claim is proved.
     fn claims(&self, name: &str) -> bool {
-        let about = |condition: &str| condition.split('/').any(|part| part.split(['.', '#']).next() == Some(name));
+        let about = |condition: &str| {
+            condition.split('/').any(|part| part.split(['.', '#']).next() == Some(name))
+        };
         let mut those = self.proofs.iter().filter(|proof| about(&proof.name)).peekable();
-        let ladder = self.proofs.iter().any(|proof| proof.name.starts_with("liveness/") && about(&proof.name));
+        let ladder = self
+            .proofs
+            .iter()
+            .any(|proof| proof.name.starts_with("liveness/") && about(&proof.name));
         // The reason stands behind the name.
-        let gap = |gap: &String| gap.starts_with("everything") || gap.split(':').next().is_some_and(about);
-        those.peek().is_some() && those.all(is_proved) && !self.problem.uncovered.iter().any(gap) && (!ladder || self.all(&["liveness/"]))
+        let gap = |gap: &String| {
+            gap.starts_with("everything") || gap.split(':').next().is_some_and(about)
+        };
+        those.peek().is_some()
+            && those.all(is_proved)
+            && !self.problem.uncovered.iter().any(gap)
+            && (!ladder || self.all(&["liveness/"]))
     }
 }
 

@@ -1,4 +1,5 @@
-//! The prover against the node: what is proved holds in simulated runs, and of the outputs that applications get.
+//! The prover against the node: what is proved holds in simulated runs, and of the outputs that
+//! applications get.
 
 use super::explored::is_large;
 use super::{Fault, Findings};
@@ -15,7 +16,8 @@ const INSTANCES: u64 = 2;
 /// Rounds of a long-lived text.
 const ROUNDS: usize = 12;
 
-/// Simulates a text whose invariants and definedness are proved, and of whose properties those that `is_proved` accepts.
+/// Simulates a text whose invariants and definedness are proved, and of whose properties those that
+/// `is_proved` accepts.
 pub fn simulated(algorithm: &Algorithm, is_proved: &dyn Fn(&str) -> bool, findings: &mut Findings) {
     let mut algorithm = algorithm.clone();
     algorithm.specs.retain(|spec| match spec.kind {
@@ -26,7 +28,8 @@ pub fn simulated(algorithm: &Algorithm, is_proved: &dyn Fn(&str) -> bool, findin
     });
     let has_one_round = algorithm.rounds.len() == 1;
     for spec in algorithm.specs.iter_mut().filter(|spec| spec.speaks == Speaks::State) {
-        if matches!(&spec.kind, SpecKind::Invariant(at) if has_one_round || *at == Boundary::Always) {
+        if matches!(&spec.kind, SpecKind::Invariant(at) if has_one_round || *at == Boundary::Always)
+        {
             spec.kind = SpecKind::Property;
         }
     }
@@ -43,7 +46,8 @@ pub fn simulated(algorithm: &Algorithm, is_proved: &dyn Fn(&str) -> bool, findin
 }
 
 fn run(synchronous: bool, findings: &mut Findings) {
-    let mut swarm = Swarm { sizes: vec![1, 2, 3, 3, 3, 4], slots: INSTANCES, synchronous, ..Swarm::default() };
+    let mut swarm =
+        Swarm { sizes: vec![1, 2, 3, 3, 3, 4], slots: INSTANCES, synchronous, ..Swarm::default() };
     let choices = Choices::<TextProcess>::all(&swarm.sizes, 2).heeding_text().with_rounds(ROUNDS);
     swarm.sizes.retain(|n| choices.of_size.get(n).is_some());
     if swarm.sizes.is_empty() {
@@ -54,13 +58,22 @@ fn run(synchronous: bool, findings: &mut Findings) {
         let run = judged(swarm.plan(seed), &choices, &oracle);
         findings.figures.simulated += 1;
         // Definedness is proved under the predicates, and for counts below 2^64.
-        let overflows = [heardof_core::machine::Stuck::Overflow.to_string(), "attempt to calculate with overflow".into()];
-        let is_overflow = |failure: &Failure| overflows.iter().any(|text| failure.says.contains(text));
-        let is_excused = |failure: &Failure| failure.what == What::Alarm && (synchronous || is_overflow(failure));
-        if let Some(Failure { what, says }) = run.failures.iter().find(|failure| !is_excused(failure)) {
-            return findings
-                .faults
-                .push(Fault::new(format!("proved, and a simulated run fails ({})", what.name()), format!("{}: {says}", run.plan)));
+        let overflows = [
+            heardof_core::machine::Stuck::Overflow.to_string(),
+            "attempt to calculate with overflow".into(),
+        ];
+        let is_overflow =
+            |failure: &Failure| overflows.iter().any(|text| failure.says.contains(text));
+        let is_excused = |failure: &Failure| {
+            failure.what == What::Alarm && (synchronous || is_overflow(failure))
+        };
+        if let Some(Failure { what, says }) =
+            run.failures.iter().find(|failure| !is_excused(failure))
+        {
+            return findings.faults.push(Fault::new(
+                format!("proved, and a simulated run fails ({})", what.name()),
+                format!("{}: {says}", run.plan),
+            ));
         }
     }
 }

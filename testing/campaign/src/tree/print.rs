@@ -7,7 +7,10 @@ impl fmt::Display for Source {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut items = vec!["use heardof::prelude::*;\n".to_string()];
         for (alias, ty) in &self.aliases {
-            items.push(self.in_module(Some(*alias), format!("pub type {} = {};\n", self[*alias].name, self.expanded(ty))));
+            items.push(self.in_module(
+                Some(*alias),
+                format!("pub type {} = {};\n", self[*alias].name, self.expanded(ty)),
+            ));
         }
         for item in &self.items {
             let mut text = String::new();
@@ -26,9 +29,14 @@ impl fmt::Display for Source {
 
 impl Source {
     fn in_module(&self, declares: Option<Symbol>, text: String) -> String {
-        let Some((symbol, module)) = declares.and_then(|symbol| Some((symbol, self[symbol].module?))) else { return text };
+        let Some((symbol, module)) =
+            declares.and_then(|symbol| Some((symbol, self[symbol].module?)))
+        else {
+            return text;
+        };
         let name = module_name(symbol);
-        let import = if module == Module::Glob { format!("pub use {name}::*;\n") } else { String::new() };
+        let import =
+            if module == Module::Glob { format!("pub use {name}::*;\n") } else { String::new() };
         format!("pub mod {name} {{\nuse super::*;\n{text}}}\n{import}")
     }
 
@@ -58,12 +66,17 @@ impl Source {
     }
 
     fn written(&self, ty: &Ty) -> String {
-        self.aliases.iter().find(|(_, aliased)| aliased == ty).map_or_else(|| self.expanded(ty), |(alias, _)| self.path(*alias))
+        self.aliases
+            .iter()
+            .find(|(_, aliased)| aliased == ty)
+            .map_or_else(|| self.expanded(ty), |(alias, _)| self.path(*alias))
     }
 
     /// The type without an alias for the whole of it.
     fn expanded(&self, ty: &Ty) -> String {
-        let arguments = || ty.components().into_iter().map(|ty| self.written(ty)).collect::<Vec<_>>().join(", ");
+        let arguments = || {
+            ty.components().into_iter().map(|ty| self.written(ty)).collect::<Vec<_>>().join(", ")
+        };
         match ty {
             Ty::Unit => "()".into(),
             Ty::Bool => "bool".into(),
@@ -74,8 +87,14 @@ impl Source {
             Ty::Data(data) => self.path(data.name),
             Ty::System => format!("System<{STATE_NAME}>"),
             Ty::HeardOf => format!("HeardOf<{STATE_NAME}>"),
-            Ty::Context(parameters, request) if **parameters == Ty::Unit && **request == Ty::Unit => "Context".into(),
-            Ty::Context(parameters, request) => format!("Context<{}, {}>", self.written(parameters), self.written(request)),
+            Ty::Context(parameters, request)
+                if **parameters == Ty::Unit && **request == Ty::Unit =>
+            {
+                "Context".into()
+            }
+            Ty::Context(parameters, request) => {
+                format!("Context<{}, {}>", self.written(parameters), self.written(request))
+            }
             Ty::Ref(_) => format!("&{}", arguments()),
             Ty::Tuple(_) => format!("({})", arguments()),
             Ty::Option(_) => format!("Option<{}>", arguments()),

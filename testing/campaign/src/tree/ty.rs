@@ -73,7 +73,9 @@ impl Integer {
 
     /// The unsigned type of the same width, if it is storable.
     pub fn unsigned(self) -> Option<Integer> {
-        Integer::STORABLE.into_iter().find(|other| other.name.strip_prefix('u') == Some(&self.name[1..]))
+        Integer::STORABLE
+            .into_iter()
+            .find(|other| other.name.strip_prefix('u') == Some(&self.name[1..]))
     }
 }
 
@@ -100,13 +102,27 @@ impl Ty {
     /// The type arguments, or the types of the fields.
     pub fn components(&self) -> Vec<&Ty> {
         match self {
-            Ty::Unit | Ty::Bool | Ty::Integer(_) | Ty::Pid | Ty::Phase | Ty::System | Ty::HeardOf | Ty::Progress | Ty::Context(..) => {
+            Ty::Unit
+            | Ty::Bool
+            | Ty::Integer(_)
+            | Ty::Pid
+            | Ty::Phase
+            | Ty::System
+            | Ty::HeardOf
+            | Ty::Progress
+            | Ty::Context(..) => {
                 vec![]
             }
-            Ty::Option(inner) | Ty::Set(inner) | Ty::Ref(inner) | Ty::Mailbox(inner) | Ty::Outbox(inner) => vec![inner],
+            Ty::Option(inner)
+            | Ty::Set(inner)
+            | Ty::Ref(inner)
+            | Ty::Mailbox(inner)
+            | Ty::Outbox(inner) => vec![inner],
             Ty::Map(key, value) => vec![key, value],
             Ty::Tuple(elements) => elements.iter().collect(),
-            Ty::Data(data) => data.variants.iter().flat_map(|variant| &variant.fields).map(|(_, ty)| ty).collect(),
+            Ty::Data(data) => {
+                data.variants.iter().flat_map(|variant| &variant.fields).map(|(_, ty)| ty).collect()
+            }
         }
     }
 
@@ -125,16 +141,38 @@ impl Ty {
 
     pub fn is_copy(&self) -> bool {
         match self {
-            Ty::Unit | Ty::Bool | Ty::Integer(_) | Ty::Pid | Ty::Phase | Ty::Ref(_) | Ty::Progress => true,
+            Ty::Unit
+            | Ty::Bool
+            | Ty::Integer(_)
+            | Ty::Pid
+            | Ty::Phase
+            | Ty::Ref(_)
+            | Ty::Progress => true,
             Ty::Option(_) | Ty::Tuple(_) => self.components().into_iter().all(Ty::is_copy),
-            Ty::Set(_) | Ty::Map(..) | Ty::Data(_) | Ty::Context(..) | Ty::System | Ty::HeardOf | Ty::Mailbox(_) | Ty::Outbox(_) => false,
+            Ty::Set(_)
+            | Ty::Map(..)
+            | Ty::Data(_)
+            | Ty::Context(..)
+            | Ty::System
+            | Ty::HeardOf
+            | Ty::Mailbox(_)
+            | Ty::Outbox(_) => false,
         }
     }
 
     /// Whether the type is plain data, which can be compared and ordered.
     pub fn is_data(&self) -> bool {
         !self.any(&|ty| {
-            matches!(ty, Ty::Ref(_) | Ty::Context(..) | Ty::System | Ty::HeardOf | Ty::Mailbox(_) | Ty::Outbox(_) | Ty::Progress)
+            matches!(
+                ty,
+                Ty::Ref(_)
+                    | Ty::Context(..)
+                    | Ty::System
+                    | Ty::HeardOf
+                    | Ty::Mailbox(_)
+                    | Ty::Outbox(_)
+                    | Ty::Progress
+            )
         })
     }
 
@@ -142,6 +180,9 @@ impl Ty {
     pub fn fields(&self) -> Vec<(Symbol, &Ty)> {
         let Ty::Data(data) = self else { return vec![] };
         let structs = data.variants.iter().filter(|variant| variant.name.is_none());
-        structs.flat_map(|variant| &variant.fields).filter_map(|(name, ty)| Some(((*name)?, ty))).collect()
+        structs
+            .flat_map(|variant| &variant.fields)
+            .filter_map(|(name, ty)| Some(((*name)?, ty)))
+            .collect()
     }
 }

@@ -1,6 +1,8 @@
-//! Every round waits for a quorum of votes. A process commits in the third phase, or earlier if it hears all processes.
+//! Every round waits for a quorum of votes. A process commits in the third phase, or earlier if it
+//! hears all processes.
 //!
-//! So a faulty process can let one process decide alone, in the middle of a phase, and fall silent. The others then need that process.
+//! So a faulty process can let one process decide alone, in the middle of a phase, and fall silent.
+//! The others then need that process.
 
 use heardof::prelude::*;
 

@@ -1,6 +1,7 @@
 //! Every process broadcasts its id and a number, and checks those that it hears.
 //!
-//! In the model every id is one of the cluster. The sum overflows for the largest number, which only a faulty process sends.
+//! In the model every id is one of the cluster. The sum overflows for the largest number, which
+//! only a faulty process sends.
 
 use heardof::prelude::*;
 

@@ -1,6 +1,8 @@
-//! Every process tosses a coin, broadcasts it, and waits for all; after three rounds all have counted the same heads.
+//! Every process tosses a coin, broadcasts it, and waits for all; after three rounds all have
+//! counted the same heads.
 //!
-//! The messages are random, so no other process can reconstruct them: a process must remember its own after a crash.
+//! The messages are random, so no other process can reconstruct them: a process must remember its
+//! own after a crash.
 
 use heardof::prelude::*;
 
@@ -48,7 +50,12 @@ impl Tosses {
     /// All count the same.
     #[property]
     pub fn agreement(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| implies(s[i].decision.is_some() && s[j].decision.is_some(), s[i].decision == s[j].decision))
+        s.forall_pairs(|i, j| {
+            implies(
+                s[i].decision.is_some() && s[j].decision.is_some(),
+                s[i].decision == s[j].decision,
+            )
+        })
     }
     /// A count stays.
     #[property]

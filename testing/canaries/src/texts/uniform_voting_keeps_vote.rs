@@ -1,4 +1,5 @@
-//! UniformVoting whose votes are not reset at the end of a phase: a process that hears two values in the next phase repeats its old vote.
+//! UniformVoting whose votes are not reset at the end of a phase: a process that hears two values
+//! in the next phase repeats its old vote.
 
 use heardof::prelude::*;
 
@@ -72,7 +73,11 @@ impl<V: Value + Ord> Round<UniformVotingKeepsVote<V>> for Vote {
             p.x = v.clone();
         }
     }
-    fn ready(_p: &UniformVotingKeepsVote<V>, mailbox: &Mailbox<Self::Message>, ctx: &Context) -> Progress {
+    fn ready(
+        _p: &UniformVotingKeepsVote<V>,
+        mailbox: &Mailbox<Self::Message>,
+        ctx: &Context,
+    ) -> Progress {
         if mailbox.len() == ctx.n() {
             Progress::GoAhead
         } else if 2 * mailbox.len() > ctx.n() {

@@ -1,4 +1,5 @@
-//! The commands that README.md and the book show are run with the program of this build, and print what is shown.
+//! The commands that README.md and the book show are run with the program of this build, and print
+//! what is shown.
 //!
 //! `main.rs` says how a document is written. To see a failure by itself, run the command it names.
 
@@ -7,18 +8,29 @@ use super::session::Session;
 use std::path::PathBuf;
 
 const STORE: [&str; 3] = [
-    "cargo run --release -p heardof-store -- --id 0 --peers 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 --clients 127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382",
-    "cargo run --release -p heardof-store -- --id 1 --peers 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 --clients 127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382",
-    "cargo run --release -p heardof-store -- --id 2 --peers 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 --clients 127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382",
+    "cargo run --release -p heardof-store -- --id 0 --peers \
+     127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 --clients \
+     127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382",
+    "cargo run --release -p heardof-store -- --id 1 --peers \
+     127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 --clients \
+     127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382",
+    "cargo run --release -p heardof-store -- --id 2 --peers \
+     127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 --clients \
+     127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382",
 ];
 const STARTED: &str = "crates/store/tests/service/ starts three of them, and speaks to them";
 
-/// What is shown and not run here, and why. What is neither run nor in this list is a failure, and so is an entry that nothing shows.
+/// What is shown and not run here, and why. What is neither run nor in this list is a failure, and
+/// so is an entry that nothing shows.
 const SKIPPED: [(&str, &str); 16] = [
     (STORE[0], STARTED),
     (STORE[1], STARTED),
     (STORE[2], STARTED),
-    ("heardof-store --join 127.0.0.1:6380 --peers 127.0.0.1:7103 --clients 127.0.0.1:6383 --storage data3", STARTED),
+    (
+        "heardof-store --join 127.0.0.1:6380 --peers 127.0.0.1:7103 --clients 127.0.0.1:6383 \
+         --storage data3",
+        STARTED,
+    ),
     ("heardof-store --members 127.0.0.1:6380", STARTED),
     ("heardof-store --members 127.0.0.1:6380 --remove 127.0.0.1:7100", STARTED),
     ("curl http://127.0.0.1:6380/metrics", STARTED),
@@ -26,25 +38,40 @@ const SKIPPED: [(&str, &str); 16] = [
     ("heardof-store --certify certificates --config heardof-store.toml", STARTED),
     ("heardof-store --certificates certificates --config heardof-store.toml --id 1", STARTED),
     ("redis-cli --tls --cacert certificates/ca.pem -p 6381 get greeting", STARTED),
-    ("heardof explore raft", "it serves until it is interrupted; tests/program/explore starts it, and uses its page"),
+    (
+        "heardof explore raft",
+        "it serves until it is interrupted; tests/program/explore starts it, and uses its page",
+    ),
     ("cargo test", "this test is part of it"),
-    ("cargo run --profile production -p heardof-log --example workload", "it measures, and its build takes minutes"),
-    ("cargo run --release --manifest-path benches/peers/Cargo.toml", "it measures for minutes, and needs an idle machine"),
+    (
+        "cargo run --profile production -p heardof-log --example workload",
+        "it measures, and its build takes minutes",
+    ),
+    (
+        "cargo run --release --manifest-path benches/peers/Cargo.toml",
+        "it measures for minutes, and needs an idle machine",
+    ),
     (
         "cargo run --release --manifest-path testing/canaries/Cargo.toml -- --seeds 4000",
         "it takes minutes; the crate has a short version as its test",
     ),
 ];
 
-/// `heardof ..` and `cargo run --release -- ..` as the program and its words, unless the command is skipped.
+/// `heardof ..` and `cargo run --release -- ..` as the program and its words, unless the command is
+/// skipped.
 fn program(line: &str) -> Option<(PathBuf, Vec<String>)> {
     let line = line.split(" #").next().unwrap_or_default().trim();
-    let words = line.strip_prefix("heardof ").or_else(|| line.strip_prefix("cargo run --release -- "))?;
-    (!is_skipped(line)).then(|| (env!("CARGO_BIN_EXE_heardof").into(), words.split_whitespace().map(String::from).collect()))
+    let words =
+        line.strip_prefix("heardof ").or_else(|| line.strip_prefix("cargo run --release -- "))?;
+    (!is_skipped(line)).then(|| {
+        (env!("CARGO_BIN_EXE_heardof").into(), words.split_whitespace().map(String::from).collect())
+    })
 }
 
 fn is_skipped(line: &str) -> bool {
-    SKIPPED.iter().any(|(command, _)| line.split(" #").next().unwrap_or_default().trim() == *command)
+    SKIPPED
+        .iter()
+        .any(|(command, _)| line.split(" #").next().unwrap_or_default().trim() == *command)
 }
 
 /// How often a document that is not as shown is run again, by itself.
@@ -54,12 +81,15 @@ const MOST_RUNS: usize = 5;
 fn documents_show_what_the_program_prints() {
     let documents = documents();
     let failed: Vec<&String> = std::thread::scope(|scope| {
-        let threads: Vec<_> = documents.iter().map(|document| scope.spawn(move || (document, run(document)))).collect();
+        let threads: Vec<_> = documents
+            .iter()
+            .map(|document| scope.spawn(move || (document, run(document))))
+            .collect();
         let ended = threads.into_iter().map(|t| t.join().expect("a document does not panic"));
         ended.filter(|(_, problems)| !problems.is_empty()).map(|(document, _)| document).collect()
     });
-    // Which of several proofs is found first depends on the time that each attempt gets, and so on how busy the machine is. What counts
-    // is what a reader sees, who runs one command at a time.
+    // Which of several proofs is found first depends on the time that each attempt gets, and so on
+    // how busy the machine is. What counts is what a reader sees, who runs one command at a time.
     let again = |document: &String| {
         let mut runs = (0..MOST_RUNS).map(|_| run(document));
         let first = runs.next().unwrap_or_default();
@@ -81,15 +111,24 @@ fn run(document: &str) -> Vec<String> {
 fn every_command_is_run_or_skipped_for_a_reason() {
     let mut skipped = vec![];
     for document in documents() {
-        for block in blocks(&document).iter().filter(|b| b.says("console") && !b.says("token") && !b.says("voting")) {
+        for block in blocks(&document)
+            .iter()
+            .filter(|b| b.says("console") && !b.says("token") && !b.says("voting"))
+        {
             for (line, command, _) in block.commands() {
-                assert!(program(command).is_some() || is_skipped(command), "{document}:{line}: not run and not in SKIPPED: {command}");
+                assert!(
+                    program(command).is_some() || is_skipped(command),
+                    "{document}:{line}: not run and not in SKIPPED: {command}"
+                );
                 skipped.extend(is_skipped(command).then(|| command.to_string()));
             }
         }
     }
     for (command, why) in SKIPPED {
-        assert!(skipped.iter().any(|s| s.starts_with(command)), "no document shows `{command}` (skipped because {why})");
+        assert!(
+            skipped.iter().any(|s| s.starts_with(command)),
+            "no document shows `{command}` (skipped because {why})"
+        );
         println!("skipped: {command}: {why}");
     }
 }

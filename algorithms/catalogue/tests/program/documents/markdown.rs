@@ -29,9 +29,14 @@ impl Block {
 
     /// The commands, each with its line and what is shown below it.
     pub fn commands(&self) -> Vec<(usize, &str, &[String])> {
-        let starts: Vec<usize> = (0..self.text.len()).filter(|k| self.text[*k].starts_with("$ ")).collect();
+        let starts: Vec<usize> =
+            (0..self.text.len()).filter(|k| self.text[*k].starts_with("$ ")).collect();
         let ends = starts.iter().skip(1).copied().chain([self.text.len()]);
-        starts.iter().zip(ends).map(|(k, end)| (self.line + 1 + k, &self.text[*k][2..], &self.text[k + 1..end])).collect()
+        starts
+            .iter()
+            .zip(ends)
+            .map(|(k, end)| (self.line + 1 + k, &self.text[*k][2..], &self.text[k + 1..end]))
+            .collect()
     }
 
     /// The code that the last command ends with.
@@ -42,15 +47,22 @@ impl Block {
 
 /// The project's own folder: the crates that read its documents are at different places in it.
 pub fn root() -> PathBuf {
-    let above = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().find(|folder| folder.join("Cargo.lock").exists());
+    let above = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .ancestors()
+        .find(|folder| folder.join("Cargo.lock").exists());
     above.expect("the workspace has locked its versions").into()
 }
 
 /// The README and the chapters of the book, by their paths in the project.
 pub fn documents() -> Vec<String> {
     let chapters = fs::read_dir(root().join("docs/book/src")).expect("the book is there");
-    let names = chapters.map(|entry| entry.expect("the folder can be read").file_name().to_string_lossy().into_owned());
-    let mut all: Vec<String> = names.filter(|name| name.ends_with(".md")).map(|name| format!("docs/book/src/{name}")).collect();
+    let names = chapters.map(|entry| {
+        entry.expect("the folder can be read").file_name().to_string_lossy().into_owned()
+    });
+    let mut all: Vec<String> = names
+        .filter(|name| name.ends_with(".md"))
+        .map(|name| format!("docs/book/src/{name}"))
+        .collect();
     all.push("README.md".into());
     all.sort();
     all
@@ -58,7 +70,8 @@ pub fn documents() -> Vec<String> {
 
 /// The fenced blocks of a document.
 pub fn blocks(document: &str) -> Vec<Block> {
-    let text = fs::read_to_string(root().join(document)).unwrap_or_else(|e| panic!("{document}: {e}"));
+    let text =
+        fs::read_to_string(root().join(document)).unwrap_or_else(|e| panic!("{document}: {e}"));
     let mut blocks: Vec<Block> = vec![];
     let mut open = false;
     for (k, line) in text.lines().enumerate() {
@@ -66,7 +79,11 @@ pub fn blocks(document: &str) -> Vec<Block> {
             Some(_) if open => open = false,
             Some(info) => {
                 open = true;
-                blocks.push(Block { line: k + 1, info: info.split_whitespace().map(String::from).collect(), text: vec![] });
+                blocks.push(Block {
+                    line: k + 1,
+                    info: info.split_whitespace().map(String::from).collect(),
+                    text: vec![],
+                });
             }
             None if open => blocks.last_mut().expect("a block is open").text.push(line.into()),
             None => {}

@@ -24,20 +24,23 @@ pub struct Session<'a> {
 impl<'a> Session<'a> {
     /// A session in an empty folder.
     pub fn new(document: &'a str, program: Program<'a>) -> Self {
-        let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("documents").join(document.replace('/', "-"));
+        let folder = Path::new(env!("CARGO_TARGET_TMPDIR"))
+            .join("documents")
+            .join(document.replace('/', "-"));
         // It is there only if the test ran before.
         let _ = fs::remove_dir_all(&folder);
         fs::create_dir_all(&folder).expect("the target folder is writable");
-        // What fetches a solver says so, and that is not in the document. Where there is none, `judge` sees it.
+        // What fetches a solver says so, and that is not in the document. Where there is none,
+        // `judge` sees it.
         let _ = locate(&Choice::Z3);
         Session { document, folder, program, running: vec![], problems: vec![] }
     }
 
     /// Runs the commands of a block, or writes the file that it is.
     pub fn run(&mut self, block: &Block) {
-        if let Some(name) =
-            block.info().iter().skip(1).find(|word| [".toml", ".smt2", ".rs", ".scenario"].iter().any(|end| word.ends_with(end)))
-        {
+        if let Some(name) = block.info().iter().skip(1).find(|word| {
+            [".toml", ".smt2", ".rs", ".scenario"].iter().any(|end| word.ends_with(end))
+        }) {
             let text = with_free_ports(&block.text().join("\n"));
             fs::write(self.folder.join(name), text).expect("the folder is writable");
         }
@@ -48,7 +51,13 @@ impl<'a> Session<'a> {
         for (k, (line, command, shown)) in commands.iter().enumerate() {
             let last = k + 1 == commands.len();
             let place = format!("{}:{line}: {command}", self.document);
-            self.command(place, command, shown, if last { block.exit() } else { 0 }, block.says("varies"));
+            self.command(
+                place,
+                command,
+                shown,
+                if last { block.exit() } else { 0 },
+                block.says("varies"),
+            );
         }
         for (place, child) in std::mem::take(&mut self.running) {
             let output = child.wait_with_output().expect("a child can be waited for");
@@ -61,8 +70,18 @@ impl<'a> Session<'a> {
         let Some((program, words)) = (self.program)(command) else { return };
         let mut process = Command::new(&program);
         // Also on a busy machine a condition that can be proved has to be.
-        let patience: &[&str] = if words.first().is_some_and(|word| word == "prove") { &["--timeout", "600s"] } else { &[] };
-        process.args(words).args(patience).current_dir(&self.folder).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        let patience: &[&str] = if words.first().is_some_and(|word| word == "prove") {
+            &["--timeout", "600s"]
+        } else {
+            &[]
+        };
+        process
+            .args(words)
+            .args(patience)
+            .current_dir(&self.folder)
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped());
         let child = process.spawn().unwrap_or_else(|e| panic!("{}: {e}", program.display()));
         if stays {
             self.running.push((place, child));
@@ -73,17 +92,23 @@ impl<'a> Session<'a> {
     }
 
     fn judge(&mut self, place: &str, output: &Output, shown: &[String], exit: i32, varies: bool) {
-        let printed = [&output.stderr, &output.stdout].map(|bytes| String::from_utf8_lossy(bytes).into_owned()).concat();
+        let printed = [&output.stderr, &output.stdout]
+            .map(|bytes| String::from_utf8_lossy(bytes).into_owned())
+            .concat();
         if printed.contains("there is no z3 here (4.8.12 or newer), and") {
             return not_tested(format!("{place}: there is no z3"));
         }
         if output.status.code() != Some(exit) {
-            self.problems.push(format!("{place}: expected exit code {exit}, found {:?}:\n{printed}", output.status.code()));
+            self.problems.push(format!(
+                "{place}: expected exit code {exit}, found {:?}:\n{printed}",
+                output.status.code()
+            ));
         }
         let normal = |lines: &mut dyn Iterator<Item = &str>| -> Vec<String> {
             lines.map(|l| normalise(l, varies)).filter(|l| !l.is_empty()).collect()
         };
-        let (expected, found) = (normal(&mut shown.iter().map(String::as_str)), normal(&mut printed.lines()));
+        let (expected, found) =
+            (normal(&mut shown.iter().map(String::as_str)), normal(&mut printed.lines()));
         if !expected.is_empty() && !matches(&expected, &found) {
             self.problems.push(format!("{place}: prints something else now:\n{printed}"));
         }
@@ -94,27 +119,38 @@ impl<'a> Session<'a> {
 fn matches(shown: &[String], found: &[String]) -> bool {
     match shown.split_first() {
         None => found.is_empty(),
-        Some((line, rest)) if line == "..." => (0..=found.len()).any(|k| matches(rest, &found[k..])),
+        Some((line, rest)) if line == "..." => {
+            (0..=found.len()).any(|k| matches(rest, &found[k..]))
+        }
         Some((line, rest)) => found.first() == Some(line) && matches(rest, &found[1..]),
     }
 }
 
 /// A line without what does not count.
 fn normalise(line: &str, varies: bool) -> String {
-    let is_time = |inside: &str| inside.split(", ").any(|part| part.strip_suffix(" s").is_some_and(|t| t.parse::<f64>().is_ok()));
+    let is_time = |inside: &str| {
+        inside
+            .split(", ")
+            .any(|part| part.strip_suffix(" s").is_some_and(|t| t.parse::<f64>().is_ok()))
+    };
     let line = match line.trim_end().strip_suffix(')').and_then(|l| l.rsplit_once(" (")) {
         Some((before, inside)) if is_time(inside) => before,
         _ => line,
     };
-    let words = line.split_whitespace().map(|w| if w.chars().all(|c| c == '─') { "─".into() } else { w.to_string() });
+    let words = line
+        .split_whitespace()
+        .map(|w| if w.chars().all(|c| c == '─') { "─".into() } else { w.to_string() });
     let words: Vec<String> = words.map(|w| if varies { without_numbers(&w) } else { w }).collect();
     let line = words.join(" ");
     if !varies {
         return line;
     }
-    let row_of = |first: &&String| first.strip_prefix('p').is_some_and(|id| id.parse::<usize>().is_ok());
+    let row_of =
+        |first: &&String| first.strip_prefix('p').is_some_and(|id| id.parse::<usize>().is_ok());
     match (words.first().filter(row_of), line.split_once(", sent by ")) {
-        (Some(process), _) => format!("{process} {}", if line.ends_with(" killed") { "killed" } else { "alive" }),
+        (Some(process), _) => {
+            format!("{process} {}", if line.ends_with(" killed") { "killed" } else { "alive" })
+        }
         (_, Some((output, _))) => format!("{output} in round #"),
         _ => line,
     }
@@ -138,7 +174,9 @@ fn with_free_ports(text: &str) -> String {
     let mut parts = text.split("127.0.0.1:");
     let mut out = parts.next().unwrap_or_default().to_string();
     let parts: Vec<&str> = parts.collect();
-    for (part, address) in parts.iter().zip(reserve_addresses(parts.len()).expect("there are free ports").leak()) {
+    for (part, address) in
+        parts.iter().zip(reserve_addresses(parts.len()).expect("there are free ports").leak())
+    {
         out += &format!("{address}{}", part.trim_start_matches(|c: char| c.is_ascii_digit()));
     }
     out
@@ -150,7 +188,11 @@ fn what_counts_and_what_does_not() {
     assert!(same("n  states\n", "n states", false));
     assert!(same("holds (0.02 s, 17 successors per second and core)", "holds (1.5 s)", false));
     assert!(same("p0  3  –      –  killed", "p0 1 12 ms 7 killed", true));
-    assert!(same("p1  1  decision = Some(1)  decided in round 7", "p1 1 – learned from a peer", true));
+    assert!(same(
+        "p1  1  decision = Some(1)  decided in round 7",
+        "p1 1 – learned from a peer",
+        true
+    ));
     assert!(same("decision = Some(1) in round 1", "decision = Some(1), sent by p0", true));
     assert!(!same("p0 killed", "p1 killed", true));
     assert!(!same("3 states", "4 states", false));

@@ -7,13 +7,17 @@ use serde_json::{Value, json};
 /// Performs an action whose page has to contain `part`, and returns that page.
 #[track_caller]
 fn shows(server: &mut Server, action: Value, part: &str) -> String {
-    let html = server.call(action.clone())["html"].as_str().expect("a reply has a page").to_string();
+    let html =
+        server.call(action.clone())["html"].as_str().expect("a reply has a page").to_string();
     assert!(html.contains(part), "{action}: `{part}` is missing in\n{html}");
     html
 }
 
 fn saved(server: &mut Server) -> String {
-    server.call(json!({ "do": "save_scenario" }))["file"]["text"].as_str().expect("the reply has a file").into()
+    server.call(json!({ "do": "save_scenario" }))["file"]["text"]
+        .as_str()
+        .expect("the reply has a file")
+        .into()
 }
 
 #[test]
@@ -30,10 +34,21 @@ fn every_algorithm_takes_ten_steps_that_the_replay_of_recordings_confirms() {
             }
         }
         write(&here, "run.scenario", saved(&mut server));
-        let printed = expect(&here, &format!("explore {name} run.scenario --record {name}"), 0, ": 10 rounds of");
+        let printed = expect(
+            &here,
+            &format!("explore {name} run.scenario --record {name}"),
+            0,
+            ": 10 rounds of",
+        );
         assert!(!printed.contains("FAILS"), "{printed}");
-        let traces: Vec<&str> = printed.lines().filter_map(|line| line.strip_prefix("written: ")).collect();
-        let replayed = expect(&here, &format!("replay --all-rounds {}", traces.join(" ")), 0, "lock-step, 0 mismatches");
+        let traces: Vec<&str> =
+            printed.lines().filter_map(|line| line.strip_prefix("written: ")).collect();
+        let replayed = expect(
+            &here,
+            &format!("replay --all-rounds {}", traces.join(" ")),
+            0,
+            "lock-step, 0 mismatches",
+        );
         assert!(!replayed.contains("\n0 process-rounds"), "{replayed}");
     }
 }
@@ -41,7 +56,9 @@ fn every_algorithm_takes_ten_steps_that_the_replay_of_recordings_confirms() {
 #[test]
 fn a_step_at_round_200_evaluates_one_round_and_has_a_page_of_the_same_size() {
     let here = prepared("long");
-    let [early, late] = [20, 200].map(|rounds| serve(&here, &format!("raft -n 7 --rounds {rounds}")).call(json!({ "do": "next" })));
+    let [early, late] = [20, 200].map(|rounds| {
+        serve(&here, &format!("raft -n 7 --rounds {rounds}")).call(json!({ "do": "next" }))
+    });
     assert_eq!([&early["evaluated"], &late["evaluated"]], [1, 1]);
     let [early, late] = [early, late].map(|reply| reply["html"].as_str().expect("a page").len());
     assert!(late < early + early / 10, "{early} and {late} bytes");
@@ -50,7 +67,8 @@ fn a_step_at_round_200_evaluates_one_round_and_has_a_page_of_the_same_size() {
 #[test]
 fn the_server_answers_only_its_own_page() {
     let server = serve(&prepared("guards"), "raft.rs");
-    let (own, call) = (format!("Host: {}", server.host), r#"{"url": "", "action": {"do": "show"}}"#);
+    let (own, call) =
+        (format!("Host: {}", server.host), r#"{"url": "", "action": {"do": "show"}}"#);
     let post = format!("POST /call HTTP/1.1\r\n{own}\r\nContent-Type: application/json");
     for (head, body, status) in [
         (format!("GET / HTTP/1.1\r\n{own}"), "", 200),
@@ -95,13 +113,21 @@ fn a_malformed_url_gets_a_message_with_the_cause() {
 fn inputs_coins_requests_and_picks_are_chosen_and_text_stays_text() {
     let here = prepared("choices");
     let mut server = serve(&here, "sampler.rs -n 2 --param credit=0");
-    let html = shows(&mut server, json!({ "do": "input", "p": 1, "value": "</td><img> # ; é = +\n%" }), "&lt;/td&gt;&lt;img&gt; # ; é = +");
+    let html = shows(
+        &mut server,
+        json!({ "do": "input", "p": 1, "value": "</td><img> # ; é = +\n%" }),
+        "&lt;/td&gt;&lt;img&gt; # ; é = +",
+    );
     assert!(!html.contains("<img"), "{html}");
     shows(&mut server, json!({ "do": "pick", "p": 0, "value": "5" }), "p0 has no such choice");
     shows(&mut server, json!({ "do": "pick", "p": 0, "value": "1" }), "No violation");
     shows(&mut server, json!({ "do": "toggle", "from": 7, "to": 0 }), "there is no process p7");
     server.call(json!({ "do": "next" }));
-    shows(&mut server, json!({ "do": "request", "p": 1, "value": "256" }), "a number from 0 to 255");
+    shows(
+        &mut server,
+        json!({ "do": "request", "p": 1, "value": "256" }),
+        "a number from 0 to 255",
+    );
     shows(&mut server, json!({ "do": "request", "p": 1, "value": "9" }), "No violation");
     write(&here, "run.scenario", saved(&mut server));
     assert!(saved(&mut server).contains(r#"expect p0.kept = Some("</td><img> # ; é = +\n%")"#));
@@ -110,7 +136,10 @@ fn inputs_coins_requests_and_picks_are_chosen_and_text_stays_text() {
     // Another server has only the URL.
     let mut other = serve(&here, "sampler.rs");
     other.url.clone_from(&server.url);
-    assert_eq!(other.call(json!({ "do": "show" }))["html"], server.call(json!({ "do": "show" }))["html"]);
+    assert_eq!(
+        other.call(json!({ "do": "show" }))["html"],
+        server.call(json!({ "do": "show" }))["html"]
+    );
     server.call(json!({ "do": "next" }));
     server.call(json!({ "do": "isolate", "p": 0 }));
     shows(
@@ -119,7 +148,13 @@ fn inputs_coins_requests_and_picks_are_chosen_and_text_stays_text() {
         "<code>update</code> of p0 has no result: a subtraction went below zero",
     );
     shows(&mut server, json!({ "do": "next" }), "the run cannot continue");
-    write(&here, "sampler.rs", SAMPLER.replace("if ctx.coin() {", "if p.credit > 5 {").replace("p.credit -= 1", "p.credit = 0"));
+    write(
+        &here,
+        "sampler.rs",
+        SAMPLER
+            .replace("if ctx.coin() {", "if p.credit > 5 {")
+            .replace("p.credit -= 1", "p.credit = 0"),
+    );
     shows(&mut server, json!({ "do": "show" }), "<code>coin p1 = true</code> does not apply");
     shows(&mut server, json!({ "do": "size", "value": "1" }), "n = 1");
     shows(&mut server, json!({ "do": "next" }), "No violation in this run of 1 round");
@@ -136,16 +171,25 @@ fn a_faulty_member_forges_only_what_it_can_sign() {
     shows(&mut server, forge("p1"), "p1 has not signed");
     let offered = server.call(json!({ "do": "suggest" }))["suggestions"].to_string();
     assert!(
-        offered.contains("p3, value: Vote { phase: φ0, value: 1 }") && !offered.contains("p1, value: Vote { phase: φ0, value: 1 }"),
+        offered.contains("p3, value: Vote { phase: φ0, value: 1 }")
+            && !offered.contains("p1, value: Vote { phase: φ0, value: 1 }"),
         "{offered}"
     );
     shows(&mut server, forge("p3"), "from p3</dt>");
     write(&here, "run.scenario", saved(&mut server));
     expect(&here, "explore tendermint run.scenario --record .", 0, "passes");
     expect(&here, "replay p0.trace p1.trace p2.trace", 0, "p3 has no trace and counts as faulty");
-    expect(&here, "explore tendermint p0.trace p1.trace p2.trace --save again.scenario", 0, "passes");
+    expect(
+        &here,
+        "explore tendermint p0.trace p1.trace p2.trace --save again.scenario",
+        0,
+        "passes",
+    );
     // The recordings lack the input of the faulty member.
-    assert_eq!(std::fs::read_to_string(here.join("again.scenario")).ok(), Some(saved(&mut server).replace("p3 = 3", "p3 = 0")));
+    assert_eq!(
+        std::fs::read_to_string(here.join("again.scenario")).ok(),
+        Some(saved(&mut server).replace("p3 = 3", "p3 = 0"))
+    );
     shows(&mut server, json!({ "do": "faulty", "p": 2 }), "tolerates 1 faulty");
 }
 
@@ -155,13 +199,15 @@ fn the_search_continues_the_run_to_a_violation_or_says_what_it_covered() {
     let mut server = serve(&here, "raft.rs figure8.scenario --values 1 --time-limit 10m");
     shows(&mut server, json!({ "do": "search" }), "is violated here already");
     // In the middle of a phase, and after choices that the checker has to keep.
-    let kept = server.url.split_once("phase+3+Append").expect("the run has this round").0.to_string();
+    let kept =
+        server.url.split_once("phase+3+Append").expect("the run has this round").0.to_string();
     server.call(json!({ "do": "go", "at": 17 }));
     shows(&mut server, json!({ "do": "search" }), "The checker has added 2 rounds");
     assert!(server.url.starts_with(&kept), "{}", server.url);
     write(&here, "found.scenario", saved(&mut server));
     expect(&here, "replay found.scenario raft.rs", 1, "VIOLATION in round 18");
-    // `check otr_half -n 3` finds a violation, but none follows a round in which all processes hear each other.
+    // `check otr_half -n 3` finds a violation, but none follows a round in which all processes hear
+    // each other.
     let mut server = serve(&here, "otr_half -n 3 --rounds 2 --time-limit 10m");
     shows(&mut server, json!({ "do": "search" }), "No run from here violates");
     server.call(json!({ "do": "go", "at": 0 }));

@@ -1,4 +1,5 @@
-//! `explore` and scenarios, through the program: its command line, its HTTP calls, and its page in a browser.
+//! `explore` and scenarios, through the program: its command line, its HTTP calls, and its page in
+//! a browser.
 
 mod calls;
 mod client;

@@ -27,14 +27,40 @@ impl Browser {
             "--remote-debugging-pipe",
             "--disable-gpu",
         ]);
-        command.args(["--no-first-run", "--disable-background-networking", "--disable-component-update", "--window-size=1280,1000"]);
+        command.args([
+            "--no-first-run",
+            "--disable-background-networking",
+            "--disable-component-update",
+            "--window-size=1280,1000",
+        ]);
         // Only root needs to do without a sandbox.
-        command.args(std::fs::metadata("/proc/self").is_ok_and(|own| own.uid() == 0).then_some("--no-sandbox"));
+        command.args(
+            std::fs::metadata("/proc/self")
+                .is_ok_and(|own| own.uid() == 0)
+                .then_some("--no-sandbox"),
+        );
         command.arg(format!("--user-data-dir={}", profile.display()));
-        let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("the browser starts");
-        let mut browser = Browser { answers: BufReader::new(child.stdout.take().expect("it is piped")), child, session: None, calls: 0 };
-        let target = browser.call("Target.createTarget", json!({ "url": "about:blank" }))["targetId"].clone();
-        browser.session = Some(browser.call("Target.attachToTarget", json!({ "targetId": target, "flatten": true }))["sessionId"].clone());
+        let mut child = command
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .expect("the browser starts");
+        let mut browser = Browser {
+            answers: BufReader::new(child.stdout.take().expect("it is piped")),
+            child,
+            session: None,
+            calls: 0,
+        };
+        let target =
+            browser.call("Target.createTarget", json!({ "url": "about:blank" }))["targetId"]
+                .clone();
+        browser.session =
+            Some(
+                browser
+                    .call("Target.attachToTarget", json!({ "targetId": target, "flatten": true }))
+                    ["sessionId"]
+                    .clone(),
+            );
         browser.call("Page.enable", json!({}));
         browser.call("Runtime.enable", json!({}));
         browser
@@ -51,8 +77,13 @@ impl Browser {
         loop {
             let mut bytes = vec![];
             self.answers.read_until(0, &mut bytes).expect("the pipe is readable");
-            let message: Value = serde_json::from_slice(bytes.strip_suffix(&[0]).expect("the browser is running")).expect("JSON");
-            assert!(message["method"] != "Runtime.exceptionThrown" && message["error"].is_null(), "{message}");
+            let message: Value =
+                serde_json::from_slice(bytes.strip_suffix(&[0]).expect("the browser is running"))
+                    .expect("JSON");
+            assert!(
+                message["method"] != "Runtime.exceptionThrown" && message["error"].is_null(),
+                "{message}"
+            );
             if is_wanted(&message) {
                 return message;
             }
@@ -71,7 +102,10 @@ impl Browser {
     }
 
     fn evaluate(&mut self, expression: &str) -> Value {
-        let mut result = self.call("Runtime.evaluate", json!({ "expression": expression, "awaitPromise": true, "returnByValue": true }));
+        let mut result = self.call(
+            "Runtime.evaluate",
+            json!({ "expression": expression, "awaitPromise": true, "returnByValue": true }),
+        );
         assert!(result["exceptionDetails"].is_null(), "{expression}: {result}");
         result["result"]["value"].take()
     }
@@ -82,8 +116,10 @@ impl Browser {
         let shown = self.evaluate(&format!(
             "new Promise(resolve => {{
                 const main = document.querySelector('main')
-                const look = () => main.ariaBusy === 'false' && document.body.innerText.includes({}) && resolve(true)
-                new MutationObserver(look).observe(document.body, {{ subtree: true, childList: true, attributes: true }})
+                const look = () => main.ariaBusy === 'false' && \
+             document.body.innerText.includes({}) && resolve(true)
+                new MutationObserver(look).observe(document.body, {{ subtree: true, childList: \
+             true, attributes: true }})
                 setTimeout(() => resolve(document.body.innerText), 120000)
                 look()
             }})",
@@ -96,9 +132,12 @@ impl Browser {
     fn click(&mut self, selector: &str) {
         let element = format!("document.querySelector({})", json!(selector));
         let area = self.evaluate(&format!(
-            "{element}.scrollIntoView({{ block: 'center', inline: 'center' }}), {element}.getBoundingClientRect().toJSON()"
+            "{element}.scrollIntoView({{ block: 'center', inline: 'center' }}), \
+             {element}.getBoundingClientRect().toJSON()"
         ));
-        let middle = |start: &str, size: &str| area[start].as_f64().zip(area[size].as_f64()).map(|(start, size)| start + size / 2.0);
+        let middle = |start: &str, size: &str| {
+            area[start].as_f64().zip(area[size].as_f64()).map(|(start, size)| start + size / 2.0)
+        };
         for kind in ["mousePressed", "mouseReleased"] {
             let event = json!({ "type": kind, "x": middle("x", "width"), "y": middle("y", "height"), "button": "left", "clickCount": 1 });
             self.call("Input.dispatchMouseEvent", event);
@@ -112,7 +151,10 @@ impl Browser {
             _ => "",
         };
         let code = if key == "Enter" { 13 } else { 0 };
-        self.call("Input.dispatchKeyEvent", json!({ "type": "keyDown", "key": key, "text": text, "windowsVirtualKeyCode": code }));
+        self.call(
+            "Input.dispatchKeyEvent",
+            json!({ "type": "keyDown", "key": key, "text": text, "windowsVirtualKeyCode": code }),
+        );
         self.call("Input.dispatchKeyEvent", json!({ "type": "keyUp", "key": key }));
     }
 }
@@ -129,8 +171,10 @@ impl Drop for Browser {
 fn figure_8_of_raft_is_played_undone_and_fixed() {
     let Some(chromium) = require(Tool::Chromium) else { return };
     let here = prepared("page");
-    let (server, mut browser) = (serve(&here, "raft.rs figure8.scenario"), Browser::start(chromium, &here.join("profile")));
-    let (violated, passes) = ("outvoted is violated in round 18", "No violation in this run of 23 rounds");
+    let (server, mut browser) =
+        (serve(&here, "raft.rs figure8.scenario"), Browser::start(chromium, &here.join("profile")));
+    let (violated, passes) =
+        ("outvoted is violated in round 18", "No violation in this run of 23 rounds");
     browser.load("Page.navigate", json!({ "url": format!("http://{}/", server.host) }));
     browser.shows(violated);
     browser.press("ArrowLeft");
@@ -155,7 +199,10 @@ fn figure_8_of_raft_is_played_undone_and_fixed() {
 
     write(&here, "raft.rs", RAFT.replace("p.commit = p.log.len();", "p.commit = p.log.lenn();"));
     browser.shows("p.commit = p.log.lenn();");
-    assert_eq!(browser.evaluate("document.querySelector('#verdict').className"), "verdict undecided");
+    assert_eq!(
+        browser.evaluate("document.querySelector('#verdict').className"),
+        "verdict undecided"
+    );
     write(&here, "raft.rs", RAFT);
     browser.shows(passes);
     assert_eq!(browser.evaluate("location.href"), figure_8);

@@ -41,8 +41,10 @@ impl fmt::Display for Sample {
 impl FromStr for Sample {
     type Err = anyhow::Error;
     fn from_str(line: &str) -> Result<Sample> {
-        let numbers: Vec<f64> = line.split_whitespace().map(str::parse).collect::<Result<_, _>>()?;
-        let [per_second, p50, p99, cpu] = numbers.try_into().ok().context("expected four numbers from the client")?;
+        let numbers: Vec<f64> =
+            line.split_whitespace().map(str::parse).collect::<Result<_, _>>()?;
+        let [per_second, p50, p99, cpu] =
+            numbers.try_into().ok().context("expected four numbers from the client")?;
         Ok(Sample { per_second, p50, p99, cpu })
     }
 }
@@ -65,8 +67,14 @@ pub fn measure(load: &Load) -> Result<Sample> {
     let (cpu_before, start) = (cpu_seconds()?, Instant::now());
     client.run(duration)?;
     let (seconds, commands) = (start.elapsed().as_secs_f64(), client.latencies.len() as f64);
-    let [p50, p99] = [0.5, 0.99].map(|quantile| client.latencies.value_at_quantile(quantile) as f64 / 1e3);
-    Ok(Sample { per_second: commands / seconds, p50, p99, cpu: (cpu_seconds()? - cpu_before) * 1e6 / commands })
+    let [p50, p99] =
+        [0.5, 0.99].map(|quantile| client.latencies.value_at_quantile(quantile) as f64 / 1e3);
+    Ok(Sample {
+        per_second: commands / seconds,
+        p50,
+        p99,
+        cpu: (cpu_seconds()? - cpu_before) * 1e6 / commands,
+    })
 }
 
 struct Client {
@@ -89,9 +97,19 @@ impl Client {
         socket.set_nodelay(true)?;
         socket.set_read_timeout(Some(COMMAND_TIMEOUT))?;
         socket.set_write_timeout(Some(COMMAND_TIMEOUT))?;
-        let (sent_at, latencies) = (vec![Instant::now(); load.window], Histogram::new_with_bounds(1, 60_000_000_000, 3)?);
+        let (sent_at, latencies) =
+            (vec![Instant::now(); load.window], Histogram::new_with_bounds(1, 60_000_000_000, 3)?);
         let input = vec![0; 64 << 10];
-        let mut client = Client { socket, bytes: load.bytes, sent_at, serial: 0, output: vec![], input, filled: 0, latencies };
+        let mut client = Client {
+            socket,
+            bytes: load.bytes,
+            sent_at,
+            serial: 0,
+            output: vec![],
+            input,
+            filled: 0,
+            latencies,
+        };
         (0..load.window as u64).for_each(|id| client.queue(id));
         Ok(client)
     }
@@ -110,14 +128,21 @@ impl Client {
         loop {
             self.socket.write_all(&self.output).context("cannot send commands")?;
             self.output.clear();
-            let count = self.socket.read(&mut self.input[self.filled..]).context("the leader does not reply")?;
+            let count = self
+                .socket
+                .read(&mut self.input[self.filled..])
+                .context("the leader does not reply")?;
             ensure!(count > 0, "the leader has closed the connection");
             self.filled += count;
             let (now, used) = (Instant::now(), self.filled / 8 * 8);
             for start in (0..used).step_by(8) {
                 let id = u64::from_le_bytes(self.input[start..start + 8].try_into()?);
-                let sent_at = self.sent_at.get_mut(id as usize).context("the leader has replied with an unknown id")?;
-                self.latencies.saturating_record((now - std::mem::replace(sent_at, now)).as_nanos() as u64);
+                let sent_at = self
+                    .sent_at
+                    .get_mut(id as usize)
+                    .context("the leader has replied with an unknown id")?;
+                self.latencies
+                    .saturating_record((now - std::mem::replace(sent_at, now)).as_nanos() as u64);
                 self.queue(id);
             }
             self.input.copy_within(used..self.filled, 0);
@@ -134,6 +159,7 @@ fn cpu_seconds(process: u32) -> Result<f64> {
     let stat = std::fs::read_to_string(format!("/proc/{process}/stat"))?;
     // They are fields 14 and 15. Field 2, the name, may contain spaces.
     let (_, fields) = stat.rsplit_once(')').context("expected a name in /proc/PID/stat")?;
-    let ticks: u64 = fields.split_whitespace().skip(11).take(2).map(str::parse::<u64>).sum::<Result<_, _>>()?;
+    let ticks: u64 =
+        fields.split_whitespace().skip(11).take(2).map(str::parse::<u64>).sum::<Result<_, _>>()?;
     Ok(ticks as f64 / rustix::param::clock_ticks_per_second() as f64)
 }

@@ -20,7 +20,8 @@ const RETRY_PERIOD: Duration = Duration::from_millis(50);
 #[derive(Clone, Copy, Debug)]
 pub enum Scheduling {
     Normal,
-    /// On a busy machine, a thread otherwise continues up to a scheduler tick after its sync has ended.
+    /// On a busy machine, a thread otherwise continues up to a scheduler tick after its sync has
+    /// ended.
     RealTime,
     /// Wake-ups of idle cores would take longer than the work.
     OneCore,
@@ -28,14 +29,19 @@ pub enum Scheduling {
 
 impl Scheduling {
     pub fn choose(mode: Mode, allows_real_time: bool) -> Result<Scheduling> {
-        let works = |scheduling: Scheduling| scheduling.command("true".as_ref()).output().is_ok_and(|output| output.status.success());
+        let works = |scheduling: Scheduling| {
+            scheduling.command("true".as_ref()).output().is_ok_and(|output| output.status.success())
+        };
         match mode {
             Mode::Mem if works(Scheduling::OneCore) => Ok(Scheduling::OneCore),
             Mode::Mem => bail!("`taskset -c 0` fails: runs in memory need it"),
             Mode::Fsync if !allows_real_time => Ok(Scheduling::Normal),
             Mode::Fsync if works(Scheduling::RealTime) => Ok(Scheduling::RealTime),
             Mode::Fsync => {
-                eprintln!("warning: `chrt --rr 1` fails, so the figures with disks are valid only if the machine is idle");
+                eprintln!(
+                    "warning: `chrt --rr 1` fails, so the figures with disks are valid only if \
+                     the machine is idle"
+                );
                 Ok(Scheduling::Normal)
             }
         }
@@ -75,35 +81,72 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    pub fn start(system: System, mode: Mode, scheduling: Scheduling, parent: &Path, port: u16) -> Result<Cluster> {
-        let addresses: Vec<SocketAddr> = (0..2 * REPLICAS as u16).map(|k| (Ipv4Addr::LOCALHOST, port + k).into()).collect();
+    pub fn start(
+        system: System,
+        mode: Mode,
+        scheduling: Scheduling,
+        parent: &Path,
+        port: u16,
+    ) -> Result<Cluster> {
+        let addresses: Vec<SocketAddr> =
+            (0..2 * REPLICAS as u16).map(|k| (Ipv4Addr::LOCALHOST, port + k).into()).collect();
         for address in &addresses {
-            TcpListener::bind(address).with_context(|| format!("cannot listen at {address}: choose another --port"))?;
+            TcpListener::bind(address)
+                .with_context(|| format!("cannot listen at {address}: choose another --port"))?;
         }
         let (program, argument) = system.command();
         ensure!(program.exists(), "{} is not built", program.display());
         let dir = parent.join(format!("peerbench-{}", std::process::id()));
         fs::create_dir(&dir).with_context(|| format!("cannot create {}", dir.display()))?;
         let (peers, clients) = addresses.split_at(REPLICAS);
-        let mut cluster = Cluster { system, scheduling, replicas: vec![], clients: clients.to_vec(), dir };
-        let list = |addresses: &[SocketAddr]| addresses.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",");
+        let mut cluster =
+            Cluster { system, scheduling, replicas: vec![], clients: clients.to_vec(), dir };
+        let list = |addresses: &[SocketAddr]| {
+            addresses.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",")
+        };
         for id in 1..=REPLICAS {
             let mut command = scheduling.command(&program);
-            command.args(argument).args(["--id", &id.to_string(), "--peers", &list(peers), "--clients", &list(clients)]);
-            command.args(["--mode", if mode == Mode::Fsync { "fsync" } else { "mem" }, "--dir"]).arg(cluster.dir.join(id.to_string()));
-            command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(File::create(cluster.log_path(id))?);
-            cluster.replicas.push(command.spawn().with_context(|| format!("cannot start {}", program.display()))?);
+            command.args(argument).args([
+                "--id",
+                &id.to_string(),
+                "--peers",
+                &list(peers),
+                "--clients",
+                &list(clients),
+            ]);
+            command
+                .args(["--mode", if mode == Mode::Fsync { "fsync" } else { "mem" }, "--dir"])
+                .arg(cluster.dir.join(id.to_string()));
+            command
+                .stdin(Stdio::null())
+                .stdout(Stdio::null())
+                .stderr(File::create(cluster.log_path(id))?);
+            cluster.replicas.push(
+                command.spawn().with_context(|| format!("cannot start {}", program.display()))?,
+            );
         }
         Ok(cluster)
     }
 
     pub fn measure(&mut self, window: usize, bytes: usize, milliseconds: u64) -> Result<Sample> {
-        let leads = |address: &SocketAddr| ask(*address, ASK_LEADER).is_ok_and(|reply| reply == ASK_LEADER);
-        let leader = retry(|| self.clients.iter().copied().find(leads)).context("no replica leads")?;
+        let leads =
+            |address: &SocketAddr| ask(*address, ASK_LEADER).is_ok_and(|reply| reply == ASK_LEADER);
+        let leader =
+            retry(|| self.clients.iter().copied().find(leads)).context("no replica leads")?;
         let mut client = self.scheduling.command(&std::env::current_exe()?);
-        client.arg("client").args([leader.to_string(), window.to_string(), bytes.to_string(), milliseconds.to_string()]);
-        let output = client.args(self.replicas.iter().map(|replica| replica.id().to_string())).output()?;
-        ensure!(output.status.success(), "the client has failed: {}", String::from_utf8_lossy(&output.stderr));
+        client.arg("client").args([
+            leader.to_string(),
+            window.to_string(),
+            bytes.to_string(),
+            milliseconds.to_string(),
+        ]);
+        let output =
+            client.args(self.replicas.iter().map(|replica| replica.id().to_string())).output()?;
+        ensure!(
+            output.status.success(),
+            "the client has failed: {}",
+            String::from_utf8_lossy(&output.stderr)
+        );
         for replica in &mut self.replicas {
             ensure!(replica.try_wait()?.is_none(), "a replica has exited");
         }
@@ -113,7 +156,11 @@ impl Cluster {
     /// All replicas must reach the same state, and not the initial one.
     pub fn check_agreement(&self) -> Result<()> {
         let agree = || {
-            let digests: Vec<u64> = self.clients.iter().map(|address| ask(*address, ASK_DIGEST).ok()).collect::<Option<_>>()?;
+            let digests: Vec<u64> = self
+                .clients
+                .iter()
+                .map(|address| ask(*address, ASK_DIGEST).ok())
+                .collect::<Option<_>>()?;
             digests.iter().all(|digest| *digest == digests[0] && *digest != 0).then_some(())
         };
         retry(agree).context("the replicas do not reach the same state")
@@ -121,7 +168,8 @@ impl Cluster {
 
     /// The context of an error, with what the replicas have printed.
     pub fn describe(&self) -> String {
-        let logs: String = (1..=REPLICAS).filter_map(|id| fs::read_to_string(self.log_path(id)).ok()).collect();
+        let logs: String =
+            (1..=REPLICAS).filter_map(|id| fs::read_to_string(self.log_path(id)).ok()).collect();
         format!("the run of `{}` has failed\n{logs}", self.system)
     }
 

@@ -20,11 +20,16 @@ const TMPFS_MAGIC: rustix::fs::FsWord = 0x0102_1994;
 /// The length of the discarded measurement with which a cluster begins.
 const SETTLE_MILLISECONDS: u64 = 150;
 
-/// Measures heardof-log beside other replication libraries: three replicas and a client on this machine.
+/// Measures heardof-log beside other replication libraries: three replicas and a client on this
+/// machine.
 #[derive(Parser)]
 struct Options {
     /// What is measured. Ratios are to OmniPaxos, or else to the last one.
-    #[arg(long, value_delimiter = ',', default_value = "handle,handle-thread,bare,floor,omnipaxos")]
+    #[arg(
+        long,
+        value_delimiter = ',',
+        default_value = "handle,handle-thread,bare,floor,omnipaxos"
+    )]
     systems: Vec<System>,
     /// Where the log is kept. In memory, all processes share one core.
     #[arg(long, value_delimiter = ',', default_value = "fsync,mem")]
@@ -70,7 +75,8 @@ fn main() -> Result<()> {
         println!("{}", client::measure(load)?);
         return Ok(());
     }
-    std::fs::create_dir_all(&options.dir).with_context(|| format!("cannot create {}", options.dir.display()))?;
+    std::fs::create_dir_all(&options.dir)
+        .with_context(|| format!("cannot create {}", options.dir.display()))?;
     if options.modes.contains(&Mode::Fsync) {
         check_disk(&options.dir)?;
     }
@@ -89,21 +95,31 @@ fn main() -> Result<()> {
 }
 
 fn check_disk(dir: &Path) -> Result<()> {
-    ensure!(rustix::fs::statfs(dir)?.f_type != TMPFS_MAGIC, "{} is in RAM: expected a directory on a disk in --dir", dir.display());
+    ensure!(
+        rustix::fs::statfs(dir)?.f_type != TMPFS_MAGIC,
+        "{} is in RAM: expected a directory on a disk in --dir",
+        dir.display()
+    );
     Ok(())
 }
 
-/// In each round, every system gets a new cluster. The order is reversed from one round to the next.
+/// In each round, every system gets a new cluster. The order is reversed from one round to the
+/// next.
 fn measure(options: &Options, mode: Mode, scheduling: Scheduling) -> Result<Samples> {
     let (mut samples, mut order) = (Samples::default(), options.systems.clone());
     for round in 1..=options.rounds {
         for &system in &order {
             let mut cluster = Cluster::start(system, mode, scheduling, &options.dir, options.port)?;
-            // The first commands may cause an election, and every measurement must go to the leader.
-            cluster.measure(1, options.bytes, SETTLE_MILLISECONDS).with_context(|| cluster.describe())?;
+            // The first commands may cause an election, and every measurement must go to the
+            // leader.
+            cluster
+                .measure(1, options.bytes, SETTLE_MILLISECONDS)
+                .with_context(|| cluster.describe())?;
             let mut progress = format!("round {round} of {}, {system}:", options.rounds);
             for &window in &options.windows {
-                let sample = cluster.measure(window, options.bytes, options.milliseconds).with_context(|| cluster.describe())?;
+                let sample = cluster
+                    .measure(window, options.bytes, options.milliseconds)
+                    .with_context(|| cluster.describe())?;
                 progress += &format!(" {:.0}/s", sample.per_second);
                 samples.add(system, window, sample);
             }

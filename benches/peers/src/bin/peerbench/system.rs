@@ -42,7 +42,9 @@ impl System {
 
     fn program(self) -> Program {
         match self {
-            System::Handle | System::HandleThread => Program::Example { package: "heardof-log", name: "peer_handle" },
+            System::Handle | System::HandleThread => {
+                Program::Example { package: "heardof-log", name: "peer_handle" }
+            }
             System::Bare => Program::Example { package: "heardof-log", name: "peer" },
             System::Raft => Program::Example { package: "heardof-runtime", name: "peer_raft" },
             System::Floor => Program::Own { name: "floor-node", features: "" },
@@ -70,12 +72,22 @@ impl fmt::Display for System {
 pub fn build(systems: &[System]) -> Result<()> {
     for system in systems {
         let (directory, target) = match system.program() {
-            Program::Example { package, name } => (project(), ["--package", package, "--example", name]),
-            Program::Own { name, features } => (own().into(), ["--bin", name, "--features", features]),
+            Program::Example { package, name } => {
+                (project(), ["--package", package, "--example", name])
+            }
+            Program::Own { name, features } => {
+                (own().into(), ["--bin", name, "--features", features])
+            }
         };
         let mut cargo = Command::new(env!("CARGO"));
-        cargo.current_dir(directory).args(["build", "--release", "--target-dir", "target"]).args(target);
-        ensure!(cargo.status().context("cannot run cargo")?.success(), "cannot build the replica of `{system}`");
+        cargo
+            .current_dir(directory)
+            .args(["build", "--release", "--target-dir", "target"])
+            .args(target);
+        ensure!(
+            cargo.status().context("cannot run cargo")?.success(),
+            "cannot build the replica of `{system}`"
+        );
     }
     Ok(())
 }

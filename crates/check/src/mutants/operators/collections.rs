@@ -3,7 +3,10 @@
 use super::{Change, Scope, boxed, change};
 use heardof_core::ir::{Expr, ExprNode, Op};
 use heardof_core::typed::source::call;
-use heardof_core::typed::{AdapterOp, Builtin, ConsumerOp, Derived, IntegerOp, SourceOp, StdIterator, StdVec, ValueOp, VecOp, WordOp};
+use heardof_core::typed::{
+    AdapterOp, Builtin, ConsumerOp, Derived, IntegerOp, SourceOp, StdIterator, StdVec, ValueOp,
+    VecOp, WordOp,
+};
 
 /// An operation of either table.
 #[derive(Clone, Copy, PartialEq)]
@@ -45,7 +48,11 @@ pub(super) fn propose(e: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
     {
         return repetition(name, args, out);
     }
-    let Some(op) = scope.builtin(e).map(Operation::Primitive).or(scope.derived(e).map(Operation::Derived)) else { return };
+    let Some(op) =
+        scope.builtin(e).map(Operation::Primitive).or(scope.derived(e).map(Operation::Derived))
+    else {
+        return;
+    };
     opposite(e, op, out);
     for (k, what) in positions(op) {
         off_by_one(e, *k, what, out);
@@ -53,8 +60,18 @@ pub(super) fn propose(e: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
     let operands = e.children();
     match op {
         Operation::Primitive(Builtin::Adapter(
-            AdapterOp::Filter | AdapterOp::Take | AdapterOp::Skip | AdapterOp::TakeWhile | AdapterOp::SkipWhile | AdapterOp::Rev,
-        )) => out.push(change("adapter", format!("drop {}", op.name()), format!("`{}` is dropped", op.name()), operands[0].node.clone())),
+            AdapterOp::Filter
+            | AdapterOp::Take
+            | AdapterOp::Skip
+            | AdapterOp::TakeWhile
+            | AdapterOp::SkipWhile
+            | AdapterOp::Rev,
+        )) => out.push(change(
+            "adapter",
+            format!("drop {}", op.name()),
+            format!("`{}` is dropped", op.name()),
+            operands[0].node.clone(),
+        )),
         Operation::Primitive(Builtin::Vec(VecOp::StartsWith)) => {
             let swapped = call(VecOp::StartsWith, operands.into_iter().rev().cloned());
             out.push(change("prefix", "swap", "the other sequence is the prefix", swapped));
@@ -64,28 +81,40 @@ pub(super) fn propose(e: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
 }
 
 fn opposite(e: &Expr, op: Operation, out: &mut Vec<Change>) {
-    let Some((_, other)) = OPPOSITES.into_iter().flat_map(|(a, b)| [(a, b), (b, a)]).find(|(own, _)| *own == op) else { return };
+    let Some((_, other)) =
+        OPPOSITES.into_iter().flat_map(|(a, b)| [(a, b), (b, a)]).find(|(own, _)| *own == op)
+    else {
+        return;
+    };
     let mut new = e.node.clone();
     if let ExprNode::Call(name, _) | ExprNode::Method(name, ..) = &mut new {
         *name = other.name().into();
     }
-    let [from, to] = [op, other].map(|op| super::super::surface::operator(op.name()).unwrap_or(op.name()));
-    out.push(change("opposite", format!("{from} to {to}"), format!("`{from}` becomes `{to}`"), new));
+    let [from, to] =
+        [op, other].map(|op| super::super::surface::operator(op.name()).unwrap_or(op.name()));
+    out.push(change(
+        "opposite",
+        format!("{from} to {to}"),
+        format!("`{from}` becomes `{to}`"),
+        new,
+    ));
 }
 
 /// The operands of `op` that are positions or lengths, each with its role.
 fn positions(op: Operation) -> &'static [(usize, &'static str)] {
     match op {
-        Operation::Primitive(Builtin::Source(SourceOp::Range | SourceOp::RangeInclusive)) => &[(0, "start"), (1, "end")],
-        Operation::Primitive(Builtin::Vec(VecOp::Slice)) | Operation::Derived(Derived::Vec(StdVec::GetSlice | StdVec::Drain)) => {
+        Operation::Primitive(Builtin::Source(SourceOp::Range | SourceOp::RangeInclusive)) => {
+            &[(0, "start"), (1, "end")]
+        }
+        Operation::Primitive(Builtin::Vec(VecOp::Slice))
+        | Operation::Derived(Derived::Vec(StdVec::GetSlice | StdVec::Drain)) => {
             &[(1, "start"), (2, "end")]
         }
-        Operation::Derived(Derived::Vec(StdVec::SliceFrom | StdVec::GetSliceFrom | StdVec::DrainFrom | StdVec::SplitOff)) => {
-            &[(1, "start")]
-        }
-        Operation::Primitive(Builtin::Adapter(AdapterOp::Take | AdapterOp::Skip)) | Operation::Derived(Derived::Vec(StdVec::Truncate)) => {
-            &[(1, "length")]
-        }
+        Operation::Derived(Derived::Vec(
+            StdVec::SliceFrom | StdVec::GetSliceFrom | StdVec::DrainFrom | StdVec::SplitOff,
+        )) => &[(1, "start")],
+        Operation::Primitive(Builtin::Adapter(AdapterOp::Take | AdapterOp::Skip))
+        | Operation::Derived(Derived::Vec(StdVec::Truncate)) => &[(1, "length")],
         Operation::Primitive(Builtin::Vec(VecOp::Get)) => &[(1, "index")],
         _ => &[],
     }
@@ -103,14 +132,23 @@ fn off_by_one(e: &Expr, k: usize, what: &str, out: &mut Vec<Change>) {
     for (how, node) in [("larger", larger), ("smaller", smaller)] {
         let mut new = e.clone();
         new.children_mut().swap_remove(k).node = node;
-        out.push(change("position", format!("{what} {how}"), format!("the {what} is one {how}"), new.node));
+        out.push(change(
+            "position",
+            format!("{what} {how}"),
+            format!("the {what} is one {how}"),
+            new.node,
+        ));
     }
 }
 
 /// A loop has its source, its body, and perhaps the condition that ends it.
 fn repetition(name: &str, args: &[Expr], out: &mut Vec<Change>) {
     let until = |condition: Option<bool>| {
-        let args = args.iter().take(2).cloned().chain(condition.map(|truth| Expr::new(ExprNode::Bool(truth))));
+        let args = args
+            .iter()
+            .take(2)
+            .cloned()
+            .chain(condition.map(|truth| Expr::new(ExprNode::Bool(truth))));
         ExprNode::Call(name.into(), args.collect())
     };
     out.push(change("loop", "drop", "a loop is dropped", ExprNode::Unit));

@@ -30,9 +30,14 @@ pub(super) fn propose(e: &Expr, role: Role, scope: &Scope<'_>, out: &mut Vec<Cha
 }
 
 fn comparison(op: Op, a: &Expr, b: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
-    // A type parameter is instantiated with an integer type too, but its values are never calculated.
-    let is_calculated =
-        |e: &Expr| matches!(e.unascribed().node, ExprNode::Nat(_) | ExprNode::Op(Op::Add | Op::Sub | Op::Mul | Op::Div | Op::Rem, ..));
+    // A type parameter is instantiated with an integer type too, but its values are never
+    // calculated.
+    let is_calculated = |e: &Expr| {
+        matches!(
+            e.unascribed().node,
+            ExprNode::Nat(_) | ExprNode::Op(Op::Add | Op::Sub | Op::Mul | Op::Div | Op::Rem, ..)
+        )
+    };
     let counts = scope.ty(a) == Some(&Ty::Nat) || is_calculated(a) || is_calculated(b);
     let others: &[Op] = match op {
         Op::Gt => &[Op::Ge],
@@ -47,20 +52,41 @@ fn comparison(op: Op, a: &Expr, b: &Expr, scope: &Scope<'_>, out: &mut Vec<Chang
     for other in others {
         let id = format!("{} to {}", op.symbol(), other.symbol());
         let new = ExprNode::Op(*other, Box::new(a.clone()), Box::new(b.clone()));
-        out.push(change("compare", id, format!("`{}` becomes `{}`", op.symbol(), other.symbol()), new));
+        out.push(change(
+            "compare",
+            id,
+            format!("`{}` becomes `{}`", op.symbol(), other.symbol()),
+            new,
+        ));
     }
     let literal = matches!(b.unascribed().node, ExprNode::Nat(_));
     if op == Op::Eq && counts && !literal {
-        let later = |e: &Expr| boxed(ExprNode::Op(Op::Add, Box::new(e.clone()), boxed(ExprNode::Nat(1))));
-        out.push(change("bound", "one more", "the bound is one larger", ExprNode::Op(op, Box::new(a.clone()), later(b))));
-        out.push(change("bound", "one less", "the bound is one smaller", ExprNode::Op(op, later(a), Box::new(b.clone()))));
+        let later =
+            |e: &Expr| boxed(ExprNode::Op(Op::Add, Box::new(e.clone()), boxed(ExprNode::Nat(1))));
+        out.push(change(
+            "bound",
+            "one more",
+            "the bound is one larger",
+            ExprNode::Op(op, Box::new(a.clone()), later(b)),
+        ));
+        out.push(change(
+            "bound",
+            "one less",
+            "the bound is one smaller",
+            ExprNode::Op(op, later(a), Box::new(b.clone())),
+        ));
         let own = [surface(a), surface(b)];
         for other in scope.sort(b).map_or(vec![], |sort| scope.candidates(&sort)) {
             let other = Expr::new(other);
             let name = surface(&other);
             if !own.contains(&name) {
                 let new = ExprNode::Op(op, Box::new(a.clone()), Box::new(other));
-                out.push(change("bound", format!("{} to {name}", own[1]), format!("`{name}` is the bound"), new));
+                out.push(change(
+                    "bound",
+                    format!("{} to {name}", own[1]),
+                    format!("`{name}` is the bound"),
+                    new,
+                ));
             }
         }
     }
@@ -77,7 +103,8 @@ fn factor(e: &Expr) -> (u64, &Expr) {
     }
 }
 
-/// `3 * a > 2 * b` asks for more than two thirds: thirds become halves and the other way round, and both become all.
+/// `3 * a > 2 * b` asks for more than two thirds: thirds become halves and the other way round, and
+/// both become all.
 fn threshold(op: Op, a: &Expr, b: &Expr, out: &mut Vec<Change>) {
     let ((k, x), (m, y)) = (factor(a), factor(b));
     let (other_k, other_m, id) = match (k, m) {
@@ -103,7 +130,12 @@ fn literal(k: u64, out: &mut Vec<Change>) {
     // 3 to 4 makes more than two thirds more than a half, which `threshold` does already.
     let others = [k.checked_sub(1), if k < 3 { Some(k + 1) } else { None }];
     for other in others.into_iter().flatten() {
-        out.push(change("constant", format!("{k} to {other}"), format!("the constant {k} becomes {other}"), ExprNode::Nat(other)));
+        out.push(change(
+            "constant",
+            format!("{k} to {other}"),
+            format!("the constant {k} becomes {other}"),
+            ExprNode::Nat(other),
+        ));
     }
 }
 
@@ -115,7 +147,12 @@ fn connective(op: Op, a: &Expr, b: &Expr, out: &mut Vec<Change>) {
     };
     let id = format!("{} to {}", op.symbol(), other.symbol());
     let new = ExprNode::Op(other, Box::new(a.clone()), Box::new(b.clone()));
-    out.push(change("connective", id, format!("`{}` becomes `{}`", op.symbol(), other.symbol()), new));
+    out.push(change(
+        "connective",
+        id,
+        format!("`{}` becomes `{}`", op.symbol(), other.symbol()),
+        new,
+    ));
 }
 
 fn dropped_operands(e: &Expr, op: Op, out: &mut Vec<Change>) {
@@ -143,22 +180,31 @@ fn negated(c: &Expr, a: &Expr, b: &Expr, out: &mut Vec<Change>) {
     let mut parts = vec![];
     operands(c, Op::And, &mut parts);
     let plain = parts.iter().take_while(|p| !matches!(p.node, ExprNode::LetCond(..))).count();
-    let Some(tested) = chained(parts[..plain].iter().map(|p| (*p).clone()), Op::And) else { return };
+    let Some(tested) = chained(parts[..plain].iter().map(|p| (*p).clone()), Op::And) else {
+        return;
+    };
     let negation = match tested.node {
         // `compare` and `not` do these.
         ExprNode::Op(Op::Eq | Op::Ne, ..) | ExprNode::Not(_) => return,
         node => Expr { at: tested.at, node: ExprNode::Not(boxed(node)) },
     };
     let shown = (surface(c), surface(&negation));
-    let whole = chained(std::iter::once(negation).chain(parts[plain..].iter().map(|p| (*p).clone())), Op::And);
+    let whole = chained(
+        std::iter::once(negation).chain(parts[plain..].iter().map(|p| (*p).clone())),
+        Op::And,
+    );
     if let Some(whole) = whole {
         let new = ExprNode::If(Box::new(whole), Box::new(a.clone()), Box::new(b.clone()));
-        out.push(Change { shown: Some(shown), ..change("condition", "negate", "the condition is negated", new) });
+        out.push(Change {
+            shown: Some(shown),
+            ..change("condition", "negate", "the condition is negated", new)
+        });
     }
 }
 
 fn branches(c: &Expr, a: &Expr, b: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
-    // What binds names cannot be taken without them; what is one assignment is dropped by `assignment`.
+    // What binds names cannot be taken without them; what is one assignment is dropped by
+    // `assignment`.
     if !has_let(c) {
         out.push(change("branch", "always", "the condition is taken to hold", a.node.clone()));
     }
@@ -180,8 +226,18 @@ fn guards(of: &Expr, arms: &[heardof_core::ir::Arm], out: &mut Vec<Change>) {
             ExprNode::Match(Box::new(of.clone()), arms)
         };
         let negation = Expr { at: guard.at, node: ExprNode::Not(Box::new(guard.clone())) };
-        out.push(change("guard", format!("drop {}", k + 1), "the guard of an arm is dropped", with(None)));
-        out.push(change("guard", format!("negate {}", k + 1), "the guard of an arm is negated", with(Some(negation))));
+        out.push(change(
+            "guard",
+            format!("drop {}", k + 1),
+            "the guard of an arm is dropped",
+            with(None),
+        ));
+        out.push(change(
+            "guard",
+            format!("negate {}", k + 1),
+            "the guard of an arm is negated",
+            with(Some(negation)),
+        ));
     }
 }
 
@@ -190,21 +246,39 @@ fn query(e: &Expr, role: Role, scope: &Scope<'_>, out: &mut Vec<Change>) {
     let Some(op) = scope.builtin(e) else { return };
     let instead = |other: Builtin| call(other, [e.children()[0].clone()]);
     let mut option = |other: OptionOp, words: &str| {
-        out.push(change("option", format!("{} to {}", op.name(), Builtin::from(other).name()), words, instead(other.into())));
+        out.push(change(
+            "option",
+            format!("{} to {}", op.name(), Builtin::from(other).name()),
+            words,
+            instead(other.into()),
+        ));
     };
     match op {
         Builtin::Option(OptionOp::IsSome) => option(OptionOp::IsNone, "a value becomes no value"),
         Builtin::Option(OptionOp::IsNone) => option(OptionOp::IsSome, "no value becomes a value"),
         Builtin::Option(OptionOp::Is) => option(OptionOp::IsSome, "any value will do"),
-        Builtin::Context(ContextOp::IsCoordinator | ContextOp::Coin) | Builtin::Phase(PhaseOp::IsFirst) => {
-            // `true && c` is `c` and `false || c` is `c`: the chain does that by dropping the operand.
-            let (neutral, name) = ([(Role::Link(Op::And), true), (Role::Link(Op::Or), false)], op.name());
+        Builtin::Context(ContextOp::IsCoordinator | ContextOp::Coin)
+        | Builtin::Phase(PhaseOp::IsFirst) => {
+            // `true && c` is `c` and `false || c` is `c`: the chain does that by dropping the
+            // operand.
+            let (neutral, name) =
+                ([(Role::Link(Op::And), true), (Role::Link(Op::Or), false)], op.name());
             for b in [true, false].into_iter().filter(|b| !neutral.contains(&(role, *b))) {
-                out.push(change("assume", format!("{name} {b}"), format!("`{name}()` is taken to be {b}"), ExprNode::Bool(b)));
+                out.push(change(
+                    "assume",
+                    format!("{name} {b}"),
+                    format!("`{name}()` is taken to be {b}"),
+                    ExprNode::Bool(b),
+                ));
             }
         }
         Builtin::Context(ContextOp::Coordinator) => {
-            out.push(change("coordinator", "to id", "every process acts as the coordinator", instead(ContextOp::Id.into())));
+            out.push(change(
+                "coordinator",
+                "to id",
+                "every process acts as the coordinator",
+                instead(ContextOp::Id.into()),
+            ));
         }
         _ => {}
     }

@@ -9,12 +9,24 @@ use heardof_core::typed::source::option;
 pub(super) fn propose(e: &Expr, role: Role, scope: &Scope<'_>, out: &mut Vec<Change>) {
     match &e.node {
         ExprNode::Bool(b) => {
-            out.push(change("truth", format!("{b} to {}", !b), format!("`{b}` becomes `{}`", !b), ExprNode::Bool(!b)));
+            out.push(change(
+                "truth",
+                format!("{b} to {}", !b),
+                format!("`{b}` becomes `{}`", !b),
+                ExprNode::Bool(!b),
+            ));
         }
         ExprNode::Variant(..) if scope.is_some(e) => {
-            out.push(change("option", "Some to None", "no value in place of a value", option(None)));
+            out.push(change(
+                "option",
+                "Some to None",
+                "no value in place of a value",
+                option(None),
+            ));
         }
-        ExprNode::Struct(name, fields, base) if scope.sort(e).as_ref() == Some(&scope.algorithm.state) => {
+        ExprNode::Struct(name, fields, base)
+            if scope.sort(e).as_ref() == Some(&scope.algorithm.state) =>
+        {
             started(name, fields, base.as_deref(), scope, out);
         }
         ExprNode::Set(place, value) => assigned(place, value, scope, out),
@@ -36,7 +48,12 @@ fn operand(e: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
     for other in scope.candidates(&sort) {
         if !same(&e.node, &other) {
             let (from, to) = (surface(e), surface(&Expr::new(other.clone())));
-            out.push(change("operand", format!("{from} to {to}"), format!("`{to}` stands for `{from}`"), other));
+            out.push(change(
+                "operand",
+                format!("{from} to {to}"),
+                format!("`{to}` stands for `{from}`"),
+                other,
+            ));
         }
     }
 }
@@ -47,24 +64,41 @@ fn same(a: &ExprNode, b: &ExprNode) -> bool {
     plain(a) == plain(b)
 }
 
-/// The whole right side of an assignment: a variable or field, or `Some(..)`, as another value of its sort.
+/// The whole right side of an assignment: a variable or field, or `Some(..)`, as another value of
+/// its sort.
 fn assigned(place: &Expr, value: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
     let Some(sort) = scope.sort(place) else { return };
-    let replaced = matches!(&value.unascribed().node, ExprNode::Var(_) | ExprNode::Field(..)) || scope.is_some(value);
+    let replaced = matches!(&value.unascribed().node, ExprNode::Var(_) | ExprNode::Field(..))
+        || scope.is_some(value);
     for other in scope.candidates(&sort).into_iter().filter(|_| replaced) {
         // `p.x = p.x` is the assignment dropped.
         if !same(&other, &place.node) && !same(&other, &value.node) {
             let (from, to) = (surface(value), surface(&Expr::new(other.clone())));
             let new = ExprNode::Set(Box::new(place.clone()), boxed(other));
-            out.push(change("operand", format!("{from} to {to}"), format!("`{to}` stands for `{from}`"), new));
+            out.push(change(
+                "operand",
+                format!("{from} to {to}"),
+                format!("`{to}` stands for `{from}`"),
+                new,
+            ));
         }
     }
 }
 
 /// `None` in a first state as `Some` of something known.
-fn started(name: &str, fields: &[(String, Expr)], base: Option<&Expr>, scope: &Scope<'_>, out: &mut Vec<Change>) {
+fn started(
+    name: &str,
+    fields: &[(String, Expr)],
+    base: Option<&Expr>,
+    scope: &Scope<'_>,
+    out: &mut Vec<Change>,
+) {
     for (k, (field, value)) in fields.iter().enumerate() {
-        let (ExprNode::Variant(..), Some(Sort::Option(inner))) = (&value.unascribed().node, scope.sort(value)) else { continue };
+        let (ExprNode::Variant(..), Some(Sort::Option(inner))) =
+            (&value.unascribed().node, scope.sort(value))
+        else {
+            continue;
+        };
         if scope.is_some(value) {
             continue;
         }
@@ -73,7 +107,12 @@ fn started(name: &str, fields: &[(String, Expr)], base: Option<&Expr>, scope: &S
             let mut fields = fields.to_vec();
             fields[k].1.node = option(Some(Expr::new(other)));
             let new = ExprNode::Struct(name.to_string(), fields, base.cloned().map(Box::new));
-            out.push(change("start", format!("{field} with {to}"), format!("`{field}` starts as `Some({to})`"), new));
+            out.push(change(
+                "start",
+                format!("{field} with {to}"),
+                format!("`{field}` starts as `Some({to})`"),
+                new,
+            ));
         }
     }
 }

@@ -1,7 +1,9 @@
-//! Plans the exhaustive checks of one number of processes: which depth comes next, and what it will probably cost.
+//! Plans the exhaustive checks of one number of processes: which depth comes next, and what it will
+//! probably cost.
 //!
-//! Example: if three phases cost ten times as much as two, four are estimated at ten times three. If they cost less than twice as much,
-//! the next check skips some phases, so that the repeated work stays a constant fraction.
+//! Example: if three phases cost ten times as much as two, four are estimated at ten times three.
+//! If they cost less than twice as much, the next check skips some phases, so that the repeated
+//! work stays a constant fraction.
 
 /// The most phases of an exhaustive check within a search.
 pub(super) const MAX_PHASES: usize = 256;
@@ -48,7 +50,16 @@ pub(super) struct Ladder {
 impl Ladder {
     /// A ladder without a plan.
     pub(super) fn new(base: Depth, max_phases: usize) -> Ladder {
-        Ladder { base, max_phases, last: None, bounded: None, probe: None, fixpoint: None, finished: None, spent: 0 }
+        Ladder {
+            base,
+            max_phases,
+            last: None,
+            bounded: None,
+            probe: None,
+            fixpoint: None,
+            finished: None,
+            spent: 0,
+        }
     }
 
     /// Plans a check, unless one of its kind is planned or it adds nothing.
@@ -56,18 +67,24 @@ impl Ladder {
         match plan.depth {
             _ if self.finished >= Some(plan.depth) => {}
             Depth::Fixpoint => self.fixpoint = self.fixpoint.or(Some(plan.estimate)),
-            Depth::Phases(phases) => self.bounded = self.bounded.or(Some(plan).filter(|_| phases <= self.max_phases)),
+            Depth::Phases(phases) => {
+                self.bounded = self.bounded.or(Some(plan).filter(|_| phases <= self.max_phases))
+            }
         }
     }
 
     pub(super) fn plans(&self) -> impl Iterator<Item = Plan> + use<> {
-        self.bounded.into_iter().chain(self.fixpoint.map(|estimate| Plan { depth: Depth::Fixpoint, estimate }))
+        self.bounded
+            .into_iter()
+            .chain(self.fixpoint.map(|estimate| Plan { depth: Depth::Fixpoint, estimate }))
     }
 
-    /// The work for a *probe*: a first try of `plan` that is not expected to finish. It covers the first rounds of the next phase, or
-    /// the first initial configurations, at a fraction of the cost.
+    /// The work for a *probe*: a first try of `plan` that is not expected to finish. It covers the
+    /// first rounds of the next phase, or the first initial configurations, at a fraction of the
+    /// cost.
     pub(super) fn probe(&self, plan: Plan) -> Option<u64> {
-        self.probe.filter(|probe| Some(plan) == self.bounded && self.has_base() && *probe < plan.estimate)
+        self.probe
+            .filter(|probe| Some(plan) == self.bounded && self.has_base() && *probe < plan.estimate)
     }
 
     pub(super) fn has_base(&self) -> bool {
@@ -87,21 +104,26 @@ impl Ladder {
     pub(super) fn finish(&mut self, depth: Depth, cost: u64) {
         (self.finished, self.bounded) = (Some(depth), None);
         let Depth::Phases(phases) = depth else { return self.fixpoint = None };
-        let (step, factor) = match self.last.map(|(before, then)| (phases - before, cost.div_ceil(then.max(1)))) {
-            None => (1, GROWTH),
-            Some((step, ..=2)) => (2 * step, 3),
-            Some((step @ 2.., factor @ GROWTH..)) => (step / 2, factor.isqrt() + 1),
-            Some((step, factor)) => (step, factor),
-        };
+        let (step, factor) =
+            match self.last.map(|(before, then)| (phases - before, cost.div_ceil(then.max(1)))) {
+                None => (1, GROWTH),
+                Some((step, ..=2)) => (2 * step, 3),
+                Some((step @ 2.., factor @ GROWTH..)) => (step / 2, factor.isqrt() + 1),
+                Some((step, factor)) => (step, factor),
+            };
         (self.last, self.probe) = (Some((phases, cost)), Some(cost.saturating_mul(PROBE_FACTOR)));
         let limit = match self.base {
             Depth::Phases(base) if phases < base => base,
             _ => self.max_phases,
         };
-        self.offer(Plan { depth: Depth::Phases((phases + step).min(limit)), estimate: cost.saturating_mul(factor) });
+        self.offer(Plan {
+            depth: Depth::Phases((phases + step).min(limit)),
+            estimate: cost.saturating_mul(factor),
+        });
     }
 
-    /// Records that a check needs more than `cap`; `None`: it exceeds a limit of the checker, whatever it may cost.
+    /// Records that a check needs more than `cap`; `None`: it exceeds a limit of the checker,
+    /// whatever it may cost.
     pub(super) fn give_up(&mut self, depth: Depth, cap: Option<u64>) {
         let (retry, next) = (cap.map(|cap| cap.saturating_mul(3)), self.phases() + 1);
         let shallower = Plan { depth: Depth::Phases(next), estimate: cap.map_or(0, |cap| cap / 4) };
@@ -114,7 +136,11 @@ impl Ladder {
             }
             Depth::Phases(phases) => {
                 self.probe = None;
-                self.bounded = if phases > next { Some(shallower) } else { retry.map(|estimate| Plan { depth, estimate }) };
+                self.bounded = if phases > next {
+                    Some(shallower)
+                } else {
+                    retry.map(|estimate| Plan { depth, estimate })
+                };
             }
         }
     }
@@ -124,11 +150,14 @@ impl Ladder {
 mod tests {
     use super::*;
 
-    /// The depths that a ladder finishes, and its work, if `cost` is the cost of so many phases and no check may cost more than `cap`.
+    /// The depths that a ladder finishes, and its work, if `cost` is the cost of so many phases and
+    /// no check may cost more than `cap`.
     fn climb(base: usize, cap: u64, cost: fn(u64) -> u64) -> (Vec<usize>, u64) {
         let (mut ladder, mut finished) = (Ladder::new(Depth::Phases(base), MAX_PHASES), vec![]);
         ladder.offer(Plan { depth: ladder.base, estimate: 1 });
-        while let Some(Plan { depth: depth @ Depth::Phases(phases), .. }) = ladder.plans().find(|plan| plan.estimate <= 2 * cap) {
+        while let Some(Plan { depth: depth @ Depth::Phases(phases), .. }) =
+            ladder.plans().find(|plan| plan.estimate <= 2 * cap)
+        {
             ladder.spent += cost(phases as u64).min(cap);
             if cost(phases as u64) > cap {
                 ladder.give_up(depth, Some(cap));

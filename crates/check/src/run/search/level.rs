@@ -1,6 +1,8 @@
-//! One exhaustive check within a search: one number of processes, every value of the parameters, and a limit on the work.
+//! One exhaustive check within a search: one number of processes, every value of the parameters,
+//! and a limit on the work.
 //!
-//! Example: Raft with n = 3 for five phases is one level. A counter modulo 10 has a level for all rounds, although it is a `usize`.
+//! Example: Raft with n = 3 for five phases is one level. A counter modulo 10 has a level for all
+//! rounds, although it is a `usize`.
 
 use super::ladder::Depth;
 use crate::limits::{Cause, Signals};
@@ -24,7 +26,8 @@ pub(super) struct Level {
     pub(super) cause: Option<Cause>,
 }
 
-/// The period in phases of an algorithm whose states store the round number, if that number can be stored modulo a period.
+/// The period in phases of an algorithm whose states store the round number, if that number can be
+/// stored modulo a period.
 pub(super) fn foldable(batch: Batch<'_>, n: usize) -> Option<usize> {
     let a = batch.machine.algorithm();
     // The values of these sorts are enumerated up to the number of phases.
@@ -34,24 +37,44 @@ pub(super) fn foldable(batch: Batch<'_>, n: usize) -> Option<usize> {
     period(batch.text.program().ok()?.typed(), n).filter(|_| batch.facts.uses_round && !has_phase)
 }
 
-/// Runs a level. With a `cap` on its work it runs on one thread, because what a worker has cached changes the work.
-pub(super) fn level(batch: Batch<'_>, monitor: Monitor<'_>, n: usize, depth: Depth, cap: Option<u64>) -> Result<Level, CheckError> {
+/// Runs a level. With a `cap` on its work it runs on one thread, because what a worker has cached
+/// changes the work.
+pub(super) fn level(
+    batch: Batch<'_>,
+    monitor: Monitor<'_>,
+    n: usize,
+    depth: Depth,
+    cap: Option<u64>,
+) -> Result<Level, CheckError> {
     let (a, meter) = (batch.machine.algorithm(), Meter::new(cap.unwrap_or(u64::MAX)));
-    let (metered, mut options) =
-        (Metered::new(batch.machine, batch.text, n, &meter), Options { limit_asked: None, ..batch.options.clone() });
-    let (outer, mut batch, folded) = (batch.signals, batch, foldable(batch, n).map(|period| (period, folded_facts(batch.facts, period))));
+    let (metered, mut options) = (
+        Metered::new(batch.machine, batch.text, n, &meter),
+        Options { limit_asked: None, ..batch.options.clone() },
+    );
+    let (outer, mut batch, folded) = (
+        batch.signals,
+        batch,
+        foldable(batch, n).map(|period| (period, folded_facts(batch.facts, period))),
+    );
     if cap.is_some() {
-        (batch.machine, batch.signals, options.threads) = (&metered, Signals { meter: Some(&meter), ..outer }, 1);
+        (batch.machine, batch.signals, options.threads) =
+            (&metered, Signals { meter: Some(&meter), ..outer }, 1);
     }
     match (depth, &folded) {
         (Depth::Phases(phases), _) if batch.facts.uses_round => options.phases = Some(phases),
         // Liveness needs every reachable state of a system that does not store the round number.
-        (Depth::Phases(phases), _) => (batch.depth, options.liveness) = (Some((phases * a.rounds.len()) as u32), false),
+        (Depth::Phases(phases), _) => {
+            (batch.depth, options.liveness) = (Some((phases * a.rounds.len()) as u32), false)
+        }
         (Depth::Fixpoint, Some((period, facts))) => (batch.period, batch.facts) = (*period, facts),
-        (Depth::Fixpoint, None) => assert!(!batch.facts.uses_round, "a fixpoint is planned only if the round number is bounded"),
+        (Depth::Fixpoint, None) => assert!(
+            !batch.facts.uses_round,
+            "a fixpoint is planned only if the round number is bounded"
+        ),
     }
     let skips_liveness = batch.options.liveness && !options.liveness && !stages(a).is_empty();
-    let (batch, mut sweep, mut cause) = (Batch { options: &options, ..batch }, Sweep::default(), None);
+    let (batch, mut sweep, mut cause) =
+        (Batch { options: &options, ..batch }, Sweep::default(), None);
     match admissible(batch.machine, batch.facts, &options, n) {
         Ok(all) => {
             for parameters in &all {
@@ -69,8 +92,11 @@ pub(super) fn level(batch: Batch<'_>, monitor: Monitor<'_>, n: usize, depth: Dep
         row.figures.rounds = batch.depth.map(|rounds| rounds as usize);
         row.coverage.doubt_all(a, |kind| skips_liveness && is_liveness(kind), Reason::Incomplete);
     }
-    let cause = cause.map(|cause| outer.limit().map_or(if meter.is_exceeded() { Cause::Budget } else { cause }, Cause::Limit));
+    let cause = cause.map(|cause| {
+        outer.limit().map_or(if meter.is_exceeded() { Cause::Budget } else { cause }, Cause::Limit)
+    });
     let generated: u64 = sweep.rows.iter().map(|row| row.figures.generated).sum();
-    let cost = if cap.is_some() { meter.spent() } else { generated.saturating_mul(WORK_PER_SUCCESSOR) };
+    let cost =
+        if cap.is_some() { meter.spent() } else { generated.saturating_mul(WORK_PER_SUCCESSOR) };
     Ok(Level { sweep, cost, cause })
 }

@@ -1,6 +1,8 @@
-//! One episode of random walks: a size, parameters, faulty processes and a number of phases, with several initial configurations.
+//! One episode of random walks: a size, parameters, faulty processes and a number of phases, with
+//! several initial configurations.
 //!
-//! Example: an episode of Tendermint walks with n = 7, f = 2, p1 and p4 Byzantine, for at most three phases.
+//! Example: an episode of Tendermint walks with n = 7, f = 2, p1 and p4 Byzantine, for at most
+//! three phases.
 
 use crate::explore::Halt;
 use crate::inputs::values_of;
@@ -26,12 +28,22 @@ pub(super) struct Episode {
     pub(super) violations: Vec<Violation>,
 }
 
-/// Walks with `n` processes for at most `phases`, and spends about `quota`. `None`: this size has no system that can be built.
-pub(super) fn episode(batch: Batch<'_>, n: usize, phases: usize, quota: u64, random: &mut Random) -> Result<Option<Episode>, CheckError> {
+/// Walks with `n` processes for at most `phases`, and spends about `quota`. `None`: this size has
+/// no system that can be built.
+pub(super) fn episode(
+    batch: Batch<'_>,
+    n: usize,
+    phases: usize,
+    quota: u64,
+    random: &mut Random,
+) -> Result<Option<Episode>, CheckError> {
     // The limit only ends a single round that is too large. Shrinking may exceed the quota.
     let meter = Meter::new(quota.saturating_mul(2).saturating_add(crate::work::PER_SECOND));
     let machine = &Metered::new(batch.machine, batch.text, n, &meter);
-    let (a, metered) = (batch.machine.algorithm(), Batch { machine, signals: Signals { meter: Some(&meter), ..batch.signals }, ..batch });
+    let (a, metered) = (
+        batch.machine.algorithm(),
+        Batch { machine, signals: Signals { meter: Some(&meter), ..batch.signals }, ..batch },
+    );
     let Some(size) = system(metered, n, phases, random)? else { return Ok(None) };
     let values = match values_of("inputs", &a.input, &batch.options.bounds(n, size.phases)) {
         Err(CheckError::TooLarge { .. }) => return Ok(None),
@@ -39,7 +51,12 @@ pub(super) fn episode(batch: Batch<'_>, n: usize, phases: usize, quota: u64, ran
     };
     let Worker { mut stepper, mut judge, phases: rules } = metered.worker(&size, batch.facts)?;
     let quorums = boundaries(batch.text, n);
-    let mut walker = Walker::new((&mut stepper, &mut judge, &rules.any), &meter, quorums.clone(), batch.options.goals_only);
+    let mut walker = Walker::new(
+        (&mut stepper, &mut judge, &rules.any),
+        &meter,
+        quorums.clone(),
+        batch.options.goals_only,
+    );
     // Some bugs need rare inputs, and others many walks from the same inputs.
     let share = if values.len() == 1 { quota } else { quota >> random.below(9) };
     let mut found = Ok(None);
@@ -47,30 +64,52 @@ pub(super) fn episode(batch: Batch<'_>, n: usize, phases: usize, quota: u64, ran
         let inputs = inputs(&values, n, size.fault.byzantine, &quorums, random);
         found = walker.explore(&inputs, random, quota.min(meter.spent() + share));
     }
-    let mut episode = Episode { walks: walker.walks, depth: walker.depth, work: meter.spent(), violations: vec![] };
+    let mut episode = Episode {
+        walks: walker.walks,
+        depth: walker.depth,
+        work: meter.spent(),
+        violations: vec![],
+    };
     // A violation is shown whatever that costs.
     stepper.signals = batch.signals;
     match found {
         Ok(Some(explored)) => {
-            let shown: Result<_, _> = explored.found.iter().map(|found| show_found(a, &mut stepper, &rules, &explored, found)).collect();
+            let shown: Result<_, _> = explored
+                .found
+                .iter()
+                .map(|found| show_found(a, &mut stepper, &rules, &explored, found))
+                .collect();
             if !batch.signals.stopped() {
                 episode.violations = shown?;
             }
         }
-        Err(halt @ (Halt::Spec(..) | Halt::Function(..))) if !metered.signals.stopped() => return Err(too_large(a, n, halt)),
+        Err(halt @ (Halt::Spec(..) | Halt::Function(..))) if !metered.signals.stopped() => {
+            return Err(too_large(a, n, halt));
+        }
         Ok(None) | Err(_) => {}
     }
     Ok(Some(episode))
 }
 
-/// A random system. It has fewer phases if its parameters or forged messages, which may contain phases, are too many.
-fn system(batch: Batch<'_>, n: usize, phases: usize, random: &mut Random) -> Result<Option<Size>, CheckError> {
-    for phases in std::iter::successors(Some(phases), |phases| Some(phases * 2 / 3)).take_while(|phases| *phases > 0) {
+/// A random system. It has fewer phases if its parameters or forged messages, which may contain
+/// phases, are too many.
+fn system(
+    batch: Batch<'_>,
+    n: usize,
+    phases: usize,
+    random: &mut Random,
+) -> Result<Option<Size>, CheckError> {
+    for phases in std::iter::successors(Some(phases), |phases| Some(phases * 2 / 3))
+        .take_while(|phases| *phases > 0)
+    {
         let options = &Options { phases: Some(phases), ..batch.options.clone() };
         let drawn = admissible(batch.machine, batch.facts, options, n).and_then(|all| {
             let Some(mut parameters) = late_one(all, random) else { return Ok(vec![]) };
             if schedule::is_scheduled(batch.machine.algorithm()) {
-                parameters = schedule::with_schedule(schedule::given(&parameters), &coordinators(n, phases, random));
+                parameters = schedule::with_schedule(
+                    schedule::given(&parameters),
+                    &coordinators(n, phases, random),
+                );
             }
             systems(batch.machine, batch.facts, options, n, &parameters)
         });
@@ -83,7 +122,8 @@ fn system(batch: Batch<'_>, n: usize, phases: usize, random: &mut Random) -> Res
     Ok(None)
 }
 
-/// The coordinators of `phases` and of the phase after them. Many bugs need a stable leader, so most sequences change it rarely.
+/// The coordinators of `phases` and of the phase after them. Many bugs need a stable leader, so
+/// most sequences change it rarely.
 fn coordinators(n: usize, phases: usize, random: &mut Random) -> Vec<Pid> {
     let (mean_tenure, mut current) = (*random.pick(&[1, 3, 10, 100]), random.below(n));
     let next = |_| {

@@ -1,4 +1,5 @@
-//! The grid of a round: a row for each receiver, a column for each sender, and beside them what the receiver is given and what it changes.
+//! The grid of a round: a row for each receiver, a column for each sender, and beside them what the
+//! receiver is given and what it changes.
 //!
 //! ```text
 //!             from p0   from p1
@@ -20,7 +21,8 @@ use heardof_core::{Datum, Faults, Machine, Pid};
 /// The most results of one `update` that are offered.
 const MAX_OUTCOMES: usize = 64;
 
-/// The characters that the cells of a row have together in a narrow window, and those that a cell needs besides its message.
+/// The characters that the cells of a row have together in a narrow window, and those that a cell
+/// needs besides its message.
 const ROW_CHARS: usize = 50;
 const MARK_CHARS: usize = 3;
 
@@ -44,7 +46,10 @@ struct Grid<'a> {
 pub fn round(model: &Model<'_>, run: &Run, at: usize) -> String {
     let (frame, before) = (&run.frames()[at], &run.frames()[at - 1].state);
     let round = frame.round.as_ref().expect("every frame but the first has a round");
-    let has_value_faults = matches!(model.plain().faults(schedule::given(&before.parameters)), Ok(Faults::Value { at_most: 1.. }));
+    let has_value_faults = matches!(
+        model.plain().faults(schedule::given(&before.parameters)),
+        Ok(Faults::Value { at_most: 1.. })
+    );
     let grid = Grid {
         model,
         machine: run.machine(model),
@@ -56,19 +61,31 @@ pub fn round(model: &Model<'_>, run: &Run, at: usize) -> String {
         listed: listed(round),
     };
     let (n, text) = (grid.n(), model.round(before.round));
-    let (senders, rows): (String, String) = Pid::all(n).map(|p| (grid.sender(p), grid.row(p))).unzip();
-    let requests = if model.reads_request(before.round) { examples(&model.algorithm().request, n) } else { vec![] };
+    let (senders, rows): (String, String) =
+        Pid::all(n).map(|p| (grid.sender(p), grid.row(p))).unzip();
+    let requests = if model.reads_request(before.round) {
+        examples(&model.algorithm().request, n)
+    } else {
+        vec![]
+    };
     let doc = if text.doc.is_empty() {
         String::new()
     } else {
         format!("<p class=\"doc\">{}</p>", crate::page::prose(&text.doc.replace('\n', " ")))
     };
-    let reset = button(&RoundEdit::Reset, "Reset round", "x", "Deliver every message, and remove the other choices of this round");
+    let reset = button(
+        &RoundEdit::Reset,
+        "Reset round",
+        "x",
+        "Deliver every message, and remove the other choices of this round",
+    );
     format!(
-        "<section class=\"main\"><div class=\"title\"><h2>Round {} <b>{}</b></h2><span class=\"facts\">{}</span>{reset}</div>{doc}\
-         <div class=\"scroll\"><table class=\"matrix{}\"><thead><tr><td></td>{senders}<th scope=\"col\" class=\"effect\">changes</th></tr></thead>\
-         <tbody>{rows}</tbody></table></div>\
-         <p class=\"hint\">Click a message to lose it or to deliver it, a receiver to isolate it, a sender to silence it.</p>{}{}</section>",
+        "<section class=\"main\"><div class=\"title\"><h2>Round {} <b>{}</b></h2><span \
+         class=\"facts\">{}</span>{reset}</div>{doc}<div class=\"scroll\"><table \
+         class=\"matrix{}\"><thead><tr><td></td>{senders}<th scope=\"col\" \
+         class=\"effect\">changes</th></tr></thead><tbody>{rows}</tbody></table></div><p \
+         class=\"hint\">Click a message to lose it or to deliver it, a receiver to isolate it, a \
+         sender to silence it.</p>{}{}</section>",
         before.round,
         escaped(&text.name),
         grid.phase(),
@@ -84,10 +101,17 @@ impl Grid<'_> {
     }
 
     fn phase(&self) -> String {
-        let (phase, coordinator) = (self.before.round / self.model.algorithm().rounds.len(), self.round.coordinator);
+        let (phase, coordinator) =
+            (self.before.round / self.model.algorithm().rounds.len(), self.round.coordinator);
         if self.model.has_arbitrary_coordinator {
-            let (action, all) = (SetupEdit::Coordinator { phase, value: String::new() }, 0..self.n());
-            let choice = select(&action, "Coordinator", &coordinator.index().to_string(), all.map(|p| (p.to_string(), format!("p{p}"))));
+            let (action, all) =
+                (SetupEdit::Coordinator { phase, value: String::new() }, 0..self.n());
+            let choice = select(
+                &action,
+                "Coordinator",
+                &coordinator.index().to_string(),
+                all.map(|p| (p.to_string(), format!("p{p}"))),
+            );
             format!("phase {phase}, coordinator {choice}")
         } else if self.model.has_coordinator {
             format!("phase {phase}, coordinator ◆ {coordinator}")
@@ -97,16 +121,23 @@ impl Grid<'_> {
     }
 
     fn name(&self, p: Pid) -> String {
-        format!("{p}{}", if self.model.has_coordinator && self.round.coordinator == p { " ◆" } else { "" })
+        format!(
+            "{p}{}",
+            if self.model.has_coordinator && self.round.coordinator == p { " ◆" } else { "" }
+        )
     }
 
     fn sender(&self, p: Pid) -> String {
         if self.before.byzantine.contains(&p) {
-            return format!("<th scope=\"col\" class=\"faulty\"><small>from</small> {}</th>", self.name(p));
+            return format!(
+                "<th scope=\"col\" class=\"faulty\"><small>from</small> {}</th>",
+                self.name(p)
+            );
         }
         let action = act(&RoundEdit::Silence { p: p.index() });
         format!(
-            "<th scope=\"col\"><button {action} title=\"Lose all messages of {p} to others\"><small>from</small> {}</button></th>",
+            "<th scope=\"col\"><button {action} title=\"Lose all messages of {p} to \
+             others\"><small>from</small> {}</button></th>",
             self.name(p)
         )
     }
@@ -114,25 +145,40 @@ impl Grid<'_> {
     fn row(&self, to: Pid) -> String {
         let (name, n) = (self.name(to), self.n());
         if !self.round.sets.active.contains(&to) {
-            let why = if self.before.byzantine.contains(&to) { "is faulty: you write its messages in its column" } else { "has halted" };
-            return format!("<tr><th scope=\"row\">{name}</th><td class=\"idle\" colspan=\"{}\">{why}</td></tr>", n + 1);
+            let why = if self.before.byzantine.contains(&to) {
+                "is faulty: you write its messages in its column"
+            } else {
+                "has halted"
+            };
+            return format!(
+                "<tr><th scope=\"row\">{name}</th><td class=\"idle\" \
+                 colspan=\"{}\">{why}</td></tr>",
+                n + 1
+            );
         }
-        let (action, is_isolated) = (act(&RoundEdit::Isolate { p: to.index() }), self.choices.isolates(to, n));
-        let key = if to.index() < 10 { format!(" data-key=\"{}\"", to.index()) } else { String::new() };
-        let cells: String = Pid::all(n).map(|from| format!("<td>{}</td>", self.cell(from, to))).collect();
+        let (action, is_isolated) =
+            (act(&RoundEdit::Isolate { p: to.index() }), self.choices.isolates(to, n));
+        let key =
+            if to.index() < 10 { format!(" data-key=\"{}\"", to.index()) } else { String::new() };
+        let cells: String =
+            Pid::all(n).map(|from| format!("<td>{}</td>", self.cell(from, to))).collect();
         format!(
-            "<tr><th scope=\"row\"><button {action}{key} aria-pressed=\"{is_isolated}\" title=\"Isolate {to}\"><small>to</small> {name}</button></th>\
-             {cells}<td class=\"effect\">{}{}</td></tr>",
+            "<tr><th scope=\"row\"><button {action}{key} aria-pressed=\"{is_isolated}\" \
+             title=\"Isolate {to}\"><small>to</small> {name}</button></th>{cells}<td \
+             class=\"effect\">{}{}</td></tr>",
             self.given(to),
             self.changes(to)
         )
     }
 
     fn cell(&self, from: Pid, to: Pid) -> String {
-        let (link, sort) = (self.choices.links.get(&(from, to)), &self.model.round(self.before.round).message);
+        let (link, sort) =
+            (self.choices.links.get(&(from, to)), &self.model.round(self.before.round).message);
         let forged = if let Some(Link::Forged(text)) = link { Some(text) } else { None };
         let forge = RoundEdit::Forge { from: from.index(), to: to.index(), value: String::new() };
-        let input = |label: &str| field(&forge, &format!("{label} from {from} to {to}"), forged, sort, "forgeries");
+        let input = |label: &str| {
+            field(&forge, &format!("{label} from {from} to {to}"), forged, sort, "forgeries")
+        };
         if self.before.byzantine.contains(&from) {
             return input("Forged message");
         } else if !self.round.sets.active.contains(&from) {
@@ -144,12 +190,30 @@ impl Grid<'_> {
             Some(Link::Lost | Link::Cut) => ("lost", "✗", "not heard"),
         };
         let (class, text, says) = match self.round.sent(from, to) {
-            Some(message) => (class.to_string(), format!("<i>{mark}</i> <span>{}</span>", self.label(message)), shown(message)),
-            None => (format!("{class} empty"), if link.is_some() { mark } else { "·" }.to_string(), "no message".into()),
+            Some(message) => (
+                class.to_string(),
+                format!("<i>{mark}</i> <span>{}</span>", self.label(message)),
+                shown(message),
+            ),
+            None => (
+                format!("{class} empty"),
+                if link.is_some() { mark } else { "·" }.to_string(),
+                "no message".into(),
+            ),
         };
-        let (action, label) = (act(&RoundEdit::Toggle { from: from.index(), to: to.index() }), format!("{from} to {to}, {fate}: {says}"));
-        let altering = if self.has_value_faults { input("Altered message").replacen("\"none\"", "\"alter\"", 1) } else { String::new() };
-        format!("<button class=\"message {class}\" {action} title=\"{label}\" aria-label=\"{label}\">{text}</button>{altering}")
+        let (action, label) = (
+            act(&RoundEdit::Toggle { from: from.index(), to: to.index() }),
+            format!("{from} to {to}, {fate}: {says}"),
+        );
+        let altering = if self.has_value_faults {
+            input("Altered message").replacen("\"none\"", "\"alter\"", 1)
+        } else {
+            String::new()
+        };
+        format!(
+            "<button class=\"message {class}\" {action} title=\"{label}\" \
+             aria-label=\"{label}\">{text}</button>{altering}"
+        )
     }
 
     /// The controls for the coin, the request and the ties of `p`.
@@ -157,56 +221,98 @@ impl Grid<'_> {
         let (number, mut controls) = (self.before.round, String::new());
         if self.model.reads_request(number) {
             let action = RoundEdit::Request { p: p.index(), value: String::new() };
-            let input =
-                field(&action, &format!("Request of {p}"), self.choices.requests.get(&p), &self.model.algorithm().request, "requests");
+            let input = field(
+                &action,
+                &format!("Request of {p}"),
+                self.choices.requests.get(&p),
+                &self.model.algorithm().request,
+                "requests",
+            );
             controls += &format!("<label>request {input}</label>");
         }
         let coin = self.round.sets.coins[p.index()];
         if coin || self.round.tossed[p.index()] || self.model.predicates_read_coins {
             let action = act(&RoundEdit::Coin { p: p.index() });
-            controls +=
-                &format!("<label>coin <button {action} aria-pressed=\"{coin}\" title=\"Turn the coin of {p}\">{coin}</button></label>");
+            controls += &format!(
+                "<label>coin <button {action} aria-pressed=\"{coin}\" title=\"Turn the coin of \
+                 {p}\">{coin}</button></label>"
+            );
         }
         controls += &self.outcomes(p).unwrap_or_default();
-        if controls.is_empty() { controls } else { format!("<div class=\"given\">{controls}</div>") }
+        if controls.is_empty() {
+            controls
+        } else {
+            format!("<div class=\"given\">{controls}</div>")
+        }
     }
 
     /// A choice among the results of `update`, if ties or `choose_from` give several.
     fn outcomes(&self, p: Pid) -> Option<String> {
         let taken = Some(&self.round.scripts[p.index()]).filter(|script| !script.is_empty())?;
-        let own = Outcome { script: taken.clone(), state: Ok(self.frame.state.now[p.index()].clone()) };
+        let own =
+            Outcome { script: taken.clone(), state: Ok(self.frame.state.now[p.index()].clone()) };
         let mut distinct: Vec<Outcome> = vec![];
-        for outcome in self.round.outcomes(self.machine, self.before, p).take(MAX_OUTCOMES).chain([own]) {
-            match distinct.iter_mut().find(|known| known.state == outcome.state || known.script == outcome.script) {
+        for outcome in
+            self.round.outcomes(self.machine, self.before, p).take(MAX_OUTCOMES).chain([own])
+        {
+            match distinct
+                .iter_mut()
+                .find(|known| known.state == outcome.state || known.script == outcome.script)
+            {
                 Some(known) if outcome.script == *taken => known.script = outcome.script,
                 Some(_) => {}
                 None => distinct.push(outcome),
             }
         }
-        let written = |script: &[usize]| script.iter().map(usize::to_string).collect::<Vec<_>>().join(" ");
+        let written =
+            |script: &[usize]| script.iter().map(usize::to_string).collect::<Vec<_>>().join(" ");
         let label = |outcome: &Outcome| match &outcome.state {
             Ok(state) if *state == self.before.now[p.index()] => "no change".into(),
-            Ok(state) => self.changed(p, state).map(|(name, _, new)| format!("{name} = {new}")).collect::<Vec<_>>().join(", "),
+            Ok(state) => self
+                .changed(p, state)
+                .map(|(name, _, new)| format!("{name} = {new}"))
+                .collect::<Vec<_>>()
+                .join(", "),
             Err(why) => why.to_string(),
         };
         let options = distinct.iter().map(|outcome| (written(&outcome.script), label(outcome)));
-        let choice = select(&RoundEdit::Pick { p: p.index(), value: String::new() }, &format!("Choice of {p}"), &written(taken), options);
+        let choice = select(
+            &RoundEdit::Pick { p: p.index(), value: String::new() },
+            &format!("Choice of {p}"),
+            &written(taken),
+            options,
+        );
         (distinct.len() > 1).then(|| format!("<label>picks {choice}</label>"))
     }
 
-    /// The fields in which `after` differs from the state of `p` before the round, with the old and the new value.
-    fn changed<'s>(&'s self, p: Pid, after: &'s Datum) -> impl Iterator<Item = (&'static str, &'s Datum, &'s Datum)> {
+    /// The fields in which `after` differs from the state of `p` before the round, with the old and
+    /// the new value.
+    fn changed<'s>(
+        &'s self,
+        p: Pid,
+        after: &'s Datum,
+    ) -> impl Iterator<Item = (&'static str, &'s Datum, &'s Datum)> {
         let algorithm = self.model.algorithm();
         let pairs = fields(algorithm, &self.before.now[p.index()]).zip(fields(algorithm, after));
         pairs.filter(|(old, new)| old != new).map(|((name, old), (_, new))| (name, old, new))
     }
 
-    /// One line for each field, so that the rows stay low. The table of states has the values in full.
+    /// One line for each field, so that the rows stay low. The table of states has the values in
+    /// full.
     fn changes(&self, p: Pid) -> String {
         let line = |(name, old, new): (&str, &Datum, &Datum)| {
             let (before, after) = (terse(old), escaped(&cut(&terse(new), 120)));
-            let before = if before.chars().count() > MAX_OLD_CHARS { String::new() } else { format!("<del>{}</del> ", escaped(&before)) };
-            format!("<div class=\"change\" title=\"{name}: {} → {}\">{name} {before}→ <b>{after}</b></div>", shown(old), shown(new))
+            let before = if before.chars().count() > MAX_OLD_CHARS {
+                String::new()
+            } else {
+                format!("<del>{}</del> ", escaped(&before))
+            };
+            format!(
+                "<div class=\"change\" title=\"{name}: {} → {}\">{name} {before}→ \
+                 <b>{after}</b></div>",
+                shown(old),
+                shown(new)
+            )
         };
         let lines: String = self.changed(p, &self.frame.state.now[p.index()]).map(line).collect();
         let nothing = if self.round.is_stuck { "the round has no result" } else { "no change" };
@@ -222,7 +328,12 @@ impl Grid<'_> {
     fn messages(&self) -> String {
         let item = |(message, senders): &(&Datum, Vec<Pid>)| {
             let senders: Vec<String> = senders.iter().map(Pid::to_string).collect();
-            format!("<dt><b>{}</b> from {}</dt><dd>{}</dd>", self.label(message), senders.join(", "), shown(message))
+            format!(
+                "<dt><b>{}</b> from {}</dt><dd>{}</dd>",
+                self.label(message),
+                senders.join(", "),
+                shown(message)
+            )
         };
         format!("<dl class=\"messages\">{}</dl>", self.listed.iter().map(item).collect::<String>())
     }
@@ -232,7 +343,9 @@ impl Grid<'_> {
 fn listed(round: &Round) -> Vec<(&Datum, Vec<Pid>)> {
     let (n, mut distinct) = (round.mailboxes.len(), Vec::<(&Datum, Vec<Pid>)>::new());
     for (from, to) in Pid::all(n).flat_map(|from| Pid::all(n).map(move |to| (from, to))) {
-        for message in round.sent(from, to).into_iter().chain(round.mailboxes[to.index()].from(from)) {
+        for message in
+            round.sent(from, to).into_iter().chain(round.mailboxes[to.index()].from(from))
+        {
             match distinct.iter_mut().find(|(known, _)| *known == message) {
                 Some((_, senders)) => senders.extend((!senders.contains(&from)).then_some(from)),
                 None => distinct.push((message, vec![from])),
@@ -240,5 +353,9 @@ fn listed(round: &Round) -> Vec<(&Datum, Vec<Pid>)> {
         }
     }
     let room = (ROW_CHARS / n).saturating_sub(MARK_CHARS).max(2);
-    if distinct.iter().all(|(message, _)| message.to_string().chars().count() <= room) { vec![] } else { distinct }
+    if distinct.iter().all(|(message, _)| message.to_string().chars().count() <= room) {
+        vec![]
+    } else {
+        distinct
+    }
 }

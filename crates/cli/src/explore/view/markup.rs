@@ -6,32 +6,52 @@ use crate::page::{cut, escaped};
 use heardof_core::{Datum, Sort};
 use serde::Serialize;
 
-/// The most characters of a value. A longer one is cut in the middle, so that the end of a log stays visible.
+/// The most characters of a value. A longer one is cut in the middle, so that the end of a log
+/// stays visible.
 const MAX_CHARS: usize = 600;
 
 /// The attribute that makes an element send `action`.
 pub fn act(action: &impl Serialize) -> String {
-    format!("data-act=\"{}\"", escaped(&serde_json::to_string(action).expect("an action has only strings and numbers")))
+    format!(
+        "data-act=\"{}\"",
+        escaped(&serde_json::to_string(action).expect("an action has only strings and numbers"))
+    )
 }
 
 /// A button, which the `key` presses too, unless it is empty.
 pub fn button(action: &impl Serialize, label: &str, key: &str, title: &str) -> String {
-    let (attribute, hint) = if key.is_empty() { Default::default() } else { (format!(" data-key=\"{key}\""), format!(" ({key})")) };
+    let (attribute, hint) = if key.is_empty() {
+        Default::default()
+    } else {
+        (format!(" data-key=\"{key}\""), format!(" ({key})"))
+    };
     format!("<button {}{attribute} title=\"{title}{hint}\">{label}</button>", act(action))
 }
 
 /// A field for a value of `sort`, with the suggestions of the list that has this id.
-pub fn field(action: &impl Serialize, label: &str, value: Option<&String>, sort: &Sort, list: &str) -> String {
-    let (label, value, sort) = (escaped(label), escaped(value.map_or("", String::as_str)), escaped(&sort.to_string()));
+pub fn field(
+    action: &impl Serialize,
+    label: &str,
+    value: Option<&String>,
+    sort: &Sort,
+    list: &str,
+) -> String {
+    let (label, value, sort) =
+        (escaped(label), escaped(value.map_or("", String::as_str)), escaped(&sort.to_string()));
     format!(
-        "<input {} aria-label=\"{label}\" title=\"{label}: a {sort}\" value=\"{value}\" placeholder=\"none\" list=\"{list}\" \
-         autocomplete=\"off\" spellcheck=\"false\">",
+        "<input {} aria-label=\"{label}\" title=\"{label}: a {sort}\" value=\"{value}\" \
+         placeholder=\"none\" list=\"{list}\" autocomplete=\"off\" spellcheck=\"false\">",
         act(action)
     )
 }
 
 /// A choice among values, each with its label.
-pub fn select(action: &impl Serialize, label: &str, chosen: &str, options: impl Iterator<Item = (String, String)>) -> String {
+pub fn select(
+    action: &impl Serialize,
+    label: &str,
+    chosen: &str,
+    options: impl Iterator<Item = (String, String)>,
+) -> String {
     let option = |(value, label): (String, String)| {
         format!(
             "<option value=\"{}\"{}>{}</option>",
@@ -40,35 +60,56 @@ pub fn select(action: &impl Serialize, label: &str, chosen: &str, options: impl 
             escaped(&cut(&label, 80))
         )
     };
-    format!("<select {} aria-label=\"{label}\">{}</select>", act(action), options.map(option).collect::<String>())
+    format!(
+        "<select {} aria-label=\"{label}\">{}</select>",
+        act(action),
+        options.map(option).collect::<String>()
+    )
 }
 
 pub fn suggestions(id: &str, values: &[Datum]) -> String {
-    let options: String = values.iter().take(32).map(|value| format!("<option value=\"{}\">", escaped(&value.to_string()))).collect();
+    let options: String = values
+        .iter()
+        .take(32)
+        .map(|value| format!("<option value=\"{}\">", escaped(&value.to_string())))
+        .collect();
     format!("<datalist id=\"{id}\">{options}</datalist>")
 }
 
 /// A value as escaped text.
 pub fn shown(value: &Datum) -> String {
     let text = value.to_string();
-    match text.char_indices().nth_back(MAX_CHARS / 2).filter(|_| text.chars().nth(MAX_CHARS).is_some()) {
+    match text
+        .char_indices()
+        .nth_back(MAX_CHARS / 2)
+        .filter(|_| text.chars().nth(MAX_CHARS).is_some())
+    {
         Some((tail, _)) => escaped(&format!("{}{}", cut(&text, MAX_CHARS / 2), &text[tail..])),
         None => escaped(&text),
     }
 }
 
-/// A value without the names of structs and fields, not escaped: `[Entry { term: φ1, command: 0 }]` is `[(φ1, 0)]`.
+/// A value without the names of structs and fields, not escaped: `[Entry { term: φ1, command: 0 }]`
+/// is `[(φ1, 0)]`.
 pub fn terse(value: &Datum) -> String {
-    let list = |values: &mut dyn Iterator<Item = &Datum>| values.map(terse).collect::<Vec<_>>().join(", ");
+    let list =
+        |values: &mut dyn Iterator<Item = &Datum>| values.map(terse).collect::<Vec<_>>().join(", ");
     match value.as_btree().unwrap_or(value) {
-        _ if let Some(elements) = value.as_sequence() => format!("[{}]", list(&mut elements.iter())),
+        _ if let Some(elements) = value.as_sequence() => {
+            format!("[{}]", list(&mut elements.iter()))
+        }
         Datum::Option(Some(content)) => format!("Some({})", terse(content)),
         Datum::Struct(_, [_], fields) => list(&mut fields.iter()),
-        Datum::Tuple(fields) | Datum::Struct(_, [_, ..], fields) => format!("({})", list(&mut fields.iter())),
+        Datum::Tuple(fields) | Datum::Struct(_, [_, ..], fields) => {
+            format!("({})", list(&mut fields.iter()))
+        }
         Datum::Variant(_, name, [_, ..], fields) => format!("{name}({})", list(&mut fields.iter())),
         Datum::Set(elements) => format!("{{{}}}", list(&mut elements.iter())),
         Datum::Map(entries) => {
-            let entries: Vec<String> = entries.iter().map(|(key, entry)| format!("{}: {}", terse(key), terse(entry))).collect();
+            let entries: Vec<String> = entries
+                .iter()
+                .map(|(key, entry)| format!("{}: {}", terse(key), terse(entry)))
+                .collect();
             format!("{{{}}}", entries.join(", "))
         }
         other => other.to_string(),

@@ -1,6 +1,8 @@
-//! The states of the processes at one point of a run, and the value of each function of the specification.
+//! The states of the processes at one point of a run, and the value of each function of the
+//! specification.
 //!
-//! Example: after a round in which p0 decides, its field `decision` is marked as changed, and `agreement` has a ✓.
+//! Example: after a round in which p0 decides, its field `decision` is marked as changed, and
+//! `agreement` has a ✓.
 
 use super::markup::shown;
 use crate::page::{escaped, prose};
@@ -12,7 +14,8 @@ use heardof_core::Pid;
 use heardof_core::ir::{SpecKind, SpecText};
 use heardof_core::machine::Stuck;
 
-const GROUPS: [&str; 5] = ["Properties", "Invariants and lemmas", "Assumptions", "Good rounds", "Progress"];
+const GROUPS: [&str; 5] =
+    ["Properties", "Invariants and lemmas", "Assumptions", "Good rounds", "Progress"];
 
 /// The index in [`GROUPS`].
 fn group(spec: &SpecText) -> Option<usize> {
@@ -27,12 +30,21 @@ fn group(spec: &SpecText) -> Option<usize> {
 
 pub fn specification(model: &Model<'_>, frame: &Frame) -> String {
     let list = |(index, title): (usize, &&str)| {
-        let specs = model.algorithm().specs.iter().zip(&frame.values).filter(|(spec, _)| group(spec) == Some(index));
+        let specs = model
+            .algorithm()
+            .specs
+            .iter()
+            .zip(&frame.values)
+            .filter(|(spec, _)| group(spec) == Some(index));
         let items: String = specs.map(|(spec, value)| item(spec, value.as_ref())).collect();
         if items.is_empty() { items } else { format!("<h3>{title}</h3><ul>{items}</ul>") }
     };
     let lists: String = GROUPS.iter().enumerate().map(list).collect();
-    let lists = if lists.is_empty() { "<p class=\"idle\">The algorithm has no specification.</p>" } else { &lists };
+    let lists = if lists.is_empty() {
+        "<p class=\"idle\">The algorithm has no specification.</p>"
+    } else {
+        &lists
+    };
     format!("<section class=\"specification\"><h2>Specification here</h2>{lists}</section>")
 }
 
@@ -48,12 +60,15 @@ fn item(spec: &SpecText, value: Option<&Result<bool, Stuck>>) -> String {
     };
     let detail = match value {
         Some(Err(_)) => format!("<small>{}</small>", escaped(&says)),
-        Some(Ok(false)) if role(spec) != Some(Role::Observation) => format!("<small>{}</small>", prose(&spec.doc)),
+        Some(Ok(false)) if role(spec) != Some(Role::Observation) => {
+            format!("<small>{}</small>", prose(&spec.doc))
+        }
         _ => String::new(),
     };
     let (name, says, doc) = (escaped(&spec.name), escaped(&says), escaped(&spec.doc));
     format!(
-        "<li class=\"{class}\" title=\"{name} {says}. {doc}\"><i role=\"img\" aria-label=\"{says}\">{mark}</i> <code>{name}</code>{detail}</li>"
+        "<li class=\"{class}\" title=\"{name} {says}. {doc}\"><i role=\"img\" \
+         aria-label=\"{says}\">{mark}</i> <code>{name}</code>{detail}</li>"
     )
 }
 
@@ -61,7 +76,10 @@ fn item(spec: &SpecText, value: Option<&Result<bool, Stuck>>) -> String {
 pub fn states(model: &Model<'_>, run: &Run, at: usize) -> String {
     let (state, before) = (&run.frames()[at].state, &run.frames()[at.saturating_sub(1)].state);
     let fields = &model.algorithm().fields;
-    let head: String = fields.iter().map(|field| format!("<th scope=\"col\">{}</th>", escaped(field.name))).collect();
+    let head: String = fields
+        .iter()
+        .map(|field| format!("<th scope=\"col\">{}</th>", escaped(field.name)))
+        .collect();
     let row = |p: Pid| {
         let cell = |name: &str| {
             let (old, new) = (before.now[p.index()].field(name), state.now[p.index()].field(name));
@@ -73,12 +91,18 @@ pub fn states(model: &Model<'_>, run: &Run, at: usize) -> String {
                 format!("<td class=\"{length}\"><mark>{text}</mark></td>")
             }
         };
-        format!("<tr><th scope=\"row\">{p}</th>{}</tr>", fields.iter().map(|field| cell(field.name)).collect::<String>())
+        format!(
+            "<tr><th scope=\"row\">{p}</th>{}</tr>",
+            fields.iter().map(|field| cell(field.name)).collect::<String>()
+        )
     };
-    let rows: String = Pid::all(state.now.len()).filter(|p| !state.byzantine.contains(p)).map(row).collect();
-    let when = if at == 0 { "at the start".into() } else { format!("after round {}", before.round) };
+    let rows: String =
+        Pid::all(state.now.len()).filter(|p| !state.byzantine.contains(p)).map(row).collect();
+    let when =
+        if at == 0 { "at the start".into() } else { format!("after round {}", before.round) };
     format!(
-        "<section class=\"states\"><h2>States {when}</h2><div class=\"scroll\"><table><thead><tr><td></td>{head}</tr></thead>\
-         <tbody>{rows}</tbody></table></div></section>"
+        "<section class=\"states\"><h2>States {when}</h2><div \
+         class=\"scroll\"><table><thead><tr><td></td>{head}</tr></thead><tbody>{rows}</tbody></\
+         table></div></section>"
     )
 }

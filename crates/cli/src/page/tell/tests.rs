@@ -13,22 +13,44 @@ fn native<P: Described>() -> Native<P> {
     Native::new().expect("its text can be read")
 }
 
-/// Everything that is wrong with `P` for so many processes: what, and the run that shows it. Its states are those that the checker found, and
-/// every message shown as heard was heard.
+/// Everything that is wrong with `P` for so many processes: what, and the run that shows it. Its
+/// states are those that the checker found, and every message shown as heard was heard.
 pub fn wrong<P: Described>(n: usize) -> Vec<(String, Run)> {
     let machine = native::<P>();
     let options = Options { n: Some(n..=n), liveness: false, ..Options::default() };
     let report = heardof_check::check(&machine, &options, &|_| {}).expect("it can be checked");
     let one = |found: &Violation| {
-        let (run, found, property) = (violation(&machine, found).expect("no step is stuck"), &found.run, found.property.clone());
+        let (run, found, property) = (
+            violation(&machine, found).expect("no step is stuck"),
+            &found.run,
+            found.property.clone(),
+        );
         assert_eq!(run.rounds.len(), found.rounds.len());
         for (shown, round) in run.rounds.iter().zip(&found.rounds) {
-            for (p, step) in shown.steps.iter().enumerate().filter(|(p, _)| !found.byzantine.contains(&Pid::new(*p))) {
-                assert_eq!(step.after, texts(Some(&round.after[p])), "p{p} after round {}", round.number);
+            for (p, step) in shown
+                .steps
+                .iter()
+                .enumerate()
+                .filter(|(p, _)| !found.byzantine.contains(&Pid::new(*p)))
+            {
+                assert_eq!(
+                    step.after,
+                    texts(Some(&round.after[p])),
+                    "p{p} after round {}",
+                    round.number
+                );
                 let heard: Vec<usize> = step.heard.iter().map(|m| m.from).collect();
-                assert!(heard.iter().all(|q| round.heard[p].contains(&Pid::new(*q))), "p{p} in round {}", round.number);
-                let forged: Vec<usize> = step.heard.iter().filter(|m| m.forged).map(|m| m.from).collect();
-                assert_eq!(forged, round.forged[p].iter().map(|(q, _)| q.index()).collect::<Vec<_>>());
+                assert!(
+                    heard.iter().all(|q| round.heard[p].contains(&Pid::new(*q))),
+                    "p{p} in round {}",
+                    round.number
+                );
+                let forged: Vec<usize> =
+                    step.heard.iter().filter(|m| m.forged).map(|m| m.from).collect();
+                assert_eq!(
+                    forged,
+                    round.forged[p].iter().map(|(q, _)| q.index()).collect::<Vec<_>>()
+                );
             }
         }
         (property, run)
@@ -44,7 +66,11 @@ pub fn that(wrong: Vec<(String, Run)>, property: &str) -> Run {
 #[test]
 fn counterexamples_are_told_as_they_were_found() {
     let run = that(wrong::<TwoPhaseCommitTimeout>(1), "unanimity");
-    assert_eq!((run.rounds[1].steps[0].heard.len(), run.rounds[1].steps[0].missed.len()), (0, 1), "the manager does not hear itself");
+    assert_eq!(
+        (run.rounds[1].steps[0].heard.len(), run.rounds[1].steps[0].missed.len()),
+        (0, 1),
+        "the manager does not hear itself"
+    );
     assert_eq!((run.decisions(), run.rounds[0].coordinator), (vec!["true"], Some(0)));
 
     let run = that(wrong::<BenOrTwoVotes>(3), "agreement");
@@ -56,7 +82,13 @@ fn counterexamples_are_told_as_they_were_found() {
 #[test]
 fn what_is_not_what_was_sent_is_marked_and_byzantine_processes_have_no_states() {
     let machine = native::<OneThirdRule<u64>>();
-    let state = |x: u64| Datum::Struct("OneThirdRule", &["x", "decision"], Arc::new(vec![Datum::Nat(x), Datum::NONE]));
+    let state = |x: u64| {
+        Datum::Struct(
+            "OneThirdRule",
+            &["x", "decision"],
+            Arc::new(vec![Datum::Nat(x), Datum::NONE]),
+        )
+    };
     let before = [1, 1, 1, 0].map(state).to_vec();
     let mut forged = vec![Map::new(); 4];
     forged[0] = [(Pid::new(1), Datum::Nat(8)), (Pid::new(3), Datum::Nat(9))].into_iter().collect();
@@ -73,15 +105,38 @@ fn what_is_not_what_was_sent_is_marked_and_byzantine_processes_have_no_states() 
     };
     let byzantine = [Pid::new(3)].into_iter().collect();
     let (inputs, initially) = (vec![], before.clone());
-    let run = Counterexample { n: 4, parameters: Datum::Unit, inputs, initially, before, rounds: vec![round], byzantine, stuck: None };
-    let found = Violation { property: "agreement".into(), kind: "property", explanation: String::new(), run };
+    let run = Counterexample {
+        n: 4,
+        parameters: Datum::Unit,
+        inputs,
+        initially,
+        before,
+        rounds: vec![round],
+        byzantine,
+        stuck: None,
+    };
+    let found = Violation {
+        property: "agreement".into(),
+        kind: "property",
+        explanation: String::new(),
+        run,
+    };
     let run = violation(&machine, &found).expect("no step is stuck");
 
-    let heard: Vec<(&str, bool)> = run.rounds[0].steps[0].heard.iter().map(|m| (m.text.as_str(), m.forged)).collect();
+    let heard: Vec<(&str, bool)> =
+        run.rounds[0].steps[0].heard.iter().map(|m| (m.text.as_str(), m.forged)).collect();
     assert_eq!(heard, [("1", false), ("8", true), ("1", false), ("9", true)]);
     assert_eq!(run.rounds[0].steps[0].after, ["1", "None"]);
-    assert!(run.processes[3].byzantine && run.processes[3].start.is_empty() && !run.rounds[0].steps[3].acts);
-    assert_eq!(run.rounds[0].steps[1].missed.len(), 3, "whether p3 sent anything to p1 is not known");
+    assert!(
+        run.processes[3].byzantine
+            && run.processes[3].start.is_empty()
+            && !run.rounds[0].steps[3].acts
+    );
+    assert_eq!(
+        run.rounds[0].steps[1].missed.len(),
+        3,
+        "whether p3 sent anything to p1 is not known"
+    );
     assert_eq!(run.marks, [Mark { after: 6, process: None, says: "✗ agreement".into() }]);
 }
 
@@ -89,17 +144,30 @@ fn what_is_not_what_was_sent_is_marked_and_byzantine_processes_have_no_states() 
 #[test]
 fn the_book_shows_counterexamples_as_they_are_drawn() {
     let pictures = [
-        ("counterexample", "Two processes decide differently", that(wrong::<OtrWeakMostOften<u64>>(4), "agreement")),
-        ("five-rounds", "Ben-Or's algorithm with two votes where one must do", that(wrong::<BenOrTwoVotes>(3), "agreement")),
+        (
+            "counterexample",
+            "Two processes decide differently",
+            that(wrong::<OtrWeakMostOften<u64>>(4), "agreement"),
+        ),
+        (
+            "five-rounds",
+            "Ben-Or's algorithm with two votes where one must do",
+            that(wrong::<BenOrTwoVotes>(3), "agreement"),
+        ),
     ];
     for (name, title, run) in pictures {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../docs/book/src/img/{name}.svg"));
+        let path = Path::new(env!("CARGO_MANIFEST_DIR"))
+            .join(format!("../../docs/book/src/img/{name}.svg"));
         let drawn = diagram::drawn(&run).file(title);
         if std::env::var_os("BLESS").is_some() {
             std::fs::write(&path, &drawn).expect("the folder of pictures is writable");
         }
         let shown = std::fs::read_to_string(&path).unwrap_or_default();
-        assert!(shown == drawn, "{}: drawn otherwise now; BLESS=1 cargo test -p heardof-cli --lib page", path.display());
+        assert!(
+            shown == drawn,
+            "{}: drawn otherwise now; BLESS=1 cargo test -p heardof-cli --lib page",
+            path.display()
+        );
     }
 }
 
@@ -113,10 +181,27 @@ fn trace(id: usize, parameters: &str, input: &str, heard: &[&[usize]]) -> Trace 
         request: None,
     };
     let (parameters, input) = (parameters.to_string(), input.to_string());
-    let header = Header { algorithm: String::new(), fingerprint: 0, cluster: String::new(), id: Pid::new(id), n: 3, parameters, input };
+    let header = Header {
+        algorithm: String::new(),
+        fingerprint: 0,
+        cluster: String::new(),
+        id: Pid::new(id),
+        n: 3,
+        parameters,
+        input,
+    };
     let rounds = heard.iter().enumerate().map(record).collect();
     let (forwarded, recovered) = (vec![], vec![]);
-    Trace { source: String::new(), header, rounds, sending: None, forwarded, recovered, end: None, torn: false }
+    Trace {
+        source: String::new(),
+        header,
+        rounds,
+        sending: None,
+        forwarded,
+        recovered,
+        end: None,
+        torn: false,
+    }
 }
 
 #[test]
@@ -125,31 +210,51 @@ fn traces_say_who_crashed_who_came_back_and_who_was_told() {
     let mut traces = [of(0, &[&[0, 1, 2], &[0, 1]]), of(1, &[&[0, 1], &[0, 1, 2]]), of(2, &[&[2]])];
     (traces[0].recovered, traces[0].end) = (vec![1], Some(trace::End::Retired(2)));
     traces[1].forwarded = vec![("decision".into(), "Some(5)".into())];
-    let run = super::traces(&native::<OneThirdRule<u64>>(), &traces, &Forgeries::default(), &|p| p != 2).expect("no step is stuck");
+    let run =
+        super::traces(&native::<OneThirdRule<u64>>(), &traces, &Forgeries::default(), &|p| p != 2)
+            .expect("no step is stuck");
 
     let ends: Vec<_> = run.processes.iter().map(|process| process.end.clone()).collect();
     let told = End::Told(vec![("decision".into(), "Some(5)".into())]);
     assert_eq!(ends, [Some((2, End::Retired)), Some((2, told)), Some((1, End::Crashed))]);
-    let [first, second] = run.rounds.as_slice() else { panic!("two rounds, found {}", run.rounds.len()) };
+    let [first, second] = run.rounds.as_slice() else {
+        panic!("two rounds, found {}", run.rounds.len())
+    };
     assert_eq!([first, second].map(|round| round.steps[0].came_back), [false, true]);
     assert_eq!(first.steps[0].after, ["5", "Some(5)"]);
     assert_eq!(first.steps[1].missed.len(), 1, "p2 has sent, for it finished the round");
-    assert!(!second.steps[2].acts && second.steps[0].missed.is_empty(), "whether p2 sent is not known");
+    assert!(
+        !second.steps[2].acts && second.steps[0].missed.is_empty(),
+        "whether p2 sent is not known"
+    );
     assert_eq!(second.steps[1].heard.len(), 3, "p2 was heard before it crashed");
     assert_eq!(run.heard(), 5 + 1 + 2 + 3);
 
     // A process without a trace took no step, and one that is only behind has not crashed.
-    let run = super::traces(&native::<OneThirdRule<u64>>(), &traces[..2], &Forgeries::default(), &|_| true);
-    assert!(run.is_ok_and(|run| run.processes[2].end == Some((0, End::Crashed)) && run.processes[2].start.is_empty()));
-    let run = super::traces(&native::<OneThirdRule<u64>>(), &traces, &Forgeries::default(), &|_| true);
+    let run =
+        super::traces(&native::<OneThirdRule<u64>>(), &traces[..2], &Forgeries::default(), &|_| {
+            true
+        });
+    assert!(
+        run.is_ok_and(|run| run.processes[2].end == Some((0, End::Crashed))
+            && run.processes[2].start.is_empty())
+    );
+    let run =
+        super::traces(&native::<OneThirdRule<u64>>(), &traces, &Forgeries::default(), &|_| true);
     assert!(run.is_ok_and(|run| run.processes[2].end.is_none()));
 }
 
 #[test]
 fn messages_to_one_process_are_missed_by_no_other() {
-    let of = |id: usize| trace(id, "Leader { first: p1, shortcut: false }", &id.to_string(), &[&[]]);
-    let run =
-        super::traces(&native::<LastVoting<u64>>(), &[of(0), of(1), of(2)], &Forgeries::default(), &|_| true).expect("no step is stuck");
+    let of =
+        |id: usize| trace(id, "Leader { first: p1, shortcut: false }", &id.to_string(), &[&[]]);
+    let run = super::traces(
+        &native::<LastVoting<u64>>(),
+        &[of(0), of(1), of(2)],
+        &Forgeries::default(),
+        &|_| true,
+    )
+    .expect("no step is stuck");
     let missed: Vec<usize> = run.rounds[0].steps.iter().map(|step| step.missed.len()).collect();
     assert_eq!((missed, run.rounds[0].coordinator), (vec![0, 3, 0], Some(1)));
 }

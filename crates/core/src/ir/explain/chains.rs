@@ -1,9 +1,12 @@
 //! Iterator chains as comprehensions.
 //!
-//! Worked example: `mailbox.values().filter(|t| *t > 0).count()` has the clauses `q ∈ dom(mb_p)` and `mb_p(q) > 0`, and the item `mb_p(q)`.
-//! It is printed as `|{q ∈ dom(mb_p) : mb_p(q) > 0}|`. An adapter that depends on positions, such as `take`, is a function of a sequence.
+//! Worked example: `mailbox.values().filter(|t| *t > 0).count()` has the clauses `q ∈ dom(mb_p)`
+//! and `mb_p(q) > 0`, and the item `mb_p(q)`. It is printed as `|{q ∈ dom(mb_p) : mb_p(q) > 0}|`.
+//! An adapter that depends on positions, such as `take`, is a function of a sequence.
 
-use super::formula::{Formula, Level, Meaning, Names, Notation, applied, atom, parameters, quantifier};
+use super::formula::{
+    Formula, Level, Meaning, Names, Notation, applied, atom, parameters, quantifier,
+};
 use super::layout::{Doc, cat, enclosed, group, infix, separated, text};
 use crate::typed::{AdapterOp, Builtin, ConsumerOp, Expr, Lambda, Node, Pattern, SourceOp};
 
@@ -18,7 +21,9 @@ impl Item {
     fn text(&self) -> String {
         match self {
             Item::Term(term) => term.clone(),
-            Item::Tuple(parts) => format!("⟨{}⟩", parts.iter().map(Item::text).collect::<Vec<_>>().join(", ")),
+            Item::Tuple(parts) => {
+                format!("⟨{}⟩", parts.iter().map(Item::text).collect::<Vec<_>>().join(", "))
+            }
         }
     }
 }
@@ -41,13 +46,21 @@ fn at((own, doc): &Formula, level: Level) -> Doc {
 
 impl<'a> Chain<'a> {
     fn over(collection: String, inner: &Notation<'a>) -> Self {
-        Chain { unnamed: Some(collection), generators: vec![], conditions: vec![], item: Item::Tuple(vec![]), inner: inner.clone() }
+        Chain {
+            unnamed: Some(collection),
+            generators: vec![],
+            conditions: vec![],
+            item: Item::Tuple(vec![]),
+            inner: inner.clone(),
+        }
     }
 
     /// Variables in the shape of `pattern`, with its names unless they are in use.
     fn variables(&mut self, pattern: &Pattern) -> Item {
         let name = match pattern {
-            Pattern::Tuple(parts) => return Item::Tuple(parts.iter().map(|part| self.variables(part)).collect()),
+            Pattern::Tuple(parts) => {
+                return Item::Tuple(parts.iter().map(|part| self.variables(part)).collect());
+            }
             Pattern::Bind(variable) => variable.name.trim_start_matches('$'),
             _ => "e",
         };
@@ -83,25 +96,37 @@ impl<'a> Chain<'a> {
     fn map(&mut self, closure: &Lambda) {
         fn item(notation: &Notation<'_>, e: &Expr) -> Item {
             match &e.node {
-                Node::Tuple(parts) => Item::Tuple(parts.iter().map(|part| item(notation, part)).collect()),
+                Node::Tuple(parts) => {
+                    Item::Tuple(parts.iter().map(|part| item(notation, part)).collect())
+                }
                 _ => Item::Term(notation.at(e, Level::Atom).flat()),
             }
         }
         self.item = item(&self.bind(&closure.params[0].0), &closure.body);
     }
 
-    /// `[item : clauses]` with these brackets; the collection itself if nothing was done to its items.
+    /// `[item : clauses]` with these brackets; the collection itself if nothing was done to its
+    /// items.
     fn listed(&self, open: &str, close: &str) -> Doc {
         if let Some(collection) = &self.unnamed {
             return text(collection);
         }
         let item = self.item.text();
         let (head, generators) = match self.generators.as_slice() {
-            [only] if only.starts_with(&format!("{item} ∈ ")) && !self.conditions.is_empty() => (only.clone(), [].as_slice()),
+            [only] if only.starts_with(&format!("{item} ∈ ")) && !self.conditions.is_empty() => {
+                (only.clone(), [].as_slice())
+            }
             all => (item, all),
         };
-        let clauses = generators.iter().map(text).chain(self.conditions.iter().map(|condition| at(condition, Level::Or)));
-        enclosed(open, group(vec![text(format!("{head} :")), Doc::Line, separated(clauses.collect(), ",")]), close)
+        let clauses = generators
+            .iter()
+            .map(text)
+            .chain(self.conditions.iter().map(|condition| at(condition, Level::Or)));
+        enclosed(
+            open,
+            group(vec![text(format!("{head} :")), Doc::Line, separated(clauses.collect(), ",")]),
+            close,
+        )
     }
 
     pub(super) fn sequence(&self) -> Doc {
@@ -110,8 +135,13 @@ impl<'a> Chain<'a> {
 
     /// The head of a loop, such as `k ∈ [0, n)`, and the notation in its body.
     pub(super) fn head(mut self, pattern: &Pattern) -> (String, Notation<'a>) {
-        // The body may assign what conditions and items mention, so only the items of a mailbox are named by terms.
-        if self.unnamed.is_none() && !(self.conditions.is_empty() && self.generators.len() == 1 && self.item.text().contains("mb_p(")) {
+        // The body may assign what conditions and items mention, so only the items of a mailbox are
+        // named by terms.
+        if self.unnamed.is_none()
+            && !(self.conditions.is_empty()
+                && self.generators.len() == 1
+                && self.item.text().contains("mb_p("))
+        {
             self = Chain::over(self.sequence().flat(), &self.inner);
         }
         let inner = self.bind(pattern);
@@ -120,13 +150,19 @@ impl<'a> Chain<'a> {
 
     fn quantified(mut self, is_universal: bool, test: &Lambda) -> Formula {
         let test = self.apply(test);
-        let conjunction = |parts: &[Formula]| infix(parts.iter().map(|part| at(part, Level::And)).collect(), "∧");
+        let conjunction =
+            |parts: &[Formula]| infix(parts.iter().map(|part| at(part, Level::And)).collect(), "∧");
         let body = match (self.conditions.as_slice(), is_universal) {
             ([], _) => test.1,
-            (conditions, true) => group(vec![conjunction(conditions), Doc::Line, text("⇒ "), at(&test, Level::Or)]),
+            (conditions, true) => {
+                group(vec![conjunction(conditions), Doc::Line, text("⇒ "), at(&test, Level::Or)])
+            }
             (conditions, false) => conjunction(&[conditions, &[test]].concat()),
         };
-        quantifier(format!("{}{}", if is_universal { "∀" } else { "∃" }, self.generators.join(", ")), body)
+        quantifier(
+            format!("{}{}", if is_universal { "∀" } else { "∃" }, self.generators.join(", ")),
+            body,
+        )
     }
 
     fn count(mut self) -> Formula {
@@ -155,7 +191,9 @@ impl<'a> Notation<'a> {
         match &e.node {
             Node::Builtin(Builtin::Source(op), args) => self.source(*op, args),
             Node::Builtin(Builtin::Adapter(op), args) => self.adapted(*op, args),
-            Node::Block(es) if let Some((inner, last)) = self.substituted(es) => inner.chain_of(last),
+            Node::Block(es) if let Some((inner, last)) = self.substituted(es) => {
+                inner.chain_of(last)
+            }
             _ => Chain::over(self.at(e, Level::Atom).flat(), self),
         }
     }
@@ -170,9 +208,17 @@ impl<'a> Notation<'a> {
                 let mut chain = Chain::over("dom(mb_p)".into(), self);
                 let q = chain.inner.reserve(self.sender_name());
                 (chain.unnamed, chain.generators) = (None, vec![format!("{q} ∈ dom(mb_p)")]);
-                Chain { item: Item::Tuple(vec![Item::Term(q.clone()), Item::Term(format!("mb_p({q})"))]), ..chain }
+                Chain {
+                    item: Item::Tuple(vec![
+                        Item::Term(q.clone()),
+                        Item::Term(format!("mb_p({q})")),
+                    ]),
+                    ..chain
+                }
             }
-            SourceOp::Vec | SourceOp::Set | SourceOp::Map | SourceOp::Mailbox => Chain::over(term(0), self),
+            SourceOp::Vec | SourceOp::Set | SourceOp::Map | SourceOp::Mailbox => {
+                Chain::over(term(0), self)
+            }
         }
     }
 
@@ -186,7 +232,9 @@ impl<'a> Notation<'a> {
             }
             (AdapterOp::FilterMap, Some(closure)) => {
                 chain.map(closure);
-                chain.conditions.push((Level::Relation, text(format!("{} ≠ ⊥", chain.item.text()))));
+                chain
+                    .conditions
+                    .push((Level::Relation, text(format!("{} ≠ ⊥", chain.item.text()))));
             }
             (AdapterOp::FlatMap, Some(closure)) => {
                 let items = chain.bind(&closure.params[0].0).chain_of(&closure.body).sequence();
@@ -194,10 +242,17 @@ impl<'a> Notation<'a> {
                 chain.bind(&Pattern::Wild);
             }
             _ => {
-                let operands = std::iter::once(chain.sequence()).chain(args[1..].iter().map(|arg| self.at(arg, Level::Any)));
+                let operands = std::iter::once(chain.sequence())
+                    .chain(args[1..].iter().map(|arg| self.at(arg, Level::Any)));
                 let sequence = match op {
                     AdapterOp::Chain => infix(operands.collect(), "++"),
-                    _ => applied(Builtin::from(op).name().trim_start_matches('$'), operands.collect()).1,
+                    _ => {
+                        applied(
+                            Builtin::from(op).name().trim_start_matches('$'),
+                            operands.collect(),
+                        )
+                        .1
+                    }
                 };
                 chain = Chain::over(sequence.flat(), self);
             }
@@ -209,22 +264,37 @@ impl<'a> Notation<'a> {
     pub(super) fn consumed(&self, op: ConsumerOp, args: &[Expr]) -> Formula {
         let mut chain = self.chain_of(&args[0]);
         match (op, args.last().and_then(Expr::closure)) {
-            (ConsumerOp::All | ConsumerOp::Any, Some(test)) => chain.quantified(op == ConsumerOp::All, test),
+            (ConsumerOp::All | ConsumerOp::Any, Some(test)) => {
+                chain.quantified(op == ConsumerOp::All, test)
+            }
             (ConsumerOp::Count, _) => chain.count(),
             (ConsumerOp::Next, _) => applied("first", vec![chain.sequence()]),
             (ConsumerOp::Sum, _) => applied("Σ", vec![chain.sequence()]),
             (ConsumerOp::ToVec, _) if chain.unnamed.is_none() => (Level::Atom, chain.sequence()),
             (ConsumerOp::ToVec | ConsumerOp::ToSet | ConsumerOp::ToMap, _) => {
                 chain.bind(&Pattern::Wild);
-                (Level::Atom, if op == ConsumerOp::ToVec { chain.sequence() } else { chain.listed("{", "}") })
+                (
+                    Level::Atom,
+                    if op == ConsumerOp::ToVec { chain.sequence() } else { chain.listed("{", "}") },
+                )
             }
             (ConsumerOp::MaxByKey | ConsumerOp::MinByKey, Some(key)) => {
-                let (which, extreme) = if op == ConsumerOp::MaxByKey { ("last", "largest") } else { ("first", "smallest") };
-                let head = atom(format!("the {which} {} ∈ {} with the {extreme}", parameters(key), chain.sequence().flat())).1;
+                let (which, extreme) = if op == ConsumerOp::MaxByKey {
+                    ("last", "largest")
+                } else {
+                    ("first", "smallest")
+                };
+                let head = atom(format!(
+                    "the {which} {} ∈ {} with the {extreme}",
+                    parameters(key),
+                    chain.sequence().flat()
+                ))
+                .1;
                 (Level::Any, cat([head, text(" "), self.body(key, Level::Sum)]))
             }
             _ => {
-                let operands = std::iter::once(chain.sequence()).chain(args[1..].iter().map(|arg| self.at(arg, Level::Any)));
+                let operands = std::iter::once(chain.sequence())
+                    .chain(args[1..].iter().map(|arg| self.at(arg, Level::Any)));
                 applied(Builtin::from(op).name(), operands.collect())
             }
         }

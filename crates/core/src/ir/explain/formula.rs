@@ -1,17 +1,23 @@
 //! Expressions as formulas.
 //!
-//! A [`Notation`] knows what the variables in scope stand for, so that `s[i].x` becomes `x_i` and `mailbox.len()` becomes `|mb_p|`.
-//! Every expression is printed for a *level*: a formula that binds weaker than its surroundings gets brackets.
+//! A [`Notation`] knows what the variables in scope stand for, so that `s[i].x` becomes `x_i` and
+//! `mailbox.len()` becomes `|mb_p|`. Every expression is printed for a *level*: a formula that
+//! binds weaker than its surroundings gets brackets.
 //!
-//! Worked example: `3 * mailbox.len() > 2 * ctx.n()` is a comparison; [`Notation::relation`] moves the factor 3 to the other side,
-//! and the result is `|mb_p| > 2n/3`.
+//! Worked example: `3 * mailbox.len() > 2 * ctx.n()` is a comparison; [`Notation::relation`] moves
+//! the factor 3 to the other side, and the result is `|mb_p| > 2n/3`.
 
 use super::layout::{Doc, cat, enclosed, group, infix, separated, text};
 use super::synthesized::{Shown, asserted, written};
 use crate::collections::BTREE;
 use crate::ir::Op;
-use crate::typed::{Builtin, Constructor, Effects, Expr, Function, Lambda, Member, Node, Pattern, Typed, Variable};
-use crate::typed::{ContextOp, HeardOfOp, MailboxOp, MapOp, OptionOp, PhaseOp, SetOp, SystemOp, ValueOp, VecOp, WordOp};
+use crate::typed::{
+    Builtin, Constructor, Effects, Expr, Function, Lambda, Member, Node, Pattern, Typed, Variable,
+};
+use crate::typed::{
+    ContextOp, HeardOfOp, MailboxOp, MapOp, OptionOp, PhaseOp, SetOp, SystemOp, ValueOp, VecOp,
+    WordOp,
+};
 
 /// How strongly a formula binds, weakest first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -49,7 +55,10 @@ pub(super) enum Meaning {
 impl Meaning {
     /// The variables of a pattern, each printed by its name.
     pub(super) fn by_name(p: &Pattern) -> Names {
-        p.variables().into_iter().map(|variable| (variable.clone(), Meaning::Term(written(variable)))).collect()
+        p.variables()
+            .into_iter()
+            .map(|variable| (variable.clone(), Meaning::Term(written(variable))))
+            .collect()
     }
 }
 
@@ -83,20 +92,33 @@ pub(super) fn applied(name: &str, args: Vec<Doc>) -> Formula {
 type Relation = (Doc, &'static str, Doc);
 
 fn negated(operator: &str) -> Option<&'static str> {
-    const PAIRS: [(&str, &str); 6] = [("=", "≠"), ("<", "≥"), (">", "≤"), ("∈", "∉"), ("⊆", "⊈"), ("≼", "⋠")];
-    PAIRS.iter().find_map(|(a, b)| if *a == operator { Some(*b) } else { (*b == operator).then_some(*a) })
+    const PAIRS: [(&str, &str); 6] =
+        [("=", "≠"), ("<", "≥"), (">", "≤"), ("∈", "∉"), ("⊆", "⊈"), ("≼", "⋠")];
+    PAIRS
+        .iter()
+        .find_map(|(a, b)| if *a == operator { Some(*b) } else { (*b == operator).then_some(*a) })
 }
 
 /// Greek letters for parameters that are called so, and typographic names as they are.
 pub(super) fn symbol(name: &str) -> String {
-    const GREEK: [(&str, &str); 4] = [("alpha", "α"), ("delta", "δ"), ("epsilon", "ε"), ("beta", "β")];
+    const GREEK: [(&str, &str); 4] =
+        [("alpha", "α"), ("delta", "δ"), ("epsilon", "ε"), ("beta", "β")];
     GREEK.iter().find(|(n, _)| *n == name).map_or(name, |(_, g)| g).to_string()
 }
 
 impl<'a> Notation<'a> {
     /// The notation inside `function`, whose first parameters have these meanings.
-    pub(super) fn inside(typed: &'a Typed, function: &Function, meanings: impl IntoIterator<Item = Meaning>) -> Self {
-        Notation { typed, components: vec![], assigned: vec![], scope: function.params.iter().cloned().zip(meanings).collect() }
+    pub(super) fn inside(
+        typed: &'a Typed,
+        function: &Function,
+        meanings: impl IntoIterator<Item = Meaning>,
+    ) -> Self {
+        Notation {
+            typed,
+            components: vec![],
+            assigned: vec![],
+            scope: function.params.iter().cloned().zip(meanings).collect(),
+        }
     }
 
     /// The same notation with more names.
@@ -109,16 +131,28 @@ impl<'a> Notation<'a> {
     /// Takes `name` for a bound variable, with primes if it is in use.
     pub(super) fn reserve(&mut self, name: &str) -> String {
         let mut name = name.to_string();
-        while self.scope.iter().any(|(_, meaning)| matches!(meaning, Meaning::Term(term) if *term == name)) {
+        while self
+            .scope
+            .iter()
+            .any(|(_, meaning)| matches!(meaning, Meaning::Term(term) if *term == name))
+        {
             name.push('\'');
         }
-        self.scope.push((Variable { id: u32::MAX, name: name.as_str().into() }, Meaning::Term(name.clone())));
+        self.scope.push((
+            Variable { id: u32::MAX, name: name.as_str().into() },
+            Meaning::Term(name.clone()),
+        ));
         name
     }
 
     pub(super) fn meaning(&self, e: &Expr) -> Option<Meaning> {
         match &e.node {
-            Node::Var(variable) => self.scope.iter().rev().find(|(known, _)| known == variable).map(|(_, meaning)| meaning.clone()),
+            Node::Var(variable) => self
+                .scope
+                .iter()
+                .rev()
+                .find(|(known, _)| known == variable)
+                .map(|(_, meaning)| meaning.clone()),
             Node::Index(system, i) if system.variable().is_some() => {
                 Some(Meaning::State(self.mark(system), self.at(i, Level::Atom).flat()))
             }
@@ -126,7 +160,9 @@ impl<'a> Notation<'a> {
                 Some(Meaning::State("⁰", self.at(args.get(1)?, Level::Atom).flat()))
             }
             Node::Builtin(
-                Builtin::Context(ContextOp::Parameters) | Builtin::System(SystemOp::Parameters) | Builtin::HeardOf(HeardOfOp::Parameters),
+                Builtin::Context(ContextOp::Parameters)
+                | Builtin::System(SystemOp::Parameters)
+                | Builtin::HeardOf(HeardOfOp::Parameters),
                 _,
             ) => Some(Meaning::Parameters),
             _ => None,
@@ -170,15 +206,24 @@ impl<'a> Notation<'a> {
                 _ => atom(symbol(&written(variable))),
             },
             // A `BTreeSet` or `BTreeMap` is printed as its contents.
-            Node::Field(of, _) if self.typed.sort(&of.ty).is_some_and(|sort| sort.as_btree().is_some()) => self.formula(of),
+            Node::Field(of, _)
+                if self.typed.sort(&of.ty).is_some_and(|sort| sort.as_btree().is_some()) =>
+            {
+                self.formula(of)
+            }
             Node::Construct(Constructor::Struct(BTREE), fields, _) => self.formula(&fields[0].1),
             Node::Field(of, member) => self.field(of, &member.name),
             Node::Index(..) => match self.meaning(e) {
                 Some(Meaning::State(mark, i)) => atom(format!("state_{i}{mark}")),
-                _ => applied("state", e.children().into_iter().map(|c| self.at(c, Level::Any)).collect()),
+                _ => applied(
+                    "state",
+                    e.children().into_iter().map(|c| self.at(c, Level::Any)).collect(),
+                ),
             },
             Node::Call(callee, args) => self.call(*callee, args),
-            Node::Builtin(Builtin::Source(_) | Builtin::Adapter(_), _) => (Level::Sum, self.chain_of(e).sequence()),
+            Node::Builtin(Builtin::Source(_) | Builtin::Adapter(_), _) => {
+                (Level::Sum, self.chain_of(e).sequence())
+            }
             Node::Builtin(Builtin::Word(WordOp::Cast), args) => self.converted(e, &args[0]),
             Node::Builtin(op, args) => match self.mutation(*op, args) {
                 Some(assignment) => (Level::Any, assignment),
@@ -188,13 +233,29 @@ impl<'a> Notation<'a> {
             Node::Op(Op::Or, ..) => self.chain(e, Op::Or, Level::Or, "∨"),
             Node::Op(op, a, b) => self.arithmetic(*op, a, b),
             Node::Not(inner) => match self.relation(inner).map(|(a, op, b)| (a, negated(op), b)) {
-                Some((a, Some(op), b)) => (Level::Relation, group(vec![a, Doc::Line, text(format!("{op} ")), b])),
+                Some((a, Some(op), b)) => {
+                    (Level::Relation, group(vec![a, Doc::Line, text(format!("{op} ")), b]))
+                }
                 _ => (Level::Relation, cat([text("¬"), self.at(inner, Level::Atom)])),
             },
-            Node::Lambda(closure) => (Level::Any, cat([text(format!("{} ↦ ", parameters(closure))), self.body(closure, Level::Any)])),
-            Node::Construct(constructor, fields, base) => self.constructed(*constructor, fields, base.as_deref()),
-            Node::Tuple(es) => (Level::Atom, enclosed("⟨", separated(es.iter().map(|e| self.at(e, Level::Any)).collect(), ","), "⟩")),
-            Node::If(..) if let Some(condition) = asserted(e) => (Level::Any, cat([text("assert "), self.at(condition, Level::Any)])),
+            Node::Lambda(closure) => (
+                Level::Any,
+                cat([text(format!("{} ↦ ", parameters(closure))), self.body(closure, Level::Any)]),
+            ),
+            Node::Construct(constructor, fields, base) => {
+                self.constructed(*constructor, fields, base.as_deref())
+            }
+            Node::Tuple(es) => (
+                Level::Atom,
+                enclosed(
+                    "⟨",
+                    separated(es.iter().map(|e| self.at(e, Level::Any)).collect(), ","),
+                    "⟩",
+                ),
+            ),
+            Node::If(..) if let Some(condition) = asserted(e) => {
+                (Level::Any, cat([text("assert "), self.at(condition, Level::Any)]))
+            }
             Node::If(..) => {
                 let mut cases = vec![];
                 self.branches(e, &mut cases);
@@ -204,34 +265,66 @@ impl<'a> Notation<'a> {
             Node::Match(of, arms) => by_cases(self.arms(of, arms)),
             Node::For(repeated) => {
                 let (head, inner) = self.chain_of(&repeated.source).head(&repeated.pattern);
-                let until = repeated.until.iter().map(|until| cat([text(" until "), inner.at(until, Level::Or)]));
-                let parts = [text(format!("for {head} do")), Doc::Line, inner.at(&repeated.body, Level::Atom)];
+                let until = repeated
+                    .until
+                    .iter()
+                    .map(|until| cat([text(" until "), inner.at(until, Level::Or)]));
+                let parts = [
+                    text(format!("for {head} do")),
+                    Doc::Line,
+                    inner.at(&repeated.body, Level::Atom),
+                ];
                 (Level::Any, group(parts.into_iter().chain(until).collect()))
             }
             Node::Block(es) => self.taken(es).unwrap_or_else(|| self.block(es)),
-            Node::Let(p, e) => (Level::Any, cat([text(format!("{} := ", pattern(p))), self.at(e, Level::Any)])),
+            Node::Let(p, e) => {
+                (Level::Any, cat([text(format!("{} := ", pattern(p))), self.at(e, Level::Any)]))
+            }
             Node::Set(place, e) => (Level::Any, self.assignment(place, e)),
         }
     }
 
-    fn constructed(&self, constructor: Constructor, fields: &[(Member, Expr)], base: Option<&Expr>) -> Formula {
+    fn constructed(
+        &self,
+        constructor: Constructor,
+        fields: &[(Member, Expr)],
+        base: Option<&Expr>,
+    ) -> Formula {
         match (constructor, fields) {
             (Constructor::Struct(name), _) => {
-                let fields = fields.iter().map(|(member, e)| cat([text(format!("{}: ", member.name)), self.at(e, Level::Any)]));
+                let fields = fields.iter().map(|(member, e)| {
+                    cat([text(format!("{}: ", member.name)), self.at(e, Level::Any)])
+                });
                 let base = base.map(|base| cat([text(".."), self.at(base, Level::Atom)]));
-                (Level::Atom, group(vec![text(format!("{name}{{")), separated(fields.chain(base).collect(), ","), text("}")]))
+                (
+                    Level::Atom,
+                    group(vec![
+                        text(format!("{name}{{")),
+                        separated(fields.chain(base).collect(), ","),
+                        text("}"),
+                    ]),
+                )
             }
             (Constructor::None, _) => atom("⊥"),
             // `Some(None)` is not `None`: the one place where the wrapper must be seen.
-            (Constructor::Some, [(_, e)]) if !matches!(e.node, Node::Construct(Constructor::None | Constructor::Some, ..)) => {
+            (Constructor::Some, [(_, e)])
+                if !matches!(
+                    e.node,
+                    Node::Construct(Constructor::None | Constructor::Some, ..)
+                ) =>
+            {
                 self.formula(e)
             }
             (_, []) => atom(constructor.name()),
-            _ => applied(constructor.name(), fields.iter().map(|(_, e)| self.at(e, Level::Any)).collect()),
+            _ => applied(
+                constructor.name(),
+                fields.iter().map(|(_, e)| self.at(e, Level::Any)).collect(),
+            ),
         }
     }
 
-    /// The last expression of a block whose other statements only name values, and the notation in which the names stand for these.
+    /// The last expression of a block whose other statements only name values, and the notation in
+    /// which the names stand for these.
     pub(super) fn substituted<'e>(&self, es: &'e [Expr]) -> Option<(Self, &'e Expr)> {
         let ((last, before), mut inner) = (es.split_last()?, self.clone());
         for (k, e) in before.iter().enumerate() {
@@ -247,7 +340,8 @@ impl<'a> Notation<'a> {
         self.scope.push((name.clone(), Meaning::Value(level, value.flat())));
     }
 
-    /// A block in a formula: names bound by `let` are replaced by what they stand for, unless that changes.
+    /// A block in a formula: names bound by `let` are replaced by what they stand for, unless that
+    /// changes.
     fn block(&self, es: &[Expr]) -> Formula {
         let mut inner = self.clone();
         let mut parts = vec![];
@@ -271,8 +365,8 @@ impl<'a> Notation<'a> {
     fn chain(&self, e: &Expr, op: Op, level: Level, sign: &str) -> Formula {
         let mut parts = vec![];
         operands(e, op, &mut parts);
-        // An operand that is the same connective would be flattened: what is left binds at least as strongly as a relation, or gets
-        // brackets.
+        // An operand that is the same connective would be flattened: what is left binds at least as
+        // strongly as a relation, or gets brackets.
         let stronger = if level == Level::Or { Level::And } else { Level::Relation };
         (level, infix(parts.into_iter().map(|e| self.at(e, stronger)).collect(), sign))
     }
@@ -295,15 +389,18 @@ impl<'a> Notation<'a> {
         match self.meaning(of) {
             Some(Meaning::State(mark, i)) => atom(format!("{}_{i}{mark}", symbol(name))),
             Some(Meaning::Parameters) => atom(symbol(name)),
-            Some(Meaning::Message(parts)) => match name.parse::<usize>().ok().and_then(|k| parts.get(k)) {
-                Some(part) => atom(part.clone()),
-                None => atom(format!("⟨{}⟩.{name}", parts.join(", "))),
-            },
+            Some(Meaning::Message(parts)) => {
+                match name.parse::<usize>().ok().and_then(|k| parts.get(k)) {
+                    Some(part) => atom(part.clone()),
+                    None => atom(format!("⟨{}⟩.{name}", parts.join(", "))),
+                }
+            }
             _ => atom(self.component(&self.at(of, Level::Atom).flat(), name)),
         }
     }
 
-    /// The component `name` of a value printed as `of`; components of messages are called as the fields that are sent.
+    /// The component `name` of a value printed as `of`; components of messages are called as the
+    /// fields that are sent.
     pub(super) fn component(&self, of: &str, name: &str) -> String {
         let known = name.parse::<usize>().ok().and_then(|k| self.components.get(k));
         match known {
@@ -322,19 +419,25 @@ impl<'a> Notation<'a> {
             _ => return None,
         };
         Some(match (op, args) {
-            (Builtin::Option(op @ (OptionOp::IsSome | OptionOp::IsNone)), [option]) => match (op, self.sender(option)) {
-                (OptionOp::IsSome, Some(q)) => (q, "∈", text("dom(mb_p)")),
-                (_, Some(q)) => (q, "∉", text("dom(mb_p)")),
-                (OptionOp::IsSome, None) => (term(option), "≠", text("⊥")),
-                (_, None) => (term(option), "=", text("⊥")),
-            },
+            (Builtin::Option(op @ (OptionOp::IsSome | OptionOp::IsNone)), [option]) => {
+                match (op, self.sender(option)) {
+                    (OptionOp::IsSome, Some(q)) => (q, "∈", text("dom(mb_p)")),
+                    (_, Some(q)) => (q, "∉", text("dom(mb_p)")),
+                    (OptionOp::IsSome, None) => (term(option), "≠", text("⊥")),
+                    (_, None) => (term(option), "=", text("⊥")),
+                }
+            }
             (Builtin::Option(OptionOp::Is), [option, value]) => (term(option), "=", term(value)),
             (Set(SetOp::Contains), [set, element]) => (term(element), "∈", term(set)),
             (Set(SetOp::IsSubset), [a, b]) => (term(a), "⊆", term(b)),
             (Builtin::Vec(VecOp::StartsWith), [whole, prefix]) => (term(prefix), "≼", term(whole)),
             (Value(ValueOp::Leq), [a, b]) => (term(a), "⊑", term(b)),
-            (Mailbox(MailboxOp::IsEmpty), [mailbox]) if self.is_received(mailbox) => (text("|mb_p|"), "=", text("0")),
-            (Mailbox(MailboxOp::IsEmpty) | Set(SetOp::IsEmpty) | Map(MapOp::IsEmpty), [of]) => (term(of), "=", text("∅")),
+            (Mailbox(MailboxOp::IsEmpty), [mailbox]) if self.is_received(mailbox) => {
+                (text("|mb_p|"), "=", text("0"))
+            }
+            (Mailbox(MailboxOp::IsEmpty) | Set(SetOp::IsEmpty) | Map(MapOp::IsEmpty), [of]) => {
+                (term(of), "=", text("∅"))
+            }
             (Context(ContextOp::IsCoordinator), _) => (text("p"), "=", text("Coord(φ)")),
             (Context(ContextOp::IsQuorum), [.., count]) => (term(count), ">", text("(n + f)/2")),
             (Phase(PhaseOp::IsFirst), [phase]) => (term(phase), "=", text("0")),
@@ -348,8 +451,8 @@ impl<'a> Notation<'a> {
         self.is_received(mailbox).then(|| self.at(sender, Level::Sum))
     }
 
-    /// `a op b` with factors and summands of a cardinality on the left moved to the right: `3 * a > 2 * n` is `a > 2n/3`. Division is
-    /// exact here, as in the papers.
+    /// `a op b` with factors and summands of a cardinality on the left moved to the right:
+    /// `3 * a > 2 * n` is `a > 2n/3`. Division is exact here, as in the papers.
     fn comparison(&self, op: Op, a: &Expr, b: &Expr) -> Option<Relation> {
         let sign = match op {
             Op::Eq => "=",
@@ -378,27 +481,44 @@ impl<'a> Notation<'a> {
             && is_cardinality(x)
             && !is_cardinality(t)
         {
-            return Some((self.at(x, Level::Sum), sign, cat([self.at(b, Level::Sum), text(" − "), self.at(t, Level::Product)])));
+            return Some((
+                self.at(x, Level::Sum),
+                sign,
+                cat([self.at(b, Level::Sum), text(" − "), self.at(t, Level::Product)]),
+            ));
         }
         Some((self.at(a, Level::Sum), sign, self.at(b, Level::Sum)))
     }
 }
 
-/// Whether `name` equals `value` wherever the statements `later` read it. A single assignment reads before it writes.
+/// Whether `name` equals `value` wherever the statements `later` read it. A single assignment reads
+/// before it writes.
 pub(super) fn is_stable(name: &Variable, value: &Expr, later: &[Expr]) -> bool {
     let is_assigned = |e: &Expr, variable: &Variable| {
-        e.any(&|e| e.node.own_effects().contains(Effects::ASSIGNS) && e.children().first().is_some_and(|place| place.mentions(variable)))
+        e.any(&|e| {
+            e.node.own_effects().contains(Effects::ASSIGNS)
+                && e.children().first().is_some_and(|place| place.mentions(variable))
+        })
     };
-    let changes_value = |e: &Expr| value.any(&|part| part.variable().is_some_and(|variable| is_assigned(e, variable)));
-    let is_single = |e: &Expr| !e.children().iter().any(|child| child.effects().contains(Effects::ASSIGNS));
+    let changes_value = |e: &Expr| {
+        value.any(&|part| part.variable().is_some_and(|variable| is_assigned(e, variable)))
+    };
+    let is_single =
+        |e: &Expr| !e.children().iter().any(|child| child.effects().contains(Effects::ASSIGNS));
     let readers = &later[..later.iter().rposition(|e| e.mentions(name)).map_or(0, |k| k + 1)];
     !value.effects().contains(Effects::ASSIGNS)
-        && readers.iter().enumerate().all(|(k, e)| !is_assigned(e, name) && (!changes_value(e) || k + 1 == readers.len() && is_single(e)))
+        && readers.iter().enumerate().all(|(k, e)| {
+            !is_assigned(e, name) && (!changes_value(e) || k + 1 == readers.len() && is_single(e))
+        })
 }
 
 /// `if a then b else c`
 fn by_cases(mut cases: Vec<Case<'_, '_>>) -> Formula {
-    if let [(Some(condition), _, Expr { node: Node::Bool(true), .. }), (None, _, Expr { node: Node::Bool(false), .. })] = cases.as_slice() {
+    if let [
+        (Some(condition), _, Expr { node: Node::Bool(true), .. }),
+        (None, _, Expr { node: Node::Bool(false), .. }),
+    ] = cases.as_slice()
+    {
         return (Level::And, condition.clone());
     }
     cases.pop_if(|(condition, _, body)| condition.is_none() && body.node == Node::Unit);
@@ -449,7 +569,13 @@ fn factor(e: &Expr) -> (u64, &Expr) {
 
 fn is_round(e: &Expr) -> bool {
     use Builtin::{Context, HeardOf, System};
-    matches!(e.node, Node::Builtin(Context(ContextOp::Round) | System(SystemOp::Round) | HeardOf(HeardOfOp::Round), _))
+    matches!(
+        e.node,
+        Node::Builtin(
+            Context(ContextOp::Round) | System(SystemOp::Round) | HeardOf(HeardOfOp::Round),
+            _
+        )
+    )
 }
 
 fn is_cardinality(e: &Expr) -> bool {
@@ -466,7 +592,11 @@ fn is_cardinality(e: &Expr) -> bool {
 
 /// The value of `Some(value)`.
 pub(super) fn some(e: &Expr) -> Option<&Expr> {
-    if let Node::Construct(Constructor::Some, fields, _) = &e.node { fields.first().map(|(_, value)| value) } else { None }
+    if let Node::Construct(Constructor::Some, fields, _) = &e.node {
+        fields.first().map(|(_, value)| value)
+    } else {
+        None
+    }
 }
 
 /// `head: body`, broken behind the colon.
@@ -491,16 +621,29 @@ pub(super) fn pattern(p: &Pattern) -> String {
         Pattern::Tuple(ps) => format!("⟨{}⟩", list(ps.iter().map(pattern).collect())),
         Pattern::Construct(constructor, fields) => match (constructor, fields.as_slice()) {
             (Constructor::Struct(name), _) => {
-                format!("{name}{{{}}}", list(fields.iter().map(|(member, p)| format!("{}: {}", member.name, pattern(p))).collect()))
+                format!(
+                    "{name}{{{}}}",
+                    list(
+                        fields
+                            .iter()
+                            .map(|(member, p)| format!("{}: {}", member.name, pattern(p)))
+                            .collect()
+                    )
+                )
             }
             (Constructor::None, _) => "⊥".into(),
             (Constructor::Some, [(_, p)]) => pattern(p),
             (_, []) => constructor.name().into(),
-            _ => format!("{}({})", constructor.name(), list(fields.iter().map(|(_, p)| pattern(p)).collect())),
+            _ => format!(
+                "{}({})",
+                constructor.name(),
+                list(fields.iter().map(|(_, p)| pattern(p)).collect())
+            ),
         },
         Pattern::Or(ps) => ps.iter().map(pattern).collect::<Vec<_>>().join(" or "),
     }
 }
 
-/// A case of a conditional: its condition (`None`: always), the notation behind it, and what is done.
+/// A case of a conditional: its condition (`None`: always), the notation behind it, and what is
+/// done.
 pub(super) type Case<'n, 'e> = (Option<Doc>, Notation<'n>, &'e Expr);

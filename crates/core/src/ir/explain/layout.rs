@@ -1,7 +1,7 @@
 //! Line breaking for formulas: a small document algebra in the manner of Oppen and Wadler.
 //!
-//! A [`Doc`] is text with places where a line may end. [`Doc::Group`] is printed on one line if it fits, else *its own* [`Doc::Line`]s
-//! become line ends and the groups inside it are asked again.
+//! A [`Doc`] is text with places where a line may end. [`Doc::Group`] is printed on one line if it
+//! fits, else *its own* [`Doc::Line`]s become line ends and the groups inside it are asked again.
 //!
 //! Worked example: the group `a Line "∧ b"` in a nest of 2 is `a ∧ b` where that fits, else
 //!
@@ -97,7 +97,8 @@ impl Doc {
         }
     }
 
-    /// Broken into lines of at most `width` columns where that is possible, every line starting `indent` columns in.
+    /// Broken into lines of at most `width` columns where that is possible, every line starting
+    /// `indent` columns in.
     pub(super) fn lines(&self, indent: usize, width: usize) -> String {
         let mut out = " ".repeat(indent);
         let mut column = indent;
@@ -130,10 +131,12 @@ impl Doc {
     }
 }
 
-/// Whether `doc` on one line, with what follows it up to the next line end, takes at most `room` columns.
+/// Whether `doc` on one line, with what follows it up to the next line end, takes at most `room`
+/// columns.
 fn fits(room: usize, doc: &Doc, rest: &[(usize, bool, &Doc)]) -> bool {
     let mut room = room as isize;
-    let mut ahead: Vec<(bool, &Doc)> = rest.iter().map(|(_, broken, doc)| (*broken, *doc)).collect();
+    let mut ahead: Vec<(bool, &Doc)> =
+        rest.iter().map(|(_, broken, doc)| (*broken, *doc)).collect();
     ahead.push((false, doc));
     while let Some((broken, doc)) = ahead.pop() {
         match doc {
@@ -142,7 +145,8 @@ fn fits(room: usize, doc: &Doc, rest: &[(usize, bool, &Doc)]) -> bool {
             Doc::Line => room -= 1,
             Doc::Cat(parts) => ahead.extend(parts.iter().rev().map(|p| (broken, p))),
             Doc::Nest(_, inner) => ahead.push((broken, inner)),
-            // A group that follows can still be broken: it does not count against this one beyond its first line end.
+            // A group that follows can still be broken: it does not count against this one beyond
+            // its first line end.
             Doc::Group(inner) => ahead.push((broken, inner)),
         }
         if room < 0 {

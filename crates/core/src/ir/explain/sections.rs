@@ -1,4 +1,5 @@
-//! The specification: communication predicates, properties, invariants by boundary, the ladder of progress, definitions.
+//! The specification: communication predicates, properties, invariants by boundary, the ladder of
+//! progress, definitions.
 
 use super::calls::{is_constant, is_inlined, is_of_state, short_name};
 use super::formula::{Level, Notation};
@@ -19,7 +20,12 @@ pub(super) fn function_body(notation: &Notation<'_>, f: &Function) -> Doc {
 
 /// The formula of a specification function of `typed.source`.
 pub(super) fn body(typed: &Typed, spec: &SpecText) -> Doc {
-    let index = typed.source.specs.iter().position(|known| std::ptr::eq(known, spec)).expect("it is borrowed from this algorithm");
+    let index = typed
+        .source
+        .specs
+        .iter()
+        .position(|known| std::ptr::eq(known, spec))
+        .expect("it is borrowed from this algorithm");
     let function = &typed.specs[index].function;
     function_body(&of_spec(typed, spec, function), function)
 }
@@ -58,11 +64,21 @@ fn of_kind(typed: &Typed, test: impl Fn(&SpecKind) -> bool) -> Vec<&SpecText> {
 fn predicates(listing: &mut Listing, typed: &Typed) {
     let safety = of_kind(typed, |k| *k == SpecKind::Safety);
     if safety.is_empty() {
-        listing.line(0, text("Communication predicate for safety: none; any messages may be missing in any round"));
+        listing.line(
+            0,
+            text(
+                "Communication predicate for safety: none; any messages may be missing in any \
+                 round",
+            ),
+        );
         listing.blank();
         return;
     }
-    let basis = if typed.blocks_in_every_round() { "enforced by waiting in every round" } else { "assumed of the network" };
+    let basis = if typed.blocks_in_every_round() {
+        "enforced by waiting in every round"
+    } else {
+        "assumed of the network"
+    };
     listing.line(0, text(format!("Communication predicate for safety, in every round ({basis}):")));
     safety.into_iter().for_each(|spec| entry(listing, 1, typed, spec));
     listing.blank();
@@ -70,15 +86,23 @@ fn predicates(listing: &mut Listing, typed: &Typed) {
 
 fn good_phases(listing: &mut Listing, typed: &Typed) {
     let liveness = of_kind(typed, |k| matches!(k, SpecKind::Liveness { .. }));
-    grouped(listing, typed, "Communication predicate for liveness, a good phase:", liveness, |spec| {
-        let SpecKind::Liveness { rounds, stage } = &spec.kind else { return in_rounds(&[]) };
-        let place = in_rounds(rounds);
-        match stage {
-            _ if spec.kind.is_eventually_always() => format!("{place}, in every phase from some phase on"),
-            Some(stage) => format!("{place}, for stage {stage}"),
-            None => place,
-        }
-    });
+    grouped(
+        listing,
+        typed,
+        "Communication predicate for liveness, a good phase:",
+        liveness,
+        |spec| {
+            let SpecKind::Liveness { rounds, stage } = &spec.kind else { return in_rounds(&[]) };
+            let place = in_rounds(rounds);
+            match stage {
+                _ if spec.kind.is_eventually_always() => {
+                    format!("{place}, in every phase from some phase on")
+                }
+                Some(stage) => format!("{place}, for stage {stage}"),
+                None => place,
+            }
+        },
+    );
 }
 
 fn in_rounds(rounds: &[String]) -> String {
@@ -89,7 +113,13 @@ fn in_rounds(rounds: &[String]) -> String {
 }
 
 /// A section with a heading for each `place`.
-fn grouped(listing: &mut Listing, typed: &Typed, title: &str, specs: Vec<&SpecText>, place: impl Fn(&SpecText) -> String) {
+fn grouped(
+    listing: &mut Listing,
+    typed: &Typed,
+    title: &str,
+    specs: Vec<&SpecText>,
+    place: impl Fn(&SpecText) -> String,
+) {
     if specs.is_empty() {
         return;
     }
@@ -112,7 +142,10 @@ fn grouped(listing: &mut Listing, typed: &Typed, title: &str, specs: Vec<&SpecTe
 fn properties(listing: &mut Listing, typed: &Typed) {
     for problem in &typed.source.problems {
         listing.line(0, text(format!("Problem: {problem}")));
-        let claimed = |s: &&SpecText| s.problem.as_ref() == Some(problem) && matches!(s.kind, SpecKind::Property | SpecKind::Termination);
+        let claimed = |s: &&SpecText| {
+            s.problem.as_ref() == Some(problem)
+                && matches!(s.kind, SpecKind::Property | SpecKind::Termination)
+        };
         typed.source.specs.iter().filter(claimed).for_each(|spec| entry(listing, 1, typed, spec));
         listing.blank();
     }
@@ -175,10 +208,15 @@ fn invariants(listing: &mut Listing, typed: &Typed) {
     }
     for (rounds, specs) in groups {
         let number = |name: &String| match place(name) {
-            Some(k) if typed.source.rounds.len() > 1 => format!("{name} (r = {})", round_number(&typed.source, k)),
+            Some(k) if typed.source.rounds.len() > 1 => {
+                format!("{name} (r = {})", round_number(&typed.source, k))
+            }
             _ => name.clone(),
         };
-        listing.line(1, text(format!("before {}:", joined(&rounds.iter().map(number).collect::<Vec<_>>()))));
+        listing.line(
+            1,
+            text(format!("before {}:", joined(&rounds.iter().map(number).collect::<Vec<_>>()))),
+        );
         specs.into_iter().for_each(|spec| entry(listing, 2, typed, spec));
     }
     listing.blank();
@@ -186,19 +224,26 @@ fn invariants(listing: &mut Listing, typed: &Typed) {
 
 fn ladder(listing: &mut Listing, typed: &Typed) {
     let stages = of_kind(typed, |k| matches!(k, SpecKind::Progress { .. }));
-    let stage_of = |s: &SpecText| if let SpecKind::Progress { stage, .. } = s.kind { stage } else { 0 };
+    let stage_of =
+        |s: &SpecText| if let SpecKind::Progress { stage, .. } = s.kind { stage } else { 0 };
     let last = stages.iter().map(|s| stage_of(s)).max().unwrap_or(0);
     if last == 0 {
         return;
     }
-    let phases = if last == 1 { "one good phase".to_string() } else { format!("{last} good phases") };
+    let phases =
+        if last == 1 { "one good phase".to_string() } else { format!("{last} good phases") };
     listing.line(0, text(format!("Progress: {phases} at most")));
     for stage in 1..=last {
-        let from = if stage == 1 { "the invariants".to_string() } else { format!("stage {}", stage - 1) };
+        let from =
+            if stage == 1 { "the invariants".to_string() } else { format!("stage {}", stage - 1) };
         listing.line(1, text(format!("stage {stage}, from {from} by one good phase:")));
         for spec in stages.iter().filter(|s| stage_of(s) == stage) {
             let SpecKind::Progress { before, .. } = &spec.kind else { continue };
-            let place = if before.is_empty() { "at its end".to_string() } else { format!("before {}", joined(before)) };
+            let place = if before.is_empty() {
+                "at its end".to_string()
+            } else {
+                format!("before {}", joined(before))
+            };
             listing.line(2, text(format!("{place}, {}:", spec.name)));
             if !spec.doc.is_empty() {
                 listing.prose(3, &format!("“{}”", spec.doc));
@@ -219,7 +264,11 @@ pub(super) fn definitions(listing: &mut Listing, typed: &Typed) {
             }
         });
     }
-    let defined: Vec<&Function> = called.into_iter().map(|index| &typed.helpers[index]).filter(|f| !is_inlined(typed, f)).collect();
+    let defined: Vec<&Function> = called
+        .into_iter()
+        .map(|index| &typed.helpers[index])
+        .filter(|f| !is_inlined(typed, f))
+        .collect();
     if defined.is_empty() {
         return;
     }
@@ -238,7 +287,8 @@ pub(super) fn definitions(listing: &mut Listing, typed: &Typed) {
                 listing.line(1, text(format!("{head}:")));
                 of_helper(typed, f).procedure(listing, 2, body);
             }
-            _ => listing.line(1, cat([text(format!("{head} = ")), function_body(&of_helper(typed, f), f)])),
+            _ => listing
+                .line(1, cat([text(format!("{head} = ")), function_body(&of_helper(typed, f), f)])),
         }
     }
     listing.blank();
@@ -255,13 +305,20 @@ pub(super) fn legend(listing: &mut Listing) {
         ("choose(", "choose(S): an arbitrary element of S, chosen anew each time; ⊥ if S is empty"),
         ("K(<r)", "K(<r): the processes that all processes heard in every earlier round"),
         ("∈ K\n", "K: the kernel of this round, ∩ HO(p)"),
-        ("Seq(", "Seq(S): the finite sequences over S; positions start at 0, and s[a..b] ends before b"),
+        (
+            "Seq(",
+            "Seq(S): the finite sequences over S; positions start at 0, and s[a..b] ends before b",
+        ),
         (" ++ ", "s ++ t: the concatenation"),
         ("take_out(", "take_out(x): the value of x; x becomes ⊥"),
         ("≼", "s ≼ t: s is a prefix of t"),
         ("state_", "state_p: all variables of p"),
     ];
-    let known: Vec<&str> = SIGNS.iter().filter(|(sign, _)| listing.out.contains(sign)).map(|(_, what)| *what).collect();
+    let known: Vec<&str> = SIGNS
+        .iter()
+        .filter(|(sign, _)| listing.out.contains(sign))
+        .map(|(_, what)| *what)
+        .collect();
     if !known.is_empty() {
         listing.line(0, text("Notation"));
         known.into_iter().for_each(|what| listing.prose(1, what));

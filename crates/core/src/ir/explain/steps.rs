@@ -7,12 +7,17 @@
 //!     x_p := v
 //! ```
 
-use super::formula::{Case, Level, Meaning, Names, Notation, operands, parameters, pattern, symbol};
+use super::formula::{
+    Case, Level, Meaning, Names, Notation, operands, parameters, pattern, symbol,
+};
 use super::layout::{Doc, cat, group, infix, separated, text, words};
 use super::synthesized::{Shown, asserted, is_discarded};
 use super::{INDENT, WIDTH};
 use crate::ir::Op;
-use crate::typed::{Arm, Builtin, Constructor, Effects, Expr, Function, FunctionOp, Lambda, MailboxOp, MapOp, Node, Pattern, SetOp};
+use crate::typed::{
+    Arm, Builtin, Constructor, Effects, Expr, Function, FunctionOp, Lambda, MailboxOp, MapOp, Node,
+    Pattern, SetOp,
+};
 
 /// Lines of text, each no wider than [`WIDTH`] where it can be broken.
 #[derive(Default)]
@@ -55,7 +60,9 @@ impl<'a> Notation<'a> {
                 self.matches(p, of, found);
             }
             Pattern::Nat(k) => found.0.push(text(format!("{of} = {k}"))),
-            Pattern::Bool(b) => found.0.push(text(if *b { of.to_string() } else { format!("¬{of}") })),
+            Pattern::Bool(b) => {
+                found.0.push(text(if *b { of.to_string() } else { format!("¬{of}") }))
+            }
             Pattern::Tuple(ps) => {
                 for (k, p) in ps.iter().enumerate() {
                     self.matches(p, &self.component(of, &k.to_string()), found);
@@ -70,10 +77,13 @@ impl<'a> Notation<'a> {
                 if !matches!(constructor, Constructor::Struct(_)) {
                     found.0.push(text(format!("{of} is {}", constructor.name())));
                 }
-                fields.iter().for_each(|(member, p)| self.matches(p, &format!("{of}.{}", member.name), found));
+                fields.iter().for_each(|(member, p)| {
+                    self.matches(p, &format!("{of}.{}", member.name), found)
+                });
             }
             Pattern::Or(ps) => {
-                let each: Vec<(Vec<Doc>, Names)> = ps.iter().map(|p| self.matching(p, of)).collect();
+                let each: Vec<(Vec<Doc>, Names)> =
+                    ps.iter().map(|p| self.matching(p, of)).collect();
                 found.1.extend(each.first().map(|(_, names)| names.clone()).unwrap_or_default());
                 found.0.push(infix(each.into_iter().map(|(c, _)| infix(c, "∧")).collect(), "∨"));
             }
@@ -101,7 +111,10 @@ impl<'a> Notation<'a> {
 
     /// `let p = of` as a condition. What is asked of a mailbox is said in words.
     fn let_condition(&self, p: &Pattern, of: &Expr) -> (Vec<Doc>, Names) {
-        if let (Pattern::Construct(Constructor::Some, fields), Node::Builtin(Builtin::Mailbox(op), args)) = (p, &of.node)
+        if let (
+            Pattern::Construct(Constructor::Some, fields),
+            Node::Builtin(Builtin::Mailbox(op), args),
+        ) = (p, &of.node)
             && let ([(_, p)], [mailbox, args @ ..]) = (fields.as_slice(), args.as_slice())
             && self.is_received(mailbox)
             && let Some(found) = self.received(p, *op, args)
@@ -114,13 +127,18 @@ impl<'a> Notation<'a> {
         (if conditions.is_empty() { vec![text("true")] } else { conditions }, names)
     }
 
-    /// How to refer to the value of `of`, which `p` matches. An expression that assigns is printed once, in the definition of a name.
+    /// How to refer to the value of `of`, which `p` matches. An expression that assigns is printed
+    /// once, in the definition of a name.
     fn once(&self, of: &Expr, p: &Pattern) -> (Option<Doc>, String) {
         let value = self.at(of, Level::Sum).flat();
         if !of.effects().contains(Effects::ASSIGNS) {
             return (None, value);
         }
-        let name = if let Pattern::Bind(variable) = p { variable.name.to_string() } else { self.clone().reserve("it") };
+        let name = if let Pattern::Bind(variable) = p {
+            variable.name.to_string()
+        } else {
+            self.clone().reserve("it")
+        };
         (Some(text(format!("{name} = {value}"))), name)
     }
 
@@ -142,16 +160,26 @@ impl<'a> Notation<'a> {
         let said = |what: String, p: &Pattern| (vec![words(&what)], Meaning::by_name(p));
         let shown = pattern(p);
         match (op, args) {
-            (MailboxOp::From, [q]) => Some(said(format!("{} is received from {}", bracketed(&shown), self.at(q, Level::Any).flat()), p)),
+            (MailboxOp::From, [q]) => Some(said(
+                format!("{} is received from {}", bracketed(&shown), self.at(q, Level::Any).flat()),
+                p,
+            )),
             (_, []) => Some(said(format!("{shown} is {}", self.of_mailbox(op, args)?.1.flat()), p)),
             (MailboxOp::Pick | MailboxOp::MaxByKey | MailboxOp::MinByKey, [key]) => {
                 let closure = key.closure()?;
                 let (shown, mut names) = self.chosen(p, closure)?;
-                let (shown, key) = (bracketed(&shown), self.with(names.clone()).at(&closure.body, Level::Any).flat());
+                let (shown, key) = (
+                    bracketed(&shown),
+                    self.with(names.clone()).at(&closure.body, Level::Any).flat(),
+                );
                 let what = match op {
-                    MailboxOp::Pick if closure.body.node == Node::Bool(true) => format!("{shown} is one of the messages received"),
+                    MailboxOp::Pick if closure.body.node == Node::Bool(true) => {
+                        format!("{shown} is one of the messages received")
+                    }
                     MailboxOp::Pick => format!("{shown} is received with {key}"),
-                    MailboxOp::MaxByKey => format!("{shown} is one of those received with the largest {key}"),
+                    MailboxOp::MaxByKey => {
+                        format!("{shown} is one of those received with the largest {key}")
+                    }
                     _ => format!("{shown} is one of those received with the smallest {key}"),
                 };
                 let (conditions, own) = said(what, p);
@@ -162,8 +190,8 @@ impl<'a> Notation<'a> {
         }
     }
 
-    /// The message that `p` takes apart and the closure `l` looks at, printed once with the names of both; and what the names of the
-    /// closure stand for.
+    /// The message that `p` takes apart and the closure `l` looks at, printed once with the names
+    /// of both; and what the names of the closure stand for.
     fn chosen(&self, p: &Pattern, l: &Lambda) -> Option<(String, Names)> {
         let (theirs, _) = l.params.first()?;
         match (stripped(p), theirs) {
@@ -182,11 +210,18 @@ impl<'a> Notation<'a> {
             }
             (Pattern::Tuple(mine), Pattern::Bind(name)) => {
                 let part = |(k, p): (usize, &Pattern)| match stripped(p) {
-                    Pattern::Wild => self.components.get(k).cloned().unwrap_or_else(|| format!("{}.{k}", name.name)),
+                    Pattern::Wild => self
+                        .components
+                        .get(k)
+                        .cloned()
+                        .unwrap_or_else(|| format!("{}.{k}", name.name)),
                     p => pattern(p),
                 };
                 let parts: Vec<String> = mine.iter().enumerate().map(part).collect();
-                Some((format!("⟨{}⟩", parts.join(", ")), vec![(name.clone(), Meaning::Message(parts))]))
+                Some((
+                    format!("⟨{}⟩", parts.join(", ")),
+                    vec![(name.clone(), Meaning::Message(parts))],
+                ))
             }
             (Pattern::Bind(mine), theirs) => {
                 let (_, names) = self.matching(theirs, &mine.name);
@@ -202,9 +237,13 @@ impl<'a> Notation<'a> {
         let (mut definition, value) = self.once(of, &Pattern::Wild);
         let case = |arm: &'e Arm| {
             let (conditions, names) = match (&of.node, &arm.pat) {
-                (Node::Tuple(es), Pattern::Tuple(ps)) if es.len() == ps.len() && !of.effects().contains(Effects::ASSIGNS) => {
+                (Node::Tuple(es), Pattern::Tuple(ps))
+                    if es.len() == ps.len() && !of.effects().contains(Effects::ASSIGNS) =>
+                {
                     let mut found = (vec![], vec![]);
-                    es.iter().zip(ps).for_each(|(e, p)| self.matches(p, &self.at(e, Level::Sum).flat(), &mut found));
+                    es.iter().zip(ps).for_each(|(e, p)| {
+                        self.matches(p, &self.at(e, Level::Sum).flat(), &mut found)
+                    });
                     found
                 }
                 _ => self.matching(&arm.pat, &value),
@@ -213,7 +252,11 @@ impl<'a> Notation<'a> {
             conditions.splice(0..0, definition.take());
             let inner = self.with(names);
             conditions.extend(arm.guard.as_ref().map(|g| inner.at(g, Level::And)));
-            (if conditions.is_empty() { None } else { Some(infix(conditions, "and")) }, inner, &arm.body)
+            (
+                if conditions.is_empty() { None } else { Some(infix(conditions, "and")) },
+                inner,
+                &arm.body,
+            )
         };
         arms.iter().map(case).collect()
     }
@@ -226,7 +269,10 @@ impl<'a> Notation<'a> {
                 if let (Node::Not(c), Node::Unit) = (&c.node, &nothing.node)
                     && out.is_empty() =>
             {
-                out.extend([(Some(self.at(c, Level::Any)), self.clone(), &**rest), (None, self.clone(), &**nothing)]);
+                out.extend([
+                    (Some(self.at(c, Level::Any)), self.clone(), &**rest),
+                    (None, self.clone(), &**nothing),
+                ]);
             }
             Node::If(c, a, b) => {
                 let (condition, inner) = self.condition(c);
@@ -252,28 +298,47 @@ impl<'a> Notation<'a> {
                 listing.line(indent, text(format!("for {head} do")));
                 inner.statement(listing, indent + 1, &repeated.body);
                 if let Some(until) = &repeated.until {
-                    listing.line(indent + 1, cat([text("leave the loop if "), inner.at(until, Level::Any)]));
+                    listing.line(
+                        indent + 1,
+                        cat([text("leave the loop if "), inner.at(until, Level::Any)]),
+                    );
                 }
             }
             Node::If(..) => {
                 let mut cases = vec![];
                 self.branches(e, &mut cases);
-                print_cases(listing, indent, cases, &|listing, indent, inner, body| inner.statement(listing, indent, body));
+                print_cases(listing, indent, cases, &|listing, indent, inner, body| {
+                    inner.statement(listing, indent, body)
+                });
             }
             Node::Match(of, arms) => {
                 let cases = self.arms(of, arms);
-                print_cases(listing, indent, cases, &|listing, indent, inner, body| inner.statement(listing, indent, body));
+                print_cases(listing, indent, cases, &|listing, indent, inner, body| {
+                    inner.statement(listing, indent, body)
+                });
             }
             Node::Let(p, value) => {
-                listing.line(indent, cat([text(format!("let {} := ", pattern(p))), self.at(value, Level::Any)]));
+                listing.line(
+                    indent,
+                    cat([text(format!("let {} := ", pattern(p))), self.at(value, Level::Any)]),
+                );
                 self.scope.extend(Meaning::by_name(p));
             }
             Node::Construct(Constructor::Struct(_), fields, base) => {
                 for (member, value) in fields {
-                    listing.line(indent, cat([text(format!("{}_p := ", symbol(&member.name))), self.at(value, Level::Any)]));
+                    listing.line(
+                        indent,
+                        cat([
+                            text(format!("{}_p := ", symbol(&member.name))),
+                            self.at(value, Level::Any),
+                        ]),
+                    );
                 }
                 if let Some(base) = base {
-                    listing.line(indent, cat([text("the other variables as in "), self.at(base, Level::Any)]));
+                    listing.line(
+                        indent,
+                        cat([text("the other variables as in "), self.at(base, Level::Any)]),
+                    );
                 }
             }
             _ => listing.line(indent, self.at(e, Level::Any)),
@@ -306,7 +371,9 @@ impl<'a> Notation<'a> {
                 self.procedure(listing, indent, last);
             }
             // A helper with `&mut` parameters returns its result and their new values.
-            Node::Tuple(parts) if let [Expr { node: Node::Unit, .. }, changed @ ..] = parts.as_slice() => {
+            Node::Tuple(parts)
+                if let [Expr { node: Node::Unit, .. }, changed @ ..] = parts.as_slice() =>
+            {
                 let changed = changed.iter().map(|e| self.at(e, Level::Any)).collect();
                 listing.line(indent, cat([text("return "), separated(changed, ",")]));
             }
@@ -316,12 +383,20 @@ impl<'a> Notation<'a> {
 
     /// An operation that changes a set or a map, as an assignment.
     pub(super) fn mutation(&self, op: Builtin, args: &[Expr]) -> Option<Doc> {
-        let (place, args) = args.split_first().filter(|_| op.effects().contains(Effects::ASSIGNS))?;
-        let (place, term) = (self.at(place, Level::Sum).flat(), |e: &Expr| self.at(e, Level::Any).flat());
+        let (place, args) =
+            args.split_first().filter(|_| op.effects().contains(Effects::ASSIGNS))?;
+        let (place, term) =
+            (self.at(place, Level::Sum).flat(), |e: &Expr| self.at(e, Level::Any).flat());
         Some(text(match (op, args) {
-            (Builtin::Map(MapOp::Insert), [key, value]) => format!("{place}({}) := {}", term(key), term(value)),
-            (Builtin::Set(SetOp::Insert), [element]) => format!("{place} := {place} ∪ {{{}}}", term(element)),
-            (Builtin::Set(SetOp::Remove) | Builtin::Map(MapOp::Remove), [key]) => format!("{place} := {place} ∖ {{{}}}", term(key)),
+            (Builtin::Map(MapOp::Insert), [key, value]) => {
+                format!("{place}({}) := {}", term(key), term(value))
+            }
+            (Builtin::Set(SetOp::Insert), [element]) => {
+                format!("{place} := {place} ∪ {{{}}}", term(element))
+            }
+            (Builtin::Set(SetOp::Remove) | Builtin::Map(MapOp::Remove), [key]) => {
+                format!("{place} := {place} ∖ {{{}}}", term(key))
+            }
             _ => return None,
         }))
     }
@@ -332,11 +407,18 @@ impl<'a> Notation<'a> {
             Node::If(..) => {
                 let mut cases = vec![];
                 self.branches(e, &mut cases);
-                print_cases(listing, indent, without_silence(cases), &|listing, indent, inner, body| inner.sending(listing, indent, body));
+                print_cases(
+                    listing,
+                    indent,
+                    without_silence(cases),
+                    &|listing, indent, inner, body| inner.sending(listing, indent, body),
+                );
             }
             Node::Match(of, arms) => {
                 let cases = without_silence(self.arms(of, arms));
-                print_cases(listing, indent, cases, &|listing, indent, inner, body| inner.sending(listing, indent, body));
+                print_cases(listing, indent, cases, &|listing, indent, inner, body| {
+                    inner.sending(listing, indent, body)
+                });
             }
             Node::Block(es) => match es.split_last() {
                 Some((last, first)) => {
@@ -345,7 +427,10 @@ impl<'a> Notation<'a> {
                 }
                 None => listing.line(indent, text("send nothing")),
             },
-            _ => listing.line(indent, self.sent(e).unwrap_or_else(|| cat([text("send as "), self.at(e, Level::Any)]))),
+            _ => listing.line(
+                indent,
+                self.sent(e).unwrap_or_else(|| cat([text("send as "), self.at(e, Level::Any)])),
+            ),
         }
     }
 
@@ -357,12 +442,22 @@ impl<'a> Notation<'a> {
         };
         Some(match (op, args.as_slice()) {
             (FunctionOp::Silent, _) => text("send nothing"),
-            (FunctionOp::Broadcast, [m]) => cat([text("send "), message(m), text(" to all processes")]),
-            (FunctionOp::To, [q, m]) => cat([text("send "), message(m), text(" to "), self.at(q, Level::Any)]),
-            (FunctionOp::ToAll, [set, m]) => cat([text("send "), message(m), text(" to every q ∈ "), self.at(set, Level::Sum)]),
+            (FunctionOp::Broadcast, [m]) => {
+                cat([text("send "), message(m), text(" to all processes")])
+            }
+            (FunctionOp::To, [q, m]) => {
+                cat([text("send "), message(m), text(" to "), self.at(q, Level::Any)])
+            }
+            (FunctionOp::ToAll, [set, m]) => {
+                cat([text("send "), message(m), text(" to every q ∈ "), self.at(set, Level::Sum)])
+            }
             (FunctionOp::Each, [set, each]) => {
                 let closure = each.closure()?;
-                let head = format!("to every {} ∈ {} send, unless it is ⊥,", parameters(closure), self.at(set, Level::Sum).flat());
+                let head = format!(
+                    "to every {} ∈ {} send, unless it is ⊥,",
+                    parameters(closure),
+                    self.at(set, Level::Sum).flat()
+                );
                 group(vec![text(head), Doc::Line, self.body(closure, Level::Any)])
             }
             _ => return None,
@@ -393,9 +488,11 @@ impl<'a> Notation<'a> {
                 (Constructor::GoAhead, _) => text("at once"),
                 (Constructor::Deadline, _) => text("at the deadline"),
                 (Constructor::Block, _) => text("never"),
-                (Constructor::Sync, [(_, k)]) => {
-                    cat([text("at the deadline, with "), self.at(k, Level::Sum), text(" processes known to be in this round,")])
-                }
+                (Constructor::Sync, [(_, k)]) => cat([
+                    text("at the deadline, with "),
+                    self.at(k, Level::Sum),
+                    text(" processes known to be in this round,"),
+                ]),
                 _ => self.at(e, Level::Any),
             },
             _ => self.at(e, Level::Any),
@@ -406,14 +503,18 @@ impl<'a> Notation<'a> {
 /// `Some(p)` where only `p` is printed.
 fn stripped(p: &Pattern) -> &Pattern {
     match p {
-        Pattern::Construct(Constructor::Some, fields) => fields.first().map_or(p, |(_, p)| stripped(p)),
+        Pattern::Construct(Constructor::Some, fields) => {
+            fields.first().map_or(p, |(_, p)| stripped(p))
+        }
         _ => p,
     }
 }
 
 /// Drops the cases at the end in which nothing is sent.
 fn without_silence<'n, 'e>(mut cases: Vec<Case<'n, 'e>>) -> Vec<Case<'n, 'e>> {
-    while cases.len() > 1 && cases.last().is_some_and(|(_, _, body)| body.call_of(FunctionOp::Silent).is_some()) {
+    while cases.len() > 1
+        && cases.last().is_some_and(|(_, _, body)| body.call_of(FunctionOp::Silent).is_some())
+    {
         cases.pop();
     }
     cases
@@ -430,7 +531,9 @@ fn print_cases<'n, 'e>(
         cases.pop();
     }
     // What follows an early `return`.
-    if let [(Some(exit), _, Expr { node: Node::Unit, .. }), (None, inner, rest)] = cases.as_mut_slice() {
+    if let [(Some(exit), _, Expr { node: Node::Unit, .. }), (None, inner, rest)] =
+        cases.as_mut_slice()
+    {
         listing.line(indent, cat([text("unless "), exit.clone(), text(" do")]));
         return print(listing, indent + 1, inner, rest);
     }

@@ -1,4 +1,5 @@
-//! Recognises the code that expansions and `assert!` leave in the typed program. The names of temporaries begin with `$`.
+//! Recognises the code that expansions and `assert!` leave in the typed program. The names of
+//! temporaries begin with `$`.
 
 use super::layout::Doc;
 use crate::typed::{Effects, Expr, Node, PanicOp, Pattern, Variable};
@@ -19,11 +20,14 @@ pub(super) fn written(variable: &Variable) -> String {
     variable.name.trim_start_matches('$').into()
 }
 
-/// Whether the first of these statements does nothing but compute a result that their block discards, or test that a place exists.
+/// Whether the first of these statements does nothing but compute a result that their block
+/// discards, or test that a place exists.
 pub(super) fn is_discarded(statements: &[Expr]) -> bool {
     match &statements[0].node {
         _ if statements[0].effects().contains(Effects::ASSIGNS) => false,
-        Node::Let(Pattern::Bind(name), value) if is_temporary(name) || value.call_of(PanicOp::Unwrap).is_some() => {
+        Node::Let(Pattern::Bind(name), value)
+            if is_temporary(name) || value.call_of(PanicOp::Unwrap).is_some() =>
+        {
             statements[1..].iter().all(|later| later.variable().is_some() || !later.mentions(name))
         }
         Node::Var(name) => is_temporary(name),

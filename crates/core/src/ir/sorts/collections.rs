@@ -36,8 +36,12 @@ impl<'a> Inference<'a> {
         let (key, element) = match of.as_btree().unwrap_or(of) {
             Ty::System => (Ty::Pid, self.own.state.clone()),
             _ if let Some(element) = of.as_sequence() => (Ty::Nat, element.clone()),
-            Ty::Map(key, value) if of.as_iterator().is_none() => ((**key).clone(), (**value).clone()),
-            Ty::Mailbox(_) => return self.fail("a mailbox cannot be indexed; write `mailbox.from(q)`"),
+            Ty::Map(key, value) if of.as_iterator().is_none() => {
+                ((**key).clone(), (**value).clone())
+            }
+            Ty::Mailbox(_) => {
+                return self.fail("a mailbox cannot be indexed; write `mailbox.from(q)`");
+            }
             _ => return self.fail(format!("`{}` cannot be indexed", self.solver.settled(of))),
         };
         self.unify(index, &key)?;
@@ -56,14 +60,25 @@ impl<'a> Inference<'a> {
 
     /// The type of the items that `of` yields.
     pub(super) fn item(&mut self, of: &Ty) -> Inferred<Ty> {
-        item_of(of).map_or_else(|| self.fail(format!("`{}` is neither a collection nor an iterator", self.solver.settled(of))), Ok)
+        item_of(of).map_or_else(
+            || {
+                self.fail(format!(
+                    "`{}` is neither a collection nor an iterator",
+                    self.solver.settled(of)
+                ))
+            },
+            Ok,
+        )
     }
 
     /// The type of the items that `collect` makes this collection of.
     pub(super) fn collected(&mut self, of: &Ty) -> Inferred<Ty> {
         match item_of(of).filter(|_| of.is_value() && !matches!(of, Ty::Option(_))) {
             Some(item) => Ok(item),
-            None => self.fail(format!("`collect` gives a `Vec`, a set or a map here, not `{}`", self.solver.settled(of))),
+            None => self.fail(format!(
+                "`collect` gives a `Vec`, a set or a map here, not `{}`",
+                self.solver.settled(of)
+            )),
         }
     }
 
@@ -89,13 +104,21 @@ impl<'a> Inference<'a> {
     /// Arrays have the type of a `Vec`, but another default value.
     pub(super) fn check_defaults(&self) -> Inferred<()> {
         let mut defaults = self.demands.iter().filter(|demand| demand.is == Demand::Default);
-        let Some(demand) = defaults.find(|demand| self.may_have_array(&self.solver.settled(&demand.of))) else { return Ok(()) };
-        let message = "this default may be that of an array or of a `Vec`; write the value: `[x; N]` or `Vec::new()`".to_string();
+        let Some(demand) =
+            defaults.find(|demand| self.may_have_array(&self.solver.settled(&demand.of)))
+        else {
+            return Ok(());
+        };
+        let message = "this default may be that of an array or of a `Vec`; write the value: `[x; \
+                       N]` or `Vec::new()`"
+            .to_string();
         Err(SortError { function: demand.function.clone(), at: demand.at, message })
     }
 
     fn may_have_array(&self, ty: &Ty) -> bool {
-        let may_be = |element: &Ty, other: &Ty| other.has_unknowns() || element.has_unknowns() || other == element;
+        let may_be = |element: &Ty, other: &Ty| {
+            other.has_unknowns() || element.has_unknowns() || other == element
+        };
         match ty {
             _ if let Some(element) = ty.as_sequence() => {
                 self.array_elements.iter().any(|other| may_be(element, &self.solver.settled(other)))

@@ -10,11 +10,16 @@ impl<'a> Inference<'a> {
     pub(super) fn field(&mut self, of: &Ty, name: &'a str) -> Inferred<Ty> {
         if let Some((variant, field)) = variant_field(name) {
             let is_enum = |name: &&str| matches!(self.structs.get(*name), Some(Sort::Enum(..)));
-            let Some(owner) = self.solver.name(of).filter(is_enum) else { return self.field(of, field) };
+            let Some(owner) = self.solver.name(of).filter(is_enum) else {
+                return self.field(of, field);
+            };
             let (ty, fields) = self.variant_fields(&format!("{owner}::{variant}"))?;
             self.unify(of, &ty)?;
             let found = fields.into_iter().find(|(name, _)| name == field);
-            return found.map_or_else(|| self.fail(format!("`{variant}` has no field `{field}`")), |(_, ty)| Ok(ty));
+            return found.map_or_else(
+                || self.fail(format!("`{variant}` has no field `{field}`")),
+                |(_, ty)| Ok(ty),
+            );
         }
         if let Some(ty) = self.solver.open_field(of, name) {
             return Ok(ty);
@@ -22,7 +27,11 @@ impl<'a> Inference<'a> {
         match self.solver.name(of).map_or_else(|| self.solver.resolve(of), Ty::Named) {
             Ty::Named(of) => match self.structs.get(of) {
                 Some(Sort::Struct(_, fields)) if fields.iter().any(|(n, _)| *n == name) => {
-                    Ok(fields.iter().find(|(n, _)| *n == name).map(|(_, s)| Ty::of(s)).unwrap_or(Ty::Unit))
+                    Ok(fields
+                        .iter()
+                        .find(|(n, _)| *n == name)
+                        .map(|(_, s)| Ty::of(s))
+                        .unwrap_or(Ty::Unit))
                 }
                 _ => self.fail(format!("`{of}` has no field `{name}`")),
             },
@@ -35,7 +44,12 @@ impl<'a> Inference<'a> {
         }
     }
 
-    pub(super) fn structure(&mut self, name: &str, fields: &'a [(String, Expr)], base: Option<&'a Expr>) -> Inferred<Ty> {
+    pub(super) fn structure(
+        &mut self,
+        name: &str,
+        fields: &'a [(String, Expr)],
+        base: Option<&'a Expr>,
+    ) -> Inferred<Ty> {
         let ty = if name == "Self" { self.own.state.clone() } else { self.named(name)? };
         for (field, e) in fields {
             let value = self.expr(e)?;
@@ -59,8 +73,14 @@ impl<'a> Inference<'a> {
         if let Some(name) = names.iter().find(|name| !fields.iter().any(|(f, _)| f == *name)) {
             return self.fail(format!("this `{of}` lacks the field `{name}`; write its value"));
         }
-        match fields.iter().enumerate().find(|(k, (name, _))| fields[..*k].iter().any(|(n, _)| n == name)) {
-            Some((_, (name, _))) => self.fail(format!("the field `{name}` appears twice; delete one of the two")),
+        match fields
+            .iter()
+            .enumerate()
+            .find(|(k, (name, _))| fields[..*k].iter().any(|(n, _)| n == name))
+        {
+            Some((_, (name, _))) => {
+                self.fail(format!("the field `{name}` appears twice; delete one of the two"))
+            }
             None => Ok(()),
         }
     }
@@ -68,7 +88,9 @@ impl<'a> Inference<'a> {
     fn named(&mut self, name: &str) -> Inferred<Ty> {
         match self.structs.get(name).cloned() {
             Some(sort) => Ok(self.constructed(&sort)),
-            None => self.fail(format!("`{name}` is not a struct or enum of a state, message, input or parameter")),
+            None => self.fail(format!(
+                "`{name}` is not a struct or enum of a state, message, input or parameter"
+            )),
         }
     }
 
@@ -79,15 +101,27 @@ impl<'a> Inference<'a> {
             && let Some((_, fields)) = variants.iter().find(|(v, _)| *v == variant)
         {
             let ty = self.constructed(sort);
-            let of_field = |name, sort| self.solver.open_field(&ty, &format!("{variant}::{name}")).unwrap_or_else(|| Ty::of(sort));
-            let fields = fields.iter().map(|(name, sort)| (name.to_string(), of_field(name, sort))).collect();
+            let of_field = |name, sort| {
+                self.solver
+                    .open_field(&ty, &format!("{variant}::{name}"))
+                    .unwrap_or_else(|| Ty::of(sort))
+            };
+            let fields = fields
+                .iter()
+                .map(|(name, sort)| (name.to_string(), of_field(name, sort)))
+                .collect();
             return Ok((ty, fields));
         }
-        self.fail(format!("`{name}` is not a variant of an enum of a state, message, input or parameter"))
+        self.fail(format!(
+            "`{name}` is not a variant of an enum of a state, message, input or parameter"
+        ))
     }
 
     pub(super) fn variant(&mut self, name: &str, fields: &'a [(String, Expr)]) -> Inferred<Ty> {
-        let values = fields.iter().map(|(f, e)| Ok((f.clone(), self.expr(e)?))).collect::<Inferred<Vec<_>>>()?;
+        let values = fields
+            .iter()
+            .map(|(f, e)| Ok((f.clone(), self.expr(e)?)))
+            .collect::<Inferred<Vec<_>>>()?;
         match (name.split("::").next().unwrap_or(name), values.as_slice()) {
             ("None", _) => Ok(Ty::Option(Box::new(self.solver.fresh()))),
             ("Some", [(_, value)]) => {
@@ -159,10 +193,12 @@ impl<'a> Inference<'a> {
                 // Every alternative binds the same names: unify them, keep the first set.
                 let later = self.vars.split_off(start);
                 let first = self.vars[scope..].to_vec();
-                if let Some((name, _)) =
-                    first.iter().chain(&later).find(|(name, _)| [&first, &later].iter().any(|vars| vars.iter().all(|(n, _)| n != name)))
-                {
-                    return self.fail(format!("`{name}` is not bound in all alternatives of this pattern"));
+                if let Some((name, _)) = first.iter().chain(&later).find(|(name, _)| {
+                    [&first, &later].iter().any(|vars| vars.iter().all(|(n, _)| n != name))
+                }) {
+                    return self.fail(format!(
+                        "`{name}` is not bound in all alternatives of this pattern"
+                    ));
                 }
                 for (name, ty) in later {
                     let (binder, expected) = self.variable(name)?;
@@ -174,7 +210,12 @@ impl<'a> Inference<'a> {
         Ok(())
     }
 
-    fn variant_pattern(&mut self, name: &str, fields: &'a [(String, Pat)], ty: &Ty) -> Inferred<()> {
+    fn variant_pattern(
+        &mut self,
+        name: &str,
+        fields: &'a [(String, Pat)],
+        ty: &Ty,
+    ) -> Inferred<()> {
         let expected = match (name, fields) {
             ("None", _) => {
                 let of = Ty::Option(Box::new(self.solver.fresh()));

@@ -1,10 +1,12 @@
 //! Finds arithmetic whose integer type is an artefact of inference.
 //!
-//! The main pass has one instance of each generic helper and struct, and rustc has one for each use. This pass solves the algorithm again
-//! with one instance for each use. Its constraints are among those of the main pass, so each integer gets the same type or none.
+//! The main pass has one instance of each generic helper and struct, and rustc has one for each
+//! use. This pass solves the algorithm again with one instance for each use. Its constraints are
+//! among those of the main pass, so each integer gets the same type or none.
 //!
-//! Worked example: with `fn same<T>(x: T) -> T` and `same(p.q)` for `q: u64`, the main pass makes `same(2) + 1` a `u64`. Here nothing decides
-//! it, so for rustc it is an `i32`, and the sum is refused.
+//! Worked example: with `fn same<T>(x: T) -> T` and `same(p.q)` for `q: u64`, the main pass makes
+//! `same(2) + 1` a `u64`. Here nothing decides it, so for rustc it is an `i32`, and the sum is
+//! refused.
 
 use super::resolution::Resolution;
 use super::ty::{Open, OpenField};
@@ -18,7 +20,8 @@ use crate::ir::{Algorithm, Expr, ExprNode, Function, Op, Pos};
 use heardof_builtins::{Builtin, Owner};
 use std::collections::BTreeMap;
 
-/// How many instances of helpers are inferred. Their number can be exponential in the depth of the calls.
+/// How many instances of helpers are inferred. Their number can be exponential in the depth of the
+/// calls.
 const MAX_INSTANCES: usize = 20_000;
 
 /// The state of this pass. It is empty in the main pass.
@@ -26,11 +29,13 @@ const MAX_INSTANCES: usize = 20_000;
 pub(super) struct Instances<'a> {
     /// The helpers that are inferred at each call.
     helpers: BTreeMap<&'a str, &'a Function>,
-    /// The generic types: their fields that a type argument can give an integer type, each with its written type and its sort.
+    /// The generic types: their fields that a type argument can give an integer type, each with its
+    /// written type and its sort.
     types: BTreeMap<&'static str, Vec<(String, String, Ty)>>,
     /// The instances whose bodies are not inferred yet.
     waiting: Vec<(&'a Function, Signature)>,
-    /// The unknown of each alias, by the address of its name. An alias is the same type in all instances.
+    /// The unknown of each alias, by the address of its name. An alias is the same type in all
+    /// instances.
     aliases: BTreeMap<*const u8, Ty>,
     /// Each arithmetic operation: its first operand with the type, the function and the place.
     arithmetic: Vec<(&'a Expr, Ty, String, Pos)>,
@@ -38,7 +43,11 @@ pub(super) struct Instances<'a> {
 }
 
 /// Refuses arithmetic to which `main` gives another type than rustc may.
-pub(super) fn check(algorithm: &Algorithm, main: &Resolution<'_>, declarations: &Declarations) -> Inferred<()> {
+pub(super) fn check(
+    algorithm: &Algorithm,
+    main: &Resolution<'_>,
+    declarations: &Declarations,
+) -> Inferred<()> {
     let mut inference = Inference::new(algorithm);
     inference.instances.types = generic_types(&inference.structs, declarations);
     for function in callable(algorithm) {
@@ -54,9 +63,12 @@ pub(super) fn check(algorithm: &Algorithm, main: &Resolution<'_>, declarations: 
     inference.all_instances()?;
     let is_undecided = |ty: &Ty| matches!(inference.solver.resolve(ty), Ty::Var(_));
     for (operand, ty, function, at) in &inference.instances.arithmetic {
-        if let Some(assumed) = main.ty(operand).filter(|assumed| is_undecided(ty) && is_integer(assumed) && **assumed != Ty::Word("i32")) {
+        if let Some(assumed) = main.ty(operand).filter(|assumed| {
+            is_undecided(ty) && is_integer(assumed) && **assumed != Ty::Word("i32")
+        }) {
             let message = format!(
-                "only another use of a generic helper or type makes this a `{assumed}`; write a suffix on the literal, such as `1{assumed}`"
+                "only another use of a generic helper or type makes this a `{assumed}`; write a \
+                 suffix on the literal, such as `1{assumed}`"
             );
             return Err(SortError { function: function.clone(), at: *at, message });
         }
@@ -71,10 +83,14 @@ fn is_integer(ty: &Ty) -> bool {
 /// The fields of a struct, or those of all variants of an enum as `Variant::field`.
 fn fields(sort: &Sort) -> Vec<(String, &Sort)> {
     match sort {
-        Sort::Struct(_, fields) => fields.iter().map(|(name, sort)| (name.to_string(), sort)).collect(),
+        Sort::Struct(_, fields) => {
+            fields.iter().map(|(name, sort)| (name.to_string(), sort)).collect()
+        }
         Sort::Enum(_, variants) => variants
             .iter()
-            .flat_map(|(variant, fields)| fields.iter().map(move |(name, sort)| (format!("{variant}::{name}"), sort)))
+            .flat_map(|(variant, fields)| {
+                fields.iter().map(move |(name, sort)| (format!("{variant}::{name}"), sort))
+            })
             .collect(),
         _ => vec![],
     }
@@ -85,64 +101,103 @@ fn contains_integer(sort: &Sort) -> bool {
         Sort::Tuple(items) => items.iter().any(contains_integer),
         Sort::Option(item) | Sort::Set(item) => contains_integer(item),
         Sort::Map(key, value) => contains_integer(key) || contains_integer(value),
-        _ => is_integer(&Ty::of(sort)) || fields(sort).into_iter().any(|(_, sort)| contains_integer(sort)),
+        _ => {
+            is_integer(&Ty::of(sort))
+                || fields(sort).into_iter().any(|(_, sort)| contains_integer(sort))
+        }
     }
 }
 
-fn generic_types(structs: &BTreeMap<String, Sort>, declarations: &Declarations) -> BTreeMap<&'static str, Vec<(String, String, Ty)>> {
+fn generic_types(
+    structs: &BTreeMap<String, Sort>,
+    declarations: &Declarations,
+) -> BTreeMap<&'static str, Vec<(String, String, Ty)>> {
     let one = |sort: &Sort| {
         let Ty::Named(name) = Ty::of(sort) else { return None };
         let generic = declarations.generic_fields.get(name)?;
         let open = fields(sort).into_iter().filter(|(_, sort)| contains_integer(sort));
-        let open: Vec<_> = open.filter_map(|(field, sort)| Some((field.clone(), generic.get(&field)?.clone(), Ty::of(sort)))).collect();
+        let open: Vec<_> = open
+            .filter_map(|(field, sort)| {
+                Some((field.clone(), generic.get(&field)?.clone(), Ty::of(sort)))
+            })
+            .collect();
         (!open.is_empty()).then_some((name, open))
     };
     structs.values().filter_map(one).collect()
 }
 
 impl<'a> Inference<'a> {
-    /// Whether the written signature of a helper decides every integer in its parameters and its result.
-    fn has_fixed_integers(&mut self, function: &'a Function, main: &Resolution<'_>) -> Inferred<bool> {
+    /// Whether the written signature of a helper decides every integer in its parameters and its
+    /// result.
+    fn has_fixed_integers(
+        &mut self,
+        function: &'a Function,
+        main: &Resolution<'_>,
+    ) -> Inferred<bool> {
         let Ok(body) = &function.body else { return Ok(true) };
         let signature = self.fresh_signature(function);
-        self.vars = function.params.iter().map(String::as_str).zip(signature.params.clone()).collect();
+        self.vars =
+            function.params.iter().map(String::as_str).zip(signature.params.clone()).collect();
         let mut inner = body;
-        while let Some((ascription, next)) = Ascription::of(&inner.node).filter(|_| Erased::of(&inner.node).is_none()) {
+        while let Some((ascription, next)) =
+            Ascription::of(&inner.node).filter(|_| Erased::of(&inner.node).is_none())
+        {
             let written = self.written(ascription.written, Generics::Unknown)?;
-            let ty = ascription.variable.map_or(Ok(signature.result.clone()), |name| self.ascribed_variable(name))?;
+            let ty = ascription
+                .variable
+                .map_or(Ok(signature.result.clone()), |name| self.ascribed_variable(name))?;
             self.unify(&ty, &written)?;
             inner = next;
         }
         let params = function.params.iter().map(|name| main.bound(name)).zip(&signature.params);
-        Ok(params.chain([(main.ty(body), &signature.result)]).all(|(actual, written)| actual.is_some_and(|ty| self.decides(written, ty))))
+        Ok(params
+            .chain([(main.ty(body), &signature.result)])
+            .all(|(actual, written)| actual.is_some_and(|ty| self.decides(written, ty))))
     }
 
     /// Whether `written` is known wherever `actual` has an integer or a generic type.
     fn decides(&self, written: &Ty, actual: &Ty) -> bool {
         match self.solver.resolve(written) {
             unknown @ Ty::Var(_) => {
-                let is_generic = matches!(actual, Ty::Named(name) if self.instances.types.contains_key(name));
-                !is_integer(actual) && !is_generic && actual.children().into_iter().all(|part| self.decides(&unknown, part))
+                let is_generic =
+                    matches!(actual, Ty::Named(name) if self.instances.types.contains_key(name));
+                !is_integer(actual)
+                    && !is_generic
+                    && actual.children().into_iter().all(|part| self.decides(&unknown, part))
             }
-            known => known.children().into_iter().zip(actual.children()).all(|(written, actual)| self.decides(written, actual)),
+            known => known
+                .children()
+                .into_iter()
+                .zip(actual.children())
+                .all(|(written, actual)| self.decides(written, actual)),
         }
     }
 
     fn fresh_signature(&mut self, function: &Function) -> Signature {
-        let params = function.params.iter().map(|p| self.receiver(function, p).unwrap_or_else(|| self.solver.fresh())).collect();
+        let params = function
+            .params
+            .iter()
+            .map(|p| self.receiver(function, p).unwrap_or_else(|| self.solver.fresh()))
+            .collect();
         Signature { generics: vec![], params, result: self.solver.fresh() }
     }
 
-    /// The type of the parameter `name` if it is `self`, and has no type arguments that could differ between calls.
+    /// The type of the parameter `name` if it is `self`, and has no type arguments that could
+    /// differ between calls.
     fn receiver(&self, function: &Function, name: &str) -> Option<Ty> {
-        let declared = self.signatures.get(&function.name)?.params.first().filter(|_| name == "self")?;
-        let is_generic = function.name.contains("::") && !matches!(declared, Ty::Named(of) if !self.instances.types.contains_key(of));
+        let declared =
+            self.signatures.get(&function.name)?.params.first().filter(|_| name == "self")?;
+        let is_generic = function.name.contains("::")
+            && !matches!(declared, Ty::Named(of) if !self.instances.types.contains_key(of));
         (!is_generic).then(|| declared.clone())
     }
 
     /// Whether this helper is inferred at its calls, and not by itself.
     pub(super) fn is_instantiated(&self, function: &Function) -> bool {
-        self.instances.helpers.get(function.name.as_str()).is_some_and(|known| std::ptr::eq(*known, function))
+        self.instances
+            .helpers
+            .get(function.name.as_str())
+            .is_some_and(|known| std::ptr::eq(*known, function))
     }
 
     /// The signature of a new instance of a helper; `None` if all its calls share one.
@@ -153,16 +208,22 @@ impl<'a> Inference<'a> {
         Some(signature)
     }
 
-    /// Infers the instances, and those that they call. A call whose receiver stays unknown decides nothing.
+    /// Infers the instances, and those that they call. A call whose receiver stays unknown decides
+    /// nothing.
     fn all_instances(&mut self) -> Inferred<()> {
         let mut count = 0;
         loop {
-            while let Some((function, Signature { params, result, .. })) = self.instances.waiting.pop() {
+            while let Some((function, Signature { params, result, .. })) =
+                self.instances.waiting.pop()
+            {
                 self.one(function, params, result)?;
                 count += 1;
                 if count > MAX_INSTANCES {
                     self.at = function.body.as_ref().map_or(Pos::default(), |body| body.at);
-                    return self.fail(format!("generic helpers have more than {MAX_INSTANCES} instances; write their integer types"));
+                    return self.fail(format!(
+                        "generic helpers have more than {MAX_INSTANCES} instances; write their \
+                         integer types"
+                    ));
                 }
             }
             self.resolve_pending()?;
@@ -172,7 +233,8 @@ impl<'a> Inference<'a> {
         }
     }
 
-    /// The type of a literal or a pattern of a struct or an enum. Fields of a generic type start as unknowns.
+    /// The type of a literal or a pattern of a struct or an enum. Fields of a generic type start as
+    /// unknowns.
     pub(super) fn constructed(&mut self, sort: &Sort) -> Ty {
         let ty = Ty::of(sort);
         let Ty::Named(name) = ty else { return ty };
@@ -187,15 +249,18 @@ impl<'a> Inference<'a> {
         self.solver.open(Open { name, fields })
     }
 
-    /// Whether the name of a type parameter on a closure may be a helper's own, and so differ between instances.
+    /// Whether the name of a type parameter on a closure may be a helper's own, and so differ
+    /// between instances.
     pub(super) fn is_in_instance(&self) -> bool {
         self.instances.helpers.contains_key(self.function.as_str())
     }
 
     /// The unknown for a written name that inference does not know.
     pub(super) fn unknown_name(&mut self, name: &str) -> Ty {
-        let has_placeholder = name.split(|c: char| !c.is_alphanumeric() && c != '_').any(|word| word == "_");
-        // Only the macros write `?`, behind a path in which they have replaced each type parameter by `_`.
+        let has_placeholder =
+            name.split(|c: char| !c.is_alphanumeric() && c != '_').any(|word| word == "_");
+        // Only the macros write `?`, behind a path in which they have replaced each type parameter
+        // by `_`.
         if !self.instances.is_active || !name.ends_with('?') || has_placeholder {
             return self.solver.fresh();
         }
@@ -208,7 +273,9 @@ impl<'a> Inference<'a> {
             _ if !self.instances.is_active => return,
             ExprNode::Op(Op::Add | Op::Sub | Op::Mul | Op::Div | Op::Rem, operand, _) => &**operand,
             ExprNode::Method(name, operand, _)
-                if [Owner::Integer, Owner::Word].into_iter().any(|owner| Builtin::find(owner, name).is_some()) =>
+                if [Owner::Integer, Owner::Word]
+                    .into_iter()
+                    .any(|owner| Builtin::find(owner, name).is_some()) =>
             {
                 operand
             }

@@ -1,4 +1,5 @@
-//! Uses of a value that wait until its type is known: method calls, fields, indices, `!`, iteration and `collect`.
+//! Uses of a value that wait until its type is known: method calls, fields, indices, `!`, iteration
+//! and `collect`.
 
 use super::{Arg, Inference, Inferred, SortError, Ty};
 use crate::ir::Expr;
@@ -32,7 +33,13 @@ impl<'a> Inference<'a> {
         let receiver = self.solver.resolve(receiver);
         if self.must_wait(&receiver, &what) {
             let result = self.solver.fresh();
-            self.pending.push(Pending { what, receiver, result: result.clone(), function: self.function.clone(), at: self.at });
+            self.pending.push(Pending {
+                what,
+                receiver,
+                result: result.clone(),
+                function: self.function.clone(),
+                at: self.at,
+            });
             return Ok(result);
         }
         self.use_now(&receiver, what)
@@ -57,10 +64,17 @@ impl<'a> Inference<'a> {
         let first = collects.unwrap_or(first);
         let message = match first.what {
             Use::Field(name) | Use::Method(_, name, _) => {
-                format!("the sort of the receiver of `{name}` is not known; write the type on the closure")
+                format!(
+                    "the sort of the receiver of `{name}` is not known; write the type on the \
+                     closure"
+                )
             }
-            Use::Collection => "the result of `collect` has no known type; write it, as in `collect::<Vec<_>>()`".to_string(),
-            Use::Index(_) | Use::Not | Use::Iteration => "the type of this value is not known; write it on the variable".to_string(),
+            Use::Collection => "the result of `collect` has no known type; write it, as in \
+                                `collect::<Vec<_>>()`"
+                .to_string(),
+            Use::Index(_) | Use::Not | Use::Iteration => {
+                "the type of this value is not known; write it on the variable".to_string()
+            }
         };
         Err(SortError { function: first.function.clone(), at: first.at, message })
     }
@@ -77,7 +91,9 @@ impl<'a> Inference<'a> {
                 }
                 has_progressed = true;
                 (self.function, self.at) = (pending.function, pending.at);
-                let fits = self.use_now(&receiver, pending.what).and_then(|ty| self.unify(&ty, &pending.result));
+                let fits = self
+                    .use_now(&receiver, pending.what)
+                    .and_then(|ty| self.unify(&ty, &pending.result));
                 self.pass_over(fits)?;
             }
             if !has_progressed && !self.assume_receiver() {
@@ -86,12 +102,18 @@ impl<'a> Inference<'a> {
         }
     }
 
-    /// A text without written types indexes only systems and negates only conditions. False if no such use waits.
+    /// A text without written types indexes only systems and negates only conditions. False if no
+    /// such use waits.
     fn assume_receiver(&mut self) -> bool {
-        let is_derived =
-            |receiver: &Ty| self.pending.iter().any(|other| self.solver.resolve(&other.result) == self.solver.resolve(receiver));
+        let is_derived = |receiver: &Ty| {
+            self.pending
+                .iter()
+                .any(|other| self.solver.resolve(&other.result) == self.solver.resolve(receiver))
+        };
         let assumed = |pending: &Pending<'_>| match pending.what {
-            Use::Index(_) if !is_derived(&pending.receiver) => Some((pending.receiver.clone(), Ty::System)),
+            Use::Index(_) if !is_derived(&pending.receiver) => {
+                Some((pending.receiver.clone(), Ty::System))
+            }
             Use::Not => Some((pending.receiver.clone(), Ty::Bool)),
             _ => None,
         };
@@ -100,15 +122,20 @@ impl<'a> Inference<'a> {
         candidates.first().is_some_and(|(receiver, ty)| self.solver.unify(receiver, ty))
     }
 
-    /// Whether the meaning of the use depends on a type that is still unknown. All integer types share `min`, `max` and the operators.
+    /// Whether the meaning of the use depends on a type that is still unknown. All integer types
+    /// share `min`, `max` and the operators.
     fn must_wait(&self, receiver: &Ty, what: &Use<'_>) -> bool {
         let suits_every_integer = match what {
             Use::Method(_, name, _) => {
-                name.starts_with('$') || Builtin::find(Owner::Value, name).is_some() || Derived::find(DerivedOwner::Value, name).is_some()
+                name.starts_with('$')
+                    || Builtin::find(Owner::Value, name).is_some()
+                    || Derived::find(DerivedOwner::Value, name).is_some()
             }
             Use::Field(_) => false,
             Use::Index(_) | Use::Not | Use::Iteration | Use::Collection => true,
         };
-        matches!(receiver, Ty::Var(_)) && self.solver.name(receiver).is_none() && !(suits_every_integer && self.solver.is_integer(receiver))
+        matches!(receiver, Ty::Var(_))
+            && self.solver.name(receiver).is_none()
+            && !(suits_every_integer && self.solver.is_integer(receiver))
     }
 }

@@ -17,7 +17,8 @@ pub(crate) enum Callee<'a> {
 /// The place where a variable is bound: the address of its name in a pattern or a parameter list.
 pub(crate) type Binder = *const u8;
 
-/// Types and meanings of the nodes of one algorithm, by address. The borrow keeps the addresses valid.
+/// Types and meanings of the nodes of one algorithm, by address. The borrow keeps the addresses
+/// valid.
 #[derive(Default)]
 pub struct Resolution<'a> {
     pub(super) types: BTreeMap<*const Expr, Ty>,
@@ -53,10 +54,15 @@ impl Resolution<'_> {
 
     /// The derived operation that a node of the algorithm calls.
     pub fn derived(&self, e: &Expr) -> Option<Derived> {
-        if let Callee::Derived(op) = self.callees.get(&std::ptr::from_ref(e))? { Some(*op) } else { None }
+        if let Callee::Derived(op) = self.callees.get(&std::ptr::from_ref(e))? {
+            Some(*op)
+        } else {
+            None
+        }
     }
 
-    /// The places that a node of the algorithm changes: the target of an assignment, or the `&mut` operands of a call.
+    /// The places that a node of the algorithm changes: the target of an assignment, or the `&mut`
+    /// operands of a call.
     pub fn changed<'e>(&self, e: &'e Expr) -> Vec<&'e Expr> {
         let positions: &[usize] = match self.callees.get(&std::ptr::from_ref(e)) {
             Some(Callee::Builtin(op)) if op.effects().contains(Effects::ASSIGNS) => &[0],
@@ -76,7 +82,8 @@ impl Resolution<'_> {
         }
     }
 
-    /// The type of the variable that `name` binds. `name` is borrowed from a pattern or a parameter list of the algorithm.
+    /// The type of the variable that `name` binds. `name` is borrowed from a pattern or a parameter
+    /// list of the algorithm.
     pub fn bound(&self, name: &str) -> Option<&Ty> {
         self.binders.get(&name.as_ptr())
     }

@@ -5,7 +5,8 @@ use crate::datum::Sort;
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// A sort during inference: [`Sort`], plus unknowns, plus what only texts have (contexts, mailboxes, ..).
+/// A sort during inference: [`Sort`], plus unknowns, plus what only texts have (contexts,
+/// mailboxes, ..).
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Ty {
     /// An unknown.
@@ -71,7 +72,8 @@ impl Ty {
         }
     }
 
-    /// The sort, if it is a type of values. An unknown that remains after inference has no values, and becomes `()`.
+    /// The sort, if it is a type of values. An unknown that remains after inference has no values,
+    /// and becomes `()`.
     pub(crate) fn sort(&self, structs: &BTreeMap<String, Sort>) -> Option<Sort> {
         let boxed = |t: &Ty| t.sort(structs).map(Box::new);
         Some(match self {
@@ -84,7 +86,9 @@ impl Ty {
             Ty::Text => Sort::Text,
             Ty::Pid => Sort::Pid,
             Ty::Phase => Sort::Phase,
-            Ty::Tuple(items) => Sort::Tuple(items.iter().map(|t| t.sort(structs)).collect::<Option<_>>()?),
+            Ty::Tuple(items) => {
+                Sort::Tuple(items.iter().map(|t| t.sort(structs)).collect::<Option<_>>()?)
+            }
             Ty::Option(t) => Sort::Option(boxed(t)?),
             Ty::Set(t) => Sort::Set(boxed(t)?),
             Ty::Map(k, v) => Sort::Map(boxed(k)?, boxed(v)?),
@@ -93,9 +97,11 @@ impl Ty {
         })
     }
 
-    /// Whether it can be kept in an option, a tuple or a set. The others are what functions are given, and only asked.
+    /// Whether it can be kept in an option, a tuple or a set. The others are what functions are
+    /// given, and only asked.
     pub(crate) fn is_value(&self) -> bool {
-        !matches!(self, Ty::Context | Ty::System | Ty::HeardOf | Ty::Mailbox(_) | Ty::Outbox(_)) && self.as_iterator().is_none()
+        !matches!(self, Ty::Context | Ty::System | Ty::HeardOf | Ty::Mailbox(_) | Ty::Outbox(_))
+            && self.as_iterator().is_none()
     }
 
     /// The same with other types for some names.
@@ -212,7 +218,8 @@ impl fmt::Display for Ty {
     }
 }
 
-/// A value of a generic struct or enum whose type arguments are not known to be those of the algorithm.
+/// A value of a generic struct or enum whose type arguments are not known to be those of the
+/// algorithm.
 pub(super) struct Open {
     pub name: &'static str,
     pub fields: Vec<OpenField>,
@@ -266,7 +273,12 @@ impl Solver {
     /// The type of a field, if it depends on type arguments that are still open.
     pub(super) fn open_field(&self, ty: &Ty, name: &str) -> Option<Ty> {
         let Ty::Var(k) = self.resolve(ty) else { return None };
-        self.open.get(&k)?.fields.iter().find(|field| field.name == name).map(|field| field.ty.clone())
+        self.open
+            .get(&k)?
+            .fields
+            .iter()
+            .find(|field| field.name == name)
+            .map(|field| field.ty.clone())
     }
 
     /// Passes the fields of the unknown `k` on to `ty`, which it was just bound to.
@@ -278,7 +290,8 @@ impl Solver {
         }
         self.name(ty) == Some(open.name)
             && open.fields.iter().all(|field| {
-                let other = self.open_field(ty, &field.name).unwrap_or_else(|| field.declared.clone());
+                let other =
+                    self.open_field(ty, &field.name).unwrap_or_else(|| field.declared.clone());
                 self.unify(&field.ty, &other)
             })
     }
@@ -314,7 +327,10 @@ impl Solver {
             }
             (Ty::Var(k), ty) | (ty, Ty::Var(k)) => {
                 // A `Map` with an unknown key is no `Vec`.
-                if ty.is_reserved() || self.occurs(*k, ty) || (self.numbers[*k] && !matches!(ty, Ty::Nat | Ty::Word(_))) {
+                if ty.is_reserved()
+                    || self.occurs(*k, ty)
+                    || (self.numbers[*k] && !matches!(ty, Ty::Nat | Ty::Word(_)))
+                {
                     return false;
                 }
                 self.bound[*k] = Some(ty.clone());
@@ -322,8 +338,13 @@ impl Solver {
             }
             _ => {
                 let (xs, ys) = (a.children(), b.children());
-                let same_head = std::mem::discriminant(&a) == std::mem::discriminant(&b) && xs.len() == ys.len();
-                if xs.is_empty() { a == b } else { same_head && xs.into_iter().zip(ys).all(|(x, y)| self.unify(x, y)) }
+                let same_head = std::mem::discriminant(&a) == std::mem::discriminant(&b)
+                    && xs.len() == ys.len();
+                if xs.is_empty() {
+                    a == b
+                } else {
+                    same_head && xs.into_iter().zip(ys).all(|(x, y)| self.unify(x, y))
+                }
             }
         }
     }

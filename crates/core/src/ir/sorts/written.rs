@@ -30,7 +30,10 @@ impl<'a> Inference<'a> {
 
     /// The type of the variable that an ascription names. A number is the position of a parameter.
     pub(super) fn ascribed_variable(&self, name: &str) -> Inferred<Ty> {
-        if let Some(ty) = name.strip_prefix("closure-").and_then(|position| self.closure.get(position.parse::<usize>().ok()?)) {
+        if let Some(ty) = name
+            .strip_prefix("closure-")
+            .and_then(|position| self.closure.get(position.parse::<usize>().ok()?))
+        {
             return Ok(ty.clone());
         }
         match name.parse::<usize>().ok().and_then(|position| self.vars.get(position)) {
@@ -39,8 +42,8 @@ impl<'a> Inference<'a> {
         }
     }
 
-    /// The type that `text` names: `&V`, `u8`, `&Option<(Pid, _)>`. A macro cannot see through an alias, so an unknown name is an
-    /// unknown type, which is recorded in `opaque`.
+    /// The type that `text` names: `&V`, `u8`, `&Option<(Pid, _)>`. A macro cannot see through an
+    /// alias, so an unknown name is an unknown type, which is recorded in `opaque`.
     pub(super) fn written(&mut self, text: &str, generics: Generics) -> Inferred<Ty> {
         let text = without_references(text);
         if let Some(inner) = text.strip_prefix('(').and_then(|rest| rest.strip_suffix(')')) {
@@ -52,12 +55,16 @@ impl<'a> Inference<'a> {
             });
         }
         if let Some(inner) = text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
-            let element = inner.rsplit_once(';').filter(|(_, len)| !len.contains(']')).map_or(inner, |(element, _)| element);
+            let element = inner
+                .rsplit_once(';')
+                .filter(|(_, len)| !len.contains(']'))
+                .map_or(inner, |(element, _)| element);
             let ty = self.written(element, generics)?;
             self.array_elements.extend((element != inner).then(|| ty.clone()));
             return Ok(Ty::sequence(ty));
         }
-        let (path, arguments) = text.strip_suffix('>').and_then(|rest| rest.split_once('<')).unwrap_or((text, ""));
+        let (path, arguments) =
+            text.strip_suffix('>').and_then(|rest| rest.split_once('<')).unwrap_or((text, ""));
         let name = path.trim_end_matches([':', ' ']).rsplit("::").next().unwrap_or(path).trim();
         let generic = self.generics.get(name).filter(|_| generics == Generics::Instantiated);
         if let Some(sort) = generic {
@@ -86,7 +93,10 @@ impl<'a> Inference<'a> {
             ("Phase", []) => Ty::Phase,
             ("_", []) => self.solver.fresh(),
             _ if UNSUPPORTED.contains(&name) => {
-                return self.fail(format!("`{name}` is outside the subset; use `usize` or one of `{}`", WORDS.join("`, `")));
+                return self.fail(format!(
+                    "`{name}` is outside the subset; use `usize` or one of `{}`",
+                    WORDS.join("`, `")
+                ));
             }
             _ => match WORDS.iter().find(|word| **word == name) {
                 Some(word) => Ty::Word(word),
@@ -103,16 +113,26 @@ impl<'a> Inference<'a> {
     fn all_written(&mut self, list: &str, generics: Generics) -> Inferred<Vec<Ty>> {
         let mut depth = 0;
         let parts = list.split(|c| {
-            depth += i32::from(matches!(c, '<' | '(' | '[')) - i32::from(matches!(c, '>' | ')' | ']'));
+            depth +=
+                i32::from(matches!(c, '<' | '(' | '[')) - i32::from(matches!(c, '>' | ')' | ']'));
             c == ',' && depth == 0
         });
-        parts.filter(|part| !part.trim().is_empty()).map(|part| self.written(part, generics)).collect()
+        parts
+            .filter(|part| !part.trim().is_empty())
+            .map(|part| self.written(part, generics))
+            .collect()
     }
 }
 
 /// `&'a mut T` → `T`
 fn without_references(text: &str) -> &str {
     let text = text.trim();
-    let lifetime = || text.strip_prefix('\'').map(|rest| rest.trim_start_matches(|c: char| c.is_alphanumeric() || c == '_'));
-    text.strip_prefix('&').or_else(|| text.strip_prefix("mut ")).or_else(lifetime).map_or(text, without_references)
+    let lifetime = || {
+        text.strip_prefix('\'')
+            .map(|rest| rest.trim_start_matches(|c: char| c.is_alphanumeric() || c == '_'))
+    };
+    text.strip_prefix('&')
+        .or_else(|| text.strip_prefix("mut "))
+        .or_else(lifetime)
+        .map_or(text, without_references)
 }

@@ -1,7 +1,7 @@
 //! The parts of a condition, and the bounds on indices that are known where each part is evaluated.
 //!
-//! Example: in `k >= v.len() || v[k] > 0` the second part is evaluated only if `k < v.len()`. In `implies(k < v.len(), v[k] > 0)` nothing is
-//! known, because a function evaluates both arguments.
+//! Example: in `k >= v.len() || v[k] > 0` the second part is evaluated only if `k < v.len()`. In
+//! `implies(k < v.len(), v[k] > 0)` nothing is known, because a function evaluates both arguments.
 
 use crate::ir::Op;
 use crate::typed::{Builtin, Expr, FunctionOp, Node, Ty, ValueOp, VecOp};
@@ -39,7 +39,9 @@ impl<'e> Inequality<'e> {
     pub(super) fn has_prefix(&self, sequence: &Expr, end: &Expr) -> bool {
         match &end.node {
             _ if self.low == end => is_at_most_len(self.high, sequence),
-            Node::Op(Op::Add, last, one) if one.node == Node::Nat(1) => self.has_element(sequence, last),
+            Node::Op(Op::Add, last, one) if one.node == Node::Nat(1) => {
+                self.has_element(sequence, last)
+            }
             _ => false,
         }
     }
@@ -51,7 +53,9 @@ pub(super) fn measured(e: &Expr) -> Option<&Expr> {
 }
 
 fn is_at_most_len(e: &Expr, sequence: &Expr) -> bool {
-    measured(e) == Some(sequence) || e.call_of(ValueOp::Min).is_some_and(|both| both.iter().any(|e| is_at_most_len(e, sequence)))
+    measured(e) == Some(sequence)
+        || e.call_of(ValueOp::Min)
+            .is_some_and(|both| both.iter().any(|e| is_at_most_len(e, sequence)))
 }
 
 /// An operand of a conjunction or a disjunction.
@@ -67,7 +71,8 @@ pub(super) fn parts(e: &Expr, value: bool) -> Vec<Part<'_>> {
     match (&e.node, value) {
         (Node::Op(Op::And, a, b), true) | (Node::Op(Op::Or, a, b), false) => {
             let (first, mut second) = (parts(a, value), parts(b, value));
-            let guards: Vec<Inequality<'_>> = first.iter().filter_map(|part| Inequality::of(part.expr, part.value)).collect();
+            let guards: Vec<Inequality<'_>> =
+                first.iter().filter_map(|part| Inequality::of(part.expr, part.value)).collect();
             second.iter_mut().for_each(|part| part.guards.extend(&guards));
             first.into_iter().chain(second).collect()
         }

@@ -1,11 +1,16 @@
-//! A formula without helpers: each call is replaced by the helper's body, and every parameter of a closure gets a new id.
+//! A formula without helpers: each call is replaced by the helper's body, and every parameter of a
+//! closure gets a new id.
 //!
-//! Worked example: `s.forall(|i| s[i].decision().is_some())` with `fn decision(&self) -> Option<V> { self.decision }` becomes
+//! Worked example: `s.forall(|i| s[i].decision().is_some())` with
+//! `fn decision(&self) -> Option<V> { self.decision }` becomes
 //! `s.forall(|i| s[i].decision.is_some())`.
 //!
-//! A value that indexes a sequence of the state may panic where it is bound. It also stays there, as a statement of a block.
+//! A value that indexes a sequence of the state may panic where it is bound. It also stays there,
+//! as a statement of a block.
 
-use crate::typed::{Effects, Expr, Function, Lambda, Member, Node, Pattern, Ty, Typed, Variable, VecOp};
+use crate::typed::{
+    Effects, Expr, Function, Lambda, Member, Node, Pattern, Ty, Typed, Variable, VecOp,
+};
 use std::collections::BTreeMap;
 
 /// The most nodes of a flat formula. Substitution can double the size at each `let` or call.
@@ -45,7 +50,14 @@ fn bind(pattern: &Pattern, value: Expr, scope: &mut Scope) -> Result<(), String>
             for (index, (pattern, ty)) in patterns.iter().zip(types).enumerate() {
                 let component = match &value.node {
                     Node::Tuple(components) => components[index].clone(),
-                    _ => Expr::new(Node::Field(Box::new(value.clone()), Member { index, name: index.to_string() }), ty.clone(), value.at),
+                    _ => Expr::new(
+                        Node::Field(
+                            Box::new(value.clone()),
+                            Member { index, name: index.to_string() },
+                        ),
+                        ty.clone(),
+                        value.at,
+                    ),
                 };
                 bind(pattern, component, scope)?;
             }
@@ -56,7 +68,10 @@ fn bind(pattern: &Pattern, value: Expr, scope: &mut Scope) -> Result<(), String>
 }
 
 fn indexes_state(e: &Expr) -> bool {
-    e.any(&|e| e.call_of(VecOp::At).or(e.call_of(VecOp::Slice)).is_some() && e.effects().contains(Effects::STATE))
+    e.any(&|e| {
+        e.call_of(VecOp::At).or(e.call_of(VecOp::Slice)).is_some()
+            && e.effects().contains(Effects::STATE)
+    })
 }
 
 /// `result`, after those of the `bound` values that may panic in a cut.
@@ -72,7 +87,10 @@ fn after(mut bound: Vec<Expr>, result: Expr) -> Expr {
 
 impl Flattener<'_> {
     fn body(&mut self, function: &Function, scope: &Scope) -> Result<Expr, String> {
-        let body = function.body.as_ref().map_err(|native| format!("`{}` is native: {native}", function.name))?;
+        let body = function
+            .body
+            .as_ref()
+            .map_err(|native| format!("`{}` is native: {native}", function.name))?;
         self.expr(body, scope)
     }
 
@@ -85,7 +103,11 @@ impl Flattener<'_> {
             Node::Var(variable) => {
                 let value = scope.get(variable).unwrap_or(e);
                 value.walk(&mut |_| self.nodes += 1);
-                return if depth(value) > MAX_DEPTH { Err(TOO_LARGE.into()) } else { Ok(value.clone()) };
+                return if depth(value) > MAX_DEPTH {
+                    Err(TOO_LARGE.into())
+                } else {
+                    Ok(value.clone())
+                };
             }
             Node::Call(callee, args) => {
                 let function = self.typed.function(*callee);
@@ -96,20 +118,32 @@ impl Flattener<'_> {
             Node::Block(items) => return self.block(e, items, scope),
             Node::Match(..) | Node::LetCond(..) => return Err(DESTRUCTURES.into()),
             Node::Set(..) | Node::Let(..) => return Err(HAS_STATEMENTS.into()),
-            Node::Builtin(op, _) if op.effects().contains(Effects::ASSIGNS) => return Err(HAS_STATEMENTS.into()),
+            Node::Builtin(op, _) if op.effects().contains(Effects::ASSIGNS) => {
+                return Err(HAS_STATEMENTS.into());
+            }
             Node::Builtin(op, args) => Node::Builtin(*op, self.all(args, scope)?),
             Node::Lambda(closure) => Node::Lambda(self.closure(closure, scope)?),
             Node::Nat(_) | Node::Bool(_) | Node::Unit => e.node.clone(),
             Node::Field(of, member) => Node::Field(self.boxed(of, scope)?, member.clone()),
-            Node::Index(system, i) => Node::Index(self.boxed(system, scope)?, self.boxed(i, scope)?),
+            Node::Index(system, i) => {
+                Node::Index(self.boxed(system, scope)?, self.boxed(i, scope)?)
+            }
             Node::Op(op, a, b) => Node::Op(*op, self.boxed(a, scope)?, self.boxed(b, scope)?),
             Node::Not(inner) => Node::Not(self.boxed(inner, scope)?),
             Node::Tuple(items) => Node::Tuple(self.all(items, scope)?),
-            Node::If(c, a, b) => Node::If(self.boxed(c, scope)?, self.boxed(a, scope)?, self.boxed(b, scope)?),
+            Node::If(c, a, b) => {
+                Node::If(self.boxed(c, scope)?, self.boxed(a, scope)?, self.boxed(b, scope)?)
+            }
             Node::Construct(constructor, fields, base) => {
-                let fields = fields.iter().map(|(member, value)| Ok((member.clone(), self.expr(value, scope)?)));
+                let fields = fields
+                    .iter()
+                    .map(|(member, value)| Ok((member.clone(), self.expr(value, scope)?)));
                 let fields = fields.collect::<Result<_, String>>()?;
-                Node::Construct(*constructor, fields, base.as_ref().map(|base| self.boxed(base, scope)).transpose()?)
+                Node::Construct(
+                    *constructor,
+                    fields,
+                    base.as_ref().map(|base| self.boxed(base, scope)).transpose()?,
+                )
             }
             Node::For(_) => return Err("it has a loop".into()),
         };
@@ -124,14 +158,22 @@ impl Flattener<'_> {
         es.iter().map(|e| self.expr(e, scope)).collect()
     }
 
-    /// A helper may be inlined inside its own closure, as an argument, so each copy gets its own variables.
+    /// A helper may be inlined inside its own closure, as an argument, so each copy gets its own
+    /// variables.
     fn closure(&mut self, closure: &Lambda, scope: &Scope) -> Result<Lambda, String> {
         let (mut scope, mut params) = (scope.clone(), vec![]);
         for (pattern, ty) in &closure.params {
-            let name = pattern.variables().first().map_or_else(|| "_".into(), |variable| variable.name.clone());
+            let name = pattern
+                .variables()
+                .first()
+                .map_or_else(|| "_".into(), |variable| variable.name.clone());
             let fresh = Variable { id: self.next_id, name };
             self.next_id -= 1;
-            bind(pattern, Expr::new(Node::Var(fresh.clone()), ty.clone(), closure.body.at), &mut scope)?;
+            bind(
+                pattern,
+                Expr::new(Node::Var(fresh.clone()), ty.clone(), closure.body.at),
+                &mut scope,
+            )?;
             params.push((Pattern::Bind(fresh), ty.clone()));
         }
         Ok(Lambda { params, body: self.boxed(&closure.body, &scope)? })
@@ -139,7 +181,9 @@ impl Flattener<'_> {
 
     /// Replaces each variable of a `let` by its value.
     fn block(&mut self, block: &Expr, items: &[Expr], scope: &Scope) -> Result<Expr, String> {
-        let Some((last, before)) = items.split_last() else { return Ok(Expr::new(Node::Unit, block.ty.clone(), block.at)) };
+        let Some((last, before)) = items.split_last() else {
+            return Ok(Expr::new(Node::Unit, block.ty.clone(), block.at));
+        };
         let (mut scope, mut bound) = (scope.clone(), vec![]);
         for item in before {
             let Node::Let(pattern, value) = &item.node else { return Err(HAS_STATEMENTS.into()) };

@@ -1,23 +1,29 @@
-//! The formulas that state that a collection only grows, and those that state that of two sequences one is a prefix of the other.
+//! The formulas that state that a collection only grows, and those that state that of two sequences
+//! one is a prefix of the other.
 //!
-//! Example: `new.forall(|i| new[i].applied.starts_with(&old[i].applied))` makes `applied` a stream. Prefix agreement needs rules of its own:
-//! `a.starts_with(b) || b.starts_with(a)` stays true when `a` and `b` are shortened, although neither of its parts does.
+//! Example: `new.forall(|i| new[i].applied.starts_with(&old[i].applied))` makes `applied` a stream.
+//! Prefix agreement needs rules of its own: `a.starts_with(b) || b.starts_with(a)` stays true when
+//! `a` and `b` are shortened, although neither of its parts does.
 
 use super::conditions::{Inequality, Part, measured, parts};
 use super::{Read, applied};
 use crate::ir::Op;
 use crate::typed::{
-    Builtin, Constructor, ConsumerOp, Expr, MapOp, Node, OptionOp, SetOp, SourceOp, Spec, SystemOp, ValueOp, Variable, VecOp,
+    Builtin, Constructor, ConsumerOp, Expr, MapOp, Node, OptionOp, SetOp, SourceOp, Spec, SystemOp,
+    ValueOp, Variable, VecOp,
 };
 
 /// The fields that only grow, according to a property of two states with the flat formula `body`.
 pub(super) fn declared<'e>(spec: &Spec, body: &'e Expr) -> Vec<&'e str> {
     let [old, new] = spec.function.params.as_slice() else { return vec![] };
-    let conjuncts = |e: &'e Expr| parts(e, true).into_iter().filter(|part| part.value).map(|part| part.expr);
+    let conjuncts =
+        |e: &'e Expr| parts(e, true).into_iter().filter(|part| part.value).map(|part| part.expr);
     let mut fields = vec![];
     for (_, [i], claim) in conjuncts(body).filter_map(|e| applied(e, SystemOp::Forall)) {
         let field = |e: &'e Expr, system: &Variable| {
-            Read::of(collection(e)).filter(|read| read.system == system && read.process.variable() == Some(i)).map(|read| read.field)
+            Read::of(collection(e))
+                .filter(|read| read.system == system && read.process.variable() == Some(i))
+                .map(|read| read.field)
         };
         for (smaller, larger) in conjuncts(claim).filter_map(inclusion) {
             fields.extend(field(smaller, old).filter(|name| field(larger, new) == Some(name)));
@@ -56,21 +62,27 @@ fn submap(e: &Expr) -> Option<(&Expr, &Expr)> {
         },
         _ => return None,
     };
-    let ([smaller], [larger, key]) = (entries.call_of(SourceOp::Map)?, found.call_of(MapOp::Get)?) else { return None };
+    let ([smaller], [larger, key]) = (entries.call_of(SourceOp::Map)?, found.call_of(MapOp::Get)?)
+    else {
+        return None;
+    };
     (is_component(key, 0) && is_component(value, 1)).then_some((smaller, larger))
 }
 
-/// `a` and `b`, if `part` and another of `all` are `a.starts_with(b)` and `b.starts_with(a)` in one disjunction.
+/// `a` and `b`, if `part` and another of `all` are `a.starts_with(b)` and `b.starts_with(a)` in one
+/// disjunction.
 pub(super) fn either_way<'e>(part: &Part<'e>, all: &[Part<'e>]) -> Option<[&'e Expr; 2]> {
     let [a, b] = part.expr.call_of(VecOp::StartsWith)? else { return None };
-    (!part.value && all.iter().any(|other| !other.value && is_starts_with(other.expr, b, a))).then_some([a, b])
+    (!part.value && all.iter().any(|other| !other.value && is_starts_with(other.expr, b, a)))
+        .then_some([a, b])
 }
 
 /// `a` and `b`, if `e` is one of
 ///
 /// * `if a.len() <= b.len() { b.starts_with(a) } else { a.starts_with(b) }`
 /// * `a[..m] == b[..m]`, where `m` is `a.len().min(b.len())`
-/// * `s.forall_pairs(|i, j| implies(a.len() <= b.len(), b.starts_with(a)))`, where `a` is `s[i].f` and `b` is `s[j].f`
+/// * `s.forall_pairs(|i, j| implies(a.len() <= b.len(), b.starts_with(a)))`, where `a` is `s[i].f`
+///   and `b` is `s[j].f`
 pub(super) fn prefix_agreement(e: &Expr) -> Option<[&Expr; 2]> {
     match &e.node {
         Node::If(condition, then, otherwise) => {
@@ -79,12 +91,15 @@ pub(super) fn prefix_agreement(e: &Expr) -> Option<[&Expr; 2]> {
             (is_starts_with(then, b, a) && is_starts_with(otherwise, a, b)).then_some([a, b])
         }
         Node::Op(Op::Eq, left, right) => {
-            let ([a, from, to], [b, other_from, other_to]) = (left.call_of(VecOp::Slice)?, right.call_of(VecOp::Slice)?) else {
+            let ([a, from, to], [b, other_from, other_to]) =
+                (left.call_of(VecOp::Slice)?, right.call_of(VecOp::Slice)?)
+            else {
                 return None;
             };
             let [x, y] = to.call_of(ValueOp::Min)? else { return None };
             let is_common_length = [[a, b], [b, a]].contains(&[measured(x)?, measured(y)?]);
-            (from.node == Node::Nat(0) && from == other_from && to == other_to && is_common_length).then_some([a, b])
+            (from.node == Node::Nat(0) && from == other_from && to == other_to && is_common_length)
+                .then_some([a, b])
         }
         _ => of_all_pairs(e),
     }
@@ -97,8 +112,13 @@ fn of_all_pairs(e: &Expr) -> Option<[&Expr; 2]> {
     let lengths = Inequality::of(premise.expr, premise.value).filter(|lengths| !lengths.strict)?;
     let (a, b) = (measured(lengths.low)?, measured(lengths.high)?);
     let (first, second) = (Read::of(a)?, Read::of(b)?);
-    let is_pair = [[i, j], [j, i]].contains(&[first.process.variable()?, second.process.variable()?]);
-    (is_pair && first.field == second.field && !conclusion.value && is_starts_with(conclusion.expr, b, a)).then_some([a, b])
+    let is_pair =
+        [[i, j], [j, i]].contains(&[first.process.variable()?, second.process.variable()?]);
+    (is_pair
+        && first.field == second.field
+        && !conclusion.value
+        && is_starts_with(conclusion.expr, b, a))
+    .then_some([a, b])
 }
 
 fn is_starts_with(e: &Expr, whole: &Expr, prefix: &Expr) -> bool {

@@ -1,16 +1,22 @@
-//! What becomes of an expression from a cut to the lock-step state at its latest round, where more outputs are set and streams are longer.
+//! What becomes of an expression from a cut to the lock-step state at its latest round, where more
+//! outputs are set and streams are longer.
 //!
-//! Expressions are compared in the order of their kind: `false` below `true`, numbers as usual, sets and maps by inclusion,
-//! sequences as prefixes, and an option that is none below every other while two different values are not comparable.
+//! Expressions are compared in the order of their kind: `false` below `true`, numbers as usual,
+//! sets and maps by inclusion, sequences as prefixes, and an option that is none below every other
+//! while two different values are not comparable.
 //!
-//! Worked example: `s[i].decision.is_some()` grows; `s[i].decision == s[j].decision` does neither, for it is true of two that are not
-//! set; but where both are known to be set in the cut, both are fixed, and so is what is said of them.
+//! Worked example: `s[i].decision.is_some()` grows; `s[i].decision == s[j].decision` does neither,
+//! for it is true of two that are not set; but where both are known to be set in the cut, both are
+//! fixed, and so is what is said of them.
 
 use super::conditions::{Inequality, Part, measured, parts};
 use super::growing::{collection, either_way, prefix_agreement};
 use super::{Read, Reading, is_timeless, value_arguments};
 use crate::ir::Op;
-use crate::typed::{AdapterOp, Builtin, Constructor, ConsumerOp, Expr, FunctionOp, MapOp, Node, OptionOp, PanicOp, Pattern};
+use crate::typed::{
+    AdapterOp, Builtin, Constructor, ConsumerOp, Expr, FunctionOp, MapOp, Node, OptionOp, PanicOp,
+    Pattern,
+};
 use crate::typed::{SetOp, SourceOp, SystemOp, Ty, ValueOp, VecOp};
 
 /// What is known of an expression.
@@ -48,7 +54,8 @@ struct Known<'e> {
     guards: Vec<Inequality<'e>>,
 }
 
-/// How the items of an iterator in the cut relate to those in lock-step. Each variant implies the later ones.
+/// How the items of an iterator in the cut relate to those in lock-step. Each variant implies the
+/// later ones.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Items {
     Equal,
@@ -79,7 +86,8 @@ fn trend(reading: &Reading<'_>, e: &Expr, known: &Known<'_>) -> Trend {
         return of_prefix_agreement(sequences.map(of));
     }
     match &e.node {
-        Node::Builtin(Builtin::Function(FunctionOp::Implies), _) | Node::Op(Op::And | Op::Or, ..) => of_connective(reading, e, known),
+        Node::Builtin(Builtin::Function(FunctionOp::Implies), _)
+        | Node::Op(Op::And | Op::Or, ..) => of_connective(reading, e, known),
         Node::Builtin(Builtin::Consumer(op), args) => of_consumer(reading, *op, args, known),
         Node::Builtin(op @ (Builtin::Vec(_) | Builtin::Map(_)), args) => {
             of_collection(e, *op, args, &args.iter().map(of).collect::<Vec<_>>(), known)
@@ -93,9 +101,13 @@ fn trend(reading: &Reading<'_>, e: &Expr, known: &Known<'_>) -> Trend {
         Node::If(c, a, b) if of(c).is_fixed() => of(a).and(of(b)),
         Node::Var(_) if e.ty == Ty::System => UNKNOWN,
         Node::Field(inner, _) if collection(e) == &**inner => of(inner),
-        Node::Nat(_) | Node::Bool(_) | Node::Unit | Node::Var(_) | Node::Field(..) | Node::Construct(..) | Node::Tuple(_) => {
-            only_if_fixed(e.children().into_iter().map(of))
-        }
+        Node::Nat(_)
+        | Node::Bool(_)
+        | Node::Unit
+        | Node::Var(_)
+        | Node::Field(..)
+        | Node::Construct(..)
+        | Node::Tuple(_) => only_if_fixed(e.children().into_iter().map(of)),
         // An index that may be out of range in the cut has no trend.
         Node::Block(items) => match items.split_last() {
             Some((result, evaluated)) if evaluated.iter().all(|e| of(e) != UNKNOWN) => of(result),
@@ -103,7 +115,12 @@ fn trend(reading: &Reading<'_>, e: &Expr, known: &Known<'_>) -> Trend {
         },
         Node::If(..) | Node::Index(..) => UNKNOWN,
         // A flat formula has none of these.
-        Node::Call(..) | Node::LetCond(..) | Node::Match(..) | Node::Let(..) | Node::Set(..) | Node::For(_) => UNKNOWN,
+        Node::Call(..)
+        | Node::LetCond(..)
+        | Node::Match(..)
+        | Node::Let(..)
+        | Node::Set(..)
+        | Node::For(_) => UNKNOWN,
     }
 }
 
@@ -120,17 +137,20 @@ fn only_if_fixed(mut parts: impl Iterator<Item = Trend>) -> Trend {
     if parts.all(Trend::is_fixed) { FIXED } else { UNKNOWN }
 }
 
-/// A conjunction grows if it stays true, so what its truth implies may be assumed for that direction. Dually, a disjunction or an
-/// implication shrinks if it stays false.
+/// A conjunction grows if it stays true, so what its truth implies may be assumed for that
+/// direction. Dually, a disjunction or an implication shrinks if it stays false.
 fn of_connective(reading: &Reading<'_>, e: &Expr, known: &Known<'_>) -> Trend {
     let is_conjunction = matches!(e.node, Node::Op(Op::And, ..));
     let (mut more, parts) = (known.set.clone(), parts(e, is_conjunction));
     parts.iter().for_each(|part| facts(part.expr, part.value, &mut more));
     let of = |set: &[&Expr]| {
         let signed = |part: &Part<'_>| {
-            let known = Known { set: set.to_vec(), guards: [&known.guards[..], &part.guards].concat() };
+            let known =
+                Known { set: set.to_vec(), guards: [&known.guards[..], &part.guards].concat() };
             let trend = match either_way(part, &parts) {
-                Some(sequences) => of_prefix_agreement(sequences.map(|e| trend(reading, e, &known))),
+                Some(sequences) => {
+                    of_prefix_agreement(sequences.map(|e| trend(reading, e, &known)))
+                }
                 None => trend(reading, part.expr, &known),
             };
             if part.value == is_conjunction { trend } else { trend.flipped() }
@@ -149,8 +169,16 @@ fn of_connective(reading: &Reading<'_>, e: &Expr, known: &Known<'_>) -> Trend {
 fn facts<'e>(e: &'e Expr, value: bool, known: &mut Vec<&'e Expr>) {
     let is_some = |e: &Expr| matches!(e.node, Node::Construct(Constructor::Some, ..));
     let option = match (&e.node, value) {
-        (Node::Builtin(Builtin::Option(OptionOp::IsSome | OptionOp::Is | OptionOp::IsSomeAnd), args), true)
-        | (Node::Builtin(Builtin::Option(OptionOp::IsNone | OptionOp::IsNoneOr), args), false) => &args[0],
+        (
+            Node::Builtin(
+                Builtin::Option(OptionOp::IsSome | OptionOp::Is | OptionOp::IsSomeAnd),
+                args,
+            ),
+            true,
+        )
+        | (Node::Builtin(Builtin::Option(OptionOp::IsNone | OptionOp::IsNoneOr), args), false) => {
+            &args[0]
+        }
         (Node::Op(Op::Eq, a, b), true) if is_some(b) => a,
         (Node::Op(Op::Eq, a, b), true) if is_some(a) => b,
         _ => return,
@@ -170,22 +198,38 @@ fn of_builtin(reading: &Reading<'_>, op: Builtin, args: &[Expr], known: &Known<'
     let mut trends = vec![];
     for arg in args {
         trends.push(trend(reading, arg, &known));
-        // Inside these closures the receiver is set, and the parameter is its value, which is fixed.
+        // Inside these closures the receiver is set, and the parameter is its value, which is
+        // fixed.
         if matches!(op, Option(OptionOp::IsSomeAnd | OptionOp::IsNoneOr | OptionOp::Map)) {
             known.set.push(arg);
         }
     }
     match (op, trends.as_slice()) {
-        // These are monotone in the result of the closure. `join` is not: a larger set inside `Some` is a different value.
+        // These are monotone in the result of the closure. `join` is not: a larger set inside
+        // `Some` is a different value.
         (
-            System(SystemOp::Forall | SystemOp::Exists | SystemOp::ForallPairs | SystemOp::Count | SystemOp::Set | SystemOp::Image),
+            System(
+                SystemOp::Forall
+                | SystemOp::Exists
+                | SystemOp::ForallPairs
+                | SystemOp::Count
+                | SystemOp::Set
+                | SystemOp::Image,
+            ),
             [body],
         ) => *body,
         (Option(OptionOp::IsSome) | Set(SetOp::Len), [receiver]) => *receiver,
         (Option(OptionOp::IsNone) | Set(SetOp::IsEmpty), [receiver]) => receiver.flipped(),
-        (Option(OptionOp::Is | OptionOp::Map) | Set(SetOp::Contains | SetOp::Map), [receiver, value]) if value.is_fixed() => *receiver,
-        (Option(OptionOp::IsSomeAnd) | Set(SetOp::Any | SetOp::Count), [receiver, test]) => receiver.and(*test),
-        (Option(OptionOp::IsNoneOr) | Set(SetOp::All), [receiver, test]) => receiver.flipped().and(*test),
+        (
+            Option(OptionOp::Is | OptionOp::Map) | Set(SetOp::Contains | SetOp::Map),
+            [receiver, value],
+        ) if value.is_fixed() => *receiver,
+        (Option(OptionOp::IsSomeAnd) | Set(SetOp::Any | SetOp::Count), [receiver, test]) => {
+            receiver.and(*test)
+        }
+        (Option(OptionOp::IsNoneOr) | Set(SetOp::All), [receiver, test]) => {
+            receiver.flipped().and(*test)
+        }
         (Set(SetOp::IsSubset), [smaller, larger]) => smaller.flipped().and(*larger),
         (Set(SetOp::Union | SetOp::Intersection), [a, b]) => a.and(*b),
         (Value(ValueOp::Min | ValueOp::Max), [a, b]) if args[0].ty == Ty::Nat => a.and(*b),
@@ -194,7 +238,13 @@ fn of_builtin(reading: &Reading<'_>, op: Builtin, args: &[Expr], known: &Known<'
 }
 
 /// A method of a sequence or a map. An element that exists in the cut is the same in lock-step.
-fn of_collection(e: &Expr, op: Builtin, args: &[Expr], trends: &[Trend], known: &Known<'_>) -> Trend {
+fn of_collection(
+    e: &Expr,
+    op: Builtin,
+    args: &[Expr],
+    trends: &[Trend],
+    known: &Known<'_>,
+) -> Trend {
     use Builtin::{Map, Vec};
     match (op, trends) {
         (Vec(VecOp::Len) | Map(MapOp::Len | MapOp::Keys | MapOp::Values), [receiver]) => *receiver,
@@ -202,15 +252,24 @@ fn of_collection(e: &Expr, op: Builtin, args: &[Expr], trends: &[Trend], known: 
         (Vec(VecOp::Get) | Map(MapOp::Get), [GROWS, FIXED]) if known.set.contains(&e) => FIXED,
         (Vec(VecOp::Get) | Map(MapOp::Get), [GROWS, FIXED]) => GROWS,
         (Vec(VecOp::StartsWith), [whole, prefix]) => whole.and(prefix.flipped()),
-        (Vec(VecOp::At), [GROWS, FIXED]) if known.guards.iter().any(|guard| guard.has_element(&args[0], &args[1])) => FIXED,
-        (Vec(VecOp::Slice), [GROWS, FIXED, FIXED]) if known.guards.iter().any(|guard| guard.has_prefix(&args[0], &args[2])) => FIXED,
+        (Vec(VecOp::At), [GROWS, FIXED])
+            if known.guards.iter().any(|guard| guard.has_element(&args[0], &args[1])) =>
+        {
+            FIXED
+        }
+        (Vec(VecOp::Slice), [GROWS, FIXED, FIXED])
+            if known.guards.iter().any(|guard| guard.has_prefix(&args[0], &args[2])) =>
+        {
+            FIXED
+        }
         _ => only_if_fixed(trends.iter().copied()),
     }
 }
 
 fn of_consumer(reading: &Reading<'_>, op: ConsumerOp, args: &[Expr], known: &Known<'_>) -> Trend {
     let items = items(reading, &args[0], known);
-    let others: Vec<Trend> = args[1..].iter().map(|arg| of_argument(reading, &args[0], arg, known)).collect();
+    let others: Vec<Trend> =
+        args[1..].iter().map(|arg| of_argument(reading, &args[0], arg, known)).collect();
     let contents = if items == Items::Equal { FIXED } else { GROWS };
     match (op, others.as_slice()) {
         _ if items == Items::Unknown => UNKNOWN,
@@ -222,10 +281,18 @@ fn of_consumer(reading: &Reading<'_>, op: ConsumerOp, args: &[Expr], known: &Kno
     }
 }
 
-/// An argument of a method of `iterator`. The parameter of a closure over a range is below the end of the range.
-fn of_argument(reading: &Reading<'_>, iterator: &Expr, argument: &Expr, known: &Known<'_>) -> Trend {
+/// An argument of a method of `iterator`. The parameter of a closure over a range is below the end
+/// of the range.
+fn of_argument(
+    reading: &Reading<'_>,
+    iterator: &Expr,
+    argument: &Expr,
+    known: &Known<'_>,
+) -> Trend {
     let params = argument.closure().map(|closure| closure.params.as_slice());
-    let (Some([_, end]), Some([(Pattern::Bind(index), Ty::Nat)])) = (iterator.call_of(SourceOp::Range), params) else {
+    let (Some([_, end]), Some([(Pattern::Bind(index), Ty::Nat)])) =
+        (iterator.call_of(SourceOp::Range), params)
+    else {
         return trend(reading, argument, known);
     };
     let index = Expr::new(Node::Var(index.clone()), Ty::Nat, argument.at);
@@ -235,7 +302,10 @@ fn of_argument(reading: &Reading<'_>, iterator: &Expr, argument: &Expr, known: &
 }
 
 fn items(reading: &Reading<'_>, iterator: &Expr, known: &Known<'_>) -> Items {
-    use AdapterOp::{Chain, Enumerate, Filter, FilterMap, FlatMap, Map, Rev, Skip, SkipWhile, StepBy, Take, TakeWhile, Zip};
+    use AdapterOp::{
+        Chain, Enumerate, Filter, FilterMap, FlatMap, Map, Rev, Skip, SkipWhile, StepBy, Take,
+        TakeWhile, Zip,
+    };
     let of_source = |e: &Expr, growing: Items| match trend(reading, e, known) {
         FIXED => Items::Equal,
         GROWS => growing,
@@ -244,16 +314,26 @@ fn items(reading: &Reading<'_>, iterator: &Expr, known: &Known<'_>) -> Items {
     // Some adapters depend on the positions of the items; others move them.
     let by_position = |items: Items| if items <= Items::Prefix { items } else { Items::Unknown };
     let moved = |items: Items| if items == Items::Prefix { Items::Included } else { items };
-    let Node::Builtin(op, args) = &iterator.node else { return of_source(iterator, Items::Unknown) };
+    let Node::Builtin(op, args) = &iterator.node else {
+        return of_source(iterator, Items::Unknown);
+    };
     match (*op, args.as_slice()) {
         (Builtin::Source(SourceOp::Vec), [sequence]) => of_source(sequence, Items::Prefix),
-        (Builtin::Source(SourceOp::Set | SourceOp::Map | SourceOp::Option), [of]) => of_source(of, Items::Included),
+        (Builtin::Source(SourceOp::Set | SourceOp::Map | SourceOp::Option), [of]) => {
+            of_source(of, Items::Included)
+        }
         (Builtin::Source(SourceOp::Range | SourceOp::RangeInclusive), [start, end]) => {
             of_source(start, Items::Unknown).max(of_source(end, Items::Prefix))
         }
-        (Builtin::Adapter(Zip), [a, b]) => by_position(items(reading, a, known).max(items(reading, b, known))),
-        (Builtin::Adapter(Chain), [a, b]) => moved(items(reading, a, known).max(items(reading, b, known))),
-        (Builtin::Adapter(op), [inner, others @ ..]) if others.iter().all(|e| of_argument(reading, inner, e, known).is_fixed()) => {
+        (Builtin::Adapter(Zip), [a, b]) => {
+            by_position(items(reading, a, known).max(items(reading, b, known)))
+        }
+        (Builtin::Adapter(Chain), [a, b]) => {
+            moved(items(reading, a, known).max(items(reading, b, known)))
+        }
+        (Builtin::Adapter(op), [inner, others @ ..])
+            if others.iter().all(|e| of_argument(reading, inner, e, known).is_fixed()) =>
+        {
             let inner = items(reading, inner, known);
             match op {
                 Map | Filter | FilterMap | FlatMap => inner,
@@ -266,13 +346,21 @@ fn items(reading: &Reading<'_>, iterator: &Expr, known: &Known<'_>) -> Items {
     }
 }
 
-fn of_operator(op: Op, (a, left): (&Expr, Trend), (b, right): (&Expr, Trend), set: &[&Expr]) -> Trend {
+fn of_operator(
+    op: Op,
+    (a, left): (&Expr, Trend),
+    (b, right): (&Expr, Trend),
+    set: &[&Expr],
+) -> Trend {
     // A difference that is defined in lock-step may be negative in the cut.
-    let may_be_negative = |e: &Expr, trend: Trend| !trend.is_fixed() && e.any(&|e| matches!(e.node, Node::Op(Op::Sub, ..)));
+    let may_be_negative = |e: &Expr, trend: Trend| {
+        !trend.is_fixed() && e.any(&|e| matches!(e.node, Node::Op(Op::Sub, ..)))
+    };
     match op {
         _ if left.is_fixed() && right.is_fixed() => FIXED,
         Op::Eq | Op::Ne => {
-            let (value, other, trend) = if right.is_fixed() { (b, left, right) } else { (a, right, left) };
+            let (value, other, trend) =
+                if right.is_fixed() { (b, left, right) } else { (a, right, left) };
             let equal = match value.node {
                 Node::Construct(Constructor::Some, ..) if trend.is_fixed() => other,
                 Node::Construct(Constructor::None, ..) => other.flipped(),
@@ -282,7 +370,8 @@ fn of_operator(op: Op, (a, left): (&Expr, Trend), (b, right): (&Expr, Trend), se
             };
             if op == Op::Eq { equal } else { equal.flipped() }
         }
-        // Only counts change monotonically. The order of sets and options in Rust is not the one used here.
+        // Only counts change monotonically. The order of sets and options in Rust is not the one
+        // used here.
         _ if a.ty != Ty::Nat => UNKNOWN,
         Op::Mul if may_be_negative(a, left) || may_be_negative(b, right) => UNKNOWN,
         Op::Add | Op::Mul => left.and(right),

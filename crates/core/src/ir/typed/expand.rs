@@ -1,9 +1,11 @@
 //! Rewrites derived operations, nested places and `&mut` arguments to primitives.
 //!
-//! Example: `p.logs[k + 1].push(e)` becomes `{ let k' = k + 1; p.logs = $with(p.logs, k', $concat($at(p.logs, k'), $vec(e))) }`.
+//! Example: `p.logs[k + 1].push(e)` becomes
+//! `{ let k' = k + 1; p.logs = $with(p.logs, k', $concat($at(p.logs, k'), $vec(e))) }`.
 //!
-//! Operands are evaluated once, from left to right: those that are not simple are bound to variables first. A branch that an expansion
-//! adds has no position, so it is not reported as one that the user wrote.
+//! Operands are evaluated once, from left to right: those that are not simple are bound to
+//! variables first. A branch that an expansion adds has no position, so it is not reported as one
+//! that the user wrote.
 
 mod build;
 mod iterators;
@@ -23,7 +25,8 @@ use build::{Site, is_plain};
 pub(super) type Expanded = Result<Expr, String>;
 
 impl Site<'_> {
-    /// A derived operation with a result of type `ty`. If it needs a default value, that is the last operand.
+    /// A derived operation with a result of type `ty`. If it needs a default value, that is the
+    /// last operand.
     pub(super) fn derived(mut self, op: Derived, mut operands: Vec<Expr>, ty: &Ty) -> Expanded {
         let result = match op {
             Derived::Function(StdFunction::Default) => operands.remove(0),
@@ -36,22 +39,44 @@ impl Site<'_> {
             }
             Derived::Iterator(op) => self.of_iterator(op, operands, ty)?,
             Derived::Function(op) => self.of_function(op, operands, ty)?,
-            Derived::Vec(own) => self.with_operands(op, operands, |site, operands| site.of_vec(own, operands))?,
-            Derived::Option(own) => self.with_operands(op, operands, |site, operands| site.of_option(own, operands, ty))?,
-            Derived::Bool(own) => self.with_operands(op, operands, |site, operands| Ok(site.of_bool(own, operands, ty)))?,
-            Derived::Integer(own) => self.with_operands(op, operands, |site, operands| Ok(site.of_integer(own, operands)))?,
-            Derived::Value(own) => self.with_operands(op, operands, |site, operands| Ok(site.of_value(own, operands)))?,
+            Derived::Vec(own) => {
+                self.with_operands(op, operands, |site, operands| site.of_vec(own, operands))?
+            }
+            Derived::Option(own) => self
+                .with_operands(op, operands, |site, operands| site.of_option(own, operands, ty))?,
+            Derived::Bool(own) => self.with_operands(op, operands, |site, operands| {
+                Ok(site.of_bool(own, operands, ty))
+            })?,
+            Derived::Integer(own) => self
+                .with_operands(op, operands, |site, operands| Ok(site.of_integer(own, operands)))?,
+            Derived::Value(own) => {
+                self.with_operands(op, operands, |site, operands| Ok(site.of_value(own, operands)))?
+            }
             Derived::Mailbox(own) => self.of_mailbox(own, operands)?,
-            Derived::Set(own) => self.with_operands(op, operands, |site, operands| site.of_set(own, operands))?,
-            Derived::Map(own) => self.with_operands(op, operands, |site, operands| site.of_map(own, operands))?,
-            Derived::BTreeSet(own) => self.with_operands(op, operands, |site, operands| site.of_btree_set(own, operands))?,
-            Derived::BTreeMap(own) => self.with_operands(op, operands, |site, operands| site.of_btree_map(own, operands))?,
+            Derived::Set(own) => {
+                self.with_operands(op, operands, |site, operands| site.of_set(own, operands))?
+            }
+            Derived::Map(own) => {
+                self.with_operands(op, operands, |site, operands| site.of_map(own, operands))?
+            }
+            Derived::BTreeSet(own) => {
+                self.with_operands(op, operands, |site, operands| site.of_btree_set(own, operands))?
+            }
+            Derived::BTreeMap(own) => {
+                self.with_operands(op, operands, |site, operands| site.of_btree_map(own, operands))?
+            }
         };
         Ok(self.finish(result))
     }
 
-    /// Calls `expand` with operands that it may read any number of times. A closure or an iterator is to be used once.
-    fn with_operands(&mut self, op: Derived, operands: Vec<Expr>, expand: impl FnOnce(&mut Self, &[Expr]) -> Expanded) -> Expanded {
+    /// Calls `expand` with operands that it may read any number of times. A closure or an iterator
+    /// is to be used once.
+    fn with_operands(
+        &mut self,
+        op: Derived,
+        operands: Vec<Expr>,
+        expand: impl FnOnce(&mut Self, &[Expr]) -> Expanded,
+    ) -> Expanded {
         let changed: &[usize] = if op.effects().contains(Effects::ASSIGNS) { &[0] } else { &[] };
         let operands = self.evaluated(operands, changed)?;
         expand(self, &operands)
@@ -63,7 +88,11 @@ impl Site<'_> {
         let mut evaluated: Vec<Expr> = vec![];
         for (position, operand) in operands.into_iter().enumerate() {
             // An operand that reads the changed place must keep its old value.
-            let is_affected = assigns || changed.iter().filter_map(|k| evaluated.get(*k)).any(|place| places::overlaps(place, &operand));
+            let is_affected = assigns
+                || changed
+                    .iter()
+                    .filter_map(|k| evaluated.get(*k))
+                    .any(|place| places::overlaps(place, &operand));
             evaluated.push(match operand {
                 place if changed.contains(&position) => self.stable(place)?,
                 lazy if lazy.closure().is_some() || lazy.ty.as_iterator().is_some() => lazy,
@@ -89,13 +118,17 @@ impl Site<'_> {
             {
                 pair[1].clone()
             }
-            Node::Not(number) if matches!(number.ty, Ty::Nat | Ty::Word(_)) => self.call(WordOp::Not, [*number]),
+            Node::Not(number) if matches!(number.ty, Ty::Nat | Ty::Word(_)) => {
+                self.call(WordOp::Not, [*number])
+            }
             Node::Set(place, value) if !is_plain(&place) => {
                 let value = self.simple(*value);
                 let place = self.stable(*place)?;
                 self.assign(place, value)
             }
-            Node::Builtin(op, operands) if op.effects().contains(Effects::ASSIGNS) && !is_plain(&operands[0]) => {
+            Node::Builtin(op, operands)
+                if op.effects().contains(Effects::ASSIGNS) && !is_plain(&operands[0]) =>
+            {
                 let operands = self.evaluated(operands, &[0])?;
                 self.change(op, operands[0].clone(), &operands[1..])
             }
@@ -108,7 +141,11 @@ impl Site<'_> {
             Node::Block(statements) => {
                 let mut statements = self.without_iterator_variables(statements)?;
                 let last = statements.pop();
-                let statements = statements.into_iter().map(|statement| self.discarded(statement)).chain(last).collect();
+                let statements = statements
+                    .into_iter()
+                    .map(|statement| self.discarded(statement))
+                    .chain(last)
+                    .collect();
                 Expr::new(Node::Block(statements), ty, at)
             }
             node => Expr::new(node, ty, at),
@@ -116,7 +153,8 @@ impl Site<'_> {
         Ok(self.finish(result))
     }
 
-    /// The body of a function with `&mut` parameters. `parts` are these parameters and then the body as it is written.
+    /// The body of a function with `&mut` parameters. `parts` are these parameters and then the
+    /// body as it is written.
     pub(super) fn with_new_values(mut self, mut parts: Vec<Expr>) -> Expr {
         let body = parts.pop().unwrap_or_else(|| self.unit());
         let result = if body.ty == Ty::Unit {
@@ -129,18 +167,31 @@ impl Site<'_> {
         self.finish(all)
     }
 
-    /// A call of a helper whose parameters at `changed` are `&mut`, and whose written result has the type `ty`.
-    pub(super) fn helper_call(mut self, callee: Callee, args: Vec<Expr>, changed: &[usize], ty: Ty) -> Expanded {
+    /// A call of a helper whose parameters at `changed` are `&mut`, and whose written result has
+    /// the type `ty`.
+    pub(super) fn helper_call(
+        mut self,
+        callee: Callee,
+        args: Vec<Expr>,
+        changed: &[usize],
+        ty: Ty,
+    ) -> Expanded {
         if changed.is_empty() {
             return Ok(self.node(Node::Call(callee, args), ty));
         }
         let args = self.evaluated(args, changed)?;
         let places: Vec<Expr> = changed.iter().map(|position| args[*position].clone()).collect();
-        if places.iter().enumerate().any(|(k, place)| places[..k].iter().any(|other| places::overlaps(other, place))) {
+        if places
+            .iter()
+            .enumerate()
+            .any(|(k, place)| places[..k].iter().any(|other| places::overlaps(other, place)))
+        {
             return Err("two `&mut` arguments are the same value, or parts of one".into());
         }
-        let types: Vec<Ty> = std::iter::once(ty).chain(places.iter().map(|place| place.ty.clone())).collect();
-        let (patterns, mut values): (Vec<Pattern>, Vec<Expr>) = types.iter().map(|ty| self.fresh("new", ty)).unzip();
+        let types: Vec<Ty> =
+            std::iter::once(ty).chain(places.iter().map(|place| place.ty.clone())).collect();
+        let (patterns, mut values): (Vec<Pattern>, Vec<Expr>) =
+            types.iter().map(|ty| self.fresh("new", ty)).unzip();
         let call = self.node(Node::Call(callee, args), Ty::Tuple(types));
         self.run(self.node(Node::Let(Pattern::Tuple(patterns), Box::new(call)), Ty::Unit));
         let result = values.remove(0);

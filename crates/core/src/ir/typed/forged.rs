@@ -1,15 +1,17 @@
-//! Finds the numbers that can come from a forged message, and the operations that calculate with them.
+//! Finds the numbers that can come from a forged message, and the operations that calculate with
+//! them.
 //!
-//! With Byzantine or value faults every number in a mailbox may be any number of its type. This analysis follows these numbers through
-//! variables, calls, collections and the state. It follows data, not control: a count of messages is not forged, and neither is a counter
-//! that a message advances. The exception is a range with a forged end, which decides how often a loop calculates.
+//! With Byzantine or value faults every number in a mailbox may be any number of its type. This
+//! analysis follows these numbers through variables, calls, collections and the state. It follows
+//! data, not control: a count of messages is not forged, and neither is a counter that a message
+//! advances. The exception is a range with a forged end, which decides how often a loop calculates.
 //!
-//! Example: after `p.best = p.best.max(*m); p.tick += 1;` the field `best` is forged and `tick` is not. So `p.best + 1` is reported, in
-//! whichever function it stands.
+//! Example: after `p.best = p.best.max(*m); p.tick += 1;` the field `best` is forged and `tick` is
+//! not. So `p.best + 1` is reported, in whichever function it stands.
 
 use super::{
-    Bound, Builtin, Constructor, ConsumerOp, Effects, Expr, Function, FunctionOp, MailboxOp, NewOp, Node, Parameter, Pattern, PhaseOp,
-    SourceOp, Ty, Type, Typed, WordOp,
+    Bound, Builtin, Constructor, ConsumerOp, Effects, Expr, Function, FunctionOp, MailboxOp, NewOp,
+    Node, Parameter, Pattern, PhaseOp, SourceOp, Ty, Type, Typed, WordOp,
 };
 use crate::Sort;
 use crate::ir::Op;
@@ -18,7 +20,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The numbers of one sort in the messages of one round, by its index.
 type Origins = BTreeSet<(usize, Sort)>;
 
-/// Where forged numbers get to. It refers to the expressions of one [`Typed`], which must not be moved or dropped.
+/// Where forged numbers get to. It refers to the expressions of one [`Typed`], which must not be
+/// moved or dropped.
 #[derive(Default)]
 pub struct ForgedNumbers {
     state: Taint,
@@ -30,8 +33,8 @@ pub struct ForgedNumbers {
     lengths: Origins,
 }
 
-/// The origins of a value: of all of it, and in addition of each field. An option or a collection has the taint of its contents, and a
-/// map that of a pair.
+/// The origins of a value: of all of it, and in addition of each field. An option or a collection
+/// has the taint of its contents, and a map that of a pair.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Taint {
     whole: Origins,
@@ -41,11 +44,23 @@ pub struct Taint {
 impl ForgedNumbers {
     /// Analyses `typed`. Nothing is forged if its faults are benign.
     pub fn of(typed: &Typed) -> ForgedNumbers {
-        let forges = [Constructor::Byzantine, Constructor::ValueFaults].into_iter().any(|model| typed.constructs(&typed.faults, model));
-        if !forges && !typed.faults.as_ref().is_some_and(|faults| faults.effects().contains(Effects::NATIVE)) {
+        let forges = [Constructor::Byzantine, Constructor::ValueFaults]
+            .into_iter()
+            .any(|model| typed.constructs(&typed.faults, model));
+        if !forges
+            && !typed
+                .faults
+                .as_ref()
+                .is_some_and(|faults| faults.effects().contains(Effects::NATIVE))
+        {
             return ForgedNumbers::default();
         }
-        let mut analysis = Analysis { typed, found: ForgedNumbers::default(), calls: BTreeMap::new(), repeats: Origins::new() };
+        let mut analysis = Analysis {
+            typed,
+            found: ForgedNumbers::default(),
+            calls: BTreeMap::new(),
+            repeats: Origins::new(),
+        };
         while analysis.rounds() {}
         let of_processes = (analysis.found.calculated.clone(), analysis.found.lengths.clone());
         typed.specs.iter().for_each(|spec| _ = analysis.run(&spec.function, vec![]));
@@ -58,7 +73,8 @@ impl ForgedNumbers {
         !self.calculations.is_empty()
     }
 
-    /// If `e` calculates with a forged number: whether its first and its last operand may be forged.
+    /// If `e` calculates with a forged number: whether its first and its last operand may be
+    /// forged.
     pub fn operands(&self, e: &Expr) -> Option<[bool; 2]> {
         self.calculations.get(&std::ptr::from_ref(e).addr()).copied()
     }
@@ -68,10 +84,15 @@ impl ForgedNumbers {
         &self.state
     }
 
-    /// The sorts of the numbers in the messages of a round whose extreme values are worth executing: a process calculates with them, and
-    /// they decide no length, for which an execution would not end.
+    /// The sorts of the numbers in the messages of a round whose extreme values are worth
+    /// executing: a process calculates with them, and they decide no length, for which an execution
+    /// would not end.
     pub fn extreme_sorts(&self, round: usize) -> Vec<Sort> {
-        self.calculated.difference(&self.lengths).filter(|(of, _)| *of == round).map(|(_, sort)| sort.clone()).collect()
+        self.calculated
+            .difference(&self.lengths)
+            .filter(|(of, _)| *of == round)
+            .map(|(_, sort)| sort.clone())
+            .collect()
     }
 }
 
@@ -94,22 +115,35 @@ impl Taint {
     }
 
     fn record(parts: impl IntoIterator<Item = (usize, Taint)>) -> Taint {
-        Taint { whole: Origins::new(), parts: parts.into_iter().filter(|(_, part)| part.is_forged()).collect() }
+        Taint {
+            whole: Origins::new(),
+            parts: parts.into_iter().filter(|(_, part)| part.is_forged()).collect(),
+        }
     }
 
     /// A forged message of a round, or a part of one.
     fn received(round: usize, sort: &Sort) -> Taint {
         let of = |sort: &Sort| Taint::received(round, sort);
         match sort {
-            Sort::Nat | Sort::Word(_) | Sort::Phase => Taint::flat(Origins::from([(round, sort.clone())])),
+            Sort::Nat | Sort::Word(_) | Sort::Phase => {
+                Taint::flat(Origins::from([(round, sort.clone())]))
+            }
             Sort::Unit | Sort::Bool | Sort::Text | Sort::Pid => Taint::default(),
             _ if let Some(element) = sort.as_sequence() => of(element),
             _ if let Some(contents) = sort.as_btree() => Taint::flat(of(contents).all()),
             Sort::Option(content) | Sort::Set(content) => of(content),
             Sort::Map(key, value) => Taint::record([(0, of(key)), (1, of(value))]),
             Sort::Tuple(sorts) => Taint::record(sorts.iter().map(of).enumerate()),
-            Sort::Struct(_, fields) => Taint::record(fields.iter().map(|(_, sort)| of(sort)).enumerate()),
-            Sort::Enum(_, variants) => Taint::flat(variants.iter().flat_map(|(_, fields)| fields).flat_map(|(_, s)| of(s).all()).collect()),
+            Sort::Struct(_, fields) => {
+                Taint::record(fields.iter().map(|(_, sort)| of(sort)).enumerate())
+            }
+            Sort::Enum(_, variants) => Taint::flat(
+                variants
+                    .iter()
+                    .flat_map(|(_, fields)| fields)
+                    .flat_map(|(_, s)| of(s).all())
+                    .collect(),
+            ),
         }
     }
 
@@ -119,7 +153,10 @@ impl Taint {
 
     fn join(&mut self, other: &Taint) {
         self.whole.extend(other.whole.iter().cloned());
-        other.parts.iter().for_each(|(index, part)| self.parts.entry(*index).or_default().join(part));
+        other
+            .parts
+            .iter()
+            .for_each(|(index, part)| self.parts.entry(*index).or_default().join(part));
     }
 }
 
@@ -140,7 +177,8 @@ struct Analysis<'a> {
 }
 
 impl Analysis<'_> {
-    /// Analyses the functions of a process once. Returns whether more of the state is forged afterwards.
+    /// Analyses the functions of a process once. Returns whether more of the state is forged
+    /// afterwards.
     fn rounds(&mut self) -> bool {
         let (typed, before) = (self.typed, self.found.state.clone());
         self.calls.clear();
@@ -155,18 +193,27 @@ impl Analysis<'_> {
         self.found.state != before
     }
 
-    /// The result of a function, and its first parameter afterwards. A native function may return any of its arguments.
+    /// The result of a function, and its first parameter afterwards. A native function may return
+    /// any of its arguments.
     fn run(&mut self, function: &Function, arguments: Vec<Taint>) -> (Taint, Taint) {
         let Ok(body) = &function.body else {
             let any = Taint::flat(arguments.iter().flat_map(Taint::all).collect());
             return (any.clone(), any);
         };
-        let mut variables: Variables = function.params.iter().map(|param| param.id).zip(arguments).collect();
+        let mut variables: Variables =
+            function.params.iter().map(|param| param.id).zip(arguments).collect();
         loop {
             let before = variables.clone();
             let result = self.eval(body, &mut variables);
             if variables == before {
-                return (result, function.params.first().and_then(|first| variables.remove(&first.id)).unwrap_or_default());
+                return (
+                    result,
+                    function
+                        .params
+                        .first()
+                        .and_then(|first| variables.remove(&first.id))
+                        .unwrap_or_default(),
+                );
             }
         }
     }
@@ -174,7 +221,11 @@ impl Analysis<'_> {
     fn eval(&mut self, e: &Expr, variables: &mut Variables) -> Taint {
         let taint = self.eval_node(e, variables);
         // The type of an iterator or a closure does not tell what it yields.
-        if matches!(e.ty, Ty::Bool | Ty::Pid) && !matches!(e.node, Node::Builtin(..)) { Taint::default() } else { taint }
+        if matches!(e.ty, Ty::Bool | Ty::Pid) && !matches!(e.node, Node::Builtin(..)) {
+            Taint::default()
+        } else {
+            taint
+        }
     }
 
     fn eval_node(&mut self, e: &Expr, variables: &mut Variables) -> Taint {
@@ -199,9 +250,14 @@ impl Analysis<'_> {
                 let operands = self.eval_all(e.children(), variables);
                 self.calculation(e, &operands)
             }
-            Node::Op(..) | Node::Not(_) | Node::Lambda(_) | Node::If(..) => self.either(e.children(), variables),
+            Node::Op(..) | Node::Not(_) | Node::Lambda(_) | Node::If(..) => {
+                self.either(e.children(), variables)
+            }
             Node::Construct(constructor, fields, base) => {
-                let fields: Vec<_> = fields.iter().map(|(member, field)| (member.index, self.eval(field, variables))).collect();
+                let fields: Vec<_> = fields
+                    .iter()
+                    .map(|(member, field)| (member.index, self.eval(field, variables)))
+                    .collect();
                 let mut record = self.either(base.as_deref(), variables);
                 record.join(&Taint::record(fields));
                 match constructor {
@@ -211,13 +267,20 @@ impl Analysis<'_> {
                     _ => Taint::flat(record.all()),
                 }
             }
-            Node::Tuple(items) => Taint::record(self.eval_all(items, variables).into_iter().enumerate()),
+            Node::Tuple(items) => {
+                Taint::record(self.eval_all(items, variables).into_iter().enumerate())
+            }
             Node::Match(of, arms) => {
                 let value = self.eval(of, variables);
                 arms.iter().for_each(|arm| bind(&arm.pat, &value, variables));
-                self.either(arms.iter().flat_map(|arm| arm.guard.iter().chain([&arm.body])), variables)
+                self.either(
+                    arms.iter().flat_map(|arm| arm.guard.iter().chain([&arm.body])),
+                    variables,
+                )
             }
-            Node::Block(statements) => self.eval_all(statements, variables).pop().unwrap_or_default(),
+            Node::Block(statements) => {
+                self.eval_all(statements, variables).pop().unwrap_or_default()
+            }
             Node::Let(pattern, value) | Node::LetCond(pattern, value) => {
                 bind(pattern, &self.eval(value, variables), variables);
                 Taint::default()
@@ -236,12 +299,20 @@ impl Analysis<'_> {
         }
     }
 
-    fn eval_all<'e>(&mut self, expressions: impl IntoIterator<Item = &'e Expr>, variables: &mut Variables) -> Vec<Taint> {
+    fn eval_all<'e>(
+        &mut self,
+        expressions: impl IntoIterator<Item = &'e Expr>,
+        variables: &mut Variables,
+    ) -> Vec<Taint> {
         expressions.into_iter().map(|e| self.eval(e, variables)).collect()
     }
 
     /// The taint of a value that is one of these.
-    fn either<'e>(&mut self, expressions: impl IntoIterator<Item = &'e Expr>, variables: &mut Variables) -> Taint {
+    fn either<'e>(
+        &mut self,
+        expressions: impl IntoIterator<Item = &'e Expr>,
+        variables: &mut Variables,
+    ) -> Taint {
         let mut result = Taint::default();
         self.eval_all(expressions, variables).iter().for_each(|taint| result.join(taint));
         result
@@ -249,9 +320,12 @@ impl Analysis<'_> {
 
     /// Notes that `e` calculates with these operands, and returns the taint of its result.
     fn calculation(&mut self, e: &Expr, operands: &[Taint]) -> Taint {
-        let origins: Origins = operands.iter().flat_map(Taint::all).chain(self.repeats.iter().cloned()).collect();
+        let origins: Origins =
+            operands.iter().flat_map(Taint::all).chain(self.repeats.iter().cloned()).collect();
         if !origins.is_empty() {
-            let is_forged = |operand: Option<&Taint>| !self.repeats.is_empty() || operand.is_some_and(Taint::is_forged);
+            let is_forged = |operand: Option<&Taint>| {
+                !self.repeats.is_empty() || operand.is_some_and(Taint::is_forged)
+            };
             let (first, last) = (is_forged(operands.first()), is_forged(operands.last()));
             let known = self.found.calculations.entry(std::ptr::from_ref(e).addr()).or_default();
             *known = [known[0] || first, known[1] || last];
@@ -260,22 +334,43 @@ impl Analysis<'_> {
         Taint::flat(origins)
     }
 
-    /// An operation of the table. Most are generic, so their signature tells where their arguments can get to.
-    fn builtin(&mut self, e: &Expr, op: Builtin, args: &[Expr], variables: &mut Variables) -> Taint {
-        let (signature, outside, mut instance) = (op.signature(), self.repeats.clone(), Instance::default());
+    /// An operation of the table. Most are generic, so their signature tells where their arguments
+    /// can get to.
+    fn builtin(
+        &mut self,
+        e: &Expr,
+        op: Builtin,
+        args: &[Expr],
+        variables: &mut Variables,
+    ) -> Taint {
+        let (signature, outside, mut instance) =
+            (op.signature(), self.repeats.clone(), Instance::default());
         if op.effects().contains(Effects::OCCURRING_VALUES) {
             instance.0[0] = Taint::flat(self.found.state.all());
         }
-        let parameters: Vec<Parameter> = signature.receiver.map(Parameter::Arg).into_iter().chain(signature.parameters.to_vec()).collect();
+        let parameters: Vec<Parameter> = signature
+            .receiver
+            .map(Parameter::Arg)
+            .into_iter()
+            .chain(signature.parameters.to_vec())
+            .collect();
         // All further arguments are elements of the last parameter.
-        let pairs = || args.iter().enumerate().filter_map(|(k, arg)| Some((arg, *parameters.get(k).or(parameters.last())?)));
+        let pairs = || {
+            args.iter()
+                .enumerate()
+                .filter_map(|(k, arg)| Some((arg, *parameters.get(k).or(parameters.last())?)))
+        };
         let mut operands = vec![];
         for (arg, parameter) in pairs() {
             match (parameter, arg.closure()) {
                 // The closure of `fold` gets its own result.
                 (Parameter::Closure(inputs, output), Some(closure)) => loop {
                     let taken: Vec<Taint> = inputs.iter().map(|input| instance.of(input)).collect();
-                    closure.params.iter().zip(&taken).for_each(|((pattern, _), taint)| bind(pattern, taint, variables));
+                    closure
+                        .params
+                        .iter()
+                        .zip(&taken)
+                        .for_each(|((pattern, _), taint)| bind(pattern, taint, variables));
                     instance.bind(&output, &self.eval(&closure.body, variables));
                     if inputs.iter().map(|input| instance.of(input)).eq(taken) {
                         break;
@@ -292,10 +387,13 @@ impl Analysis<'_> {
                 instance.bind(right, &instance.of(left));
             }
         }
-        if let (Some(receiver), true) = (&signature.receiver, op.effects().contains(Effects::ASSIGNS)) {
+        if let (Some(receiver), true) =
+            (&signature.receiver, op.effects().contains(Effects::ASSIGNS))
+        {
             assign(&args[0], instance.of(receiver), variables);
         }
-        let result = self.result(e, op, &operands).unwrap_or_else(|| instance.of(&signature.result));
+        let result =
+            self.result(e, op, &operands).unwrap_or_else(|| instance.of(&signature.result));
         if matches!(op, Builtin::Consumer(_)) {
             self.repeats = outside;
         }
@@ -307,11 +405,14 @@ impl Analysis<'_> {
         let all = || operands.iter().flat_map(Taint::all).collect::<Origins>();
         match op {
             Builtin::Word(WordOp::CountOnes) => None,
-            Builtin::Word(_) | Builtin::Integer(_) | Builtin::Consumer(ConsumerOp::Sum) => Some(self.calculation(e, operands)),
-            Builtin::Function(FunctionOp::PhaseNew) | Builtin::Phase(PhaseOp::Number) | Builtin::Mailbox(MailboxOp::MeanRanked) => {
-                Some(Taint::flat(all()))
+            Builtin::Word(_) | Builtin::Integer(_) | Builtin::Consumer(ConsumerOp::Sum) => {
+                Some(self.calculation(e, operands))
             }
-            // The rest of the chain, up to its consumer or to the end of its loop, is repeated that often.
+            Builtin::Function(FunctionOp::PhaseNew)
+            | Builtin::Phase(PhaseOp::Number)
+            | Builtin::Mailbox(MailboxOp::MeanRanked) => Some(Taint::flat(all())),
+            // The rest of the chain, up to its consumer or to the end of its loop, is repeated that
+            // often.
             Builtin::Source(SourceOp::Range | SourceOp::RangeInclusive) => {
                 self.repeats.extend(all());
                 self.found.lengths.extend(all());
@@ -333,7 +434,10 @@ impl Instance {
     fn bind(&mut self, ty: &Type, taint: &Taint) {
         match Shape::of(ty) {
             Shape::Variable(index) => self.0[index].join(taint),
-            Shape::Pair(parts) => parts.into_iter().enumerate().for_each(|(index, part)| self.bind(part, &taint.part(index))),
+            Shape::Pair(parts) => parts
+                .into_iter()
+                .enumerate()
+                .for_each(|(index, part)| self.bind(part, &taint.part(index))),
             Shape::Fixed => {}
         }
     }
@@ -341,7 +445,9 @@ impl Instance {
     fn of(&self, ty: &Type) -> Taint {
         match Shape::of(ty) {
             Shape::Variable(index) => self.0[index].clone(),
-            Shape::Pair(parts) => Taint::record(parts.map(|part| self.of(part)).into_iter().enumerate()),
+            Shape::Pair(parts) => {
+                Taint::record(parts.map(|part| self.of(part)).into_iter().enumerate())
+            }
             Shape::Fixed => Taint::default(),
         }
     }
@@ -361,11 +467,20 @@ impl Shape {
             T::A => Shape::Variable(0),
             T::B => Shape::Variable(1),
             T::C => Shape::Variable(2),
-            T::Ref(inner) | T::Opt(inner) | T::Set(inner) | T::Seq(inner) | T::Iter(inner) | T::BTreeSet(inner) => Shape::of(inner),
+            T::Ref(inner)
+            | T::Opt(inner)
+            | T::Set(inner)
+            | T::Seq(inner)
+            | T::Iter(inner)
+            | T::BTreeSet(inner) => Shape::of(inner),
             T::Mailbox(inner) | T::Outbox(inner) | T::Unsigned(inner) => Shape::of(inner),
-            T::Map(first, second) | T::Pair(first, second) | T::BTreeMap(first, second) => Shape::Pair([first, second]),
+            T::Map(first, second) | T::Pair(first, second) | T::BTreeMap(first, second) => {
+                Shape::Pair([first, second])
+            }
             T::Unit | T::Bool | T::Usize | T::U32 | T::Pid | T::Phase => Shape::Fixed,
-            T::State | T::Parameters | T::Request | T::Context | T::System | T::HeardOf => Shape::Fixed,
+            T::State | T::Parameters | T::Request | T::Context | T::System | T::HeardOf => {
+                Shape::Fixed
+            }
         }
     }
 }
@@ -378,10 +493,19 @@ fn bind(pattern: &Pattern, value: &Taint, variables: &mut Variables) {
             variables.entry(variable.id).or_default().join(value);
             bind(inner, value, variables);
         }
-        Pattern::Tuple(items) => items.iter().enumerate().for_each(|(index, item)| bind(item, &value.part(index), variables)),
-        Pattern::Construct(Constructor::Some, fields) => fields.iter().for_each(|(_, content)| bind(content, value, variables)),
-        Pattern::Construct(_, fields) => fields.iter().for_each(|(member, field)| bind(field, &value.part(member.index), variables)),
-        Pattern::Or(alternatives) => alternatives.iter().for_each(|alternative| bind(alternative, value, variables)),
+        Pattern::Tuple(items) => items
+            .iter()
+            .enumerate()
+            .for_each(|(index, item)| bind(item, &value.part(index), variables)),
+        Pattern::Construct(Constructor::Some, fields) => {
+            fields.iter().for_each(|(_, content)| bind(content, value, variables))
+        }
+        Pattern::Construct(_, fields) => fields
+            .iter()
+            .for_each(|(member, field)| bind(field, &value.part(member.index), variables)),
+        Pattern::Or(alternatives) => {
+            alternatives.iter().for_each(|alternative| bind(alternative, value, variables))
+        }
     }
 }
 

@@ -1,6 +1,8 @@
-//! The rules that make every signature valid by construction: only the library builds its types, and the key of a process only grows.
+//! The rules that make every signature valid by construction: only the library builds its types,
+//! and the key of a process only grows.
 //!
-//! Example: `p.key = SigningKey::new()` is refused, because the tools would forget signatures that a faulty process still has.
+//! Example: `p.key = SigningKey::new()` is refused, because the tools would forget signatures that
+//! a faulty process still has.
 
 use super::{Constructor, Resolution, Typed};
 use crate::Sort;
@@ -9,22 +11,47 @@ use crate::ir::{Algorithm, Expr, ExprNode, Function, Pat, Pos, reserved};
 use crate::signatures::is_library;
 
 /// Fails at the first use of signatures that could forge or forget one.
-pub(super) fn check(algorithm: &Algorithm, resolution: &Resolution<'_>, typed: &Typed) -> Result<(), SortError> {
+pub(super) fn check(
+    algorithm: &Algorithm,
+    resolution: &Resolution<'_>,
+    typed: &Typed,
+) -> Result<(), SortError> {
     if !resolution.structs.values().any(Sort::is_of_signatures) {
         return Ok(());
     }
-    let error = |function: &Function, at, message: &str| SortError { function: function.name.clone(), at, message: message.into() };
+    let error = |function: &Function, at, message: &str| SortError {
+        function: function.name.clone(),
+        at,
+        message: message.into(),
+    };
     if let Some(message) = misplaced(algorithm, typed) {
-        return Err(error(&algorithm.init, algorithm.init.body.as_ref().map_or(Pos::default(), |body| body.at), message));
+        return Err(error(
+            &algorithm.init,
+            algorithm.init.body.as_ref().map_or(Pos::default(), |body| body.at),
+            message,
+        ));
     }
-    for function in algorithm.all_functions().filter(|function| !is_library(&function.name, resolution.structs.values())) {
+    for function in algorithm
+        .all_functions()
+        .filter(|function| !is_library(&function.name, resolution.structs.values()))
+    {
         let body = match &function.body {
             Ok(body) => body,
-            Err(_) if algorithm.specs.iter().any(|spec| std::ptr::eq(&spec.function, function)) => continue,
-            Err(_) => return Err(error(function, Pos::default(), "an algorithm with signatures cannot have this `#[native]` function")),
+            Err(_) if algorithm.specs.iter().any(|spec| std::ptr::eq(&spec.function, function)) => {
+                continue;
+            }
+            Err(_) => {
+                return Err(error(
+                    function,
+                    Pos::default(),
+                    "an algorithm with signatures cannot have this `#[native]` function",
+                ));
+            }
         };
         let mut first = None;
-        body.walk(&mut |e| first = first.or_else(|| Some((e.at, fault(algorithm, resolution, function, e)?))));
+        body.walk(&mut |e| {
+            first = first.or_else(|| Some((e.at, fault(algorithm, resolution, function, e)?)))
+        });
         if let Some((at, message)) = first {
             return Err(error(function, at, message));
         }
@@ -39,16 +66,28 @@ fn has_key(sort: &Sort) -> bool {
 /// What is wrong with the places of the library's types among those of the algorithm.
 fn misplaced(a: &Algorithm, typed: &Typed) -> Option<&'static str> {
     let keys: Vec<_> = a.fields.iter().filter(|field| has_key(&field.sort)).collect();
-    let statements: Vec<Sort> = a.rounds.iter().map(|round| &round.message).chain([&a.state]).flat_map(Sort::statements).collect();
+    let statements: Vec<Sort> = a
+        .rounds
+        .iter()
+        .map(|round| &round.message)
+        .chain([&a.state])
+        .flat_map(Sort::statements)
+        .collect();
     if [&a.input, &a.parameters, &a.request].into_iter().any(Sort::has_signatures) {
-        Some("inputs, parameters and requests cannot have signatures, because nothing verifies them; pass the statement")
+        Some(
+            "inputs, parameters and requests cannot have signatures, because nothing verifies \
+             them; pass the statement",
+        )
     } else if typed.constructs(&typed.faults, Constructor::ValueFaults) {
         Some("signatures do not work with value faults; write `Faults::Byzantine`")
     } else if a.rounds.iter().any(|round| has_key(&round.message)) {
         Some("a message cannot have a `SigningKey`; send the result of `sign`")
-    } else if keys.len() > 1 || keys.iter().any(|key| key.sort.as_signing_key().is_none() || key.output || key.ghost) {
+    } else if keys.len() > 1
+        || keys.iter().any(|key| key.sort.as_signing_key().is_none() || key.output || key.ghost)
+    {
         Some(
-            "a `SigningKey` must be one field of the state, without `#[output]` or `#[ghost]`; sign an enum for several kinds of statement",
+            "a `SigningKey` must be one field of the state, without `#[output]` or `#[ghost]`; \
+             sign an enum for several kinds of statement",
         )
     } else if statements.iter().any(|statement| *statement != statements[0]) {
         Some("all signatures of an algorithm must have one type of statement; sign an enum")
@@ -58,7 +97,12 @@ fn misplaced(a: &Algorithm, typed: &Typed) -> Option<&'static str> {
 }
 
 /// What is wrong with the node `e` of a user's function.
-fn fault(algorithm: &Algorithm, resolution: &Resolution<'_>, function: &Function, e: &Expr) -> Option<&'static str> {
+fn fault(
+    algorithm: &Algorithm,
+    resolution: &Resolution<'_>,
+    function: &Function,
+    e: &Expr,
+) -> Option<&'static str> {
     let sort_of = |e: &Expr| resolution.sort(resolution.ty(e.unascribed())?);
     let is_private = |name: &str| resolution.structs.get(name).is_some_and(Sort::is_of_signatures);
     let patterns: Vec<&Pat> = match &e.node {
@@ -73,20 +117,34 @@ fn fault(algorithm: &Algorithm, resolution: &Resolution<'_>, function: &Function
         _ => patterns.into_iter().any(|pattern| names_struct(pattern, &is_private)),
     };
     if opens {
-        return Some("the fields of `Signed`, `Certificate` and `SigningKey` are private; call their methods");
+        return Some(
+            "the fields of `Signed`, `Certificate` and `SigningKey` are private; call their \
+             methods",
+        );
     }
-    let mut changed_keys = resolution.changed(e).into_iter().filter(|place| sort_of(place).is_some_and(|sort| has_key(&sort))).peekable();
+    let mut changed_keys = resolution
+        .changed(e)
+        .into_iter()
+        .filter(|place| sort_of(place).is_some_and(|sort| has_key(&sort)))
+        .peekable();
     if changed_keys.peek().is_some() && resolution.helper(e).is_none() {
-        return Some("this replaces the `SigningKey`, which only `sign` may change; assign the other fields one by one");
+        return Some(
+            "this replaces the `SigningKey`, which only `sign` may change; assign the other \
+             fields one by one",
+        );
     }
     let is_update = algorithm.rounds.iter().any(|round| std::ptr::eq(&round.update, function));
     let live = if is_update { vec![0] } else { reserved::changed_parameters(function) };
     let is_live = |place: &Expr| {
         let binder = resolution.uses.get(&std::ptr::from_ref(root(place)));
-        live.iter().filter_map(|k| function.params.get(*k)).any(|name| binder == Some(&name.as_ptr()))
+        live.iter()
+            .filter_map(|k| function.params.get(*k))
+            .any(|name| binder == Some(&name.as_ptr()))
     };
-    (!changed_keys.all(is_live))
-        .then_some("only the key in the state of `update` can sign, not a copy; sign in `update`, and keep the result")
+    (!changed_keys.all(is_live)).then_some(
+        "only the key in the state of `update` can sign, not a copy; sign in `update`, and keep \
+         the result",
+    )
 }
 
 /// The variable of which `place` is a field, at any depth.
@@ -103,6 +161,8 @@ fn names_struct(pattern: &Pat, test: &dyn Fn(&str) -> bool) -> bool {
         Pat::At(_, inner) => names_struct(inner, test),
         Pat::Tuple(parts) | Pat::Or(parts) => parts.iter().any(|part| names_struct(part, test)),
         Pat::Struct(name, _) if test(name) => true,
-        Pat::Struct(_, fields) | Pat::Variant(_, fields) => fields.iter().any(|(_, part)| names_struct(part, test)),
+        Pat::Struct(_, fields) | Pat::Variant(_, fields) => {
+            fields.iter().any(|(_, part)| names_struct(part, test))
+        }
     }
 }

@@ -15,7 +15,8 @@ type Lowered<T> = Result<T, SortError>;
 /// How deep expressions may nest, counted through calls. Every tool recurses over the tree.
 const MAX_DEPTH: usize = 400;
 
-/// How many computed systems or heard-of sets may be operands of an expression and those around it. Each doubles the evaluator's code.
+/// How many computed systems or heard-of sets may be operands of an expression and those around it.
+/// Each doubles the evaluator's code.
 const MAX_COMPUTED_SUBJECTS: usize = 10;
 
 enum Helper {
@@ -43,19 +44,24 @@ struct Lowering<'a> {
     deepest: usize,
 }
 
-pub(super) fn algorithm<'a>(source: &'a ir::Algorithm, resolution: &'a Resolution<'a>) -> Lowered<Typed> {
+pub(super) fn algorithm<'a>(
+    source: &'a ir::Algorithm,
+    resolution: &'a Resolution<'a>,
+) -> Lowered<Typed> {
     let (mut assigned, mut changed) = (BTreeSet::new(), BTreeSet::new());
     let mut numbers = resolution.literals.clone();
     for body in source.all_functions().filter_map(|f| f.body.as_ref().ok()) {
         body.walk(&mut |e| {
             for place in resolution.changed(e) {
-                place.walk(&mut |part| changed.extend(resolution.uses.get(&std::ptr::from_ref(part)).copied()));
+                place.walk(&mut |part| {
+                    changed.extend(resolution.uses.get(&std::ptr::from_ref(part)).copied())
+                });
             }
             if let ExprNode::Set(place, _) = &e.node {
                 assigned.extend(resolution.uses.get(&std::ptr::from_ref(&**place)).copied());
             }
-            let is_arithmetic =
-                ir::sorts::calculates(resolution, e) || resolution.builtin(e).is_some_and(|op| op.owner() == Owner::Integer);
+            let is_arithmetic = ir::sorts::calculates(resolution, e)
+                || resolution.builtin(e).is_some_and(|op| op.owner() == Owner::Integer);
             numbers.extend(resolution.ty(e).filter(|_| is_arithmetic).cloned());
         });
     }
@@ -75,19 +81,32 @@ pub(super) fn algorithm<'a>(source: &'a ir::Algorithm, resolution: &'a Resolutio
         depth: 0,
         deepest: 0,
     };
-    let helpers = (0..this.helpers.len()).map(|k| this.helper(k).cloned()).collect::<Lowered<_>>()?;
+    let helpers =
+        (0..this.helpers.len()).map(|k| this.helper(k).cloned()).collect::<Lowered<_>>()?;
     let mut rounds = vec![];
     for ir::Round { name, message, send, update, ready, .. } in &source.rounds {
-        let (send, update, ready) = (this.function(send)?, this.function(update)?, this.optional(ready)?);
+        let (send, update, ready) =
+            (this.function(send)?, this.function(update)?, this.optional(ready)?);
         rounds.push(Round { name: name.clone(), message: message.clone(), send, update, ready });
     }
     let mut specs = vec![];
     for ir::SpecText { name, kind, speaks, function, .. } in &source.specs {
-        specs.push(Spec { name: name.clone(), kind: kind.clone(), speaks: *speaks, function: this.function(function)? });
+        specs.push(Spec {
+            name: name.clone(),
+            kind: kind.clone(),
+            speaks: *speaks,
+            function: this.function(function)?,
+        });
     }
     let (init, halted) = (this.function(&source.init)?, this.optional(&source.halted)?);
-    let (coordinator, faults) = (this.optional(&source.coordinator)?, this.optional(&source.faults)?);
-    let ordered = this.builder.ordered.iter().filter_map(|ty| resolution.sort(ty)).chain(resolution.ordered.iter().cloned());
+    let (coordinator, faults) =
+        (this.optional(&source.coordinator)?, this.optional(&source.faults)?);
+    let ordered = this
+        .builder
+        .ordered
+        .iter()
+        .filter_map(|ty| resolution.sort(ty))
+        .chain(resolution.ordered.iter().cloned());
     numbers.extend(this.builder.numbers);
     Ok(Typed {
         source: source.clone(),
@@ -112,7 +131,11 @@ impl<'a> Lowering<'a> {
 
     fn reach(&mut self, depth: usize) -> Lowered<()> {
         self.deepest = self.deepest.max(depth);
-        if depth > MAX_DEPTH { Err(self.error(format!("expressions and calls nest more than {MAX_DEPTH} levels deep"))) } else { Ok(()) }
+        if depth > MAX_DEPTH {
+            Err(self.error(format!("expressions and calls nest more than {MAX_DEPTH} levels deep")))
+        } else {
+            Ok(())
+        }
     }
 
     /// A helper is lowered before its callers, which need its effects.
@@ -121,14 +144,18 @@ impl<'a> Lowering<'a> {
             self.helpers[index] = Helper::InProgress;
             let outer = std::mem::replace(&mut self.deepest, self.depth);
             let function = self.function(self.callable[index])?;
-            self.helpers[index] = Helper::Done(function, std::mem::replace(&mut self.deepest, outer) - self.depth);
+            self.helpers[index] =
+                Helper::Done(function, std::mem::replace(&mut self.deepest, outer) - self.depth);
         }
         if let Helper::Done(_, depth) = self.helpers[index] {
             self.reach(self.depth + depth)?;
         }
         match &self.helpers[index] {
             Helper::Done(function, _) => Ok(function),
-            _ => Err(self.error(format!("`{}` is recursive, which is outside the subset", self.callable[index].name))),
+            _ => Err(self.error(format!(
+                "`{}` is recursive, which is outside the subset",
+                self.callable[index].name
+            ))),
         }
     }
 
@@ -142,15 +169,20 @@ impl<'a> Lowering<'a> {
         let body = match &function.body {
             Ok(body) => {
                 // The result of `update` is its first parameter.
-                let is_update = self.source.rounds.iter().any(|round| std::ptr::eq(&round.update, function));
-                Ok(self.body(&params.iter().skip(usize::from(is_update)).collect::<Vec<_>>(), body)?)
+                let is_update =
+                    self.source.rounds.iter().any(|round| std::ptr::eq(&round.update, function));
+                Ok(self
+                    .body(&params.iter().skip(usize::from(is_update)).collect::<Vec<_>>(), body)?)
             }
             Err(reason) => Err(reason.clone()),
         };
         if let Ok(body) = &body
             && computed_subjects(body, &params) > MAX_COMPUTED_SUBJECTS
         {
-            let message = format!("more than {MAX_COMPUTED_SUBJECTS} nested uses of a computed system; pass it to a `#[pure] fn`");
+            let message = format!(
+                "more than {MAX_COMPUTED_SUBJECTS} nested uses of a computed system; pass it to a \
+                 `#[pure] fn`"
+            );
             return Err(SortError { at: body.at, ..self.error(message) });
         }
         self.function = outer;
@@ -166,19 +198,31 @@ impl<'a> Lowering<'a> {
         self.variables.entry(binder).or_insert(variable).clone()
     }
 
-    /// The body of a function or closure. Each of `params` that it changes is copied to a new variable first, so the tools can rely
-    /// on parameters being constant.
+    /// The body of a function or closure. Each of `params` that it changes is copied to a new
+    /// variable first, so the tools can rely on parameters being constant.
     fn body(&mut self, params: &[&Variable], e: &'a ir::Expr) -> Lowered<Expr> {
-        let is_changed_parameter = |binder: &&Binder| self.variables.get(*binder).is_some_and(|variable| params.contains(&variable));
-        let binders: Vec<Binder> = self.changed.iter().filter(is_changed_parameter).copied().collect();
-        let mut originals: Vec<(Variable, Binder)> = binders.into_iter().map(|binder| (self.variables[&binder].clone(), binder)).collect();
+        let is_changed_parameter = |binder: &&Binder| {
+            self.variables.get(*binder).is_some_and(|variable| params.contains(&variable))
+        };
+        let binders: Vec<Binder> =
+            self.changed.iter().filter(is_changed_parameter).copied().collect();
+        let mut originals: Vec<(Variable, Binder)> =
+            binders.into_iter().map(|binder| (self.variables[&binder].clone(), binder)).collect();
         originals.sort();
         let mut statements = vec![];
         for (original, binder) in &originals {
             let copy = self.builder.variable(&original.name);
             self.variables.insert(*binder, copy.clone());
-            let value = Expr::new(Node::Var(original.clone()), self.resolution.binders[binder].clone(), self.at);
-            statements.push(Expr::new(Node::Let(Pattern::Bind(copy), Box::new(value)), Ty::Unit, self.at));
+            let value = Expr::new(
+                Node::Var(original.clone()),
+                self.resolution.binders[binder].clone(),
+                self.at,
+            );
+            statements.push(Expr::new(
+                Node::Let(Pattern::Bind(copy), Box::new(value)),
+                Ty::Unit,
+                self.at,
+            ));
         }
         let body = self.expr(e)?;
         self.variables.extend(originals.into_iter().map(|(original, binder)| (binder, original)));
@@ -200,24 +244,36 @@ impl<'a> Lowering<'a> {
         let node = self.node(e)?;
         let ty = match &node {
             Node::Lambda(closure) => closure.body.ty.clone(),
-            _ => self.resolution.ty(e).ok_or_else(|| self.error("this expression has no type"))?.clone(),
+            _ => self
+                .resolution
+                .ty(e)
+                .ok_or_else(|| self.error("this expression has no type"))?
+                .clone(),
         };
         let is_synthesized = matches!((&e.node, &node), (ExprNode::Field(..), Node::Match(..)));
-        let expanded = self.expanded(e, Expr::new(node, ty, if is_synthesized { Pos::default() } else { e.at }))?;
+        let expanded = self
+            .expanded(e, Expr::new(node, ty, if is_synthesized { Pos::default() } else { e.at }))?;
         (self.at, self.depth) = (outer, self.depth - 1);
         Ok(expanded)
     }
 
-    /// `plain` is `e` with its parts lowered. The result has only primitives, and assigns only to variables and their fields.
+    /// `plain` is `e` with its parts lowered. The result has only primitives, and assigns only to
+    /// variables and their fields.
     fn expanded(&mut self, e: &'a ir::Expr, plain: Expr) -> Lowered<Expr> {
         let expanded: Expanded = match (self.resolution.derived(e), plain.node) {
             (Some(op), Node::Tuple(mut operands)) => {
-                if matches!(op, Derived::Function(StdFunction::Default) | Derived::Option(StdOption::UnwrapOrDefault)) {
+                if matches!(
+                    op,
+                    Derived::Function(StdFunction::Default)
+                        | Derived::Option(StdOption::UnwrapOrDefault)
+                ) {
                     operands.push(self.default(&plain.ty)?);
                 }
                 self.builder.at(self.at).derived(op, operands, &plain.ty)
             }
-            (_, Node::Tuple(parts)) if reserved::changing_body(&e.node).is_some() => Ok(self.builder.at(self.at).with_new_values(parts)),
+            (_, Node::Tuple(parts)) if reserved::changing_body(&e.node).is_some() => {
+                Ok(self.builder.at(self.at).with_new_values(parts))
+            }
             (_, Node::Call(callee, args)) => {
                 let changed = reserved::changed_parameters(self.callable[callee.index]);
                 self.builder.at(e.at).helper_call(callee, args, &changed, plain.ty)
@@ -230,13 +286,22 @@ impl<'a> Lowering<'a> {
     /// `Default::default()`
     fn default(&mut self, ty: &Ty) -> Lowered<Expr> {
         let node = match ty {
-            Ty::Tuple(items) => Node::Tuple(items.iter().map(|item| self.default(item)).collect::<Lowered<_>>()?),
-            Ty::Named(name) if let Some(index) = self.by_name.get(format!("{name}::default").as_str()).copied() => {
+            Ty::Tuple(items) => {
+                Node::Tuple(items.iter().map(|item| self.default(item)).collect::<Lowered<_>>()?)
+            }
+            Ty::Named(name)
+                if let Some(index) =
+                    self.by_name.get(format!("{name}::default").as_str()).copied() =>
+            {
                 Node::Call(Callee { index, effects: self.helper(index)?.effects() }, vec![])
             }
             _ => {
                 let empty = self.builder.at(self.at).empty(ty);
-                return empty.ok_or_else(|| self.error(format!("the tools know no default value of `{ty}`; write the value")));
+                return empty.ok_or_else(|| {
+                    self.error(format!(
+                        "the tools know no default value of `{ty}`; write the value"
+                    ))
+                });
             }
         };
         Ok(Expr::new(node, ty.clone(), self.at))
@@ -244,7 +309,8 @@ impl<'a> Lowering<'a> {
 
     fn repetition(&mut self, repeated: LoopSyntax<'a>) -> Lowered<Node> {
         let source = self.expr(repeated.source)?;
-        let source = self.builder.at(self.at).iterate(source).map_err(|message| self.error(message))?;
+        let source =
+            self.builder.at(self.at).iterate(source).map_err(|message| self.error(message))?;
         let Lambda { mut params, body } = self.closure(repeated.body)?;
         let until = repeated.until.map(|until| self.expr(until)).transpose()?;
         Ok(Node::For(Box::new(Loop { pattern: params.remove(0).0, source, body: *body, until })))
@@ -264,23 +330,38 @@ impl<'a> Lowering<'a> {
             ExprNode::Bool(b) => Node::Bool(*b),
             ExprNode::Unit => Node::Unit,
             ExprNode::Var(name) => {
-                let variable = self.resolution.uses.get(&std::ptr::from_ref(e)).and_then(|binder| self.variables.get(binder));
-                Node::Var(variable.ok_or_else(|| self.error(format!("`{name}` is not bound")))?.clone())
+                let variable = self
+                    .resolution
+                    .uses
+                    .get(&std::ptr::from_ref(e))
+                    .and_then(|binder| self.variables.get(binder));
+                Node::Var(
+                    variable.ok_or_else(|| self.error(format!("`{name}` is not bound")))?.clone(),
+                )
             }
             ExprNode::Field(of, name) => self.field(of, name)?,
-            ExprNode::Index(system, process) => Node::Index(self.boxed(system)?, self.boxed(process)?),
+            ExprNode::Index(system, process) => {
+                Node::Index(self.boxed(system)?, self.boxed(process)?)
+            }
             node if let Some(repeated) = LoopSyntax::of(node) => self.repetition(repeated)?,
-            node if let Some(operands) = reserved::changing_body(node) => Node::Tuple(self.all(operands)?),
+            node if let Some(operands) = reserved::changing_body(node) => {
+                Node::Tuple(self.all(operands)?)
+            }
             ExprNode::Call(name, _) | ExprNode::Method(name, ..) => self.call(e, name)?,
             ExprNode::Op(op, a, b) => Node::Op(*op, self.boxed(a)?, self.boxed(b)?),
             ExprNode::Not(inner) => Node::Not(self.boxed(inner)?),
             ExprNode::Lambda(closure) => Node::Lambda(self.closure(closure)?),
-            ExprNode::Struct(name, fields, base) => self.construct(self.structure(name)?, fields, base.as_deref())?,
+            ExprNode::Struct(name, fields, base) => {
+                self.construct(self.structure(name)?, fields, base.as_deref())?
+            }
             ExprNode::Variant(name, fields) => self.construct(self.variant(name)?, fields, None)?,
             ExprNode::Tuple(items) => Node::Tuple(self.all(items)?),
             ExprNode::If(c, a, b) => Node::If(self.boxed(c)?, self.boxed(a)?, self.boxed(b)?),
             ExprNode::LetCond(pat, of) => Node::LetCond(self.pattern(pat)?, self.boxed(of)?),
-            ExprNode::Match(of, arms) => Node::Match(self.boxed(of)?, arms.iter().map(|arm| self.arm(arm)).collect::<Lowered<_>>()?),
+            ExprNode::Match(of, arms) => Node::Match(
+                self.boxed(of)?,
+                arms.iter().map(|arm| self.arm(arm)).collect::<Lowered<_>>()?,
+            ),
             ExprNode::Block(statements) => self.block(statements)?,
             ExprNode::Let(pat, value) => Node::Let(self.pattern(pat)?, self.boxed(value)?),
             ExprNode::Set(place, value) => Node::Set(self.boxed(place)?, self.boxed(value)?),
@@ -294,7 +375,8 @@ impl<'a> Lowering<'a> {
                 && let Some(index) = variants.iter().position(|(name, _)| *name == variant)
             {
                 let (name, fields) = &variants[index];
-                let wanted = self.member(&fields.iter().map(|(name, _)| *name).collect::<Vec<_>>(), field)?;
+                let wanted =
+                    self.member(&fields.iter().map(|(name, _)| *name).collect::<Vec<_>>(), field)?;
                 return Ok(self.builder.at(self.at).variant_field(
                     *of,
                     Constructor::Variant { of: owner, index, name },
@@ -306,9 +388,14 @@ impl<'a> Lowering<'a> {
         }
         let member = match (&of.ty, name.parse()) {
             (Ty::Tuple(_), Ok(index)) => Member { index, name: name.into() },
-            (ty, _) => match self.structure(&ty.to_string()).and_then(|(_, names)| self.member(&names, name)) {
+            (ty, _) => match self
+                .structure(&ty.to_string())
+                .and_then(|(_, names)| self.member(&names, name))
+            {
                 // The printer reads only the name.
-                Err(_) if self.resolution.fragment.is_some() => Member { index: 0, name: name.into() },
+                Err(_) if self.resolution.fragment.is_some() => {
+                    Member { index: 0, name: name.into() }
+                }
                 member => member?,
             },
         };
@@ -331,14 +418,23 @@ impl<'a> Lowering<'a> {
 
     fn closure(&mut self, closure: &'a ir::Lambda) -> Lowered<Lambda> {
         let typed = closure.params.iter().zip(self.resolution.parameters(closure));
-        let params: Vec<(Pattern, Ty)> = typed.map(|((pat, _), ty)| Ok((self.pattern(pat)?, ty.clone()))).collect::<Lowered<_>>()?;
-        let body = self.body(&params.iter().flat_map(|(pattern, _)| pattern.variables()).collect::<Vec<_>>(), &closure.body)?;
+        let params: Vec<(Pattern, Ty)> = typed
+            .map(|((pat, _), ty)| Ok((self.pattern(pat)?, ty.clone())))
+            .collect::<Lowered<_>>()?;
+        let body = self.body(
+            &params.iter().flat_map(|(pattern, _)| pattern.variables()).collect::<Vec<_>>(),
+            &closure.body,
+        )?;
         Ok(Lambda { params, body: Box::new(body) })
     }
 
     fn arm(&mut self, arm: &'a ir::Arm) -> Lowered<Arm> {
         let pat = self.pattern(&arm.pat)?;
-        Ok(Arm { pat, guard: arm.guard.as_ref().map(|guard| self.expr(guard)).transpose()?, body: self.expr(&arm.body)? })
+        Ok(Arm {
+            pat,
+            guard: arm.guard.as_ref().map(|guard| self.expr(guard)).transpose()?,
+            body: self.expr(&arm.body)?,
+        })
     }
 
     fn block(&mut self, statements: &'a [ir::Expr]) -> Lowered<Node> {
@@ -352,20 +448,40 @@ impl<'a> Lowering<'a> {
         Ok(Node::Block(kept))
     }
 
-    /// `let t = s;` where `s` is not a value but something that the function queries: the binder of `t`, and `s`.
+    /// `let t = s;` where `s` is not a value but something that the function queries: the binder of
+    /// `t`, and `s`.
     fn alias(&self, statement: &ir::Expr) -> Option<(Binder, Variable)> {
         let ExprNode::Let(Pat::Bind(name), value) = &statement.node else { return None };
         let value = value.unascribed();
         let original = self.resolution.uses.get(&std::ptr::from_ref(value))?;
-        let is_queried = matches!(self.resolution.ty(value)?, Ty::Context | Ty::System | Ty::HeardOf | Ty::Mailbox(_));
-        let is_constant = !self.assigned.contains(original) && !self.assigned.contains(&name.as_ptr());
-        Some((name.as_ptr(), self.variables.get(original).filter(|_| is_queried && is_constant)?.clone()))
+        let is_queried = matches!(
+            self.resolution.ty(value)?,
+            Ty::Context | Ty::System | Ty::HeardOf | Ty::Mailbox(_)
+        );
+        let is_constant =
+            !self.assigned.contains(original) && !self.assigned.contains(&name.as_ptr());
+        Some((
+            name.as_ptr(),
+            self.variables.get(original).filter(|_| is_queried && is_constant)?.clone(),
+        ))
     }
 
-    fn construct(&mut self, (constructor, names): Shape, fields: &'a [(String, ir::Expr)], base: Option<&'a ir::Expr>) -> Lowered<Node> {
-        let fields: Vec<_> = fields.iter().map(|(name, e)| Ok((self.member(&names, name)?, self.expr(e)?))).collect::<Lowered<_>>()?;
+    fn construct(
+        &mut self,
+        (constructor, names): Shape,
+        fields: &'a [(String, ir::Expr)],
+        base: Option<&'a ir::Expr>,
+    ) -> Lowered<Node> {
+        let fields: Vec<_> = fields
+            .iter()
+            .map(|(name, e)| Ok((self.member(&names, name)?, self.expr(e)?)))
+            .collect::<Lowered<_>>()?;
         if base.is_none() && fields.len() != names.len() {
-            return Err(self.error(format!("{} fields expected, found {}", names.len(), fields.len())));
+            return Err(self.error(format!(
+                "{} fields expected, found {}",
+                names.len(),
+                fields.len()
+            )));
         }
         Ok(Node::Construct(constructor, fields, base.map(|base| self.boxed(base)).transpose()?))
     }
@@ -377,26 +493,44 @@ impl<'a> Lowering<'a> {
             Pat::At(name, inner) => Pattern::At(self.bind(name), Box::new(self.pattern(inner)?)),
             Pat::Nat(k) => Pattern::Nat(*k),
             Pat::Bool(b) => Pattern::Bool(*b),
-            Pat::Tuple(parts) => Pattern::Tuple(parts.iter().map(|part| self.pattern(part)).collect::<Lowered<_>>()?),
-            Pat::Or(parts) => Pattern::Or(parts.iter().map(|part| self.pattern(part)).collect::<Lowered<_>>()?),
+            Pat::Tuple(parts) => {
+                Pattern::Tuple(parts.iter().map(|part| self.pattern(part)).collect::<Lowered<_>>()?)
+            }
+            Pat::Or(parts) => {
+                Pattern::Or(parts.iter().map(|part| self.pattern(part)).collect::<Lowered<_>>()?)
+            }
             Pat::Variant(name, fields) => self.destructure(self.variant(name)?, fields)?,
             Pat::Struct(name, fields) => self.destructure(self.structure(name)?, fields)?,
         })
     }
 
-    fn destructure(&mut self, (constructor, names): Shape, fields: &[(String, Pat)]) -> Lowered<Pattern> {
-        let fields = fields.iter().map(|(name, part)| Ok((self.member(&names, name)?, self.pattern(part)?)));
+    fn destructure(
+        &mut self,
+        (constructor, names): Shape,
+        fields: &[(String, Pat)],
+    ) -> Lowered<Pattern> {
+        let fields =
+            fields.iter().map(|(name, part)| Ok((self.member(&names, name)?, self.pattern(part)?)));
         Ok(Pattern::Construct(constructor, fields.collect::<Lowered<_>>()?))
     }
 
     fn member(&self, names: &[&str], name: &str) -> Lowered<Member> {
-        let index = names.iter().position(|known| *known == name).ok_or_else(|| self.error(format!("there is no field `{name}`")))?;
+        let index = names
+            .iter()
+            .position(|known| *known == name)
+            .ok_or_else(|| self.error(format!("there is no field `{name}`")))?;
         Ok(Member { index, name: name.into() })
     }
 
     fn structure(&self, name: &str) -> Lowered<Shape> {
-        match if name == "Self" { Some(&self.source.state) } else { self.resolution.structs.get(name) } {
-            Some(Sort::Struct(name, fields)) => Ok((Constructor::Struct(name), fields.iter().map(|(name, _)| *name).collect())),
+        match if name == "Self" {
+            Some(&self.source.state)
+        } else {
+            self.resolution.structs.get(name)
+        } {
+            Some(Sort::Struct(name, fields)) => {
+                Ok((Constructor::Struct(name), fields.iter().map(|(name, _)| *name).collect()))
+            }
             _ => Err(self.error(format!("`{name}` is not a struct"))),
         }
     }
@@ -407,7 +541,10 @@ impl<'a> Lowering<'a> {
             && let Some(index) = variants.iter().position(|(name, _)| *name == variant)
         {
             let (name, fields) = &variants[index];
-            return Ok((Constructor::Variant { of, index, name }, fields.iter().map(|(name, _)| *name).collect()));
+            return Ok((
+                Constructor::Variant { of, index, name },
+                fields.iter().map(|(name, _)| *name).collect(),
+            ));
         }
         Ok(match path {
             "None" => (Constructor::None, vec![]),
@@ -424,10 +561,13 @@ impl<'a> Lowering<'a> {
     }
 }
 
-/// The most systems and heard-of sets, other than `params`, that are operands along one path down from `e`.
+/// The most systems and heard-of sets, other than `params`, that are operands along one path down
+/// from `e`.
 fn computed_subjects(e: &Expr, params: &[Variable]) -> usize {
-    let is_computed =
-        |operand: &Expr| matches!(operand.ty, Ty::System | Ty::HeardOf) && !operand.variable().is_some_and(|v| params.contains(v));
+    let is_computed = |operand: &Expr| {
+        matches!(operand.ty, Ty::System | Ty::HeardOf)
+            && !operand.variable().is_some_and(|v| params.contains(v))
+    };
     let children = e.children();
     let has_operands = matches!(e.node, Node::Index(..) | Node::Call(..) | Node::Builtin(..));
     let own = children.iter().filter(|child| has_operands && is_computed(child)).count();

@@ -1,4 +1,5 @@
-//! Builds nodes of the source IR from operations and constructors, for tools that generate or edit algorithms.
+//! Builds nodes of the source IR from operations and constructors, for tools that generate or edit
+//! algorithms.
 
 use super::Constructor;
 use crate::ir::{Expr, ExprNode};
@@ -11,7 +12,11 @@ use heardof_builtins::Builtin;
 pub fn call(op: impl Into<Builtin>, args: impl IntoIterator<Item = Expr>) -> ExprNode {
     let (op, mut args) = (op.into(), args.into_iter());
     match op.signature().receiver {
-        Some(_) => ExprNode::Method(op.name().into(), Box::new(args.next().expect("a method has a receiver")), args.collect()),
+        Some(_) => ExprNode::Method(
+            op.name().into(),
+            Box::new(args.next().expect("a method has a receiver")),
+            args.collect(),
+        ),
         None => ExprNode::Call(op.name().into(), args.collect()),
     }
 }
@@ -19,7 +24,9 @@ pub fn call(op: impl Into<Builtin>, args: impl IntoIterator<Item = Expr>) -> Exp
 /// `Some(value)` or `None`.
 pub fn option(value: Option<Expr>) -> ExprNode {
     match value {
-        Some(value) => ExprNode::Variant(Constructor::Some.name().into(), vec![("0".into(), value)]),
+        Some(value) => {
+            ExprNode::Variant(Constructor::Some.name().into(), vec![("0".into(), value)])
+        }
         None => ExprNode::Variant(Constructor::None.name().into(), vec![]),
     }
 }

@@ -10,7 +10,8 @@ use std::sync::Arc;
 pub struct Expr {
     /// What it is.
     pub node: Node,
-    /// Its type; for a closure that of its body. [`Ty::Var`] remains where no value can occur, as in an unused `None`.
+    /// Its type; for a closure that of its body. [`Ty::Var`] remains where no value can occur, as
+    /// in an unused `None`.
     pub ty: Ty,
     /// Its position in the user's file.
     pub at: Pos,
@@ -62,7 +63,8 @@ pub enum Node {
     For(Box<Loop>),
 }
 
-/// A loop over an iterator chain. Its body is the only repeated code that may assign to variables around it.
+/// A loop over an iterator chain. Its body is the only repeated code that may assign to variables
+/// around it.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Loop {
     /// What each item is bound to.
@@ -71,7 +73,8 @@ pub struct Loop {
     pub source: Expr,
     /// The body.
     pub body: Expr,
-    /// Evaluated after each iteration; the loop ends if it holds. It is how `break` and `return` leave the loop.
+    /// Evaluated after each iteration; the loop ends if it holds. It is how `break` and `return`
+    /// leave the loop.
     pub until: Option<Expr>,
 }
 
@@ -210,8 +213,19 @@ impl Node {
             Node::Index(..) => Effects::STATE,
             Node::Set(..) => Effects::ASSIGNS,
             Node::Construct(Constructor::Block | Constructor::Sync, ..) => Effects::BLOCKS,
-            Node::Nat(_) | Node::Bool(_) | Node::Unit | Node::Var(_) | Node::Field(..) | Node::Op(..) | Node::Not(_) => Effects::NONE,
-            Node::Lambda(_) | Node::Construct(..) | Node::Tuple(_) | Node::If(..) | Node::Match(..) | Node::Block(_) => Effects::NONE,
+            Node::Nat(_)
+            | Node::Bool(_)
+            | Node::Unit
+            | Node::Var(_)
+            | Node::Field(..)
+            | Node::Op(..)
+            | Node::Not(_) => Effects::NONE,
+            Node::Lambda(_)
+            | Node::Construct(..)
+            | Node::Tuple(_)
+            | Node::If(..)
+            | Node::Match(..)
+            | Node::Block(_) => Effects::NONE,
             Node::Let(..) | Node::LetCond(..) | Node::For(_) => Effects::NONE,
         }
     }
@@ -274,7 +288,8 @@ impl Expr {
     pub fn rewritten(mut self, replace: &mut dyn FnMut(Expr) -> Expr) -> Expr {
         let children: Vec<&mut Expr> = children!(&mut self.node, iter_mut, mut);
         for child in children {
-            *child = std::mem::replace(child, Expr::new(Node::Unit, Ty::Unit, Pos::default())).rewritten(replace);
+            *child = std::mem::replace(child, Expr::new(Node::Unit, Ty::Unit, Pos::default()))
+                .rewritten(replace);
         }
         replace(Expr::new(self.node, self.ty, self.at))
     }
@@ -309,10 +324,16 @@ impl Pattern {
         match self {
             Pattern::Wild | Pattern::Nat(_) | Pattern::Bool(_) => vec![],
             Pattern::Bind(variable) => vec![variable],
-            Pattern::At(variable, inner) => std::iter::once(variable).chain(inner.variables()).collect(),
+            Pattern::At(variable, inner) => {
+                std::iter::once(variable).chain(inner.variables()).collect()
+            }
             Pattern::Tuple(parts) => parts.iter().flat_map(Pattern::variables).collect(),
-            Pattern::Construct(_, fields) => fields.iter().flat_map(|(_, part)| part.variables()).collect(),
-            Pattern::Or(alternatives) => alternatives.first().map(Pattern::variables).unwrap_or_default(),
+            Pattern::Construct(_, fields) => {
+                fields.iter().flat_map(|(_, part)| part.variables()).collect()
+            }
+            Pattern::Or(alternatives) => {
+                alternatives.first().map(Pattern::variables).unwrap_or_default()
+            }
         }
     }
 }

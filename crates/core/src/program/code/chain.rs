@@ -69,14 +69,23 @@ impl Chain {
     /// Whether its length is known before a closure has run, as for an `ExactSizeIterator`.
     pub(in crate::program) fn is_exact(&self) -> bool {
         match self {
-            Chain::Range { .. } | Chain::Collection(_) | Chain::Option(_) | Chain::Mailbox(_) => true,
+            Chain::Range { .. } | Chain::Collection(_) | Chain::Option(_) | Chain::Mailbox(_) => {
+                true
+            }
             Chain::After(_, inner) => inner.is_exact(),
             Chain::Adapted(of) => match &of.1 {
-                Adapter::Map(_) | Adapter::Enumerate | Adapter::Take(_) | Adapter::Skip(_) | Adapter::StepBy(_) | Adapter::Rev => {
-                    of.0.is_exact()
-                }
+                Adapter::Map(_)
+                | Adapter::Enumerate
+                | Adapter::Take(_)
+                | Adapter::Skip(_)
+                | Adapter::StepBy(_)
+                | Adapter::Rev => of.0.is_exact(),
                 Adapter::Zip(other) | Adapter::Chain(other) => of.0.is_exact() && other.is_exact(),
-                Adapter::Filter(_) | Adapter::FilterMap(_) | Adapter::TakeWhile(_) | Adapter::SkipWhile(_) | Adapter::FlatMap(..) => false,
+                Adapter::Filter(_)
+                | Adapter::FilterMap(_)
+                | Adapter::TakeWhile(_)
+                | Adapter::SkipWhile(_)
+                | Adapter::FlatMap(..) => false,
             },
         }
     }

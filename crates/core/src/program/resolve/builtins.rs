@@ -1,16 +1,21 @@
-//! The evaluation of every built-in operation. No match here has a wildcard, so a new row of the table needs an arm.
+//! The evaluation of every built-in operation. No match here has a wildcard, so a new row of the
+//! table needs an arm.
 //!
-//! A new operation needs that arm alone: [`Resolver::unary`], [`Resolver::binary`], [`Resolver::on_mailbox`] and [`Resolver::keyed`]
-//! take its meaning as a function. The operations that most steps consist of have instructions of their own.
+//! A new operation needs that arm alone: [`Resolver::unary`], [`Resolver::binary`],
+//! [`Resolver::on_mailbox`] and [`Resolver::keyed`] take its meaning as a function. The operations
+//! that most steps consist of have instructions of their own.
 
 use super::{Resolved, Resolver, Term, closure, read, signed, state, wrong};
-use crate::program::code::{Binary, Change, Code, Count, Domain, Keyed, Method, OnMailbox, Root, Send, Test, Unary};
+use crate::program::code::{
+    Binary, Change, Code, Count, Domain, Keyed, Method, OnMailbox, Root, Send, Test, Unary,
+};
 use crate::program::parts::{elements, entries, pid, ring_size, union, usize};
 use crate::program::step::Step;
 use crate::program::value::{AnyValue, Bare};
 use crate::semantics::caught;
 use crate::typed::{
-    Builtin, ContextOp, Expr, FunctionOp, HeardOfOp, IntegerOp, MailboxOp, MapOp, OptionOp, PhaseOp, PidOp, SetOp, SystemOp, ValueOp,
+    Builtin, ContextOp, Expr, FunctionOp, HeardOfOp, IntegerOp, MailboxOp, MapOp, OptionOp,
+    PhaseOp, PidOp, SetOp, SystemOp, ValueOp,
 };
 use crate::{Mailbox, Map, Phase};
 use std::cmp::Reverse;
@@ -23,7 +28,9 @@ impl<'a> Resolver<'a> {
             Builtin::Function(op) => self.of_function(op, args)?,
             Builtin::Context(op) if self.known(&args[0]).is_some() => self.of_context(op, args),
             // A computed context is still the only one, but computing it can panic.
-            Builtin::Context(op) => Term::Code(Code::Block([self.code(&args[0]), self.of_context(op, args).code()].into())),
+            Builtin::Context(op) => Term::Code(Code::Block(
+                [self.code(&args[0]), self.of_context(op, args).code()].into(),
+            )),
             Builtin::Mailbox(op) => self.of_mailbox(op, args)?,
             Builtin::System(op) => self.of_system(op, self.subject(&args[0])?, args)?,
             Builtin::HeardOf(op) => self.of_heard(op, self.subject(&args[0])?, args)?,
@@ -36,9 +43,11 @@ impl<'a> Resolver<'a> {
             Builtin::Phase(PhaseOp::Rotate | PhaseOp::AnyProcess) => {
                 Term::method(Method::Rotate(self.code(&args[0]), self.count(&args[1])))
             }
-            Builtin::Phase(PhaseOp::RotateFrom) => {
-                Term::method(Method::RotateFrom(self.code(&args[0]), self.code(&args[1]), self.count(&args[2])))
-            }
+            Builtin::Phase(PhaseOp::RotateFrom) => Term::method(Method::RotateFrom(
+                self.code(&args[0]),
+                self.code(&args[1]),
+                self.count(&args[2]),
+            )),
             Builtin::Pid(PidOp::Index) => Term::Count(Count::OfPid(self.code(&args[0]))),
             Builtin::Pid(PidOp::Successor) => self.binary(args, |process, n| {
                 let (process, n) = (pid(process)?, ring_size(usize(n)?)?);
@@ -67,11 +76,19 @@ impl<'a> Resolver<'a> {
     }
     /// A method of a mailbox whose arguments are values.
     fn on_mailbox(&mut self, args: &'a [Expr], meaning: OnMailbox) -> Term {
-        Term::method(Method::OnMailbox(self.messages(&args[0]), args[1..].iter().map(|e| self.code(e)).collect(), meaning))
+        Term::method(Method::OnMailbox(
+            self.messages(&args[0]),
+            args[1..].iter().map(|e| self.code(e)).collect(),
+            meaning,
+        ))
     }
     /// A method of a mailbox that applies a closure to every message.
     fn keyed(&mut self, args: &'a [Expr], meaning: Keyed) -> Resolved<Term> {
-        Ok(Term::method(Method::Keyed(self.messages(&args[0]), self.of_message(&args[1], Term::code)?, meaning)))
+        Ok(Term::method(Method::Keyed(
+            self.messages(&args[0]),
+            self.of_message(&args[1], Term::code)?,
+            meaning,
+        )))
     }
 
     fn of_function(&mut self, op: FunctionOp, args: &'a [Expr]) -> Resolved<Term> {
@@ -91,10 +108,16 @@ impl<'a> Resolver<'a> {
                 })
             }
             FunctionOp::SetNew => Term::Code(Code::Value(AnyValue::set(vec![]))),
-            FunctionOp::SetOf => Term::method(Method::SetOf(args.iter().map(|e| self.code(e)).collect())),
+            FunctionOp::SetOf => {
+                Term::method(Method::SetOf(args.iter().map(|e| self.code(e)).collect()))
+            }
             FunctionOp::MapNew => Term::Code(Code::Value(AnyValue::bare(Bare::Map([].into())))),
-            FunctionOp::MapOn => Term::method(Method::MapOn(self.code(&args[0]), self.lambda(&args[1])?)),
-            FunctionOp::PhaseNew => self.unary(args, |number| Ok(AnyValue::phase(Phase::new(usize(number)?)))),
+            FunctionOp::MapOn => {
+                Term::method(Method::MapOn(self.code(&args[0]), self.lambda(&args[1])?))
+            }
+            FunctionOp::PhaseNew => {
+                self.unary(args, |number| Ok(AnyValue::phase(Phase::new(usize(number)?))))
+            }
         })
     }
 
@@ -116,7 +139,11 @@ impl<'a> Resolver<'a> {
     }
 
     fn quantifier(&mut self, all: bool, domain: Domain, test: &'a Expr) -> Resolved<Term> {
-        Ok(Term::Test(Test::Processes { all, domain, test: Box::new(self.of_pids(test, Term::test)?) }))
+        Ok(Term::Test(Test::Processes {
+            all,
+            domain,
+            test: Box::new(self.of_pids(test, Term::test)?),
+        }))
     }
 
     fn of_system(&mut self, op: SystemOp, system: usize, args: &'a [Expr]) -> Resolved<Term> {
@@ -129,18 +156,38 @@ impl<'a> Resolver<'a> {
             SystemOp::Parameters => Term::Code(read(Root::ParametersOfSystem(system))),
             SystemOp::Kernel => Term::method(Method::KernelBefore(domain)),
             SystemOp::Initially => Term::Code(state(system, true, self.code(&args[1]))),
-            SystemOp::Forall | SystemOp::Exists => self.quantifier(op == SystemOp::Forall, domain, &args[1])?,
-            SystemOp::ForallPairs => Term::Test(Test::Pairs(domain, Box::new(self.of_pids(&args[1], Term::test)?))),
-            SystemOp::Count => Term::Count(Count::Processes(domain, Box::new(self.of_pids(&args[1], Term::test)?))),
-            SystemOp::Set => Term::method(Method::SetOfProcesses(system, self.of_pids(&args[1], Term::test)?)),
-            SystemOp::Image => Term::method(Method::Image(system, self.of_pids(&args[1], Term::code)?)),
-            SystemOp::Join => Term::method(Method::JoinProcesses(system, self.of_pids(&args[1], Term::code)?)),
-            SystemOp::ExistsPhase | SystemOp::ForallPhase => {
-                Term::Test(Test::Phases { all: op == SystemOp::ForallPhase, system, test: Box::new(self.filter(&args[1])?) })
+            SystemOp::Forall | SystemOp::Exists => {
+                self.quantifier(op == SystemOp::Forall, domain, &args[1])?
             }
+            SystemOp::ForallPairs => {
+                Term::Test(Test::Pairs(domain, Box::new(self.of_pids(&args[1], Term::test)?)))
+            }
+            SystemOp::Count => {
+                Term::Count(Count::Processes(domain, Box::new(self.of_pids(&args[1], Term::test)?)))
+            }
+            SystemOp::Set => {
+                Term::method(Method::SetOfProcesses(system, self.of_pids(&args[1], Term::test)?))
+            }
+            SystemOp::Image => {
+                Term::method(Method::Image(system, self.of_pids(&args[1], Term::code)?))
+            }
+            SystemOp::Join => {
+                Term::method(Method::JoinProcesses(system, self.of_pids(&args[1], Term::code)?))
+            }
+            SystemOp::ExistsPhase | SystemOp::ForallPhase => Term::Test(Test::Phases {
+                all: op == SystemOp::ForallPhase,
+                system,
+                test: Box::new(self.filter(&args[1])?),
+            }),
             SystemOp::ExistsValue | SystemOp::ForallValue => {
-                let Some(sort) = self.typed.sort(&closure(&args[1])?.params[0].1) else { return wrong("the values have no sort") };
-                Term::Test(Test::Values { all: op == SystemOp::ForallValue, system, of: Box::new((sort, self.filter(&args[1])?)) })
+                let Some(sort) = self.typed.sort(&closure(&args[1])?.params[0].1) else {
+                    return wrong("the values have no sort");
+                };
+                Term::Test(Test::Values {
+                    all: op == SystemOp::ForallValue,
+                    system,
+                    of: Box::new((sort, self.filter(&args[1])?)),
+                })
             }
         })
     }
@@ -161,9 +208,15 @@ impl<'a> Resolver<'a> {
             HeardOfOp::KernelBefore => Term::method(Method::KernelBefore(domain)),
             HeardOfOp::Uniform => Term::Test(Test::Uniform(heard)),
             HeardOfOp::MinLen => Term::Count(Count::MinLen(heard)),
-            HeardOfOp::Forall | HeardOfOp::Exists => self.quantifier(op == HeardOfOp::Forall, domain, &args[1])?,
-            HeardOfOp::ForallPairs => Term::Test(Test::Pairs(domain, Box::new(self.of_pids(&args[1], Term::test)?))),
-            HeardOfOp::Count => Term::Count(Count::Processes(domain, Box::new(self.of_pids(&args[1], Term::test)?))),
+            HeardOfOp::Forall | HeardOfOp::Exists => {
+                self.quantifier(op == HeardOfOp::Forall, domain, &args[1])?
+            }
+            HeardOfOp::ForallPairs => {
+                Term::Test(Test::Pairs(domain, Box::new(self.of_pids(&args[1], Term::test)?)))
+            }
+            HeardOfOp::Count => {
+                Term::Count(Count::Processes(domain, Box::new(self.of_pids(&args[1], Term::test)?)))
+            }
         })
     }
 
@@ -173,30 +226,63 @@ impl<'a> Resolver<'a> {
             MailboxOp::Len => Term::Count(Count::Heard(self.messages(of))),
             MailboxOp::IsEmpty => Term::Test(Test::NothingHeard(Box::new(self.messages(of)))),
             MailboxOp::From => Term::method(Method::From(self.messages(of), self.code(&args[1]))),
-            MailboxOp::Senders => self.on_mailbox(args, |mailbox, _| Ok(AnyValue::pids(&mailbox.senders()))),
+            MailboxOp::Senders => {
+                self.on_mailbox(args, |mailbox, _| Ok(AnyValue::pids(&mailbox.senders())))
+            }
             MailboxOp::Min => self.on_mailbox(args, |mailbox, _| found(mailbox.min())),
             MailboxOp::Max => self.on_mailbox(args, |mailbox, _| found(mailbox.max())),
             MailboxOp::MostOften => self.on_mailbox(args, |mailbox, _| found(mailbox.most_often())),
-            MailboxOp::MostOftenLargest => self.on_mailbox(args, |mailbox, _| found(most_often_largest(mailbox))),
-            MailboxOp::Ranked => self.on_mailbox(args, |mailbox, args| found(mailbox.ranked(usize(&args[0])?))),
+            MailboxOp::MostOftenLargest => {
+                self.on_mailbox(args, |mailbox, _| found(most_often_largest(mailbox)))
+            }
+            MailboxOp::Ranked => {
+                self.on_mailbox(args, |mailbox, args| found(mailbox.ranked(usize(&args[0])?)))
+            }
             MailboxOp::MeanRanked => self.on_mailbox(args, |mailbox, args| {
-                let (numbers, first, step, count) = (mailbox.map(|m| usize(m).ok()), usize(&args[0])?, usize(&args[1])?, usize(&args[2])?);
-                Ok(AnyValue::option(caught(|| numbers.mean_ranked(first, step, count))?.map(|mean| AnyValue::nat(mean as u64))))
+                let (numbers, first, step, count) = (
+                    mailbox.map(|m| usize(m).ok()),
+                    usize(&args[0])?,
+                    usize(&args[1])?,
+                    usize(&args[2])?,
+                );
+                Ok(AnyValue::option(
+                    caught(|| numbers.mean_ranked(first, step, count))?
+                        .map(|mean| AnyValue::nat(mean as u64)),
+                ))
             }),
-            MailboxOp::Count => Term::Count(Count::Messages(Box::new((self.messages(of), self.of_message(&args[1], Term::test)?)))),
+            MailboxOp::Count => Term::Count(Count::Messages(Box::new((
+                self.messages(of),
+                self.of_message(&args[1], Term::test)?,
+            )))),
             MailboxOp::Any | MailboxOp::All => {
                 let of = Box::new((self.messages(of), self.of_message(&args[1], Term::test)?));
                 Term::Test(Test::Messages { all: op == MailboxOp::All, of })
             }
-            MailboxOp::Pick => Term::method(Method::Pick(self.messages(of), self.of_message(&args[1], Term::test)?)),
-            MailboxOp::MaxByKey => self.keyed(args, |keyed| found(keyed.max_by_key(|(key, _)| key.clone()).map(|(_, m)| m)))?,
-            MailboxOp::MinByKey => self.keyed(args, |keyed| found(keyed.max_by_key(|(key, _)| Reverse(key.clone())).map(|(_, m)| m)))?,
-            MailboxOp::Merge => self.keyed(args, |keyed| {
-                let merged: Map<AnyValue, AnyValue> = keyed.merge(|(map, _)| entries(map).into_iter().flatten().cloned().collect());
-                Ok(AnyValue::bare(Bare::Map(merged.iter().map(|(key, value)| (key.clone(), value.clone())).collect())))
+            MailboxOp::Pick => Term::method(Method::Pick(
+                self.messages(of),
+                self.of_message(&args[1], Term::test)?,
+            )),
+            MailboxOp::MaxByKey => self.keyed(args, |keyed| {
+                found(keyed.max_by_key(|(key, _)| key.clone()).map(|(_, m)| m))
             })?,
-            MailboxOp::Join => Term::method(Method::JoinMessages(self.messages(of), self.of_message(&args[1], Term::code)?)),
-            MailboxOp::Map => Term::method(Method::MapMessages(self.messages(of), self.of_message(&args[1], Term::code)?)),
+            MailboxOp::MinByKey => self.keyed(args, |keyed| {
+                found(keyed.max_by_key(|(key, _)| Reverse(key.clone())).map(|(_, m)| m))
+            })?,
+            MailboxOp::Merge => self.keyed(args, |keyed| {
+                let merged: Map<AnyValue, AnyValue> =
+                    keyed.merge(|(map, _)| entries(map).into_iter().flatten().cloned().collect());
+                Ok(AnyValue::bare(Bare::Map(
+                    merged.iter().map(|(key, value)| (key.clone(), value.clone())).collect(),
+                )))
+            })?,
+            MailboxOp::Join => Term::method(Method::JoinMessages(
+                self.messages(of),
+                self.of_message(&args[1], Term::code)?,
+            )),
+            MailboxOp::Map => Term::method(Method::MapMessages(
+                self.messages(of),
+                self.of_message(&args[1], Term::code)?,
+            )),
         })
     }
 
@@ -206,15 +292,28 @@ impl<'a> Resolver<'a> {
             OptionOp::IsSome => Term::Test(Test::IsSome(self.code(of))),
             OptionOp::IsNone => Term::Test(Test::Not(Box::new(Test::IsSome(self.code(of))))),
             OptionOp::Is => Term::Test(Test::Is(Box::new(self.pair(of, &args[1])))),
-            OptionOp::IsSomeAnd | OptionOp::IsNoneOr => {
-                Term::Test(Test::Inside(op == OptionOp::IsNoneOr, Box::new((self.code(of), self.filter(&args[1])?))))
-            }
+            OptionOp::IsSomeAnd | OptionOp::IsNoneOr => Term::Test(Test::Inside(
+                op == OptionOp::IsNoneOr,
+                Box::new((self.code(of), self.filter(&args[1])?)),
+            )),
             OptionOp::Map => Term::method(Method::MapOption(self.code(of), self.lambda(&args[1])?)),
-            OptionOp::AndThen => Term::method(Method::AndThen(self.code(of), self.lambda(&args[1])?)),
-            OptionOp::Filter => Term::method(Method::FilterOption(self.code(of), self.filter(&args[1])?)),
-            OptionOp::MapOr => Term::method(Method::MapOr(self.code(of), self.code(&args[1]), self.lambda(&args[2])?)),
-            OptionOp::UnwrapOr => self.binary(args, |option, other| Ok(option.clone().inside().unwrap_or_else(|| other.clone()))),
-            OptionOp::Or => self.binary(args, |option, other| Ok(if option.is_some() { option } else { other }.clone())),
+            OptionOp::AndThen => {
+                Term::method(Method::AndThen(self.code(of), self.lambda(&args[1])?))
+            }
+            OptionOp::Filter => {
+                Term::method(Method::FilterOption(self.code(of), self.filter(&args[1])?))
+            }
+            OptionOp::MapOr => Term::method(Method::MapOr(
+                self.code(of),
+                self.code(&args[1]),
+                self.lambda(&args[2])?,
+            )),
+            OptionOp::UnwrapOr => self.binary(args, |option, other| {
+                Ok(option.clone().inside().unwrap_or_else(|| other.clone()))
+            }),
+            OptionOp::Or => self.binary(args, |option, other| {
+                Ok(if option.is_some() { option } else { other }.clone())
+            }),
         })
     }
 
@@ -231,7 +330,14 @@ impl<'a> Resolver<'a> {
             SetOp::IsSubset => Term::Test(Test::IsSubset(Box::new(self.pair(of, &args[1])))),
             SetOp::Insert | SetOp::Remove => {
                 let element = self.code(&args[1]);
-                self.change(of, if op == SetOp::Insert { Change::Insert(element) } else { Change::Remove(element) })?
+                self.change(
+                    of,
+                    if op == SetOp::Insert {
+                        Change::Insert(element)
+                    } else {
+                        Change::Remove(element)
+                    },
+                )?
             }
             SetOp::First => self.unary(args, |set| found(elements(set)?.first())),
             SetOp::Union => self.binary(args, union),
@@ -239,10 +345,13 @@ impl<'a> Resolver<'a> {
             SetOp::Difference => self.binary(args, |a, b| select(a, b, false)),
             SetOp::Filter => Term::method(Method::FilterSet(self.code(of), self.filter(&args[1])?)),
             SetOp::Map => Term::method(Method::MapSet(self.code(of), self.lambda(&args[1])?)),
-            SetOp::Any | SetOp::All => {
-                Term::Test(Test::Elements { all: op == SetOp::All, of: Box::new((self.code(of), self.filter(&args[1])?)) })
+            SetOp::Any | SetOp::All => Term::Test(Test::Elements {
+                all: op == SetOp::All,
+                of: Box::new((self.code(of), self.filter(&args[1])?)),
+            }),
+            SetOp::Count => {
+                Term::Count(Count::Elements(Box::new((self.code(of), self.filter(&args[1])?))))
             }
-            SetOp::Count => Term::Count(Count::Elements(Box::new((self.code(of), self.filter(&args[1])?)))),
         })
     }
 
@@ -260,11 +369,22 @@ impl<'a> Resolver<'a> {
             }
             MapOp::Get => self.binary(args, |map, key| {
                 let entries = entries(map)?;
-                found(entries.binary_search_by(|(k, _)| k.cmp(key)).ok().map(|index| &entries[index].1))
+                found(
+                    entries
+                        .binary_search_by(|(k, _)| k.cmp(key))
+                        .ok()
+                        .map(|index| &entries[index].1),
+                )
             }),
-            MapOp::Keys => self.unary(args, |map| Ok(AnyValue::set(entries(map)?.iter().map(|(key, _)| key.clone()).collect()))),
-            MapOp::Values => self.unary(args, |map| Ok(AnyValue::set(entries(map)?.iter().map(|(_, value)| value.clone()).collect()))),
-            MapOp::MaxKey => self.unary(args, |map| found(entries(map)?.last().map(|(key, _)| key))),
+            MapOp::Keys => self.unary(args, |map| {
+                Ok(AnyValue::set(entries(map)?.iter().map(|(key, _)| key.clone()).collect()))
+            }),
+            MapOp::Values => self.unary(args, |map| {
+                Ok(AnyValue::set(entries(map)?.iter().map(|(_, value)| value.clone()).collect()))
+            }),
+            MapOp::MaxKey => {
+                self.unary(args, |map| found(entries(map)?.last().map(|(key, _)| key)))
+            }
             MapOp::Merge => self.binary(args, |a, b| {
                 // The sort is stable, so the receiver's entry wins.
                 let mut merged = [entries(a)?, entries(b)?].concat();
@@ -277,10 +397,18 @@ impl<'a> Resolver<'a> {
 
     fn of_integer(&mut self, op: IntegerOp, a: &'a Expr, b: &'a Expr) -> Term {
         match (op, signed(&a.ty)) {
-            (IntegerOp::SaturatingSub, None) => Term::Count(Count::Saturating(Box::new((self.count(a), self.count(b))))),
-            (IntegerOp::SaturatingSub, Some(sort)) => Term::Code(Code::SignedSaturating(Box::new((sort, self.code(a), self.code(b))))),
-            (IntegerOp::AbsDiff, None) => Term::Count(Count::Distance(Box::new((self.count(a), self.count(b))))),
-            (IntegerOp::AbsDiff, Some(_)) => Term::Count(Count::SignedDistance(Box::new((self.code(a), self.code(b))))),
+            (IntegerOp::SaturatingSub, None) => {
+                Term::Count(Count::Saturating(Box::new((self.count(a), self.count(b)))))
+            }
+            (IntegerOp::SaturatingSub, Some(sort)) => {
+                Term::Code(Code::SignedSaturating(Box::new((sort, self.code(a), self.code(b)))))
+            }
+            (IntegerOp::AbsDiff, None) => {
+                Term::Count(Count::Distance(Box::new((self.count(a), self.count(b)))))
+            }
+            (IntegerOp::AbsDiff, Some(_)) => {
+                Term::Count(Count::SignedDistance(Box::new((self.code(a), self.code(b)))))
+            }
         }
     }
 }
@@ -292,7 +420,9 @@ fn found(value: Option<&AnyValue>) -> Step<AnyValue> {
 /// The elements of `a` that are in `b`, or those that are not.
 fn select(a: &AnyValue, b: &AnyValue, inside: bool) -> Step<AnyValue> {
     let b = elements(b)?;
-    Ok(AnyValue::set(elements(a)?.iter().filter(|v| b.binary_search(v).is_ok() == inside).cloned().collect()))
+    Ok(AnyValue::set(
+        elements(a)?.iter().filter(|v| b.binary_search(v).is_ok() == inside).cloned().collect(),
+    ))
 }
 
 /// The largest of the most frequent messages.

@@ -10,21 +10,35 @@ impl<'a> Resolver<'a> {
     pub(super) fn repetition(&mut self, repeated: &'a Loop) -> Resolved<Term> {
         self.consumed(&repeated.source, |this| {
             let (pattern, body) = (this.pattern(&repeated.pattern)?, this.code(&repeated.body));
-            Ok(Consumer::Loop { pattern, body, until: repeated.until.as_ref().map(|until| this.test(until)) })
+            Ok(Consumer::Loop {
+                pattern,
+                body,
+                until: repeated.until.as_ref().map(|until| this.test(until)),
+            })
         })
     }
 
-    pub(super) fn of_consumer(&mut self, e: &'a Expr, op: ConsumerOp, args: &'a [Expr]) -> Resolved<Term> {
+    pub(super) fn of_consumer(
+        &mut self,
+        e: &'a Expr,
+        op: ConsumerOp,
+        args: &'a [Expr],
+    ) -> Resolved<Term> {
         self.consumed(&args[0], |this| {
             Ok(match op {
-                ConsumerOp::All | ConsumerOp::Any => Consumer::Test { all: op == ConsumerOp::All, test: this.filter(&args[1])? },
+                ConsumerOp::All | ConsumerOp::Any => {
+                    Consumer::Test { all: op == ConsumerOp::All, test: this.filter(&args[1])? }
+                }
                 ConsumerOp::Count => Consumer::Count,
                 ConsumerOp::Next => Consumer::Next,
                 ConsumerOp::Last => Consumer::Last,
-                ConsumerOp::Max | ConsumerOp::Min => Consumer::Extreme { is_max: op == ConsumerOp::Max, key: None },
-                ConsumerOp::MaxByKey | ConsumerOp::MinByKey => {
-                    Consumer::Extreme { is_max: op == ConsumerOp::MaxByKey, key: Some(this.lambda(&args[1])?) }
+                ConsumerOp::Max | ConsumerOp::Min => {
+                    Consumer::Extreme { is_max: op == ConsumerOp::Max, key: None }
                 }
+                ConsumerOp::MaxByKey | ConsumerOp::MinByKey => Consumer::Extreme {
+                    is_max: op == ConsumerOp::MaxByKey,
+                    key: Some(this.lambda(&args[1])?),
+                },
                 ConsumerOp::Sum => Consumer::Sum(this.word(&e.ty)?),
                 ConsumerOp::Fold => Consumer::Fold(this.code(&args[1]), this.lambda(&args[2])?),
                 ConsumerOp::ToVec => Consumer::ToVec,
@@ -34,24 +48,37 @@ impl<'a> Resolver<'a> {
         })
     }
 
-    fn consumed(&mut self, source: &'a Expr, consumer: impl FnOnce(&mut Self) -> Resolved<Consumer>) -> Resolved<Term> {
-        self.scoped(|this| Ok(Term::Code(Code::Consume(Box::new((this.chain(source)?, consumer(this)?))))))
+    fn consumed(
+        &mut self,
+        source: &'a Expr,
+        consumer: impl FnOnce(&mut Self) -> Resolved<Consumer>,
+    ) -> Resolved<Term> {
+        self.scoped(|this| {
+            Ok(Term::Code(Code::Consume(Box::new((this.chain(source)?, consumer(this)?)))))
+        })
     }
 
     fn chain(&mut self, e: &'a Expr) -> Resolved<Chain> {
         let chain = match &e.node {
             Node::Builtin(Builtin::Source(op), args) => match op {
-                SourceOp::Range | SourceOp::RangeInclusive => {
-                    Chain::Range { from: self.code(&args[0]), to: self.code(&args[1]), is_inclusive: *op == SourceOp::RangeInclusive }
+                SourceOp::Range | SourceOp::RangeInclusive => Chain::Range {
+                    from: self.code(&args[0]),
+                    to: self.code(&args[1]),
+                    is_inclusive: *op == SourceOp::RangeInclusive,
+                },
+                SourceOp::Vec | SourceOp::Set | SourceOp::Map => {
+                    Chain::Collection(self.code(&args[0]))
                 }
-                SourceOp::Vec | SourceOp::Set | SourceOp::Map => Chain::Collection(self.code(&args[0])),
                 SourceOp::Option => Chain::Option(self.code(&args[0])),
                 SourceOp::Mailbox => Chain::Mailbox(self.messages(&args[0])),
             },
-            Node::Builtin(Builtin::Adapter(op), args) => Chain::Adapted(Box::new((self.chain(&args[0])?, self.adapter(*op, args)?))),
-            Node::Block(all) if let Some((last, statements)) = all.split_last() => {
-                Chain::After(statements.iter().map(|statement| self.code(statement)).collect(), Box::new(self.chain(last)?))
+            Node::Builtin(Builtin::Adapter(op), args) => {
+                Chain::Adapted(Box::new((self.chain(&args[0])?, self.adapter(*op, args)?)))
             }
+            Node::Block(all) if let Some((last, statements)) = all.split_last() => Chain::After(
+                statements.iter().map(|statement| self.code(statement)).collect(),
+                Box::new(self.chain(last)?),
+            ),
             _ => return wrong("expected an iterator chain"),
         };
         self.next = self.most;

@@ -10,19 +10,31 @@ use crate::{MAX_PROCESSES, Pid};
 
 impl<'a> Resolver<'a> {
     fn partial(&mut self, e: &'a Expr, args: &'a [Expr], meaning: Partial) -> Term {
-        Term::method(Method::Partial(args.iter().map(|arg| self.code(arg)).collect(), meaning, e.at))
+        Term::method(Method::Partial(
+            args.iter().map(|arg| self.code(arg)).collect(),
+            meaning,
+            e.at,
+        ))
     }
 
     /// The sort of an integer type.
     pub(super) fn word(&self, ty: &Ty) -> Resolved<Sort> {
-        self.typed.sort(ty).filter(|sort| sort.range().is_some()).map_or_else(|| wrong("not an integer type"), Ok)
+        self.typed
+            .sort(ty)
+            .filter(|sort| sort.range().is_some())
+            .map_or_else(|| wrong("not an integer type"), Ok)
     }
 
     pub(super) fn of_panic(&mut self, e: &'a Expr, op: PanicOp, args: &'a [Expr]) -> Term {
         let meaning: Partial = match op {
             PanicOp::Reached => |_| Ok(Err("`panic!` or `unreachable!` is reached".into())),
             PanicOp::Assertion => |_| Ok(Err("an assertion fails".into())),
-            PanicOp::Unwrap => |args| Ok(args[0].clone().inside().ok_or_else(|| "`unwrap` of `None`, or a missing key".into())),
+            PanicOp::Unwrap => |args| {
+                Ok(args[0]
+                    .clone()
+                    .inside()
+                    .ok_or_else(|| "`unwrap` of `None`, or a missing key".into()))
+            },
         };
         self.partial(e, args, meaning)
     }
@@ -35,12 +47,17 @@ impl<'a> Resolver<'a> {
 
     pub(super) fn of_new(&mut self, e: &'a Expr, op: NewOp, args: &'a [Expr]) -> Term {
         match op {
-            NewOp::Vec => Term::method(Method::Sequence(args.iter().map(|arg| self.code(arg)).collect())),
-            NewOp::Repeat => self.binary(args, |element, len| Ok(AnyValue::fields(vec![element.clone(); sequence_len(usize(len)?)?]))),
+            NewOp::Vec => {
+                Term::method(Method::Sequence(args.iter().map(|arg| self.code(arg)).collect()))
+            }
+            NewOp::Repeat => self.binary(args, |element, len| {
+                Ok(AnyValue::fields(vec![element.clone(); sequence_len(usize(len)?)?]))
+            }),
             NewOp::Pid => self.partial(e, args, |args| {
                 let index = usize(&args[0])?;
                 let pid = (index < MAX_PROCESSES).then(|| AnyValue::pid(Pid::new(index)));
-                Ok(pid.ok_or_else(|| format!("process number {index} is not below {MAX_PROCESSES}")))
+                Ok(pid
+                    .ok_or_else(|| format!("process number {index} is not below {MAX_PROCESSES}")))
             }),
         }
     }
@@ -48,9 +65,13 @@ impl<'a> Resolver<'a> {
     pub(super) fn of_vec(&mut self, e: &'a Expr, op: VecOp, args: &'a [Expr]) -> Resolved<Term> {
         Ok(match op {
             VecOp::Len => self.unary(args, |v| Ok(AnyValue::nat(fields(v)?.len() as u64))),
-            VecOp::Get => self.binary(args, |v, index| Ok(AnyValue::option(fields(v)?.get(usize(index)?).cloned()))),
+            VecOp::Get => self.binary(args, |v, index| {
+                Ok(AnyValue::option(fields(v)?.get(usize(index)?).cloned()))
+            }),
             VecOp::Last => self.unary(args, |v| Ok(AnyValue::option(fields(v)?.last().cloned()))),
-            VecOp::StartsWith => self.binary(args, |v, prefix| Ok(AnyValue::bool(fields(v)?.starts_with(fields(prefix)?)))),
+            VecOp::StartsWith => self.binary(args, |v, prefix| {
+                Ok(AnyValue::bool(fields(v)?.starts_with(fields(prefix)?)))
+            }),
             VecOp::Concat => self.binary(args, |a, b| {
                 sequence_len(fields(a)?.len() + fields(b)?.len())?;
                 Ok(AnyValue::fields([fields(a)?, fields(b)?].concat()))
@@ -61,16 +82,22 @@ impl<'a> Resolver<'a> {
             }),
             VecOp::With => self.partial(e, args, |args| {
                 let (mut v, index) = (fields(&args[0])?.to_vec(), usize(&args[1])?);
-                let Some(element) = v.get_mut(index) else { return Ok(Err(out_of_bounds(index, &v))) };
+                let Some(element) = v.get_mut(index) else {
+                    return Ok(Err(out_of_bounds(index, &v)));
+                };
                 *element = args[2].clone();
                 Ok(Ok(AnyValue::fields(v)))
             }),
             VecOp::Slice => self.partial(e, args, |args| {
                 let (v, from, to) = (fields(&args[0])?, usize(&args[1])?, usize(&args[2])?);
                 let slice = v.get(from..to).map(|slice| AnyValue::fields(slice.to_vec()));
-                Ok(slice.ok_or_else(|| format!("the range {from}..{to} is out of bounds: the length is {}", v.len())))
+                Ok(slice.ok_or_else(|| {
+                    format!("the range {from}..{to} is out of bounds: the length is {}", v.len())
+                }))
             }),
-            VecOp::Sorted => Term::method(Method::Sorted(self.code(&args[0]), self.lambda(&args[1])?)),
+            VecOp::Sorted => {
+                Term::method(Method::Sorted(self.code(&args[0]), self.lambda(&args[1])?))
+            }
         })
     }
 }

@@ -1,12 +1,15 @@
-//! Which expressions always have a value and change nothing: those need not be computed where their value is unused.
+//! Which expressions always have a value and change nothing: those need not be computed where their
+//! value is unused.
 //!
-//! Worked example: `implies(s[i].decision.is_some(), s.exists(|j| ..))` is a call, and compiled code computes both arguments. Where the second one
-//! cannot get stuck the result is that of `!s[i].decision.is_some() || s.exists(|j| ..)`, which most often stops at the first.
+//! Worked example: `implies(s[i].decision.is_some(), s.exists(|j| ..))` is a call, and compiled
+//! code computes both arguments. Where the second one cannot get stuck the result is that of
+//! `!s[i].decision.is_some() || s.exists(|j| ..)`, which most often stops at the first.
 
 use crate::ir::Op;
 use crate::program::code::{Code, Count, Messages, Method, Place, Root, Test, Who};
 
-/// Literals up to here are small: a few of them and numbers of processes added and multiplied fit into a word.
+/// Literals up to here are small: a few of them and numbers of processes added and multiplied fit
+/// into a word.
 const SMALL: u64 = 1 << 16;
 
 /// What is known of an algorithm.
@@ -25,7 +28,9 @@ impl Total {
         let rotates = |code: &Code| match code {
             Code::Method(method) => match &**method {
                 Method::Rotate(phase, n) => is_n(n) && of_parts.code(phase),
-                Method::RotateFrom(phase, first, n) => is_n(n) && of_parts.code(phase) && of_parts.code(first),
+                Method::RotateFrom(phase, first, n) => {
+                    is_n(n) && of_parts.code(phase) && of_parts.code(first)
+                }
                 _ => false,
             },
             code => of_parts.code(code),
@@ -36,12 +41,18 @@ impl Total {
     pub(super) fn test(&self, test: &Test) -> bool {
         match test {
             Test::Always(_) | Test::IsCoordinator | Test::Uniform(_) => true,
-            Test::Code(of) | Test::IsSome(of) | Test::IsFirst(of) | Test::IsEmpty(of) => self.code(of),
+            Test::Code(of) | Test::IsSome(of) | Test::IsFirst(of) | Test::IsEmpty(of) => {
+                self.code(of)
+            }
             Test::Not(of) => self.test(of),
-            Test::And(of) | Test::Or(of) | Test::Implies(of) => self.test(&of.0) && self.test(&of.1),
+            Test::And(of) | Test::Or(of) | Test::Implies(of) => {
+                self.test(&of.0) && self.test(&of.1)
+            }
             Test::If(of) => self.test(&of.0) && self.test(&of.1) && self.test(&of.2),
             Test::Numbers(_, of) => self.count(&of.0) && self.count(&of.1),
-            Test::Equal(of) | Test::Ordered(_, of) | Test::Is(of) | Test::SameProcess(of) => self.code(&of.0) && self.code(&of.1),
+            Test::Equal(of) | Test::Ordered(_, of) | Test::Is(of) | Test::SameProcess(of) => {
+                self.code(&of.0) && self.code(&of.1)
+            }
             Test::Processes { test, .. } | Test::Pairs(_, test) => self.test(&test.body),
             Test::Messages { of, .. } => matches!(of.0, Messages::Own) && self.test(&of.1.body),
             _ => false,
@@ -51,7 +62,9 @@ impl Total {
     fn count(&self, of: &Count) -> bool {
         match of {
             Count::Code(of) | Count::OfPhase(of) | Count::OfPid(of) => self.code(of),
-            Count::Calculate { op: Op::Add | Op::Mul, most: u64::MAX, of } => self.is_small(&of.0) && self.is_small(&of.1),
+            Count::Calculate { op: Op::Add | Op::Mul, most: u64::MAX, of } => {
+                self.is_small(&of.0) && self.is_small(&of.1)
+            }
             other => self.is_small(other),
         }
     }

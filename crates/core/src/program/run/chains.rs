@@ -1,6 +1,8 @@
-//! Runs iterator chains as lazily as Rust does, so that a closure panics only where compiled code calls it.
+//! Runs iterator chains as lazily as Rust does, so that a closure panics only where compiled code
+//! calls it.
 //!
-//! A chain is consumed from one end only. So `rev` is no cursor: it opens its source in the other direction.
+//! A chain is consumed from one end only. So `rev` is no cursor: it opens its source in the other
+//! direction.
 
 use super::{AnyValue, Bare, Frame, Step, wrong};
 use crate::datum::Sort;
@@ -65,12 +67,18 @@ impl<'a> Cursor<'a> {
     /// The number of items. It is exact if the chain is, and otherwise an upper bound.
     fn len(&self) -> u128 {
         match self {
-            Cursor::Numbers { remaining, .. } => (remaining.end - remaining.start).max(0).unsigned_abs(),
+            Cursor::Numbers { remaining, .. } => {
+                (remaining.end - remaining.start).max(0).unsigned_abs()
+            }
             Cursor::Items { remaining, .. } => remaining.len() as u128,
-            Cursor::Map(inner, _) | Cursor::Filter(inner, _) | Cursor::FilterMap(inner, _) => inner.len(),
+            Cursor::Map(inner, _) | Cursor::Filter(inner, _) | Cursor::FilterMap(inner, _) => {
+                inner.len()
+            }
             Cursor::TakeWhile(inner, _) | Cursor::SkipWhile(inner, _) => inner.len(),
             Cursor::Take(inner, count) => inner.len().min(*count),
-            Cursor::Skip { inner, next, later } => inner.len().saturating_sub(*next).div_ceil(later + 1),
+            Cursor::Skip { inner, next, later } => {
+                inner.len().saturating_sub(*next).div_ceil(later + 1)
+            }
             Cursor::Zip(both) => both[0].len().min(both[1].len()),
             Cursor::Chain(both) => both[0].len().saturating_add(both[1].len()),
             Cursor::FlatMap { .. } => u64::MAX.into(),
@@ -99,10 +107,13 @@ impl<'a> Frame<'a> {
             Consumer::Next => AnyValue::option(self.next(cursor)?),
             Consumer::Last => self.fold(cursor, AnyValue::NONE, |_, _, item| Ok(item.some()))?,
             Consumer::Extreme { is_max, key } => {
-                let best = self.fold(cursor, None, |frame, best: Option<(AnyValue, AnyValue)>, item| {
-                    let key = key.as_ref().map_or_else(|| Ok(item.clone()), |key| frame.apply(key, [&item]))?;
-                    Ok(best.filter(|(best, _)| (key < *best) == *is_max).or(Some((key, item))))
-                })?;
+                let best =
+                    self.fold(cursor, None, |frame, best: Option<(AnyValue, AnyValue)>, item| {
+                        let key = key
+                            .as_ref()
+                            .map_or_else(|| Ok(item.clone()), |key| frame.apply(key, [&item]))?;
+                        Ok(best.filter(|(best, _)| (key < *best) == *is_max).or(Some((key, item))))
+                    })?;
                 AnyValue::option(best.map(|(_, item)| item))
             }
             Consumer::Sum(sort) => self.sum(cursor, sort)?,
@@ -113,8 +124,10 @@ impl<'a> Frame<'a> {
             Consumer::ToVec => AnyValue::fields(self.remaining(cursor)?),
             Consumer::ToSet => AnyValue::set(self.remaining(cursor)?),
             Consumer::ToMap => {
-                let entry = |item: &AnyValue| fields(item).map(|pair| (pair[0].clone(), pair[1].clone()));
-                let mut entries = self.remaining(cursor)?.iter().map(entry).collect::<Step<Vec<_>>>()?;
+                let entry =
+                    |item: &AnyValue| fields(item).map(|pair| (pair[0].clone(), pair[1].clone()));
+                let mut entries =
+                    self.remaining(cursor)?.iter().map(entry).collect::<Step<Vec<_>>>()?;
                 // The sort is stable, so the first value of a key stays.
                 entries.sort_by(|(a, _), (b, _)| a.cmp(b));
                 entries.dedup_by(|(later, _), (first, _)| later == first);
@@ -137,7 +150,12 @@ impl<'a> Frame<'a> {
         if self.fits(pattern, item)? { Ok(()) } else { Err(Box::new(Stuck::NoArm)) }
     }
 
-    fn fold<T>(&mut self, cursor: &mut Cursor<'a>, mut so_far: T, mut step: impl FnMut(&mut Self, T, AnyValue) -> Step<T>) -> Step<T> {
+    fn fold<T>(
+        &mut self,
+        cursor: &mut Cursor<'a>,
+        mut so_far: T,
+        mut step: impl FnMut(&mut Self, T, AnyValue) -> Step<T>,
+    ) -> Step<T> {
         while let Some(item) = self.next(cursor)? {
             so_far = step(self, so_far, item)?;
         }
@@ -161,15 +179,25 @@ impl<'a> Frame<'a> {
             Chain::Range { from, to, is_inclusive } => {
                 let (from, to) = (self.eval(from)?, self.eval(to)?);
                 let remaining = integer(&from)?..integer(&to)? + i128::from(*is_inclusive);
-                return Ok(Cursor::Numbers { remaining, is_signed: matches!(from.bare, Bare::Int(_)), direction });
+                return Ok(Cursor::Numbers {
+                    remaining,
+                    is_signed: matches!(from.bare, Bare::Int(_)),
+                    direction,
+                });
             }
             Chain::Collection(of) => match self.eval(of)?.bare {
                 Bare::Fields(items) | Bare::Set(items) => items,
-                Bare::Map(entries) => entries.iter().map(|(key, value)| pair(key.clone(), value.clone())).collect(),
+                Bare::Map(entries) => {
+                    entries.iter().map(|(key, value)| pair(key.clone(), value.clone())).collect()
+                }
                 _ => return wrong("not a collection"),
             },
             Chain::Option(of) => self.eval(of)?.inside().into_iter().collect(),
-            Chain::Mailbox(of) => self.messages(of)?.iter().map(|(sender, message)| pair(AnyValue::pid(sender), message.clone())).collect(),
+            Chain::Mailbox(of) => self
+                .messages(of)?
+                .iter()
+                .map(|(sender, message)| pair(AnyValue::pid(sender), message.clone()))
+                .collect(),
             Chain::After(statements, inner) => {
                 statements.iter().try_for_each(|statement| self.eval(statement).map(drop))?;
                 return self.open(inner, direction);
@@ -195,10 +223,16 @@ impl<'a> Frame<'a> {
         Ok(Cursor::items(items, direction))
     }
 
-    fn adapted(&mut self, source: &'a Chain, adapter: &'a Adapter, direction: Direction) -> Step<Cursor<'a>> {
+    fn adapted(
+        &mut self,
+        source: &'a Chain,
+        adapter: &'a Adapter,
+        direction: Direction,
+    ) -> Step<Cursor<'a>> {
         let is_forward = direction == Direction::Forward;
         let opposite = if is_forward { Direction::Backward } else { Direction::Forward };
-        let inner = self.open(source, if matches!(adapter, Adapter::Rev) { opposite } else { direction })?;
+        let inner =
+            self.open(source, if matches!(adapter, Adapter::Rev) { opposite } else { direction })?;
         let len = inner.len();
         Ok(match adapter {
             Adapter::Map(lambda) => Cursor::Map(Box::new(inner), lambda),
@@ -210,17 +244,29 @@ impl<'a> Frame<'a> {
             Adapter::Enumerate => {
                 // Forward, the source alone decides where the items end.
                 let remaining = 0..if is_forward { u64::MAX.into() } else { len as i128 };
-                Cursor::Zip(Box::new([Cursor::Numbers { remaining, is_signed: false, direction }, inner]))
+                Cursor::Zip(Box::new([
+                    Cursor::Numbers { remaining, is_signed: false, direction },
+                    inner,
+                ]))
             }
             Adapter::Take(count) | Adapter::Skip(count) => {
                 let count = u128::from(self.count(count)?);
                 let count = if is_forward { count } else { len.saturating_sub(count) };
-                if matches!(adapter, Adapter::Take(_)) == is_forward { Cursor::Take(Box::new(inner), count) } else { inner.skip(count) }
+                if matches!(adapter, Adapter::Take(_)) == is_forward {
+                    Cursor::Take(Box::new(inner), count)
+                } else {
+                    inner.skip(count)
+                }
             }
             Adapter::StepBy(step) => {
                 let step = u128::from(self.count(step)?);
-                let later = step.checked_sub(1).ok_or_else(|| Stuck::Panic("`step_by(0)`".into()))?;
-                Cursor::Skip { inner: Box::new(inner), next: if is_forward { 0 } else { len.saturating_sub(1) % step }, later }
+                let later =
+                    step.checked_sub(1).ok_or_else(|| Stuck::Panic("`step_by(0)`".into()))?;
+                Cursor::Skip {
+                    inner: Box::new(inner),
+                    next: if is_forward { 0 } else { len.saturating_sub(1) % step },
+                    later,
+                }
             }
             Adapter::Zip(other) => {
                 let other = self.open(other, direction)?;
@@ -235,15 +281,23 @@ impl<'a> Frame<'a> {
                 let other = self.open(other, direction)?;
                 Cursor::Chain(Box::new(if is_forward { [inner, other] } else { [other, inner] }))
             }
-            Adapter::FlatMap(pattern, chain) => {
-                Cursor::FlatMap { outer: Box::new(inner), pattern, chain, inner: Box::new(Cursor::Exhausted), direction }
-            }
+            Adapter::FlatMap(pattern, chain) => Cursor::FlatMap {
+                outer: Box::new(inner),
+                pattern,
+                chain,
+                inner: Box::new(Cursor::Exhausted),
+                direction,
+            },
         })
     }
 
-    /// The next item. A cursor is not asked again after it has returned `None`, except for one that is exhausted.
+    /// The next item. A cursor is not asked again after it has returned `None`, except for one that
+    /// is exhausted.
     fn next(&mut self, cursor: &mut Cursor<'a>) -> Step<Option<AnyValue>> {
-        fn step<T>(range: &mut impl DoubleEndedIterator<Item = T>, direction: Direction) -> Option<T> {
+        fn step<T>(
+            range: &mut impl DoubleEndedIterator<Item = T>,
+            direction: Direction,
+        ) -> Option<T> {
             if direction == Direction::Forward { range.next() } else { range.next_back() }
         }
         macro_rules! next {
@@ -257,7 +311,13 @@ impl<'a> Frame<'a> {
         Ok(match cursor {
             Cursor::Numbers { remaining, is_signed, direction } => {
                 self.count_instance()?;
-                step(remaining, *direction).map(|k| AnyValue::bare(if *is_signed { Bare::Int(k as i64) } else { Bare::Nat(k as u64) }))
+                step(remaining, *direction).map(|k| {
+                    AnyValue::bare(if *is_signed {
+                        Bare::Int(k as i64)
+                    } else {
+                        Bare::Nat(k as u64)
+                    })
+                })
             }
             Cursor::Items { items, remaining, direction } => {
                 self.count_instance()?;

@@ -1,4 +1,5 @@
-//! Conditions and numbers that most steps consist of; those about many things are in [`super::quantified`].
+//! Conditions and numbers that most steps consist of; those about many things are in
+//! [`super::quantified`].
 
 use super::{AnyValue, Bare, Frame, Step, is_so, wrong};
 use crate::context::is_quorum;
@@ -30,10 +31,16 @@ impl<'a> Frame<'a> {
             Test::SameProcess(of) => self.pid(&of.0)? == self.pid(&of.1)?,
             Test::Ordered(op, of) => is_so(*op, self.with_both(&of.0, &of.1, AnyValue::cmp)?),
             Test::IsSome(of) => self.with(of, AnyValue::is_some)?,
-            Test::Is(of) => self.with_both(&of.0, &of.1, |option, value| option.layers == value.layers + 1 && option.bare == value.bare)?,
+            Test::Is(of) => self.with_both(&of.0, &of.1, |option, value| {
+                option.layers == value.layers + 1 && option.bare == value.bare
+            })?,
             Test::Fits(of) => match &of.1 {
                 // A value that is there need not be copied to see that there is none.
-                Code::Read(place) if matches!(of.0, Pattern::Some(_)) && !self.place(place)?.is_some() => false,
+                Code::Read(place)
+                    if matches!(of.0, Pattern::Some(_)) && !self.place(place)?.is_some() =>
+                {
+                    false
+                }
                 code => {
                     let value = self.eval(code)?;
                     self.fits(&of.0, &value)?
@@ -46,10 +53,16 @@ impl<'a> Frame<'a> {
             Test::IsCoordinator => self.ctx()?.is_coordinator(),
             Test::IsQuorum(of) => {
                 let (count, ctx) = (self.count(of)?, self.ctx()?);
-                is_quorum(count as usize, ctx.n(), self.program.faults_of(&ctx.parameters().0)?.byzantine())
+                is_quorum(
+                    count as usize,
+                    ctx.n(),
+                    self.program.faults_of(&ctx.parameters().0)?.byzantine(),
+                )
             }
             Test::Coin => self.ctx()?.coin(),
-            Test::IsFirst(of) => self.with(of, |phase| matches!(phase.bare, Bare::Phase(p) if p.is_first()))?,
+            Test::IsFirst(of) => {
+                self.with(of, |phase| matches!(phase.bare, Bare::Phase(p) if p.is_first()))?
+            }
             other => self.quantified(other)?,
         })
     }
@@ -73,7 +86,9 @@ impl<'a> Frame<'a> {
                     Op::Add => a.checked_add(b),
                     Op::Sub => return a.checked_sub(b).ok_or_else(|| Box::new(Stuck::Underflow)),
                     Op::Mul => a.checked_mul(b),
-                    Op::Div => return a.checked_div(b).ok_or_else(|| Box::new(Stuck::DivisionByZero)),
+                    Op::Div => {
+                        return a.checked_div(b).ok_or_else(|| Box::new(Stuck::DivisionByZero));
+                    }
                     _ => return a.checked_rem(b).ok_or_else(|| Box::new(Stuck::DivisionByZero)),
                 };
                 result.filter(|k| k <= most).ok_or_else(|| Box::new(Stuck::Overflow))?

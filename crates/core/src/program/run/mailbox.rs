@@ -16,7 +16,11 @@ pub(super) enum Heard<'a> {
 impl Heard<'_> {
     /// What registers say of its messages.
     pub(super) fn indices(&self) -> impl Iterator<Item = u64> + use<> {
-        let (made, len) = if let Heard::Made(made, mailbox) = self { (*made, mailbox.len()) } else { (0, self.len()) };
+        let (made, len) = if let Heard::Made(made, mailbox) = self {
+            (*made, mailbox.len())
+        } else {
+            (0, self.len())
+        };
         (0..len as u64).map(move |k| made << 32 | k)
     }
 }
@@ -48,8 +52,15 @@ impl<'a> Frame<'a> {
     }
 
     /// What `f` makes of each message, given what registers say of it; with the same open choices.
-    fn each_message<N>(&mut self, mailbox: &Heard<'_>, mut f: impl FnMut(&mut Self, u64, &AnyValue) -> Step<N>) -> Step<Mailbox<N>> {
-        let messages = mailbox.iter().zip(mailbox.indices()).map(|((q, m), index)| Ok((q, f(self, index, m)?)));
+    fn each_message<N>(
+        &mut self,
+        mailbox: &Heard<'_>,
+        mut f: impl FnMut(&mut Self, u64, &AnyValue) -> Step<N>,
+    ) -> Step<Mailbox<N>> {
+        let messages = mailbox
+            .iter()
+            .zip(mailbox.indices())
+            .map(|((q, m), index)| Ok((q, f(self, index, m)?)));
         let made: Mailbox<N> = messages.collect::<Step<Vec<_>>>()?.into_iter().collect();
         Ok(match mailbox.tape() {
             Some(tape) => made.with_ties(tape.clone()),
@@ -62,11 +73,16 @@ impl<'a> Frame<'a> {
         Ok(match method {
             Method::OnMailbox(of, args, meaning) => {
                 let mailbox = self.messages(of)?;
-                meaning(&mailbox, &args.iter().map(|arg| self.eval(arg)).collect::<Step<Vec<_>>>()?)?
+                meaning(
+                    &mailbox,
+                    &args.iter().map(|arg| self.eval(arg)).collect::<Step<Vec<_>>>()?,
+                )?
             }
             Method::Keyed(of, key, meaning) => {
                 let mailbox = self.messages(of)?;
-                meaning(&self.each_message(&mailbox, |frame, index, m| Ok((frame.made_of(key, index)?, m.clone())))?)?
+                meaning(&self.each_message(&mailbox, |frame, index, m| {
+                    Ok((frame.made_of(key, index)?, m.clone()))
+                })?)?
             }
             Method::From(of, process) => {
                 let (mailbox, q) = (self.messages(of)?, self.pid(process)?);
@@ -98,7 +114,11 @@ impl<'a> Frame<'a> {
             }
             Method::MapMessages(of, made) => {
                 let mailbox = self.messages(of)?;
-                let mapped = self.each_message(&mailbox, |frame, index, _| Ok(frame.made_of(made, index)?.inside()))?.map(Clone::clone);
+                let mapped = self
+                    .each_message(&mailbox, |frame, index, _| {
+                        Ok(frame.made_of(made, index)?.inside())
+                    })?
+                    .map(Clone::clone);
                 self.memory.mailboxes.push(Rc::new(mapped));
                 AnyValue::bare(Bare::Made(self.memory.mailboxes.len() as u32))
             }

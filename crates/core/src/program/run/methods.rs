@@ -21,13 +21,19 @@ impl<'a> Frame<'a> {
             Method::Choose(set) => {
                 let set = self.eval(set)?;
                 let candidates = elements(&set)?;
-                AnyValue::option(candidates.get(self.ctx()?.choose_index(candidates.len())).cloned())
+                AnyValue::option(
+                    candidates.get(self.ctx()?.choose_index(candidates.len())).cloned(),
+                )
             }
 
             Method::PhaseOf(domain) => AnyValue::phase(self.phase_of(*domain)?),
             Method::CoordinatorOf(domain) => AnyValue::pid(self.coordinator_of(*domain)?),
-            Method::KernelBefore(Domain::System(k)) => AnyValue::pids(self.sight.subjects.system(*k)?.kernel),
-            Method::KernelBefore(Domain::Heard(k)) => AnyValue::pids(&self.sight.subjects.heard(*k)?.sets.kernel_before),
+            Method::KernelBefore(Domain::System(k)) => {
+                AnyValue::pids(self.sight.subjects.system(*k)?.kernel)
+            }
+            Method::KernelBefore(Domain::Heard(k)) => {
+                AnyValue::pids(&self.sight.subjects.heard(*k)?.sets.kernel_before)
+            }
             Method::SetOfProcesses(system, test) => {
                 let mut set = vec![];
                 for p in self.processes(Domain::System(*system))?.iter() {
@@ -56,8 +62,12 @@ impl<'a> Frame<'a> {
                 let (heard, p) = (self.sight.subjects.heard(*heard)?, self.pid(process)?);
                 AnyValue::pids(of_process(&heard.sets.safe, p)?)
             }
-            Method::Kernel(heard) => AnyValue::pids(&self.sight.subjects.heard(*heard)?.sets.kernel()),
-            Method::SecureKernel(heard) => AnyValue::pids(&self.sight.subjects.heard(*heard)?.sets.secure_kernel()),
+            Method::Kernel(heard) => {
+                AnyValue::pids(&self.sight.subjects.heard(*heard)?.sets.kernel())
+            }
+            Method::SecureKernel(heard) => {
+                AnyValue::pids(&self.sight.subjects.heard(*heard)?.sets.secure_kernel())
+            }
 
             Method::MapOption(of, lambda) => match self.eval(of)?.inside() {
                 Some(value) => self.apply(lambda, [&value])?.some(),
@@ -79,7 +89,9 @@ impl<'a> Frame<'a> {
                 }
             }
 
-            Method::SetOf(elements) => AnyValue::set(elements.iter().map(|e| self.eval(e)).collect::<Step<_>>()?),
+            Method::SetOf(elements) => {
+                AnyValue::set(elements.iter().map(|e| self.eval(e)).collect::<Step<_>>()?)
+            }
             Method::MapOn(set, lambda) => {
                 let set = self.eval(set)?;
                 let entry = |key: &AnyValue| Ok((key.clone(), self.apply(lambda, [key])?));
@@ -96,15 +108,25 @@ impl<'a> Frame<'a> {
             }
             Method::MapSet(of, lambda) => {
                 let set = self.eval(of)?;
-                AnyValue::set(elements(&set)?.iter().map(|element| self.apply(lambda, [element])).collect::<Step<_>>()?)
+                AnyValue::set(
+                    elements(&set)?
+                        .iter()
+                        .map(|element| self.apply(lambda, [element]))
+                        .collect::<Step<_>>()?,
+                )
             }
 
-            Method::Sequence(elements) => AnyValue::fields(elements.iter().map(|e| self.eval(e)).collect::<Step<_>>()?),
+            Method::Sequence(elements) => {
+                AnyValue::fields(elements.iter().map(|e| self.eval(e)).collect::<Step<_>>()?)
+            }
             Method::Sorted(of, key) => {
                 let mut elements = fields(&self.eval(of)?)?.to_vec();
                 // `sort_by_key` computes no key unless it compares.
                 if elements.len() > 1 {
-                    let mut keyed = elements.into_iter().map(|e| Ok((self.apply(key, [&e])?, e))).collect::<Step<Vec<_>>>()?;
+                    let mut keyed = elements
+                        .into_iter()
+                        .map(|e| Ok((self.apply(key, [&e])?, e)))
+                        .collect::<Step<Vec<_>>>()?;
                     keyed.sort_by(|(a, _), (b, _)| a.cmp(b));
                     elements = keyed.into_iter().map(|(_, e)| e).collect();
                 }
@@ -121,7 +143,9 @@ impl<'a> Frame<'a> {
                 let a = self.look(&args[0], integer)?;
                 let b = args.get(1).map_or(Ok(0), |b| self.look(b, integer))?;
                 match sort.word_operation(*op, a, b, result)? {
-                    Datum::Option(checked) => AnyValue::option(checked.map(|k| number((*k).clone()))),
+                    Datum::Option(checked) => {
+                        AnyValue::option(checked.map(|k| number((*k).clone())))
+                    }
                     k => number(k),
                 }
             }
@@ -131,7 +155,8 @@ impl<'a> Frame<'a> {
                 AnyValue::pid(caught(|| phase.rotate(n))?)
             }
             Method::RotateFrom(of, first, n) => {
-                let (phase, first, n) = (self.look(of, phase)?, self.pid(first)?, ring_size(self.count(n)? as usize)?);
+                let (phase, first, n) =
+                    (self.look(of, phase)?, self.pid(first)?, ring_size(self.count(n)? as usize)?);
                 AnyValue::pid(caught(|| phase.rotate_from(first, n))?)
             }
             of_mailbox => return self.of_mailbox(of_mailbox),
@@ -140,8 +165,11 @@ impl<'a> Frame<'a> {
 
     pub(super) fn coordinator_of(&mut self, domain: Domain) -> Step<Pid> {
         let processes = self.processes(domain)?;
-        let (phase, n, parameters) = (processes.phase(self.program.rounds.len()), processes.n, processes.parameters);
-        let Some(coordinator) = &self.program.coordinator else { return Ok(provided::coordinator(phase, n)) };
+        let (phase, n, parameters) =
+            (processes.phase(self.program.rounds.len()), processes.n, processes.parameters);
+        let Some(coordinator) = &self.program.coordinator else {
+            return Ok(provided::coordinator(phase, n));
+        };
         let start = self.memory.stack.len();
         self.memory.stack.extend([AnyValue::phase(phase), AnyValue::nat(n as u64)]);
         let outer = self.sight.parameters.replace(parameters);
@@ -158,7 +186,11 @@ impl<'a> Frame<'a> {
     }
 
     /// The join of what a closure makes of each.
-    pub(super) fn joined(&mut self, of: &'a Each<Code>, indices: impl Iterator<Item = u64>) -> Step<AnyValue> {
+    pub(super) fn joined(
+        &mut self,
+        of: &'a Each<Code>,
+        indices: impl Iterator<Item = u64>,
+    ) -> Step<AnyValue> {
         let mut joined: Option<AnyValue> = None;
         for index in indices {
             let next = self.made_of(of, index)?;

@@ -59,7 +59,11 @@ impl<'a> Frame<'a> {
     }
 
     #[inline]
-    pub(super) fn bind<const N: usize>(&mut self, params: &'a [Pattern], args: [&AnyValue; N]) -> Step<()> {
+    pub(super) fn bind<const N: usize>(
+        &mut self,
+        params: &'a [Pattern],
+        args: [&AnyValue; N],
+    ) -> Step<()> {
         self.count_instance()?;
         for (pattern, arg) in params.iter().zip(args) {
             if let Pattern::Bind(local) = pattern {
@@ -71,12 +75,20 @@ impl<'a> Frame<'a> {
         Ok(())
     }
     #[inline]
-    pub(super) fn apply<const N: usize>(&mut self, lambda: &'a Lambda, args: [&AnyValue; N]) -> Step<AnyValue> {
+    pub(super) fn apply<const N: usize>(
+        &mut self,
+        lambda: &'a Lambda,
+        args: [&AnyValue; N],
+    ) -> Step<AnyValue> {
         self.bind(&lambda.params, args)?;
         self.eval(&lambda.body)
     }
     #[inline]
-    pub(super) fn holds<const N: usize>(&mut self, filter: &'a Filter, args: [&AnyValue; N]) -> Step<bool> {
+    pub(super) fn holds<const N: usize>(
+        &mut self,
+        filter: &'a Filter,
+        args: [&AnyValue; N],
+    ) -> Step<bool> {
         self.bind(&filter.params, args)?;
         self.test(&filter.body)
     }

@@ -8,8 +8,14 @@ use crate::semantics::of_process;
 use crate::{Phase, Pid, Sort};
 
 impl<'a> Frame<'a> {
-    /// Whether all of `domain` satisfy a condition, or one does: the first that settles it ends the search.
-    fn settles(&mut self, all: bool, domain: impl IntoIterator<Item = AnyValue>, test: &'a Filter) -> Step<bool> {
+    /// Whether all of `domain` satisfy a condition, or one does: the first that settles it ends the
+    /// search.
+    fn settles(
+        &mut self,
+        all: bool,
+        domain: impl IntoIterator<Item = AnyValue>,
+        test: &'a Filter,
+    ) -> Step<bool> {
         for value in domain {
             if self.holds(test, [&value])? != all {
                 return Ok(!all);
@@ -39,7 +45,9 @@ impl<'a> Frame<'a> {
         Ok(match test {
             Test::NothingHeard(of) => self.messages(of)?.is_empty(),
             Test::IsEmpty(of) => self.size(of)? == 0,
-            Test::Contains(of) => self.look_at_both(&of.0, &of.1, |set, value| Ok(elements(set)?.binary_search(value).is_ok()))?,
+            Test::Contains(of) => self.look_at_both(&of.0, &of.1, |set, value| {
+                Ok(elements(set)?.binary_search(value).is_ok())
+            })?,
             Test::IsSubset(of) => self.look_at_both(&of.0, &of.1, |a, b| {
                 let (a, b) = (elements(a)?, elements(b)?);
                 Ok(a.len() <= b.len() && is_subset(a, b))
@@ -80,7 +88,11 @@ impl<'a> Frame<'a> {
             }
             Test::Phases { all, system, test } => {
                 let last = self.phase_of(Domain::System(*system))?;
-                self.settles(*all, (0..=last.number()).map(|k| AnyValue::phase(Phase::new(k))), test)?
+                self.settles(
+                    *all,
+                    (0..=last.number()).map(|k| AnyValue::phase(Phase::new(k))),
+                    test,
+                )?
             }
             Test::Values { all, system, of } => {
                 let values = self.values(*system, &of.0)?;
@@ -138,7 +150,8 @@ impl<'a> Frame<'a> {
         })
     }
 
-    /// The values of a sort that occur in the states of a system, now or at the start: each once, in the order of compiled code.
+    /// The values of a sort that occur in the states of a system, now or at the start: each once,
+    /// in the order of compiled code.
     fn values(&mut self, system: usize, wanted: &Sort) -> Step<Vec<AnyValue>> {
         let (of, mut values) = (self.sight.subjects.system(system)?, vec![]);
         let processes: Vec<Pid> = self.processes(Domain::System(system))?.iter().collect();

@@ -1,11 +1,14 @@
 //! Once a process has decided, a value is locked: the heart of every proof of agreement.
 //!
-//! `locked = no process has a mark, or some value v has a lock and every speaker holds v`. Three choices: which marks (decided; decided or
-//! another mark), which lock (a quorum holds v; all hold v; a quorum carries stamps of a phase since t and all of these hold v), and which
-//! speakers (the decided; a second option as well; every process, by one of two options).
+//! `locked = no process has a mark, or some value v has a lock and every speaker holds v`. Three
+//! choices: which marks (decided; decided or another mark), which lock (a quorum holds v; all hold
+//! v; a quorum carries stamps of a phase since t and all of these hold v), and which speakers (the
+//! decided; a second option as well; every process, by one of two options).
 
 use super::{Filled, Mark, i, marks, share, some_value};
-use crate::legacy::build::{and, at, eq, forall, implies, lambda, method, more_than, op, or, s, some, var};
+use crate::legacy::build::{
+    and, at, eq, forall, implies, lambda, method, more_than, op, or, s, some, var,
+};
 use crate::legacy::vocabulary::Vocabulary;
 use heardof_core::ir::{Expr, Op};
 use heardof_core::typed::{OptionOp, SystemOp};
@@ -18,7 +21,10 @@ pub(super) fn locked(words: &Vocabulary) -> Vec<Filled> {
                 for (who, said) in speakers(words, decision) {
                     let some_value = some_value(words, held(said));
                     let nobody = forall(and(marks.iter().map(|m| m.not_of(i()))));
-                    out.push((format!("{decision}{marked}_locks_{lock}{who}"), or(nobody, some_value)));
+                    out.push((
+                        format!("{decision}{marked}_locks_{lock}{who}"),
+                        or(nobody, some_value),
+                    ));
                 }
             }
         }
@@ -29,7 +35,8 @@ pub(super) fn locked(words: &Vocabulary) -> Vec<Filled> {
 /// The decision alone, and with one more mark.
 fn marked<'a>(words: &'a Vocabulary, decision: &'a str) -> Vec<(String, Vec<Mark<'a>>)> {
     let own = Mark::Holds(decision);
-    let others = marks(words).into_iter().filter(|m| m.name() != decision && !matches!(m, Mark::Stamped(_)));
+    let others =
+        marks(words).into_iter().filter(|m| m.name() != decision && !matches!(m, Mark::Stamped(_)));
     let both = others.map(|m| (format!("_or_{}", m.name()), vec![own, m]));
     std::iter::once((String::new(), vec![own])).chain(both).collect()
 }
@@ -46,13 +53,17 @@ fn locks(words: &Vocabulary) -> Vec<(String, Lock)> {
         };
         for &(k, m) in &words.thresholds {
             let holds = holds.clone();
-            let lock = move |said: Vec<Expr>| and([more_than((k, m), "i", holds()), forall(and(said))]);
+            let lock =
+                move |said: Vec<Expr>| and([more_than((k, m), "i", holds()), forall(and(said))]);
             out.push((share((k, m)), Box::new(lock)));
             for stamp in &words.stamps {
                 out.push((format!("{}_since", share((k, m))), since(x, stamp, (k, m))));
             }
         }
-        out.push(("all".into(), Box::new(move |said| forall(and(std::iter::once(holds()).chain(said))))));
+        out.push((
+            "all".into(),
+            Box::new(move |said| forall(and(std::iter::once(holds()).chain(said)))),
+        ));
     }
     out
 }
@@ -63,7 +74,8 @@ fn since(x: &str, stamp: &str, quorum: (u64, u64)) -> Lock {
     Box::new(move |said| {
         let later = || op(Op::Ge, at(i(), &stamp), some(var("t")));
         let holds = implies(later(), eq(at(i(), &x), var("v")));
-        let body = and([more_than(quorum, "i", later()), forall(and(std::iter::once(holds).chain(said)))]);
+        let body =
+            and([more_than(quorum, "i", later()), forall(and(std::iter::once(holds).chain(said)))]);
         method(SystemOp::ExistsPhase, s(), [lambda(&[("t", None)], body)])
     })
 }

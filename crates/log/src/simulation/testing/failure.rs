@@ -10,7 +10,8 @@ pub enum Cause {
     InitialState,
     /// The same commands give different answers or states, although no copy was restored.
     NonDeterministic,
-    /// A state that is restored from a snapshot differs from the original, at once or in later answers.
+    /// A state that is restored from a snapshot differs from the original, at once or in later
+    /// answers.
     Snapshot,
     /// A state on disk that is opened again differs from its last commit.
     Restart,
@@ -20,13 +21,15 @@ pub enum Cause {
     Command,
     /// The state, the generator or the observer has panicked.
     Panic,
-    /// The run has tested nothing: it had no commands or seeds, or no command has changed the state.
+    /// The run has tested nothing: it had no commands or seeds, or no command has changed the
+    /// state.
     NothingExercised,
     /// The simulated cluster has failed for another reason.
     Cluster,
 }
 
-/// A defect, and how to see it again. `Debug` prints the same report as `Display`, so `unwrap` shows it.
+/// A defect, and how to see it again. `Debug` prints the same report as `Display`, so `unwrap`
+/// shows it.
 #[derive(Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Failure {
@@ -34,7 +37,8 @@ pub struct Failure {
     pub cause: Cause,
     /// The seed that has found it; `None` if it concerns the whole run.
     pub seed: Option<u64>,
-    /// The commands up to the one at which it has shown, in the order of the log, as `Debug` prints them.
+    /// The commands up to the one at which it has shown, in the order of the log, as `Debug` prints
+    /// them.
     pub commands: Vec<String>,
     /// What differs, or the error.
     pub detail: String,
@@ -42,7 +46,12 @@ pub struct Failure {
 
 impl Failure {
     pub(super) fn vacuous(detail: &str) -> Failure {
-        Failure { cause: Cause::NothingExercised, seed: None, commands: vec![], detail: detail.into() }
+        Failure {
+            cause: Cause::NothingExercised,
+            seed: None,
+            commands: vec![],
+            detail: detail.into(),
+        }
     }
 }
 
@@ -64,13 +73,18 @@ impl Cause {
     fn hint(self) -> Option<&'static str> {
         Some(match self {
             Cause::InitialState | Cause::NonDeterministic => {
-                "look for a clock (use `Entry::time`), random numbers, a static variable, or the order of a HashMap or HashSet"
+                "look for a clock (use `Entry::time`), random numbers, a static variable, or the \
+                 order of a HashMap or HashSet"
             }
             Cause::Snapshot => {
-                "look for `#[serde(skip)]`, a lossy `Serialize`, a `Clone` that shares data, or a `restore` or `install` that keeps old \
-                 data; a cache that changes no answer can be left out with `Kit::observed`"
+                "look for `#[serde(skip)]`, a lossy `Serialize`, a `Clone` that shares data, or a \
+                 `restore` or `install` that keeps old data; a cache that changes no answer can be \
+                 left out with `Kit::observed`"
             }
-            Cause::Restart => "look for data that is only in memory, or that is written outside the transaction of the batch",
+            Cause::Restart => {
+                "look for data that is only in memory, or that is written outside the transaction \
+                 of the batch"
+            }
             _ => return None,
         })
     }
@@ -86,7 +100,13 @@ impl fmt::Display for Failure {
         if let Some(hint) = self.cause.hint() {
             write!(f, "\n  hint: {hint}")?;
         }
-        self.seed.map_or(Ok(()), |seed| write!(f, "\n  to repeat seed {seed}, add `.seeds({seed}..{})` before `.run()`", seed + 1))
+        self.seed.map_or(Ok(()), |seed| {
+            write!(
+                f,
+                "\n  to repeat seed {seed}, add `.seeds({seed}..{})` before `.run()`",
+                seed + 1
+            )
+        })
     }
 }
 

@@ -24,8 +24,14 @@ struct Hosted<S> {
     is_compared: bool,
 }
 
-fn execute<S: State<Answer: Value>>(state: &mut S, (position, origin): (usize, Origin), entry: &Entry) {
-    recorder::execute(state, (position, origin), entry, |state, bytes| Some(state.apply(recorder::decode(bytes, position)?, entry)));
+fn execute<S: State<Answer: Value>>(
+    state: &mut S,
+    (position, origin): (usize, Origin),
+    entry: &Entry,
+) {
+    recorder::execute(state, (position, origin), entry, |state, bytes| {
+        Some(state.apply(recorder::decode(bytes, position)?, entry))
+    });
 }
 
 impl<S: State<Answer: Value>> State for Hosted<S> {
@@ -53,8 +59,10 @@ impl<S: State<Answer: Value>> HasLedger for Hosted<S> {
 
 fn round_trip<S: State>(state: &S) -> Result<S, String> {
     let mut bytes = vec![];
-    write_value(Format::Cbor, state, &mut bytes).map_err(|error| format!("the state cannot be serialized: {error}"))?;
-    read_value(Format::Cbor, &mut &bytes[..], S::RETIRED_FIELDS).map_err(|error| format!("the state cannot be deserialized: {error}"))
+    write_value(Format::Cbor, state, &mut bytes)
+        .map_err(|error| format!("the state cannot be serialized: {error}"))?;
+    read_value(Format::Cbor, &mut &bytes[..], S::RETIRED_FIELDS)
+        .map_err(|error| format!("the state cannot be deserialized: {error}"))
 }
 
 impl<S: State> InMemory<S> {
@@ -67,7 +75,12 @@ impl<S: State> InMemory<S> {
 
 impl<S: State<Answer: Value>> Subject for InMemory<S> {
     fn launch(&self, launch: Launch) -> Started {
-        launch.typed(Hosted { ledger: Ledger::default(), state: self.initial(), origin: Origin::Initial, is_compared: true })
+        launch.typed(Hosted {
+            ledger: Ledger::default(),
+            state: self.initial(),
+            origin: Origin::Initial,
+            is_compared: true,
+        })
     }
 
     fn replay(&self, entries: &[Entry], replay: Replay) {
@@ -78,7 +91,12 @@ impl<S: State<Answer: Value>> Subject for InMemory<S> {
                 let frozen = state.clone();
                 execute(&mut state, (position + 1, origin), entry);
                 let restored = recorder::require("serde", position, || round_trip(&frozen));
-                (state, origin) = (restored.unwrap_or_else(|why| recorder::abort(Cause::Snapshot, Some(position), why)), Origin::Snapshot);
+                (state, origin) = (
+                    restored.unwrap_or_else(|why| {
+                        recorder::abort(Cause::Snapshot, Some(position), why)
+                    }),
+                    Origin::Snapshot,
+                );
                 recorder::compare_state(&state, position, origin);
             }
             execute(&mut state, (position + 1, origin), entry);

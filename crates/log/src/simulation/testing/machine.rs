@@ -22,7 +22,8 @@ impl fmt::Debug for Bytes {
     }
 }
 
-/// A user's machine. It is told the time only before a command, so that its state depends on its position alone.
+/// A user's machine. It is told the time only before a command, so that its state depends on its
+/// position alone.
 struct Instance<M> {
     machine: M,
     position: usize,
@@ -35,33 +36,49 @@ impl<M: StateMachine + 'static> Instance<M> {
     fn execute(&mut self, now: u64) {
         let is_later = std::mem::replace(&mut self.time, now) < now;
         self.position += 1;
-        let (position, entry) = (self.position, Entry { time: Duration::from_millis(now), version: 0 });
-        recorder::execute(&mut self.machine, (position, self.origin), &entry, |machine, command| {
-            let mut answer = vec![];
-            if is_later {
-                machine.time(now);
-            }
-            if machine.is_read(command) {
-                machine.read(command, &mut answer)
-            } else {
-                machine.apply(command, &mut answer)
-            }
-            machine.fault().inspect(|fault| recorder::report(Cause::Cluster, Some(position), format!("the machine has stopped: {fault}")));
-            Some(Bytes(answer))
-        });
+        let (position, entry) =
+            (self.position, Entry { time: Duration::from_millis(now), version: 0 });
+        recorder::execute(
+            &mut self.machine,
+            (position, self.origin),
+            &entry,
+            |machine, command| {
+                let mut answer = vec![];
+                if is_later {
+                    machine.time(now);
+                }
+                if machine.is_read(command) {
+                    machine.read(command, &mut answer)
+                } else {
+                    machine.apply(command, &mut answer)
+                }
+                machine.fault().inspect(|fault| {
+                    recorder::report(
+                        Cause::Cluster,
+                        Some(position),
+                        format!("the machine has stopped: {fault}"),
+                    )
+                });
+                Some(Bytes(answer))
+            },
+        );
     }
 
     /// `position 8 │ time 8 │ the snapshot of the machine`
     fn writer(&self) -> SnapshotWriter {
         let head = [self.position as u64, self.time].map(u64::to_le_bytes);
-        let state = recorder::guard("the snapshot", self.position, || self.machine.snapshot_writer());
-        Arc::new(move |take| take(head.as_flattened()) && state.as_ref().is_some_and(|state| state(take)))
+        let state =
+            recorder::guard("the snapshot", self.position, || self.machine.snapshot_writer());
+        Arc::new(move |take| {
+            take(head.as_flattened()) && state.as_ref().is_some_and(|state| state(take))
+        })
     }
 
     fn restore(&mut self, snapshot: &[u8]) -> bool {
         let Some((head, state)) = snapshot.split_first_chunk::<16>() else { return false };
         let head = u128::from_le_bytes(*head);
-        (self.position, self.time, self.origin) = (head as u64 as usize, (head >> 64) as u64, Origin::Snapshot);
+        (self.position, self.time, self.origin) =
+            (head as u64 as usize, (head >> 64) as u64, Origin::Snapshot);
         let restore = || {
             let mut reader = self.machine.snapshot_reader();
             let is_readable = reader.put(state);
@@ -75,7 +92,11 @@ impl<M: StateMachine + 'static> Instance<M> {
         if is_restored {
             recorder::compare_state(&self.machine, self.position, self.origin);
         } else {
-            recorder::report(Cause::Snapshot, Some(self.position), "the machine refuses its own snapshot".into());
+            recorder::report(
+                Cause::Snapshot,
+                Some(self.position),
+                "the machine refuses its own snapshot".into(),
+            );
         }
         is_restored
     }
@@ -125,7 +146,8 @@ impl<M: StateMachine + 'static> StateMachine for Hosted<M> {
     }
 
     fn restore(&mut self, mut snapshot: &[u8]) -> bool {
-        rmp_serde::from_read(&mut snapshot).map(|ledger| self.ledger = ledger).is_ok() && self.copy.restore(snapshot)
+        rmp_serde::from_read(&mut snapshot).map(|ledger| self.ledger = ledger).is_ok()
+            && self.copy.restore(snapshot)
     }
 }
 
@@ -152,7 +174,9 @@ impl<M: StateMachine + 'static> Subject for Machines<M> {
             copy.execute(now);
             if replay == Replay::Restoring {
                 let mut snapshot = vec![];
-                recorder::require("the snapshot", copy.position, || append(&copy.writer(), &mut snapshot));
+                recorder::require("the snapshot", copy.position, || {
+                    append(&copy.writer(), &mut snapshot)
+                });
                 // A snapshot replaces an earlier state, or the initial one after a restart.
                 behind.restore(&snapshot);
                 std::mem::swap(&mut copy, &mut behind);

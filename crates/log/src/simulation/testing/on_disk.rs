@@ -1,6 +1,8 @@
-//! Runs a user's [`DiskState`] together with the ledger, which it stores as one more record of each commit.
+//! Runs a user's [`DiskState`] together with the ledger, which it stores as one more record of each
+//! commit.
 //!
-//! The store is in a real temporary directory. A crash drops it with its open batch, and the next start opens the directory again.
+//! The store is in a real temporary directory. A crash drops it with its open batch, and the next
+//! start opens the directory again.
 
 use super::failure::Cause;
 use super::recorder::{self, Origin};
@@ -44,15 +46,28 @@ impl<D: DiskState> Hosted<D> {
     /// Finds the position of a store that was opened or replaced, and compares its state.
     fn load(&mut self, origin: Origin) -> Result<(), StorageError> {
         self.records = self.store.records()?.into_iter().collect();
-        self.ledger = self.records.get(LEDGER).map_or_else(|| Ok(Ledger::default()), |bytes| rmp_serde::from_slice(bytes))?;
+        self.ledger = self
+            .records
+            .get(LEDGER)
+            .map_or_else(|| Ok(Ledger::default()), |bytes| rmp_serde::from_slice(bytes))?;
         self.origin = origin;
         recorder::compare_state(&self.store, self.position(), origin);
         Ok(())
     }
 
     /// Reports an error of the store, which the log would attribute to whatever it was doing.
-    fn reported<T>(&self, method: &str, result: Result<T, StorageError>) -> Result<T, StorageError> {
-        result.inspect_err(|error| recorder::report(Cause::Storage, Some(self.position()), format!("`{method}` has failed: {error}")))
+    fn reported<T>(
+        &self,
+        method: &str,
+        result: Result<T, StorageError>,
+    ) -> Result<T, StorageError> {
+        result.inspect_err(|error| {
+            recorder::report(
+                Cause::Storage,
+                Some(self.position()),
+                format!("`{method}` has failed: {error}"),
+            )
+        })
     }
 }
 
@@ -73,7 +88,15 @@ impl<D: DiskState<Answer: Value>> DiskState for Hosted<D> {
         let position = self.position() + 1;
         recorder::execute(&mut self.store, (position, self.origin), entry, |store, bytes| {
             let answer = store.apply(recorder::decode(bytes, position)?, entry);
-            answer.map_err(|error| recorder::report(Cause::Storage, Some(position), format!("`apply` has failed: {error}"))).ok()
+            answer
+                .map_err(|error| {
+                    recorder::report(
+                        Cause::Storage,
+                        Some(position),
+                        format!("`apply` has failed: {error}"),
+                    )
+                })
+                .ok()
         });
         Ok(State::apply(&mut self.ledger, command, entry))
     }
@@ -81,7 +104,10 @@ impl<D: DiskState<Answer: Value>> DiskState for Hosted<D> {
     fn commit(&mut self, commit: &Commit) -> Result<(), StorageError> {
         let mut commit = commit.clone();
         commit.records.push((LEDGER.into(), Some(rmp_serde::to_vec(&self.ledger)?)));
-        commit.records.push((TRANSIENT.into(), (!self.records.contains_key(TRANSIENT)).then(|| vec![0, 255])));
+        commit.records.push((
+            TRANSIENT.into(),
+            (!self.records.contains_key(TRANSIENT)).then(|| vec![0, 255]),
+        ));
         let committed = self.store.commit(&commit);
         self.reported("commit", committed)?;
         for (key, value) in commit.records {
@@ -90,9 +116,18 @@ impl<D: DiskState<Answer: Value>> DiskState for Hosted<D> {
                 None => self.records.remove(&key),
             };
         }
-        let stored: BTreeMap<_, _> = self.reported("records", self.store.records())?.into_iter().collect();
-        let wrong = stored.keys().chain(self.records.keys()).find(|key| stored.get(*key) != self.records.get(*key));
-        self.reported("commit", wrong.map_or(Ok(()), |key| Err(format!("the record {key:?} was not stored or not deleted").into())))?;
+        let stored: BTreeMap<_, _> =
+            self.reported("records", self.store.records())?.into_iter().collect();
+        let wrong = stored
+            .keys()
+            .chain(self.records.keys())
+            .find(|key| stored.get(*key) != self.records.get(*key));
+        self.reported(
+            "commit",
+            wrong.map_or(Ok(()), |key| {
+                Err(format!("the record {key:?} was not stored or not deleted").into())
+            }),
+        )?;
         recorder::compare_state(&self.store, self.position(), self.origin);
         Ok(())
     }
@@ -103,7 +138,12 @@ impl<D: DiskState<Answer: Value>> DiskState for Hosted<D> {
     }
 
     fn records(&self) -> Result<Vec<(String, Vec<u8>)>, StorageError> {
-        Ok(self.records.clone().into_iter().filter(|(key, _)| key != LEDGER && key != TRANSIENT).collect())
+        Ok(self
+            .records
+            .clone()
+            .into_iter()
+            .filter(|(key, _)| key != LEDGER && key != TRANSIENT)
+            .collect())
     }
 
     fn snapshot(&self) -> Result<DiskSnapshot, StorageError> {
@@ -125,16 +165,27 @@ impl<D: DiskState<Answer: Value>> Stores<D> {
     fn open(&self, directory: Option<Arc<TempDir>>) -> Result<Hosted<D>, StorageError> {
         let origin = if directory.is_some() { Origin::Restart } else { Origin::Initial };
         let directory = directory.map_or_else(|| TempDir::new().map(Arc::new), Ok)?;
-        let store = recorder::require("the function that opens the store", 0, || self.0(directory.path()));
+        let store =
+            recorder::require("the function that opens the store", 0, || self.0(directory.path()));
         let store = store.map_err(|error| format!("the store cannot be opened: {error}"))?;
-        let mut hosted = Hosted { store, ledger: Ledger::default(), records: BTreeMap::new(), origin, directory };
+        let mut hosted = Hosted {
+            store,
+            ledger: Ledger::default(),
+            records: BTreeMap::new(),
+            origin,
+            directory,
+        };
         hosted.load(origin).map(|()| hosted)
     }
 
     fn try_replay(&self, entries: &[Entry], replay: Replay) -> Result<(), StorageError> {
         let mut copy = self.open(None)?;
-        let apply = |copy: &mut Hosted<D>, entry| copy.apply(Command { id: 1, key: 0, amount: 0, is_poisoned: false }, entry);
-        let commit = |copy: &mut Hosted<D>| copy.commit(&Commit { index: copy.position() as u64, records: vec![] });
+        let apply = |copy: &mut Hosted<D>, entry| {
+            copy.apply(Command { id: 1, key: 0, amount: 0, is_poisoned: false }, entry)
+        };
+        let commit = |copy: &mut Hosted<D>| {
+            copy.commit(&Commit { index: copy.position() as u64, records: vec![] })
+        };
         let mut behind = None;
         for (position, entry) in entries.iter().enumerate() {
             if replay == Replay::Restoring && position % RESTORE_EVERY == 1 {
@@ -152,10 +203,15 @@ impl<D: DiskState<Answer: Value>> Stores<D> {
                     let bytes = write(&mut frozen)?;
                     commit(&mut copy)?;
                     if write(&mut frozen)? != bytes {
-                        recorder::abort(Cause::Snapshot, Some(position), "a snapshot writes other bytes after a later commit".into());
+                        recorder::abort(
+                            Cause::Snapshot,
+                            Some(position),
+                            "a snapshot writes other bytes after a later commit".into(),
+                        );
                     }
                     drop(frozen);
-                    let mut receiver: Hosted<D> = behind.take().map_or_else(|| self.open(None), Ok)?;
+                    let mut receiver: Hosted<D> =
+                        behind.take().map_or_else(|| self.open(None), Ok)?;
                     let mut incoming = receiver.receive()?;
                     incoming.write_all(&bytes).and_then(|()| incoming.flush())?;
                     receiver.install(incoming)?;
@@ -163,7 +219,11 @@ impl<D: DiskState<Answer: Value>> Stores<D> {
                     Cause::Snapshot
                 };
                 if copy.position() != position {
-                    recorder::abort(cause, Some(position), "the store does not have the records of its last commit".into());
+                    recorder::abort(
+                        cause,
+                        Some(position),
+                        "the store does not have the records of its last commit".into(),
+                    );
                 }
             }
             apply(&mut copy, entry)?;
@@ -185,13 +245,16 @@ impl<D: DiskState<Answer: Value>> Subject for Stores<D> {
 
     fn launch(&self, launch: Launch) -> Started {
         let directory = lock(&launch.driver.volume).real_store.clone();
-        let hosted = self.open(directory).unwrap_or_else(|error| recorder::abort(Cause::Storage, None, error.to_string()));
+        let hosted = self
+            .open(directory)
+            .unwrap_or_else(|error| recorder::abort(Cause::Storage, None, error.to_string()));
         lock(&launch.driver.volume).real_store = Some(hosted.directory.clone());
         launch.typed(OnDisk::new(hosted))
     }
 
     fn replay(&self, entries: &[Entry], replay: Replay) {
-        let replayed = recorder::require("the store", entries.len(), || self.try_replay(entries, replay));
+        let replayed =
+            recorder::require("the store", entries.len(), || self.try_replay(entries, replay));
         replayed.unwrap_or_else(|error| recorder::abort(Cause::Storage, None, error.to_string()));
     }
 }

@@ -1,7 +1,8 @@
 //! Records the first execution of each command of a seed, and compares every later one with it.
 //!
-//! The simulated clients send commands of the ledger. A replica that executes the nth of them also executes the nth command of the user,
-//! so a list is executed in its order whatever the network loses. A finding ends the run: see [`check`].
+//! The simulated clients send commands of the ledger. A replica that executes the nth of them also
+//! executes the nth command of the user, so a list is executed in its order whatever the network
+//! loses. A finding ends the run: see [`check`].
 
 use super::failure::{Cause, Failure};
 use super::value::{Value, difference};
@@ -18,7 +19,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::rc::Rc;
 
 thread_local! {
-    /// The recorder of the running seed. A state that the log has deserialized has no other way to it.
+    /// The recorder of the running seed. A state that the log has deserialized has no other way to
+    /// it.
     static RECORDER: RefCell<Option<Recorder>> = const { RefCell::new(None) };
 }
 
@@ -37,8 +39,12 @@ type Observe = dyn Fn(&dyn Any) -> Box<dyn Value>;
 pub(super) struct Observer(Rc<Observe>);
 
 impl Observer {
-    pub(super) fn new<S: 'static, V: PartialEq + Debug + 'static>(observe: impl Fn(&S) -> V + 'static) -> Observer {
-        Observer(Rc::new(move |state| Box::new(observe(state.downcast_ref().expect("a kit has one type of state")))))
+    pub(super) fn new<S: 'static, V: PartialEq + Debug + 'static>(
+        observe: impl Fn(&S) -> V + 'static,
+    ) -> Observer {
+        Observer(Rc::new(move |state| {
+            Box::new(observe(state.downcast_ref().expect("a kit has one type of state")))
+        }))
     }
 }
 
@@ -87,12 +93,23 @@ pub(super) struct Recorder {
 struct Found;
 
 fn with<T>(work: impl FnOnce(&mut Recorder) -> T) -> T {
-    RECORDER.with_borrow_mut(|recorder| work(recorder.as_mut().expect("a seed is running in this thread")))
+    RECORDER.with_borrow_mut(|recorder| {
+        work(recorder.as_mut().expect("a seed is running in this thread"))
+    })
 }
 
 impl Recorder {
     pub(super) fn new(seed: u64, draw: Draw, observer: Observer) -> Recorder {
-        Recorder { seed, random: Random(!seed), draw, observer, commands: vec![], steps: vec![], failure: None, transfers: 0 }
+        Recorder {
+            seed,
+            random: Random(!seed),
+            draw,
+            observer,
+            commands: vec![],
+            steps: vec![],
+            failure: None,
+            transfers: 0,
+        }
     }
 
     /// Runs `work` with this recorder as that of the thread, until the first finding.
@@ -124,12 +141,22 @@ impl Recorder {
 /// Notes a finding at this position of the log, or else at its end. The first one counts.
 pub(super) fn report(cause: Cause, position: Option<usize>, detail: String) {
     with(|recorder| {
-        let commands = recorder.commands.iter().take(position.unwrap_or(usize::MAX)).map(|(input, _)| input.text.clone());
-        recorder.failure.get_or_insert_with(|| Failure { cause, seed: Some(recorder.seed), commands: commands.collect(), detail });
+        let commands = recorder
+            .commands
+            .iter()
+            .take(position.unwrap_or(usize::MAX))
+            .map(|(input, _)| input.text.clone());
+        recorder.failure.get_or_insert_with(|| Failure {
+            cause,
+            seed: Some(recorder.seed),
+            commands: commands.collect(),
+            detail,
+        });
     });
 }
 
-/// Ends the run if there is a finding. It must not be called within a replica, which would catch the unwinding.
+/// Ends the run if there is a finding. It must not be called within a replica, which would catch
+/// the unwinding.
 pub(super) fn check() {
     if with(|recorder| recorder.failure.is_some()) {
         resume_unwind(Box::new(Found));
@@ -145,7 +172,15 @@ pub(super) fn abort(cause: Cause, position: Option<usize>, detail: String) -> ! 
 /// Calls code of the user, and reports its panic.
 pub(super) fn guard<T>(what: &str, position: usize, work: impl FnOnce() -> T) -> Option<T> {
     let result = catch_unwind(AssertUnwindSafe(work));
-    result.map_err(|panic| report(Cause::Panic, Some(position), format!("{what} has panicked: {}", message(&*panic)))).ok()
+    result
+        .map_err(|panic| {
+            report(
+                Cause::Panic,
+                Some(position),
+                format!("{what} has panicked: {}", message(&*panic)),
+            )
+        })
+        .ok()
 }
 
 /// Like [`guard`], outside of a replica.
@@ -162,7 +197,13 @@ pub(super) fn count_transfer() {
     with(|recorder| recorder.transfers += 1);
 }
 
-fn compare(what: &str, position: usize, origin: Origin, value: Box<dyn Value>, field: fn(&mut Step) -> &mut Seen) {
+fn compare(
+    what: &str,
+    position: usize,
+    origin: Origin,
+    value: Box<dyn Value>,
+    field: fn(&mut Step) -> &mut Seen,
+) {
     let finding = with(|recorder| {
         recorder.steps.resize_with(recorder.steps.len().max(position + 1), Step::default);
         match field(&mut recorder.steps[position]) {
@@ -181,7 +222,11 @@ fn compare(what: &str, position: usize, origin: Origin, value: Box<dyn Value>, f
         Origin::Snapshot => Cause::Snapshot,
     };
     let other = if first == origin { "another one" } else { origin.describe() };
-    report(cause, Some(position), format!("the {what} differ\n  {}: {expected}\n  {other}: {found}", first.describe()));
+    report(
+        cause,
+        Some(position),
+        format!("the {what} differ\n  {}: {expected}\n  {other}: {found}", first.describe()),
+    );
 }
 
 /// Compares a state that has executed so many commands.
@@ -206,14 +251,17 @@ fn command(position: usize, entry: &Entry) -> Option<Vec<u8>> {
     bytes.map_err(|error| report(Cause::Command, Some(position), error)).ok()
 }
 
-/// Executes the command at this position, and compares the answer and the state. `apply` reports its own errors.
+/// Executes the command at this position, and compares the answer and the state. `apply` reports
+/// its own errors.
 pub(super) fn execute<S: 'static, A: Value>(
     state: &mut S,
     (position, origin): (usize, Origin),
     entry: &Entry,
     apply: impl FnOnce(&mut S, &[u8]) -> Option<A>,
 ) {
-    if let Some(answer) = command(position, entry).and_then(|bytes| guard("`apply`", position, || apply(state, &bytes))?) {
+    if let Some(answer) = command(position, entry)
+        .and_then(|bytes| guard("`apply`", position, || apply(state, &bytes))?)
+    {
         compare("answers", position, origin, Box::new(answer), |step| &mut step.answer);
         compare_state(state, position, origin);
     }
@@ -221,5 +269,7 @@ pub(super) fn execute<S: 'static, A: Value>(
 
 /// Decodes a command anew for each copy, as replicas do.
 pub(super) fn decode<C: Serialize + DeserializeOwned>(bytes: &[u8], position: usize) -> Option<C> {
-    decode_command(bytes, &[], &mut |_| ()).map_err(|error| report(Cause::Command, Some(position), error.to_string())).ok()
+    decode_command(bytes, &[], &mut |_| ())
+        .map_err(|error| report(Cause::Command, Some(position), error.to_string()))
+        .ok()
 }

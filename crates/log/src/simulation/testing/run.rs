@@ -1,4 +1,5 @@
-//! The faults of one seed, and the replays that tell a snapshot that loses something from an `apply` that is not deterministic.
+//! The faults of one seed, and the replays that tell a snapshot that loses something from an
+//! `apply` that is not deterministic.
 
 use super::failure::{Cause, Failure};
 use super::recorder::{self, Draw, Observer, Recorder};
@@ -15,7 +16,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 const REPLICAS: usize = 3;
-/// So many copies have to agree before a difference is blamed on a snapshot. Two elements of a hash map have one order in half of them.
+/// So many copies have to agree before a difference is blamed on a snapshot. Two elements of a hash
+/// map have one order in half of them.
 const WITNESSES: usize = 24;
 
 /// What a run has exercised.
@@ -24,7 +26,8 @@ const WITNESSES: usize = 24;
 pub struct Summary {
     /// How many seeds have run.
     pub seeds: u64,
-    /// How many commands they had. Every replica executes each, and some do so again after a restart.
+    /// How many commands they had. Every replica executes each, and some do so again after a
+    /// restart.
     pub commands: u64,
     /// How often one replica has crashed and restarted.
     pub crashes: u64,
@@ -83,7 +86,9 @@ impl Guest for Rc<dyn Subject> {
     }
 
     fn inspect(&self, error: Option<&ReplicaError>) {
-        error.inspect(|error| recorder::report(cause_of(error), None, format!("a replica has stopped: {error}")));
+        error.inspect(|error| {
+            recorder::report(cause_of(error), None, format!("a replica has stopped: {error}"))
+        });
         recorder::check();
     }
 }
@@ -91,13 +96,16 @@ impl Guest for Rc<dyn Subject> {
 fn cause_of(error: &ReplicaError) -> Cause {
     match error {
         ReplicaError::At(_, error) => cause_of(error),
-        ReplicaError::Machine(MachineStep::ReadSnapshot | MachineStep::WriteSnapshot, _) => Cause::Snapshot,
+        ReplicaError::Machine(MachineStep::ReadSnapshot | MachineStep::WriteSnapshot, _) => {
+            Cause::Snapshot
+        }
         ReplicaError::Machine(MachineStep::Commit, _) => Cause::Storage,
         _ => Cause::Cluster,
     }
 }
 
-/// Returns when the wall clock shows a later second than at `since`, so that a state that reads whole seconds gets another one.
+/// Returns when the wall clock shows a later second than at `since`, so that a state that reads
+/// whole seconds gets another one.
 fn await_next_second(since: u64) {
     let system = Environment::os().system;
     let rest = (since + 1).next_multiple_of(1000).saturating_sub(system.unix_time());
@@ -120,11 +128,16 @@ impl Plan {
         let (first, ended_at) = first.ok_or_else(|| Failure::vacuous("there are no seeds"))?;
         await_next_second(ended_at);
         let late = self.replay(first, Replay::Plain, 1).1;
-        // A new copy has agreed with this recording before, so the cause is not a copy that was restored.
-        let cause = |failure: &Failure| if failure.commands.is_empty() { Cause::InitialState } else { Cause::NonDeterministic };
+        // A new copy has agreed with this recording before, so the cause is not a copy that was
+        // restored.
+        let cause = |failure: &Failure| {
+            if failure.commands.is_empty() { Cause::InitialState } else { Cause::NonDeterministic }
+        };
         late.map_err(|failure| Failure { cause: cause(&failure), ..failure })?;
         match summary.transfers {
-            _ if !has_state_changed => Err(Failure::vacuous("no command has changed the state, or what is observed of it")),
+            _ if !has_state_changed => {
+                Err(Failure::vacuous("no command has changed the state, or what is observed of it"))
+            }
             0 => Err(Failure::vacuous("no replica has installed a snapshot")),
             _ => Ok(summary),
         }
@@ -146,12 +159,18 @@ impl Plan {
         }
     }
 
-    fn replay(&self, recorder: Recorder, replay: Replay, times: usize) -> (Recorder, Result<(), Failure>) {
+    fn replay(
+        &self,
+        recorder: Recorder,
+        replay: Replay,
+        times: usize,
+    ) -> (Recorder, Result<(), Failure>) {
         let entries = recorder.entries();
         recorder.record(|| (0..times).for_each(|_| self.subject.replay(&entries, replay)))
     }
 
-    /// A restored copy that differs shows either defect, and often long after its cause. Replays find the earliest command, and the cause.
+    /// A restored copy that differs shows either defect, and often long after its cause. Replays
+    /// find the earliest command, and the cause.
     fn diagnose(&self, mut recorder: Recorder, failure: Failure) -> Failure {
         if matches!(failure.cause, Cause::InitialState | Cause::Command) {
             return failure;
@@ -172,9 +191,24 @@ impl Plan {
     /// Every seed has every fault, in an order of its own.
     fn simulate(&self, seed: u64, summary: &mut Summary) {
         let (is_typed, has_store) = (self.subject.is_typed(), self.subject.has_store());
-        let mut world = World::new(seed, Shape { replicas: REPLICAS, has_disks: true, is_typed, has_store, size_divisor: 1 << 13 });
+        let mut world = World::new(
+            seed,
+            Shape {
+                replicas: REPLICAS,
+                has_disks: true,
+                is_typed,
+                has_store,
+                size_divisor: 1 << 13,
+            },
+        );
         world.guest = Some(Rc::new(self.subject.clone()));
-        let mut faults = [Fault::Crash, Fault::PowerFailure, Fault::Partition, Fault::Outage, Fault::Replacement];
+        let mut faults = [
+            Fault::Crash,
+            Fault::PowerFailure,
+            Fault::Partition,
+            Fault::Outage,
+            Fault::Replacement,
+        ];
         faults.sort_by_cached_key(|_| world.random.next());
         for (fault, done) in faults.into_iter().zip(1..) {
             world.make_whole();
@@ -203,7 +237,8 @@ fn strike(world: &mut World, fault: Fault, summary: &mut Summary) {
         }
         Fault::Partition => {
             summary.partitions += 1;
-            world.network.borrow_mut().weather.cut = Some((world.now() + 6 * TIMEOUT, Cut::Isolate(host)));
+            world.network.borrow_mut().weather.cut =
+                Some((world.now() + 6 * TIMEOUT, Cut::Isolate(host)));
             world.run_for(6 * TIMEOUT);
         }
         Fault::Outage | Fault::Replacement => {

@@ -99,7 +99,10 @@ fn cause(result: Result<Summary, Failure>) -> Result<(), Cause> {
 fn a_correct_state_with_a_hash_map_passes_every_fault() {
     let summary = Kit::state(scores(Defect::None)).generate(command).seeds(0..2).run().unwrap();
     assert!(summary.commands >= 300 && summary.transfers >= 4, "{summary:?}");
-    assert_eq!([summary.seeds, summary.crashes, summary.power_failures, summary.partitions], [2; 4]);
+    assert_eq!(
+        [summary.seeds, summary.crashes, summary.power_failures, summary.partitions],
+        [2; 4]
+    );
 }
 
 #[test]
@@ -151,13 +154,21 @@ fn a_field_that_is_not_observed_is_found_by_later_answers() {
     a copy that was restored from a snapshot: 13
   hint: ";
     let report = run(kit.commands([(1, 5), (2, 7)])).unwrap_err().to_string();
-    assert!(report.starts_with(expected) && report.ends_with("to repeat seed 3, add `.seeds(3..4)` before `.run()`"), "{report}");
+    assert!(
+        report.starts_with(expected)
+            && report.ends_with("to repeat seed 3, add `.seeds(3..4)` before `.run()`"),
+        "{report}"
+    );
 }
 
 #[test]
 fn a_seed_repeats_its_failure() {
-    let [first, second] = [(); 2].map(|()| run(Kit::state(scores(Defect::Panic)).generate(command)).unwrap_err());
-    assert!(first == second && first.commands.last().is_some_and(|command| command.ends_with(", 3)")), "{first}\n{second}");
+    let [first, second] =
+        [(); 2].map(|()| run(Kit::state(scores(Defect::Panic)).generate(command)).unwrap_err());
+    assert!(
+        first == second && first.commands.last().is_some_and(|command| command.ends_with(", 3)")),
+        "{first}\n{second}"
+    );
 }
 
 #[test]
@@ -201,7 +212,11 @@ fn a_clone_that_changes_with_its_original_is_found() {
 
 impl StateMachine for Scores {
     fn apply(&mut self, command: &[u8], answer: &mut Vec<u8>) {
-        let sum = State::apply(self, (command[0], command[1].into()), &Entry { time: Default::default(), version: 1 });
+        let sum = State::apply(
+            self,
+            (command[0], command[1].into()),
+            &Entry { time: Default::default(), version: 1 },
+        );
         answer.extend(sum.to_le_bytes());
     }
 
@@ -220,10 +235,13 @@ impl StateMachine for Scores {
 
 #[test]
 fn defects_of_a_bare_machine_are_found_with_their_cause() {
-    for (defect, expected) in
-        [(Defect::None, Ok(())), (Defect::OrderInAnswer, Err(Cause::NonDeterministic)), (Defect::RestoreMerges, Err(Cause::Snapshot))]
-    {
-        let kit = Kit::machine(scores(defect), Scores::clone).generate(|random| vec![random.below(5) as u8, random.below(4) as u8]);
+    for (defect, expected) in [
+        (Defect::None, Ok(())),
+        (Defect::OrderInAnswer, Err(Cause::NonDeterministic)),
+        (Defect::RestoreMerges, Err(Cause::Snapshot)),
+    ] {
+        let kit = Kit::machine(scores(defect), Scores::clone)
+            .generate(|random| vec![random.below(5) as u8, random.below(4) as u8]);
         let result = run(kit);
         assert_eq!(cause(result.clone()), expected, "{defect:?}: {result:?}");
     }
@@ -246,7 +264,12 @@ struct FileStore {
 
 impl FileStore {
     fn open(directory: &Path, defect: Defect) -> Result<FileStore, StorageError> {
-        let mut store = FileStore { defect, path: directory.join("tables"), tables: Tables::default(), calls: 0 };
+        let mut store = FileStore {
+            defect,
+            path: directory.join("tables"),
+            tables: Tables::default(),
+            calls: 0,
+        };
         if store.path.exists() {
             store.tables = rmp_serde::from_slice(&std::fs::read(&store.path)?)?;
         }
@@ -254,7 +277,11 @@ impl FileStore {
     }
 
     fn save(&self) -> Result<(), StorageError> {
-        let mut file = std::fs::OpenOptions::new().write(true).create(true).truncate(false).open(&self.path)?;
+        let mut file = std::fs::OpenOptions::new()
+            .write(true)
+            .create(true)
+            .truncate(false)
+            .open(&self.path)?;
         Ok(std::io::Write::write_all(&mut file, &rmp_serde::to_vec(&self.tables)?)?)
     }
 }
@@ -299,7 +326,11 @@ impl DiskState for FileStore {
     }
 
     fn snapshot(&self) -> Result<DiskSnapshot, StorageError> {
-        let bytes = if self.defect == Defect::SnapshotOfOpenBatch { rmp_serde::to_vec(&self.tables)? } else { std::fs::read(&self.path)? };
+        let bytes = if self.defect == Defect::SnapshotOfOpenBatch {
+            rmp_serde::to_vec(&self.tables)?
+        } else {
+            std::fs::read(&self.path)?
+        };
         Ok(Box::new(move |out| Ok(out.write_all(&bytes)?)))
     }
 
@@ -327,7 +358,10 @@ fn defects_of_a_store_are_found_with_their_cause() {
         (Defect::RestoreMerges, Err(Cause::Snapshot)),
         (Defect::KeepsDeletedRecords, Err(Cause::Storage)),
     ] {
-        let kit = Kit::on_disk(move |directory| FileStore::open(directory, defect), |store| store.tables.rows.clone());
+        let kit = Kit::on_disk(
+            move |directory| FileStore::open(directory, defect),
+            |store| store.tables.rows.clone(),
+        );
         let result = run(kit.generate(command));
         assert_eq!(cause(result.clone()), expected, "{defect:?}: {result:?}");
     }

@@ -36,13 +36,17 @@ pub(super) fn difference(values: [&dyn Value; 2]) -> Option<[String; 2]> {
     }
     let common = lines[0].iter().zip(&lines[1]).take_while(|(one, other)| one == other).count();
     Some(lines.map(|lines| {
-        let excerpt = lines.iter().skip(common.saturating_sub(CONTEXT_LINES)).take(MAX_LINES).flat_map(|line| line.chars().chain([' ']));
+        let excerpt = lines
+            .iter()
+            .skip(common.saturating_sub(CONTEXT_LINES))
+            .take(MAX_LINES)
+            .flat_map(|line| line.chars().chain([' ']));
         format!(".. {}..", excerpt.take(MAX_WIDTH).collect::<String>())
     }))
 }
 
-/// The lines of each element up to the end of a block of `{:#?}`, and then that end. Equal hash maps print their elements in different
-/// orders, so those between braces are sorted.
+/// The lines of each element up to the end of a block of `{:#?}`, and then that end. Equal hash
+/// maps print their elements in different orders, so those between braces are sorted.
 fn sorted_lines(lines: &mut Lines<'_>) -> Vec<Vec<String>> {
     let mut elements = vec![];
     while let Some(line) = lines.next().map(str::trim) {
@@ -52,7 +56,9 @@ fn sorted_lines(lines: &mut Lines<'_>) -> Vec<Vec<String>> {
             break;
         }
         // The end of a key may open the block of its value.
-        while let Some(opening) = element.last().and_then(|line| line.chars().last()).filter(|last| "{[(".contains(*last)) {
+        while let Some(opening) =
+            element.last().and_then(|line| line.chars().last()).filter(|last| "{[(".contains(*last))
+        {
             let mut inner = sorted_lines(lines);
             let Some(end) = inner.pop() else { break };
             if opening == '{' {
@@ -77,12 +83,19 @@ mod tests {
         assert_eq!(difference([&long, &long.clone()]), None);
         assert_eq!(difference([&f64::NAN, &f64::NAN]), None);
         assert!(difference([&[f64::NAN, 1.0], &[1.0, f64::NAN]]).is_some());
-        assert_eq!(difference([&long, &swapped]).expect("they differ"), [".. 95, 96, 97, 98, 99, ] ..", ".. 95, 96, 97, 99, 98, ] .."]);
+        assert_eq!(
+            difference([&long, &swapped]).expect("they differ"),
+            [".. 95, 96, 97, 98, 99, ] ..", ".. 95, 96, 97, 99, 98, ] .."]
+        );
     }
 
     #[test]
     fn only_elements_between_braces_are_sorted() {
-        let sorted = |text: &str| sorted_lines(&mut text.replace('|', "\n").lines()).concat().concat();
-        assert_eq!(sorted("{|(|2,|): [|4,|3,|],|(|1,|): {|6,|5,|},|}"), "{(1,): {5,6,},(2,): [4,3,],}");
+        let sorted =
+            |text: &str| sorted_lines(&mut text.replace('|', "\n").lines()).concat().concat();
+        assert_eq!(
+            sorted("{|(|2,|): [|4,|3,|],|(|1,|): {|6,|5,|},|}"),
+            "{(1,): {5,6,},(2,): [4,3,],}"
+        );
     }
 }

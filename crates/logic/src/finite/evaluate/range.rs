@@ -1,15 +1,19 @@
 //! How far one must look to decide a quantifier over the integers in a finite model.
 //!
-//! Let all numbers that a formula can compare a quantified number with lie between −B and B, and let every comparison of two quantified
-//! numbers be of the form `v - w ≤ d` with |d| ≤ B. Then a comparison cannot tell apart distances above B: with K = B + 1, an
-//! Ehrenfeucht–Fraïssé game of r rounds on the integers, with −B..B named, is won by the duplicator as long as distances are equal or both
-//! at least 2^r·K. So a number that lies 2^r·K or more outside everything named or chosen before satisfies the same formulas with r nested
-//! quantifiers as any other beyond: trying the numbers up to there decides the quantifier. A function or set of numbers compares its
+//! Let all numbers that a formula can compare a quantified number with lie between −B and B, and
+//! let every comparison of two quantified numbers be of the form `v - w ≤ d` with |d| ≤ B. Then a
+//! comparison cannot tell apart distances above B: with K = B + 1, an Ehrenfeucht–Fraïssé game of r
+//! rounds on the integers, with −B..B named, is won by the duplicator as long as distances are
+//! equal or both at least 2^r·K. So a number that lies 2^r·K or more outside everything named or
+//! chosen before satisfies the same formulas with r nested quantifiers as any other beyond: trying
+//! the numbers up to there decides the quantifier. A function or set of numbers compares its
 //! argument with the numbers that its table tells apart, and is the same for all others.
 //!
-//! A variable that its binder bounds on both sides (`guards`) is tried between these bounds, and counts as a number of a known size.
+//! A variable that its binder bounds on both sides (`guards`) is tried between these bounds, and
+//! counts as a number of a known size.
 //!
-//! What has another form, such as `2·v ≤ t`, `v + w ≤ t`, or a cardinality that depends on a set of numbers, is refused.
+//! What has another form, such as `2·v ≤ t`, `v + w ≤ t`, or a cardinality that depends on a set of
+//! numbers, is refused.
 
 use super::super::model::{Element, Model};
 use super::Obstacle;
@@ -33,7 +37,8 @@ pub(super) struct Range {
 
 impl Range {
     pub(super) fn of(terms: &Terms, model: &Model, formula: Term) -> Result<Range, Obstacle> {
-        let mut scan = Scan { terms, model, bound: 1, ranks: BTreeMap::new(), guarded: BTreeMap::new() };
+        let mut scan =
+            Scan { terms, model, bound: 1, ranks: BTreeMap::new(), guarded: BTreeMap::new() };
         let rank = scan.rank(formula);
         if rank > 0 {
             scan.guard(formula);
@@ -48,11 +53,20 @@ impl Range {
     pub(super) fn guarded(&self, var: Var) -> Option<i64> {
         self.guarded.get(&var).copied()
     }
-    /// The numbers to try for a variable when `pebbles` have been chosen and binders are nested `inside` deep below.
-    pub(super) fn interval(&self, pebbles: impl Iterator<Item = i64>, inside: u32) -> Result<(i64, i64), Obstacle> {
-        let reach = 1i64.checked_shl(inside).and_then(|power| power.checked_mul(self.bound + 1)).filter(|&reach| reach <= WIDEST);
+    /// The numbers to try for a variable when `pebbles` have been chosen and binders are nested
+    /// `inside` deep below.
+    pub(super) fn interval(
+        &self,
+        pebbles: impl Iterator<Item = i64>,
+        inside: u32,
+    ) -> Result<(i64, i64), Obstacle> {
+        let reach = 1i64
+            .checked_shl(inside)
+            .and_then(|power| power.checked_mul(self.bound + 1))
+            .filter(|&reach| reach <= WIDEST);
         let reach = reach.ok_or(Obstacle::Overflow)?;
-        let (low, high) = pebbles.fold((-self.bound, self.bound), |(low, high), p| (low.min(p), high.max(p)));
+        let (low, high) =
+            pebbles.fold((-self.bound, self.bound), |(low, high), p| (low.min(p), high.max(p)));
         match high - low <= WIDEST {
             true => Ok((low - reach, high + reach)),
             false => Err(Obstacle::Overflow),
@@ -69,7 +83,8 @@ struct Scan<'a> {
 }
 
 impl Scan<'_> {
-    /// Finds the variables that all their binders bound. A bound may contain variables that were found before.
+    /// Finds the variables that all their binders bound. A bound may contain variables that were
+    /// found before.
     fn guard(&mut self, formula: Term) {
         let terms = self.terms;
         let mut binders: BTreeMap<Var, Vec<Guards>> = BTreeMap::new();
@@ -89,7 +104,9 @@ impl Scan<'_> {
                 binders.entry(var).or_default().push(Guards::of(terms, var, body, matters));
             }
         }
-        while let Some((var, size)) = binders.iter().find_map(|(&var, all)| Some((var, self.largest(all)?))) {
+        while let Some((var, size)) =
+            binders.iter().find_map(|(&var, all)| Some((var, self.largest(all)?)))
+        {
             binders.remove(&var);
             self.guarded.insert(var, size);
         }
@@ -97,11 +114,15 @@ impl Scan<'_> {
     /// How large a variable with these binders can be, ignoring its sign.
     fn largest(&self, binders: &[Guards]) -> Option<i64> {
         let side = |sums: &[Sum]| sums.iter().filter_map(|sum| self.size_of_sum(sum)).min();
-        let size = binders.iter().try_fold(0, |size: i64, guards| Some(size.max(side(&guards.lower)?).max(side(&guards.upper)?)))?;
+        let size = binders.iter().try_fold(0, |size: i64, guards| {
+            Some(size.max(side(&guards.lower)?).max(side(&guards.upper)?))
+        })?;
         (size <= LARGEST_GUARD).then_some(size)
     }
     fn size_of_sum(&self, sum: &[(i64, Term)]) -> Option<i64> {
-        sum.iter().try_fold(0i64, |size, &(factor, term)| size.checked_add(factor.checked_abs()?.checked_mul(self.size(term)?)?))
+        sum.iter().try_fold(0i64, |size, &(factor, term)| {
+            size.checked_add(factor.checked_abs()?.checked_mul(self.size(term)?)?)
+        })
     }
 
     fn rank(&mut self, term: Term) -> u32 {
@@ -113,7 +134,9 @@ impl Scan<'_> {
             TermNode::Forall(vars, _) | TermNode::Exists(vars, _) => {
                 vars.iter().filter(|&&v| self.terms.variable_sort(v).is_number()).count() as u32
             }
-            TermNode::Comprehension(var, _) => u32::from(self.terms.variable_sort(*var).is_number()),
+            TermNode::Comprehension(var, _) => {
+                u32::from(self.terms.variable_sort(*var).is_number())
+            }
             _ => 0,
         };
         self.ranks.insert(term, own + below);
@@ -127,10 +150,14 @@ impl Scan<'_> {
         }
         let terms = self.terms;
         match terms.node(term) {
-            TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b) if terms.sort(*a).is_number() => {
+            TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b)
+                if terms.sort(*a).is_number() =>
+            {
                 self.comparison(term, &[(1, *a), (-1, *b)], 0)?
             }
-            TermNode::Member(e, _) if terms.sort(*e).is_number() => self.comparison(term, &[(1, *e)], self.numbers())?,
+            TermNode::Member(e, _) if terms.sort(*e).is_number() => {
+                self.comparison(term, &[(1, *e)], self.numbers())?
+            }
             TermNode::App(_, list) => {
                 for &argument in list.iter().filter(|&&a| terms.sort(a).is_number()) {
                     self.comparison(term, &[(1, argument)], self.numbers())?;
@@ -165,16 +192,31 @@ impl Scan<'_> {
         let mut bound = with;
         for (factor, term) in rest {
             let size = self.size(term).ok_or_else(refuse)?;
-            bound = factor.checked_abs().and_then(|f| f.checked_mul(size)).and_then(|b| bound.checked_add(b)).ok_or(Obstacle::Overflow)?;
+            bound = factor
+                .checked_abs()
+                .and_then(|f| f.checked_mul(size))
+                .and_then(|b| bound.checked_add(b))
+                .ok_or(Obstacle::Overflow)?;
         }
         self.bound = self.bound.max(bound);
         if self.bound > WIDEST { Err(Obstacle::Overflow) } else { Ok(()) }
     }
-    fn summands(&self, factor: i64, term: Term, chosen: &mut BTreeMap<Term, i64>, rest: &mut Vec<(i64, Term)>) {
+    fn summands(
+        &self,
+        factor: i64,
+        term: Term,
+        chosen: &mut BTreeMap<Term, i64>,
+        rest: &mut Vec<(i64, Term)>,
+    ) {
         match self.terms.node(term) {
-            TermNode::Add(list) => list.iter().for_each(|&t| self.summands(factor, t, chosen, rest)),
-            // A factor that does not fit is one that no comparison may have: it ends up among those refused.
-            TermNode::Mul(k, inner) => self.summands(factor.saturating_mul(*k), *inner, chosen, rest),
+            TermNode::Add(list) => {
+                list.iter().for_each(|&t| self.summands(factor, t, chosen, rest))
+            }
+            // A factor that does not fit is one that no comparison may have: it ends up among those
+            // refused.
+            TermNode::Mul(k, inner) => {
+                self.summands(factor.saturating_mul(*k), *inner, chosen, rest)
+            }
             TermNode::Var(var) if !self.guarded.contains_key(var) => {
                 let sum = chosen.entry(term).or_insert(0);
                 *sum = sum.saturating_add(factor);
@@ -182,25 +224,38 @@ impl Scan<'_> {
             _ => rest.push((factor, term)),
         }
     }
-    /// How large a number can be, ignoring its sign, whatever the variables are; none if that cannot be told.
+    /// How large a number can be, ignoring its sign, whatever the variables are; none if that
+    /// cannot be told.
     fn size(&self, term: Term) -> Option<i64> {
         match self.terms.node(term) {
             TermNode::Int(value) => value.checked_abs(),
             TermNode::Var(var) => self.guarded.get(var).copied(),
-            TermNode::App(fun, list) if list.is_empty() && Some(*fun) == self.terms.find("n") => Some(self.model.n.into()),
+            TermNode::App(fun, list) if list.is_empty() && Some(*fun) == self.terms.find("n") => {
+                Some(self.model.n.into())
+            }
             TermNode::App(fun, _) => {
-                let sizes = self.model.tables.get(fun)?.values().map(|e| if let Element::Number(k) = e { k.checked_abs() } else { None });
+                let sizes = self
+                    .model
+                    .tables
+                    .get(fun)?
+                    .values()
+                    .map(|e| if let Element::Number(k) = e { k.checked_abs() } else { None });
                 sizes.collect::<Option<Vec<i64>>>()?.into_iter().max()
             }
             TermNode::Ite(_, a, b) => Some(self.size(*a)?.max(self.size(*b)?)),
-            TermNode::Add(list) => list.iter().try_fold(0i64, |sum, &t| sum.checked_add(self.size(t)?)),
+            TermNode::Add(list) => {
+                list.iter().try_fold(0i64, |sum, &t| sum.checked_add(self.size(t)?))
+            }
             TermNode::Mul(k, a) => k.checked_abs()?.checked_mul(self.size(*a)?),
             TermNode::Card(set) => match self.model.size(self.terms.sort(*set).element()?) {
                 Some(size) => Some(size.into()),
-                // A table's set of numbers is among those it tells apart; one without guards may have any number of elements.
+                // A table's set of numbers is among those it tells apart; one without guards may
+                // have any number of elements.
                 None => match self.terms.node(*set) {
                     TermNode::App(..) => i64::try_from(self.model.numbers.len()).ok(),
-                    TermNode::Comprehension(var, _) => self.guarded.get(var).map(|size| 2 * size + 1),
+                    TermNode::Comprehension(var, _) => {
+                        self.guarded.get(var).map(|size| 2 * size + 1)
+                    }
                     _ => None,
                 },
             },

@@ -1,11 +1,14 @@
-//! The expansion for short collections: keys are 0 to a small number, and every number has a known range.
+//! The expansion for short collections: keys are 0 to a small number, and every number has a known
+//! range.
 //!
-//! Comparisons that the ranges decide disappear, and with them the instances of a quantifier beyond the end of every log. An application to
-//! an unknown argument becomes a choice among the entries of its table, and a comparison becomes a formula about the bounds of single entries
-//! (the order encoding of Tamura et al. 2009). This leaves the solver a nearly propositional problem.
+//! Comparisons that the ranges decide disappear, and with them the instances of a quantifier beyond
+//! the end of every log. An application to an unknown argument becomes a choice among the entries
+//! of its table, and a comparison becomes a formula about the bounds of single entries (the order
+//! encoding of Tamura et al. 2009). This leaves the solver a nearly propositional problem.
 //!
-//! Worked example: with keys up to 1, `entry(0, len(0))` is `if len(0) = 0 then entry(0, 0) else if len(0) = 1 then entry(0, 1) else e`,
-//! where e is the entry for all other keys.
+//! Worked example: with keys up to 1, `entry(0, len(0))` is
+//! `if len(0) = 0 then entry(0, 0) else if len(0) = 1 then entry(0, 1) else e`, where e is the
+//! entry for all other keys.
 
 use super::super::{Element, Obstacle};
 use super::{Bound, Expander};
@@ -33,7 +36,9 @@ impl Expander<'_> {
     pub(super) fn longest(&self, place: Place) -> Option<i64> {
         let Short { classes, longest } = self.scope.short.as_ref()?;
         let counts = classes.of(place) == classes.of(Place::Count);
-        classes.is_key(place).then(|| if counts { i64::from(self.scope.frame.n).max(*longest) } else { *longest })
+        classes
+            .is_key(place)
+            .then(|| if counts { i64::from(self.scope.frame.n).max(*longest) } else { *longest })
     }
     /// The values of a function, if they are bounded.
     pub(super) fn results(&self, fun: Fun) -> Option<Interval> {
@@ -41,7 +46,10 @@ impl Expander<'_> {
         if !result.is_number() || !self.scope.bounded {
             return frame.size(result).map(|size| (0, i64::from(size) - 1));
         }
-        Some((*frame.numbers.first()?, self.longest(Place::Result(fun)).or(frame.numbers.last().copied())?))
+        Some((
+            *frame.numbers.first()?,
+            self.longest(Place::Result(fun)).or(frame.numbers.last().copied())?,
+        ))
     }
     /// The values of an expanded number, if collections are short.
     fn interval(&mut self, number: Term) -> Option<Interval> {
@@ -64,7 +72,9 @@ impl Expander<'_> {
                 let (a, b) = (low.checked_mul(k)?, high.checked_mul(k)?);
                 (a.min(b), a.max(b))
             }
-            TermNode::App(fun, _) => self.results(*self.symbols.iter().find(|(_, ground)| **ground == fun)?.0)?,
+            TermNode::App(fun, _) => {
+                self.results(*self.symbols.iter().find(|(_, ground)| **ground == fun)?.0)?
+            }
             _ => return None,
         };
         self.intervals.insert(number, interval);
@@ -74,7 +84,8 @@ impl Expander<'_> {
     /// The values of an expanded number, if collections are short and these are few.
     fn few(&mut self, number: Term) -> Option<Interval> {
         let is_small = |k: i64| (-MOST_MAGNITUDE..=MOST_MAGNITUDE).contains(&k);
-        self.interval(number).filter(|&(low, high)| is_small(low) && is_small(high) && high - low < MOST_CASES)
+        self.interval(number)
+            .filter(|&(low, high)| is_small(low) && is_small(high) && high - low < MOST_CASES)
     }
 
     /// `a ≤ b`, or `a < b` if `strict`.
@@ -98,7 +109,9 @@ impl Expander<'_> {
     /// `a = b`.
     pub(super) fn equal(&mut self, a: Term, b: Term) -> Term {
         let numbers = self.ground.sort(a) != Sort::Bool;
-        let Some((x, y)) = numbers.then(|| self.few(a).zip(self.few(b))).flatten() else { return self.ground.eq(a, b) };
+        let Some((x, y)) = numbers.then(|| self.few(a).zip(self.few(b))).flatten() else {
+            return self.ground.eq(a, b);
+        };
         let (low, high) = (x.0.max(y.0), x.1.min(y.1));
         if high < low {
             return self.ground.bool(false);
@@ -125,7 +138,9 @@ impl Expander<'_> {
                 let (a, b) = (self.at_least(a, k), self.at_least(b, k));
                 self.ground.ite(c, a, b)
             }
-            (TermNode::Mul(factor @ 1.., a), Some(_)) => self.at_least(a, (k - 1).div_euclid(factor) + 1),
+            (TermNode::Mul(factor @ 1.., a), Some(_)) => {
+                self.at_least(a, (k - 1).div_euclid(factor) + 1)
+            }
             (TermNode::Mul(factor, a), Some(_)) if factor >= -MOST_MAGNITUDE => {
                 let above = self.at_least(a, (-k).div_euclid(-factor) + 1);
                 self.ground.not(above)
@@ -148,23 +163,40 @@ impl Expander<'_> {
         formula
     }
 
-    /// A formula, or its negation, in which the processes that it claims to exist are the first ones: no formula names a process, so
-    /// every model can be permuted to fit. `named` processes have been chosen. Only one formula of a question may be expanded like this.
-    pub(super) fn first_witnesses(&mut self, formula: Term, positive: bool, named: u32) -> Result<Term, Obstacle> {
+    /// A formula, or its negation, in which the processes that it claims to exist are the first
+    /// ones: no formula names a process, so every model can be permuted to fit. `named` processes
+    /// have been chosen. Only one formula of a question may be expanded like this.
+    pub(super) fn first_witnesses(
+        &mut self,
+        formula: Term,
+        positive: bool,
+        named: u32,
+    ) -> Result<Term, Obstacle> {
         let source = self.source;
         match (source.node(formula), positive) {
-            _ if !source.facts(formula).quantified || named + 1 >= self.scope.frame.n => self.signed(formula, positive),
+            _ if !source.facts(formula).quantified || named + 1 >= self.scope.frame.n => {
+                self.signed(formula, positive)
+            }
             (TermNode::Not(inner), _) => self.first_witnesses(*inner, !positive, named),
-            (TermNode::Exists(vars, body), true) | (TermNode::Forall(vars, body), false) => self.choose(vars, *body, positive, named),
+            (TermNode::Exists(vars, body), true) | (TermNode::Forall(vars, body), false) => {
+                self.choose(vars, *body, positive, named)
+            }
             (TermNode::Or(list), true) | (TermNode::And(list), false) => {
-                let cases = list.iter().map(|&case| self.first_witnesses(case, positive, named)).collect::<Result<Vec<_>, _>>()?;
+                let cases = list
+                    .iter()
+                    .map(|&case| self.first_witnesses(case, positive, named))
+                    .collect::<Result<Vec<_>, _>>()?;
                 Ok(self.ground.or(cases))
             }
             (TermNode::And(list), true) | (TermNode::Or(list), false) => {
                 let quantified = list.iter().rposition(|&part| source.facts(part).quantified);
                 let mut parts = vec![];
                 for (k, &part) in list.iter().enumerate() {
-                    parts.push(self.first_witnesses(part, positive, if Some(k) == quantified { named } else { self.scope.frame.n })?);
+                    parts.push(self.first_witnesses(
+                        part,
+                        positive,
+                        if Some(k) == quantified { named } else { self.scope.frame.n },
+                    )?);
                 }
                 Ok(self.ground.and(parts))
             }
@@ -175,8 +207,16 @@ impl Expander<'_> {
         let expanded = self.expand(formula)?;
         Ok(if positive { expanded } else { self.ground.not(expanded) })
     }
-    fn choose(&mut self, vars: &[Var], body: Term, positive: bool, named: u32) -> Result<Term, Obstacle> {
-        let Some((&var, rest)) = vars.split_first() else { return self.first_witnesses(body, positive, named) };
+    fn choose(
+        &mut self,
+        vars: &[Var],
+        body: Term,
+        positive: bool,
+        named: u32,
+    ) -> Result<Term, Obstacle> {
+        let Some((&var, rest)) = vars.split_first() else {
+            return self.first_witnesses(body, positive, named);
+        };
         let mut cases = vec![];
         for tried in self.tried(var)? {
             let named = match (self.source.variable_sort(var), &tried) {
@@ -192,7 +232,8 @@ impl Expander<'_> {
         Ok(self.ground.or(cases))
     }
 
-    /// The entry of a table at expanded arguments, of which those before `position` are literals that the table tells apart.
+    /// The entry of a table at expanded arguments, of which those before `position` are literals
+    /// that the table tells apart.
     pub(super) fn select(&mut self, fun: Fun, arguments: &mut [Term], position: usize) -> Term {
         let Some(&argument) = arguments.get(position) else { return self.apply(fun, arguments) };
         let sort = self.source.symbol(fun).arguments[position];
@@ -206,7 +247,8 @@ impl Expander<'_> {
         let (cases, otherwise): (Vec<i64>, i64) = match interval {
             _ if sort.is_number() => {
                 let (low, high) = interval.unwrap_or((i64::MIN, i64::MAX));
-                let mut cases: Vec<i64> = self.told_apart(fun, position).filter(|k| (low..=high).contains(k)).collect();
+                let mut cases: Vec<i64> =
+                    self.told_apart(fun, position).filter(|k| (low..=high).contains(k)).collect();
                 let is_complete = interval.is_some() && cases.len() as i64 == high - low + 1;
                 let last = if is_complete { cases.pop() } else { None };
                 (cases, last.unwrap_or(self.elsewhere()))
@@ -226,6 +268,11 @@ impl Expander<'_> {
     /// The numbers in an argument for which a table has entries of their own.
     pub(super) fn told_apart(&self, fun: Fun, position: usize) -> impl Iterator<Item = i64> {
         let longest = self.longest(Place::Argument(fun, position));
-        self.scope.frame.numbers.iter().copied().filter(move |k| longest.is_none_or(|longest| (0..=longest).contains(k)))
+        self.scope
+            .frame
+            .numbers
+            .iter()
+            .copied()
+            .filter(move |k| longest.is_none_or(|longest| (0..=longest).contains(k)))
     }
 }

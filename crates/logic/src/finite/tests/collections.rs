@@ -2,45 +2,84 @@
 
 use super::*;
 
-const LOGS: &str = "(declare-sort Pid 0)(declare-fun at (Pid Int) Int)(declare-fun has (Pid Int) Bool)(declare-fun len (Pid) Int)\
-                    (declare-fun p () Pid)(declare-fun x () Int)(declare-fun y () Int)";
+const LOGS: &str = "(declare-sort Pid 0)(declare-fun at (Pid Int) Int)(declare-fun has (Pid Int) \
+                    Bool)(declare-fun len (Pid) Int)(declare-fun p () Pid)(declare-fun x () \
+                    Int)(declare-fun y () Int)";
 
 #[test]
 fn collections_are_as_short_as_possible_and_maps_are_finite() {
     let Some(mut solver) = solver() else { return };
-    let entries = |claim: &str| format!("(forall ((i Pid) (k Int)) (=> (and (< 0 k) (<= k (len i))) {claim}))");
+    let entries = |claim: &str| {
+        format!("(forall ((i Pid) (k Int)) (=> (and (< 0 k) (<= k (len i))) {claim}))")
+    };
     for (formula, processes, longest) in [
         (format!("(and (< 1 (len p)) {})", entries("(= (at i k) (at i (- (len i) k)))")), 1, 2),
         (format!("(and (< 2 (len p)) {})", entries("(has i (+ k k (- k)))")), 1, 3),
-        (format!("(and {} (exists ((i Pid) (j Pid)) (< 0 (len i) (len j))))", entries("(< (at i k) (at i (- k 1)))")), 2, 2),
-        ("(exists ((i Pid) (j Pid) (l Pid)) (and (has i (len i)) (< (len l) (len j) (len i))))".to_string(), 3, 2),
+        (
+            format!(
+                "(and {} (exists ((i Pid) (j Pid)) (< 0 (len i) (len j))))",
+                entries("(< (at i k) (at i (- k 1)))")
+            ),
+            2,
+            2,
+        ),
+        (
+            "(exists ((i Pid) (j Pid) (l Pid)) (and (has i (len i)) (< (len l) (len j) (len i))))"
+                .to_string(),
+            3,
+            2,
+        ),
     ] {
         let script = read_one(LOGS, &formula).expect("a formula");
-        let outcome = search(&mut solver, &script.terms, &formulas(&script), &Sizes { from: 1, to: 3 }).expect("the solver answers");
+        let outcome =
+            search(&mut solver, &script.terms, &formulas(&script), &Sizes { from: 1, to: 3 })
+                .expect("the solver answers");
         let Outcome::Found(model) = outcome else { panic!("{formula}: {outcome:?}") };
-        let table = |name| script.terms.find(name).and_then(|fun| model.tables.get(&fun)).into_iter().flatten();
+        let table = |name| {
+            script.terms.find(name).and_then(|fun| model.tables.get(&fun)).into_iter().flatten()
+        };
         assert_eq!(model.n, processes, "{formula}");
         assert!(table("len").all(|(_, len)| *len <= Element::Number(longest)), "{formula}");
-        assert!(table("has").all(|(key, has)| !key.contains(&Element::Elsewhere) || *has == Element::Bool(false)), "{formula}");
+        assert!(
+            table("has").all(
+                |(key, has)| !key.contains(&Element::Elsewhere) || *has == Element::Bool(false)
+            ),
+            "{formula}"
+        );
     }
 }
 
-/// x and y have given values, so the expansion has a model exactly if the evaluator finds the comparison true.
+/// x and y have given values, so the expansion has a model exactly if the evaluator finds the
+/// comparison true.
 #[test]
 fn the_order_encoding_agrees_with_the_evaluator() {
     let Some(mut solver) = solver() else { return };
-    let leaf = prop_oneof![Just("x".to_string()), Just("y".to_string()), (0..3u8).prop_map(|k| k.to_string())];
+    let leaf = prop_oneof![
+        Just("x".to_string()),
+        Just("y".to_string()),
+        (0..3u8).prop_map(|k| k.to_string())
+    ];
     let number = leaf.prop_recursive(2, 6, 2, |inner| {
-        let forms = prop::sample::select(vec!["(+ A B)", "(- A B)", "(* 2 A)", "(* (- 3) A)", "(ite (< x y) A B)"]);
-        (forms, inner.clone(), inner).prop_map(|(form, a, b)| form.replace('A', &a).replace('B', &b))
+        let forms = prop::sample::select(vec![
+            "(+ A B)",
+            "(- A B)",
+            "(* 2 A)",
+            "(* (- 3) A)",
+            "(ite (< x y) A B)",
+        ]);
+        (forms, inner.clone(), inner)
+            .prop_map(|(form, a, b)| form.replace('A', &a).replace('B', &b))
     });
-    let comparison = (prop::sample::select(vec!["<", "<=", "="]), number.clone(), number).prop_map(|(op, a, b)| format!("({op} {a} {b})"));
+    let comparison = (prop::sample::select(vec!["<", "<=", "="]), number.clone(), number)
+        .prop_map(|(op, a, b)| format!("({op} {a} {b})"));
     for (k, comparison) in samples(&comparison, 90).into_iter().enumerate() {
         let (x, y) = (k as i64 % 3, k as i64 / 3 % 3);
         let values = format!("(define-fun x () Int {x})(define-fun y () Int {y})");
         let constant = read_one(&values, &comparison).expect("a formula");
-        let expected = holds(&constant.terms, &empty(1), constant.assertions[0].formula).expect("it has no quantifier");
-        let script = read_one(LOGS, &format!("(and (has p 0) (= x {x}) (= y {y}) {comparison})")).expect("a formula");
+        let expected = holds(&constant.terms, &empty(1), constant.assertions[0].formula)
+            .expect("it has no quantifier");
+        let script = read_one(LOGS, &format!("(and (has p 0) (= x {x}) (= y {y}) {comparison})"))
+            .expect("a formula");
         let (terms, formulas) = (&script.terms, formulas(&script));
         let scope = scopes(terms, &formulas, 1).remove(0);
         assert!(scope.short.is_some() || !expected, "{comparison}");
@@ -52,11 +91,14 @@ fn the_order_encoding_agrees_with_the_evaluator() {
 #[test]
 fn a_resumed_search_skips_the_universes_without_a_model() {
     let Some(mut solver) = solver() else { return };
-    let script = read_one(LOGS, "(exists ((i Pid) (j Pid)) (and (has i x) (not (has j x))))").expect("a formula");
+    let script = read_one(LOGS, "(exists ((i Pid) (j Pid)) (and (has i x) (not (has j x))))")
+        .expect("a formula");
     let mut from = |skipped, seconds| {
         let mut wanted = skipped..9;
         let (sizes, budget) = (Sizes { from: 1, to: 3 }, Duration::from_secs(seconds));
-        let found = resume(&mut solver, &script.terms, &formulas(&script), &sizes, budget, &mut wanted).expect("the solver answers");
+        let found =
+            resume(&mut solver, &script.terms, &formulas(&script), &sizes, budget, &mut wanted)
+                .expect("the solver answers");
         (found.map(|model| model.n), wanted.start)
     };
     assert_eq!([from(0, 0), from(0, 60), from(2, 60)], [(None, 0), (Some(2), 1), (Some(3), 2)]);

@@ -1,9 +1,11 @@
 //! Iterator adapters, and the positions and lengths that they need.
 //!
-//! The position of an item is the number of items before it: a difference in a span without gaps, and otherwise a cardinality.
+//! The position of an item is the number of items before it: a difference in a span without gaps,
+//! and otherwise a cardinality.
 //!
-//! Worked example: `a.iter().zip(b).take_while(|(x, y)| x == y)` has the span `0 < k ≤ end − 1`, where the axiom of `end` says that it
-//! is the first place at which the sequences differ or one has ended.
+//! Worked example: `a.iter().zip(b).take_while(|(x, y)| x == y)` has the span `0 < k ≤ end − 1`,
+//! where the axiom of `end` says that it is the first place at which the sequences differ or one
+//! has ended.
 
 use super::segment::{greatest, least};
 use super::{Segment, Span, Stream, entries};
@@ -58,12 +60,15 @@ impl<'a> Eval<'_, 'a> {
                 }
             }
             AdapterOp::StepBy => return self.step_by(at, stream, &args[1]),
-            AdapterOp::TakeWhile | AdapterOp::SkipWhile => return self.cut_while(at, op, stream, &args[1]),
+            AdapterOp::TakeWhile | AdapterOp::SkipWhile => {
+                return self.cut_while(at, op, stream, &args[1]);
+            }
             AdapterOp::Rev => {
                 stream.reverse();
                 for segment in &mut stream {
                     segment.rank.iter_mut().for_each(|part| *part = self.terms().times(-1, *part));
-                    segment.span = segment.span.map(|span| Span { descends: !span.descends, ..span });
+                    segment.span =
+                        segment.span.map(|span| Span { descends: !span.descends, ..span });
                 }
             }
             AdapterOp::Zip => {
@@ -73,7 +78,11 @@ impl<'a> Eval<'_, 'a> {
             AdapterOp::Chain => stream.extend(self.stream(&args[1])?),
             AdapterOp::FlatMap => {
                 let function = closure(&args[1])?;
-                let inner = &mut |eval: &mut Self, item| eval.within_closure(at, function, vec![item], |eval| eval.stream(&function.body));
+                let inner = &mut |eval: &mut Self, item| {
+                    eval.within_closure(at, function, vec![item], |eval| {
+                        eval.stream(&function.body)
+                    })
+                };
                 return self.flat_map(at, stream, false, inner);
             }
         }
@@ -94,7 +103,8 @@ impl<'a> Eval<'_, 'a> {
         Ok(kept)
     }
 
-    /// The items that `inner` returns for each item. `is_exhausted`: the consumer takes all of them.
+    /// The items that `inner` returns for each item. `is_exhausted`: the consumer takes all of
+    /// them.
     pub(in crate::lower) fn flat_map(
         &mut self,
         at: Pos,
@@ -109,7 +119,8 @@ impl<'a> Eval<'_, 'a> {
             if parts.len() > 1 && !outer.keys.is_empty() {
                 return trouble(
                     at,
-                    "`chain` inside of `flat_map` is unsupported; chain two calls of `flat_map` if the order does not matter",
+                    "`chain` inside of `flat_map` is unsupported; chain two calls of `flat_map` \
+                     if the order does not matter",
                 );
             }
             let terms = self.terms();
@@ -117,7 +128,8 @@ impl<'a> Eval<'_, 'a> {
             for mut part in parts {
                 part.excuse(terms, guard);
                 if !outer.keys.is_empty() {
-                    (part.filter, part.implied, part.span) = (part.guard(terms), terms.bool(true), None);
+                    (part.filter, part.implied, part.span) =
+                        (part.guard(terms), terms.bool(true), None);
                     part.keys.splice(..0, outer.keys.iter().copied());
                     part.rank.splice(..0, outer.rank.iter().copied());
                 }
@@ -130,11 +142,22 @@ impl<'a> Eval<'_, 'a> {
     }
 
     /// `take(count)` or `skip(count)` on a segment that `offset` items precede.
-    fn cut(&mut self, at: Pos, op: AdapterOp, segment: &mut Segment, count: Term, offset: Term) -> Lowered<()> {
+    fn cut(
+        &mut self,
+        at: Pos,
+        op: AdapterOp,
+        segment: &mut Segment,
+        count: Term,
+        offset: Term,
+    ) -> Lowered<()> {
         let (zero, remaining) = (self.terms().int(0), minus(self.terms(), count, offset));
         let Some(span) = segment.without_gaps(self.terms()) else {
             let (position, terms) = (self.position(at, segment)?, self.terms());
-            let is_kept = if op == AdapterOp::Take { terms.lt(position, remaining) } else { terms.le(remaining, position) };
+            let is_kept = if op == AdapterOp::Take {
+                terms.lt(position, remaining)
+            } else {
+                terms.le(remaining, position)
+            };
             segment.retain(terms, is_kept);
             return Ok(());
         };
@@ -153,7 +176,13 @@ impl<'a> Eval<'_, 'a> {
     }
 
     /// `take_while` or `skip_while`.
-    fn cut_while(&mut self, at: Pos, op: AdapterOp, stream: Stream, test: &'a Expr) -> Lowered<Stream> {
+    fn cut_while(
+        &mut self,
+        at: Pos,
+        op: AdapterOp,
+        stream: Stream,
+        test: &'a Expr,
+    ) -> Lowered<Stream> {
         let (mut kept, mut goes_on) = (vec![], self.terms().bool(true));
         for mut segment in stream {
             let upstream = segment.duties.len();
@@ -162,7 +191,9 @@ impl<'a> Eval<'_, 'a> {
             let all_earlier = segment.all_earlier(terms, holds);
             let is_tested = terms.and([goes_on, all_earlier]);
             let unaffected = if op == AdapterOp::SkipWhile { upstream } else { 0 };
-            segment.duties[unaffected..].iter_mut().for_each(|duty| duty.formula = terms.implies(is_tested, duty.formula));
+            segment.duties[unaffected..]
+                .iter_mut()
+                .for_each(|duty| duty.formula = terms.implies(is_tested, duty.formula));
             let fails = terms.not(holds);
             let Split { found, mut before, mut rest, .. } = self.split(at, &segment, fails)?;
             let terms = self.terms();
@@ -185,13 +216,23 @@ impl<'a> Eval<'_, 'a> {
     }
 
     /// Divides a segment at the first item that satisfies `test`.
-    pub(in crate::lower) fn split(&mut self, at: Pos, segment: &Segment, test: Term) -> Lowered<Split> {
+    pub(in crate::lower) fn split(
+        &mut self,
+        at: Pos,
+        segment: &Segment,
+        test: Term,
+    ) -> Lowered<Split> {
         let (mut before, mut rest) = (segment.clone(), segment.clone());
         if let Some(span) = segment.without_gaps(self.terms()) {
             let end = self.end_of(at, segment.keys[0], span, test)?;
             let terms = self.terms();
             (before.span, rest.span) = (Some(span.before(terms, end)), Some(span.from(terms, end)));
-            return Ok(Split { found: span.contains(terms, end), binding: vec![(segment.keys[0], end)], before, rest });
+            return Ok(Split {
+                found: span.contains(terms, end),
+                binding: vec![(segment.keys[0], end)],
+                before,
+                rest,
+            });
         }
         let mut passing = segment.clone();
         passing.retain(self.terms(), test);
@@ -205,17 +246,23 @@ impl<'a> Eval<'_, 'a> {
         Ok(Split { found, binding, before, rest })
     }
 
-    /// The first number of a span that satisfies `test`, or else the one directly behind the span. It exists for any bounds.
+    /// The first number of a span that satisfies `test`, or else the one directly behind the span.
+    /// It exists for any bounds.
     fn end_of(&mut self, at: Pos, key: Var, span: Span, test: Term) -> Lowered<Term> {
         let terms = self.terms();
         let (k, zero) = (terms.var(key), terms.int(0));
         let len = Span { is_proper: false, ..span }.len(terms);
         let (first, behind) = (span.key_at(terms, zero), span.key_at(terms, len));
-        let (low, high, side) = if span.descends { (behind, first, Side::Largest) } else { (first, behind, Side::Smallest) };
+        let (low, high, side) = if span.descends {
+            (behind, first, Side::Largest)
+        } else {
+            (first, behind, Side::Smallest)
+        };
         let is_behind = terms.eq(k, behind);
         let parts = [terms.le(low, k), terms.le(k, high), terms.or([is_behind, test])];
         let (guard, always) = (terms.and(parts), terms.bool(true));
-        let candidates = Candidates { variables: &[key], guard, rank: Some((&Value::Scalar(k), side)) };
+        let candidates =
+            Candidates { variables: &[key], guard, rank: Some((&Value::Scalar(k), side)) };
         Ok(self.choose_given(at, "end", candidates, always)?[0].1)
     }
 
@@ -245,7 +292,9 @@ impl<'a> Eval<'_, 'a> {
         let (a, b) = (self.sequence_of(at, &streams[0])?, self.sequence_of(at, &streams[1])?);
         let terms = self.terms();
         let len = least(terms, a.len, b.len);
-        let pair = |terms: &mut Terms, place| Ok(a.at(terms, place).zip(b.at(terms, place)).map(|(a, b)| Value::Tuple(vec![a, b])));
+        let pair = |terms: &mut Terms, place| {
+            Ok(a.at(terms, place).zip(b.at(terms, place)).map(|(a, b)| Value::Tuple(vec![a, b])))
+        };
         let pairs = Sequence::build(terms, len, pair);
         let pairs = self.fit(at, pairs)?;
         Ok(entries(self.terms(), &pairs).into_iter().collect())
@@ -289,7 +338,8 @@ impl<'a> Eval<'_, 'a> {
         let empty = Sequence::of(self.terms(), vec![]);
         let mut all = self.fit(at, empty)?;
         for segment in stream {
-            let (len, variable) = (self.length(at, segment)?, self.terms().variable("k", Sort::Int));
+            let (len, variable) =
+                (self.length(at, segment)?, self.terms().variable("k", Sort::Int));
             let binding = self.keys_at(at, segment, variable)?;
             let terms = self.terms();
             let entry = segment.item.substituted(terms, &binding);
@@ -316,7 +366,13 @@ impl<'a> Eval<'_, 'a> {
         let (position, count) = (self.position(at, &counted)?, self.length(at, &counted)?);
         let terms = self.terms();
         let is_there = terms.eq(position, wanted);
-        let (guard, exists) = (terms.and([counted.filter, is_there]), is_place(terms, place, count));
-        self.choose_given(at, "nth", Candidates { variables: &segment.keys, guard, rank: None }, exists)
+        let (guard, exists) =
+            (terms.and([counted.filter, is_there]), is_place(terms, place, count));
+        self.choose_given(
+            at,
+            "nth",
+            Candidates { variables: &segment.keys, guard, rank: None },
+            exists,
+        )
     }
 }

@@ -1,10 +1,10 @@
 //! The ends of iterator chains.
 //!
-//! `all` and `any` are quantifiers. `next`, `last`, `max` and the like choose keys, in the order of the iterator where Rust breaks ties by
-//! it. `fold` and `sum` are loops.
+//! `all` and `any` are quantifiers. `next`, `last`, `max` and the like choose keys, in the order of
+//! the iterator where Rust breaks ties by it. `fold` and `sum` are loops.
 //!
-//! Worked example: `log.iter().position(|e| e.term == t)` is `Some(c − 1)` if there is such an entry, where the axiom of c says that it is
-//! the smallest place with that term.
+//! Worked example: `log.iter().position(|e| e.term == t)` is `Some(c − 1)` if there is such an
+//! entry, where the axiom of c says that it is the smallest place with that term.
 
 use super::{MAX_UNROLLED, Segment, Stream};
 use crate::lower::eval::{Eval, closure, trouble};
@@ -25,24 +25,41 @@ struct Best {
 }
 
 impl<'a> Eval<'_, 'a> {
-    pub(in crate::lower) fn of_consumer(&mut self, e: &'a Expr, op: ConsumerOp, args: &'a [Expr]) -> Lowered<Value> {
+    pub(in crate::lower) fn of_consumer(
+        &mut self,
+        e: &'a Expr,
+        op: ConsumerOp,
+        args: &'a [Expr],
+    ) -> Lowered<Value> {
         let (at, mut stream) = (e.at, self.stream(&args[0])?);
         if !matches!(op, ConsumerOp::ToVec | ConsumerOp::Fold | ConsumerOp::Sum) {
             let terms = self.terms();
-            stream = stream.into_iter().flat_map(|whole| whole.unrolled(terms, MAX_UNROLLED).unwrap_or_else(|| vec![whole])).collect();
+            stream = stream
+                .into_iter()
+                .flat_map(|whole| {
+                    whole.unrolled(terms, MAX_UNROLLED).unwrap_or_else(|| vec![whole])
+                })
+                .collect();
         }
         if !matches!(op, ConsumerOp::All | ConsumerOp::Any | ConsumerOp::Next) {
             self.settle_all(&mut stream, true);
         }
         match op {
-            ConsumerOp::All | ConsumerOp::Any => self.all_or_any(op == ConsumerOp::All, stream, &args[1]).map(Value::Scalar),
+            ConsumerOp::All | ConsumerOp::Any => {
+                self.all_or_any(op == ConsumerOp::All, stream, &args[1]).map(Value::Scalar)
+            }
             ConsumerOp::Count => {
-                let lengths = stream.iter().map(|segment| self.length(at, segment)).collect::<Lowered<Vec<_>>>()?;
+                let lengths = stream
+                    .iter()
+                    .map(|segment| self.length(at, segment))
+                    .collect::<Lowered<Vec<_>>>()?;
                 Ok(Value::Scalar(sum(self.terms(), lengths)))
             }
             ConsumerOp::Next => {
                 let (mut alive, always) = (self.terms().bool(true), self.terms().bool(true));
-                stream.iter_mut().for_each(|segment| alive = self.settle_until(segment, alive, always));
+                stream
+                    .iter_mut()
+                    .for_each(|segment| alive = self.settle_until(segment, alive, always));
                 self.best(e, op, stream, None, Side::Smallest)
             }
             ConsumerOp::Last | ConsumerOp::Max => self.best(e, op, stream, None, Side::Largest),
@@ -55,18 +72,27 @@ impl<'a> Eval<'_, 'a> {
                     let (total, item) = (eval.as_scalar(at, total)?, eval.as_scalar(at, item)?);
                     eval.added(e, total, item).map(Value::Scalar)
                 });
-                total.or_else(|_| trouble(at, "a sum of values is unsupported; count the items, or keep the total in a field"))
+                total.or_else(|_| {
+                    trouble(
+                        at,
+                        "a sum of values is unsupported; count the items, or keep the total in a \
+                         field",
+                    )
+                })
             }
             ConsumerOp::Fold => {
                 let (start, step) = (self.eval(&args[1])?, closure(&args[2])?);
-                self.fold(e, stream, start, &mut |eval, state, item| eval.apply(at, step, vec![state, item]))
+                self.fold(e, stream, start, &mut |eval, state, item| {
+                    eval.apply(at, step, vec![state, item])
+                })
             }
             ConsumerOp::ToVec => self.sequence_of(at, &stream).map(Value::Sequence),
             ConsumerOp::ToSet | ConsumerOp::ToMap => self.collected(e, &stream),
         }
     }
 
-    /// Demands the obligations up to the first item that satisfies `stops`, if `alive`. Returns whether the iteration goes on.
+    /// Demands the obligations up to the first item that satisfies `stops`, if `alive`. Returns
+    /// whether the iteration goes on.
     fn settle_until(&mut self, segment: &mut Segment, alive: Term, stops: Term) -> Term {
         let terms = self.terms();
         let passes = terms.not(stops);
@@ -94,18 +120,30 @@ impl<'a> Eval<'_, 'a> {
         Ok(self.here(result))
     }
 
-    /// The item at one end of the order by key, and then by position. The key of `max` and `min` is the item.
-    fn best(&mut self, e: &Expr, op: ConsumerOp, stream: Stream, key: Option<&'a Expr>, side: Side) -> Lowered<Value> {
+    /// The item at one end of the order by key, and then by position. The key of `max` and `min` is
+    /// the item.
+    fn best(
+        &mut self,
+        e: &Expr,
+        op: ConsumerOp,
+        stream: Stream,
+        key: Option<&'a Expr>,
+        side: Side,
+    ) -> Lowered<Value> {
         let (at, mut best) = (e.at, None);
         for mut segment in stream {
             let by = match key {
                 Some(key) => Some(self.applied(&mut segment, key)?),
-                None => matches!(op, ConsumerOp::Max | ConsumerOp::Min).then(|| segment.item.clone()),
+                None => {
+                    matches!(op, ConsumerOp::Max | ConsumerOp::Min).then(|| segment.item.clone())
+                }
             };
             let always = self.terms().bool(true);
             self.settle(&mut segment, always);
-            let (exists, binding) = self.extreme_item(at, Builtin::from(op).name(), &segment, by.as_ref(), side)?;
-            let [item, key] = [segment.item, by.unwrap_or(Value::Unit)].map(|value| value.substituted(self.terms(), &binding));
+            let (exists, binding) =
+                self.extreme_item(at, Builtin::from(op).name(), &segment, by.as_ref(), side)?;
+            let [item, key] = [segment.item, by.unwrap_or(Value::Unit)]
+                .map(|value| value.substituted(self.terms(), &binding));
             let later = Best { exists, item, key };
             best = Some(match best {
                 Some(earlier) => self.better(at, earlier, later, side)?,
@@ -113,7 +151,10 @@ impl<'a> Eval<'_, 'a> {
             });
         }
         let Some(Best { exists, item, .. }) = best else { return Ok(Value::none(self.terms())) };
-        let (exists, item) = (self.here(exists), if let Value::Scalar(t) = item { Value::Scalar(self.typed(&e.ty, t)) } else { item });
+        let (exists, item) = (
+            self.here(exists),
+            if let Value::Scalar(t) = item { Value::Scalar(self.typed(&e.ty, t)) } else { item },
+        );
         Ok(Value::where_some(self.terms(), exists, item))
     }
 
@@ -122,11 +163,17 @@ impl<'a> Eval<'_, 'a> {
         let (descends, terms) = (self.fit(at, descends)?, self.terms());
         let stays = if side == Side::Largest { descends } else { terms.not(descends) };
         let stays = terms.implies(later.exists, stays);
-        let (stays, exists) = (terms.and([earlier.exists, stays]), terms.or([earlier.exists, later.exists]));
-        Ok(Best { exists, item: self.merged(at, stays, earlier.item, later.item)?, key: self.merged(at, stays, earlier.key, later.key)? })
+        let (stays, exists) =
+            (terms.and([earlier.exists, stays]), terms.or([earlier.exists, later.exists]));
+        Ok(Best {
+            exists,
+            item: self.merged(at, stays, earlier.item, later.item)?,
+            key: self.merged(at, stays, earlier.key, later.key)?,
+        })
     }
 
-    /// Whether there is an item, and the keys of that at one end of the order by `key`, and then by position.
+    /// Whether there is an item, and the keys of that at one end of the order by `key`, and then by
+    /// position.
     pub(super) fn extreme_item(
         &mut self,
         at: Pos,
@@ -146,14 +193,30 @@ impl<'a> Eval<'_, 'a> {
         if let (Some(span), Some(exists), None) = (segment.span, exists, key) {
             let before = terms.int(-1);
             let first = minus(terms, span.after, before);
-            return Ok((exists, vec![(segment.keys[0], if (side == Side::Largest) == span.descends { first } else { span.last })]));
+            return Ok((
+                exists,
+                vec![(
+                    segment.keys[0],
+                    if (side == Side::Largest) == span.descends { first } else { span.last },
+                )],
+            ));
         }
         // Equal items need no order among them.
-        let order = segment.rank.iter().filter(|_| key != Some(&segment.item)).map(|part| Value::Scalar(*part));
+        let order = segment
+            .rank
+            .iter()
+            .filter(|_| key != Some(&segment.item))
+            .map(|part| Value::Scalar(*part));
         let mut parts: Vec<Value> = key.cloned().into_iter().chain(order).collect();
-        let rank = if parts.len() == 1 { parts.remove(0) } else { Value::Tuple(parts) }.substituted(terms, &fixed);
+        let rank = if parts.len() == 1 { parts.remove(0) } else { Value::Tuple(parts) }
+            .substituted(terms, &fixed);
         let some = exists.unwrap_or_else(|| for_some(terms, &open, guard));
-        let chosen = self.choose_given(at, name, Candidates { variables: &open, guard, rank: Some((&rank, side)) }, some)?;
+        let chosen = self.choose_given(
+            at,
+            name,
+            Candidates { variables: &open, guard, rank: Some((&rank, side)) },
+            some,
+        )?;
         let terms = self.terms();
         fixed.iter_mut().for_each(|(_, value)| *value = substitute(terms, *value, &chosen));
         // The chosen keys are the witness that there is an item, so the engine needs no other.
@@ -166,16 +229,27 @@ impl<'a> Eval<'_, 'a> {
         for segment in stream {
             let guard = segment.guard(self.terms());
             let part = match (&data, &segment.item) {
-                (Data::Set(element), item) => self.set_from(at, element, &segment.keys, guard, item)?,
+                (Data::Set(element), item) => {
+                    self.set_from(at, element, &segment.keys, guard, item)?
+                }
                 (Data::Map(sort, _), Value::Tuple(pair)) if let [key, payload] = &pair[..] => {
-                    let members = Members { variables: segment.keys.clone(), guard, key: key.clone(), payload: payload.clone() };
-                    let rank = Value::Tuple(segment.rank.iter().map(|part| Value::Scalar(*part)).collect());
+                    let members = Members {
+                        variables: segment.keys.clone(),
+                        guard,
+                        key: key.clone(),
+                        payload: payload.clone(),
+                    };
+                    let rank = Value::Tuple(
+                        segment.rank.iter().map(|part| Value::Scalar(*part)).collect(),
+                    );
                     self.map_from(at, "collect", sort, &members, Some((&rank, Side::Smallest)))?
                 }
                 (_, item) => return trouble(at, item.is_not("an element or an entry")),
             };
             all = match (all, part) {
-                (Value::Set(Some(a)), Value::Set(Some(b))) => Value::Set(Some(self.terms().union(a, b))),
+                (Value::Set(Some(a)), Value::Set(Some(b))) => {
+                    Value::Set(Some(self.terms().union(a, b)))
+                }
                 (all, part) => self.united(at, all, part)?,
             };
         }

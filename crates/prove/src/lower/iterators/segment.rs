@@ -1,6 +1,7 @@
 //! A part of an iterator: the items, as functions of key variables, and their order.
 //!
-//! Worked example: `log.iter().skip(2).rev()` has the key x, the span `2 < x ≤ len`, the item `log_at(x)` and the rank `−x`.
+//! Worked example: `log.iter().skip(2).rev()` has the key x, the span `2 < x ≤ len`, the item
+//! `log_at(x)` and the rank `−x`.
 
 use crate::lower::eval::Obligation;
 use crate::lower::reserved::index;
@@ -62,19 +63,31 @@ impl Span {
     /// The number with `position` others before it.
     pub(in crate::lower) fn key_at(self, terms: &mut Terms, position: Term) -> Term {
         let one = terms.int(1);
-        if self.descends { minus(terms, self.last, position) } else { sum(terms, [self.after, position, one]) }
+        if self.descends {
+            minus(terms, self.last, position)
+        } else {
+            sum(terms, [self.after, position, one])
+        }
     }
 
     /// The numbers before `key`, which is in the span or directly behind it.
     pub(in crate::lower) fn before(self, terms: &mut Terms, key: Term) -> Span {
         let (back, span) = (terms.int(-1), Span { is_proper: true, ..self });
-        if self.descends { Span { after: key, ..span } } else { Span { last: sum(terms, [key, back]), ..span } }
+        if self.descends {
+            Span { after: key, ..span }
+        } else {
+            Span { last: sum(terms, [key, back]), ..span }
+        }
     }
 
     /// The numbers from `key` on, which does not come before the span.
     pub(in crate::lower) fn from(self, terms: &mut Terms, key: Term) -> Span {
         let (back, span) = (terms.int(-1), Span { is_proper: false, ..self });
-        if self.descends { Span { last: key, ..span } } else { Span { after: sum(terms, [key, back]), ..span } }
+        if self.descends {
+            Span { last: key, ..span }
+        } else {
+            Span { after: sum(terms, [key, back]), ..span }
+        }
     }
 
     pub(in crate::lower) fn contains(self, terms: &mut Terms, key: Term) -> Term {
@@ -85,9 +98,17 @@ impl Span {
 
 impl Segment {
     /// The items in ascending order of their keys.
-    pub(in crate::lower) fn new(terms: &mut Terms, keys: Vec<Var>, filter: Term, item: Value) -> Segment {
+    pub(in crate::lower) fn new(
+        terms: &mut Terms,
+        keys: Vec<Var>,
+        filter: Term,
+        item: Value,
+    ) -> Segment {
         let parts = as_terms(terms, &keys);
-        let rank = parts.into_iter().map(|key| if terms.sort(key) == Sort::Process { index(terms, key) } else { key }).collect();
+        let rank = parts
+            .into_iter()
+            .map(|key| if terms.sort(key) == Sort::Process { index(terms, key) } else { key })
+            .collect();
         Segment { keys, span: None, filter, implied: terms.bool(true), item, rank, duties: vec![] }
     }
 
@@ -122,7 +143,12 @@ impl Segment {
     }
 
     /// The segment with terms in the place of variables, and these keys.
-    pub(in crate::lower) fn substituted(&self, terms: &mut Terms, binding: &[(Var, Term)], keys: Vec<Var>) -> Segment {
+    pub(in crate::lower) fn substituted(
+        &self,
+        terms: &mut Terms,
+        binding: &[(Var, Term)],
+        keys: Vec<Var>,
+    ) -> Segment {
         let mut substitution = Substitution::new(binding);
         let mut put = |t: Term| substitution.apply(terms, t);
         Segment {
@@ -132,17 +158,31 @@ impl Segment {
             implied: put(self.implied),
             item: self.item.map(&mut put),
             rank: self.rank.iter().map(|t| put(*t)).collect(),
-            duties: self.duties.iter().map(|duty| Obligation { formula: put(duty.formula), ..*duty }).collect(),
+            duties: self
+                .duties
+                .iter()
+                .map(|duty| Obligation { formula: put(duty.formula), ..*duty })
+                .collect(),
         }
     }
 
     /// The items whose `key` is `value`.
     pub(in crate::lower) fn pinned(&self, terms: &mut Terms, key: Var, value: Term) -> Segment {
-        let plain = Segment { span: None, filter: self.guard(terms), implied: terms.bool(true), ..self.clone() };
-        plain.substituted(terms, &[(key, value)], self.keys.iter().copied().filter(|other| *other != key).collect())
+        let plain = Segment {
+            span: None,
+            filter: self.guard(terms),
+            implied: terms.bool(true),
+            ..self.clone()
+        };
+        plain.substituted(
+            terms,
+            &[(key, value)],
+            self.keys.iter().copied().filter(|other| *other != key).collect(),
+        )
     }
 
-    /// One segment without keys for each number of the span, if it has a literal length of at most `most`.
+    /// One segment without keys for each number of the span, if it has a literal length of at most
+    /// `most`.
     pub(in crate::lower) fn unrolled(&self, terms: &mut Terms, most: i64) -> Option<Vec<Segment>> {
         let span = self.span?;
         let len = minus(terms, span.last, span.after);
@@ -155,8 +195,14 @@ impl Segment {
         (len <= most).then(|| (0..len).map(one).collect())
     }
 
-    /// That the item at the keys `first` comes before the item at the keys `second`. An empty binding stands for the keys themselves.
-    pub(in crate::lower) fn precedes(&self, terms: &mut Terms, first: &[(Var, Term)], second: &[(Var, Term)]) -> Term {
+    /// That the item at the keys `first` comes before the item at the keys `second`. An empty
+    /// binding stands for the keys themselves.
+    pub(in crate::lower) fn precedes(
+        &self,
+        terms: &mut Terms,
+        first: &[(Var, Term)],
+        second: &[(Var, Term)],
+    ) -> Term {
         let never = terms.bool(false);
         self.rank.iter().rfold(never, |later, part| {
             let (a, b) = (substitute(terms, *part, first), substitute(terms, *part, second));
@@ -166,13 +212,16 @@ impl Segment {
         })
     }
 
-    /// The items before that at the keys, over new keys; and the renaming. The former keys stay free.
+    /// The items before that at the keys, over new keys; and the renaming. The former keys stay
+    /// free.
     pub(in crate::lower) fn earlier(&self, terms: &mut Terms) -> (Segment, Vec<(Var, Term)>) {
         let (keys, renaming) = fresh(terms, &self.keys);
-        let mut earlier = Segment { duties: vec![], ..self.clone() }.substituted(terms, &renaming, keys);
+        let mut earlier =
+            Segment { duties: vec![], ..self.clone() }.substituted(terms, &renaming, keys);
         if let Some(span) = self.span {
             let (key, inside) = (terms.var(self.keys[0]), span.contains(terms, renaming[0].1));
-            (earlier.span, earlier.implied) = (Some(span.before(terms, key)), terms.and([earlier.implied, inside]));
+            (earlier.span, earlier.implied) =
+                (Some(span.before(terms, key)), terms.and([earlier.implied, inside]));
         } else {
             let is_earlier = self.precedes(terms, &renaming, &[]);
             earlier.retain(terms, is_earlier);
@@ -194,8 +243,9 @@ impl Segment {
         for_all(terms, &self.keys, body)
     }
 
-    /// Shifts the key so that it is itself an argument of a function, as in `log_at(k)` instead of `log_at(k + 1)`: the engine finds
-    /// instances for such a variable only. Returns `result`, which speaks of the key, after the shift.
+    /// Shifts the key so that it is itself an argument of a function, as in `log_at(k)` instead of
+    /// `log_at(k + 1)`: the engine finds instances for such a variable only. Returns `result`,
+    /// which speaks of the key, after the shift.
     pub(in crate::lower) fn align(&mut self, terms: &mut Terms, result: Value) -> Value {
         let Some(span) = self.span else { return result };
         let mut parts = vec![self.filter];
@@ -210,13 +260,23 @@ impl Segment {
         let shift = [(self.keys[0], minus(terms, key, offset))];
         *self = self.substituted(terms, &shift, self.keys.clone());
         self.rank = vec![terms.times(if span.descends { -1 } else { 1 }, key)];
-        self.span = Some(Span { after: sum(terms, [span.after, offset]), last: sum(terms, [span.last, offset]), ..span });
+        self.span = Some(Span {
+            after: sum(terms, [span.after, offset]),
+            last: sum(terms, [span.last, offset]),
+            ..span
+        });
         result.substituted(terms, &shift)
     }
 }
 
-/// A term d over the variables `around` such that `key + d` is an argument in one of the terms, unless the key itself is one.
-fn offset(terms: &mut Terms, key: Var, around: &BTreeSet<Var>, mut pending: Vec<Term>) -> Option<Term> {
+/// A term d over the variables `around` such that `key + d` is an argument in one of the terms,
+/// unless the key itself is one.
+fn offset(
+    terms: &mut Terms,
+    key: Var,
+    around: &BTreeSet<Var>,
+    mut pending: Vec<Term>,
+) -> Option<Term> {
     let (name, mut seen, mut arguments) = (terms.var(key), BTreeSet::new(), vec![]);
     while let Some(t) = pending.pop() {
         if !terms.free(t).contains(&key) || !seen.insert(t) {
@@ -235,6 +295,10 @@ fn offset(terms: &mut Terms, key: Var, around: &BTreeSet<Var>, mut pending: Vec<
     arguments.into_iter().find_map(|argument| {
         linear(terms, argument).0.get(&name).filter(|factor| **factor == 1)?;
         let offset = minus(terms, argument, name);
-        terms.free(offset).iter().all(|variable| *variable != key && around.contains(variable)).then_some(offset)
+        terms
+            .free(offset)
+            .iter()
+            .all(|variable| *variable != key && around.contains(variable))
+            .then_some(offset)
     })
 }

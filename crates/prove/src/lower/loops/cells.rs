@@ -1,9 +1,11 @@
-//! The variables of a loop as cells: truth values, numbers and processes, each a function of the keys of the collections around it.
+//! The variables of a loop as cells: truth values, numbers and processes, each a function of the
+//! keys of the collections around it.
 //!
-//! Each cell has a symbol that stands for its value when an iteration begins. No condition contains these symbols.
+//! Each cell has a symbol that stands for its value when an iteration begins. No condition contains
+//! these symbols.
 //!
-//! Worked example: `best: Map<usize, (Phase, V)>` has the cells `has(k)`, `phase(k)` and `value(k)`. The last two are given where the
-//! first holds.
+//! Worked example: `best: Map<usize, (Phase, V)>` has the cells `has(k)`, `phase(k)` and
+//! `value(k)`. The last two are given where the first holds.
 
 use crate::lower::substitute::{as_terms, fresh, member, rebuilt, substitute};
 use crate::lower::symbols::{element_sort, scalar};
@@ -46,16 +48,22 @@ pub(super) struct Cells {
 /// By the keys before it, and its sort.
 type KeyVariables = BTreeMap<(Vec<Var>, Sort), Var>;
 
-/// Gets a cell with its term, which a literal `None` or an empty collection lacks. Returns another term for it, or none to keep it.
+/// Gets a cell with its term, which a literal `None` or an empty collection lacks. Returns another
+/// term for it, or none to keep it.
 type Visit<'v> = dyn FnMut(&mut Terms, Sort, &Position, Option<Term>) -> Option<Term> + 'v;
 
 impl Cells {
     pub(super) fn new(terms: &mut Terms, values: Vec<(Data, Value)>) -> Fit<Cells> {
         let (mut all, mut keys) = (vec![], KeyVariables::new());
         walk(terms, &mut keys, &values, &mut |terms, sort, position, term| {
-            let sorts: Vec<Sort> = position.keys.iter().map(|key| terms.variable_sort(*key)).collect();
+            let sorts: Vec<Sort> =
+                position.keys.iter().map(|key| terms.variable_sort(*key)).collect();
             let symbol = terms.declare("cell", &sorts, sort, Role::Given);
-            let cell = Cell { symbol, position: position.clone(), start: term.unwrap_or_else(|| anything(terms, sort)) };
+            let cell = Cell {
+                symbol,
+                position: position.clone(),
+                start: term.unwrap_or_else(|| anything(terms, sort)),
+            };
             let read = cell.read(terms);
             all.push(cell);
             Some(read)
@@ -70,20 +78,36 @@ impl Cells {
 
     /// The state before the loop, with the terms of `state` in the cells `changed`.
     pub(super) fn mixed(&self, changed: &[usize], state: &[Term]) -> State {
-        self.all.iter().enumerate().map(|(k, cell)| if changed.contains(&k) { state[k] } else { cell.start }).collect()
+        self.all
+            .iter()
+            .enumerate()
+            .map(|(k, cell)| if changed.contains(&k) { state[k] } else { cell.start })
+            .collect()
     }
 
     /// The values before the loop, with the terms of `state` in the cells `changed`.
-    pub(super) fn values(&mut self, terms: &mut Terms, changed: &[usize], state: &State) -> Fit<Vec<Value>> {
+    pub(super) fn values(
+        &mut self,
+        terms: &mut Terms,
+        changed: &[usize],
+        state: &State,
+    ) -> Fit<Vec<Value>> {
         let mut cells = 0..;
         walk(terms, &mut self.keys, &self.values, &mut |_, _, _, _| {
             cells.next().filter(|cell| changed.contains(cell)).map(|cell| state[cell])
         })
     }
 
-    /// The state of other values of the same sorts. Cells that they lack keep their terms in `state`.
-    pub(super) fn terms_of(&mut self, terms: &mut Terms, values: &[Value], mut state: State) -> Fit<State> {
-        let values: Vec<(Data, Value)> = self.values.iter().map(|(data, _)| data.clone()).zip(values.iter().cloned()).collect();
+    /// The state of other values of the same sorts. Cells that they lack keep their terms in
+    /// `state`.
+    pub(super) fn terms_of(
+        &mut self,
+        terms: &mut Terms,
+        values: &[Value],
+        mut state: State,
+    ) -> Fit<State> {
+        let values: Vec<(Data, Value)> =
+            self.values.iter().map(|(data, _)| data.clone()).zip(values.iter().cloned()).collect();
         let mut slots = state.iter_mut();
         walk(terms, &mut self.keys, &values, &mut |_, _, _, term| {
             let slot = slots.next().expect("values of one sort have the same cells");
@@ -116,13 +140,24 @@ impl Cells {
     /// `t` in a state.
     pub(super) fn instantiate(&self, terms: &mut Terms, t: Term, state: &[Term]) -> Term {
         self.rewrite(terms, t, &|terms, cell, arguments| {
-            let binding: Vec<(Var, Term)> = self.all[cell].position.keys.iter().copied().zip(arguments.iter().copied()).collect();
+            let binding: Vec<(Var, Term)> = self.all[cell]
+                .position
+                .keys
+                .iter()
+                .copied()
+                .zip(arguments.iter().copied())
+                .collect();
             substitute(terms, state[cell], &binding)
         })
     }
 
     /// `t` with what `rule` returns for a cell and its arguments in the place of each read.
-    pub(super) fn rewrite(&self, terms: &mut Terms, t: Term, rule: &dyn Fn(&mut Terms, usize, &[Term]) -> Term) -> Term {
+    pub(super) fn rewrite(
+        &self,
+        terms: &mut Terms,
+        t: Term,
+        rule: &dyn Fn(&mut Terms, usize, &[Term]) -> Term,
+    ) -> Term {
         self.rewrite_within(terms, t, rule, &mut BTreeMap::new())
     }
 
@@ -137,9 +172,12 @@ impl Cells {
             return *result;
         }
         let (node, old) = (terms.node(t).clone(), terms.children(t));
-        let new: Vec<Term> = old.iter().map(|child| self.rewrite_within(terms, *child, rule, done)).collect();
+        let new: Vec<Term> =
+            old.iter().map(|child| self.rewrite_within(terms, *child, rule, done)).collect();
         let result = match &node {
-            TermNode::App(symbol, _) if let Some(cell) = self.index_of(*symbol) => rule(terms, cell, &new),
+            TermNode::App(symbol, _) if let Some(cell) = self.index_of(*symbol) => {
+                rule(terms, cell, &new)
+            }
             _ if new == old => t,
             // The old binder may stay in use.
             TermNode::Forall(..) | TermNode::Exists(..) | TermNode::Comprehension(..) => {
@@ -184,7 +222,12 @@ fn anything(terms: &mut Terms, sort: Sort) -> Term {
 }
 
 /// Visits the cells of the values in a fixed order, and returns the values with the new terms.
-fn walk(terms: &mut Terms, keys: &mut KeyVariables, values: &[(Data, Value)], visit: &mut Visit<'_>) -> Fit<Vec<Value>> {
+fn walk(
+    terms: &mut Terms,
+    keys: &mut KeyVariables,
+    values: &[(Data, Value)],
+    visit: &mut Visit<'_>,
+) -> Fit<Vec<Value>> {
     let top = Position::top(terms);
     let mut walk = Walk { terms, keys, visit, changes: 0 };
     values.iter().map(|(data, value)| walk.value(data, Some(value), &top)).collect()
@@ -222,44 +265,73 @@ impl Walk<'_, '_> {
     fn parts(&mut self, data: &Data, value: Option<&Value>, at: &Position) -> Fit<Value> {
         let misfit = |value: &Value| value.is_not(&data.to_string());
         if let Some(sort) = scalar(data) {
-            let term = value.map(|value| if let Value::Scalar(t) = value { Ok(*t) } else { Err(misfit(value)) }).transpose()?;
+            let term = value
+                .map(|value| if let Value::Scalar(t) = value { Ok(*t) } else { Err(misfit(value)) })
+                .transpose()?;
             return Ok(Value::Scalar(self.cell(sort, term, at)));
         }
         let field = |index: usize| value.map(|value| value.field(index)).transpose();
         Ok(match (data, value) {
             (Data::Option(content), _) => self.option(content, value, at)?,
-            (Data::Tuple(sorts), _) => {
-                Value::Tuple(sorts.iter().enumerate().map(|(k, sort)| self.value(sort, field(k)?, at)).collect::<Fit<_>>()?)
-            }
+            (Data::Tuple(sorts), _) => Value::Tuple(
+                sorts
+                    .iter()
+                    .enumerate()
+                    .map(|(k, sort)| self.value(sort, field(k)?, at))
+                    .collect::<Fit<_>>()?,
+            ),
             (Data::Struct(name, sorts), _) => {
-                let fields = sorts.iter().enumerate().map(|(k, (name, sort))| Ok((*name, self.value(sort, field(k)?, at)?)));
+                let fields = sorts
+                    .iter()
+                    .enumerate()
+                    .map(|(k, (name, sort))| Ok((*name, self.value(sort, field(k)?, at)?)));
                 Value::Struct(name, fields.collect::<Fit<_>>()?)
             }
             (Data::Enum(name, sorts), None | Some(Value::Enum(..))) => {
-                let (tag, known) = if let Some(Value::Enum(_, tag, known)) = value { (Some(*tag), &known[..]) } else { (None, &[][..]) };
+                let (tag, known) = if let Some(Value::Enum(_, tag, known)) = value {
+                    (Some(*tag), &known[..])
+                } else {
+                    (None, &[][..])
+                };
                 let (tag, mut variants) = (self.cell(Sort::Int, tag, at), vec![]);
                 for (index, (_, sorts)) in sorts.iter().enumerate() {
                     let number = self.terms.int(index as i64);
                     let is_this = self.terms.eq(tag, number);
-                    let (within, known) = (at.only_if(self.terms, is_this), known.get(index).and_then(Option::as_ref));
-                    let fields =
-                        sorts.iter().enumerate().map(|(k, (_, sort))| self.value(sort, known.and_then(|known| known.get(k)), &within));
+                    let (within, known) = (
+                        at.only_if(self.terms, is_this),
+                        known.get(index).and_then(Option::as_ref),
+                    );
+                    let fields = sorts.iter().enumerate().map(|(k, (_, sort))| {
+                        self.value(sort, known.and_then(|known| known.get(k)), &within)
+                    });
                     variants.push(Some(fields.collect::<Fit<_>>()?));
                 }
                 Value::Enum(name, tag, variants)
             }
             (_, None) if let Some(entry) = data.as_sequence() => self.sequence(entry, None, at)?,
-            (_, Some(Value::Sequence(old))) if let Some(entry) = data.as_sequence() => self.sequence(entry, Some(old), at)?,
-            (Data::Set(element), _) if let Some(sort) = element_sort(element) => self.set(sort, value, at)?,
+            (_, Some(Value::Sequence(old))) if let Some(entry) = data.as_sequence() => {
+                self.sequence(entry, Some(old), at)?
+            }
+            (Data::Set(element), _) if let Some(sort) = element_sort(element) => {
+                self.set(sort, value, at)?
+            }
             (Data::Set(key), _) => self.map(key, &Data::Unit, value, at)?,
-            (Data::Map(key, payload), _) if data.as_sequence().is_none() => self.map(key, payload, value, at)?,
+            (Data::Map(key, payload), _) if data.as_sequence().is_none() => {
+                self.map(key, payload, value, at)?
+            }
             (Data::Unit, _) => Value::Unit,
-            _ => return Err(value.map_or_else(|| format!("{data} is unsupported in a loop"), misfit)),
+            _ => {
+                return Err(
+                    value.map_or_else(|| format!("{data} is unsupported in a loop"), misfit)
+                );
+            }
         })
     }
 
     fn option(&mut self, data: &Data, value: Option<&Value>, at: &Position) -> Fit<Value> {
-        let parts = value.map(|value| value.parts(self.terms).ok_or_else(|| value.is_not("an option"))).transpose()?;
+        let parts = value
+            .map(|value| value.parts(self.terms).ok_or_else(|| value.is_not("an option")))
+            .transpose()?;
         if let (Data::Nat | Data::Phase, Some(sort)) = (data, scalar(data)) {
             let none = self.terms.int(-1);
             let number = parts.map(|parts| match (value, parts) {
@@ -272,14 +344,25 @@ impl Walk<'_, '_> {
         let (some, content) = parts.unzip();
         let some = self.cell(Sort::Bool, some, at);
         let within = at.only_if(self.terms, some);
-        Ok(Value::Option { some, value: Some(Box::new(self.value(data, content.flatten().as_ref(), &within)?)) })
+        Ok(Value::Option {
+            some,
+            value: Some(Box::new(self.value(data, content.flatten().as_ref(), &within)?)),
+        })
     }
 
-    /// The position inside of a collection whose keys have these sorts, and the variables of these keys.
-    fn below(&mut self, at: &Position, sorts: impl IntoIterator<Item = Sort>) -> (Position, Vec<Var>) {
+    /// The position inside of a collection whose keys have these sorts, and the variables of these
+    /// keys.
+    fn below(
+        &mut self,
+        at: &Position,
+        sorts: impl IntoIterator<Item = Sort>,
+    ) -> (Position, Vec<Var>) {
         let mut within = at.clone();
         for sort in sorts {
-            let key = *self.keys.entry((within.keys.clone(), sort)).or_insert_with(|| self.terms.variable("k", sort));
+            let key = *self
+                .keys
+                .entry((within.keys.clone(), sort))
+                .or_insert_with(|| self.terms.variable("k", sort));
             within.keys.push(key);
         }
         let own = within.keys[at.keys.len()..].to_vec();
@@ -295,7 +378,11 @@ impl Walk<'_, '_> {
         let entry = old.and_then(|old| old.at(self.terms, place));
         let entry = self.value(data, entry.as_ref(), &within)?;
         let (variables, renaming) = fresh(self.terms, &own);
-        Ok(Value::Sequence(Sequence::new(len, variables[0], Some(entry.substituted(self.terms, &renaming)))))
+        Ok(Value::Sequence(Sequence::new(
+            len,
+            variables[0],
+            Some(entry.substituted(self.terms, &renaming)),
+        )))
     }
 
     fn set(&mut self, sort: Sort, value: Option<&Value>, at: &Position) -> Fit<Value> {
@@ -326,7 +413,8 @@ impl Walk<'_, '_> {
         let within = within.only_if(self.terms, has);
         let payload = self.value(data, payload.as_ref(), &within)?;
         let (variables, renaming) = fresh(self.terms, &own);
-        let (has, payload) = (substitute(self.terms, has, &renaming), payload.substituted(self.terms, &renaming));
+        let (has, payload) =
+            (substitute(self.terms, has, &renaming), payload.substituted(self.terms, &renaming));
         Ok(Value::Map(Map::new(key.clone(), variables, has, payload)))
     }
 }

@@ -1,4 +1,5 @@
-//! Closed forms for the cells of a loop. `s` is a cell when an iteration begins, k the item, and q the keys of the cell.
+//! Closed forms for the cells of a loop. `s` is a cell when an iteration begins, k the item, and q
+//! the keys of the cell.
 //!
 //! | form | law of the step | result |
 //! |---|---|---|
@@ -7,7 +8,8 @@
 //! | one item for each q | it changes nothing unless k is a certain function of q | the step for that k |
 //! | selection | see `selection` | the step for the winner |
 //!
-//! The value of a counter at each item is known as well, so other cells may depend on it: `push` writes the place after the length.
+//! The value of a counter at each item is known as well, so other cells may depend on it: `push`
+//! writes the place after the length.
 
 use super::cells::{Cells, State};
 use super::selection::Selection;
@@ -32,11 +34,18 @@ pub(super) struct Recurrence {
 }
 
 impl Recurrence {
-    pub(super) fn new(terms: &mut Terms, mut cells: Cells, segment: Segment, step: State, varying: Vec<usize>) -> Recurrence {
+    pub(super) fn new(
+        terms: &mut Terms,
+        mut cells: Cells,
+        segment: Segment,
+        step: State,
+        varying: Vec<usize>,
+    ) -> Recurrence {
         let reads = cells.reads(terms);
         let state = cells.mixed(&varying, &reads);
         for cell in &varying {
-            cells.all[*cell].position.given = cells.instantiate(terms, cells.all[*cell].position.given, &state);
+            cells.all[*cell].position.given =
+                cells.instantiate(terms, cells.all[*cell].position.given, &state);
         }
         Recurrence { cells, segment, step, varying }
     }
@@ -56,35 +65,51 @@ impl Recurrence {
     /// Whether the step of a cell reads other cells at its own keys only.
     fn is_local(&self, terms: &mut Terms, cell: usize) -> bool {
         let reads = self.cells.reads(terms);
-        let is_own = |(other, read): (usize, Term)| read == reads[other] && self.keys(cell).starts_with(self.keys(other));
+        let is_own = |(other, read): (usize, Term)| {
+            read == reads[other] && self.keys(cell).starts_with(self.keys(other))
+        };
         self.cells.read_by(terms, self.step[cell]).into_iter().all(is_own)
     }
 
-    /// Makes the step of a cell read at its own keys, if it reads elsewhere only where that is the same place.
+    /// Makes the step of a cell read at its own keys, if it reads elsewhere only where that is the
+    /// same place.
     fn localise(&mut self, terms: &mut Terms, cell: usize) {
         if self.is_local(terms, cell) {
             return;
         }
         let (reads, step) = (self.cells.reads(terms), self.step[cell]);
         let rule = |terms: &mut Terms, other: usize, arguments: &[Term], is_exact: bool| {
-            let binding: Vec<(Var, Term)> = self.keys(other).iter().copied().zip(arguments.iter().copied()).collect();
+            let binding: Vec<(Var, Term)> =
+                self.keys(other).iter().copied().zip(arguments.iter().copied()).collect();
             let elsewhere = substitute(terms, reads[other], &binding);
             if !self.keys(cell).starts_with(self.keys(other)) {
                 return elsewhere;
             }
-            let equations: Vec<Term> = as_terms(terms, self.keys(other)).into_iter().zip(arguments).map(|(a, b)| terms.eq(a, *b)).collect();
+            let equations: Vec<Term> = as_terms(terms, self.keys(other))
+                .into_iter()
+                .zip(arguments)
+                .map(|(a, b)| terms.eq(a, *b))
+                .collect();
             let is_here = if is_exact { terms.and(equations) } else { terms.bool(true) };
             terms.ite(is_here, reads[other], elsewhere)
         };
-        let [exact, local] = [true, false].map(|is_exact| self.cells.rewrite(terms, step, &|t, other, at| rule(t, other, at, is_exact)));
+        let [exact, local] = [true, false].map(|is_exact| {
+            self.cells.rewrite(terms, step, &|t, other, at| rule(t, other, at, is_exact))
+        });
         let same = terms.eq(exact, local);
         if self.always(terms, same) {
             self.step[cell] = local;
         }
     }
 
-    /// The amounts that an item adds to a counter, each with the condition for it. A cell that is not given counts as 0.
-    fn amounts(&self, terms: &mut Terms, cell: usize, literal: &dyn Fn(&Terms, Term) -> Option<i64>) -> Option<BTreeMap<i64, Term>> {
+    /// The amounts that an item adds to a counter, each with the condition for it. A cell that is
+    /// not given counts as 0.
+    fn amounts(
+        &self,
+        terms: &mut Terms,
+        cell: usize,
+        literal: &dyn Fn(&Terms, Term) -> Option<i64>,
+    ) -> Option<BTreeMap<i64, Term>> {
         let (reads, zero, never) = (self.cells.reads(terms), terms.int(0), terms.bool(false));
         if !terms.sort(reads[cell]).is_number() || !self.is_local(terms, cell) {
             return None;
@@ -108,7 +133,8 @@ impl Recurrence {
         while let Some((condition, amount)) = pending.pop() {
             if let TermNode::Ite(c, a, b) = *terms.node(amount) {
                 let not_c = terms.not(c);
-                pending.extend([(terms.and([condition, c]), a), (terms.and([condition, not_c]), b)]);
+                pending
+                    .extend([(terms.and([condition, c]), a), (terms.and([condition, not_c]), b)]);
             } else {
                 let entry = amounts.entry(literal(terms, amount)?).or_insert(never);
                 *entry = terms.or([*entry, condition]);
@@ -130,7 +156,8 @@ impl Recurrence {
             state[cell] = terms.bool(truth);
             self.cells.instantiate(terms, self.step[cell], &state)
         });
-        let (start, guard, stays_clear) = (self.cells.all[cell].start, self.segment.guard(terms), terms.not(if_clear));
+        let (start, guard, stays_clear) =
+            (self.cells.all[cell].start, self.segment.guard(terms), terms.not(if_clear));
         if !self.cells.is_read(terms, if_clear) && self.always(terms, if_set) {
             let sets = terms.and([guard, if_clear]);
             let is_set = for_some(terms, &self.segment.keys, sets);
@@ -150,16 +177,22 @@ impl Recurrence {
         let (mut found, mut pending) = (BTreeSet::new(), Vec::from_iter(cells));
         while let Some(cell) = pending.pop() {
             if found.insert(cell) {
-                let reads = [self.step[cell], self.cells.all[cell].position.given].map(|t| self.cells.read_by(terms, t));
+                let reads = [self.step[cell], self.cells.all[cell].position.given]
+                    .map(|t| self.cells.read_by(terms, t));
                 pending.extend(reads.into_iter().flatten().map(|(other, _)| other));
             }
         }
         found
     }
 
-    /// The loop for one valuation of the keys of some cells, without the items that cannot change them there; and these keys.
+    /// The loop for one valuation of the keys of some cells, without the items that cannot change
+    /// them there; and these keys.
     fn element_wise(&self, terms: &mut Terms, group: &[usize]) -> Option<(Recurrence, Vec<Var>)> {
-        let keys = group.iter().map(|cell| self.keys(*cell)).max_by_key(|keys| keys.len()).filter(|keys| !keys.is_empty())?;
+        let keys = group
+            .iter()
+            .map(|cell| self.keys(*cell))
+            .max_by_key(|keys| keys.len())
+            .filter(|keys| !keys.is_empty())?;
         let (mut narrow, reads) = (self.clone(), self.cells.reads(terms));
         let next = self.cells.mixed(&self.varying, &self.step);
         for &cell in group {
@@ -171,7 +204,11 @@ impl Recurrence {
             }
         }
         let is_closed = narrow.closure(terms, group.iter().copied()).len() == group.len();
-        if !is_closed || !group.iter().all(|cell| keys.starts_with(self.keys(*cell)) && narrow.is_local(terms, *cell)) {
+        if !is_closed
+            || !group
+                .iter()
+                .all(|cell| keys.starts_with(self.keys(*cell)) && narrow.is_local(terms, *cell))
+        {
             return None;
         }
         for key in &self.segment.keys {
@@ -183,16 +220,24 @@ impl Recurrence {
     /// Fixes a key of the items, if only one value of it can change the cells at `keys`.
     fn pin(&mut self, terms: &mut Terms, group: &[usize], key: Var, keys: &[Var]) {
         let (name, reads) = (terms.var(key), self.cells.reads(terms));
-        let stays = Selection { cells: &self.cells, group, segment: &self.segment, step: &self.step }.same(terms, &self.step, &reads);
+        let stays =
+            Selection { cells: &self.cells, group, segment: &self.segment, step: &self.step }
+                .same(terms, &self.step, &reads);
         let steps = group.iter().map(|cell| self.step[*cell]).collect();
         let is_only = |terms: &mut Terms, value: Term| {
             let is_it = terms.eq(name, value);
             let claim = terms.or([is_it, stays]);
             !self.cells.is_read(terms, value) && self.always(terms, claim)
         };
-        let Some(value) = solutions(terms, steps, key, keys).into_iter().find(|value| is_only(terms, *value)) else { return };
+        let Some(value) =
+            solutions(terms, steps, key, keys).into_iter().find(|value| is_only(terms, *value))
+        else {
+            return;
+        };
         let mut substitution = Substitution::new(&[(key, value)]);
-        group.iter().for_each(|cell| self.step[*cell] = substitution.apply(terms, self.step[*cell]));
+        group
+            .iter()
+            .for_each(|cell| self.step[*cell] = substitution.apply(terms, self.step[*cell]));
         self.segment = self.segment.pinned(terms, key, value);
     }
 }
@@ -202,7 +247,8 @@ fn solutions(terms: &mut Terms, mut pending: Vec<Term>, key: Var, keys: &[Var]) 
     let (mut found, mut seen) = (vec![], BTreeSet::new());
     while let Some(t) = pending.pop() {
         let free = terms.free(t);
-        if !free.contains(&key) || !keys.iter().any(|other| free.contains(other)) || !seen.insert(t) {
+        if !free.contains(&key) || !keys.iter().any(|other| free.contains(other)) || !seen.insert(t)
+        {
             continue;
         }
         let (a, b, shifts): (Term, Term, &[i64]) = match *terms.node(t) {
@@ -237,18 +283,30 @@ impl Eval<'_, '_> {
         {
             solved.insert(cell, total);
         }
-        let flags: BTreeMap<_, _> = varying.iter().filter_map(|cell| Some((*cell, recurrence.flag(self.terms(), *cell)?))).collect();
+        let flags: BTreeMap<_, _> = varying
+            .iter()
+            .filter_map(|cell| Some((*cell, recurrence.flag(self.terms(), *cell)?)))
+            .collect();
         let mut is_flag: BTreeSet<usize> = flags.keys().copied().collect();
         solved.extend(flags);
         // Cells that share a winner are related by its axiom, so the largest group comes first.
         let mut tried = BTreeSet::new();
         while let Some(&cell) = varying.iter().find(|cell| !solved.contains_key(*cell)) {
             let terms = &self.world.terms;
-            let open: Vec<usize> = varying.iter().copied().filter(|cell| !solved.contains_key(cell)).collect();
+            let open: Vec<usize> =
+                varying.iter().copied().filter(|cell| !solved.contains_key(cell)).collect();
             let own = recurrence.closure(terms, [cell]);
-            let related = open.iter().copied().filter(|other| !recurrence.closure(terms, [*other]).is_disjoint(&own));
-            let groups = [recurrence.closure(terms, open.iter().copied()), recurrence.closure(terms, related), own.clone()];
-            let mut untried = groups.into_iter().map(Vec::from_iter).filter(|group| tried.insert(group.clone()));
+            let related = open
+                .iter()
+                .copied()
+                .filter(|other| !recurrence.closure(terms, [*other]).is_disjoint(&own));
+            let groups = [
+                recurrence.closure(terms, open.iter().copied()),
+                recurrence.closure(terms, related),
+                own.clone(),
+            ];
+            let mut untried =
+                groups.into_iter().map(Vec::from_iter).filter(|group| tried.insert(group.clone()));
             for (cell, result) in untried.find_map(|group| self.group(&recurrence, &group))? {
                 // A flag that follows the winner needs no witness of its own.
                 if is_flag.remove(&cell) || !solved.contains_key(&cell) {
@@ -256,7 +314,15 @@ impl Eval<'_, '_> {
                 }
             }
         }
-        Some(recurrence.cells.all.iter().enumerate().map(|(k, cell)| solved.get(&k).copied().unwrap_or(cell.start)).collect())
+        Some(
+            recurrence
+                .cells
+                .all
+                .iter()
+                .enumerate()
+                .map(|(k, cell)| solved.get(&k).copied().unwrap_or(cell.start))
+                .collect(),
+        )
     }
 
     /// The cells when the iteration for the item at the keys begins.
@@ -272,16 +338,23 @@ impl Eval<'_, '_> {
     fn counter(&mut self, at: Pos, recurrence: &mut Recurrence, cell: usize) -> Option<Term> {
         let zero_symbol = self.zero_symbol();
         let terms = self.terms();
-        let amounts = recurrence.amounts(terms, cell, &|terms, t| literal(terms, zero_symbol, t))?;
+        let amounts =
+            recurrence.amounts(terms, cell, &|terms, t| literal(terms, zero_symbol, t))?;
         let (cells, zero) = (&recurrence.cells, terms.int(0));
-        let given = cells.instantiate(terms, cells.all[cell].position.given, &cells.mixed(&[], &[]));
+        let given =
+            cells.instantiate(terms, cells.all[cell].position.given, &cells.mixed(&[], &[]));
         let start = terms.ite(given, cells.all[cell].start, zero);
         let (earlier, renaming) = recurrence.segment.earlier(terms);
         let (mut total, mut so_far) = (vec![start], vec![start]);
         for (amount, condition) in amounts {
             let terms = self.terms();
-            let condition = if recurrence.always(terms, condition) { terms.bool(true) } else { condition };
-            let (mut all, mut earlier, of_earlier) = (recurrence.segment.clone(), earlier.clone(), substitute(terms, condition, &renaming));
+            let condition =
+                if recurrence.always(terms, condition) { terms.bool(true) } else { condition };
+            let (mut all, mut earlier, of_earlier) = (
+                recurrence.segment.clone(),
+                earlier.clone(),
+                substitute(terms, condition, &renaming),
+            );
             all.retain(terms, condition);
             earlier.retain(terms, of_earlier);
             for (parts, items) in [(&mut total, all), (&mut so_far, earlier)] {
@@ -293,7 +366,10 @@ impl Eval<'_, '_> {
         if recurrence.keys(cell).is_empty() {
             let mut state = recurrence.cells.reads(terms);
             state[cell] = sum(terms, so_far);
-            recurrence.step.iter_mut().for_each(|step| *step = recurrence.cells.instantiate(terms, *step, &state));
+            recurrence
+                .step
+                .iter_mut()
+                .for_each(|step| *step = recurrence.cells.instantiate(terms, *step, &state));
         }
         Some(sum(terms, total))
     }
@@ -304,8 +380,15 @@ impl Eval<'_, '_> {
         if let Some(result) = self.select(&Selection { cells, group, segment, step }, true) {
             return Some(group.iter().map(|cell| (*cell, result[*cell])).collect());
         }
-        let (Recurrence { segment, step, .. }, keys) = &recurrence.element_wise(self.terms(), group)?;
+        let (Recurrence { segment, step, .. }, keys) =
+            &recurrence.element_wise(self.terms(), group)?;
         let result = self.select(&Selection { cells, group, segment, step }, false)?;
-        Some(group.iter().filter(|cell| recurrence.keys(**cell) == keys).map(|cell| (*cell, result[*cell])).collect())
+        Some(
+            group
+                .iter()
+                .filter(|cell| recurrence.keys(**cell) == keys)
+                .map(|cell| (*cell, result[*cell]))
+                .collect(),
+        )
     }
 }

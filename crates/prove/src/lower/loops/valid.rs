@@ -1,9 +1,12 @@
-//! A small validity test for the laws of loops. It needs no solver, so the conditions of an algorithm do not depend on one.
+//! A small validity test for the laws of loops. It needs no solver, so the conditions of an
+//! algorithm do not depend on one.
 //!
-//! It splits cases on the atoms that a formula depends on, and knows that the order of integers is transitive. Every other atom, and every
-//! application of a function, is an unknown that only its form identifies. So "valid" is always right, and "not valid" may be wrong.
+//! It splits cases on the atoms that a formula depends on, and knows that the order of integers is
+//! transitive. Every other atom, and every application of a function, is an unknown that only its
+//! form identifies. So "valid" is always right, and "not valid" may be wrong.
 //!
-//! Worked example: `a < b ∧ b < c ⇒ a < c` has three cases, and in the last the bounds `a − b ≤ −1` and `b − c ≤ −1` decide `a < c`.
+//! Worked example: `a < b ∧ b < c ⇒ a < c` has three cases, and in the last the bounds `a − b ≤ −1`
+//! and `b − c ≤ −1` decide `a < c`.
 
 use crate::term::{Fun, Sort, Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;
@@ -18,7 +21,9 @@ pub(super) fn is_valid(terms: &Terms, formula: Term) -> bool {
     while let Some(mut case) = cases.pop() {
         match search.truth(&mut case, formula) {
             Ok(true) => {}
-            Err(Some(atom)) if search.work < MAX_WORK => cases.extend([true, false].map(|truth| case.with(atom, truth))),
+            Err(Some(atom)) if search.work < MAX_WORK => {
+                cases.extend([true, false].map(|truth| case.with(atom, truth)))
+            }
             Ok(false) | Err(_) => return false,
         }
     }
@@ -63,7 +68,12 @@ struct Case {
 
 impl Case {
     fn with(&self, atom: Atom, truth: bool) -> Case {
-        let values = self.values.iter().filter(|(_, value)| value.is_ok()).map(|(t, value)| (*t, value.clone())).collect();
+        let values = self
+            .values
+            .iter()
+            .filter(|(_, value)| value.is_ok())
+            .map(|(t, value)| (*t, value.clone()))
+            .collect();
         let mut case = Case { truths: self.truths.clone(), bounds: self.bounds.clone(), values };
         let (x, y, c) = match atom {
             Atom::Unknown(name) => {
@@ -73,11 +83,26 @@ impl Case {
             Atom::Bound(x, y, c) if truth => (x, y, c),
             Atom::Bound(x, y, c) => (y, x, !c),
         };
-        let into = self.bounds.iter().filter(|((_, to), _)| *to == x).map(|((from, _), d)| (*from, *d)).chain([(x, 0)]);
+        let into = self
+            .bounds
+            .iter()
+            .filter(|((_, to), _)| *to == x)
+            .map(|((from, _), d)| (*from, *d))
+            .chain([(x, 0)]);
         for (from, d) in into {
-            let out = self.bounds.iter().filter(|((from, _), _)| *from == y).map(|((_, to), e)| (*to, *e)).chain([(y, 0)]);
-            for (to, bound) in out.filter_map(|(to, e)| Some((to, c.checked_add(d)?.checked_add(e)?))) {
-                case.bounds.entry((from, to)).and_modify(|known| *known = bound.min(*known)).or_insert(bound);
+            let out = self
+                .bounds
+                .iter()
+                .filter(|((from, _), _)| *from == y)
+                .map(|((_, to), e)| (*to, *e))
+                .chain([(y, 0)]);
+            for (to, bound) in
+                out.filter_map(|(to, e)| Some((to, c.checked_add(d)?.checked_add(e)?)))
+            {
+                case.bounds
+                    .entry((from, to))
+                    .and_modify(|known| *known = bound.min(*known))
+                    .or_insert(bound);
             }
         }
         case
@@ -102,7 +127,9 @@ impl Sum {
     }
 
     fn plus(mut self, factor: i64, other: &Sum) -> Partial<Sum> {
-        let added = |own: i64, other: i64| other.checked_mul(factor).and_then(|product| product.checked_add(own)).ok_or(None);
+        let added = |own: i64, other: i64| {
+            other.checked_mul(factor).and_then(|product| product.checked_add(own)).ok_or(None)
+        };
         for (name, k) in &other.0 {
             let entry = self.0.entry(*name).or_default();
             *entry = added(*entry, *k)?;
@@ -130,7 +157,8 @@ impl Search<'_> {
         Ok(self.value(case, formula)?.1 == 1)
     }
 
-    /// A truth value is the constant 0 or 1. Processes are taken for integers, of which only equality is asked.
+    /// A truth value is the constant 0 or 1. Processes are taken for integers, of which only
+    /// equality is asked.
     fn value(&mut self, case: &mut Case, t: Term) -> Partial<Sum> {
         self.work += 1;
         if let Some(known) = case.values.get(&t) {
@@ -145,9 +173,19 @@ impl Search<'_> {
         let terms = self.terms;
         let truth = match terms.node(t) {
             TermNode::Int(k) => return Ok(Sum::constant(*k)),
-            TermNode::Add(parts) => return parts.iter().try_fold(Sum::default(), |sum, part| sum.plus(1, &self.value(case, *part)?)),
-            TermNode::Mul(factor, a) => return Sum::default().plus(*factor, &self.value(case, *a)?),
-            TermNode::Ite(c, a, b) => return self.truth(case, *c).and_then(|c| self.value(case, if c { *a } else { *b })),
+            TermNode::Add(parts) => {
+                return parts
+                    .iter()
+                    .try_fold(Sum::default(), |sum, part| sum.plus(1, &self.value(case, *part)?));
+            }
+            TermNode::Mul(factor, a) => {
+                return Sum::default().plus(*factor, &self.value(case, *a)?);
+            }
+            TermNode::Ite(c, a, b) => {
+                return self
+                    .truth(case, *c)
+                    .and_then(|c| self.value(case, if c { *a } else { *b }));
+            }
             TermNode::Bool(truth) => *truth,
             TermNode::Not(a) => !self.truth(case, *a)?,
             TermNode::And(parts) => !self.any(case, parts, false)?,
@@ -156,7 +194,10 @@ impl Search<'_> {
             TermNode::Lt(a, b) => !self.at_most(case, *b, *a)?,
             TermNode::Eq(a, b) => self.at_most(case, *a, *b)? && self.at_most(case, *b, *a)?,
             TermNode::App(symbol, arguments) => {
-                let arguments = arguments.iter().map(|argument| self.value(case, *argument)).collect::<Partial<_>>()?;
+                let arguments = arguments
+                    .iter()
+                    .map(|argument| self.value(case, *argument))
+                    .collect::<Partial<_>>()?;
                 let name = self.name(Form::Application(*symbol, arguments));
                 return self.unknown(case, t, name);
             }
@@ -196,13 +237,15 @@ impl Search<'_> {
 
     fn at_most(&mut self, case: &mut Case, a: Term, b: Term) -> Partial<bool> {
         let Sum(summands, constant) = self.value(case, a)?.plus(-1, &self.value(case, b)?)?;
-        let (positive, negative): (BTreeMap<_, _>, _) = summands.into_iter().partition(|(_, factor)| *factor > 0);
+        let (positive, negative): (BTreeMap<_, _>, _) =
+            summands.into_iter().partition(|(_, factor)| *factor > 0);
         let negative = Sum::default().plus(-1, &Sum(negative, 0))?;
         let (x, y) = (self.name(Form::Sum(Sum(positive, 0))), self.name(Form::Sum(negative)));
         case.decide(Atom::Bound(x, y, constant.checked_neg().ok_or(None)?))
     }
 
-    /// A name that two terms share only if they are equal up to bound variables and the order of operands.
+    /// A name that two terms share only if they are equal up to bound variables and the order of
+    /// operands.
     fn form(&mut self, t: Term, bound: &[Var]) -> Name {
         let terms = self.terms;
         let is_closed = !terms.free(t).iter().any(|variable| bound.contains(variable));
@@ -233,7 +276,8 @@ impl Search<'_> {
             TermNode::Card(_) => ("size", 0, &[]),
         };
         let inner = [if is_closed { &[] } else { bound }, own].concat();
-        let mut children: Vec<Name> = terms.children(t).into_iter().map(|child| self.form(child, &inner)).collect();
+        let mut children: Vec<Name> =
+            terms.children(t).into_iter().map(|child| self.form(child, &inner)).collect();
         if matches!(kind, "and" | "or" | "+" | "=") {
             children.sort_unstable();
         }
@@ -263,21 +307,35 @@ mod tests {
     #[test]
     fn comparisons_are_decided_as_by_enumeration() {
         let mut terms = Terms::new();
-        let numbers = ["a", "b", "c"].map(|name| terms.declare(name, &[], Sort::Int, Role::Given)).map(|symbol| terms.constant(symbol));
+        let numbers = ["a", "b", "c"]
+            .map(|name| terms.declare(name, &[], Sort::Int, Role::Given))
+            .map(|symbol| terms.constant(symbol));
         let mut atoms: Vec<(Term, u64)> = vec![];
         for (x, y) in [(0, 1), (1, 0), (1, 2), (2, 1), (0, 2), (2, 0)] {
             let models = |holds: fn(&u32, &u32) -> bool| {
-                (0..27).filter(|m| holds(&(m / 3u32.pow(x) % 3), &(m / 3u32.pow(y) % 3))).map(|m| 1 << m).sum()
+                (0..27)
+                    .filter(|m| holds(&(m / 3u32.pow(x) % 3), &(m / 3u32.pow(y) % 3)))
+                    .map(|m| 1 << m)
+                    .sum()
             };
             let (a, b) = (numbers[x as usize], numbers[y as usize]);
-            atoms.extend([(terms.lt(a, b), models(u32::lt)), (terms.le(a, b), models(u32::le)), (terms.eq(a, b), models(u32::eq))]);
+            atoms.extend([
+                (terms.lt(a, b), models(u32::lt)),
+                (terms.le(a, b), models(u32::le)),
+                (terms.eq(a, b), models(u32::eq)),
+            ]);
         }
         for (first, of_first) in &atoms {
             for (second, of_second) in &atoms {
                 for (conclusion, of_conclusion) in &atoms {
                     let premise = terms.and([*first, *second]);
                     let claim = terms.implies(premise, *conclusion);
-                    assert_eq!(is_valid(&terms, claim), of_first & of_second & !of_conclusion == 0, "{}", terms.show(claim));
+                    assert_eq!(
+                        is_valid(&terms, claim),
+                        of_first & of_second & !of_conclusion == 0,
+                        "{}",
+                        terms.show(claim)
+                    );
                 }
             }
         }

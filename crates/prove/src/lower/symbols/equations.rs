@@ -1,6 +1,8 @@
-//! What it says that symbols have a value: an equation for each symbol, which inside a collection holds for all keys that are present.
+//! What it says that symbols have a value: an equation for each symbol, which inside a collection
+//! holds for all keys that are present.
 //!
-//! Worked example: `log′(i)` is `vec![v]` if `len_of_log′(i) = 1` and `∀k. 1 ≤ k ≤ len_of_log′(i) ⇒ log_at′(i, k) = v`.
+//! Worked example: `log′(i)` is `vec![v]` if `len_of_log′(i) = 1` and
+//! `∀k. 1 ≤ k ≤ len_of_log′(i) ⇒ log_at′(i, k) = v`.
 
 use super::{Length, Symbols};
 use crate::lower::substitute::{as_terms, for_all};
@@ -13,7 +15,8 @@ pub(in crate::lower) struct Equation {
     /// An application, to the given arguments and then to `bound`.
     pub(in crate::lower) symbol: Term,
     pub(in crate::lower) value: Term,
-    /// The places and keys of the collections around the symbol. They are the same in all equations of a symbol.
+    /// The places and keys of the collections around the symbol. They are the same in all equations
+    /// of a symbol.
     pub(in crate::lower) bound: Vec<Var>,
     /// Inside a collection: that the part is present. Otherwise true.
     pub(in crate::lower) given: Term,
@@ -25,7 +28,8 @@ impl Equation {
         let body = terms.implies(self.given, same);
         for_all(terms, &self.bound, body)
     }
-    /// The same for absent parts as well. This defines what stands in their place, so it suits a symbol that is only copied.
+    /// The same for absent parts as well. This defines what stands in their place, so it suits a
+    /// symbol that is only copied.
     pub(in crate::lower) fn everywhere(&self, terms: &mut Terms) -> Term {
         Equation { given: terms.bool(true), ..self.clone() }.formula(terms)
     }
@@ -51,13 +55,31 @@ impl Site {
 }
 
 impl Symbols {
-    /// What it says that the symbols at `arguments` are `value`: one equation for each symbol of which something is known.
-    pub(in crate::lower) fn equations(&self, terms: &mut Terms, arguments: &[Term], value: &Value, out: &mut Vec<Equation>) -> Fit<()> {
-        let site = Site { arguments: arguments.to_vec(), bound: vec![], present: terms.bool(true), in_collection: false };
+    /// What it says that the symbols at `arguments` are `value`: one equation for each symbol of
+    /// which something is known.
+    pub(in crate::lower) fn equations(
+        &self,
+        terms: &mut Terms,
+        arguments: &[Term],
+        value: &Value,
+        out: &mut Vec<Equation>,
+    ) -> Fit<()> {
+        let site = Site {
+            arguments: arguments.to_vec(),
+            bound: vec![],
+            present: terms.bool(true),
+            in_collection: false,
+        };
         self.equate(terms, &site, value, out)
     }
 
-    fn equate(&self, terms: &mut Terms, site: &Site, value: &Value, out: &mut Vec<Equation>) -> Fit<()> {
+    fn equate(
+        &self,
+        terms: &mut Terms,
+        site: &Site,
+        value: &Value,
+        out: &mut Vec<Equation>,
+    ) -> Fit<()> {
         let mut is = |terms: &mut Terms, fun, value| {
             let symbol = terms.app(fun, &site.arguments);
             out.push(site.equation(terms, symbol, value));
@@ -69,7 +91,8 @@ impl Symbols {
             | (Symbols::Optional(fun), Value::Optional(t))
             | (Symbols::Set(fun), Value::Set(Some(t))) => _ = is(terms, *fun, *t),
             (Symbols::Set(fun), Value::Set(None)) => {
-                let empty = terms.empty_set(terms.symbol(*fun).result.element().ok_or("not a set")?);
+                let empty =
+                    terms.empty_set(terms.symbol(*fun).result.element().ok_or("not a set")?);
                 is(terms, *fun, empty);
             }
             (Symbols::Optional(fun), Value::Option { some, value }) => {
@@ -93,7 +116,10 @@ impl Symbols {
                 items.iter().zip(values).try_for_each(|(s, v)| s.equate(terms, site, v, out))?;
             }
             (Symbols::Struct(_, fields), Value::Struct(_, values)) => {
-                fields.iter().zip(values).try_for_each(|((_, s), (_, v))| s.equate(terms, site, v, out))?;
+                fields
+                    .iter()
+                    .zip(values)
+                    .try_for_each(|((_, s), (_, v))| s.equate(terms, site, v, out))?;
             }
             (Symbols::Enum(_, tag, families), Value::Enum(_, number, variants)) => {
                 let tag = is(terms, *tag, *number);
@@ -102,37 +128,66 @@ impl Symbols {
                     let number = terms.int(index as i64);
                     let this = terms.eq(tag, number);
                     let site = site.only_if(terms, this);
-                    family.iter().zip(values).try_for_each(|(s, v)| s.equate(terms, &site, v, out))?;
+                    family
+                        .iter()
+                        .zip(values)
+                        .try_for_each(|(s, v)| s.equate(terms, &site, v, out))?;
                 }
             }
-            (Symbols::Sequence { .. } | Symbols::Map { .. }, _) => self.equate_collection(terms, site, value, out)?,
+            (Symbols::Sequence { .. } | Symbols::Map { .. }, _) => {
+                self.equate_collection(terms, site, value, out)?
+            }
             _ => return Err(value.is_not("a value in the shape of its field")),
         }
         Ok(())
     }
 
-    fn equate_collection(&self, terms: &mut Terms, site: &Site, value: &Value, out: &mut Vec<Equation>) -> Fit<()> {
+    fn equate_collection(
+        &self,
+        terms: &mut Terms,
+        site: &Site,
+        value: &Value,
+        out: &mut Vec<Equation>,
+    ) -> Fit<()> {
         let contents = self.contents(terms, &site.arguments).ok_or("not a collection")?;
-        let (own, bound) = (as_terms(terms, contents.variables), [&site.bound, contents.variables].concat());
+        let (own, bound) =
+            (as_terms(terms, contents.variables), [&site.bound, contents.variables].concat());
         let inner = match (self, value) {
             (Symbols::Sequence { len, .. }, Value::Sequence(sequence)) => {
                 let symbol = len.at(terms, &site.arguments);
                 match *len {
                     Length::Symbol(_) => out.push(site.equation(terms, symbol, sequence.len)),
                     Length::Fixed(_) if symbol == sequence.len => {}
-                    Length::Fixed(len) => return Err(format!("an array of {len} gets a value that may have another length; use a `Vec`")),
+                    Length::Fixed(len) => {
+                        return Err(format!(
+                            "an array of {len} gets a value that may have another length; use a \
+                             `Vec`"
+                        ));
+                    }
                 }
                 sequence.at(terms, own[0])
             }
             (Symbols::Map { .. }, Value::Map(_) | Value::Set(None)) => {
-                let (guard, payload) = if let Value::Map(map) = value { Some(map.at(terms, &own)) } else { None }.unzip();
+                let (guard, payload) =
+                    if let Value::Map(map) = value { Some(map.at(terms, &own)) } else { None }
+                        .unzip();
                 let value = guard.unwrap_or_else(|| terms.bool(false));
-                out.push(Equation { symbol: contents.present, value, bound: bound.clone(), given: site.present });
+                out.push(Equation {
+                    symbol: contents.present,
+                    value,
+                    bound: bound.clone(),
+                    given: site.present,
+                });
                 payload
             }
             _ => return Err(value.is_not("a value in the shape of its field")),
         };
-        let site = Site { arguments: contents.arguments, bound, present: terms.and([site.present, contents.present]), in_collection: true };
+        let site = Site {
+            arguments: contents.arguments,
+            bound,
+            present: terms.and([site.present, contents.present]),
+            in_collection: true,
+        };
         inner.map_or(Ok(()), |inner| contents.symbols.equate(terms, &site, &inner, out))
     }
 }

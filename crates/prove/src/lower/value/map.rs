@@ -1,7 +1,9 @@
-//! A map is a guard and a payload that depend on the parts of a key. A set of records is a map whose payload is `()`.
+//! A map is a guard and a payload that depend on the parts of a key. A set of records is a map
+//! whose payload is `()`.
 //!
-//! Worked example: after `accepted.insert(s, v)` the guard at k is `k = s ∨ key_of_accepted(i, k)`, and the payload is
-//! `if k = s then v else accepted_at(i, k)`. What the payload is where the guard is false is never asked.
+//! Worked example: after `accepted.insert(s, v)` the guard at k is `k = s ∨ key_of_accepted(i, k)`,
+//! and the payload is `if k = s then v else accepted_at(i, k)`. What the payload is where the guard
+//! is false is never asked.
 
 use super::{Fit, Value, equal, keys, merge};
 use crate::lower::substitute::{Substitution, as_terms, for_some, fresh};
@@ -20,7 +22,8 @@ pub(in crate::lower) struct Map {
     pub(super) payload: Box<Value>,
 }
 
-/// The elements of a set or the entries of a map: one for each valuation of the variables that satisfies the guard.
+/// The elements of a set or the entries of a map: one for each valuation of the variables that
+/// satisfies the guard.
 #[derive(Clone, Debug)]
 pub(in crate::lower) struct Members {
     pub(in crate::lower) variables: Vec<Var>,
@@ -32,15 +35,24 @@ pub(in crate::lower) struct Members {
 
 impl Map {
     /// `variables` are the parts of a key of this sort. They belong to the map from now on.
-    pub(in crate::lower) fn new(sort: Data, variables: Vec<Var>, guard: Term, payload: Value) -> Map {
+    pub(in crate::lower) fn new(
+        sort: Data,
+        variables: Vec<Var>,
+        guard: Term,
+        payload: Value,
+    ) -> Map {
         Map { sort, variables, guard, payload: Box::new(payload) }
     }
 
     /// The guard and the payload at the parts of a key.
     pub(in crate::lower) fn at(&self, terms: &mut Terms, parts: &[Term]) -> (Term, Value) {
-        let binding: Vec<(Var, Term)> = self.variables.iter().copied().zip(parts.iter().copied()).collect();
+        let binding: Vec<(Var, Term)> =
+            self.variables.iter().copied().zip(parts.iter().copied()).collect();
         let mut substitution = Substitution::new(&binding);
-        (substitution.apply(terms, self.guard), self.payload.map(&mut |t| substitution.apply(terms, t)))
+        (
+            substitution.apply(terms, self.guard),
+            self.payload.map(&mut |t| substitution.apply(terms, t)),
+        )
     }
 
     /// Whether a key is present, and its payload if so.
@@ -58,7 +70,12 @@ impl Map {
     }
 
     /// The map with one entry.
-    pub(in crate::lower) fn single(terms: &mut Terms, sort: &Data, key: &Value, payload: Value) -> Fit<Map> {
+    pub(in crate::lower) fn single(
+        terms: &mut Terms,
+        sort: &Data,
+        key: &Value,
+        payload: Value,
+    ) -> Fit<Map> {
         let variables = keys::variables(terms, sort)?;
         let parts = as_terms(terms, &variables);
         let guard = keys::are_parts_of(terms, &parts, sort, key)?;

@@ -1,7 +1,9 @@
-//! A sequence is a length and an entry that depends on a place. Places are numbered from 1, so the last entry is that at the length.
+//! A sequence is a length and an entry that depends on a place. Places are numbered from 1, so the
+//! last entry is that at the length.
 //!
 //! Worked example: after `log.push(v)` the length is `len_of_log(i) + 1`, and the entry at x is
-//! `if x ≤ len_of_log(i) then log_at(i, x) else v`. What the entry is at other places than 1 to the length is never asked.
+//! `if x ≤ len_of_log(i) then log_at(i, x) else v`. What the entry is at other places than 1 to the
+//! length is never asked.
 
 use super::{Fit, Value, equal, less, merge_parts};
 use crate::lower::substitute::{minus, sum};
@@ -28,7 +30,11 @@ pub(in crate::lower) fn is_place(terms: &mut Terms, place: Term, len: Term) -> T
 }
 
 /// That all places from 1 to `len` pass a test.
-fn all_places(terms: &mut Terms, len: Term, test: &dyn Fn(&mut Terms, Term) -> Fit<Term>) -> Fit<Term> {
+fn all_places(
+    terms: &mut Terms,
+    len: Term,
+    test: &dyn Fn(&mut Terms, Term) -> Fit<Term>,
+) -> Fit<Term> {
     if let TermNode::Int(len @ ..=MAX_UNROLLED) = *terms.node(len) {
         let places: Vec<Term> = (1..=len).map(|place| terms.int(place)).collect();
         let parts = places.into_iter().map(|place| test(terms, place)).collect::<Fit<Vec<_>>>()?;
@@ -101,7 +107,12 @@ impl Sequence {
     }
 
     /// The sequence with another entry at one place.
-    pub(in crate::lower) fn with(&self, terms: &mut Terms, changed: Term, entry: Value) -> Fit<Sequence> {
+    pub(in crate::lower) fn with(
+        &self,
+        terms: &mut Terms,
+        changed: Term,
+        entry: Value,
+    ) -> Fit<Sequence> {
         Sequence::build(terms, self.len, |terms, place| {
             let (is_changed, old) = (terms.eq(place, changed), self.at(terms, place));
             merge_parts(terms, is_changed, Some(entry), old)
@@ -116,32 +127,44 @@ impl Sequence {
 
     /// Whether the first `len` entries are equal, given that both sequences have as many.
     fn agrees(&self, terms: &mut Terms, other: &Sequence, len: Term) -> Fit<Term> {
-        all_places(terms, len, &|terms, place| match (self.at(terms, place), other.at(terms, place)) {
-            (Some(a), Some(b)) => equal(terms, &a, &b),
-            _ => Ok(terms.bool(true)),
-        })
+        all_places(
+            terms,
+            len,
+            &|terms, place| match (self.at(terms, place), other.at(terms, place)) {
+                (Some(a), Some(b)) => equal(terms, &a, &b),
+                _ => Ok(terms.bool(true)),
+            },
+        )
     }
 
     pub(super) fn merge(terms: &mut Terms, c: Term, a: &Sequence, b: &Sequence) -> Fit<Sequence> {
         let variable = if a.entry.is_some() { a.place } else { b.place };
         let place = terms.var(variable);
         let (first, second) = (a.at(terms, place), b.at(terms, place));
-        Ok(Sequence::new(terms.ite(c, a.len, b.len), variable, merge_parts(terms, c, first, second)?))
+        Ok(Sequence::new(
+            terms.ite(c, a.len, b.len),
+            variable,
+            merge_parts(terms, c, first, second)?,
+        ))
     }
 
     pub(super) fn equal(&self, terms: &mut Terms, other: &Sequence) -> Fit<Term> {
-        let len = if matches!(terms.node(other.len), TermNode::Int(_)) { other.len } else { self.len };
+        let len =
+            if matches!(terms.node(other.len), TermNode::Int(_)) { other.len } else { self.len };
         let parts = [terms.eq(self.len, other.len), self.agrees(terms, other, len)?];
         Ok(terms.and(parts))
     }
 
-    /// The lexicographic order: a proper prefix, or a smaller entry at the first place that differs.
+    /// The lexicographic order: a proper prefix, or a smaller entry at the first place that
+    /// differs.
     pub(super) fn less(&self, terms: &mut Terms, other: &Sequence) -> Fit<Term> {
         let parts = [terms.lt(self.len, other.len), self.agrees(terms, other, self.len)?];
         let is_prefix = terms.and(parts);
         let variable = terms.variable("k", Sort::Int);
         let (place, one) = (terms.var(variable), terms.int(1));
-        let (Some(a), Some(b)) = (self.at(terms, place), other.at(terms, place)) else { return Ok(is_prefix) };
+        let (Some(a), Some(b)) = (self.at(terms, place), other.at(terms, place)) else {
+            return Ok(is_prefix);
+        };
         let before = minus(terms, place, one);
         let inside = [is_place(terms, place, self.len), terms.le(place, other.len)];
         let differs = [less(terms, &a, &b)?, self.agrees(terms, other, before)?];

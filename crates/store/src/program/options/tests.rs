@@ -1,7 +1,7 @@
 use super::*;
 
-/// The task in one line, or the message. `TWO` and `ONE` stand for the address lists of so many replicas, and `FILE` for the example
-/// of a configuration file.
+/// The task in one line, or the message. `TWO` and `ONE` stand for the address lists of so many
+/// replicas, and `FILE` for the example of a configuration file.
 fn outcome(line: &str) -> String {
     let expand = |word| match word {
         "TWO" => vec!["--peers", "a=db1:1,db2:1", "--clients", "db1:2,db2:2"],
@@ -10,18 +10,27 @@ fn outcome(line: &str) -> String {
         "''" => vec![""],
         word => vec![word],
     };
-    let arguments: Vec<OsString> = line.split_whitespace().flat_map(expand).map(Into::into).collect();
+    let arguments: Vec<OsString> =
+        line.split_whitespace().flat_map(expand).map(Into::into).collect();
     let replica = |config: &Config| {
         let Config { me, peer_addresses, storage, timeout, compare_every, .. } = config;
         format!("{me} of {} in {storage:?}, {timeout:?}, {compare_every:?}", peer_addresses.len())
     };
     match Options::read(&arguments).map(Options::task) {
-        Ok(Ok(Task::Serve { config, start: Start::Member, .. })) => format!("serve {}", replica(&config)),
-        Ok(Ok(Task::Serve { config, start: Start::Join(at), .. })) => format!("join {at} as {}", replica(&config)),
-        Ok(Ok(Task::Serve { config, start: Start::Learner(at), .. })) => format!("follow {at} as {}", replica(&config)),
+        Ok(Ok(Task::Serve { config, start: Start::Member, .. })) => {
+            format!("serve {}", replica(&config))
+        }
+        Ok(Ok(Task::Serve { config, start: Start::Join(at), .. })) => {
+            format!("join {at} as {}", replica(&config))
+        }
+        Ok(Ok(Task::Serve { config, start: Start::Learner(at), .. })) => {
+            format!("follow {at} as {}", replica(&config))
+        }
         Ok(Ok(Task::Request { address, request, .. })) => format!("{request:?} at {address}"),
         Ok(Ok(Task::Recover { config, .. })) => format!("recover {}", replica(&config)),
-        Ok(Ok(Task::Certify { folder, replicas })) => format!("certify {} in {folder}", replicas.peer_addresses.len()),
+        Ok(Ok(Task::Certify { folder, replicas })) => {
+            format!("certify {} in {folder}", replicas.peer_addresses.len())
+        }
         Ok(Ok(Task::Restore { file, config })) => format!("restore {file} as {}", replica(&config)),
         Ok(Ok(Task::VerifyBackup { file })) => format!("verify {file}"),
         Ok(Err(error)) => format!("error: {error}"),
@@ -41,7 +50,10 @@ fn begin_with(cases: &[(&str, &str)]) {
 fn command_lines_of_earlier_releases_keep_their_meaning() {
     begin_with(&[
         ("--id 1 TWO", "serve 1 of 2 in None, 50ms, 300s"),
-        ("--compare 0 --timeout 200 --storage data TWO --id +1", "serve 1 of 2 in Some(\"data\"), 200ms, 0ns"),
+        (
+            "--compare 0 --timeout 200 --storage data TWO --id +1",
+            "serve 1 of 2 in Some(\"data\"), 200ms, 0ns",
+        ),
         ("--id none --timeout long --id 0 ONE TWO --timeout 7", "serve 0 of 2 in None, 7ms"),
         ("--id 0 TWO --storage -data", "serve 0 of 2 in Some(\"-data\")"),
         ("--id 0 TWO --storage --version", "serve 0 of 2 in Some(\"--version\")"),
@@ -49,16 +61,25 @@ fn command_lines_of_earlier_releases_keep_their_meaning() {
         ("--storage '' --id 0 TWO", "serve 0 of 2 in Some(\"\")"),
         ("--id 0 TWO --remove a", "serve 0 of 2"),
         ("--config FILE", "serve 0 of 3 in Some(\"deploy/data\"), 50ms, 300s"),
-        ("--id 2 --storage here --config none --config FILE --compare 9", "serve 2 of 3 in Some(\"here\"), 50ms, 9s"),
+        (
+            "--id 2 --storage here --config none --config FILE --compare 9",
+            "serve 2 of 3 in Some(\"here\"), 50ms, 9s",
+        ),
         ("--join db1:2 ONE --storage data --id 7", "join db1:2 as 0 of 1 in Some(\"data\")"),
         ("--config FILE --join db1:2 ONE", "join db1:2 as 0 of 1 in Some(\"deploy/data\")"),
         ("--follow db1:2 ONE", "follow db1:2 as 0 of 1 in None"),
         ("--members db1:2", "Members at db1:2"),
-        ("--storage /data --id none --timeout long --recover data --join none --members db1:2", "Members at db1:2"),
+        (
+            "--storage /data --id none --timeout long --recover data --join none --members db1:2",
+            "Members at db1:2",
+        ),
         ("--remove a --members db1:2 --remove b", "Remove { name: \"b\" } at db1:2"),
         ("--config FILE --id 2 --recover other", "recover 2 of 3 in Some(\"other\")"),
         ("--certify keys TWO", "certify 2 in keys"),
-        ("--members none --password none --recover data --certify keys --config FILE", "certify 3 in keys"),
+        (
+            "--members none --password none --recover data --certify keys --config FILE",
+            "certify 3 in keys",
+        ),
     ]);
 }
 
@@ -72,7 +93,10 @@ fn errors_name_the_option_and_what_was_expected() {
         ("--id 0", "error: --peers is missing"),
         ("--id 2 TWO", "error: --id 2: expected 0 to 1"),
         ("--id -1 TWO", "error: --id -1: expected 0 to 1"),
-        ("--id 0 TWO --clients db1:2", "error: --peers, --clients: expected as many client addresses"),
+        (
+            "--id 0 TWO --clients db1:2",
+            "error: --peers, --clients: expected as many client addresses",
+        ),
         ("--id 0 TWO --timeout 1.5", "error: --timeout 1.5: expected milliseconds"),
         ("--id 0 TWO --compare often", "error: --compare often: expected seconds"),
         ("--id 0 TWO --password none", "error: --password none: "),
@@ -90,7 +114,11 @@ fn errors_name_the_option_and_what_was_expected() {
 fn help_wins_at_any_position() {
     for line in ["", "-h", "--help", "--colour --help", "--storage -h", "--id 0 TWO --help"] {
         let help = outcome(line);
-        assert!(help.starts_with("One replica of a key-value store") && help.contains("redis-cli -p 6381"), "{line}: {help}");
+        assert!(
+            help.starts_with("One replica of a key-value store")
+                && help.contains("redis-cli -p 6381"),
+            "{line}: {help}"
+        );
     }
 }
 
@@ -111,16 +139,31 @@ fn an_operation_is_never_ignored() {
         ("--backup db1:2 --to copy", "Backup { file: \"copy\" } at db1:2"),
         ("--reload-certificates db1:2", "ReloadCertificates at db1:2"),
         ("--verify-backup copy", "verify copy"),
-        ("--config FILE --id 2 --restore copy ONE", "restore copy as 0 of 1 in Some(\"deploy/data\")"),
+        (
+            "--config FILE --id 2 --restore copy ONE",
+            "restore copy as 0 of 1 in Some(\"deploy/data\")",
+        ),
         ("--restore copy ONE", "error: --storage is missing"),
         ("--backup db1:2", "error: --to is missing"),
         ("--backup copy --to db1:2", "error: --backup copy: expected an address"),
         ("--config FILE --to copy", "error: --to: expected --backup"),
         ("--config FILE --transfer-leader a", "error: --transfer-leader: expected --members"),
-        ("--members db1:2 --transfer-leader a --remove b", "error: --transfer-leader and --remove are different commands"),
-        ("--members db1:2 --snapshot db1:2", "error: --snapshot and --members are different commands"),
-        ("--snapshot db1:2 --backup db1:2 --to copy", "error: --snapshot and --backup are different commands"),
-        ("--restore copy --join db1:2 ONE --storage data", "error: --restore and --join are different commands"),
+        (
+            "--members db1:2 --transfer-leader a --remove b",
+            "error: --transfer-leader and --remove are different commands",
+        ),
+        (
+            "--members db1:2 --snapshot db1:2",
+            "error: --snapshot and --members are different commands",
+        ),
+        (
+            "--snapshot db1:2 --backup db1:2 --to copy",
+            "error: --snapshot and --backup are different commands",
+        ),
+        (
+            "--restore copy --join db1:2 ONE --storage data",
+            "error: --restore and --join are different commands",
+        ),
         ("--id 0 TWO --listen-peers 7100", "error: --listen-peers 7100: expected an address"),
     ]);
 }

@@ -1,4 +1,5 @@
-//! Whatever clients say: replicas that hear the same are the same, and a snapshot makes the same state.
+//! Whatever clients say: replicas that hear the same are the same, and a snapshot makes the same
+//! state.
 
 use super::*;
 use crate::store::commands::COMMANDS;
@@ -121,10 +122,12 @@ const SHAPES: &[&str] = &[
 fn whatever_clients_say_replicas_stay_the_same() {
     let mut random = 42_u64;
     let mut next = |most: usize| {
-        random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        random =
+            random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (random >> 33) as usize % most
     };
-    let (mut store, mut other, mut accepted) = (Store::default(), Store::default(), BTreeSet::new());
+    let (mut store, mut other, mut accepted) =
+        (Store::default(), Store::default(), BTreeSet::new());
     // A replica with a tiny limit for replies must keep the same state.
     let (mut limited, limit) = (Store::default(), 16);
     for step in 0..200_000_u64 {
@@ -133,15 +136,22 @@ fn whatever_clients_say_replicas_stay_the_same() {
         if matches!(command.name, "FLUSHALL" | "FLUSHDB") && next(50) > 0 {
             continue;
         }
-        let count = usize::from(command.words.unsigned_abs()) - 1 + if command.words < 0 { next(5) } else { 0 };
+        let count = usize::from(command.words.unsigned_abs()) - 1
+            + if command.words < 0 { next(5) } else { 0 };
         // The first words are keys, mostly.
-        let arguments = (0..count).map(|k| WORDS[if k == 0 && next(4) > 0 { next(5) } else { next(WORDS.len()) }]);
-        let mut words: Vec<&[u8]> = [command.name].into_iter().chain(arguments).map(str::as_bytes).collect();
+        let arguments = (0..count)
+            .map(|k| WORDS[if k == 0 && next(4) > 0 { next(5) } else { next(WORDS.len()) }]);
+        let mut words: Vec<&[u8]> =
+            [command.name].into_iter().chain(arguments).map(str::as_bytes).collect();
         if step % 4 == 0 {
-            words = SHAPES[next(SHAPES.len())].split(' ').map(|word| if word == "?" { WORDS[next(5)] } else { word }.as_bytes()).collect();
+            words = SHAPES[next(SHAPES.len())]
+                .split(' ')
+                .map(|word| if word == "?" { WORDS[next(5)] } else { word }.as_bytes())
+                .collect();
         }
         let name = String::from_utf8_lossy(words[0]).into_owned();
-        let (mut request, mut answers) = ([&[SEED][..], &(step + 1).to_le_bytes(), &[NEW]].concat(), [vec![], vec![]]);
+        let (mut request, mut answers) =
+            ([&[SEED][..], &(step + 1).to_le_bytes(), &[NEW]].concat(), [vec![], vec![]]);
         crate::encoding::put_request(&mut request, &words);
         store.apply(&request, &mut answers[0]);
         other.apply(&request, &mut answers[1]);
@@ -170,7 +180,14 @@ fn whatever_clients_say_replicas_stay_the_same() {
             other = again;
         }
     }
-    let never: Vec<&str> = COMMANDS.iter().map(|command| command.name).filter(|name| !accepted.contains(*name)).collect();
-    let is_known = |name: &&str| *name == "RESTORE" || find(name.as_bytes()).is_some_and(|command| command.group == Group::Connection);
+    let never: Vec<&str> = COMMANDS
+        .iter()
+        .map(|command| command.name)
+        .filter(|name| !accepted.contains(*name))
+        .collect();
+    let is_known = |name: &&str| {
+        *name == "RESTORE"
+            || find(name.as_bytes()).is_some_and(|command| command.group == Group::Connection)
+    };
     assert!(never.iter().all(is_known), "never accepted: {never:?}");
 }

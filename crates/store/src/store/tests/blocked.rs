@@ -18,7 +18,8 @@ fn nothing_to_take_is_no_answer() {
         "BZMPOP 0 1 a MIN COUNT 3",
     ] {
         assert_eq!(said(&mut store, request), waits, "{request}");
-        let together = [&[NEW, TOGETHER][..], b"*3\r\n$5\r\nBLPOP\r\n$1\r\na\r\n$1\r\n0\r\n"].concat();
+        let together =
+            [&[NEW, TOGETHER][..], b"*3\r\n$5\r\nBLPOP\r\n$1\r\na\r\n$1\r\n0\r\n"].concat();
         let mut answer = vec![];
         store.apply(&together, &mut answer);
         assert_eq!(answer, b"*1\r\n*-1\r\n", "a transaction does not wait");
@@ -40,7 +41,10 @@ fn nothing_to_take_is_no_answer() {
     );
     // A retry after blocking ignores keys that now hold another type.
     let mut answer = vec![];
-    store.apply(&[&[AGAIN, NEW][..], b"*4\r\n$5\r\nBLPOP\r\n$1\r\na\r\n$1\r\nb\r\n$1\r\n0\r\n"].concat(), &mut answer);
+    store.apply(
+        &[&[AGAIN, NEW][..], b"*4\r\n$5\r\nBLPOP\r\n$1\r\na\r\n$1\r\nb\r\n$1\r\n0\r\n"].concat(),
+        &mut answer,
+    );
     assert_eq!(answer, b"*2\r\n$1\r\nb\r\n$1\r\n3\r\n");
 }
 
@@ -49,7 +53,16 @@ fn what_appears_is_told_to_those_who_listen() {
     let mut store = Store::default();
     says(&mut store, &[("RPUSH a 1", ":1")]);
     assert!(store.appeared(true).is_empty(), "nobody has listened");
-    says(&mut store, &[("RPUSH a 2", ":2"), ("RPUSH b 1", ":1"), ("ZADD c 1 x", ":1"), ("SET d x", "+OK"), ("RENAME a e", "+OK")]);
+    says(
+        &mut store,
+        &[
+            ("RPUSH a 2", ":2"),
+            ("RPUSH b 1", ":1"),
+            ("ZADD c 1 x", ":1"),
+            ("SET d x", "+OK"),
+            ("RENAME a e", "+OK"),
+        ],
+    );
     assert_eq!(store.appeared(false), [b"b", b"c", b"e"]);
     says(&mut store, &[("RPUSH f 1", ":1")]);
     assert!(store.appeared(true).is_empty());

@@ -1,4 +1,5 @@
-//! Times, sizes and numbers beyond what there can be are refused; nothing that is accepted makes a snapshot that cannot be read.
+//! Times, sizes and numbers beyond what there can be are refused; nothing that is accepted makes a
+//! snapshot that cannot be read.
 
 use super::*;
 
@@ -37,7 +38,10 @@ fn the_last_time_there_is_comes_back() {
     for request in ["SET a v PXAT @", "SET b v", "PEXPIREAT b @", "LEASE me @"] {
         assert!(!said(&mut store, &request.replace('@', LAST)).starts_with('-'), "{request}");
     }
-    says(&mut store, &[("PEXPIRETIME a", ":9223372036854775807"), ("PEXPIRETIME b", ":9223372036854775807")]);
+    says(
+        &mut store,
+        &[("PEXPIRETIME a", ":9223372036854775807"), ("PEXPIRETIME b", ":9223372036854775807")],
+    );
     comes_back(&store);
 }
 
@@ -45,7 +49,11 @@ fn the_last_time_there_is_comes_back() {
 #[test]
 fn a_snapshot_with_times_beyond_63_bits_is_read() {
     let (mut store, mut snapshot) = (Store::default(), vec![]);
-    for words in [["SET", "k", "v"], ["PEXPIREAT", "k", "9223373794592531614"], ["LEASED", "me", "9223373794592531614"]] {
+    for words in [
+        ["SET", "k", "v"],
+        ["PEXPIREAT", "k", "9223373794592531614"],
+        ["LEASED", "me", "9223373794592531614"],
+    ] {
         crate::encoding::put_request(&mut snapshot, &words.map(str::as_bytes));
     }
     assert!(store.restore(&snapshot));

@@ -5,15 +5,27 @@ use super::*;
 /// Makes `to` the state of `from`, in pieces of at most this length.
 fn transfer(from: &Store, to: &mut Store, length: usize) {
     let mut reader = to.snapshot_reader();
-    assert!((from.snapshot_writer())(&mut |piece| piece.chunks(length).all(|piece| reader.put(piece))) && to.adopt(reader));
+    assert!(
+        (from.snapshot_writer())(&mut |piece| piece.chunks(length).all(|piece| reader.put(piece)))
+            && to.adopt(reader)
+    );
 }
 
 #[test]
 fn a_state_arrives_whole() {
     let mut store = Store::default();
     for k in 1..1200 {
-        let request = ["RPUSH list $", "HSET hash # $", "SET # $ PX 5000", "APPEND long $", "ZADD sorted 0.# #"][k % 5];
-        said(&mut store, &request.replace('#', &(k % 400).to_string()).replace('$', &"v".repeat(37 * k)));
+        let request = [
+            "RPUSH list $",
+            "HSET hash # $",
+            "SET # $ PX 5000",
+            "APPEND long $",
+            "ZADD sorted 0.# #",
+        ][k % 5];
+        said(
+            &mut store,
+            &request.replace('#', &(k % 400).to_string()).replace('$', &"v".repeat(37 * k)),
+        );
     }
     for length in [usize::MAX, 60_001] {
         let mut arrived = Store::default();
@@ -53,6 +65,9 @@ fn each_change_gives_another_digest_that_a_snapshot_keeps() {
         said(&mut store, request);
         let mut copy = Store::default();
         transfer(&store, &mut copy, usize::MAX);
-        assert!(seen.insert(store.digest_data()) && copy.digest_data() == store.digest_data(), "{request}");
+        assert!(
+            seen.insert(store.digest_data()) && copy.digest_data() == store.digest_data(),
+            "{request}"
+        );
     }
 }

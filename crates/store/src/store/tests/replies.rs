@@ -1,18 +1,23 @@
-//! A reply above the limit becomes an error, and the command has the same effect as without the limit.
+//! A reply above the limit becomes an error, and the command has the same effect as without the
+//! limit.
 
 use super::*;
 
 const READ: &str = "-ERR the reply would exceed the limit of 160 MB; request less data at once\r\n";
-const WRITE: &str = "-ERR the command was executed, but its reply exceeds the limit of 160 MB and was discarded\r\n";
-const TRANSACTION: &str =
-    "-ERR the transaction was executed, including its writes, but its reply exceeds the limit of 160 MB and was discarded\r\n";
+const WRITE: &str = "-ERR the command was executed, but its reply exceeds the limit of 160 MB and \
+                     was discarded\r\n";
+const TRANSACTION: &str = "-ERR the transaction was executed, including its writes, but its reply \
+                           exceeds the limit of 160 MB and was discarded\r\n";
 
 /// A command for the log, with a seed. Requests that are separated by `;` form a transaction.
 fn command(requests: &str) -> Vec<u8> {
     let mut command = [&[SEED][..], &7_u64.to_le_bytes(), &[NEW]].concat();
     command.extend(requests.contains(';').then_some(TOGETHER));
     for request in requests.split_terminator(';') {
-        crate::encoding::put_request(&mut command, &request.split_whitespace().map(str::as_bytes).collect::<Vec<_>>());
+        crate::encoding::put_request(
+            &mut command,
+            &request.split_whitespace().map(str::as_bytes).collect::<Vec<_>>(),
+        );
     }
     command
 }
@@ -21,13 +26,21 @@ fn command(requests: &str) -> Vec<u8> {
 fn store_with(length: usize) -> Store {
     let (mut store, large, ones) = (Store::default(), "x".repeat(length), " 1".repeat(20));
     let numbers: String = (0..100).map(|number| format!(" {number}")).collect();
-    for request in ["SET k1 @", "HSET h f @", "SADD s @", "ZADD z 1 @", &format!("RPUSH l{ones}"), &format!("SADD numbers{numbers}")] {
+    for request in [
+        "SET k1 @",
+        "HSET h f @",
+        "SADD s @",
+        "ZADD z 1 @",
+        &format!("RPUSH l{ones}"),
+        &format!("SADD numbers{numbers}"),
+    ] {
         assert!(!said(&mut store, &request.replace('@', &large)).starts_with('-'), "{request}");
     }
     store
 }
 
-/// The reply, which must leave the earlier replies in the buffer intact. Only its start is returned.
+/// The reply, which must leave the earlier replies in the buffer intact. Only its start is
+/// returned.
 fn reply_to(store: &mut Store, requests: &str) -> String {
     let mut replies = b"earlier".to_vec();
     store.apply(&command(requests), &mut replies);
@@ -61,7 +74,8 @@ fn a_transaction_has_the_same_effect_at_every_limit() {
     for requests in [
         "GET k1; SRANDMEMBER numbers -9; SPOP numbers 3",
         "GET k1; SRANDMEMBER numbers 9; SRANDMEMBER none -9; SRANDMEMBER k1 -9; SPOP numbers 3",
-        "GET k1; HRANDFIELD h -3 WITHVALUES; ZRANDMEMBER z -3; RANDOMKEY; SRANDMEMBER s; SPOP numbers",
+        "GET k1; HRANDFIELD h -3 WITHVALUES; ZRANDMEMBER z -3; RANDOMKEY; SRANDMEMBER s; SPOP \
+         numbers",
         "GET k1; SORT l BY k* ALPHA GET k* GET # GET none STORE sorted; LPOP l 9; GETDEL k1",
         "GETEX k1 EX never; BLPOP none 0; DUMP h; HSCAN h 0; UNKNOWN; ZPOPMIN z",
         "GETEX k1 EX never;",
@@ -72,7 +86,11 @@ fn a_transaction_has_the_same_effect_at_every_limit() {
             let (mut store, mut reply) = (before.clone(), vec![]);
             store.execute(&command(requests), &mut reply, limit);
             assert_eq!(store, expected, "{requests}, limit {limit}");
-            assert_eq!(reply, if limit < whole.len() { TRANSACTION.as_bytes() } else { &whole }, "{requests}, limit {limit}");
+            assert_eq!(
+                reply,
+                if limit < whole.len() { TRANSACTION.as_bytes() } else { &whole },
+                "{requests}, limit {limit}"
+            );
         }
     }
 }
@@ -116,7 +134,12 @@ fn picking_many_elements_equals_picking_each() {
         let mut table = Table::default();
         (0..length).for_each(|number: u32| _ = table.insert(&number.to_le_bytes(), ()));
         let numbers = || (0..50).map(|step| reply::SEED_INCREMENT.wrapping_mul(step));
-        let (expected, mut numbers): (Vec<_>, _) = (numbers().filter_map(|number| table.pick(number)).collect(), numbers());
-        assert_eq!(table.pick_many(50, || numbers.next().expect("one for each")), expected, "{length} elements");
+        let (expected, mut numbers): (Vec<_>, _) =
+            (numbers().filter_map(|number| table.pick(number)).collect(), numbers());
+        assert_eq!(
+            table.pick_many(50, || numbers.next().expect("one for each")),
+            expected,
+            "{length} elements"
+        );
     }
 }

@@ -64,14 +64,32 @@ fn members_are_in_order_whatever_comes_and_goes() {
             twin.remove(&member);
         }
         if step % 1000 == 999 {
-            let mut expected: Vec<(f64, Vec<u8>)> = twin.iter().map(|(member, score)| (*score, member.clone())).collect();
+            let mut expected: Vec<(f64, Vec<u8>)> =
+                twin.iter().map(|(member, score)| (*score, member.clone())).collect();
             expected.sort_by(|a, b| a.partial_cmp(b).expect("scores are numbers"));
-            let all: Vec<(f64, Vec<u8>)> = sorted.ranked.range(0..twin.len()).map(|(score, member)| (*score, member.to_vec())).collect();
+            let all: Vec<(f64, Vec<u8>)> = sorted
+                .ranked
+                .range(0..twin.len())
+                .map(|(score, member)| (*score, member.to_vec()))
+                .collect();
             assert_eq!(all, expected, "after {step} steps");
             let middle = expected.len() / 4..expected.len() / 2;
-            let some: Vec<_> = sorted.ranked.range(middle.clone()).rev().map(|(_, member)| member.to_vec()).collect();
-            assert_eq!(some, expected[middle].iter().rev().map(|(_, member)| member.clone()).collect::<Vec<_>>());
-            assert!(expected.iter().enumerate().all(|(rank, (score, member))| sorted.ranked.rank(*score, member) == rank));
+            let some: Vec<_> = sorted
+                .ranked
+                .range(middle.clone())
+                .rev()
+                .map(|(_, member)| member.to_vec())
+                .collect();
+            assert_eq!(
+                some,
+                expected[middle].iter().rev().map(|(_, member)| member.clone()).collect::<Vec<_>>()
+            );
+            assert!(
+                expected
+                    .iter()
+                    .enumerate()
+                    .all(|(rank, (score, member))| sorted.ranked.rank(*score, member) == rank)
+            );
         }
     }
 }
@@ -80,21 +98,36 @@ fn members_are_in_order_whatever_comes_and_goes() {
 #[test]
 fn chance_comes_with_the_command() {
     let mut store = Store::default();
-    says(&mut store, &[("SADD s a b c d e f g h", ":8"), ("HSET h a 1 b 2", ":2"), ("ZADD z 1 a 2 b", ":2")]);
+    says(
+        &mut store,
+        &[("SADD s a b c d e f g h", ":8"), ("HSET h a 1 b 2", ":2"), ("ZADD z 1 a 2 b", ":2")],
+    );
     let seeded = |store: &mut Store, seed: u64, words: &[&[u8]]| {
         let (mut command, mut answer) = ([&[SEED][..], &seed.to_le_bytes()].concat(), vec![]);
         crate::encoding::put_request(&mut command, words);
         store.apply(&command, &mut answer);
         answer
     };
-    for words in
-        [&[&b"SRANDMEMBER"[..], b"s"][..], &[b"SRANDMEMBER", b"s", b"-3"], &[b"HRANDFIELD", b"h"], &[b"ZRANDMEMBER", b"z"], &[b"RANDOMKEY"]]
-    {
-        let answers: BTreeSet<Vec<u8>> = (1..200).map(|seed| seeded(&mut store, seed, words)).collect();
-        assert!(answers.len() > 1 && seeded(&mut store, 7, words) == seeded(&mut store.clone(), 7, words), "{words:?}");
+    for words in [
+        &[&b"SRANDMEMBER"[..], b"s"][..],
+        &[b"SRANDMEMBER", b"s", b"-3"],
+        &[b"HRANDFIELD", b"h"],
+        &[b"ZRANDMEMBER", b"z"],
+        &[b"RANDOMKEY"],
+    ] {
+        let answers: BTreeSet<Vec<u8>> =
+            (1..200).map(|seed| seeded(&mut store, seed, words)).collect();
+        assert!(
+            answers.len() > 1
+                && seeded(&mut store, 7, words) == seeded(&mut store.clone(), 7, words),
+            "{words:?}"
+        );
     }
     let mut other = store.clone();
-    assert_eq!(seeded(&mut store, 3, &[b"SPOP", b"s", b"5"]), seeded(&mut other, 3, &[b"SPOP", b"s", b"5"]));
+    assert_eq!(
+        seeded(&mut store, 3, &[b"SPOP", b"s", b"5"]),
+        seeded(&mut other, 3, &[b"SPOP", b"s", b"5"])
+    );
     assert_eq!(store, other);
     assert_eq!(said(&mut store, "SCARD s"), ":3");
 }

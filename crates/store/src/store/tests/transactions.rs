@@ -24,7 +24,18 @@ fn is_done(store: &mut Store, watched: &[u8], keys: &[&[u8]]) -> bool {
 #[test]
 fn whatever_happens_to_a_watched_key_is_noticed() {
     for (requests, done) in [
-        (&["GET k", "SET other v", "DEL none", "SADD s a", "SREM s x", "LREM l 1 x", "EXPIRE none 1"][..], true),
+        (
+            &[
+                "GET k",
+                "SET other v",
+                "DEL none",
+                "SADD s a",
+                "SREM s x",
+                "LREM l 1 x",
+                "EXPIRE none 1",
+            ][..],
+            true,
+        ),
         (&["SET k w", "SET k v"], false),
         (&["@ 2000"], false),
         (&["EXPIRE k 100"], false),

@@ -67,7 +67,11 @@ const LETTERS: &[List<u8, MAX_PARAMETERS>; OPERATIONS] = &{
     for_each_public!(|k, op| {
         let mut rest = op.parameters;
         while let [parameter, others @ ..] = rest {
-            all[k].push(if let Parameter::Closure(parameters, _) = parameter { b'0' + parameters.len() as u8 } else { b'e' });
+            all[k].push(if let Parameter::Closure(parameters, _) = parameter {
+                b'0' + parameters.len() as u8
+            } else {
+                b'e'
+            });
             rest = others;
         }
     });

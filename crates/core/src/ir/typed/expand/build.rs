@@ -2,7 +2,10 @@
 
 use crate::collections::BTREE;
 use crate::ir::{Op, Pos};
-use crate::typed::{Arm, Bound, Builtin, Constructor, Expr, Lambda, Member, Node, Parameter, Pattern, Ty, Type, Variable};
+use crate::typed::{
+    Arm, Bound, Builtin, Constructor, Expr, Lambda, Member, Node, Parameter, Pattern, Ty, Type,
+    Variable,
+};
 
 /// What the expansions of an algorithm share.
 #[derive(Default)]
@@ -44,7 +47,8 @@ impl Site<'_> {
         self.close(vec![], result)
     }
 
-    /// A block of the statements that `work` adds and of its result, for code that does not run exactly once.
+    /// A block of the statements that `work` adds and of its result, for code that does not run
+    /// exactly once.
     pub(super) fn nested(&mut self, work: impl FnOnce(&mut Self) -> Expr) -> Expr {
         let outer = std::mem::take(&mut self.statements);
         let result = work(self);
@@ -69,7 +73,8 @@ impl Site<'_> {
         Expr::new(node, ty, self.at)
     }
 
-    /// A new variable, as a pattern and as an expression. Its name begins with `$`, unlike those of the source.
+    /// A new variable, as a pattern and as an expression. Its name begins with `$`, unlike those of
+    /// the source.
     pub(super) fn fresh(&mut self, name: &str, ty: &Ty) -> (Pattern, Expr) {
         let variable = self.builder.variable(&format!("${name}"));
         (Pattern::Bind(variable.clone()), self.node(Node::Var(variable), ty.clone()))
@@ -90,7 +95,11 @@ impl Site<'_> {
     }
 
     /// A call of a primitive whose result type follows from its operands.
-    pub(super) fn call(&mut self, op: impl Into<Builtin>, operands: impl IntoIterator<Item = Expr>) -> Expr {
+    pub(super) fn call(
+        &mut self,
+        op: impl Into<Builtin>,
+        operands: impl IntoIterator<Item = Expr>,
+    ) -> Expr {
         let (op, operands): (Builtin, Vec<Expr>) = (op.into(), operands.into_iter().collect());
         let ty = instance(&op.signature().result, &generics(op, &operands));
         self.call_as(op, operands, ty)
@@ -113,7 +122,12 @@ impl Site<'_> {
                 Bound::Ordered(_) if matches!(op, Builtin::Source(_)) => {}
                 Bound::Ordered(ty) => self.builder.ordered.push(instance(ty, &generics)),
                 Bound::Number(ty) => self.builder.numbers.push(instance(ty, &generics)),
-                Bound::Lattice(_) | Bound::Storable(_) | Bound::Known(_) | Bound::Same(..) | Bound::Iterable(..) | Bound::Collects(..) => {}
+                Bound::Lattice(_)
+                | Bound::Storable(_)
+                | Bound::Known(_)
+                | Bound::Same(..)
+                | Bound::Iterable(..)
+                | Bound::Collects(..) => {}
             }
         }
     }
@@ -150,7 +164,11 @@ impl Site<'_> {
 
     pub(super) fn choice(&self, condition: Expr, then: Expr, otherwise: Expr) -> Expr {
         let ty = then.ty.clone();
-        Expr::new(Node::If(Box::new(condition), Box::new(then), Box::new(otherwise)), ty, Pos::default())
+        Expr::new(
+            Node::If(Box::new(condition), Box::new(then), Box::new(otherwise)),
+            ty,
+            Pos::default(),
+        )
     }
 
     pub(super) fn some(&self, value: Expr) -> Expr {
@@ -171,9 +189,19 @@ impl Site<'_> {
     }
 
     /// `match option { Some(pattern) => then, None => otherwise }`
-    pub(super) fn if_some(&self, option: Expr, pattern: Pattern, then: Expr, otherwise: Expr) -> Expr {
+    pub(super) fn if_some(
+        &self,
+        option: Expr,
+        pattern: Pattern,
+        then: Expr,
+        otherwise: Expr,
+    ) -> Expr {
         let ty = then.ty.clone();
-        let some = Arm { pat: Pattern::Construct(Constructor::Some, vec![(member(0), pattern)]), guard: None, body: then };
+        let some = Arm {
+            pat: Pattern::Construct(Constructor::Some, vec![(member(0), pattern)]),
+            guard: None,
+            body: then,
+        };
         let none = Arm { pat: Pattern::Wild, guard: None, body: otherwise };
         Expr::new(Node::Match(Box::new(option), vec![some, none]), ty, Pos::default())
     }
@@ -186,7 +214,8 @@ impl Site<'_> {
 
     /// An item of a tuple.
     pub(super) fn item(&self, tuple: Expr, index: usize) -> Expr {
-        let ty = if let Ty::Tuple(items) = &tuple.ty { items[index].clone() } else { tuple.ty.clone() };
+        let ty =
+            if let Ty::Tuple(items) = &tuple.ty { items[index].clone() } else { tuple.ty.clone() };
         self.node(Node::Field(Box::new(tuple), member(index)), ty)
     }
 
@@ -201,7 +230,10 @@ impl Site<'_> {
     /// The `BTreeSet` or `BTreeMap` with these contents.
     pub(super) fn btree(&self, contents: Expr) -> Expr {
         let ty = Ty::btree(contents.ty.clone());
-        self.node(Node::Construct(Constructor::Struct(BTREE), vec![(member(0), contents)], None), ty)
+        self.node(
+            Node::Construct(Constructor::Struct(BTREE), vec![(member(0), contents)], None),
+            ty,
+        )
     }
 
     pub(super) fn lambda(&self, params: Vec<(Pattern, Ty)>, body: Expr) -> Expr {
@@ -210,7 +242,12 @@ impl Site<'_> {
     }
 
     /// `|name| body`
-    pub(super) fn closure(&mut self, name: &str, ty: &Ty, body: impl FnOnce(&mut Self, Expr) -> Expr) -> Expr {
+    pub(super) fn closure(
+        &mut self,
+        name: &str,
+        ty: &Ty,
+        body: impl FnOnce(&mut Self, Expr) -> Expr,
+    ) -> Expr {
         let (pattern, variable) = self.fresh(name, ty);
         let body = self.nested(|site| body(site, variable));
         self.lambda(vec![(pattern, ty.clone())], body)
@@ -219,7 +256,10 @@ impl Site<'_> {
 
 /// The parameters and the body of an operand that is a closure according to its row.
 pub(super) fn parts(closure: &Expr) -> (Vec<(Pattern, Ty)>, Expr) {
-    closure.closure().map_or_else(|| (vec![], closure.clone()), |lambda| (lambda.params.clone(), (*lambda.body).clone()))
+    closure.closure().map_or_else(
+        || (vec![], closure.clone()),
+        |lambda| (lambda.params.clone(), (*lambda.body).clone()),
+    )
 }
 
 /// Whether it is a variable or a chain of fields of one.
@@ -237,9 +277,12 @@ fn member(index: usize) -> Member {
 
 fn generics(op: Builtin, operands: &[Expr]) -> Generics {
     let (row, mut generics) = (op.signature(), Generics::default());
-    let parameters = row.receiver.map(Parameter::Arg).into_iter().chain(row.parameters.iter().copied());
+    let parameters =
+        row.receiver.map(Parameter::Arg).into_iter().chain(row.parameters.iter().copied());
     for (parameter, operand) in parameters.zip(operands) {
-        let (Parameter::Arg(declared) | Parameter::Array(declared) | Parameter::Closure(_, declared)) = parameter;
+        let (Parameter::Arg(declared)
+        | Parameter::Array(declared)
+        | Parameter::Closure(_, declared)) = parameter;
         learn(&declared, &operand.ty, &mut generics);
     }
     generics
@@ -255,7 +298,9 @@ fn learn(declared: &Type, ty: &Ty, generics: &mut Generics) {
         (Type::Opt(declared), Ty::Option(inner))
         | (Type::Set(declared), Ty::Set(inner))
         | (Type::Mailbox(declared), Ty::Mailbox(inner))
-        | (Type::Seq(declared) | Type::Iter(declared), Ty::Map(_, inner)) => learn(declared, inner, generics),
+        | (Type::Seq(declared) | Type::Iter(declared), Ty::Map(_, inner)) => {
+            learn(declared, inner, generics)
+        }
         (Type::Map(first, second), Ty::Map(key, value)) => {
             learn(first, key, generics);
             learn(second, value, generics);
@@ -264,7 +309,8 @@ fn learn(declared: &Type, ty: &Ty, generics: &mut Generics) {
     }
 }
 
-/// The type that `declared` stands for. Expansions call no operation of a context, a system or heard-of sets.
+/// The type that `declared` stands for. Expansions call no operation of a context, a system or
+/// heard-of sets.
 fn instance(declared: &Type, generics: &Generics) -> Ty {
     let known = |k: usize| generics[k].clone().unwrap_or(Ty::Unit);
     crate::ir::sorts::instance(declared, &[known(0), known(1), known(2)], &|_| Ty::Unit)

@@ -1,10 +1,14 @@
-//! The expansions of the methods of iterators and mailboxes, and the conversions between collections and iterators.
+//! The expansions of the methods of iterators and mailboxes, and the conversions between
+//! collections and iterators.
 
 use super::Expanded;
 use super::build::{Site, parts};
 use crate::ir::Op;
 use crate::ir::sorts::item_of;
-use crate::typed::{AdapterOp, Builtin, ConsumerOp, Expr, MailboxOp, Node, Pattern, SourceOp, StdIterator, StdMailbox, Ty};
+use crate::typed::{
+    AdapterOp, Builtin, ConsumerOp, Expr, MailboxOp, Node, Pattern, SourceOp, StdIterator,
+    StdMailbox, Ty,
+};
 
 /// The type of the items of an iterator or a collection.
 pub(super) fn item(of: &Expr) -> Ty {
@@ -27,7 +31,8 @@ impl Site<'_> {
         Ok(self.call(source, [e]))
     }
 
-    /// The collection of type `ty` with the items of `e`. Of several values for one key, a `Map` keeps the first and a `BTreeMap` the last.
+    /// The collection of type `ty` with the items of `e`. Of several values for one key, a `Map`
+    /// keeps the first and a `BTreeMap` the last.
     pub(super) fn collect(&mut self, e: Expr, ty: &Ty) -> Expanded {
         let inner = ty.as_btree().unwrap_or(ty);
         let e = self.contents(e);
@@ -39,7 +44,11 @@ impl Site<'_> {
                 _ if inner.as_sequence().is_some() => self.call(ConsumerOp::ToVec, [items]),
                 Ty::Set(_) => self.call(ConsumerOp::ToSet, [items]),
                 _ => {
-                    let items = if ty.as_btree().is_some() { self.call(AdapterOp::Rev, [items]) } else { items };
+                    let items = if ty.as_btree().is_some() {
+                        self.call(AdapterOp::Rev, [items])
+                    } else {
+                        items
+                    };
                     self.call_as(ConsumerOp::ToMap, vec![items], inner.clone())
                 }
             }
@@ -63,14 +72,25 @@ impl Site<'_> {
         self.call(AdapterOp::Map, [pairs, part])
     }
 
-    pub(super) fn of_iterator(&mut self, op: StdIterator, operands: Vec<Expr>, ty: &Ty) -> Expanded {
+    pub(super) fn of_iterator(
+        &mut self,
+        op: StdIterator,
+        operands: Vec<Expr>,
+        ty: &Ty,
+    ) -> Expanded {
         let mut operands = operands.into_iter();
-        let (items, argument) = (operands.next().unwrap_or_else(|| self.unit()), operands.next().unwrap_or_else(|| self.unit()));
+        let (items, argument) = (
+            operands.next().unwrap_or_else(|| self.unit()),
+            operands.next().unwrap_or_else(|| self.unit()),
+        );
         Ok(match op {
             StdIterator::IntoIter => items,
             StdIterator::Zip | StdIterator::Chain => {
                 let other = self.iterate(argument)?;
-                self.call(if op == StdIterator::Zip { AdapterOp::Zip } else { AdapterOp::Chain }, [items, other])
+                self.call(
+                    if op == StdIterator::Zip { AdapterOp::Zip } else { AdapterOp::Chain },
+                    [items, other],
+                )
             }
             StdIterator::FlatMap => {
                 let (params, body) = parts(&argument);
@@ -93,10 +113,17 @@ impl Site<'_> {
             StdIterator::NextBack => self.first_after(AdapterOp::Rev, vec![items]),
             StdIterator::Position | StdIterator::Rposition => {
                 let numbered = self.call(AdapterOp::Enumerate, [items]);
-                let numbered = if op == StdIterator::Rposition { self.call(AdapterOp::Rev, [numbered]) } else { numbered };
+                let numbered = if op == StdIterator::Rposition {
+                    self.call(AdapterOp::Rev, [numbered])
+                } else {
+                    numbered
+                };
                 let (params, test) = parts(&argument);
-                let pattern =
-                    Pattern::Tuple(std::iter::once(Pattern::Wild).chain(params.into_iter().map(|(pattern, _)| pattern)).collect());
+                let pattern = Pattern::Tuple(
+                    std::iter::once(Pattern::Wild)
+                        .chain(params.into_iter().map(|(pattern, _)| pattern))
+                        .collect(),
+                );
                 let test = self.lambda(vec![(pattern, item(&numbered))], test);
                 let matching = self.call(AdapterOp::Filter, [numbered, test]);
                 let positions = self.column(matching, 0);
@@ -113,17 +140,26 @@ impl Site<'_> {
         self.call(ConsumerOp::Next, [adapted])
     }
 
-    /// `items.fold(None, |so_far, next| Some(match so_far { Some(a) => { let b = next; body }, None => next }))`
+    /// `items.fold(None, |so_far, next| Some(match so_far { Some(a) => { let b = next; body }, None
+    /// => next }))`
     fn reduce(&mut self, items: Expr, closure: &Expr, ty: &Ty) -> Expr {
         let (mut params, body) = parts(closure);
         let ((right, item), (left, _)) = (params.remove(1), params.remove(0));
-        let ((so_far_pattern, so_far), (next_pattern, next)) = (self.fresh("so_far", ty), self.fresh("next", &item));
+        let ((so_far_pattern, so_far), (next_pattern, next)) =
+            (self.fresh("so_far", ty), self.fresh("next", &item));
         let combined = self.nested(|site| {
             site.run(site.node(Node::Let(right, Box::new(next.clone())), Ty::Unit));
             body
         });
         let step = self.some(self.if_some(so_far, left, combined, next));
-        self.call(ConsumerOp::Fold, [items, self.none(ty), self.lambda(vec![(so_far_pattern, ty.clone()), (next_pattern, item)], step)])
+        self.call(
+            ConsumerOp::Fold,
+            [
+                items,
+                self.none(ty),
+                self.lambda(vec![(so_far_pattern, ty.clone()), (next_pattern, item)], step),
+            ],
+        )
     }
 
     fn of_range(&mut self, op: StdIterator, range: Expr, argument: Expr) -> Expanded {

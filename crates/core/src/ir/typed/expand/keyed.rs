@@ -3,7 +3,10 @@
 use super::Expanded;
 use super::build::{Site, parts};
 use super::iterators::item;
-use crate::typed::{AdapterOp, Builtin, ConsumerOp, Expr, MapOp, OptionOp, Pattern, SetOp, StdBTreeMap, StdBTreeSet, StdMap, StdSet};
+use crate::typed::{
+    AdapterOp, Builtin, ConsumerOp, Expr, MapOp, OptionOp, Pattern, SetOp, StdBTreeMap,
+    StdBTreeSet, StdMap, StdSet,
+};
 use crate::typed::{Derived, Parameter, Type};
 
 impl Site<'_> {
@@ -49,7 +52,8 @@ impl Site<'_> {
             StdMap::Retain => {
                 let (params, test) = parts(&operands[1]);
                 let pair = Pattern::Tuple(params.into_iter().map(|(pattern, _)| pattern).collect());
-                let (entries, test) = (self.iterate(map())?, self.lambda(vec![(pair, item(&map()))], test));
+                let (entries, test) =
+                    (self.iterate(map())?, self.lambda(vec![(pair, item(&map()))], test));
                 let kept = self.call(AdapterOp::Filter, [entries, test]);
                 self.collect(kept, &map().ty)?
             }
@@ -68,8 +72,11 @@ impl Site<'_> {
     }
 
     pub(super) fn of_btree_set(&mut self, op: StdBTreeSet, operands: &[Expr]) -> Expanded {
-        let operands =
-            self.unwrapped(operands, Derived::from(op).signature().parameters == [Parameter::Arg(Type::Ref(&Type::BTreeSet(&Type::A)))]);
+        let operands = self.unwrapped(
+            operands,
+            Derived::from(op).signature().parameters
+                == [Parameter::Arg(Type::Ref(&Type::BTreeSet(&Type::A)))],
+        );
         let primitive = |site: &mut Self, op: SetOp| site.call(op, operands.iter().cloned());
         let iterated = |site: &mut Self, op: SetOp| {
             let set = primitive(site, op);
@@ -101,14 +108,17 @@ impl Site<'_> {
             }
             StdBTreeSet::PopFirst => {
                 let first = primitive(self, SetOp::First);
-                Ok(self.popped(first, |site, element| site.change(SetOp::Remove, operands[0].clone(), &[element])))
+                Ok(self.popped(first, |site, element| {
+                    site.change(SetOp::Remove, operands[0].clone(), &[element])
+                }))
             }
         }
     }
 
     pub(super) fn of_btree_map(&mut self, op: StdBTreeMap, operands: &[Expr]) -> Expanded {
         let operands = self.unwrapped(operands, false);
-        let primitive = |site: &mut Self, op: MapOp| site.call(op, operands.iter().take(2).cloned());
+        let primitive =
+            |site: &mut Self, op: MapOp| site.call(op, operands.iter().take(2).cloned());
         match op {
             StdBTreeMap::Len => Ok(primitive(self, MapOp::Len)),
             StdBTreeMap::IsEmpty => Ok(primitive(self, MapOp::IsEmpty)),
@@ -120,7 +130,9 @@ impl Site<'_> {
             StdBTreeMap::Clear => self.of_map(StdMap::Clear, &operands),
             StdBTreeMap::Retain => self.of_map(StdMap::Retain, &operands),
             StdBTreeMap::Extend => self.of_map(StdMap::Extend, &operands),
-            StdBTreeMap::Keys | StdBTreeMap::IntoKeys | StdBTreeMap::BorrowedKeys => self.of_map(StdMap::BorrowedKeys, &operands),
+            StdBTreeMap::Keys | StdBTreeMap::IntoKeys | StdBTreeMap::BorrowedKeys => {
+                self.of_map(StdMap::BorrowedKeys, &operands)
+            }
             StdBTreeMap::Element => self.of_map(StdMap::Element, &operands),
             StdBTreeMap::Values | StdBTreeMap::IntoValues => {
                 let entries = self.iterate(operands[0].clone())?;
@@ -128,18 +140,27 @@ impl Site<'_> {
             }
             StdBTreeMap::Insert | StdBTreeMap::Remove => {
                 let old = primitive(self, MapOp::Get);
-                Ok(self.before_change(old, if op == StdBTreeMap::Insert { MapOp::Insert } else { MapOp::Remove }, &operands))
+                Ok(self.before_change(
+                    old,
+                    if op == StdBTreeMap::Insert { MapOp::Insert } else { MapOp::Remove },
+                    &operands,
+                ))
             }
             StdBTreeMap::PopFirst => {
                 let first = self.of_map(StdMap::FirstKeyValue, &operands)?;
-                Ok(self.popped(first, |site, entry| site.change(MapOp::Remove, operands[0].clone(), &[site.item(entry, 0)])))
+                Ok(self.popped(first, |site, entry| {
+                    site.change(MapOp::Remove, operands[0].clone(), &[site.item(entry, 0)])
+                }))
             }
         }
     }
 
-    /// The operands with the contents of the receiver, and with those of the argument if it is a collection of the same type.
+    /// The operands with the contents of the receiver, and with those of the argument if it is a
+    /// collection of the same type.
     fn unwrapped(&self, operands: &[Expr], has_other: bool) -> Vec<Expr> {
-        let unwrap = |(k, operand): (usize, &Expr)| if k == 0 || has_other { self.contents(operand.clone()) } else { operand.clone() };
+        let unwrap = |(k, operand): (usize, &Expr)| {
+            if k == 0 || has_other { self.contents(operand.clone()) } else { operand.clone() }
+        };
         operands.iter().enumerate().map(unwrap).collect()
     }
 

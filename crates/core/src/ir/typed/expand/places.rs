@@ -1,10 +1,13 @@
-//! Assignments to places inside collections and options, as assignments to a variable or its fields.
+//! Assignments to places inside collections and options, as assignments to a variable or its
+//! fields.
 
 use super::Expanded;
 use super::build::{Site, is_plain};
 use crate::Sort;
 use crate::ir::Pos;
-use crate::typed::{Arm, Builtin, Constructor, Expr, MapOp, Member, Node, PanicOp, Pattern, Ty, VecOp};
+use crate::typed::{
+    Arm, Builtin, Constructor, Expr, MapOp, Member, Node, PanicOp, Pattern, Ty, VecOp,
+};
 
 /// The last step of a place.
 enum Step<'e> {
@@ -24,21 +27,31 @@ impl<'e> Step<'e> {
         Some(match &place.node {
             Node::Field(of, _) => Step::Field(of),
             Node::Match(of, arms) => match &arms.first()?.pat {
-                Pattern::Construct(variant @ Constructor::Variant { .. }, fields) if place.at == Pos::default() => {
+                Pattern::Construct(variant @ Constructor::Variant { .. }, fields)
+                    if place.at == Pos::default() =>
+                {
                     Step::Variant(of, *variant, &fields.first()?.0)
                 }
                 _ => return None,
             },
-            _ if let Some([sequence, index]) = place.call_of(VecOp::At) => Step::Element(sequence, index),
+            _ if let Some([sequence, index]) = place.call_of(VecOp::At) => {
+                Step::Element(sequence, index)
+            }
             _ => match place.call_of(PanicOp::Unwrap)? {
-                [found] if let Some([map, key]) = found.call_of(MapOp::Get) => Step::Entry(map, key),
+                [found] if let Some([map, key]) = found.call_of(MapOp::Get) => {
+                    Step::Entry(map, key)
+                }
                 options => Step::Inside(options.first()?),
             },
         })
     }
 
     fn base(&self) -> &'e Expr {
-        let (Step::Field(base) | Step::Element(base, _) | Step::Entry(base, _) | Step::Inside(base) | Step::Variant(base, ..)) = self;
+        let (Step::Field(base)
+        | Step::Element(base, _)
+        | Step::Entry(base, _)
+        | Step::Inside(base)
+        | Step::Variant(base, ..)) = self;
         base
     }
 }
@@ -56,17 +69,30 @@ pub(super) fn overlaps(a: &Expr, b: &Expr) -> bool {
 
 impl Site<'_> {
     /// The field number `index` of `of`, which has this variant with these fields.
-    pub(in crate::ir::typed) fn variant_field(&mut self, of: Expr, variant: Constructor, fields: &[(&str, Sort)], index: usize) -> Node {
-        let field = |(index, (name, sort)): (usize, &(&str, Sort))| (Member { index, name: name.to_string() }, Ty::of(sort));
+    pub(in crate::ir::typed) fn variant_field(
+        &mut self,
+        of: Expr,
+        variant: Constructor,
+        fields: &[(&str, Sort)],
+        index: usize,
+    ) -> Node {
+        let field = |(index, (name, sort)): (usize, &(&str, Sort))| {
+            (Member { index, name: name.to_string() }, Ty::of(sort))
+        };
         let fields: Vec<(Member, Ty)> = fields.iter().enumerate().map(field).collect();
-        let (member, (pattern, value)) = (fields[index].0.clone(), self.fresh(&fields[index].0.name, &fields[index].1));
+        let (member, (pattern, value)) =
+            (fields[index].0.clone(), self.fresh(&fields[index].0.name, &fields[index].1));
         self.builder.variants.push((variant, fields));
         self.of_variant(of, Pattern::Construct(variant, vec![(member, pattern)]), value)
     }
 
     /// `match of { pat => body, _ => unreachable!() }`
     fn of_variant(&mut self, of: Expr, pat: Pattern, body: Expr) -> Node {
-        let other = Arm { pat: Pattern::Wild, guard: None, body: self.call_as(PanicOp::Reached, vec![], body.ty.clone()) };
+        let other = Arm {
+            pat: Pattern::Wild,
+            guard: None,
+            body: self.call_as(PanicOp::Reached, vec![], body.ty.clone()),
+        };
         Node::Match(Box::new(of), vec![Arm { pat, guard: None, body }, other])
     }
 
@@ -84,11 +110,17 @@ impl Site<'_> {
         if is_plain(&place) {
             return Ok(place);
         }
-        let step = Step::of(&place).ok_or("this expression cannot change; change a variable, or a field or an element of one")?;
+        let step = Step::of(&place).ok_or(
+            "this expression cannot change; change a variable, or a field or an element of one",
+        )?;
         let base = self.stable(step.base().clone())?;
         Ok(match (step, &place.node) {
-            (Step::Field(_), Node::Field(_, member)) => self.node(Node::Field(Box::new(base), member.clone()), place.ty.clone()),
-            (Step::Variant(..), Node::Match(_, arms)) => Expr::new(Node::Match(Box::new(base), arms.clone()), place.ty.clone(), place.at),
+            (Step::Field(_), Node::Field(_, member)) => {
+                self.node(Node::Field(Box::new(base), member.clone()), place.ty.clone())
+            }
+            (Step::Variant(..), Node::Match(_, arms)) => {
+                Expr::new(Node::Match(Box::new(base), arms.clone()), place.ty.clone(), place.at)
+            }
             (Step::Element(_, index), _) => {
                 let index = self.bind(index.clone());
                 self.call(VecOp::At, [base, index])
@@ -98,7 +130,9 @@ impl Site<'_> {
                 let found = self.call(MapOp::Get, [base, key]);
                 self.call(PanicOp::Unwrap, [found])
             }
-            (Step::Field(_) | Step::Inside(_) | Step::Variant(..), _) => self.call(PanicOp::Unwrap, [base]),
+            (Step::Field(_) | Step::Inside(_) | Step::Variant(..), _) => {
+                self.call(PanicOp::Unwrap, [base])
+            }
         })
     }
 
@@ -111,7 +145,8 @@ impl Site<'_> {
         match (step, &place.node) {
             (Step::Field(_), Node::Field(_, member)) => {
                 let copy = self.bind(base.clone());
-                let field = self.node(Node::Field(Box::new(copy.clone()), member.clone()), place.ty.clone());
+                let field = self
+                    .node(Node::Field(Box::new(copy.clone()), member.clone()), place.ty.clone());
                 self.run(self.node(Node::Set(Box::new(field), Box::new(value)), Ty::Unit));
                 self.assign(base, copy)
             }
@@ -124,11 +159,15 @@ impl Site<'_> {
                 let (mut patterns, mut fields) = (vec![], vec![]);
                 for (member, ty) in known.map(|(_, fields)| fields.clone()).unwrap_or_default() {
                     let (pattern, old) = self.fresh(&member.name, &ty);
-                    fields.push((member.clone(), if member == *changed { value.clone() } else { old }));
+                    fields.push((
+                        member.clone(),
+                        if member == *changed { value.clone() } else { old },
+                    ));
                     patterns.push((member, pattern));
                 }
                 let rebuilt = self.node(Node::Construct(variant, fields, None), base.ty.clone());
-                let node = self.of_variant(base.clone(), Pattern::Construct(variant, patterns), rebuilt);
+                let node =
+                    self.of_variant(base.clone(), Pattern::Construct(variant, patterns), rebuilt);
                 self.assign(base.clone(), Expr::new(node, base.ty, Pos::default()))
             }
             // Reading the place panics if it does not exist.

@@ -4,10 +4,14 @@ use super::Expanded;
 use super::build::{Site, parts};
 use super::iterators::item;
 use crate::ir::Op;
-use crate::typed::{Expr, FunctionOp, NewOp, Node, OptionOp, PanicOp, StdBool, StdFunction, StdInteger, StdOption, StdValue, Ty, ValueOp};
+use crate::typed::{
+    Expr, FunctionOp, NewOp, Node, OptionOp, PanicOp, StdBool, StdFunction, StdInteger, StdOption,
+    StdValue, Ty, ValueOp,
+};
 
 impl Site<'_> {
-    /// The default value of a type of the language that has no parts: zero, `false`, `None` or the empty collection.
+    /// The default value of a type of the language that has no parts: zero, `false`, `None` or the
+    /// empty collection.
     pub(in crate::ir::typed) fn empty(&mut self, ty: &Ty) -> Option<Expr> {
         Some(match ty {
             _ if ty.as_sequence().is_some() => self.call_as(NewOp::Vec, vec![], ty.clone()),
@@ -25,10 +29,16 @@ impl Site<'_> {
         })
     }
 
-    pub(super) fn of_function(&mut self, op: StdFunction, operands: Vec<Expr>, ty: &Ty) -> Expanded {
+    pub(super) fn of_function(
+        &mut self,
+        op: StdFunction,
+        operands: Vec<Expr>,
+        ty: &Ty,
+    ) -> Expanded {
         Ok(match op {
             StdFunction::BTreeSetFrom => {
-                let set = self.call_as(FunctionOp::SetOf, operands, ty.as_btree().unwrap_or(ty).clone());
+                let set =
+                    self.call_as(FunctionOp::SetOf, operands, ty.as_btree().unwrap_or(ty).clone());
                 self.btree(set)
             }
             StdFunction::BTreeMapFrom if !operands.is_empty() => {
@@ -68,7 +78,12 @@ impl Site<'_> {
             }
             StdOption::Zip => {
                 let (other_pattern, other) = self.fresh("other", &item(&arg(1)));
-                let both = self.if_some(arg(1), other_pattern, self.some(self.tuple([value, other])), self.none(ty));
+                let both = self.if_some(
+                    arg(1),
+                    other_pattern,
+                    self.some(self.tuple([value, other])),
+                    self.none(ty),
+                );
                 self.if_some(option(), pattern, both, self.none(ty))
             }
             StdOption::Flatten => self.if_some(option(), pattern, value, self.none(ty)),
@@ -99,15 +114,18 @@ impl Site<'_> {
         match op {
             StdInteger::DivCeil => {
                 let (quotient, rest) = (self.op(a(), Op::Div, b()), self.op(a(), Op::Rem, b()));
-                let (has_rest, more) = (self.op(rest, Op::Gt, zero), self.op_number(quotient.clone(), Op::Add, 1));
+                let (has_rest, more) =
+                    (self.op(rest, Op::Gt, zero), self.op_number(quotient.clone(), Op::Add, 1));
                 self.choice(has_rest, more, quotient)
             }
             StdInteger::IsMultipleOf => {
-                let (is_of_zero, rest) = (self.op(b(), Op::Eq, zero.clone()), self.op(a(), Op::Rem, b()));
+                let (is_of_zero, rest) =
+                    (self.op(b(), Op::Eq, zero.clone()), self.op(a(), Op::Rem, b()));
                 self.op(self.choice(is_of_zero, a(), rest), Op::Eq, zero)
             }
             StdInteger::Abs => {
-                let (is_negative, negated) = (self.op(a(), Op::Lt, zero.clone()), self.op(zero, Op::Sub, a()));
+                let (is_negative, negated) =
+                    (self.op(a(), Op::Lt, zero.clone()), self.op(zero, Op::Sub, a()));
                 self.choice(is_negative, negated, a())
             }
         }
@@ -117,7 +135,8 @@ impl Site<'_> {
         let arg = |k: usize| operands[k].clone();
         match op {
             StdValue::Clamp => {
-                let (is_ordered, failure) = (self.op(arg(1), Op::Le, arg(2)), self.call(PanicOp::Assertion, []));
+                let (is_ordered, failure) =
+                    (self.op(arg(1), Op::Le, arg(2)), self.call(PanicOp::Assertion, []));
                 self.run(self.choice(is_ordered, self.unit(), failure));
                 let raised = self.call(ValueOp::Max, [arg(0), arg(1)]);
                 self.call(ValueOp::Min, [raised, arg(2)])
