@@ -30,9 +30,10 @@ impl Expected {
             condition.labels.iter().zip(&condition.assumptions).flat_map(all).collect();
         Expected { name: condition.accepted.condition, names: condition.clauses.names, may_assume }
     }
-    /// Whether it is the condition's name.
+    /// Whether it is the condition's name, at any position in the source. The name only improves
+    /// the message: the assumptions are what ties a certificate to its condition.
     pub(crate) fn name(&self, found: &str) -> Result<(), String> {
-        if self.name == found {
+        if without_position(&self.name) == without_position(found) {
             Ok(())
         } else {
             Err(format!("this is a certificate of `{found}`, not of `{}`", self.name))
@@ -54,6 +55,14 @@ impl Expected {
         } else {
             Err(format!("the condition does not assume this formula as {label}"))
         }
+    }
+}
+
+/// `defined/init:sub` for `defined/init:sub@31#2`. The suffix changes when lines move.
+fn without_position(name: &str) -> &str {
+    match name.split_once('@') {
+        Some((operation, _)) if name.starts_with("defined/") => operation,
+        _ => name,
     }
 }
 

@@ -3,7 +3,7 @@
 
 use crate::args;
 use crate::check::threads;
-use crate::prove::certificates::{LIMIT, file_names, with_inferred, with_steps};
+use crate::prove::certificates::{LIMIT, candidates, file_names, with_inferred, with_steps};
 use crate::prove::cross_check;
 use crate::prove::judgement::withhold_unfounded;
 use crate::prove::output::{self, NO_CLAIM};
@@ -12,7 +12,7 @@ use crate::show::{json, now};
 use crate::{Failure, Verdict, derived};
 use heardof_certify::{SolverProgram, check_condition};
 use heardof_prove::certificate;
-use heardof_prove::condition::Condition;
+use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::crosscheck::{Disagreement, Report};
 use heardof_prove::lower::{Lowering, lower_within};
 use heardof_prove::prove::Settings;
@@ -64,7 +64,7 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
         .map(|(own, with)| Demanded::of(with.as_ref().unwrap_or(own)))
         .collect();
     let restriction = fixed.first().map(Entry::restriction).unwrap_or_default();
-    let rejected = rejected(&texts, &algorithms, &program);
+    let Checked { proved, rejected } = check_files(&texts, &algorithms, &program);
     let mut coverage = vec![];
     for algorithm in &algorithms {
         let vacuous = if args.complete { algorithm.vacuous(&program)? } else { vec![] };
@@ -78,7 +78,7 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
         };
         let mut covered = Coverage {
             cross_check: args.complete.then(compare),
-            ..algorithm.coverage(&texts, &rejected, vacuous)
+            ..algorithm.coverage(&proved, &rejected, vacuous)
         };
         if let Some(Ok(report)) = &covered.cross_check {
             withhold_unfounded(&mut covered.requirements, algorithm.entry, report);
@@ -183,9 +183,19 @@ impl Demanded<'_> {
         Demanded { entry, files: file_names(&entry.name, &lowering.problem), lowering }
     }
 
-    /// The condition or step whose certificate belongs in this file.
-    fn condition(&self, file: &str) -> Option<&Condition> {
-        with_steps(&self.lowering.problem).find(|condition| self.files[&condition.name] == file)
+    /// The conditions and steps that the certificate in `file` may prove.
+    fn targets(&self, file: &str) -> Targets<'_> {
+        let problem = &self.lowering.problem;
+        let is_own = |condition: &&Condition| self.files[&condition.name] == file;
+        let mut others = candidates(&self.entry.name, problem, file);
+        others.retain(|condition| !is_own(condition));
+
+        Targets {
+            algorithm: &self.entry.name,
+            problem,
+            own: with_steps(problem).find(is_own),
+            others,
+        }
     }
 
     /// The conditions whose hypotheses contradict each other. Their certificates are valid and show
@@ -210,29 +220,28 @@ impl Demanded<'_> {
 
     fn coverage<'a>(
         &'a self,
-        texts: &BTreeMap<String, String>,
+        proved: &BTreeSet<(&str, &str)>,
         rejected: &BTreeMap<String, String>,
         vacuous: Vec<&'a str>,
     ) -> Coverage<'a> {
         let (name, Lowering { problem, requirements, .. }) = (&self.entry.name, &self.lowering);
-        // A condition has one file, or one for each of its steps.
-        let has_files = |condition: &Condition, wanted: &dyn Fn(&String) -> bool| {
-            let has_file = |condition: &Condition| wanted(&self.files[&condition.name]);
-            has_file(condition)
-                || !condition.steps.is_empty() && condition.steps.iter().all(has_file)
+        let is_proved = |condition: &Condition| proved.contains(&(name, &condition.name));
+        let has_file = |condition: &Condition| {
+            is_proved(condition) || rejected.contains_key(&self.files[&condition.name])
         };
-        let lacking = problem
-            .conditions
-            .iter()
-            .filter(|condition| !has_files(condition, &|file| texts.contains_key(file)));
+        // A condition has one file, or one for each of its steps.
+        let whole_or_steps = |condition: &Condition, holds: &dyn Fn(&Condition) -> bool| {
+            holds(condition) || !condition.steps.is_empty() && condition.steps.iter().all(holds)
+        };
+
+        let lacking =
+            problem.conditions.iter().filter(|condition| !whole_or_steps(condition, &has_file));
         let missing = lacking
             .map(|condition| &condition.name)
             .chain(&problem.uncovered)
             .map(|what| format!("{name} {what}"))
             .collect();
-        let outcome = |condition: &Condition| match has_files(condition, &|file| {
-            texts.contains_key(file) && !rejected.contains_key(file)
-        }) {
+        let outcome = |condition: &Condition| match whole_or_steps(condition, &is_proved) {
             _ if vacuous.contains(&condition.name.as_str()) => Outcome::Vacuous,
             true => Outcome::Proved,
             false => Outcome::Unknown,
@@ -320,35 +329,88 @@ impl Coverage<'_> {
     }
 }
 
-/// The files that are not certificates of what they should be, with the reasons. Each thread keeps
-/// a solver.
-fn rejected(
+/// What one file is checked against.
+struct Targets<'a> {
+    algorithm: &'a str,
+    problem: &'a Problem,
+    /// The condition or step that `prove` stores under this file name.
+    own: Option<&'a Condition>,
+    /// The same operation at other positions of its function.
+    others: Vec<&'a Condition>,
+}
+
+impl<'a> Targets<'a> {
+    /// Returns what the certificate proves, as in [`Checked::proved`], or the first reason against
+    /// it if it proves nothing.
+    fn check(&self, text: &str, solver: &SolverProgram) -> Result<Vec<(&'a str, &'a str)>, String> {
+        let check = |condition: &'a Condition| {
+            check_condition(text, &certificate::condition(&self.problem.terms, condition), solver)
+                .map(|_| (self.algorithm, condition.name.as_str()))
+        };
+        let mut reason = match self.own.map(check) {
+            Some(Ok(own)) => return Ok(vec![own]),
+            Some(Err(why)) => Some(why),
+            None => None,
+        };
+
+        // Two positions may have the same formula, so the search continues after a match.
+        let mut proved = vec![];
+        for condition in &self.others {
+            match check(condition) {
+                Ok(other) => proved.push(other),
+                Err(why) => reason = reason.or(Some(why)),
+            }
+        }
+
+        match reason {
+            _ if !proved.is_empty() => Ok(proved),
+            Some(why) => Err(why.to_string()),
+            None => Err(format!("the file name matches no condition of `{}`", self.algorithm)),
+        }
+    }
+}
+
+/// The result of checking all files.
+#[derive(Default)]
+struct Checked<'a> {
+    /// The algorithm and the name of each condition or step that a certificate was checked against
+    /// and accepted for. A file name alone proves nothing.
+    proved: BTreeSet<(&'a str, &'a str)>,
+    /// The files that prove nothing, with the reasons.
+    rejected: BTreeMap<String, String>,
+}
+
+/// Checks the files in parallel. Each thread keeps a solver.
+fn check_files<'a>(
     files: &BTreeMap<String, String>,
-    algorithms: &[Demanded<'_>],
+    algorithms: &'a [Demanded<'_>],
     program: &Path,
-) -> BTreeMap<String, String> {
-    let expected = |file: &String| {
+) -> Checked<'a> {
+    let targets = |file: &String| {
         let name = file.split('.').next().unwrap_or_default();
         let algorithm = algorithms.iter().find(|algorithm| algorithm.entry.name == name);
-        let algorithm = algorithm.ok_or_else(|| {
+        algorithm.map(|algorithm| algorithm.targets(file)).ok_or_else(|| {
             format!("unknown algorithm `{name}`: add its source, as in `certify FOLDER {name}.rs`")
-        })?;
-        let condition = algorithm
-            .condition(file)
-            .ok_or_else(|| format!("the file name matches no condition of `{name}`"))?;
-        Ok((&algorithm.lowering.problem.terms, condition))
+        })
     };
-    let jobs: Vec<(&String, &String, Result<_, String>)> =
-        files.iter().map(|(file, text)| (file, text, expected(file))).collect();
-    let check = |solver: &mut SolverProgram,
-                 (file, text, expected): (&String, &String, Result<_, String>)| {
-        let result = expected.and_then(|(terms, condition)| {
-            check_condition(text, &certificate::condition(terms, condition), solver)
-                .map_err(|why| why.to_string())
-        });
-        Ok::<_, Infallible>(result.err().map(|why| (file.clone(), why)))
-    };
-    let Ok(reasons) =
+    let jobs: Vec<_> = files.iter().map(|(file, text)| (file, text, targets(file))).collect();
+    let check =
+        |solver: &mut SolverProgram,
+         (file, text, targets): (&String, &String, Result<Targets<'a>, String>)| {
+            Ok::<_, Infallible>((
+                file.clone(),
+                targets.and_then(|targets| targets.check(text, solver)),
+            ))
+        };
+    let Ok(results) =
         heardof_parallel::map(threads(None), jobs, || Ok(SolverProgram::z3(program, LIMIT)), check);
-    reasons.into_iter().flatten().collect()
+
+    let mut checked = Checked::default();
+    for (file, result) in results {
+        match result {
+            Ok(proved) => checked.proved.extend(proved),
+            Err(why) => _ = checked.rejected.insert(file, why),
+        }
+    }
+    checked
 }

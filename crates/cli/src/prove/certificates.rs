@@ -1,11 +1,15 @@
 //! The files of `prove --certificates`.
+//!
+//! A file name has no line number, so that it survives formatting: `defined/init:sub@7` and
+//! `defined/init:sub@9` are stored as `a.defined_init_sub.cert` and `a.defined_init_sub~2.cert`.
+//! Earlier releases wrote `a.defined_init_sub_7.cert`, which is still read.
 
 use crate::Failure;
 use crate::registry::Entry;
-use heardof_prove::condition::{Condition, Problem};
+use heardof_prove::condition::{Condition, ConditionKind, Problem};
 use heardof_prove::lower::lower_within;
 use heardof_prove::prove::Proof;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -18,7 +22,7 @@ pub fn file_names(algorithm: &str, problem: &Problem) -> BTreeMap<String, String
     let (mut files, mut uses) = (BTreeMap::new(), BTreeMap::<String, usize>::new());
     for condition in with_steps(problem) {
         files.entry(condition.name.clone()).or_insert_with(|| {
-            let stem = condition.name.replace(['/', ':', '@', ' '], "_");
+            let stem = stem(condition);
             let count = *uses.entry(stem.clone()).and_modify(|count| *count += 1).or_insert(1);
             if count == 1 {
                 format!("{algorithm}.{stem}.cert")
@@ -28,6 +32,29 @@ pub fn file_names(algorithm: &str, problem: &Problem) -> BTreeMap<String, String
         });
     }
     files
+}
+
+/// The name of a condition as a part of a file name, without its position in the source.
+fn stem(condition: &Condition) -> String {
+    let name = match condition.name.split_once('@') {
+        Some((operation, _)) if condition.kind == ConditionKind::Defined => operation,
+        _ => &condition.name,
+    };
+    name.replace(['/', ':', '@', ' '], "_")
+}
+
+/// The `defined/` conditions that `file` may prove: those of the function and the operation in its
+/// name, whatever numbers follow. Only a check of the certificate shows which of them it proves.
+pub fn candidates<'a>(algorithm: &str, problem: &'a Problem, file: &str) -> Vec<&'a Condition> {
+    let Some(numbered) = file.strip_suffix(".cert") else { return vec![] };
+    let operation = numbered.trim_end_matches(|c: char| c.is_ascii_digit() || "_.#~".contains(c));
+
+    problem
+        .conditions
+        .iter()
+        .filter(|condition| condition.kind == ConditionKind::Defined)
+        .filter(|condition| operation == format!("{algorithm}.{}", stem(condition)))
+        .collect()
 }
 
 /// One file for each condition that was proved by ground formulas. `problem` may have only some of
@@ -41,16 +68,31 @@ pub fn write(
     let failed =
         |path: &Path, e: std::io::Error| Failure::usage(format!("{}: {e}", path.display()));
     std::fs::create_dir_all(folder).map_err(|e| failed(folder, e))?;
-    let mut files = file_names(&entry.name, problem);
+
     // The numbers depend on all conditions.
-    files.extend(file_names(
-        &entry.name,
-        &lower_within(entry.machine.algorithm(), Duration::from_secs(LIMIT)).problem,
-    ));
+    let whole = lower_within(entry.machine.algorithm(), Duration::from_secs(LIMIT)).problem;
+    let mut files = file_names(&entry.name, problem);
+    files.extend(file_names(&entry.name, &whole));
+
+    let mut written = BTreeSet::new();
     for (condition, proof) in problem.conditions.iter().zip(proofs) {
         for (name, text) in proof.certificates(condition) {
             let path = folder.join(&files[&name]);
             std::fs::write(&path, text).map_err(|e| failed(&path, e))?;
+            written.insert(&files[&name]);
+        }
+    }
+
+    // An older file with other numbers was not overwritten, and `certify` rejects it if the
+    // algorithm has changed. It is removed once everything that it may prove has a new file.
+    for stored in std::fs::read_dir(folder).map_err(|e| failed(folder, e))? {
+        let stored = stored.map_err(|e| failed(folder, e))?;
+        let file = stored.file_name().to_string_lossy().into_owned();
+        let conditions = candidates(&entry.name, &whole, &file);
+        let is_superseded = !conditions.is_empty()
+            && conditions.iter().all(|condition| written.contains(&files[&condition.name]));
+        if is_superseded && !written.contains(&file) {
+            std::fs::remove_file(stored.path()).map_err(|e| failed(&stored.path(), e))?;
         }
     }
     Ok(())
