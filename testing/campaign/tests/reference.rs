@@ -1,5 +1,5 @@
-//! Writes the book's page of operations from the table. An operation is marked as covered if the
-//! prover has formulas for a sample call.
+//! Writes the book's page of operations from the table. An operation is marked if the prover has no
+//! formula for a sample call.
 //!
 //! `BLESS=1 cargo test -p heardof-campaign reference` writes the page anew.
 
@@ -13,11 +13,10 @@ const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/book/src/ope
 
 const HEAD: &str = "# Operations
 
-These are the functions and methods that the tools know. [The Rust subset](rust-subset.md) has the \
-                    syntax around them. `check`, `simulate` and
-the node support all of them. The last column says whether `prove` has formulas for a simple call; \
-                    its [limits](prove.md#collections-and-loops)
-concern longer chains and loops. This page is generated from the table in `crates/builtins`.
+These are the functions and methods of [the Rust subset](rust-subset.md). `check`, `simulate` and
+the node support all of them. `prove` covers a simple call of each, unless it is marked
+\"no formula\"; its [limits](prove.md#collections-and-loops) concern longer chains and loops. This
+page is generated from the table in `crates/builtins`.
 ";
 
 /// The sections: their titles, and their groups of primitive and of derived operations.
@@ -245,18 +244,14 @@ fn the_page_of_operations_is_current() {
             )
             .collect();
         rows.sort_by_key(|row| row.name);
-        let _ = writeln!(page, "\n## {title}\n\n| operation | `prove` |\n|---|---|");
+        let _ = writeln!(page, "\n## {title}\n");
         for row in rows {
             listed += 1;
             match read(&sample(row)) {
                 Ok(algorithm) => {
                     let is_covered = heardof_prove::lower::lower(&algorithm).uncovered.is_empty();
-                    let _ = writeln!(
-                        page,
-                        "| `{}` | {} |",
-                        signature(row),
-                        if is_covered { "yes" } else { "no" }
-                    );
+                    let mark = if is_covered { "" } else { " (no formula)" };
+                    let _ = writeln!(page, "- `{}`{mark}", signature(row));
                 }
                 Err(error) => refused.push(format!("{title}: {}: {error}", row.name)),
             }

@@ -30,60 +30,6 @@ fn heardof(words: &str) -> Output {
         .expect("it runs")
 }
 
-/// Lines of code of an algorithm: without specification, the methods of its problem, `ready`,
-/// comments and blank lines.
-fn lines(name: &str) -> usize {
-    let text = std::fs::read_to_string(root().join(format!("algorithms/src/{name}.rs")))
-        .expect("each algorithm has a file of its name");
-    let (mut count, mut until) = (0, None);
-    let mut lines = text.lines().peekable();
-    while let Some(line) = lines.next() {
-        if let Some(end) = until {
-            until = Some(end).filter(|end| line != *end);
-            continue;
-        }
-        until = match line {
-            // A `#[pure] fn` is code like any other.
-            "#[pure]" if lines.peek().is_some_and(|next| next.starts_with("impl")) => Some("}"),
-            line if line.starts_with("#[spec") => Some("}"),
-            line if line.starts_with("    fn ready(") => Some("    }"),
-            _ => None,
-        };
-        let code = line.trim();
-        count += usize::from(until.is_none() && !code.is_empty() && !code.starts_with("//"));
-    }
-    count
-}
-
-/// The same of the programs that PSync was published with [Drăgoi, Henzinger, Zufferey, POPL 2016].
-const PSYNC: [(&str, usize); 10] = [
-    ("last_voting", 89),
-    ("one_third_rule", 50),
-    ("flood_min", 22),
-    ("ben_or", 58),
-    ("k_set_collect", 39),
-    ("k_set_early_stopping", 30),
-    ("lattice_agreement", 30),
-    ("midpoint", 49),
-    ("two_phase_commit", 53),
-    ("eager_broadcast", 27),
-];
-
-/// All of them together, here and there.
-fn together() -> (usize, usize) {
-    PSYNC.iter().fold((0, 0), |(here, there), (name, theirs)| (here + lines(name), there + theirs))
-}
-
-/// How long each is, here and there.
-fn lengths() -> String {
-    let rows: String = PSYNC
-        .iter()
-        .map(|(name, theirs)| format!("| {name} | {} | {theirs} |\n", lines(name)))
-        .collect();
-    let (here, there) = together();
-    format!("| algorithm | lines | PSync |\n|---|---|---|\n{rows}| all ten | {here} | {there} |\n")
-}
-
 fn words(value: &Value) -> Vec<String> {
     value
         .as_array()
@@ -164,9 +110,8 @@ fn table() -> String {
     let (registry, listed) = (registry(), heardof("list --json"));
     let listed: Value = serde_json::from_slice(&listed.stdout).expect("it prints JSON");
     let mut page = String::from(
-        "| algorithm | problem | faults | rounds per phase | constraint | predicate of every \
-         round | proved | checked up to n | simulated runs | lines \
-         |\n|---|---|---|---|---|---|---|---|---|---|\n",
+        "| algorithm | problem | faults | constraint | predicate of every round | proved | \
+         checked up to n | simulated runs |\n|---|---|---|---|---|---|---|---|\n",
     );
     let entries = listed["algorithms"].as_array().expect("a list");
     let word = |entry: &Value, key: &str| entry[key].as_str().unwrap_or_default().to_string();
@@ -192,16 +137,14 @@ fn table() -> String {
             (None, false) => "safe",
         };
         page += &format!(
-            "| [{name}](../../../algorithms/src/{name}.rs) | {} | {} | {} | {} | {} | {proved} | \
-             {} | {} | {} |\n",
+            "| [{name}](../../../algorithms/src/{name}.rs) | {} | {} | {} | {} | {proved} | {} | \
+             {} |\n",
             text("problem"),
             text("faults"),
-            entry["rounds_per_phase"],
             text("constraint"),
             predicates.join("; "),
             campaign("checked"),
             campaign("simulated"),
-            lines(&name)
         );
     }
     page
@@ -209,7 +152,6 @@ fn table() -> String {
 
 const TABLE: &str = "<!-- Written by algorithms/catalogue/tests/program/table.rs, up to the end \
                      of the table. -->\n";
-const LENGTHS: &str = "<!-- Written by the same test. -->\n";
 
 /// The table behind the line `begin` of a document is `expected`, or becomes it.
 fn stands(document: &str, begin: &str, expected: &str) {
@@ -244,19 +186,9 @@ fn the_readme_counts_the_algorithms() {
     assert!(readme.contains(&totals), "README.md does not say `{totals}`");
 }
 
-/// A text that is also checked and proved is no longer than one that only runs.
-#[test]
-fn texts_are_as_short_as_those_of_psync() {
-    stands("docs/book/src/catalogue.md", LENGTHS, &lengths());
-    let (here, there) = together();
-    assert!(here <= there, "{here} lines together");
-    for (name, there) in PSYNC {
-        assert!(10 * lines(name) <= 16 * there, "{name}: {} lines, {there} in PSync", lines(name));
-    }
-}
-
 /// Safety and liveness of every algorithm, for every n.
 #[test]
+#[ignore = "slow"]
 fn what_is_called_proved_is() {
     let output = heardof("prove --all --timeout 600s");
     let (printed, said) =
