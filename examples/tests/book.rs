@@ -3,7 +3,7 @@
 //!
 //! Its programs are built here with the workspace, or Cargo would compile all libraries of ours
 //! once more, for it tells those of another workspace apart. How a document is written:
-//! `algorithms/catalogue/tests/program/documents/main.rs`.
+//! `algorithms/catalogue/tests/program/documents/mod.rs`.
 
 #[path = "../../algorithms/catalogue/tests/program/documents/markdown.rs"]
 mod markdown;

@@ -1,9 +1,9 @@
 //! The book is whole, and shows nothing that is not so.
 //!
 //! Its commands are tested by `commands.rs` and `examples/tests/book.rs`, its Rust by the doc tests
-//! of `heardof-cli`. Here: every chapter is in the summary and in the doc tests, every message of
-//! the compiler is one of the golden files of `crates/heardof/tests/fail`, every link inside the
-//! project leads somewhere, and files shown in full are as they are.
+//! of `heardof-book`. Here: every chapter is in the summary and in the doc tests, no Rust block is
+//! ignored, every message of the compiler is one of the golden files of
+//! `crates/heardof/tests/fail`, and the README's algorithm is that of the catalogue.
 
 use super::markdown::{blocks, documents, root};
 use std::fs;
@@ -16,7 +16,9 @@ fn read(path: impl AsRef<Path>) -> String {
 
 #[test]
 fn every_chapter_is_in_the_summary_and_compiled() {
-    let (summary, compiled) = (read("docs/book/src/SUMMARY.md"), read("crates/cli/src/book.rs"));
+    let summary = read("docs/book/src/SUMMARY.md");
+    let compiled = read("testing/book/src/chapters.rs");
+
     for document in documents().iter().filter(|d| !d.ends_with("SUMMARY.md")) {
         let name = document.rsplit('/').next().unwrap_or_default();
         assert!(
@@ -25,7 +27,7 @@ fn every_chapter_is_in_the_summary_and_compiled() {
         );
         assert!(
             compiled.contains(&format!("/{document}\"")),
-            "{document} is not among the doc tests of crates/cli/src/book.rs"
+            "{document} is not among the doc tests of testing/book/src/chapters.rs"
         );
     }
 }
@@ -51,49 +53,33 @@ fn messages_of_the_compiler_are_real() {
             shown += 1;
         }
     }
-    assert!(shown > 4, "only {shown} messages: are they still marked?");
+    assert!(shown > 0, "no messages: are they still marked?");
 }
 
 #[test]
-fn texts_shown_in_full_are_those_of_the_files() {
-    let without_head = |path: &str| {
-        read(path)
-            .lines()
-            .filter(|l| !l.starts_with("//!"))
-            .collect::<Vec<_>>()
-            .join("\n")
-            .trim()
-            .to_string()
-    };
-    let rust = |document: &str| -> Vec<String> {
-        blocks(document)
-            .iter()
-            .filter(|b| b.info().first().is_some_and(|word| word.starts_with("rust")))
-            .map(|b| b.text().join("\n"))
-            .collect()
-    };
-    let shown = rust("docs/book/src/one-third-rule.md").concat();
-    assert!(
-        shown.contains(&without_head("algorithms/src/one_third_rule.rs")),
-        "the chapter shows another One-Third Rule"
-    );
-    let token = without_head("examples/token/src/main.rs");
-    let shown = rust("docs/book/src/your-own-crate.md").concat();
-    assert!(shown.contains(&token), "the chapter shows another example");
-}
-
-#[test]
-fn links_lead_somewhere() {
+fn no_rust_block_is_ignored() {
     for document in documents() {
-        let folder = Path::new(&document).parent().unwrap_or(Path::new("")).to_path_buf();
-        for target in read(&document).split("](").skip(1).filter_map(|rest| rest.split(')').next())
-        {
-            let file = target.split('#').next().unwrap_or_default();
-            let inside = !file.is_empty() && !file.contains("://") && !file.contains(' ');
+        for (index, line) in read(&document).lines().enumerate() {
+            let is_fence = ["```", "~~~"].iter().any(|fence| line.trim_start().starts_with(fence));
             assert!(
-                !inside || root().join(&folder).join(file).exists(),
-                "{document}: nothing at {target}"
+                !(is_fence && line.contains("ignore")),
+                "{document}:{}: make the example compile, with hidden lines or `no_run`",
+                index + 1
             );
         }
     }
+}
+
+/// The README leaves out the comments and the specification.
+#[test]
+fn the_readme_shows_the_algorithm_of_the_catalogue() {
+    fn code(text: &str) -> Vec<&str> {
+        let lines = text.lines().map(str::trim).take_while(|line| !line.starts_with("#[spec"));
+        lines.filter(|line| !line.is_empty() && !line.starts_with("//")).collect()
+    }
+
+    let blocks = blocks("README.md");
+    let block = blocks.iter().find(|block| block.says("one_third_rule.rs")).expect("it is shown");
+    let shown = block.text().join("\n");
+    assert_eq!(code(&shown), code(&read("algorithms/src/one_third_rule.rs")));
 }

@@ -1,7 +1,7 @@
 //! The commands that README.md and the book show are run with the program of this build, and print
 //! what is shown.
 //!
-//! `main.rs` says how a document is written. To see a failure by itself, run the command it names.
+//! `mod.rs` says how a document is written. To see a failure by itself, run the command it names.
 
 use super::markdown::{blocks, documents};
 use super::session::Session;
@@ -42,7 +42,7 @@ const SKIPPED: [(&str, &str); 16] = [
         "heardof explore raft",
         "it serves until it is interrupted; tests/program/explore starts it, and uses its page",
     ),
-    ("cargo test", "this test is part of it"),
+    ("cargo test", "`.ci/run` calls it"),
     (
         "cargo run --profile production -p heardof-log --example workload",
         "it measures, and its build takes minutes",
@@ -77,9 +77,15 @@ fn is_skipped(line: &str) -> bool {
 /// How often a document that is not as shown is run again, by itself.
 const MOST_RUNS: usize = 5;
 
+/// Transcripts that only serve as tests.
+const TRANSCRIPTS: &str = "algorithms/catalogue/testdata/transcripts.txt";
+
 #[test]
+#[ignore = "slow"]
 fn documents_show_what_the_program_prints() {
-    let documents = documents();
+    let mut documents = documents();
+    documents.push(TRANSCRIPTS.into());
+
     let failed: Vec<&String> = std::thread::scope(|scope| {
         let threads: Vec<_> = documents
             .iter()

@@ -1,10 +1,11 @@
 //! README.md and the book show what is so.
 //!
 //! * `commands.rs`: their commands are run and print what is shown
-//! * `book.rs`: chapters, links, messages of the compiler and texts shown in full
+//! * `book.rs`: chapters, Rust blocks, messages of the compiler and copied source
+//! * `links.rs`: links and their anchors
 //!
 //! The commands of the example crate are run by `examples/tests/book.rs`; Rust examples are doc
-//! tests of `heardof-cli` (`crates/cli/src/book.rs`).
+//! tests of `testing/book`.
 //!
 //! # How a document is written
 //!
@@ -21,10 +22,11 @@
 //! In every block, a line `...` stands for any number of lines; widths of columns, empty lines, and
 //! times in a last parenthesis (`(0.02 s, ..)`) do not count. A block such as
 //! `` ```toml cluster.toml `` or `` ```rust paxos.rs `` is a file that the commands after it may
-//! read; the ports in it are replaced by free ones. All commands of one document run in one folder,
-//! in their order.
+//! read; the ports in it are replaced by free ones. A block `` ```diff paxos.rs `` edits such a
+//! file in one place. All commands of one document run in one folder, in their order.
 
 mod book;
 mod commands;
+mod links;
 mod markdown;
 mod session;

@@ -36,13 +36,19 @@ impl<'a> Session<'a> {
         Session { document, folder, program, running: vec![], problems: vec![] }
     }
 
-    /// Runs the commands of a block, or writes the file that it is.
+    /// Runs the commands of a block, or writes or edits the file that it names.
     pub fn run(&mut self, block: &Block) {
         if let Some(name) = block.info().iter().skip(1).find(|word| {
             [".toml", ".smt2", ".rs", ".scenario"].iter().any(|end| word.ends_with(end))
         }) {
-            let text = with_free_ports(&block.text().join("\n"));
-            fs::write(self.folder.join(name), text).expect("the folder is writable");
+            let path = self.folder.join(name);
+            let text = if block.says("diff") {
+                let before = fs::read_to_string(&path).expect("an earlier block wrote the file");
+                patched(&before, block.text())
+            } else {
+                with_free_ports(&block.text().join("\n"))
+            };
+            fs::write(path, text).expect("the folder is writable");
         }
         if !block.says("console") {
             return;
@@ -113,6 +119,18 @@ impl<'a> Session<'a> {
             self.problems.push(format!("{place}: prints something else now:\n{printed}"));
         }
     }
+}
+
+/// The text after one hunk of a diff. The hunk has no line numbers, so it must fit exactly once.
+fn patched(text: &str, hunk: &[String]) -> String {
+    let without = |sign: char| {
+        let lines = hunk.iter().filter(|line| !line.starts_with(sign));
+        lines.map(|line| line.get(1..).unwrap_or_default()).collect::<Vec<_>>().join("\n")
+    };
+
+    let old = without('+');
+    assert_eq!(text.matches(&old).count(), 1, "the file has these lines once:\n{old}");
+    text.replace(&old, &without('-'))
 }
 
 /// Whether what is found is what is shown, where `...` is any number of lines.

@@ -1,0 +1,69 @@
+//! The pages whose Rust blocks rustdoc compiles. A test of the catalogue demands every chapter.
+
+/// One empty item a chapter, with the chapter as its documentation.
+macro_rules! chapters {
+    ($($name:ident = $file:literal;)+) => {
+        $(#[doc = include_str!($file)] pub struct $name;)+
+    };
+}
+
+chapters! {
+    Readme = "../../../README.md";
+    ARound = "../../../docs/book/src/a-round.md";
+    Addresses = "../../../docs/book/src/addresses.md";
+    Bench = "../../../docs/book/src/bench.md";
+    Byzantine = "../../../docs/book/src/byzantine.md";
+    Catalogue = "../../../docs/book/src/catalogue.md";
+    Check = "../../../docs/book/src/check.md";
+    Choose = "../../../docs/book/src/choose.md";
+    Counterexample = "../../../docs/book/src/counterexample.md";
+    Embed = "../../../docs/book/src/embed.md";
+    Errors = "../../../docs/book/src/errors.md";
+    Evidence = "../../../docs/book/src/evidence.md";
+    Exercise = "../../../docs/book/src/exercise.md";
+    Explore = "../../../docs/book/src/explore.md";
+    Found = "../../../docs/book/src/found.md";
+    Glossary = "../../../docs/book/src/glossary.md";
+    Infer = "../../../docs/book/src/infer.md";
+    Install = "../../../docs/book/src/install.md";
+    Introduction = "../../../docs/book/src/introduction.md";
+    Language = "../../../docs/book/src/language.md";
+    LogEventLoop = "../../../docs/book/src/log-event-loop.md";
+    LogPerformance = "../../../docs/book/src/log-performance.md";
+    LogProtocol = "../../../docs/book/src/log-protocol.md";
+    LongLived = "../../../docs/book/src/long-lived.md";
+    Mutants = "../../../docs/book/src/mutants.md";
+    New = "../../../docs/book/src/new.md";
+    Operate = "../../../docs/book/src/operate.md";
+    Operations = "../../../docs/book/src/operations.md";
+    Pictures = "../../../docs/book/src/pictures.md";
+    Prove = "../../../docs/book/src/prove.md";
+    Raft = "../../../docs/book/src/raft.md";
+    Recovery = "../../../docs/book/src/recovery.md";
+    Replicate = "../../../docs/book/src/replicate.md";
+    Retries = "../../../docs/book/src/retries.md";
+    Run = "../../../docs/book/src/run.md";
+    RustSubset = "../../../docs/book/src/rust-subset.md";
+    Scenarios = "../../../docs/book/src/scenarios.md";
+    Service = "../../../docs/book/src/service.md";
+    Signatures = "../../../docs/book/src/signatures.md";
+    Simulate = "../../../docs/book/src/simulate.md";
+    Speed = "../../../docs/book/src/speed.md";
+    StateOnDisk = "../../../docs/book/src/state-on-disk.md";
+    StoreAccess = "../../../docs/book/src/store-access.md";
+    StoreBackup = "../../../docs/book/src/store-backup.md";
+    StoreConfiguration = "../../../docs/book/src/store-configuration.md";
+    StoreDisks = "../../../docs/book/src/store-disks.md";
+    StoreFailures = "../../../docs/book/src/store-failures.md";
+    StoreLimits = "../../../docs/book/src/store-limits.md";
+    StoreMembers = "../../../docs/book/src/store-members.md";
+    StoreMonitoring = "../../../docs/book/src/store-monitoring.md";
+    StoreRedis = "../../../docs/book/src/store-redis.md";
+    StoreUpgrade = "../../../docs/book/src/store-upgrade.md";
+    Subscriptions = "../../../docs/book/src/subscriptions.md";
+    TestKit = "../../../docs/book/src/test-kit.md";
+    Tls = "../../../docs/book/src/tls.md";
+    Tutorial = "../../../docs/book/src/tutorial.md";
+    WhenAProofFails = "../../../docs/book/src/when-a-proof-fails.md";
+    YourOwnCrate = "../../../docs/book/src/your-own-crate.md";
+}
