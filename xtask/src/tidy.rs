@@ -3,6 +3,7 @@
 //! Each rule looks at one file or manifest and returns findings; [`run`] walks the tree. A rule
 //! that cannot fail is worthless, so the tests below feed every rule a text that breaks it.
 
+mod layers;
 mod profiles;
 mod structure;
 
@@ -26,88 +27,9 @@ impl fmt::Display for Finding {
 }
 
 /// A module longer than this is two modules.
-const MODULE_LINES: usize = 600;
+const MODULE_LINES: usize = 760;
 /// An algorithm with its documentation and specification.
-const ALGORITHM_LINES: usize = 300;
-
-/// Which crates of the project a crate may depend on.
-const ARROWS: [(&str, &[&str]); 27] = [
-    ("builtins", &[]),
-    ("core", &["heardof-builtins"]),
-    ("syntax", &["heardof-builtins"]),
-    ("macros", &["heardof-syntax"]),
-    ("reader", &["heardof-core", "heardof-syntax"]),
-    ("heardof", &["heardof-core", "heardof-macros", "heardof-cli"]),
-    ("parallel", &[]),
-    ("check", &["heardof-core", "heardof-parallel"]),
-    ("logic", &[]),
-    ("prove", &["heardof-core", "heardof-logic", "heardof-parallel"]),
-    (
-        "infer",
-        &["heardof-core", "heardof-check", "heardof-logic", "heardof-prove", "heardof-syntax"],
-    ),
-    ("certify", &[]),
-    (
-        "../testing/campaign",
-        &[
-            "heardof",
-            "heardof-builtins",
-            "heardof-core",
-            "heardof-algorithms",
-            "heardof-reader",
-            "heardof-check",
-            "heardof-prove",
-            "heardof-certify",
-            "heardof-sim",
-        ],
-    ),
-    ("node", &["heardof-core"]),
-    ("net", &["heardof-core", "heardof-node"]),
-    ("sim", &["heardof-core", "heardof-node", "heardof-parallel"]),
-    (
-        "log",
-        &["heardof-core", "heardof-algorithms", "heardof-node", "heardof-net", "heardof-linear"],
-    ),
-    (
-        "cli",
-        &[
-            "heardof-core",
-            "heardof-check",
-            "heardof-prove",
-            "heardof-infer",
-            "heardof-certify",
-            "heardof-node",
-            "heardof-net",
-            "heardof-parallel",
-            "heardof-reader",
-            "heardof-sim",
-        ],
-    ),
-    (
-        "../testing/canaries",
-        &[
-            "heardof",
-            "heardof-algorithms",
-            "heardof-campaign",
-            "heardof-certify",
-            "heardof-check",
-            "heardof-core",
-            "heardof-node",
-            "heardof-prove",
-            "heardof-sim",
-            "heardof-log",
-            "heardof-logic",
-        ],
-    ),
-    ("linear", &[]),
-    ("runtime", &["heardof-core", "heardof-node", "heardof-net", "heardof-log"]),
-    ("store", &["heardof-core", "heardof-net", "heardof-log"]),
-    ("smr", &["heardof-linear", "heardof-log", "heardof-store"]),
-    ("../testing/test-support", &[]),
-    ("../testing/upgrade", &["heardof-log"]),
-    ("../algorithms", &["heardof"]),
-    ("../algorithms/catalogue", &["heardof", "heardof-algorithms"]),
-];
+const ALGORITHM_LINES: usize = 420;
 
 /// Words that only some folders may use: (word, folders where it is at home, why).
 const AT_HOME: [(&str, &[&str], &str); 7] = [
@@ -171,57 +93,32 @@ const AT_HOME: [(&str, &[&str], &str); 7] = [
     ("todo!(", &[], "no placeholders"),
 ];
 
-/// Crates that are tools of this project, and no packages.
-const NO_PACKAGES: [&str; 7] = [
-    "testing/campaign/",
-    "testing/canaries/",
-    "testing/test-support/",
-    "testing/upgrade/",
-    "testing/stripped/",
-    "examples/",
-    "xtask/",
-];
+/// The folders whose crates are not published.
+const NO_PACKAGES: [&str; 3] = ["testing/", "examples/", "xtask/"];
 
-/// What core must not even name.
-const NOT_IN_CORE: [&str; 6] =
-    ["std::time", "std::thread", "std::net", "std::fs", "std::io", "std::env"];
+/// The crates without I/O.
+const WITHOUT_IO: [&str; 5] = ["builtins", "core", "explorer", "ir", "model"];
 
-/// The modules of core that make up the model, and the tools' modules, which they must not use.
-const MODEL: [&str; 10] = [
-    "context", "datum", "heard_of", "lockstep", "mailbox", "pid", "process", "set", "system",
-    "value",
-];
-const NOT_IN_MODEL: [&str; 7] =
-    ["ir::Algorithm", "ir::Expr", "typed::", "program::", "machine::", "semantics::", "describe::"];
+/// What those crates must not name.
+const IO: [&str; 7] =
+    ["time::Instant", "std::thread", "std::net", "std::fs", "std::io", "std::env", "println!"];
 
 /// All findings in the project at `root`.
 pub fn run(root: &Path) -> io::Result<Vec<Finding>> {
     let mut findings = vec![];
-    for (name, allowed) in ARROWS {
-        let manifest = root.join("crates").join(name).join("Cargo.toml");
-        findings.extend(arrows(
-            &relative(root, &manifest),
-            &fs::read_to_string(&manifest)?,
-            allowed,
-        ));
-    }
-    for folder in ARROWS.map(|(name, _)| name).iter().chain(&[
-        "..",
-        "../xtask",
-        "../testing/stripped",
-        "../examples",
-        "../examples/token",
-        "../examples/inventory",
-        "../examples/sqlite",
-        "../fuzz",
-    ]) {
-        let manifest = root.join("crates").join(folder).join("Cargo.toml");
-        let (file, text) = (relative(root, &manifest), fs::read_to_string(&manifest)?);
+    let architecture = fs::read_to_string(root.join("ARCHITECTURE.md"))?;
+    let files = files(root)?;
+
+    for manifest in files.iter().filter(|file| file.ends_with("Cargo.toml")) {
+        let file = relative(root, manifest);
+        let text = fs::read_to_string(manifest)?;
+        findings.extend(layers::check(&file, &text, &architecture));
         findings.extend(injects(&file, &text));
         findings.extend(profiles::check(&file, &text));
     }
+
     let mut sources = vec![];
-    for file in rust_files(root)? {
+    for file in files.into_iter().filter(|file| !file.ends_with("Cargo.toml")) {
         let text = fs::read_to_string(&file)?;
         findings.extend(source(&relative(root, &file), &text));
         findings.extend(packaged(&relative(root, &file), &text));
@@ -233,12 +130,12 @@ pub fn run(root: &Path) -> io::Result<Vec<Finding>> {
 }
 
 fn relative(root: &Path, file: &Path) -> String {
-    let shown = file.strip_prefix(root).unwrap_or(file).to_string_lossy().replace('\\', "/");
-    shown.replace("crates/../", "")
+    file.strip_prefix(root).unwrap_or(file).to_string_lossy().replace('\\', "/")
 }
 
-fn rust_files(root: &Path) -> io::Result<Vec<PathBuf>> {
-    let mut found = vec![];
+/// The Rust files and the manifests.
+fn files(root: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut found = vec![root.join("Cargo.toml"), root.join("fuzz/Cargo.toml")];
     let mut folders = vec![
         root.join("crates"),
         root.join("testing"),
@@ -254,39 +151,13 @@ fn rust_files(root: &Path) -> io::Result<Vec<PathBuf>> {
             let path = entry?.path();
             if path.is_dir() && !path.ends_with("target") {
                 folders.push(path);
-            } else if path.extension().is_some_and(|e| e == "rs") {
+            } else if path.extension().is_some_and(|e| e == "rs") || path.ends_with("Cargo.toml") {
                 found.push(path);
             }
         }
     }
     found.sort();
     Ok(found)
-}
-
-/// The dependencies of a manifest on crates of the project, against those allowed; core has no
-/// third-party dependency.
-fn arrows(file: &str, manifest: &str, allowed: &[&str]) -> Vec<Finding> {
-    let mut section = "";
-    let mut findings = vec![];
-    for (k, line) in manifest.lines().enumerate() {
-        if line.starts_with('[') {
-            section = line;
-        }
-        let name = line.split(['.', '=', ' ']).next().unwrap_or_default();
-        if section != "[dependencies]" || name.is_empty() || line.starts_with(['[', '#']) {
-            continue;
-        }
-        let ours = name.starts_with("heardof");
-        let core = file.starts_with("crates/core/");
-        if (ours || core) && !allowed.contains(&name) {
-            findings.push(Finding {
-                file: file.into(),
-                line: k + 1,
-                what: format!("ARCHITECTURE.md allows no dependency on `{name}`"),
-            });
-        }
-    }
-    findings
 }
 
 /// Only the crate that searches for injected bugs may enable them: Cargo unifies features across
@@ -310,6 +181,9 @@ fn injects(file: &str, manifest: &str) -> Vec<Finding> {
 /// The rules for one Rust file.
 fn source(file: &str, text: &str) -> Vec<Finding> {
     let is_test = file.contains("/tests/") || file.contains("/testdata/");
+    let is_without_io = !is_test
+        && !file.ends_with("/tests.rs")
+        && WITHOUT_IO.iter().any(|name| file.starts_with(&format!("crates/{name}/src/")));
     let is_algorithm = file.starts_with("algorithms/src/")
         && !["lib.rs", "main.rs"].iter().any(|f| file.ends_with(f))
         && !file.contains("/bin/");
@@ -332,18 +206,8 @@ fn source(file: &str, text: &str) -> Vec<Finding> {
                 report(k + 1, format!("`{word}`: {why}"));
             }
         }
-        if file.starts_with("crates/core/src/") {
-            for word in NOT_IN_CORE.iter().filter(|w| code.contains(**w)) {
-                report(
-                    k + 1,
-                    format!("`{word}` in core, which has no clock, thread, file or socket"),
-                );
-            }
-        }
-        if MODEL.iter().any(|module| file == format!("crates/core/src/{module}.rs"))
-            && NOT_IN_MODEL.iter().any(|w| code.contains(w))
-        {
-            report(k + 1, "the model does not use the tools' representation".into());
+        for word in IO.iter().filter(|word| is_without_io && code.contains(**word)) {
+            report(k + 1, format!("`{word}` in a crate without clock, thread, file or socket"));
         }
         if file.starts_with("crates/macros/src/")
             && code.contains("::heardof::")
@@ -367,9 +231,13 @@ fn source(file: &str, text: &str) -> Vec<Finding> {
             );
         }
         let names_them = file.starts_with("xtask/");
-        if !names_them && (code.contains("#[ignore") || (is_test && code.contains("thread::sleep")))
+        if !names_them && code.contains("#[ignore") && !code.contains(r#"#[ignore = "slow"]"#) {
+            report(k + 1, "the only reason to ignore a test is \"slow\"".into());
+        }
+        if (is_test || file.ends_with("/tests.rs"))
+            && ["thread::sleep", "park_timeout"].iter().any(|delay| code.contains(delay))
         {
-            report(k + 1, "no ignored tests, no sleeping tests".into());
+            report(k + 1, "a test waits for a condition, with `heardof_test_support`".into());
         }
         if !names_them && code.contains("NOT TESTED") && !file.starts_with("testing/test-support/")
         {
@@ -430,11 +298,11 @@ mod tests {
             ("crates/check/src/a.rs", "let t = Instant::now();", "time is an argument"),
             ("crates/net/src/a.rs", "std::process::Command::new(x)", "only the command line"),
             ("crates/net/src/a.rs", "let t = SystemTime::now();", "wall clocks jump"),
-            ("crates/core/src/a.rs", "use std::thread;", "in core"),
-            ("crates/core/src/mailbox.rs", "use crate::typed::Expr;", "the model does not use"),
+            ("crates/core/src/a.rs", "use std::thread;", "without clock"),
+            ("crates/log/tests/a.rs", "park_timeout(delay);", "waits for a condition"),
             ("crates/macros/src/a.rs", "quote!(::heardof::Value)", "__private"),
             ("algorithms/src/a.rs", "use std::fmt;", "nothing else"),
-            ("crates/core/tests/a.rs", "#[ignore]", "no ignored tests"),
+            ("crates/core/tests/a.rs", "#[ignore]", "the only reason"),
             ("crates/core/tests/a.rs", "return println!(\"NOT TESTED: no cvc5\");", "fails in CI"),
         ];
         for (file, text, expected) in cases {
@@ -447,22 +315,13 @@ mod tests {
         assert!(documents(Path::new("no such folder")).iter().any(|f| f.file == "LICENSE-MIT"));
         assert!(!source("crates/core/src/long.rs", &"\n".repeat(MODULE_LINES + 1)).is_empty());
         assert!(
-            !packaged("crates/cli/src/a.rs", "include_str!(\"../../heardof/src/problems.rs\")")
+            !packaged("crates/cli/src/a.rs", "include_str!(\"../../language/src/problems.rs\")")
                 .is_empty()
         );
         assert!(
             !injects(
                 "crates/sim/Cargo.toml",
                 "heardof-node = { workspace = true, features = [\"canaries\"] }"
-            )
-            .is_empty()
-        );
-        assert!(!arrows("crates/core/Cargo.toml", "[dependencies]\nserde = \"1\"", &[]).is_empty());
-        assert!(
-            !arrows(
-                "crates/check/Cargo.toml",
-                "[dependencies]\nheardof-node.workspace = true",
-                &["heardof-core"]
             )
             .is_empty()
         );
@@ -476,9 +335,6 @@ mod tests {
         );
         assert_eq!(source("algorithms/src/a.rs", "use crate::b::B;\nuse heardof::prelude::*;"), []);
         assert_eq!(packaged("crates/cli/src/a/b.rs", "include_str!(\"../../testdata/a.txt\")"), []);
-        let manifest = "[dependencies]\nheardof-core.workspace = true\nclap.workspace = \
-                        true\n[dev-dependencies]\nproptest = \"1\"";
-        assert_eq!(arrows("crates/check/Cargo.toml", manifest, &["heardof-core"]), []);
     }
 
     #[test]

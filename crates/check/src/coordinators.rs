@@ -9,9 +9,9 @@
 
 use crate::error::CheckError;
 use crate::text::{Facts, named};
+use heardof_core::Machine;
 use heardof_core::ir::{Algorithm, schedule};
 use heardof_core::machine::Interpreted;
-use heardof_core::typed::Typed;
 use heardof_core::{Datum, Pid};
 
 /// The most sequences for one number of processes and one value of the parameters.
@@ -23,8 +23,15 @@ pub const MAX_SCHEDULES: usize = 4096;
 /// # Errors
 /// If such an algorithm has a `#[native]` function.
 pub fn scheduled(algorithm: &Algorithm) -> Result<Option<Interpreted>, CheckError> {
+    scheduled_machine(&Interpreted::new(algorithm.clone()))
+}
+
+/// [`scheduled`] for the algorithm of a machine. **No stable API.**
+#[doc(hidden)]
+pub fn scheduled_machine(machine: &dyn Machine) -> Result<Option<Interpreted>, CheckError> {
+    let algorithm = machine.algorithm();
     if algorithm.coordinator.is_none()
-        || !Typed::new(algorithm).is_ok_and(|typed| typed.has_arbitrary_coordinator())
+        || !machine.typed_program().is_ok_and(|typed| typed.has_arbitrary_coordinator())
     {
         return Ok(None);
     }

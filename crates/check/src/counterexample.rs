@@ -69,7 +69,7 @@ impl Counterexample {
     /// Runs it again on `machine`; an error names the first state that comes out different.
     pub fn replay(&self, machine: &dyn Machine) -> Result<(), String> {
         if let Some(scheduled) =
-            crate::coordinators::scheduled(machine.algorithm()).map_err(|e| e.to_string())?
+            crate::coordinators::scheduled_machine(machine).map_err(|e| e.to_string())?
         {
             return self.replay(&scheduled);
         }

@@ -9,7 +9,7 @@ use crate::requirement::{Reason, Status};
 use crate::run::{Monitor, assess};
 use heardof_core::ir::SpecKind;
 use heardof_core::machine::Machine;
-use heardof_core::typed::{Effects, Spec, Typed};
+use heardof_core::typed::{Effects, Spec};
 
 const MAX_PROCESSES: usize = 3;
 /// The budget for each size and value of the parameters.
@@ -22,8 +22,7 @@ pub fn runs_end(machine: &dyn Machine) -> Option<usize> {
     let changing = Effects::STATE | Effects::OCCURRING_VALUES | Effects::ROUND | Effects::PHASE;
     let changes_in_a_run =
         |spec: &Spec| spec.kind == SpecKind::Safety && spec.function.effects().intersects(changing);
-    if !Typed::new(machine.algorithm()).is_ok_and(|typed| typed.specs.iter().any(changes_in_a_run))
-    {
+    if !machine.typed_program().is_ok_and(|typed| typed.specs.iter().any(changes_in_a_run)) {
         return None;
     }
     (1..=MAX_PROCESSES).find(|&n| {

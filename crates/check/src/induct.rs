@@ -85,12 +85,13 @@ pub fn assess_induction(
     options: &Options,
     monitor: Monitor<'_>,
 ) -> Result<Assessment<InductionReport>, CheckError> {
-    if let Some(scheduled) = crate::coordinators::scheduled(machine.algorithm())? {
+    if let Some(scheduled) = crate::coordinators::scheduled_machine(machine)? {
         return assess_induction(&scheduled, options, monitor);
     }
     options.validate()?;
     let a = machine.algorithm();
-    let (facts, text) = (facts(a, options), Interpreted::new(a.clone()));
+    let facts = facts(machine, options);
+    let text = Interpreted::of(machine);
     let options = Options { phases: Some(options.phases.unwrap_or(3)), ..options.clone() };
     let (mut report, mut coverage, mut incomplete) =
         (InductionReport::default(), Coverage::default(), None);
@@ -208,7 +209,8 @@ fn tasks(
     let (values, phases) = (options.values.count(n), options.phases.unwrap_or(3));
     let bounds = Bounds { n, values, phases, nat: n };
     let (all, requests) = (parameters(machine, facts, options, n)?, requests(a, facts, &bounds)?);
-    let (mut tasks, typed) = (vec![], Typed::new(a));
+    let typed = machine.typed_program();
+    let mut tasks = vec![];
     for phase in 0..if facts.uses_round { phases } else { 1 } {
         for k in 0..a.rounds.len() {
             // Parameters that nothing here reads matter only through the coordinator, up to

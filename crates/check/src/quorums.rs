@@ -9,7 +9,8 @@
 //! 5 − 2 · 7 = 1 and 2 · 4 − 7 = 1.
 
 use crate::options::MAX_N;
-use heardof_core::ir::{Algorithm, Op};
+use heardof_core::Machine;
+use heardof_core::ir::Op;
 use heardof_core::machine::Interpreted;
 use heardof_core::typed::{Builtin, ContextOp, Expr, HeardOfOp, Node, SystemOp, Typed};
 
@@ -31,8 +32,8 @@ impl Threshold {
 
 /// The smallest n > 1, up to [`MAX_N`], at which all thresholds of the text are tight; `None`
 /// without thresholds.
-pub fn tightest(a: &Algorithm) -> Option<usize> {
-    let all = thresholds(&Typed::new(a).ok()?);
+pub fn tightest(machine: &dyn Machine) -> Option<usize> {
+    let all = thresholds(&*machine.typed_program().ok()?);
     (2..=MAX_N)
         .find(|n| !all.is_empty() && all.iter().all(|threshold| threshold.is_tight(*n as u64)))
 }

@@ -150,8 +150,8 @@ impl<'a> Monitor<'a> {
 }
 
 /// What the text says, with renaming switched off where that is asked for.
-pub(crate) fn facts(a: &Algorithm, options: &Options) -> Facts {
-    let mut facts = Facts::of(a);
+pub(crate) fn facts(machine: &dyn Machine, options: &Options) -> Facts {
+    let mut facts = Facts::of_program(machine.typed_program());
     if !options.reduce {
         facts.asymmetric = Some("reduction is switched off".into());
         facts.split = false;
@@ -261,12 +261,12 @@ pub fn assess(
     options: &Options,
     monitor: Monitor<'_>,
 ) -> Result<Assessment<Report>, CheckError> {
-    if let Some(scheduled) = crate::coordinators::scheduled(machine.algorithm())? {
+    if let Some(scheduled) = crate::coordinators::scheduled_machine(machine)? {
         return assess(&scheduled, options, monitor);
     }
     options.validate()?;
-    let a = machine.algorithm();
-    let (facts, text) = (facts(a, options), Interpreted::new(a.clone()));
+    let facts = facts(machine, options);
+    let text = Interpreted::of(machine);
     let batch =
         Batch::new(machine, &text, &facts, options, Signals { late: None, ..monitor.signals });
     let mut sweep = Sweep::default();
@@ -281,7 +281,7 @@ pub fn assess(
             sweep.violations.extend(found);
             sweep.notes.push(format!("n = {n} was also explored for a few rounds: {tight}"));
         } else if let Some((n, limit)) =
-            tightest(a).filter(|n| *n > largest).zip(batch.signals.limit())
+            tightest(machine).filter(|n| *n > largest).zip(batch.signals.limit())
         {
             sweep.notes.push(format!(
                 "n = {n} was not explored, because the {limit} was reached: {tight}"
@@ -369,11 +369,12 @@ pub fn least_room_monitored(
     looked_at: usize,
     monitor: Monitor<'_>,
 ) -> Option<(usize, Vec<Violation>)> {
-    if let Some(scheduled) = crate::coordinators::scheduled(machine.algorithm()).ok()? {
+    if let Some(scheduled) = crate::coordinators::scheduled_machine(machine).ok()? {
         return least_room_monitored(&scheduled, looked_at, monitor);
     }
-    let (a, options) = (machine.algorithm(), &Options::default());
-    let (facts, text) = (&facts(a, options), &Interpreted::new(a.clone()));
+    let options = &Options::default();
+    let facts = &facts(machine, options);
+    let text = &Interpreted::of(machine);
     glance(Batch::new(machine, text, facts, options, monitor.signals), looked_at)
 }
 

@@ -42,13 +42,13 @@ pub fn sift_monitored(
     options: &Options,
     monitor: Monitor<'_>,
 ) -> Result<Sifted, CheckError> {
-    if let Some(scheduled) = crate::coordinators::scheduled(machine.algorithm())? {
+    if let Some(scheduled) = crate::coordinators::scheduled_machine(machine)? {
         return sift_monitored(&scheduled, options, monitor);
     }
     options.validate()?;
     let a = machine.algorithm();
-    let facts = facts(a, options);
-    let text = Interpreted::new(a.clone());
+    let facts = facts(machine, options);
+    let text = Interpreted::of(machine);
     let rules = rules(&text, None, 0)?;
     let mut sifted = Sifted::default();
     let (sizes, mut all) = (options.sizes(machine, &facts, true)?, vec![]);

@@ -13,6 +13,7 @@ use crate::injected_bug::{Bug, injected};
 use crate::inline::inlined;
 use crate::partial::may_panic;
 use crate::symmetry;
+use heardof_core::ir::sorts::SortError;
 use heardof_core::ir::{Algorithm, Boundary, Op, SpecKind};
 use heardof_core::machine::Stuck;
 use heardof_core::typed::forged::ForgedNumbers;
@@ -21,6 +22,7 @@ use heardof_core::typed::{
     Typed, Variable,
 };
 use heardof_core::{Datum, Machine, Phase, Pid, Sort};
+use std::sync::Arc;
 
 /// The facts.
 #[derive(Clone, Debug)]
@@ -80,12 +82,19 @@ fn holds_pid(sort: &Sort) -> bool {
 impl Facts {
     /// The facts about `a`. If its types do not fit, they allow no reduction.
     pub fn of(a: &Algorithm) -> Facts {
-        let Ok(typed) = Typed::new(a) else {
+        Facts::of_program(Typed::new(a).map(Arc::new))
+    }
+
+    /// A type error is not lost here: every step of such an algorithm is stuck with it.
+    pub(crate) fn of_program(typed: Result<Arc<Typed>, SortError>) -> Facts {
+        let Ok(typed) = typed else {
             return Facts::with(
                 Effects::ALL,
                 Some("the sorts of the algorithm could not be inferred".into()),
             );
         };
+        let a = &typed.source;
+
         // Native code can only read what its arguments offer: a process sees no system, and a
         // specification no context.
         let is_spec = |f: &Function| typed.specs.iter().any(|spec| std::ptr::eq(&spec.function, f));

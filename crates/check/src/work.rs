@@ -8,10 +8,12 @@
 //! state with three scalars.
 
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::sorts::SortError;
 use heardof_core::machine::{Interpreted, Machine, Moment, Stuck, Subject};
 use heardof_core::mailbox::Mailbox;
 use heardof_core::typed::{Builtin, Effects, Expr, Function, Node, Typed};
 use heardof_core::{Datum, Faults, Outbox, Phase, Pid, Progress};
+use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -115,6 +117,9 @@ impl<'a> Metered<'a> {
     reason = "a default method would hide that of the wrapped machine"
 )]
 impl Machine for Metered<'_> {
+    fn typed_program(&self) -> Result<Arc<Typed>, SortError> {
+        self.machine.typed_program()
+    }
     fn algorithm(&self) -> &Algorithm {
         self.machine.algorithm()
     }

@@ -10,7 +10,7 @@ use heardof_core::typed::{Typed, ghost};
 use heardof_core::{Machine, Program};
 use std::path::Path;
 
-const PROBLEMS: &str = include_str!("../../heardof/src/problems.rs");
+const PROBLEMS: &str = include_str!("../../language/src/problems.rs");
 
 /// An algorithm in which each process broadcasts its input `x`. `items` go into its `#[spec]`
 /// block.

@@ -65,7 +65,7 @@ impl Case {
              {claim}) }} }}"
         );
         let load = |_: &Path| Ok(source.clone().into_bytes());
-        let problems = include_str!("../../heardof/src/problems.rs");
+        let problems = include_str!("../../language/src/problems.rs");
         let mut reading = heardof_reader::read(Path::new("case.rs"), &load, problems)
             .expect("the source is in memory");
         assert!(reading.errors.is_empty(), "{:?} in\n{source}", reading.errors);

@@ -9,7 +9,7 @@ use heardof_core::system::SystemData;
 use heardof_core::{Pid, Program, Set};
 use std::path::Path;
 
-const PROBLEMS: &str = include_str!("../../heardof/src/problems.rs");
+const PROBLEMS: &str = include_str!("../../language/src/problems.rs");
 
 /// The text, what is violated (nothing: it holds), and the smallest n at which that shows.
 const TEXTS: [(&str, &str, usize); 26] = [

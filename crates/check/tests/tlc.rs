@@ -4,7 +4,7 @@ use heardof_check::{Options, check};
 use heardof_core::Program;
 use std::path::Path;
 
-const PROBLEMS: &str = include_str!("../../heardof/src/problems.rs");
+const PROBLEMS: &str = include_str!("../../language/src/problems.rs");
 
 #[test]
 fn states_are_those_that_tlc_counts() {

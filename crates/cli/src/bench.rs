@@ -7,15 +7,14 @@ pub use crate::typed::Benched;
 use crate::args;
 use crate::check::no_parameters;
 use crate::cluster::written;
-use crate::page::Page;
-use crate::page::plot::{Axis, Plot, Series};
 use crate::registry::{Entry, Registry};
 use crate::show::{grouped, json, now, program, spinner, table};
 use crate::simulate::lies::default_parameters;
 use crate::source::is_standard_input;
 use crate::{Failure, Verdict};
 use heardof_core::Pid;
-use heardof_core::ir::lifetime::Lifetime;
+use heardof_explorer::page::Page;
+use heardof_explorer::page::plot::{Axis, Plot, Series};
 use heardof_net::cluster::AUTHENTIC_LINKS;
 use heardof_net::{Cluster, Load, Measured, Recovery, ServeOptions, SigningCost};
 use serde_json::{Value, json};
@@ -109,7 +108,7 @@ impl<'a> Loaded<'a> {
             name: benched.name.into(),
             setup: Setup { argument: benched.name, parameters, signs: benched.signs },
             run: Box::new(|cluster, me, options, amount| {
-                Ok((benched.run)(cluster, me, options, amount)?)
+                Ok(benched.load(cluster, me, options, amount)?)
             }),
         })
     }
@@ -138,7 +137,7 @@ pub fn bench(registry: &Registry, args: &args::Bench) -> Result<Verdict, Failure
     }
     if registry.benched().iter().all(|benched| benched.name != args.algorithm) {
         let entry = registry.running(&args.algorithm)?;
-        if Lifetime::of(entry.machine.algorithm()).is_long_lived() {
+        if entry.program().lifetime().is_long_lived() {
             return long_lived::bench(entry, args);
         }
     }
@@ -161,7 +160,7 @@ pub fn bench(registry: &Registry, args: &args::Bench) -> Result<Verdict, Failure
         &format!("{}, {} processes over {}", benched.name, args.n, args.transport),
         &rows,
     ));
-    page.write(&args.pictures, args.json)?;
+    args.pictures.write(&page, args.json)?;
     if args.json {
         let cells: Vec<Value> = rows.iter().map(Row::json).collect();
         println!(

@@ -10,13 +10,16 @@ use crate::registry::Entry;
 use heardof_check::scope::describe;
 use heardof_check::{Assessment, Report};
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::sorts::SortError;
 use heardof_core::machine::{Machine, Moment, Stuck, Subject};
 use heardof_core::mailbox::{Mailbox, Outbox, Tape};
 use heardof_core::process::{Faults, Progress};
 use heardof_core::program::Program;
 use heardof_core::program::branches::{Branch, Branches, Way};
+use heardof_core::typed::Typed;
 use heardof_core::{Datum, Phase, Pid};
 use serde_json::{Value, json};
+use std::sync::Arc;
 
 /// Runs an algorithm and records its branches.
 pub struct Recorder<'a> {
@@ -31,7 +34,7 @@ pub struct Recorder<'a> {
 impl<'a> Recorder<'a> {
     /// With `interpret`, compiled functions are not used.
     pub fn new(entry: &'a Entry, interpret: bool) -> Result<Self, crate::Failure> {
-        let recording = Program::recording(entry.machine.algorithm());
+        let recording = entry.machine.typed_program().map(Program::recording_typed);
         let (program, branches) =
             recording.map_err(|error| crate::Failure::usage(format!("{}: {error}", entry.name)))?;
         Ok(Recorder { entry, is_compiled: entry.is_compiled && !interpret, program, branches })
@@ -121,6 +124,9 @@ fn description(way: Way) -> String {
 /// The compiled functions. The result of a repeated call is not needed: tests compare the two
 /// machines.
 impl Machine for Recorder<'_> {
+    fn typed_program(&self) -> Result<Arc<Typed>, SortError> {
+        self.program.typed_program()
+    }
     fn algorithm(&self) -> &Algorithm {
         self.entry.machine.algorithm()
     }

@@ -9,8 +9,6 @@ pub(crate) mod watchdog;
 use crate::args;
 use crate::branches::Recorder;
 use crate::counterexample::{Printer, meant, violation_json};
-use crate::page::story::Story;
-use crate::page::{Page, tell};
 use crate::registry::{Entry, Registry, quoted};
 use crate::show::{grouped, json, now, program, spinner, table};
 use crate::{Failure, Verdict};
@@ -21,10 +19,11 @@ use heardof_check::{
     Assessment, CheckError, Limit, Monitor, Options, Progress, Report, Searched, Values, Violation,
     assess, assess_induction,
 };
-use heardof_core::ir::explain::{Place, explain_expr};
-use heardof_core::ir::{Algorithm, SpecKind};
-use heardof_core::machine::{Machine, Subject};
+use heardof_core::machine::Machine;
 use heardof_core::{Bounds, Datum, Sort};
+use heardof_explorer::page::story::Story;
+use heardof_explorer::page::{Page, tell};
+use heardof_explorer::parameters::constraint;
 use serde_json::{Value, json};
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::time::Duration;
@@ -67,23 +66,6 @@ pub fn no_parameters(entry: &Entry, n: usize, given: &[String]) -> Failure {
         given.concat(),
         constraint(a)
     ))
-}
-
-/// The parameters that n processes may have, with those given. There are none if the others cannot
-/// be enumerated.
-pub fn admissible<'a>(
-    machine: &'a dyn Machine,
-    n: usize,
-    given: &'a [(String, Datum)],
-) -> impl Iterator<Item = Datum> + 'a {
-    let a = machine.algorithm();
-    let all = parameter_values(&a.parameters, &Bounds { n, values: n, phases: 1, nat: n }, given)
-        .unwrap_or_default();
-    all.into_iter().filter(move |d| {
-        let mut resilience =
-            a.specs.iter().enumerate().filter(|(_, s)| s.kind == SpecKind::Resilience);
-        resilience.all(|(k, _)| machine.holds(k, Subject::Size(n, d)) == Ok(true))
-    })
 }
 
 /// `k=v` read as a value of the parameter's sort.
@@ -281,7 +263,7 @@ pub fn check(
         verdict = verdict.and(one);
         results.push(figures);
     }
-    page.write(&args.pictures, args.json)?;
+    args.pictures.write(&page, args.json)?;
     if args.json {
         println!(
             "{}",
@@ -564,18 +546,4 @@ pub fn cpu_seconds() -> Option<f64> {
     let mut fields = after.split_whitespace().skip(11);
     let (user, system): (f64, f64) = (fields.next()?.parse().ok()?, fields.next()?.parse().ok()?);
     Some((user + system) / 100.0)
-}
-
-/// What the parameters must satisfy, in the papers' notation; empty if they may be anything.
-pub(crate) fn constraint(a: &Algorithm) -> String {
-    let formula = |s: &heardof_core::ir::SpecText| match &s.function.body {
-        Ok(body) => explain_expr(a, Place::Spec(s), body),
-        Err(native) => format!("{}, which is native: {native}", s.name),
-    };
-    a.specs
-        .iter()
-        .filter(|s| s.kind == SpecKind::Resilience)
-        .map(formula)
-        .collect::<Vec<_>>()
-        .join(" and ")
 }

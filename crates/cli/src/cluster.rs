@@ -10,7 +10,6 @@ mod verdict;
 
 use crate::args;
 use crate::check::{no_parameters, parameters};
-use crate::page::Page;
 use crate::registry::{Entry, Registry};
 use crate::replay::{Judging, read, replay_traces};
 use crate::run::{assumed, secure};
@@ -18,10 +17,10 @@ use crate::show::{json, now, program};
 use crate::simulate::lies::most_tolerant;
 use crate::source::is_standard_input;
 use crate::{Failure, Verdict};
-use heardof_core::ir::lifetime::{Lifetime, reads_requests};
 use heardof_core::process::Faults;
 use heardof_core::trace::{Findings, Forgeries, Trace};
 use heardof_core::{Datum, Pid, Set};
+use heardof_explorer::page::Page;
 use heardof_net::cluster::{AUTHENTIC_LINKS, must_not_restart};
 use heardof_net::{Recovery, TransportKind};
 use heardof_sim::campaign::{byzantine, tolerated};
@@ -76,9 +75,9 @@ impl LongRun {
     /// Only a long-lived process takes requests, so an algorithm that reads them runs as one even
     /// if it decides once.
     fn of(entry: &Entry, args: &args::Cluster) -> Result<Option<LongRun>, Failure> {
-        let has_requests = reads_requests(entry.machine.algorithm());
+        let has_requests = entry.program().reads_requests();
         let has_length = args.rounds.is_some() || args.lasts.is_some();
-        if !has_requests && !Lifetime::of(entry.machine.algorithm()).is_long_lived() {
+        if !has_requests && !entry.program().lifetime().is_long_lived() {
             let refusal = || {
                 Failure::usage(format!(
                     "{} decides once: expected neither --rounds nor --lasts",
@@ -178,7 +177,7 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
         }
         runs.push(plan.json(&ran));
     }
-    page.write(&args.pictures, args.json)?;
+    args.pictures.write(&page, args.json)?;
     let verdict = verdicts.iter().copied().fold(Verdict::Holds, Verdict::and);
     if args.json {
         let figures = json!({

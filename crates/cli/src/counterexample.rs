@@ -11,7 +11,7 @@ use brief::{Brief, Shared};
 use heardof_check::{Counterexample, Requirement, Violation};
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::schedule;
-use heardof_core::typed::{Effects, Typed};
+use heardof_core::typed::Effects;
 use heardof_core::{Datum, Phase, Pid};
 use serde_json::{Value, json};
 use std::sync::{Mutex, PoisonError};
@@ -75,6 +75,7 @@ impl<'a> Printer<'a> {
                 Some(Ok(causes)) => {
                     let brief = Brief {
                         a,
+                        typed: &self.entry.program(),
                         run,
                         causes: &causes,
                         loop_start,
@@ -94,8 +95,8 @@ impl<'a> Printer<'a> {
     /// The phase that begins after the run and its coordinator, if the function `name` reads the
     /// coordinator.
     fn last_coordinator(&self, name: &str, run: &Counterexample) -> Option<(usize, Pid)> {
-        let (machine, typed) =
-            (&self.entry.machine, Typed::new(self.entry.machine.algorithm()).ok()?);
+        let machine = &self.entry.machine;
+        let typed = self.entry.program();
         typed.specs.iter().find(|spec| {
             spec.name == name && typed.visibly_has([&spec.function], Effects::COORDINATOR)
         })?;

@@ -1,30 +1,21 @@
-//! `explore`: a page on which the user plays the adversary, one round at a time.
-//!
-//! ```text
-//!   browser ── URL, action ──► server ──► session ──► edit ──► scenario::Run
-//!      ▲                                     │
-//!      └────────── new URL, HTML ◄── view ◄──┘
-//! ```
-//!
-//! The URL holds the whole run, so the session is only a cache. The script of the page sends
-//! actions and shows the answers.
+//! `explore`: opens a run, then exports it or serves the page of `heardof-explorer`.
 
-mod action;
-mod address;
-mod edit;
+mod host;
 mod opening;
-mod search;
 mod server;
-mod session;
-mod view;
 
 use crate::args::{self, Exports};
 use crate::registry::{Entry, Registry};
-use crate::scenario::model::Model;
-use crate::scenario::{Subject, command, itf, recordings, text};
-use crate::{Failure, Verdict, source};
+use crate::{Failure, Verdict, scenario, source};
+use heardof_explorer::explore::{Bounds, Session};
+use heardof_explorer::scenario::model::Model;
+use heardof_explorer::scenario::{Subject, itf, recordings, text};
 use opening::Opened;
 use std::path::Path;
+use std::time::Duration;
+
+/// The default time limit of a search from the page.
+const SEARCH_TIME: Duration = Duration::from_secs(10);
 
 pub fn explore(registry: &Registry, args: &args::Explore) -> Result<Verdict, Failure> {
     let entry = match registry.named(std::slice::from_ref(&args.algorithm))?.as_slice() {
@@ -38,7 +29,7 @@ pub fn explore(registry: &Registry, args: &args::Explore) -> Result<Verdict, Fai
             )));
         }
     };
-    let model = command::model(registry, entry)?;
+    let model = scenario::model(registry, entry)?;
     if args.exports.any() {
         let opened = opening::open(entry, &model, &subject(entry, args), args)?;
         return export(&model, &opened, &args.exports).map(|()| Verdict::Holds);
@@ -49,8 +40,9 @@ pub fn explore(registry: &Registry, args: &args::Explore) -> Result<Verdict, Fai
     opened.remarks.iter().for_each(|remark| println!("{remark}"));
     let file =
         entry.file.as_ref().map(|_| source::parts(&args.algorithm).0).filter(|file| *file != "-");
-    let mut session =
-        session::Session::new(model, opened, file, registry.problems(), search::Bounds::of(args));
+    let mut host = host::LocalHost::new(file, registry.problems());
+    let bounds = Bounds { values: args.values, time: args.time_limit.unwrap_or(SEARCH_TIME) };
+    let mut session = Session::new(model, opened.run, opened.remarks, &mut host, bounds);
     server::serve(listener, &entry.name, &mut session).map(|()| Verdict::Holds)
 }
 
@@ -68,10 +60,10 @@ fn export(
 ) -> Result<(), Failure> {
     let report = run.report(model);
     remarks.iter().for_each(|remark| println!("{remark}"));
-    print!("{}", command::described(model, run, &report, "the run"));
+    print!("{}", scenario::described(model, run, &report, "the run"));
     let mut files = vec![];
     if let Some(path) = &exports.save {
-        if !command::is_scenario(path) {
+        if !scenario::is_scenario(path) {
             return Err(Failure::usage(format!(
                 "--save {}: expected a name that ends in .scenario",
                 path.display()
@@ -90,7 +82,8 @@ fn export(
     }
     if let Some(folder) = &exports.record {
         files.extend(
-            recordings::recordings(model, run)?
+            recordings::recordings(model, run)
+                .map_err(Failure::usage)?
                 .into_iter()
                 .map(|(p, text)| (folder.join(format!("{p}.trace")), text)),
         );

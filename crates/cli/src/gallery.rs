@@ -1,10 +1,6 @@
 //! `list --html` and `explain --html`: what algorithms look like when they run.
 
 use crate::Failure;
-use crate::check::admissible;
-use crate::page::Page;
-use crate::page::played::{Start, played, terminates};
-use crate::page::story::{Run, Story};
 use crate::registry::Entry;
 use crate::show::program;
 use crate::typed::default_input;
@@ -12,6 +8,10 @@ use heardof_core::ir::SpecKind;
 use heardof_core::machine::{Moment, Stuck, Subject};
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Faults, Phase, Pid, Set};
+use heardof_explorer::page::Page;
+use heardof_explorer::page::played::{Start, played, terminates};
+use heardof_explorer::page::story::{Run, Story};
+use heardof_explorer::parameters::{admissible, has_zero};
 use heardof_sim::Chance;
 use std::cell::Cell;
 
@@ -166,15 +166,6 @@ fn starts(entry: &Entry) -> Result<Vec<Start>, Stuck> {
         }
     }
     Ok(vec![])
-}
-
-/// Whether a number in the parameters is 0, as a bound on faults may be.
-pub fn has_zero(parameters: &Datum) -> bool {
-    match parameters {
-        Datum::Nat(number) => *number == 0,
-        Datum::Struct(_, _, values) => values.iter().any(has_zero),
-        _ => false,
-    }
 }
 
 /// Whether what has to hold of all inputs together does.

@@ -10,8 +10,6 @@
 
 mod args;
 pub mod bench;
-#[cfg(doctest)]
-mod book;
 mod branches;
 mod certify;
 mod check;
@@ -22,11 +20,10 @@ mod demo;
 mod derived;
 mod explore;
 mod gallery;
-mod json_values;
 mod list;
 mod mutants;
 mod new;
-mod page;
+mod pictures;
 mod prove;
 mod refuted;
 pub mod registry;
@@ -44,68 +41,16 @@ mod warnings;
 mod watch;
 mod ways;
 
+pub use heardof_drivers::Failure;
+pub use heardof_explorer::Verdict;
+#[doc(hidden)]
+pub use new::embed_sources;
 pub use registry::Registry;
-pub use scenario::command::assert_scenario;
+pub use scenario::assert_scenario;
 
 use clap::Parser;
 use clap::error::ErrorKind;
-use std::fmt;
 use std::process::ExitCode;
-
-/// How a command ended.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Verdict {
-    /// Exit code 0.
-    Holds,
-    /// Exit code 1.
-    Violated,
-    /// Exit code 3.
-    Undecided,
-}
-
-impl Verdict {
-    /// As `--json` says it.
-    pub fn word(self) -> &'static str {
-        match self {
-            Verdict::Holds => "holds",
-            Verdict::Violated => "violated",
-            Verdict::Undecided => "undecided",
-        }
-    }
-    /// The worse of two.
-    pub fn and(self, other: Verdict) -> Verdict {
-        match (self, other) {
-            (Verdict::Violated, _) | (_, Verdict::Violated) => Verdict::Violated,
-            (Verdict::Undecided, _) | (_, Verdict::Undecided) => Verdict::Undecided,
-            _ => Verdict::Holds,
-        }
-    }
-    fn of(holds: bool) -> Verdict {
-        if holds { Verdict::Holds } else { Verdict::Violated }
-    }
-}
-
-/// A command that could not do its work: exit code 2, one line.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Failure {
-    /// What was found and what was expected.
-    pub message: String,
-}
-
-impl Failure {
-    /// A failure with this message.
-    pub fn usage(message: impl Into<String>) -> Failure {
-        Failure { message: message.into() }
-    }
-}
-
-impl fmt::Display for Failure {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
-    }
-}
-
-impl std::error::Error for Failure {}
 
 /// The exit code of a process that writes to a closed pipe: 128 + SIGPIPE.
 const UNREAD: i32 = 141;
@@ -169,9 +114,17 @@ pub fn execute(registry: &Registry, words: &[&str]) -> Result<Verdict, Failure> 
 }
 
 fn is_users(file: &str) -> bool {
-    !["crates/check", "crates/node", "crates/net", "crates/sim", "crates/cli"]
-        .iter()
-        .any(|ours| file.contains(ours))
+    ![
+        "crates/check",
+        "crates/node",
+        "crates/net",
+        "crates/sim",
+        "crates/cli",
+        "crates/drivers",
+        "crates/explorer",
+    ]
+    .iter()
+    .any(|ours| file.contains(ours))
 }
 
 fn dispatch(registry: &Registry, command: args::Command) -> Result<Verdict, Failure> {
@@ -191,10 +144,8 @@ fn dispatch(registry: &Registry, command: args::Command) -> Result<Verdict, Fail
         args::Command::Cluster(a) => cluster::cluster(registry, &a),
         args::Command::FaultyMember(a) => cluster::faulty::run(registry, &a),
         args::Command::Certificates(a) => run::certificates(&a),
-        args::Command::Replay(a)
-            if a.traces.iter().any(|file| scenario::command::is_scenario(file)) =>
-        {
-            scenario::command::replay(registry, &a)
+        args::Command::Replay(a) if a.traces.iter().any(|file| scenario::is_scenario(file)) => {
+            scenario::replay(registry, &a)
         }
         args::Command::Replay(a) => replay::replay(registry, &a),
         args::Command::Bench(a) => bench::bench(registry, &a),

@@ -1,17 +1,17 @@
 //! `list` and `explain`: descriptions of algorithms, generated from their IR.
 
 use crate::args;
-use crate::check::constraint;
 use crate::gallery::gallery;
 use crate::registry::{Entry, Registry};
 use crate::show::{dash, json, now, table};
 use crate::{Failure, Verdict};
 use heardof_core::Sort;
+use heardof_core::ir::SpecKind;
 use heardof_core::ir::explain::explain as in_papers_notation;
 use heardof_core::ir::text::print_function;
-use heardof_core::ir::transfer::{Transfer, transfers};
-use heardof_core::ir::{Algorithm, SpecKind};
+use heardof_core::ir::transfer::Transfer;
 use heardof_core::typed::{Constructor, Effects, Typed};
+use heardof_explorer::parameters::constraint;
 use serde_json::json;
 
 /// The facts that `list` shows.
@@ -34,25 +34,29 @@ struct Claim {
     transfer: Transfer,
 }
 
-fn claims(a: &Algorithm) -> Vec<Claim> {
+fn claims(typed: &Typed) -> Vec<Claim> {
     let kind = |kind: &SpecKind| match kind {
         SpecKind::Property => "property",
         SpecKind::Termination => "termination",
         _ => "invariant",
     };
-    transfers(a)
+    typed
+        .transfers()
         .into_iter()
         .map(|(spec, transfer)| Claim { name: spec.name.clone(), kind: kind(&spec.kind), transfer })
         .collect()
 }
 
-fn facts(a: &Algorithm) -> Facts {
+fn facts(typed: &Typed) -> Facts {
+    let a = &typed.source;
     let named = |kind: &dyn Fn(&SpecKind) -> bool| {
         a.specs.iter().filter(|s| kind(&s.kind)).collect::<Vec<_>>()
     };
     let safety: Vec<String> =
         named(&|k| *k == SpecKind::Safety).iter().map(|s| s.name.clone()).collect();
-    let (enforced, assumed) = if blocks(a) { (safety, vec![]) } else { (vec![], safety) };
+    // An algorithm that blocks in every round enforces its safety predicates by waiting.
+    let (enforced, assumed) =
+        if typed.blocks_in_every_round() { (safety, vec![]) } else { (vec![], safety) };
     let parameters = match &a.parameters {
         Sort::Struct(_, fields) => fields
             .iter()
@@ -64,13 +68,13 @@ fn facts(a: &Algorithm) -> Facts {
     };
     Facts {
         problems: a.problems.join(", "),
-        faults: fault_model(a).into(),
+        faults: fault_model(typed).into(),
         rounds: a.rounds.len(),
         parameters,
         constraint: constraint(a),
         enforced,
         assumed,
-        claims: claims(a),
+        claims: claims(typed),
         native: a
             .all_functions()
             .filter_map(|f| f.body.as_ref().err().map(|why| format!("{}: {why}", f.name)))
@@ -79,8 +83,7 @@ fn facts(a: &Algorithm) -> Facts {
 }
 
 /// The worst faults that `faults` can return.
-fn fault_model(a: &Algorithm) -> &'static str {
-    let Ok(typed) = Typed::new(a) else { return "unknown" };
+fn fault_model(typed: &Typed) -> &'static str {
     if typed.constructs(&typed.faults, Constructor::Byzantine) {
         "Byzantine"
     } else if typed.constructs(&typed.faults, Constructor::ValueFaults) {
@@ -92,12 +95,6 @@ fn fault_model(a: &Algorithm) -> &'static str {
     }
 }
 
-/// Whether the algorithm blocks in every round until it has heard enough. Then its safety
-/// predicates are enforced by waiting; otherwise they are assumed of the network.
-pub(crate) fn blocks(a: &Algorithm) -> bool {
-    Typed::new(a).is_ok_and(|typed| typed.blocks_in_every_round())
-}
-
 pub fn list(registry: &Registry, args: &args::List) -> Result<Verdict, Failure> {
     let start = now();
     let shown: Vec<&Entry> = match args.algorithms.as_slice() {
@@ -106,12 +103,12 @@ pub fn list(registry: &Registry, args: &args::List) -> Result<Verdict, Failure> 
     };
     if let Some(html) = &args.html {
         let pictures = args::Pictures { html: Some(html.clone()), svg: None };
-        gallery("Algorithms, two runs each", &shown)?.write(&pictures, false)?;
+        pictures.write(&gallery("Algorithms, two runs each", &shown)?, false)?;
         return Ok(Verdict::Holds);
     }
     if args.json {
         let one = |e: &&Entry| {
-            let f = facts(e.machine.algorithm());
+            let f = facts(&e.program());
             json!({
                 "name": e.name, "problem": f.problems, "faults": f.faults, "rounds_per_phase": f.rounds, "parameters": f.parameters,
                 "constraint": f.constraint, "enforced": f.enforced, "assumed": f.assumed, "native": f.native, "wrong": e.wrong, "gap": registry.gap(&e.name),
@@ -141,7 +138,7 @@ pub fn list(registry: &Registry, args: &args::List) -> Result<Verdict, Failure> 
     ];
     let mut rows = vec![head.map(String::from).to_vec()];
     for e in &shown {
-        let f = facts(e.machine.algorithm());
+        let f = facts(&e.program());
         let enforced = f.enforced.iter().map(|p| format!("{p} (enforced by waiting)"));
         let assumed = f.assumed.iter().map(|p| format!("{p} (assumed)"));
         let predicates: Vec<String> = enforced.chain(assumed).collect();
@@ -191,7 +188,7 @@ fn transferred(shown: &[&Entry]) -> Vec<Vec<String>> {
     ];
     let mut rows = vec![head.map(String::from).to_vec()];
     for e in shown {
-        let claims = claims(e.machine.algorithm());
+        let claims = claims(&e.program());
         let those = |wanted: &dyn Fn(&Transfer) -> bool| {
             let names: Vec<&str> =
                 claims.iter().filter(|c| wanted(&c.transfer)).map(|c| c.name.as_str()).collect();
@@ -212,8 +209,8 @@ pub fn explain(registry: &Registry, args: &args::Explain) -> Result<Verdict, Fai
     let entries = registry.named(&args.algorithms)?;
     if args.pictures.any() {
         let names: Vec<&str> = entries.iter().map(|e| e.name.as_str()).collect();
-        gallery(&format!("{}, two runs", names.join(", ")), &entries)?
-            .write(&args.pictures, args.json)?;
+        let page = gallery(&format!("{}, two runs", names.join(", ")), &entries)?;
+        args.pictures.write(&page, args.json)?;
         if !args.json {
             return Ok(Verdict::Holds);
         }
@@ -227,14 +224,16 @@ pub fn explain(registry: &Registry, args: &args::Explain) -> Result<Verdict, Fai
             in_papers_notation(a)
         };
         if args.json {
-            let claims: Vec<_> = claims(a).iter().map(claim_json).collect();
+            let claims: Vec<_> = claims(&entry.program()).iter().map(claim_json).collect();
             explained.push(json!({ "algorithm": a.name, "text": text, "claims": claims }));
             continue;
         }
         println!("{}{}", if k > 0 { "\n" } else { "" }, text.trim_end());
         if !args.ir {
             println!("\nIn the asynchronous system");
-            claims(a).iter().for_each(|c| println!("    {}: {}", c.name, c.transfer));
+            claims(&entry.program())
+                .iter()
+                .for_each(|c| println!("    {}: {}", c.name, c.transfer));
         }
     }
     if args.json {

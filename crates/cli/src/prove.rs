@@ -20,7 +20,7 @@ use crate::{Failure, Verdict, derived};
 use heardof_prove::condition::Problem;
 use heardof_prove::crosscheck::{Disagreement, Report};
 use heardof_prove::explain;
-use heardof_prove::lower::{Lowering, lower_within};
+use heardof_prove::lower::{Lowering, lower_machine};
 use heardof_prove::minimal::minimise;
 use heardof_prove::prove::{self, Proof, Settings, Shortcuts};
 use heardof_prove::requirement::Requirements;
@@ -172,7 +172,7 @@ pub fn solver(args: &args::Prove) -> Result<Choice, Failure> {
 
 /// The conditions of an algorithm, as far as `--only` asks for them.
 fn lowering(entry: &Entry, args: &args::Prove) -> Result<Lowering, Failure> {
-    let mut lowering = lower_within(entry.machine.algorithm(), args.timeout);
+    let mut lowering = lower_machine(&*entry.machine, args.timeout);
     let problem = &mut lowering.problem;
     if let Some(only) = &args.only {
         problem.conditions.retain(|c| c.name.contains(only.as_str()));

@@ -473,7 +473,7 @@ mod tests {
     fn outlasts() -> Interpreted {
         let path =
             Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testdata/soundness/outlasts.rs");
-        let problems = include_str!("../../heardof/src/problems.rs");
+        let problems = include_str!("../../language/src/problems.rs");
         let mut reading = heardof_reader::read(&path, &|path: &Path| std::fs::read(path), problems)
             .expect("the file is there");
         Interpreted::new(reading.algorithms.remove(0).algorithm)

@@ -6,10 +6,11 @@ use crate::typed::{Benched, Unsimulated};
 use heardof_core::describe::DescribeError;
 use heardof_core::ir::{Algorithm, Function, Pos, SpecKind, SpecText};
 use heardof_core::machine::Compiled;
+use heardof_core::typed::Typed;
 use heardof_core::{Datum, Described, Interpreted, Machine, Native};
 use std::fmt;
 use std::ops::Deref;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 /// An algorithm of the registry.
 pub struct Entry {
@@ -63,6 +64,11 @@ impl Entry {
         )
     }
 
+    /// The typed program of its machine.
+    pub(crate) fn program(&self) -> Arc<Typed> {
+        self.machine.typed_program().expect("an algorithm is type-checked before it is registered")
+    }
+
     /// The entry with another text, for one command. `fixed` are the parameters that `--param` has
     /// fixed in it.
     pub(crate) fn derive(&self, machine: Interpreted, fixed: Vec<(String, Datum)>) -> Entry {
@@ -100,7 +106,7 @@ impl Entry {
 
     /// What `check` explores instead if the coordinator is arbitrary.
     pub(crate) fn scheduled(&self) -> Result<Option<Entry>, Failure> {
-        let machine = heardof_check::coordinators::scheduled(self.machine.algorithm());
+        let machine = heardof_check::coordinators::scheduled_machine(&*self.machine);
         Ok(machine
             .map_err(|error| Failure::usage(format!("{}: {error}", self.name)))?
             .map(|machine| self.derive(machine, vec![])))

@@ -1,16 +1,15 @@
 //! `replay`: recorded runs against the lock-step model.
 
 use crate::args;
-use crate::page::story::{Mark, Run, Story};
-use crate::page::{Page, tell};
 use crate::registry::{Entry, Registry};
 use crate::show::{dash, json, now, program, table};
 use crate::{Failure, Verdict};
-use heardof_core::ir::lifetime::Lifetime;
 use heardof_core::trace::{
     Budget, Claim, End, Findings, Forgeries, Outside, Replay, Replayer, Trace,
 };
 use heardof_core::{Datum, Pid};
+use heardof_explorer::page::story::{Mark, Run, Story};
+use heardof_explorer::page::{Page, tell};
 use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -173,7 +172,7 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
     let (traces, forgeries) = read(&args.recordings())?;
     let entry = registry
         .recorded(&traces.first().ok_or_else(|| Failure::usage("no trace"))?.header.algorithm)?;
-    let is_long_lived = Lifetime::of(entry.machine.algorithm()).is_long_lived();
+    let is_long_lived = entry.program().lifetime().is_long_lived();
     let judging = match (args.all_rounds, is_long_lived) {
         (true, _) => Judging::Always,
         (false, true) => Judging::Sampled,
@@ -207,7 +206,7 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
             reproduce: format!("{} replay {}", program(), files.join(" ")),
             run: drawn(entry, &traces, &forgeries, replay, &|_| false)?,
         });
-        page.write(&args.pictures, args.json)?;
+        args.pictures.write(&page, args.json)?;
     }
     if args.json {
         let mismatches: Vec<_> = replay

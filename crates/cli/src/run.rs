@@ -1,6 +1,5 @@
 //! `run`: one process of a real cluster.
 
-mod lines;
 mod long_lived;
 
 use crate::args;
@@ -8,10 +7,7 @@ use crate::registry::{Entry, Registry};
 use crate::show::spinner;
 use crate::typed::default_input;
 use crate::{Failure, Verdict};
-use heardof_core::Datum;
-use heardof_core::ir::lifetime::Lifetime;
-use heardof_core::ir::transfer::passes_on;
-use heardof_core::trace::Record;
+use heardof_drivers::terminal::print_event;
 use heardof_net::cluster::assumed_predicates;
 use heardof_net::{Cluster, Ending, Event, Options, Outcome, Recovery, TransportKind};
 use heardof_node::Output;
@@ -56,7 +52,7 @@ pub fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Failure> {
     let mut options = Options::new(entry.fingerprint);
     (options.trace, options.storage) = (args.trace.clone(), args.storage.clone());
     (options.wait, options.linger, options.time_limit) = (args.wait, args.linger, args.time_limit);
-    options.passes_on = passes_on(a);
+    options.passes_on = entry.program().forwards_outputs();
     options.seed = args.seed.unwrap_or(options.seed);
     if !assumed.is_empty() {
         // Synchrony is assumed: no process runs ahead of the clock.
@@ -71,7 +67,7 @@ pub fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Failure> {
         format!("p{} of {}: {} with input {input}{predicates}", args.id, cluster.n(), entry.name)
     });
     let process = Process { entry, args, cluster, input, options, banner };
-    if args.long_lived || Lifetime::of(a).is_long_lived() {
+    if args.long_lived || entry.program().lifetime().is_long_lived() {
         return long_lived::run(process);
     }
     if args.rounds.is_some() || args.no_rest {
@@ -119,7 +115,7 @@ fn decide(
         if !matches!(news, Event::Output(Output::Entered { .. }))
             || !std::mem::replace(&mut entered, true)
         {
-            say(news, args.json);
+            print_event(news, args.json);
         }
     };
     let outcome = entry.typed.run(&cluster, args.id, &input, &options, &mut tell);
@@ -158,68 +154,6 @@ fn end_event(outcome: &Outcome) -> serde_json::Value {
             "lately": seen.lately })).collect::<Vec<_>>(),
         "forwarded": outcome.forwarded_by.map(|p| p.index()), "recovered": outcome.recovered, "full_disk": outcome.full_disk,
     })
-}
-
-/// What the process says as it happens; of the rounds that it enters only the first one comes here.
-fn say(news: &Event<'_>, as_json: bool) {
-    let list = |outputs: &[(&'static str, Datum)]| -> Vec<_> {
-        outputs.iter().map(|(f, v)| json!({ "field": f, "value": v.to_string() })).collect()
-    };
-    if as_json {
-        let event = match news {
-            Event::Output(Output::Entered { round }) => {
-                json!({ "event": "entered", "round": round })
-            }
-            Event::Output(Output::Record(Record::Recovered(round))) => {
-                json!({ "event": "recovered", "round": round })
-            }
-            Event::Output(Output::Changed { round, field, value }) => {
-                json!({ "event": "output", "field": field, "value": value.to_string(), "round": round })
-            }
-            Event::Output(Output::Forwarded { from, outputs, .. }) => {
-                json!({ "event": "forwarded", "from": from.index(), "outputs": list(outputs) })
-            }
-            Event::Output(Output::Alarm(alarm)) => return eprintln!("alarm: {alarm}"),
-            Event::Output(_) => return,
-            Event::Remembered(outputs) => {
-                json!({ "event": "remembered", "outputs": list(outputs) })
-            }
-            Event::Refused(refused) => json!({ "event": "refused", "why": refused.to_string() }),
-            Event::Broken { predicate, round } => {
-                json!({ "event": "broken", "predicate": predicate, "round": round })
-            }
-            Event::DiskFull => json!({ "event": "disk_full" }),
-            Event::DiskHasRoom => json!({ "event": "disk_has_room" }),
-        };
-        return println!("{event}");
-    }
-    match news {
-        Event::Output(Output::Record(Record::Recovered(round))) => {
-            eprintln!("recovered in round {round}")
-        }
-        Event::Output(Output::Changed { round, field, value }) => {
-            println!("{field} = {value} in round {round}")
-        }
-        Event::Output(Output::Forwarded { from, outputs, .. }) => {
-            outputs.iter().for_each(|(f, v)| println!("{f} = {v}, sent by {from}"))
-        }
-        Event::Output(Output::Alarm(alarm)) => eprintln!("alarm: {alarm}"),
-        Event::Output(_) => {}
-        Event::Remembered(outputs) => {
-            outputs.iter().for_each(|(f, v)| println!("{f} = {v}, as before the crash"))
-        }
-        Event::Refused(refused) => eprintln!("{refused}"),
-        Event::Broken { predicate, round } => {
-            eprintln!(
-                "alarm: round {round} did not satisfy `{predicate}`, which is assumed of the \
-                 network: the guarantees are void"
-            )
-        }
-        Event::DiskFull => {
-            eprintln!("the disk is full: this process sends nothing until space is available")
-        }
-        Event::DiskHasRoom => eprintln!("the disk has free space again"),
-    }
 }
 
 /// A cluster for one run gets its certificates and signing keys with its file, if it needs them.

@@ -1,153 +1,241 @@
-//! Scenarios: the choices of the adversary in one run, with expectations.
+//! Replays scenarios: `replay` with `*.scenario` files, and [`assert_scenario`] for tests.
 //!
-//! A scenario contains no computed state, and its values are text. So it can be executed on any
-//! version of an algorithm. What it does not mention goes well: messages arrive, coins are false,
-//! and no process has a request.
-//!
-//! ```text
-//! heardof scenario 1
-//! algorithm one_third_rule
-//! processes 3
-//! input p0 = 0
-//! input p1 = 1
-//! input p2 = 1
-//! expect always agreement
-//!
-//! phase 0 Exchange
-//!   lose p1 to p0 p2
-//!   expect p1.x = 1
-//! ```
+//! Example: `heardof replay figure8.scenario raft.rs` ends with `figure8.scenario: passes` once the
+//! commit rule is fixed.
 
-pub mod command;
-pub mod drawn;
-pub mod findings;
-pub mod import;
-pub mod itf;
-pub mod model;
-pub mod recordings;
-pub mod run;
-pub mod start;
-pub mod step;
-pub mod text;
+use crate::registry::{Entry, Registry};
+use crate::show::{json, now, program, spinner};
+use crate::{Failure, Verdict, args};
+use heardof_check::scope::counted;
+use heardof_core::{Described, Native};
+use heardof_explorer::page::Page;
+use heardof_explorer::page::story::Story;
+use heardof_explorer::scenario::drawn::drawn;
+use heardof_explorer::scenario::findings::Kind;
+use heardof_explorer::scenario::model::Model;
+use heardof_explorer::scenario::run::{Placed, Report, Run};
+use heardof_explorer::scenario::{MAX_BYTES, Subject, text};
+use serde_json::{Value, json};
+use std::io::{Read as _, Write as _};
+use std::path::Path;
 
-use heardof_core::Pid;
-use std::collections::{BTreeMap, BTreeSet};
-
-/// The most processes: the diagram draws no more.
-pub const MAX_PROCESSES: usize = 16;
-
-/// The most rounds, counted from round 0.
-pub const MAX_ROUNDS: usize = 10_000;
-
-/// The most bytes of a scenario.
-pub const MAX_BYTES: usize = 2 << 20;
-
-/// A run as the adversary chooses it.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Scenario {
-    pub subject: Subject,
-    pub setup: Setup,
-    /// The functions that have to exist, and to hold wherever they apply.
-    pub always: Vec<String>,
-    /// From the first round of the run on.
-    pub rounds: Vec<Choices>,
-}
-
-/// The algorithm that a scenario was written for.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Subject {
-    pub algorithm: String,
-    /// The name of its file, unless it is built into a program.
-    pub file: Option<String>,
-}
-
-/// What is chosen before the first round.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Setup {
-    pub n: usize,
-    /// By field. Parameters that are not a struct have the name `value`.
-    pub parameters: BTreeMap<String, String>,
-    pub inputs: BTreeMap<Pid, String>,
-    pub faulty: BTreeSet<Pid>,
-    /// By phase, where the adversary chooses them.
-    pub coordinators: BTreeMap<usize, Pid>,
-    pub origin: Option<Origin>,
-    /// Of the first state.
-    pub expected: Vec<Expectation>,
-}
-
-/// The state in which a counterexample to induction starts. No run needs to reach it.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Origin {
-    /// The round that comes next.
-    pub round: usize,
-    pub states: BTreeMap<Pid, String>,
-    /// What `initially` returns, where that is not the state itself.
-    pub initially: BTreeMap<Pid, String>,
-    /// The processes that are not in the kernel of the earlier rounds.
-    pub missed: BTreeSet<Pid>,
-}
-
-/// What is chosen in a round.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Choices {
-    /// By sender and receiver.
-    pub links: BTreeMap<(Pid, Pid), Link>,
-    /// The processes whose coin is true.
-    pub coins: BTreeSet<Pid>,
-    pub requests: BTreeMap<Pid, String>,
-    /// How a process resolves ties and `choose_from`: the script of a tape, which does not end
-    /// in 0.
-    pub picks: BTreeMap<Pid, Vec<usize>>,
-    /// Of the round, and of the state after it.
-    pub expected: Vec<Expectation>,
-}
-
-/// What happens between a sender and a receiver instead of a delivery.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Link {
-    /// A message is sent, and the receiver does not hear its sender.
-    Lost,
-    /// The receiver does not hear the sender, whether or not a message is sent.
-    Cut,
-    /// The receiver gets this message instead.
-    Forged(String),
-}
-
-/// What has to be true at one point of a run.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Expectation {
-    /// This function of the specification is true.
-    Holds(String),
-    /// It is false. From here on, its violations do not fail the scenario.
-    Violated(String),
-    /// A field of a process has this value.
-    Field { process: Pid, field: String, value: String },
-}
-
-impl Setup {
-    /// The number of the first round of the run.
-    pub fn first_round(&self) -> usize {
-        self.origin.as_ref().map_or(0, |origin| origin.round)
+/// Replays the scenario in the file `path` on the compiled algorithm `P`. Call it from a `#[test]`:
+///
+/// ```no_run
+/// heardof::cli::assert_scenario::<heardof_algorithms::Raft<u8>>("tests/figure8.scenario");
+/// ```
+///
+/// A choice that has no effect is reported on standard error, past the capture of the test harness.
+///
+/// # Panics
+/// Unless `heardof replay` would exit with 0: if the file is malformed, a property, an invariant or
+/// an expectation fails, the run breaks an assumption, or a choice or an expectation no longer
+/// applies. The message names each of them.
+#[track_caller]
+pub fn assert_scenario<P: Described>(path: impl AsRef<Path>) {
+    match Native::<P>::new() {
+        Ok(machine) => assert_passes(&Model::of(&machine), path.as_ref()),
+        Err(error) => panic!("the algorithm has no description: {error}"),
     }
 }
 
-impl Choices {
-    /// The links between `p` and the other processes.
-    pub fn links_of(p: Pid, n: usize) -> impl Iterator<Item = (Pid, Pid)> {
-        Pid::all(n).filter(move |q| *q != p).flat_map(move |q| [(p, q), (q, p)])
+#[track_caller]
+fn assert_passes(model: &Model<'_>, path: &Path) {
+    let run = match read(path).and_then(|text| open(model, path, &text)) {
+        Ok(run) => run,
+        Err(failure) => panic!("{failure}"),
+    };
+    let report = run.report(model);
+    let text = described(model, &run, &report, &path.display().to_string());
+    assert!(report.verdict == Verdict::Holds, "\n{text}");
+    if !report.findings.is_empty() {
+        // A closed standard error must not fail the test.
+        let _ = write!(std::io::stderr(), "{text}");
     }
+}
 
-    /// Whether there are other processes, and all links to them are cut.
-    pub fn isolates(&self, p: Pid, n: usize) -> bool {
-        n > 1 && Choices::links_of(p, n).all(|link| self.links.get(&link) == Some(&Link::Cut))
-    }
+/// Whether a file of the command line is a scenario.
+pub fn is_scenario(path: &Path) -> bool {
+    path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("scenario"))
+}
 
-    /// Sets the script of `p`.
-    pub fn pick(&mut self, p: Pid, script: &[usize]) {
-        match script.iter().rposition(|choice| *choice > 0) {
-            Some(last) => self.picks.insert(p, script[..=last].to_vec()),
-            None => self.picks.remove(&p),
-        };
+fn malformed(path: &Path, error: &text::Malformed) -> Failure {
+    let line = error.line.map_or(String::new(), |line| format!(":{line}"));
+    Failure::usage(format!("{}{line}: {}", path.display(), error.problem))
+}
+
+pub fn read(path: &Path) -> Result<String, Failure> {
+    let mut bytes = vec![];
+    // One more byte shows that the file exceeds the limit.
+    std::fs::File::open(path)
+        .and_then(|file| file.take(MAX_BYTES as u64 + 1).read_to_end(&mut bytes))
+        .map_err(|error| text::Malformed::whole(error.to_string()))
+        .and_then(|_| text::decode(bytes))
+        .map_err(|error| malformed(path, &error))
+}
+
+/// The run of the file at `path`, which has this text.
+pub fn open(model: &Model<'_>, path: &Path, text: &str) -> Result<Run, Failure> {
+    Ok(Run::new(
+        model,
+        text::parse(text, model.algorithm()).map_err(|error| malformed(path, &error))?,
+    ))
+}
+
+/// The model of an algorithm of the registry.
+pub fn model<'a>(registry: &Registry, entry: &'a Entry) -> Result<Model<'a>, Failure> {
+    if let Some(why) = entry.missing_text() {
+        return Err(Failure::usage(why));
     }
+    // Compiled functions without overflow checks would wrap around unnoticed.
+    Ok(if entry.is_compiled && registry.wraps() {
+        Model::interpreting(entry.machine.algorithm())
+    } else {
+        Model::of(&*entry.machine)
+    })
+}
+
+/// The algorithm on which a scenario for `subject` is replayed: one that the command line names, or
+/// else the built-in one.
+fn entry<'a>(
+    registry: &'a Registry,
+    args: &args::Replay,
+    path: &Path,
+    subject: &Subject,
+) -> Result<&'a Entry, Failure> {
+    let (given, name, path) =
+        (registry.named(&args.algorithms())?, &subject.algorithm, path.display());
+    match (given.as_slice(), &subject.file) {
+        ([only], _) => Ok(only),
+        // A built-in algorithm of the same name is not the user's, and might pass where that one
+        // fails.
+        ([], Some(file)) if !registry.find(name).is_ok_and(|entry| entry.is_compiled) => Err(
+            Failure::usage(format!("{path} is a scenario of the file {file}: give that file too")),
+        ),
+        ([], _) => registry.find(name),
+        (several, _) => {
+            let entry = several.iter().find(|entry| entry.name == *name);
+            entry.copied().ok_or_else(|| {
+                Failure::usage(format!(
+                    "{path} is a scenario of `{name}`, which the given files do not define"
+                ))
+            })
+        }
+    }
+}
+
+/// `replay` for scenarios.
+pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failure> {
+    let (start, files) = (now(), args.recordings());
+    if let Some(other) = files.iter().find(|file| !is_scenario(file)) {
+        return Err(Failure::usage(format!(
+            "{}: expected a scenario (*.scenario); replay recordings separately",
+            other.display()
+        )));
+    }
+    let (mut verdict, mut results, mut page) =
+        (Verdict::Holds, vec![], Page::new(&format!("{} replay", program())));
+    for path in &files {
+        let (text, name) = (read(path)?, path.display().to_string());
+        let entry = entry(
+            registry,
+            args,
+            path,
+            &text::subject(&text).map_err(|error| malformed(path, &error))?,
+        )?;
+        let (model, bar) = (model(registry, entry)?, spinner(args.json));
+        bar.set_message(name.clone());
+        let run = open(&model, path, &text);
+        bar.finish_and_clear();
+        let run = run?;
+        let report = run.report(&model);
+        verdict = verdict.and(report.verdict);
+        results.push(to_json(&model, &run, &report, &name));
+        if !args.json {
+            print!("{}", described(&model, &run, &report, &name));
+        }
+        if args.pictures.any() {
+            page.story(Story {
+                of: format!("{}, {name}", entry.name),
+                verdict: summary(&model, &run, &report),
+                holds: report.verdict == Verdict::Holds,
+                remarks: report
+                    .findings
+                    .iter()
+                    .map(|placed| run.sentence(&model, placed))
+                    .collect(),
+                reproduce: [format!("{} replay {name}", program())]
+                    .into_iter()
+                    .chain(args.algorithms())
+                    .collect::<Vec<_>>()
+                    .join(" "),
+                run: drawn(&model, &run, &report, 0..run.frames().len()),
+            });
+        }
+    }
+    args.pictures.write(&page, args.json)?;
+    if args.json {
+        println!(
+            "{}",
+            json(verdict, start.elapsed().as_secs_f64(), json!({ "scenarios": results }))
+        );
+    }
+    Ok(verdict)
+}
+
+/// What precedes a finding in text, and its name in JSON.
+fn labels(kind: Kind) -> (&'static str, &'static str) {
+    match kind {
+        Kind::Outside => ("OUTSIDE THE ASSUMPTIONS", "outside"),
+        Kind::Inapplicable => ("INCONCLUSIVE", "inapplicable"),
+        Kind::Violation => ("VIOLATION", "violation"),
+        Kind::Unmet => ("UNEXPECTED", "unexpected"),
+        Kind::Note => ("note", "note"),
+    }
+}
+
+/// The verdict, and what it covers.
+fn summary(model: &Model<'_>, run: &Run, report: &Report) -> String {
+    let word = match report.verdict {
+        Verdict::Holds => "passes",
+        Verdict::Violated => "FAILS",
+        Verdict::Undecided => "UNDECIDED",
+    };
+    let (rounds, name, n) = (
+        counted(run.frames().len().saturating_sub(1), "round"),
+        &model.algorithm().name,
+        run.scenario().setup.n,
+    );
+    format!(
+        "{word}: {rounds} of {name} with n = {n}, {}, {}",
+        counted(report.claims, "claim"),
+        counted(report.expectations, "expectation")
+    )
+}
+
+/// A line for each finding, then the verdict on the run called `name`.
+pub fn described(model: &Model<'_>, run: &Run, report: &Report, name: &str) -> String {
+    let line = |placed: &Placed| match placed {
+        (Some(_), finding) => {
+            format!("{} {}\n", labels(finding.kind).0, run.sentence(model, placed))
+        }
+        (None, finding) => format!("{}: {}\n", labels(finding.kind).0, finding.text),
+    };
+    format!(
+        "{}{name} {}\n",
+        report.findings.iter().map(line).collect::<String>(),
+        summary(model, run, report)
+    )
+}
+
+fn to_json(model: &Model<'_>, run: &Run, report: &Report, file: &str) -> Value {
+    let first = run.scenario().setup.first_round();
+    let findings = report.findings.iter().map(|(frame, finding)| {
+        let after = frame.map(|frame| first + frame);
+        json!({ "kind": labels(finding.kind).1, "after_rounds": after, "function": finding.function, "text": finding.text })
+    });
+    json!({
+        "file": file, "algorithm": model.algorithm().name, "verdict": report.verdict.word(), "rounds": run.frames().len().saturating_sub(1),
+        "claims": report.claims, "expectations": report.expectations, "findings": findings.collect::<Vec<_>>(),
+    })
 }

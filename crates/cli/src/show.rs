@@ -1,5 +1,6 @@
 //! Tables, JSON and progress bars, the same for every command.
 
+pub use heardof_explorer::page::grouped;
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
@@ -46,19 +47,6 @@ pub fn program() -> String {
 /// An empty cell says that it is empty.
 pub fn dash(cell: String) -> String {
     if cell.is_empty() { "–".into() } else { cell }
-}
-
-/// 1234567 → `1 234 567`
-pub fn grouped(number: u128) -> String {
-    let digits = number.to_string();
-    let mut out = String::new();
-    for (k, c) in digits.chars().enumerate() {
-        if k > 0 && (digits.len() - k).is_multiple_of(3) {
-            out.push(' ');
-        }
-        out.push(c);
-    }
-    out
 }
 
 /// What `--json` prints: the verdict and the seconds first, then the figures of the command.

@@ -7,7 +7,7 @@
 use crate::args::Command;
 use crate::registry::{Entry, Registry};
 use heardof_core::ir::Pos;
-use heardof_core::typed::{Typed, ghost};
+use heardof_core::typed::ghost;
 
 /// Prints the warnings for the algorithms of `command` on standard error. The command itself
 /// reports unknown names and type errors.
@@ -28,7 +28,7 @@ fn print_ghost_leaks(entry: &Entry) {
     if !algorithm.fields.iter().any(|field| field.ghost) {
         return;
     }
-    for leak in Typed::new(algorithm).iter().flat_map(ghost::leaks) {
+    for leak in ghost::leaks(&entry.program()) {
         eprintln!("warning: {}: {leak}", entry.name);
         match &entry.file {
             _ if leak.at == Pos::default() => {}

@@ -50,6 +50,7 @@ use code::Routine;
 use format::Format;
 use resolve::{Binding, Param, Resolver};
 use run::{Frame, Sight};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use step::{Step, Surroundings, wrong};
 use subject::Subjects;
@@ -59,7 +60,7 @@ use subject::Subjects;
 pub struct Program {
     /// Tells it from all others of this process.
     number: u64,
-    typed: Typed,
+    typed: Arc<Typed>,
     init: Routine,
     halted: Option<Routine>,
     coordinator: Option<Routine>,
@@ -90,16 +91,16 @@ impl Program {
     /// # Errors
     /// If the sorts of its text do not fit.
     pub fn new(algorithm: &Algorithm) -> Result<Program, SortError> {
-        Program::with_marks(algorithm, |_| branches::Marks::new())
+        Ok(Program::of_typed(Arc::new(Typed::new(algorithm)?)))
+    }
+
+    pub(crate) fn of_typed(typed: Arc<Typed>) -> Program {
+        Program::with_marks(typed, branches::Marks::new())
     }
 
     /// The same with `marks` compiled into `send` and `update`.
-    fn with_marks(
-        algorithm: &Algorithm,
-        marks: impl FnOnce(&Typed) -> branches::Marks,
-    ) -> Result<Program, SortError> {
-        let typed = Typed::new(algorithm)?;
-        let marks = marks(&typed);
+    fn with_marks(typed: Arc<Typed>, marks: branches::Marks) -> Program {
+        let algorithm = &typed.source;
         let (mut resolver, coordinator) = Resolver::new(&typed);
         let (process, context, mailbox) = (
             Param::Known(Binding::Process),
@@ -135,7 +136,7 @@ impl Program {
             .map(|spec| resolver.function(&spec.function, subjects_of(spec.speaks)))
             .collect();
         static NEXT: AtomicU64 = AtomicU64::new(0);
-        Ok(Program {
+        Program {
             number: NEXT.fetch_add(1, Ordering::Relaxed),
             init,
             halted,
@@ -156,7 +157,7 @@ impl Program {
                 .map(|(k, _)| k)
                 .collect(),
             typed,
-        })
+        }
     }
 
     /// The typed program that it runs. **No stable API.**

@@ -1,53 +1,21 @@
 //! The [`Machine`] trait, its arguments and its errors. The public path is `machine`.
 
-mod arithmetic;
+pub(crate) mod arithmetic;
 
 use crate::datum::Datum;
 use crate::heard_of::HeardOfData;
+use crate::ir::sorts::SortError;
 use crate::ir::{Algorithm, Speaks};
 use crate::mailbox::{Mailbox, Outbox};
 use crate::process::{Faults, Progress};
 use crate::system::SystemData;
+use crate::typed::Typed;
 use crate::{Phase, Pid};
 use std::cell::Cell;
-use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
 
-/// Why a step has no result. A stuck step is a defect of the algorithm (or of the caller, for
-/// `Sort`), never silently skipped.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub enum Stuck {
-    /// `a - b` that the word has not: with a < b, where it is unsigned.
-    Underflow,
-    /// Division or remainder by zero.
-    DivisionByZero,
-    /// A number left the range of its word.
-    Overflow,
-    /// No arm of a `match` fits.
-    NoArm,
-    /// Native code panicked.
-    Panic(String),
-    /// A function is `#[native("reason")]`: it has no text.
-    Native(String),
-    /// A value has not the sort its use demands.
-    Sort(String),
-}
-
-impl fmt::Display for Stuck {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Stuck::Underflow => f.write_str("a subtraction went below zero"),
-            Stuck::DivisionByZero => f.write_str("a division by zero"),
-            Stuck::Overflow => f.write_str("a number left the range of its type"),
-            Stuck::NoArm => f.write_str("no arm of a match fits"),
-            Stuck::Panic(what) => write!(f, "a panic: {what}"),
-            Stuck::Native(reason) => write!(f, "native code cannot be interpreted: {reason}"),
-            Stuck::Sort(what) => write!(f, "a value of the wrong sort: {what}"),
-        }
-    }
-}
-
-impl std::error::Error for Stuck {}
+pub use heardof_model::Stuck;
 
 /// What belongs to process `p`; a text may ask for one that does not exist, as a rotation over too
 /// many processes gives it.
@@ -82,6 +50,11 @@ pub struct Moment<'a> {
 pub trait Machine: Send + Sync {
     /// Its text.
     fn algorithm(&self) -> &Algorithm;
+    /// Its typed program. The machines of Heardof build it once. **No stable API.**
+    #[doc(hidden)]
+    fn typed_program(&self) -> Result<Arc<Typed>, SortError> {
+        Typed::new(self.algorithm()).map(Arc::new)
+    }
     /// The first state.
     fn init(&self, input: &Datum, at: &Moment<'_>) -> Result<Datum, Stuck>;
     /// Whether the process has stopped.

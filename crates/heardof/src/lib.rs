@@ -120,20 +120,14 @@
 
 #![forbid(unsafe_code)]
 
-// The attributes write paths that start with `::heardof`; this makes them work here too.
-extern crate self as heardof;
-
-// Hidden, so that the errors of rustc name the prelude.
-#[doc(hidden)]
-pub mod language;
-pub mod prelude;
-pub mod problems;
-pub mod signatures;
-
 #[doc(hidden)]
 pub mod __private;
 
 pub use heardof_core as core;
+// Hidden, so that the errors of rustc name the prelude.
+#[doc(hidden)]
+pub use heardof_language::language;
+pub use heardof_language::{prelude, problems, signatures};
 
 /// The command line for any set of algorithms, and for files.
 #[cfg(feature = "cli")]
@@ -141,7 +135,7 @@ pub mod cli {
     pub use heardof_cli::*;
 
     /// The text of the [`problems`](crate::problems), for [`Registry::with_problems`].
-    pub const PROBLEMS: &str = include_str!("problems.rs");
+    pub const PROBLEMS: &str = heardof_language::PROBLEMS;
 
     /// Runs the command line of this process with the algorithms of `registry`. Files may take over
     /// the [`problems`](crate::problems).

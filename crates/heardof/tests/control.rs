@@ -66,7 +66,7 @@ fn the_text_of_each_case_means_what_its_code_does() {
     let reading = heardof_reader::read(
         &file,
         &|path: &Path| std::fs::read(path),
-        include_str!("../src/problems.rs"),
+        include_str!("../../language/src/problems.rs"),
     )
     .expect("it is there");
     assert_eq!(reading.errors, []);

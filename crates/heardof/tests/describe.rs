@@ -81,7 +81,7 @@ fn what_is_read_is_what_is_compiled() {
     assert_eq!(std::fs::read_dir(&folder).expect("the folder is there").count(), compiled.len());
     for (name, algorithms) in compiled {
         let load = |path: &Path| std::fs::read(path);
-        let problems = include_str!("../src/problems.rs");
+        let problems = include_str!("../../language/src/problems.rs");
         let reading = heardof_reader::read(&folder.join(format!("{name}.rs")), &load, problems)
             .expect("the file is there");
         let read: Vec<Algorithm> = reading.algorithms.into_iter().map(|r| r.algorithm).collect();

@@ -16,9 +16,12 @@ pub fn read(source: &str) -> Result<Algorithm, String> {
             Err(std::io::ErrorKind::NotFound.into())
         }
     };
-    let mut reading =
-        heardof_reader::read(Path::new("main.rs"), &load, include_str!("../src/problems.rs"))
-            .expect("the file is there");
+    let mut reading = heardof_reader::read(
+        Path::new("main.rs"),
+        &load,
+        include_str!("../../language/src/problems.rs"),
+    )
+    .expect("the file is there");
     let errors = reading
         .errors
         .iter()

@@ -11,9 +11,12 @@ fn read(source: &str) -> Result<Algorithm, String> {
     let load = |path: &Path| {
         if path == "main.rs" { Ok(source.into()) } else { Err(std::io::ErrorKind::NotFound.into()) }
     };
-    let mut reading =
-        heardof_reader::read(Path::new("main.rs"), &load, include_str!("../src/problems.rs"))
-            .expect("it is in memory");
+    let mut reading = heardof_reader::read(
+        Path::new("main.rs"),
+        &load,
+        include_str!("../../language/src/problems.rs"),
+    )
+    .expect("it is in memory");
     reading
         .algorithms
         .pop()

@@ -22,6 +22,8 @@ mod budget;
 mod complete;
 mod conjecture;
 mod finite;
+#[deprecated(note = "the search by templates was replaced by `find`")]
+#[allow(deprecated, reason = "its modules use each other")]
 mod legacy;
 mod lemmas;
 mod naming;
@@ -32,6 +34,7 @@ mod search;
 pub mod source;
 mod system;
 
+#[expect(deprecated, reason = "earlier programs import these from here")]
 pub use legacy::{
     LARGEST_EXPLORED, LARGEST_SEARCHED, MOST_STATES, PHASES, arena, candidate, houdini, select,
     surface, templates, vocabulary,

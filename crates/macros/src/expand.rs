@@ -15,7 +15,8 @@
 //! ```
 //!
 //! Everything is named through `::heardof::__private`, so that a user's own names cannot come in
-//! between.
+//! between. Functions that only the tools call are `#[inline]`, so that rustc generates their code
+//! only in a crate that uses them.
 
 pub mod data;
 pub mod derive;

@@ -26,20 +26,28 @@ pub(crate) enum Shortcuts {
 }
 
 impl LongLived {
-    /// The settings for this algorithm.
+    /// The settings for this algorithm. If its types do not fit, they allow no shortcut.
     pub fn of(algorithm: &Algorithm) -> LongLived {
-        let assumes = algorithm.specs.iter().any(|spec| spec.kind == SpecKind::Safety);
-        let shortcuts = Typed::new(algorithm).map_or(Shortcuts::None, |typed| {
-            let waits =
-                |wait| typed.rounds.iter().any(|round| typed.constructs(&round.ready, wait));
-            if assumes || waits(Constructor::Block) || waits(Constructor::Sync) {
-                Shortcuts::None
-            } else if typed.visibly_has(typed.round_functions(), Effects::COORDINATOR) {
-                Shortcuts::Phases
-            } else {
-                Shortcuts::Rounds
-            }
-        });
+        Typed::new(algorithm)
+            .map_or(LongLived::with(Shortcuts::None), |typed| LongLived::of_typed(&typed))
+    }
+
+    /// The same for a typed program. **No stable API.**
+    #[doc(hidden)]
+    pub fn of_typed(typed: &Typed) -> LongLived {
+        let assumes = typed.specs.iter().any(|spec| spec.kind == SpecKind::Safety);
+        let waits = |wait| typed.rounds.iter().any(|round| typed.constructs(&round.ready, wait));
+
+        LongLived::with(if assumes || waits(Constructor::Block) || waits(Constructor::Sync) {
+            Shortcuts::None
+        } else if typed.visibly_has(typed.round_functions(), Effects::COORDINATOR) {
+            Shortcuts::Phases
+        } else {
+            Shortcuts::Rounds
+        })
+    }
+
+    fn with(shortcuts: Shortcuts) -> LongLived {
         LongLived { shortcuts, rests: true, checks_amnesia: false }
     }
 

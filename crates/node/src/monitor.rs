@@ -67,7 +67,7 @@ impl<P: Specified> History<P> {
 /// For each round of a phase, whether its `send` can do anything but broadcast. Empty if the
 /// algorithm has no source.
 fn silent_rounds<P: Specified>() -> Vec<bool> {
-    let Some(typed) = P::heardof_text().and_then(|algorithm| Typed::new(&algorithm).ok()) else {
+    let Some(typed) = Typed::of::<P>() else {
         return vec![];
     };
     let omits = |node: &Node| {

@@ -115,7 +115,7 @@ pub fn cross_check(
     options: &Options,
 ) -> Result<Report, Box<Disagreement>> {
     let clock = Stopwatch::start();
-    let plan = Plan::new(lowering, machine.algorithm());
+    let plan = Plan::new(lowering, machine);
     let mut evaluator = Evaluator::new(&plan);
     let mut report = Report::new(&plan);
     for (number, n) in SIZES.into_iter().cycle().take(options.runs).enumerate() {

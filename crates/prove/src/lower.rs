@@ -124,9 +124,12 @@ use crate::requirement::{Coverage, Requirements, Subject};
 use crate::term::Terms;
 use crate::ways::Ways;
 use conditions::Assembly;
+use heardof_core::Machine;
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::sorts::SortError;
 use heardof_core::typed::Typed;
 use record::Record;
+use std::sync::Arc;
 use std::time::Duration;
 use world::World;
 pub(crate) use world::requests;
@@ -159,8 +162,24 @@ pub fn lower(algorithm: &Algorithm) -> Problem {
 /// As [`lower`], with the requirements. `timeout` is time on an idle machine, as in
 /// [`crate::effort`].
 pub fn lower_within(algorithm: &Algorithm, timeout: Duration) -> Lowering {
+    lower_program(algorithm, Typed::new(algorithm).map(Arc::new), timeout)
+}
+
+/// As [`lower_within`], with the typed program that the machine already has. **No stable API.**
+#[doc(hidden)]
+pub fn lower_machine(machine: &dyn Machine, timeout: Duration) -> Lowering {
+    lower_program(machine.algorithm(), machine.typed_program(), timeout)
+}
+
+fn lower_program(
+    algorithm: &Algorithm,
+    typed: Result<Arc<Typed>, SortError>,
+    timeout: Duration,
+) -> Lowering {
     let limits = LIMITS.and_time(timeout.max(MIN_TIMEOUT).saturating_mul(SLACK));
-    let ((problem, coverage), record) = assemble(algorithm, limits).unwrap_or_else(|reason| {
+    let assembled =
+        typed.map_err(|error| error.to_string()).and_then(|typed| assemble(&typed, limits));
+    let ((problem, coverage), record) = assembled.unwrap_or_else(|reason| {
         let gap = format!("everything: {reason}");
         let problem = Problem {
             terms: Terms::new(),
@@ -178,12 +197,8 @@ pub fn lower_within(algorithm: &Algorithm, timeout: Duration) -> Lowering {
 }
 
 /// The error says why the algorithm has no symbols.
-fn assemble(
-    algorithm: &Algorithm,
-    limits: Limits,
-) -> Result<((Problem, Coverage), Record), String> {
-    let typed = Typed::new(algorithm).map_err(|error| error.to_string())?;
-    let assembly = with_conditions(&typed, limits)?;
+fn assemble(typed: &Typed, limits: Limits) -> Result<((Problem, Coverage), Record), String> {
+    let assembly = with_conditions(typed, limits)?;
     let record = assembly.world.record();
     Ok((assembly.finish(), record))
 }

@@ -13,7 +13,7 @@ use std::path::Path;
 use std::time::Duration;
 
 /// The text of the problems that come with the language.
-const PROBLEMS: &str = include_str!("../../heardof/src/problems.rs");
+const PROBLEMS: &str = include_str!("../../language/src/problems.rs");
 
 /// What is right of a condition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

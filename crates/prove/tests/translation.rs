@@ -21,7 +21,7 @@ pub fn read_source(source: &str) -> Algorithm {
     let reading = heardof_reader::read(
         Path::new("test.rs"),
         &load,
-        include_str!("../../heardof/src/problems.rs"),
+        include_str!("../../language/src/problems.rs"),
     );
     let mut reading = reading.unwrap_or_else(|error| panic!("{error}\n{source}"));
     assert!(reading.errors.is_empty(), "{:?}", reading.errors);

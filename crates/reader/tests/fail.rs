@@ -5,7 +5,7 @@ use heardof_reader::read;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-const PROBLEMS: &str = include_str!("../../heardof/src/problems.rs");
+const PROBLEMS: &str = include_str!("../../language/src/problems.rs");
 
 fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../heardof/tests/fail")

@@ -7,7 +7,7 @@ use heardof_reader::{Reading, read};
 use std::io;
 use std::path::Path;
 
-const PROBLEMS: &str = include_str!("../../heardof/src/problems.rs");
+const PROBLEMS: &str = include_str!("../../language/src/problems.rs");
 
 const TEMPLATE: &str = "use heardof::prelude::*;
 ITEMS

@@ -6,7 +6,7 @@ use std::io;
 use std::path::Path;
 
 const QUORUM: &str = include_str!("data/quorum.rs");
-const PROBLEMS: &str = include_str!("../../heardof/src/problems.rs");
+const PROBLEMS: &str = include_str!("../../language/src/problems.rs");
 
 fn reading(text: &str) -> Reading {
     let load = |path: &Path| match path.to_str() {

@@ -13,10 +13,9 @@ use crate::requests;
 use crate::run::{Setup, Task};
 use crate::task::is_true;
 use crate::told::first;
-use heardof_core::ir::lifetime::{Lifetime, reads_requests};
-use heardof_core::ir::transfer::passes_on;
 use heardof_core::process::{Faults, Process, State};
 use heardof_core::spec::{Spec, Specified};
+use heardof_core::typed::Typed;
 use heardof_core::{Bounds, Datum, Map, Pid, Set, Sort, System, Value, ir};
 use heardof_node::LongLived;
 use heardof_node::faulty::Lie;
@@ -140,10 +139,10 @@ impl<P: Specified> Choices<P> {
                 of_size.insert(n, (inputs, parameters));
             }
         }
-        let text = P::heardof_text();
+        let text = Typed::of::<P>();
         let long_lived =
-            text.as_ref().filter(|text| Lifetime::of(text).is_long_lived()).map(LongLived::of);
-        let requests = match text.as_ref().is_some_and(reads_requests) {
+            text.as_ref().filter(|text| text.lifetime().is_long_lived()).map(LongLived::of_typed);
+        let requests = match text.as_ref().is_some_and(Typed::reads_requests) {
             true => of_size.keys().iter().map(|n| (*n, requests::pool(*n))).collect(),
             false => BTreeMap::new(),
         };
@@ -162,7 +161,7 @@ impl<P: Specified> Choices<P> {
     /// equal, or do not depend on it.
     pub fn heeding_text(self) -> Choices<P> {
         // An algorithm whose IR cannot be read is refused when it is registered.
-        let passes_on = P::heardof_text().is_none_or(|algorithm| passes_on(&algorithm))
+        let passes_on = Typed::of::<P>().is_none_or(|typed| typed.forwards_outputs())
             || injected(Bug::AlwaysPassedOn);
         Choices { passes_on, ..self }
     }

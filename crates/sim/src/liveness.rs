@@ -2,10 +2,10 @@
 
 use crate::task::is_true;
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::lifetime::{self, Lifetime};
-use heardof_core::ir::{Algorithm, Speaks, SpecKind};
+use heardof_core::ir::{Speaks, SpecKind};
 use heardof_core::process::{Faults, Rounds};
 use heardof_core::spec::{Spec, Specified};
+use heardof_core::typed::Typed;
 use heardof_core::{Datum, HeardOf, Pid, Set, Sort, Value};
 
 /// Whether an algorithm has no output to decide.
@@ -24,9 +24,9 @@ pub fn terminates<P: Specified>() -> bool {
 
 /// Whether it decides once, and its termination property requires every process to set its outputs.
 /// Without a text, any termination property does.
-pub fn promises_outputs<P: Specified>(text: Option<&Algorithm>) -> bool {
+pub fn promises_outputs<P: Specified>(text: Option<&Typed>) -> bool {
     text.map_or_else(terminates::<P>, |text| {
-        lifetime::promises_outputs(text) && !Lifetime::of(text).is_long_lived()
+        text.promises_outputs() && !text.lifetime().is_long_lived()
     })
 }
 

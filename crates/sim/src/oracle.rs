@@ -23,11 +23,11 @@ use crate::liveness::{promises_outputs, terminates};
 use crate::task::is_true;
 use choices::may_choose;
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::transfer::of_outputs;
 use heardof_core::ir::{Speaks, SpecKind};
 use heardof_core::process::{Faults, Process, Progress, Round, RoundVisitor, Rounds};
 use heardof_core::spec::{Spec, Specified};
 use heardof_core::trace::{Mismatch, Record, RoundRecord, Sending, What};
+use heardof_core::typed::Typed;
 use heardof_core::{Context, Datum, HeardOf, Mailbox, Phase, Pid, Set, System, Value};
 use heardof_node::limits::HISTORY_ROUNDS;
 use step::{Step, context};
@@ -175,8 +175,8 @@ impl<P: Specified> Default for Oracle<P> {
         let stages = if terminates::<P>() { stages.iter().fold(0, stage) } else { 0 };
         let mut told = of(SpecKind::Property);
         // An algorithm whose IR cannot be read is refused when it is registered.
-        let text = P::heardof_text();
-        let of_outputs = text.as_ref().map_or_else(Vec::new, of_outputs);
+        let text = Typed::of::<P>();
+        let of_outputs = text.as_ref().map_or_else(Vec::new, Typed::properties_of_outputs);
         told.retain(|property| of_outputs.iter().any(|name| name == property.name));
         let (termination, promises_outputs) =
             (of(SpecKind::Termination), promises_outputs::<P>(text.as_ref()));

@@ -24,6 +24,7 @@ use crate::plan::Plan;
 use crate::told;
 use heardof_core::process::{Faults, Rounds};
 use heardof_core::spec::Specified;
+use heardof_core::typed::Typed;
 use heardof_core::{Pid, Process};
 use heardof_node::faulty::Lie;
 use heardof_node::{Alarm, Config, InstanceId, LongLived};
@@ -181,7 +182,7 @@ pub fn recordings<P: Specified>(
     task: &Task<P>,
     instance: usize,
 ) -> (Vec<Recording>, Vec<bool>) {
-    let setup = Setup::without_requests(promises_outputs::<P>(P::heardof_text().as_ref()));
+    let setup = Setup::without_requests(promises_outputs::<P>(Typed::of::<P>().as_ref()));
     let (recordings, alive, _) = recordings_with(plan, task, &setup, instance);
     (recordings, alive)
 }

@@ -4,7 +4,7 @@ use heardof_core::ir::Algorithm;
 use std::path::Path;
 
 /// The text of the problems that come with the language.
-const PROBLEMS: &str = include_str!("../../../crates/heardof/src/problems.rs");
+const PROBLEMS: &str = include_str!("../../../crates/language/src/problems.rs");
 
 /// The first algorithm of a text that needs no other file.
 ///

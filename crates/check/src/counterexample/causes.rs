@@ -65,7 +65,7 @@ impl Counterexample {
     /// If the run does not [replay](Counterexample::replay) on `machine`.
     pub fn causes(&self, machine: &dyn Machine) -> Result<Vec<RoundCauses>, String> {
         if let Some(scheduled) =
-            crate::coordinators::scheduled(machine.algorithm()).map_err(|e| e.to_string())?
+            crate::coordinators::scheduled_machine(machine).map_err(|e| e.to_string())?
         {
             return self.causes(&scheduled);
         }

@@ -11,6 +11,7 @@
 use super::{Judgement, KillKind};
 use crate::text::Facts;
 use crate::{CheckError, Options, check};
+use heardof_core::Machine;
 use heardof_core::Sort;
 use heardof_core::ir::Algorithm;
 use heardof_core::machine::Interpreted;
@@ -33,7 +34,9 @@ fn is_small(a: &Algorithm) -> bool {
 /// fault that is not benign, as (n + f)/2 is a number for every other n only.
 pub fn default_sizes(a: &Algorithm) -> RangeInclusive<usize> {
     let end = if is_small(a) { 9 } else { 5 };
-    let faulty = Options::default().first_faulty(&Interpreted::new(a.clone()), &Facts::of(a));
+    let machine = Interpreted::new(a.clone());
+    let faulty =
+        Options::default().first_faulty(&machine, &Facts::of_program(machine.typed_program()));
     // What cannot be said of the original is said of each mutant.
     1..=faulty.ok().flatten().map_or(end, |n| end.max(n + 1))
 }

@@ -17,7 +17,7 @@ const GLANCE: u64 = 300_000;
 /// interrupted one: the caller polls its signals.
 pub(super) fn glance(batch: Batch<'_>, looked_at: usize) -> Option<(usize, Vec<Violation>)> {
     let Batch { machine, facts, .. } = batch;
-    let n = tightest(machine.algorithm()).filter(|n| *n > looked_at)?;
+    let n = tightest(machine).filter(|n| *n > looked_at)?;
     let options =
         Options { n: Some(n..=n), liveness: false, hurry: false, ..batch.options.clone() };
     let mut all: Vec<Case> = vec![];

@@ -59,7 +59,8 @@ pub fn search_from(
     let options =
         &Options { n: Some(n..=n), phases: Some(current + phases.max(1)), ..options.clone() };
     options.validate()?;
-    let (facts, text) = (facts(a, options), Interpreted::new(a.clone()));
+    let facts = facts(machine, options);
+    let text = Interpreted::of(machine);
     if facts.lacks_schedule {
         return Err(CheckError::Unsupported {
             what: "`any_process` here; pass the machine of `coordinators::scheduled`".into(),

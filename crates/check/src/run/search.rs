@@ -15,7 +15,7 @@ mod walks;
 use super::batch::Batch;
 use super::cases::admissible;
 use super::{LeftOut, Monitor, Report, Sweep, assessment, default_sizes, facts, smallest_of_each};
-use crate::coordinators::scheduled;
+use crate::coordinators::scheduled_machine;
 use crate::limits::{Cause, Incomplete, Limit, Signals};
 use crate::options::{CheckError, Options};
 use crate::quorums::tightest;
@@ -159,7 +159,7 @@ pub fn search(
     search: Search<'_>,
     monitor: Monitor<'_>,
 ) -> Result<Searched, CheckError> {
-    if let Some(scheduled) = scheduled(machine.algorithm())? {
+    if let Some(scheduled) = scheduled_machine(machine)? {
         return self::search(&scheduled, options, search, monitor);
     }
     options.validate()?;
@@ -168,8 +168,8 @@ pub fn search(
             what: "a search chooses the number of phases itself".into(),
         });
     }
-    let a = machine.algorithm();
-    let (facts, text) = (facts(a, options), Interpreted::new(a.clone()));
+    let facts = facts(machine, options);
+    let text = Interpreted::of(machine);
     let options = &Options { hurry: false, ..options.clone() };
     let batch =
         Batch::new(machine, &text, &facts, options, Signals { late: None, ..monitor.signals });
@@ -213,12 +213,12 @@ pub fn add_complete_part(
     monitor: Monitor<'_>,
 ) -> Result<(), CheckError> {
     let Some(Incomplete { n, .. }) = stopped.incomplete else { return Ok(()) };
-    if let Some(scheduled) = scheduled(machine.algorithm())? {
+    if let Some(scheduled) = scheduled_machine(machine)? {
         return add_complete_part(&scheduled, options, stopped, monitor);
     }
     let a = machine.algorithm();
     let max_phases =
-        if facts(a, options).uses_round { options.phases(a, n) - 1 } else { MAX_PHASES };
+        if facts(machine, options).uses_round { options.phases(a, n) - 1 } else { MAX_PHASES };
     let options = Options { n: Some(n..=n), phases: None, liveness: false, ..options.clone() };
     let shallower = Search { max_phases: Some(max_phases), ..Search::new(DEFAULT_BUDGET) };
     let Assessment { report, scope, requirements, .. } =
@@ -250,7 +250,7 @@ fn duration(work: u64) -> Duration {
 fn tracks(batch: Batch<'_>, search: Search<'_>) -> Result<Vec<Track>, CheckError> {
     let Batch { machine, facts, options, .. } = batch;
     let (a, defaults) = (machine.algorithm(), default_sizes(batch)?);
-    let tight = tightest(a);
+    let tight = tightest(batch.machine);
     let is_added = |n: &usize| options.n.is_none() && (*n <= MAX_ADDED_N || Some(*n) == tight);
     let mut tracks: Vec<Track> = vec![];
     for n in (1..=crate::options::MAX_N).filter(|n| defaults.contains(n) || is_added(n)) {

@@ -33,7 +33,7 @@ fn read(source: &str) -> Interpreted {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let (path, problems) = (
         root.join(source),
-        std::fs::read_to_string(root.join("crates/heardof/src/problems.rs"))
+        std::fs::read_to_string(root.join("crates/language/src/problems.rs"))
             .expect("the file exists"),
     );
     let mut reading = heardof_reader::read(&path, &|path: &Path| std::fs::read(path), &problems)
@@ -46,7 +46,7 @@ fn the_steps_of_walks_are_the_successors_of_the_exhaustive_search() {
     let (options, mut random) = (Options { reduce: false, ..Options::default() }, Random::new(0));
     for (source, n) in SOURCES {
         let text = read(source);
-        let (facts, rules) = (facts(text.algorithm(), &options), phases(&text).expect(source).any);
+        let (facts, rules) = (facts(&text, &options), phases(&text).expect(source).any);
         let parameters = admissible(&text, &facts, &options, n).expect(source).pop().expect(source);
         let case =
             cases(&text, &facts, &options, n, &parameters).expect(source).pop().expect(source);

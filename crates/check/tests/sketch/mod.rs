@@ -4,7 +4,7 @@ use heardof_check::{Assessment, Monitor, Options, Report, assess};
 use heardof_core::machine::Interpreted;
 use std::path::Path;
 
-const PROBLEMS: &str = include_str!("../../../heardof/src/problems.rs");
+const PROBLEMS: &str = include_str!("../../../language/src/problems.rs");
 
 /// Every process hears all.
 pub const GOOD: &str =

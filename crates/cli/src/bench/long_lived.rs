@@ -7,37 +7,11 @@ use crate::run::assumed;
 use crate::show::{grouped, json, now, spinner, table};
 use crate::typed::default_input;
 use crate::{Failure, Verdict, args};
-use heardof_core::ir::lifetime::reads_requests;
-use heardof_core::{Datum, Sort};
-use heardof_net::{Application, Cluster, Ending, Options, Report, Session};
+use heardof_drivers::generator::Generator;
+use heardof_net::{Cluster, Ending, Options, Session};
 use heardof_node::LongLived;
-use heardof_sim::Chance;
 use serde_json::{Value, json};
 use std::path::Path;
-
-/// The application of a process under load.
-struct Generator<'a> {
-    /// `None` if the algorithm reads no requests, or has rejected a generated one.
-    sort: Option<&'a Sort>,
-    n: usize,
-    chance: Chance,
-    requests: u64,
-    outputs: u64,
-}
-
-impl Application for Generator<'_> {
-    fn request(&mut self) -> Option<Datum> {
-        self.sort?.draw(self.n, &mut |bound| self.chance.below(bound))
-    }
-    fn report(&mut self, report: Report<'_>) {
-        match report {
-            Report::Read { .. } => self.requests += 1,
-            Report::Output { .. } => self.outputs += 1,
-            Report::Rejected => self.sort = None,
-            _ => {}
-        }
-    }
-}
 
 /// One process, for the command that has started it.
 fn process(entry: &Entry, args: &args::Bench, me: usize, file: &Path) -> Result<Verdict, Failure> {
@@ -49,17 +23,13 @@ fn process(entry: &Entry, args: &args::Bench, me: usize, file: &Path) -> Result<
     let mut options = Options::new(entry.fingerprint);
     (options.storage, options.time_limit) = (args.storage.clone(), Some(args.lasts));
     options.grace = (!assumed(entry).is_empty()).then_some(cluster.round_timeout);
-    let (sort, settings) =
-        (reads_requests(algorithm).then_some(&algorithm.request), LongLived::of(algorithm));
+    let (sort, settings) = (
+        entry.program().reads_requests().then_some(&algorithm.request),
+        LongLived::of_typed(&entry.program()),
+    );
     let session =
         Session::new(options, if sort.is_some() { settings } else { settings.without_rest() });
-    let mut generator = Generator {
-        sort,
-        n: cluster.n(),
-        chance: Chance::of(0, me as u64),
-        requests: 0,
-        outputs: 0,
-    };
+    let mut generator = Generator::new(sort, me, cluster.n());
     let summary =
         entry.typed.run_long_lived(&cluster, me, &input.to_string(), &session, &mut generator)?;
     if let Ending::Stopped(alarm) = &summary.outcome.ending {
@@ -117,7 +87,7 @@ pub(super) fn bench(entry: &Entry, args: &args::Bench) -> Result<Verdict, Failur
         total("cpu_seconds"),
     );
     let cpu_per = |rate: f64| cores.filter(|_| rate > 0.0).map(|cores| cores * 1e6 / rate);
-    let is_idle = rounds == 0.0 || requests == 0.0 && reads_requests(algorithm);
+    let is_idle = rounds == 0.0 || requests == 0.0 && entry.program().reads_requests();
     let verdict = Verdict::of(problems.is_empty()).and(if is_idle {
         Verdict::Undecided
     } else {

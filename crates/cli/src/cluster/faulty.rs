@@ -5,7 +5,6 @@ use super::Plan;
 use crate::registry::{Entry, Registry};
 use crate::run::assumed;
 use crate::{Failure, Verdict, args};
-use heardof_core::ir::transfer::passes_on;
 use heardof_core::{Datum, Pid, Set};
 use heardof_net::{Cluster, FaultyOptions, Options};
 use heardof_node::LongLived;
@@ -77,13 +76,13 @@ impl Plan<'_> {
 pub fn run(registry: &Registry, args: &args::FaultyMember) -> Result<Verdict, Failure> {
     let (entry, cluster) = (registry.running(&args.algorithm)?, Cluster::read(&args.cluster)?);
     let mut options = Options::new(entry.fingerprint);
-    (options.seed, options.passes_on) = (args.seed, passes_on(entry.machine.algorithm()));
+    (options.seed, options.passes_on) = (args.seed, entry.program().forwards_outputs());
     options.grace = (!assumed(entry).is_empty()).then_some(cluster.round_timeout);
     let mut behaviour = Behaviour::new(&args.lies, args.seed);
     behaviour.accomplices =
         args.accomplices.iter().map(|id| cluster.process(*id)).collect::<Result<_, _>>()?;
     let mut faulty = FaultyOptions::new(options, behaviour);
-    let settings = args.long_lived.then(|| LongLived::of(entry.machine.algorithm()));
+    let settings = args.long_lived.then(|| LongLived::of_typed(&entry.program()));
     faulty.long_lived =
         settings.map(|settings| if args.no_rest { settings.without_rest() } else { settings });
     let reader = std::thread::spawn(|| std::io::copy(&mut std::io::stdin(), &mut std::io::sink()));

@@ -9,7 +9,7 @@
 use super::Plan;
 use super::process::{Process, Reaction};
 use crate::Failure;
-use crate::json_values::to_json;
+use heardof_drivers::json_values::to_json;
 use heardof_sim::Chance;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::Path;

@@ -4,12 +4,12 @@ use super::incarnations::Kills;
 use super::process::Process;
 use super::verdict::Assessment;
 use super::{Plan, Ran};
-use crate::page::story::Story;
 use crate::registry::quoted;
 use crate::replay::{abbreviated, claims_json, coverage, drawn, outside};
 use crate::show::{dash, program, table};
 use crate::{Failure, Verdict};
 use heardof_core::Datum;
+use heardof_explorer::page::story::Story;
 use serde_json::{Value, json};
 
 impl Plan<'_> {

@@ -7,15 +7,13 @@
 use super::process::Process;
 use super::{LongRun, Plan};
 use crate::Verdict;
-use crate::json_values::to_json;
 use crate::replay::{some_rounds, violations};
 use crate::run::assumed;
-use heardof_core::ir::lifetime::promises_outputs;
-use heardof_core::ir::transfer::of_outputs;
-use heardof_core::ir::typed::{Constructor, Typed};
+use heardof_core::ir::typed::Constructor;
 use heardof_core::ir::{Speaks, SpecKind};
 use heardof_core::machine::Subject;
 use heardof_core::trace::{Findings, Outside, Trace};
+use heardof_drivers::json_values::to_json;
 use heardof_node::limits::HISTORY_ROUNDS;
 
 /// What a run shows.
@@ -145,7 +143,7 @@ impl Plan<'_> {
                     .expect("the replay admits only output fields");
             }
         }
-        let mut names = of_outputs(algorithm);
+        let mut names = self.entry.program().properties_of_outputs();
         names.retain(|name| {
             !found.claims.iter().any(|claim| claim.name == *name && claim.violated.is_some())
         });
@@ -218,7 +216,7 @@ impl Plan<'_> {
             self.args.loss > 0.0 || !self.faulty.is_empty() || processes.iter().any(|p| p.killed);
         assessment.success = "nothing was violated";
         match (termination, found.terminated, broken) {
-            (Some(name), Some(true), _) if !promises_outputs(algorithm) => {
+            (Some(name), Some(true), _) if !self.entry.program().promises_outputs() => {
                 assessment.notes.push(format!("{fact}, but `{name}` holds"))
             }
             (None, _, broken) if has_output => {
@@ -307,10 +305,8 @@ impl Plan<'_> {
 
     /// The survivors that `ready` blocks in a round whose messages their peers no longer have.
     fn stranded(&self, processes: &[Process], found: &Findings) -> Vec<String> {
-        let may_block = |typed: Typed| {
-            typed.rounds.iter().any(|round| typed.constructs(&round.ready, Constructor::Block))
-        };
-        if !Typed::new(self.entry.machine.algorithm()).is_ok_and(may_block) {
+        let typed = self.entry.program();
+        if !typed.rounds.iter().any(|round| typed.constructs(&round.ready, Constructor::Block)) {
             return vec![];
         }
         let last = found.replay.rounds;

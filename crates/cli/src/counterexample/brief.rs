@@ -32,6 +32,7 @@ pub struct Shared<'a> {
 #[derive(Clone, Copy)]
 pub struct Brief<'a> {
     pub a: &'a Algorithm,
+    pub typed: &'a Typed,
     pub run: &'a Counterexample,
     pub causes: &'a [RoundCauses],
     /// The index of the first round that repeats for ever.
@@ -64,7 +65,7 @@ impl Text {
 
 impl Brief<'_> {
     pub fn text(self, shared: Option<Shared<'_>>) -> String {
-        let Brief { a, run, loop_start, .. } = self;
+        let Brief { run, loop_start, .. } = self;
         let mut rows = vec![Row {
             phase: "phase".into(),
             round: "round".into(),
@@ -92,8 +93,8 @@ impl Brief<'_> {
                 });
             }
         }
-        let has_coordinator = Typed::new(a)
-            .is_ok_and(|typed| typed.visibly_has(typed.all_functions(), Effects::COORDINATOR));
+        let has_coordinator =
+            self.typed.visibly_has(self.typed.all_functions(), Effects::COORDINATOR);
         let (mut k, mut previous_phase) = (shared.map_or(0, |shared| shared.rounds), String::new());
         while k < run.rounds.len() {
             if loop_start == Some(k) {

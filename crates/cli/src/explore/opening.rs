@@ -8,18 +8,18 @@ use crate::check::watchdog::{Limits, default_memory_limit};
 use crate::check::{no_parameters, parameters, threads};
 use crate::registry::Entry;
 use crate::replay::{self, Judging};
-use crate::scenario::model::Model;
-use crate::scenario::recordings::Recorded;
-use crate::scenario::run::Run;
-use crate::scenario::start::suggested;
-use crate::scenario::{Choices, MAX_PROCESSES, MAX_ROUNDS, Subject, command, import};
 use crate::show::{program, spinner};
-use crate::{Failure, Verdict, args};
+use crate::{Failure, Verdict, args, scenario};
 use heardof_check::run::search::DEFAULT_BUDGET;
 use heardof_check::scope::describe;
 use heardof_check::{CheckError, Monitor, Options, Progress, Search, Values, assess, search};
+use heardof_explorer::scenario::model::Model;
+use heardof_explorer::scenario::recordings::Recorded;
+use heardof_explorer::scenario::run::Run;
+use heardof_explorer::scenario::start::suggested;
+use heardof_explorer::scenario::{Choices, MAX_PROCESSES, MAX_ROUNDS, Subject, import};
 use heardof_prove::condition::ConditionKind;
-use heardof_prove::lower::lower_within;
+use heardof_prove::lower::lower_machine;
 use heardof_prove::prove::{self, Settings, Shortcuts};
 use heardof_prove::refutation::witness;
 use heardof_prove::solver::{self, Choice};
@@ -63,8 +63,8 @@ pub fn open(
         [] if args.check => opening.check(),
         [] if args.prove => opening.prove(),
         [] => opening.new_run(),
-        [path] if command::is_scenario(path) && args.rounds.is_none() => opening.scenario(path),
-        all if all.iter().any(|path| command::is_scenario(path)) => {
+        [path] if scenario::is_scenario(path) && args.rounds.is_none() => opening.scenario(path),
+        all if all.iter().any(|path| scenario::is_scenario(path)) => {
             Err(Failure::usage("expected one scenario, without traces and --rounds"))
         }
         _ => opening.recording(),
@@ -87,13 +87,13 @@ impl Opening<'_> {
         let setup = suggested(model, args.n, &parameters(model.plain(), &args.parameters)?);
         let setup =
             setup.ok_or_else(|| no_parameters(entry, args.n.unwrap_or(3), &args.parameters))?;
-        let mut run = import::begin(model, self.subject, setup)?;
+        let mut run = import::begin(model, self.subject, setup).map_err(Failure::usage)?;
         (0..args.rounds.unwrap_or(1)).for_each(|index| run.set(model, index, Choices::default()));
         Ok(Opened { run, remarks: vec![], is_counterexample: false })
     }
 
     fn scenario(&self, path: &std::path::Path) -> Result<Opened, Failure> {
-        let mut run = command::open(self.model, path, &command::read(path)?)?;
+        let mut run = scenario::open(self.model, path, &scenario::read(path)?)?;
         let written_for = run
             .rename(self.subject)
             .map(|other| format!("The scenario was written for `{other}`."));
@@ -126,7 +126,7 @@ impl Opening<'_> {
             ));
         }
         Ok(Opened {
-            run: recorded.run(self.model, self.subject, rounds)?,
+            run: recorded.run(self.model, self.subject, rounds).map_err(Failure::usage)?,
             remarks,
             is_counterexample: false,
         })
@@ -189,7 +189,8 @@ impl Opening<'_> {
                 entry.name
             )));
         };
-        let run = import::counterexample(model, self.subject, &found.run)?;
+        let run =
+            import::counterexample(model, self.subject, &found.run).map_err(Failure::usage)?;
         Ok(self.counterexample(run, format!("A counterexample of `check`: {}.", found.explanation)))
     }
 
@@ -219,7 +220,7 @@ impl Opening<'_> {
             timeout,
             threads: threads(None),
         };
-        let mut problem = lower_within(model.algorithm(), timeout).problem;
+        let mut problem = lower_machine(model.plain(), timeout).problem;
         // A helper's contract and `ready` are about no state of the system. Liveness is opened only
         // on request.
         let has_run = |kind| match kind {
@@ -249,9 +250,10 @@ impl Opening<'_> {
         for (condition, proof) in problem.conditions.iter().zip(&proofs) {
             let prove::Verdict::Refuted(refutation) = &proof.verdict else { continue };
             let (name, is_initial) = (&condition.name, condition.kind == ConditionKind::Initial);
-            let found =
-                witness(&problem, model.plain(), condition, refutation).map_err(Failure::usage);
-            match found.and_then(|found| import::witness(model, self.subject, &found, is_initial)) {
+            let found = witness(&problem, model.plain(), condition, refutation);
+            match found
+                .and_then(|found| Ok(import::witness(model, self.subject, &found, is_initial)?))
+            {
                 Ok(run) => {
                     return Ok(self.counterexample(
                         run,

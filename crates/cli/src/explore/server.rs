@@ -5,11 +5,7 @@
 //! request with `Host: example.org` gets 403, so a name that resolves to 127.0.0.1 does not give a
 //! foreign page access.
 
-use super::action::Request as Call;
-use super::session::Session;
 use crate::Failure;
-use crate::page::{PICTURE_STYLE, palette};
-use crate::scenario::MAX_BYTES;
 use axum::Router;
 use axum::body::Bytes;
 use axum::extract::{DefaultBodyLimit, Request, State};
@@ -17,6 +13,8 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::middleware::{Next, from_fn};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
+use heardof_explorer::explore::{DOCUMENT, Request as Call, SCRIPT, Session, style};
+use heardof_explorer::scenario::MAX_BYTES;
 use std::io::{self, Write as _};
 use std::net::{Ipv4Addr, TcpListener};
 use std::sync::mpsc::{self, Sender};
@@ -71,18 +69,9 @@ pub fn serve(listener: TcpListener, name: &str, session: &mut Session<'_>) -> Re
 fn run(listener: TcpListener, questions: Questions) -> io::Result<()> {
     let file = |kind: &'static str, text: String| get(([(header::CONTENT_TYPE, kind)], text));
     let router = Router::new()
-        .route("/", file("text/html; charset=utf-8", include_str!("explore.html").into()))
-        .route(
-            "/explore.css",
-            file(
-                "text/css; charset=utf-8",
-                palette() + PICTURE_STYLE + include_str!("explore.css"),
-            ),
-        )
-        .route(
-            "/explore.js",
-            file("text/javascript; charset=utf-8", include_str!("explore.js").into()),
-        )
+        .route("/", file("text/html; charset=utf-8", DOCUMENT.into()))
+        .route("/explore.css", file("text/css; charset=utf-8", style()))
+        .route("/explore.js", file("text/javascript; charset=utf-8", SCRIPT.into()))
         .route(
             "/version",
             get(|State(questions): State<Questions>| ask(questions, Question::Version)),

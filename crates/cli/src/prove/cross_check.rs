@@ -25,7 +25,7 @@ pub fn of_entry(
     timeout: Duration,
 ) -> Result<Report, Box<Disagreement>> {
     if registry.wraps() {
-        return run(&Interpreted::new(entry.machine.algorithm().clone()), lowering, timeout);
+        return run(&Interpreted::of(&*entry.machine), lowering, timeout);
     }
     run(&*entry.machine, lowering, timeout)
 }

@@ -4,7 +4,7 @@
 use super::explain_proof::{BY_QUANTIFIERS, CONTRADICTION, FOLLOW, SUPPOSE};
 use super::judgement::{Judged, Judgement};
 use super::output::{NO_CLAIM, status_text};
-use crate::page::{document, escaped};
+use heardof_explorer::page::{document, escaped};
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::explain::Explanation;
 use heardof_prove::prove::{Method, Verdict};

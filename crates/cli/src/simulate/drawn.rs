@@ -4,11 +4,11 @@ use super::subject::{Runs, Subject};
 use crate::Failure;
 use crate::args::Pictures;
 use crate::check::cpu_seconds;
-use crate::page::plot::{Axis, Plot, Series};
-use crate::page::story::{Mark, Story};
-use crate::page::{Page, tell};
 use crate::show::{grouped, now, program};
 use crate::typed::Campaign;
+use heardof_explorer::page::plot::{Axis, Plot, Series};
+use heardof_explorer::page::story::{Mark, Story};
+use heardof_explorer::page::{Page, tell};
 use heardof_sim::{Judged, Swarm};
 
 /// The page as far as it is written, if one is wanted.
@@ -88,7 +88,7 @@ impl<'a> Album<'a> {
         if !self.costs.is_empty() {
             self.page.plot(&growth(self.costs));
         }
-        self.page.write(self.wanted, quiet)
+        self.wanted.write(&self.page, quiet)
     }
 }
 

@@ -4,11 +4,11 @@
 //! Example: `pbft_normal` tolerates a faulty member from n = 4 on, so most of its runs have four
 //! processes.
 
-use crate::check::admissible;
 use crate::registry::Entry;
 use crate::show::grouped;
 use heardof_core::Datum;
 use heardof_core::process::Faults;
+use heardof_explorer::parameters::admissible;
 use heardof_node::faulty::Lie;
 use heardof_sim::Coverage;
 use heardof_sim::campaign::{byzantine, tolerated};

@@ -10,7 +10,7 @@ use crate::show::grouped;
 use crate::typed::{Campaign, Typed};
 use crate::{Failure, Verdict};
 use heardof_core::ir::SpecKind;
-use heardof_core::ir::lifetime::{Lifetime, promises_outputs, reads_requests};
+use heardof_core::ir::lifetime::Lifetime;
 use heardof_node::faulty::Lie;
 use heardof_sim::campaign::DEFAULT_ROUNDS;
 use heardof_sim::{Coverage, Plan, Tally};
@@ -122,10 +122,10 @@ impl<'a> Subject<'a> {
         let adjusted =
             with_rounds.as_deref().unwrap_or(&*entry.typed).with_lies(allowed).or(with_rounds);
         let a = entry.machine.algorithm();
-        let (lifetime, has) = (Lifetime::of(a), |wanted: &dyn Fn(&SpecKind) -> bool| {
+        let (lifetime, has) = (entry.program().lifetime(), |wanted: &dyn Fn(&SpecKind) -> bool| {
             a.specs.iter().any(|spec| wanted(&spec.kind))
         });
-        let promises_outputs = !lifetime.is_long_lived() && promises_outputs(a);
+        let promises_outputs = !lifetime.is_long_lived() && entry.program().promises_outputs();
         let has_bound = has(&|kind| matches!(kind, SpecKind::Progress { .. }))
             && has(&|kind| *kind == SpecKind::Termination);
         let unjudged = a
@@ -138,7 +138,7 @@ impl<'a> Subject<'a> {
             rounds: rounds.unwrap_or(DEFAULT_ROUNDS),
             lies: lies::of_model(entry, allowed),
             adjusted,
-            reads_requests: reads_requests(a),
+            reads_requests: entry.program().reads_requests(),
             has_properties: has(&|kind| {
                 matches!(kind, SpecKind::Property | SpecKind::Invariant(_))
             }),

@@ -10,7 +10,9 @@ use crate::mailbox::{Mailbox, Outbox};
 use crate::process::{Faults, Progress};
 use crate::program::{Fragment, Program};
 use crate::typed::Resolution;
+use crate::typed::Typed;
 use crate::{Phase, Pid};
+use std::sync::Arc;
 use std::sync::OnceLock;
 
 /// The IR of an algorithm as a [`Machine`]. If its types do not fit, every step is stuck with
@@ -30,8 +32,19 @@ impl Interpreted {
         }
     }
 
+    /// The machine that interprets the typed program of another one. **No stable API.**
+    #[doc(hidden)]
+    pub fn of(machine: &dyn Machine) -> Self {
+        let program = machine
+            .typed_program()
+            .map(Program::of_typed)
+            .map_err(|error| (machine.algorithm().clone(), error));
+        Interpreted { program, wide: OnceLock::new() }
+    }
+
     /// The form of the algorithm in which calculations name their integer type ([`widths`]).
     /// [`evaluate`] takes parts of this one.
+    #[expect(deprecated, reason = "this function promises that form")]
     pub fn text(&self) -> &Algorithm {
         self.wide
             .get_or_init(|| widths::with_widths(self.algorithm()).ok().flatten())
@@ -49,6 +62,9 @@ impl Interpreted {
 }
 
 impl Machine for Interpreted {
+    fn typed_program(&self) -> Result<Arc<Typed>, SortError> {
+        self.program.as_ref().map_err(|(_, error)| error.clone())?.typed_program()
+    }
     fn algorithm(&self) -> &Algorithm {
         self.program.as_ref().map_or_else(|(algorithm, _)| algorithm, Machine::algorithm)
     }

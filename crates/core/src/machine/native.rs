@@ -4,32 +4,36 @@ use crate::datum::Datum;
 use crate::describe::{DescribeError, Described, describe, outline};
 use crate::heard_of::{HeardOf, HeardOfData};
 use crate::ir::Algorithm;
+use crate::ir::sorts::SortError;
 use crate::mailbox::{Mailbox, Outbox};
 use crate::process::{Faults, Process, Progress, Round, RoundVisitor, Rounds};
 use crate::semantics::{Compiled, Machine, Moment, Stuck, Subject, caught};
 use crate::spec::{Spec, SpecFn, Specified};
 use crate::system::System;
+use crate::typed::Typed;
 use crate::value::{Value, digest};
 use crate::{Context, Phase, Pid};
+use std::sync::{Arc, OnceLock};
 
 /// The compiled algorithm `P`.
 #[derive(Debug)]
 pub struct Native<P: Process> {
     algorithm: Algorithm,
     specs: Vec<Spec<P>>,
+    typed: OnceLock<Result<Arc<Typed>, SortError>>,
 }
 
 impl<P: Described> Native<P> {
     /// The machine of `P`.
     pub fn new() -> Result<Self, DescribeError> {
-        Ok(Native { algorithm: describe::<P>()?, specs: P::specs() })
+        Ok(Native { algorithm: describe::<P>()?, specs: P::specs(), typed: OnceLock::new() })
     }
 }
 
 impl<P: Specified> Native<P> {
     /// The same without the text: it runs, and nothing else is known of it.
     pub fn without_text() -> Self {
-        Native { algorithm: outline::<P>(), specs: P::specs() }
+        Native { algorithm: outline::<P>(), specs: P::specs(), typed: OnceLock::new() }
     }
 }
 
@@ -114,6 +118,9 @@ impl<P: Process> Compiled for Native<P> {
 }
 
 impl<P: Process> Machine for Native<P> {
+    fn typed_program(&self) -> Result<Arc<Typed>, SortError> {
+        self.typed.get_or_init(|| Typed::new(&self.algorithm).map(Arc::new)).clone()
+    }
     fn algorithm(&self) -> &Algorithm {
         &self.algorithm
     }

@@ -79,9 +79,15 @@ impl Program {
     /// If the types of the algorithm do not fit.
     #[doc(hidden)]
     pub fn recording(algorithm: &Algorithm) -> Result<(Program, Branches), SortError> {
+        Ok(Program::recording_typed(Arc::new(Typed::new(algorithm)?)))
+    }
+
+    /// The same for a typed program. **No stable API.**
+    #[doc(hidden)]
+    pub fn recording_typed(typed: Arc<Typed>) -> (Program, Branches) {
         let mut branches = Branches::default();
-        let program = Program::with_marks(algorithm, |typed| branches.collect(typed))?;
-        Ok((program, branches))
+        let marks = branches.collect(&typed);
+        (Program::with_marks(typed, marks), branches)
     }
 }
 

@@ -9,9 +9,11 @@ use super::subject::{HeardIn, Snapshot, Subjects};
 use super::{AnyValue, Program, parts};
 use crate::datum::Datum;
 use crate::ir::Algorithm;
+use crate::ir::sorts::SortError;
 use crate::process::{Faults, Progress};
 use crate::semantics::{Compiled, Machine, Moment, Stuck, Subject};
 use crate::system::SystemData;
+use crate::typed::Typed;
 use crate::value::digest_bytes;
 use crate::{Context, Mailbox, Outbox, Phase, Pid};
 use std::sync::Arc;
@@ -147,6 +149,9 @@ impl Compiled for Program {
 }
 
 impl Machine for Program {
+    fn typed_program(&self) -> Result<Arc<Typed>, SortError> {
+        Ok(self.typed.clone())
+    }
     fn algorithm(&self) -> &Algorithm {
         &self.typed.source
     }

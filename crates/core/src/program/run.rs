@@ -18,6 +18,7 @@ use super::{Program, answer};
 use crate::ir::Op;
 use crate::mailbox::Unread;
 use crate::semantics::Stuck;
+use crate::semantics::arithmetic;
 use crate::{Datum, Mailbox, Map, Outbox, Pid, Progress};
 use std::cell::Cell;
 use std::cmp::Ordering;
@@ -321,12 +322,12 @@ impl<'a> Frame<'a> {
             Code::Signed(of) => {
                 let (sort, op, a, b) = &**of;
                 let (a, b) = (self.int(a)?, self.int(b)?);
-                number(sort.calculate(*op, a.into(), b.into()).map_err(Box::new)?)
+                number(arithmetic::calculate(sort, *op, a.into(), b.into()).map_err(Box::new)?)
             }
             Code::SignedSaturating(of) => {
                 let (sort, a, b) = &**of;
                 let (a, b) = (self.int(a)?, self.int(b)?);
-                number(sort.saturating_sub(a.into(), b.into()).unwrap_or(Datum::Unit))
+                number(arithmetic::saturating_sub(sort, a.into(), b.into()).unwrap_or(Datum::Unit))
             }
             Code::Tuple(parts) => AnyValue::bare(Bare::Fields(
                 parts.iter().map(|part| self.eval(part)).collect::<Step<Arc<[_]>>>()?,

@@ -32,10 +32,15 @@ pub fn implement(shape: &Shape, input: &DeriveInput) -> TokenStream {
     let value = shape.implement(
         &quote!(::heardof::__private::Value),
         &quote! {
+            #[inline]
             fn sort() -> ::heardof::__private::Sort { #sort }
+            #[inline]
             fn declare(__declarations: &mut ::heardof::__private::Declarations) { #members #declare }
+            #[inline]
             fn to_datum(&self) -> ::heardof::__private::Datum { #to_datum }
+            #[inline]
             fn from_datum(__datum: &::heardof::__private::Datum) -> ::heardof::__private::std::option::Option<Self> { #from_datum }
+            #[inline]
             fn visit(&self, __f: &mut dyn ::heardof::__private::std::ops::FnMut(&dyn ::heardof::__private::std::any::Any)) { #visit }
             fn encode(&self, __out: &mut ::heardof::__private::std::vec::Vec<u8>) { #encode }
             fn decode(

@@ -28,7 +28,9 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
             #checks
             #[automatically_derived]
             impl #generics ::heardof::__private::ProcessText for #ty #bounds {
+                #[inline]
                 fn source() -> ::heardof::__private::Source { #source }
+                #[inline]
                 fn generics() -> ::heardof::__private::std::vec::Vec<(&'static str, &'static str, ::heardof::__private::Sort)> {
                     ::heardof::__private::std::vec![#(#parameters),*]
                 }

@@ -53,6 +53,7 @@ fn twin(Helper { item, function }: &Helper, errors: &Errors) -> TokenStream {
         #[doc = #doc]
         #[doc(hidden)]
         #[allow(non_snake_case)]
+        #[inline]
         pub fn #hidden() -> ::heardof::__private::Source { #checks #source }
     }
 }
@@ -84,6 +85,7 @@ fn of_methods(Methods { item, problem, functions }: &Methods, errors: &Errors) -
         #checks
         #[automatically_derived]
         impl #generics ::heardof::__private::MethodsOf<#marker> for #ty #bounds {
+            #[inline]
             fn source() -> ::heardof::__private::Source { #(#of_problem)* ::heardof::__private::with_helpers(#source, #hiding) }
         }
     }

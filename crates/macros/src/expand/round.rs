@@ -31,6 +31,7 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
             #checks
             #[automatically_derived]
             impl #generics ::heardof::__private::RoundText #process for #ty #bounds {
+                #[inline]
                 fn source() -> ::heardof::__private::Source { #source }
                 fn doc() -> &'static str { #doc }
             }

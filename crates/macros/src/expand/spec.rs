@@ -42,9 +42,13 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
             #checks
             #[automatically_derived]
             impl #generics ::heardof::__private::Specified for #ty #bounds {
+                #[inline]
                 fn specs() -> ::heardof::__private::std::vec::Vec<::heardof::__private::Spec<Self>> { #specs }
+                #[inline]
                 fn sources() -> ::heardof::__private::std::vec::Vec<::heardof::__private::Source> { ::heardof::__private::std::vec![#(#sources),*] }
+                #[inline]
                 fn problems() -> ::heardof::__private::std::vec::Vec<&'static str> { ::heardof::__private::std::vec![#(#names),*] }
+                #[inline]
                 fn heardof_text() -> ::heardof::__private::std::option::Option<::heardof::__private::Algorithm> {
                     #[allow(unused_imports)]
                     use ::heardof::__private::NoText as _;

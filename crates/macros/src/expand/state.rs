@@ -44,10 +44,12 @@ pub fn expand(tokens: TokenStream) -> TokenStream {
             type Parameters = #parameters;
             type Request = #request;
             fn doc() -> &'static str { #doc }
+            #[inline]
             fn fields() -> ::heardof::__private::std::vec::Vec<::heardof::__private::Field> {
                 ::heardof::__private::std::vec![#(#fields),*]
             }
             fn settled(&self) -> bool { #there }
+            #[inline]
             fn heardof_output(&self, field: &str, _skip: usize) -> ::heardof::__private::std::option::Option<::heardof::__private::Datum> {
                 match field {
                     #(#outputs)*

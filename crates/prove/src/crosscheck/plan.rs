@@ -5,6 +5,7 @@ use crate::lower::Lowering;
 use crate::lower::record::{Carrier, Fact, Meaning, Record, Selector, Source, Translated, Whole};
 use crate::origin::Origin;
 use crate::term::{Fun, Term, TermNode, Terms, Var};
+use heardof_core::Machine;
 use heardof_core::ir::sorts::Ty;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::typed::{Builtin, Effects, Expr, NewOp, Node, SetOp, Typed};
@@ -63,16 +64,18 @@ pub(super) struct Plan<'a> {
 }
 
 impl<'a> Plan<'a> {
-    pub(super) fn new(lowering: &'a Lowering, algorithm: &'a Algorithm) -> Plan<'a> {
+    pub(super) fn new(lowering: &'a Lowering, machine: &'a dyn Machine) -> Plan<'a> {
+        let algorithm = machine.algorithm();
         let (terms, record) = (&lowering.problem.terms, &lowering.record);
         let meanings = terms.symbols().map(|(fun, _)| record.meanings.get(&fun)).collect();
         // An algorithm that is not well typed has no formulas.
-        let program = Typed::new(algorithm).ok();
+        let typed = machine.typed_program();
+        let program = typed.as_deref().ok();
         let reads_requests = |program: &Typed| {
             program.all_functions().any(|function| function.effects().contains(Effects::REQUEST))
         };
         let has = |test: &dyn Fn(&Expr) -> bool| {
-            program.iter().flat_map(bodies).any(|body| body.any(test))
+            program.into_iter().flat_map(bodies).any(|body| body.any(test))
         };
         let mut plan = Plan {
             algorithm,
@@ -82,16 +85,15 @@ impl<'a> Plan<'a> {
             without_counterpart: vec![],
             meanings,
             definitions: BTreeMap::new(),
-            literals: program.as_ref().map(literals).unwrap_or_default(),
-            has_requests: program.as_ref().is_some_and(reads_requests),
+            literals: program.map(literals).unwrap_or_default(),
+            has_requests: program.is_some_and(reads_requests),
             has_rings: record
                 .meanings
                 .values()
                 .any(|meaning| matches!(meaning, Meaning::Rotation { has_ring: true, .. }))
                 || has(&|e| e.call_of(NewOp::Pid).is_some()),
             has_collections: has(&is_collection) || record.meanings.values().any(is_in_collection),
-            max_processes: MAX_ITERATIONS
-                .powf(1.0 / program.as_ref().map_or(0, nesting).max(1) as f64)
+            max_processes: MAX_ITERATIONS.powf(1.0 / program.map_or(0, nesting).max(1) as f64)
                 as usize,
         };
         for fact in record.facts.iter().filter(|fact| !record.meanings.contains_key(&fact.about)) {

@@ -20,7 +20,6 @@ use crate::prove::limits;
 use crate::term::Role;
 use heardof_core::machine::{Interpreted, Machine, Moment};
 use heardof_core::mailbox::{Mailbox, Tape};
-use heardof_core::typed::Typed;
 use heardof_core::{Datum, Phase, Pid, Sort};
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -79,13 +78,13 @@ pub fn replay_within(
     if algorithm.rounds[k + 1..].iter().any(|r| r.name == *round) {
         return Replay::Not(format!("{round} occurs more than once in the phase"));
     }
-    let has_requests = match Typed::new(algorithm) {
+    let has_requests = match machine.typed_program() {
         Ok(typed) => requests(&typed),
         Err(error) => return Replay::Not(error.to_string()),
     };
     let reader = Reader { terms: &problem.terms, model: &numbered(&problem.terms, model) };
     // A loop over a forged range would not end in compiled code. The interpreter has a limit.
-    let interpreted = overflows.map(|_| Interpreted::new(algorithm.clone()));
+    let interpreted = overflows.map(|_| Interpreted::of(machine));
     let machine = interpreted.as_ref().map_or(machine, |interpreted| interpreted);
     let step = Step { reader, machine, k, has_requests, scale };
     let replay = |before: &[Datum], moment: Moments<'_, '_>| match overflows {

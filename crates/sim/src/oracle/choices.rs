@@ -2,16 +2,14 @@
 //! that gives the recorded state.
 
 use crate::task::is_true;
-use heardof_core::ir::Algorithm;
 use heardof_core::mailbox::Tape;
 use heardof_core::typed::{Effects, Typed};
 use heardof_core::value::digest;
 use heardof_core::{Context, Mailbox, Process, Round};
 
 /// Whether some `update` may call `choose_from`. Without a text it may.
-pub(super) fn may_choose(text: Option<&Algorithm>) -> bool {
-    let typed = text.and_then(|algorithm| Typed::new(algorithm).ok());
-    typed.is_none_or(|typed| {
+pub(super) fn may_choose(text: Option<&Typed>) -> bool {
+    text.is_none_or(|typed| {
         typed.rounds.iter().any(|round| round.update.effects().contains(Effects::CHOICE))
     })
 }

@@ -10,6 +10,7 @@ use crate::ir::Op;
 use crate::program::code::{Adapter, Chain, Consumer, Filter, Lambda, Pattern};
 use crate::program::parts::{fields, integer, number, sequence_len};
 use crate::semantics::Stuck;
+use crate::semantics::arithmetic;
 use std::sync::Arc;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -163,7 +164,7 @@ impl<'a> Frame<'a> {
     }
 
     fn sum(&mut self, cursor: &mut Cursor<'a>, sort: &Sort) -> Step<AnyValue> {
-        let add = |a, b| Ok(number(sort.calculate(Op::Add, a, b)?));
+        let add = |a, b| Ok(number(arithmetic::calculate(sort, Op::Add, a, b)?));
         self.fold(cursor, add(0, 0)?, |_, sum, item| add(integer(&sum)?, integer(&item)?))
     }
 

@@ -4,6 +4,7 @@ use super::{AnyValue, Bare, Frame, Step, elements, pid};
 use crate::process::provided;
 use crate::program::code::{Code, Domain, Each, Method};
 use crate::program::parts::{fields, integer, number, phase, ring_size, union};
+use crate::semantics::arithmetic;
 use crate::semantics::{Stuck, caught, of_process};
 use crate::{Datum, Pid};
 
@@ -142,7 +143,7 @@ impl<'a> Frame<'a> {
             Method::Word(op, [sort, result], args) => {
                 let a = self.look(&args[0], integer)?;
                 let b = args.get(1).map_or(Ok(0), |b| self.look(b, integer))?;
-                match sort.word_operation(*op, a, b, result)? {
+                match arithmetic::word_operation(sort, *op, a, b, result)? {
                     Datum::Option(checked) => {
                         AnyValue::option(checked.map(|k| number((*k).clone())))
                     }

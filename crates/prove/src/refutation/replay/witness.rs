@@ -13,7 +13,6 @@ use crate::refutation::scale::Scale;
 use heardof_core::machine::{Machine, Moment};
 use heardof_core::mailbox::{Mailbox, Tape};
 use heardof_core::system::SystemData;
-use heardof_core::typed::Typed;
 use heardof_core::{Datum, Map, Phase, Pid, Set, Sort};
 use std::collections::BTreeSet;
 
@@ -73,7 +72,7 @@ pub fn witness(
     };
     let k = algorithm.rounds.iter().position(|round| is_named(&round.name));
     let has_round = !assumed.is_empty() || k.is_some() && condition.kind == ConditionKind::Defined;
-    let has_requests = requests(&Typed::new(algorithm).map_err(|error| error.to_string())?);
+    let has_requests = requests(&*machine.typed_program().map_err(|error| error.to_string())?);
     let reader = Reader { terms: &problem.terms, model: &numbered(&problem.terms, model) };
     let step = Step {
         reader,

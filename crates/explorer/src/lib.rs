@@ -1,0 +1,14 @@
+//! Pictures of runs, scenarios, and the explorer. **No stable API**: use `heardof-cli`.
+//!
+//! This crate turns values into text. It opens no file or socket and reads no clock: an
+//! [`explore::Host`] does that for it.
+
+#![allow(missing_docs, reason = "the items are public only for `heardof-cli`")]
+
+pub mod explore;
+pub mod page;
+pub mod parameters;
+pub mod scenario;
+mod verdict;
+
+pub use verdict::Verdict;

@@ -1,0 +1,298 @@
+//! Turns the runs of checker and prover into scenarios.
+//!
+//! Example: a round of a counterexample in which p0 hears {p0, p2} becomes `lose p1 to p0`, or
+//! `cut p1 to p0` if p1 sends it nothing.
+
+use super::ConversionError;
+use super::findings::Kind;
+use super::model::Model;
+use super::run::Run;
+use super::start::{examples, input_texts, parameter_texts};
+use super::step::Frame;
+use super::{Choices, Link, MAX_PROCESSES, MAX_ROUNDS, Origin, Scenario, Setup, Subject};
+use heardof_check::run::onward::forgeable;
+use heardof_check::{Counterexample, Values};
+use heardof_core::ir::schedule;
+use heardof_core::system::SystemData;
+use heardof_core::{Datum, Map, Phase, Pid, Set};
+use heardof_prove::refutation::Witness;
+use std::collections::BTreeMap;
+
+/// The most rounds that are tried in search of the one in which a process is stuck.
+const MAX_ATTEMPTS: usize = 50_000;
+
+/// What a process is given in a round.
+#[derive(Clone, Default)]
+pub struct Given {
+    pub heard: Set<Pid>,
+    pub forged: Map<Pid, Datum>,
+    pub coin: bool,
+    pub request: Option<Datum>,
+    pub ties: Vec<usize>,
+}
+
+/// A run without rounds.
+pub fn begin(model: &Model<'_>, subject: &Subject, setup: Setup) -> Result<Run, ConversionError> {
+    if setup.n > MAX_PROCESSES {
+        return Err(ConversionError(format!(
+            "the run has {} processes, and a scenario has at most {MAX_PROCESSES}",
+            setup.n
+        )));
+    }
+    Ok(Run::new(model, Scenario { subject: subject.clone(), setup, ..Scenario::default() }))
+}
+
+/// The choices that give each process `given` in the round after `run`, and their frame. They have
+/// no statement without an effect.
+pub fn choices(model: &Model<'_>, run: &Run, given: &[Given]) -> Option<(Choices, Frame)> {
+    let (mut choices, index) = (Choices::default(), run.scenario().rounds.len());
+    let number = run.scenario().setup.first_round() + index;
+    for (to, mine) in Pid::all(given.len()).zip(given) {
+        choices.links.extend(
+            Pid::all(given.len())
+                .filter(|from| !mine.heard.contains(from))
+                .map(|from| ((from, to), Link::Cut)),
+        );
+        choices.links.extend(
+            mine.forged
+                .iter()
+                .map(|(from, message)| ((*from, to), Link::Forged(message.to_string()))),
+        );
+        choices.coins.extend((mine.coin && model.reads_coin(number)).then_some(to));
+        choices.requests.extend(
+            mine.request
+                .iter()
+                .filter(|_| model.reads_request(number))
+                .map(|request| (to, request.to_string())),
+        );
+        choices.pick(to, &mine.ties);
+    }
+    let frame = run.attempt(model, index, &choices)?;
+    let round = frame.round.as_ref()?;
+    let is_active = |p: &Pid| round.sets.active.contains(p);
+    choices
+        .links
+        .retain(|(from, to), link| is_active(to) && (is_active(from) || *link != Link::Cut));
+    let carrying = choices
+        .links
+        .iter_mut()
+        .filter(|((from, to), link)| **link == Link::Cut && round.sent(*from, *to).is_some());
+    carrying.for_each(|(_, link)| *link = Link::Lost);
+    choices
+        .coins
+        .retain(|p| round.tossed[p.index()] || model.predicates_read_coins || round.is_stuck);
+    choices.requests.retain(|p, _| is_active(p));
+    Some((choices, frame))
+}
+
+/// Appends a round to `run`.
+pub fn append(
+    model: &Model<'_>,
+    run: &mut Run,
+    choices: Option<Choices>,
+) -> Result<(), ConversionError> {
+    let index = run.scenario().rounds.len();
+    if run.scenario().setup.first_round() + index >= MAX_ROUNDS {
+        return Err(ConversionError(format!("a scenario has at most {MAX_ROUNDS} rounds")));
+    }
+    let Some(choices) =
+        choices.filter(|_| run.frames().get(index).is_some_and(|last| !last.is_stuck()))
+    else {
+        let report = run.report(model);
+        let last = report
+            .findings
+            .iter()
+            .rfind(|(_, finding)| finding.kind != Kind::Note && finding.function.is_none());
+        return Err(ConversionError(format!(
+            "the run cannot continue {}",
+            last.map_or(String::new(), |last| run.sentence(model, last))
+        )));
+    };
+    run.set(model, index, choices);
+    Ok(())
+}
+
+/// Appends the rounds of a run of the checker, and compares their states with the checker's.
+pub fn extend(
+    model: &Model<'_>,
+    run: &mut Run,
+    found: &Counterexample,
+) -> Result<(), ConversionError> {
+    for round in &found.rounds {
+        let one = |p: usize| Given {
+            heard: round.heard[p].clone(),
+            forged: round.forged[p].clone(),
+            coin: round.coins[p] == Some(true),
+            request: round.requests[p].clone(),
+            ties: round.ties[p].clone(),
+        };
+        let choices = choices(model, run, &(0..found.n).map(one).collect::<Vec<_>>());
+        append(model, run, choices.map(|(choices, _)| choices))?;
+        let now = &run.frames().last().expect("a round was appended").state.now;
+        if let Some(p) = Pid::all(found.n)
+            .find(|p| !found.byzantine.contains(p) && now[p.index()] != round.after[p.index()])
+        {
+            return Err(ConversionError(format!(
+                "in round {}, {p} has another state than in the checker; this is a defect",
+                round.number
+            )));
+        }
+    }
+    match found.stuck.as_ref().and_then(|(p, _)| stopping(model, run, *p)) {
+        Some(choices) => append(model, run, Some(choices)),
+        None => Ok(()),
+    }
+}
+
+/// A next round within the assumptions in which a process is stuck. The checker's run ends before
+/// it, and names only the process.
+fn stopping(model: &Model<'_>, run: &Run, p: Pid) -> Option<Choices> {
+    let (state, machine) = (&run.frames().last()?.state, run.machine(model));
+    let (n, or_none) = (state.now.len(), |values: Vec<Datum>| {
+        [None].into_iter().chain(values.into_iter().map(Some)).collect::<Vec<_>>()
+    });
+    let requests = or_none(if model.reads_request(state.round) {
+        examples(&model.algorithm().request, n)
+    } else {
+        vec![]
+    });
+    let forgeries = or_none(if state.byzantine.is_empty() {
+        vec![]
+    } else {
+        forgeable(machine, state, Values::Fixed(2))
+    });
+    let coins = if model.reads_coin(state.round) { &[false, true][..] } else { &[false] };
+    let given = |mask: usize, coin: bool, request: &Option<Datum>, forgery: &Option<Datum>| {
+        let heard: Set<Pid> = Pid::all(n).filter(|q| mask >> q.index() & 1 == 1).collect();
+        let forged = heard
+            .intersection(&state.byzantine)
+            .iter()
+            .filter_map(|q| Some((*q, forgery.clone()?)))
+            .collect();
+        Given { heard, forged, coin, request: request.clone(), ties: vec![] }
+    };
+    let draws = forgeries.iter().flat_map(|forgery| {
+        requests.iter().flat_map(move |request| coins.iter().map(move |c| (*c, request, forgery)))
+    });
+    let rounds = draws.flat_map(|(coin, request, forgery)| {
+        (0..1 << n).rev().flat_map(move |mask| {
+            let (own, all) =
+                (given(mask, coin, request, forgery), given(usize::MAX, coin, request, forgery));
+            [
+                Pid::all(n).map(|q| if q == p { own.clone() } else { all.clone() }).collect(),
+                vec![own; n],
+            ]
+        })
+    });
+    rounds.take(MAX_ATTEMPTS).find_map(|given: Vec<Given>| {
+        let (mut choices, frame) =
+            choices(model, run, &given).filter(|(_, frame)| !frame.is_outside())?;
+        let round = frame.round.as_ref()?;
+        if !round.is_stuck {
+            choices.pick(
+                p,
+                &round
+                    .outcomes(machine, state, p)
+                    .take(MAX_PROCESSES)
+                    .find(|outcome| outcome.state.is_err())?
+                    .script,
+            );
+        }
+        Some(choices)
+    })
+}
+
+/// A setup that starts in `state`.
+fn assuming(state: &SystemData) -> Setup {
+    let correct = || Pid::all(state.now.len()).filter(|p| !state.byzantine.contains(p));
+    let changed = correct().filter(|p| state.first[p.index()] != state.now[p.index()]);
+    let origin = Origin {
+        round: state.round,
+        states: correct().map(|p| (p, state.now[p.index()].to_string())).collect(),
+        initially: changed.map(|p| (p, state.first[p.index()].to_string())).collect(),
+        missed: Pid::all(state.now.len()).filter(|p| !state.kernel.contains(p)).collect(),
+    };
+    Setup { origin: Some(origin), ..starting(state, &[]) }
+}
+
+/// A setup with the size, the parameters and the faulty members of `state`.
+fn starting(state: &SystemData, inputs: &[Datum]) -> Setup {
+    let (parameters, inputs) =
+        (parameter_texts(&state.parameters), input_texts(inputs.iter().cloned()));
+    Setup {
+        n: state.now.len(),
+        parameters,
+        inputs,
+        faulty: state.byzantine.iter().copied().collect(),
+        ..Setup::default()
+    }
+}
+
+/// The run of a counterexample that the checker has found from the initial states.
+pub fn counterexample(
+    model: &Model<'_>,
+    subject: &Subject,
+    found: &Counterexample,
+) -> Result<Run, ConversionError> {
+    let (parameters, inputs) =
+        (parameter_texts(&found.parameters), input_texts(found.inputs.iter().cloned()));
+    let mut setup = Setup {
+        n: found.n,
+        parameters,
+        inputs,
+        faulty: found.byzantine.iter().copied().collect(),
+        ..Setup::default()
+    };
+    let machine = model.machine(&setup);
+    if schedule::is_scheduled(machine.algorithm()) {
+        let phases = 0..=found.rounds.len() / machine.algorithm().rounds.len();
+        let coordinator = |phase| {
+            Some((phase, machine.coordinator(Phase::new(phase), found.n, &found.parameters).ok()?))
+        };
+        setup.coordinators = phases.filter_map(coordinator).collect();
+    }
+    let mut run = begin(model, subject, setup)?;
+    extend(model, &mut run, found)?;
+    Ok(run)
+}
+
+/// The run of a counterexample to induction. If `is_initial`, its state is the first one of its
+/// inputs.
+pub fn witness(
+    model: &Model<'_>,
+    subject: &Subject,
+    witness: &Witness,
+    is_initial: bool,
+) -> Result<Run, ConversionError> {
+    let state = &witness.state;
+    if state.round >= MAX_ROUNDS {
+        return Err(ConversionError(format!(
+            "it starts in round {}, and a scenario has at most {MAX_ROUNDS} rounds",
+            state.round
+        )));
+    }
+    let is_own = |(phase, p): &(usize, Pid)| {
+        model.plain().coordinator(Phase::new(*phase), state.now.len(), &state.parameters) == Ok(*p)
+    };
+    let coordinators: BTreeMap<usize, Pid> =
+        witness.coordinators.iter().filter(|named| !is_own(named)).copied().collect();
+    let setup = if is_initial {
+        starting(state, &witness.inputs)
+    } else {
+        Setup { coordinators, ..assuming(state) }
+    };
+    let mut run = begin(model, subject, setup)?;
+    if !witness.round.is_empty() {
+        let given = witness.round.iter().cloned();
+        let given = given.map(|act| Given {
+            heard: act.heard,
+            forged: act.forged,
+            coin: act.coin,
+            request: act.request,
+            ties: act.ties,
+        });
+        let choices = choices(model, &run, &given.collect::<Vec<_>>());
+        append(model, &mut run, choices.map(|(choices, _)| choices))?;
+    }
+    Ok(run)
+}

@@ -1,0 +1,525 @@
+//! Reads and writes the text of a scenario: one statement per line.
+//!
+//! A round is addressed by its phase and its name, so that a scenario survives a new round in the
+//! phase. Example: with two rounds per phase, `phase 3 Vote` may be round 7. If a phase has several
+//! rounds of one type, the second is `phase 3 Vote 2`.
+
+use super::{
+    Choices, Expectation, Link, MAX_BYTES, MAX_PROCESSES, MAX_ROUNDS, Origin, Scenario, Setup,
+    Subject,
+};
+use heardof_core::Pid;
+use heardof_core::ir::Algorithm;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+const VERSION: usize = 1;
+
+/// Each statement, with an example.
+const STATEMENTS: [(&str, &str); 19] = [
+    ("algorithm", "algorithm raft from raft.rs"),
+    ("processes", "processes 3"),
+    ("parameter", "parameter f = 1"),
+    ("input", "input p0 = 7"),
+    ("faulty", "faulty p3"),
+    ("coordinator", "coordinator p1 in phase 2"),
+    ("start", "start phase 2 Vote"),
+    ("state", "state p0 = Paxos { vote: None }"),
+    ("initially", "initially p0 = Paxos { vote: None }"),
+    ("missed", "missed p1 p2"),
+    ("phase", "phase 0 Vote"),
+    ("lose", "lose p0 to p1 p2"),
+    ("cut", "cut p0 to p1 p2"),
+    ("isolate", "isolate p0"),
+    ("forge", "forge p3 to p0 p1 = Some(7)"),
+    ("coin", "coin p0 = true"),
+    ("request", "request p0 = 7"),
+    ("pick", "pick p0 = 1 0 2"),
+    (
+        "expect",
+        "expect always NAME`, `expect holds NAME`, `expect violated NAME` or `expect p0.FIELD = \
+         VALUE",
+    ),
+];
+
+/// Text that is not a scenario of the algorithm.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Malformed {
+    /// From 1; `None`: the text as a whole.
+    pub line: Option<usize>,
+    pub problem: String,
+}
+
+impl Malformed {
+    /// A problem that belongs to no single line.
+    pub fn whole(problem: impl Into<String>) -> Malformed {
+        Malformed { line: None, problem: problem.into() }
+    }
+}
+
+impl fmt::Display for Malformed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.line.map_or(Ok(()), |line| write!(f, "line {line}: "))?;
+        f.write_str(&self.problem)
+    }
+}
+
+/// The text of a file in UTF-8.
+pub fn decode(bytes: Vec<u8>) -> Result<String, Malformed> {
+    within_limit(bytes.len())?;
+    if bytes.starts_with(&[0xff, 0xfe])
+        || bytes.starts_with(&[0xfe, 0xff])
+        || bytes.iter().take(2).any(|byte| *byte == 0)
+    {
+        return Err(Malformed::whole("the file is in UTF-16; save it as UTF-8"));
+    }
+    String::from_utf8(bytes).map_err(|error| {
+        let line = error.as_bytes()[..error.utf8_error().valid_up_to()]
+            .iter()
+            .filter(|byte| **byte == b'\n')
+            .count()
+            + 1;
+        Malformed { line: Some(line), problem: "the file is not in UTF-8; save it as UTF-8".into() }
+    })
+}
+
+fn within_limit(bytes: usize) -> Result<(), Malformed> {
+    if bytes > MAX_BYTES {
+        Err(Malformed::whole(format!("a scenario has at most {} MB", MAX_BYTES >> 20)))
+    } else {
+        Ok(())
+    }
+}
+
+/// The statements after the first two, with their line numbers, and the algorithm that the second
+/// names.
+fn body(text: &str) -> Result<(Subject, impl Iterator<Item = (usize, &str)>), Malformed> {
+    within_limit(text.len())?;
+    let lines = (1..).zip(text.trim_start_matches('\u{feff}').lines().map(str::trim));
+    let mut lines = lines.filter(|(_, line)| !line.is_empty() && !line.starts_with('#'));
+    let expected = |what: &str, found: Option<(usize, &str)>| Malformed {
+        line: found.map(|(line, _)| line),
+        problem: format!(
+            "expected `{what}`, found {}",
+            found.map_or("the end".into(), |(_, line)| shown(line))
+        ),
+    };
+    let first = lines.next();
+    match first.map(|(_, line)| line.split_whitespace().collect::<Vec<_>>()).as_deref() {
+        Some(["heardof", "scenario", version]) if *version == VERSION.to_string() => {}
+        Some(["heardof", "scenario", version]) => {
+            let problem = format!(
+                "the scenario has version {}, and this program reads version {VERSION}",
+                shown(version)
+            );
+            return Err(Malformed { line: first.map(|(line, _)| line), problem });
+        }
+        _ => return Err(expected(&format!("heardof scenario {VERSION}"), first)),
+    }
+    let second = lines.next();
+    let named = second
+        .and_then(|(_, line)| line.split_once(char::is_whitespace))
+        .filter(|(keyword, _)| *keyword == "algorithm");
+    let (_, named) = named.ok_or_else(|| expected("algorithm NAME", second))?;
+    let (algorithm, file) = named
+        .split_once(" from ")
+        .map_or((named, None), |(name, file)| (name, Some(file.trim().to_string())));
+    Ok((Subject { algorithm: algorithm.trim().into(), file }, lines))
+}
+
+/// The algorithm that a scenario was written for.
+pub fn subject(text: &str) -> Result<Subject, Malformed> {
+    body(text).map(|(subject, _)| subject)
+}
+
+/// Reads a scenario with the rounds of `algorithm`. Values are read when it runs.
+pub fn parse(text: &str, algorithm: &Algorithm) -> Result<Scenario, Malformed> {
+    let (subject, lines) = body(text)?;
+    let mut parser = Parser {
+        algorithm,
+        scenario: Scenario { subject, ..Scenario::default() },
+        round: None,
+        listed: BTreeSet::new(),
+    };
+    for (number, line) in lines {
+        parser.statement(line).map_err(|problem| Malformed { line: Some(number), problem })?;
+    }
+    if parser.scenario.setup.n == 0 {
+        return Err(Malformed::whole("expected `processes NUMBER`, found the end"));
+    }
+    Ok(parser.scenario)
+}
+
+/// A user's text in a message.
+fn shown(text: &str) -> String {
+    format!("`{}`", crate::page::cut(&text.replace(char::is_control, " "), 60))
+}
+
+struct Parser<'a> {
+    algorithm: &'a Algorithm,
+    scenario: Scenario,
+    /// The index of the round whose statements are being read.
+    round: Option<usize>,
+    listed: BTreeSet<usize>,
+}
+
+/// Inserts a choice that has not been made before.
+fn once<K: Ord, V>(map: &mut BTreeMap<K, V>, key: K, value: V) -> Result<(), String> {
+    map.insert(key, value)
+        .map_or(Ok(()), |_| Err("an earlier line makes this choice already".into()))
+}
+
+fn number(word: &str) -> Result<usize, String> {
+    word.parse().map_err(|_| format!("expected a number, found {}", shown(word)))
+}
+
+impl Parser<'_> {
+    fn statement(&mut self, line: &str) -> Result<(), String> {
+        let (left, value) =
+            line.split_once('=').map_or((line, None), |(left, value)| (left, Some(value.trim())));
+        let words: Vec<&str> =
+            left.split([' ', '\t', ',']).filter(|word| !word.is_empty()).collect();
+        let keyword = words.first().copied().unwrap_or_default();
+        let Some(position) = STATEMENTS.iter().position(|(known, _)| *known == keyword) else {
+            let known: Vec<&str> = STATEMENTS.iter().map(|(known, _)| *known).collect();
+            return Err(format!(
+                "unknown statement {}: expected one of {}",
+                shown(line),
+                known.join(", ")
+            ));
+        };
+        if self.scenario.setup.n == 0 && keyword != "processes" {
+            return Err(format!("expected `processes NUMBER`, found {}", shown(line)));
+        }
+        let is_of_setup = STATEMENTS[position + 1..].iter().any(|(later, _)| *later == "phase");
+        let is_read = match (keyword, self.round) {
+            ("phase", _) if value.is_none() => self.phase(&words[1..]).map(|()| true)?,
+            ("phase", _) => false,
+            ("expect", _) => self.expectation(&words[1..], value)?,
+            (_, None) if is_of_setup => self.setup(&words, value)?,
+            (_, Some(round)) if !is_of_setup => self.choice(round, &words, value)?,
+            (_, None) => {
+                return Err(format!(
+                    "`{keyword}` belongs to a round: write a line such as `phase 0 NAME` before it"
+                ));
+            }
+            (_, Some(_)) => return Err(format!("`{keyword}` belongs before the first `phase`")),
+        };
+        if is_read {
+            Ok(())
+        } else {
+            Err(format!("expected the form `{}`, found {}", STATEMENTS[position].1, shown(line)))
+        }
+    }
+
+    fn process(&self, word: &str) -> Result<Pid, String> {
+        let n = self.scenario.setup.n;
+        let index = word
+            .strip_prefix('p')
+            .and_then(|digits| digits.parse().ok())
+            .filter(|index| *index < n);
+        index.map(Pid::new).ok_or_else(|| {
+            format!("expected a process from p0 to p{}, found {}", n - 1, shown(word))
+        })
+    }
+
+    fn processes(&self, words: &[&str]) -> Result<BTreeSet<Pid>, String> {
+        words.iter().map(|word| self.process(word)).collect()
+    }
+
+    /// The number of the round `3 Vote` or `3 Vote 2`.
+    fn round_number(&self, words: &[&str]) -> Result<usize, String> {
+        let (phase, name, occurrence) = match words {
+            [phase, name] => (number(phase)?, *name, 1),
+            [phase, name, occurrence] => (number(phase)?, *name, number(occurrence)?),
+            _ => {
+                return Err(
+                    "expected a phase and the name of a round, such as `phase 0 Vote`".into()
+                );
+            }
+        };
+        let rounds = &self.algorithm.rounds;
+        let place = (0..rounds.len())
+            .filter(|k| rounds[*k].name == name)
+            .nth(occurrence.wrapping_sub(1))
+            .ok_or_else(|| {
+                let names: Vec<&str> = rounds.iter().map(|round| round.name.as_str()).collect();
+                format!(
+                    "{} has no round {}; its rounds are {}",
+                    self.algorithm.name,
+                    shown(&words[1..].join(" ")),
+                    names.join(", ")
+                )
+            })?;
+        let round = phase.saturating_mul(rounds.len()).saturating_add(place);
+        if round < MAX_ROUNDS {
+            Ok(round)
+        } else {
+            Err(format!("a scenario has at most {MAX_ROUNDS} rounds"))
+        }
+    }
+
+    fn phase(&mut self, words: &[&str]) -> Result<(), String> {
+        let index = self
+            .round_number(words)?
+            .checked_sub(self.scenario.setup.first_round())
+            .ok_or("this round is before `start`")?;
+        if !self.listed.insert(index) {
+            return Err("an earlier line lists this round already".into());
+        }
+        self.scenario.rounds.resize(self.scenario.rounds.len().max(index + 1), Choices::default());
+        self.round = Some(index);
+        Ok(())
+    }
+
+    fn origin(&mut self) -> Result<&mut Origin, String> {
+        self.scenario
+            .setup
+            .origin
+            .as_mut()
+            .ok_or_else(|| "expected a line such as `start phase 2 NAME` before this one".into())
+    }
+
+    /// Returns whether the statement has one of the forms.
+    fn setup(&mut self, words: &[&str], value: Option<&str>) -> Result<bool, String> {
+        match (words, value.map(String::from)) {
+            (["processes", n], None) if self.scenario.setup.n == 0 => {
+                let n = n.parse().ok().filter(|n| (1..=MAX_PROCESSES).contains(n));
+                self.scenario.setup.n = n.ok_or_else(|| {
+                    format!("expected 1 to {MAX_PROCESSES} processes, found {}", shown(words[1]))
+                })?;
+            }
+            (["start", ..], _) if self.scenario.setup.origin.is_some() => {
+                return Err("`start` is given twice".into());
+            }
+            ([keyword @ ("processes" | "algorithm"), ..], _) if self.scenario.setup.n > 0 => {
+                return Err(format!("`{keyword}` is given twice"));
+            }
+            (["parameter", name], Some(value)) => {
+                once(&mut self.scenario.setup.parameters, name.to_string(), value)?
+            }
+            (["input", p], Some(value)) => {
+                self.process(p).and_then(|p| once(&mut self.scenario.setup.inputs, p, value))?
+            }
+            (["faulty", all @ ..], None) if !all.is_empty() => {
+                self.processes(all).map(|all| self.scenario.setup.faulty.extend(all))?
+            }
+            (["coordinator", p, "in", "phase", phase], None) => {
+                let (p, phase) = (self.process(p)?, number(phase)?);
+                if phase > MAX_ROUNDS {
+                    return Err(format!("a scenario has at most {MAX_ROUNDS} rounds"));
+                }
+                once(&mut self.scenario.setup.coordinators, phase, p)?;
+            }
+            (["start", "phase", round @ ..], None) => {
+                self.scenario.setup.origin =
+                    Some(Origin { round: self.round_number(round)?, ..Origin::default() });
+            }
+            (["state", p], Some(value)) => {
+                self.process(p).and_then(|p| once(&mut self.origin()?.states, p, value))?
+            }
+            (["initially", p], Some(value)) => {
+                self.process(p).and_then(|p| once(&mut self.origin()?.initially, p, value))?
+            }
+            (["missed", all @ ..], None) if !all.is_empty() => {
+                let all = self.processes(all)?;
+                self.origin()?.missed.extend(all);
+            }
+            _ => return Ok(false),
+        }
+        Ok(true)
+    }
+
+    fn choice(
+        &mut self,
+        round: usize,
+        words: &[&str],
+        value: Option<&str>,
+    ) -> Result<bool, String> {
+        let mut choices = std::mem::take(&mut self.scenario.rounds[round]);
+        match (words, value) {
+            ([keyword, from, "to", to @ ..], _) if !to.is_empty() => {
+                let link = match (*keyword, value) {
+                    ("lose", None) => Link::Lost,
+                    ("cut", None) => Link::Cut,
+                    ("forge", Some(value)) => Link::Forged(value.into()),
+                    _ => return Ok(false),
+                };
+                let from = self.process(from)?;
+                self.processes(to)?
+                    .into_iter()
+                    .try_for_each(|to| once(&mut choices.links, (from, to), link.clone()))?;
+            }
+            (["isolate", all @ ..], None) if !all.is_empty() => {
+                for link in self
+                    .processes(all)?
+                    .into_iter()
+                    .flat_map(|p| Choices::links_of(p, self.scenario.setup.n))
+                {
+                    if choices.links.get(&link) != Some(&Link::Cut) {
+                        once(&mut choices.links, link, Link::Cut)?;
+                    }
+                }
+            }
+            (["coin", all @ ..], Some(side @ ("true" | "false"))) if !all.is_empty() => {
+                let all = self.processes(all)?;
+                if !all.is_disjoint(&choices.coins) {
+                    return Err("an earlier line makes this choice already".into());
+                }
+                choices.coins.extend(all.into_iter().filter(|_| side == "true"));
+            }
+            (["request", p], Some(value)) => {
+                once(&mut choices.requests, self.process(p)?, value.into())?
+            }
+            (["pick", p], Some(script)) if !choices.picks.contains_key(&self.process(p)?) => {
+                choices.pick(
+                    self.process(p)?,
+                    &script.split_whitespace().map(number).collect::<Result<Vec<_>, _>>()?,
+                );
+            }
+            _ => return Ok(false),
+        }
+        self.scenario.rounds[round] = choices;
+        Ok(true)
+    }
+
+    fn expectation(&mut self, words: &[&str], value: Option<&str>) -> Result<bool, String> {
+        let each = |names: &[&str], kind: fn(String) -> Expectation| {
+            names.iter().map(|name| kind(name.to_string())).collect()
+        };
+        let expected: Vec<Expectation> = match (words, value) {
+            (["always", names @ ..], None) if !names.is_empty() => {
+                self.scenario.always.extend(names.iter().map(|name| name.to_string()));
+                vec![]
+            }
+            (["holds", names @ ..], None) if !names.is_empty() => each(names, Expectation::Holds),
+            (["violated", names @ ..], None) if !names.is_empty() => {
+                each(names, Expectation::Violated)
+            }
+            ([place], Some(value)) if let Some((p, field)) = place.split_once('.') => {
+                vec![Expectation::Field {
+                    process: self.process(p)?,
+                    field: field.into(),
+                    value: value.into(),
+                }]
+            }
+            _ => return Ok(false),
+        };
+        self.round
+            .map_or(&mut self.scenario.setup.expected, |round| {
+                &mut self.scenario.rounds[round].expected
+            })
+            .extend(expected);
+        Ok(true)
+    }
+}
+
+impl fmt::Display for Expectation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Expectation::Holds(name) => write!(f, "expect holds {name}"),
+            Expectation::Violated(name) => write!(f, "expect violated {name}"),
+            Expectation::Field { process, field, value } => {
+                write!(f, "expect {process}.{field} = {value}")
+            }
+        }
+    }
+}
+
+/// `phase 3 Vote`
+pub fn address(algorithm: &Algorithm, round: usize) -> String {
+    let (phase, place) = (round / algorithm.rounds.len(), round % algorithm.rounds.len());
+    let name = &algorithm.rounds[place].name;
+    match algorithm.rounds[..place].iter().filter(|earlier| earlier.name == *name).count() {
+        0 => format!("phase {phase} {name}"),
+        earlier => format!("phase {phase} {name} {}", earlier + 1),
+    }
+}
+
+/// `p0 p2`
+fn listed<'a>(processes: impl IntoIterator<Item = &'a Pid>) -> String {
+    processes.into_iter().map(Pid::to_string).collect::<Vec<_>>().join(" ")
+}
+
+/// The statement that sets the links from one process to others.
+pub fn link_statement(from: Pid, to: &[Pid], link: &Link) -> String {
+    match link {
+        Link::Lost => format!("lose {from} to {}", listed(to)),
+        Link::Cut => format!("cut {from} to {}", listed(to)),
+        Link::Forged(message) => format!("forge {from} to {} = {message}", listed(to)),
+    }
+}
+
+/// `pick p0 = 1 0 2`
+pub fn pick_statement(p: Pid, script: &[usize]) -> String {
+    format!("pick {p} = {}", script.iter().map(usize::to_string).collect::<Vec<_>>().join(" "))
+}
+
+/// The lines before the first round.
+pub fn head(Scenario { subject, setup, always, .. }: &Scenario, algorithm: &Algorithm) -> String {
+    let Setup { n, parameters, inputs, faulty, coordinators, origin, expected } = setup;
+    let file = subject
+        .file
+        .as_ref()
+        .map_or(String::new(), |file| format!(" from {}", file.replace(char::is_control, " ")));
+    let mut lines = vec![
+        format!("heardof scenario {VERSION}"),
+        format!("algorithm {}{file}", subject.algorithm),
+        format!("processes {n}"),
+    ];
+    lines.extend(parameters.iter().map(|(name, value)| format!("parameter {name} = {value}")));
+    lines.extend(inputs.iter().map(|(p, value)| format!("input {p} = {value}")));
+    lines.extend((!faulty.is_empty()).then(|| format!("faulty {}", listed(faulty))));
+    lines.extend(coordinators.iter().map(|(phase, p)| format!("coordinator {p} in phase {phase}")));
+    if let Some(Origin { round, states, initially, missed }) = origin {
+        lines.push(format!("start {}", address(algorithm, *round)));
+        lines.extend(states.iter().map(|(p, value)| format!("state {p} = {value}")));
+        lines.extend(initially.iter().map(|(p, value)| format!("initially {p} = {value}")));
+        lines.extend((!missed.is_empty()).then(|| format!("missed {}", listed(missed))));
+    }
+    lines.extend(always.iter().map(|name| format!("expect always {name}")));
+    lines.extend(expected.iter().map(Expectation::to_string));
+    lines.join("\n") + "\n"
+}
+
+/// The lines of the round with this index. A round without choices has none, unless it is the last.
+pub fn section(scenario: &Scenario, algorithm: &Algorithm, index: usize) -> String {
+    let (choices, n) = (&scenario.rounds[index], scenario.setup.n);
+    if *choices == Choices::default() && index + 1 < scenario.rounds.len() {
+        return String::new();
+    }
+    let mut lines: Vec<String> =
+        choices.requests.iter().map(|(p, value)| format!("request {p} = {value}")).collect();
+    lines.extend(
+        (!choices.coins.is_empty()).then(|| format!("coin {} = true", listed(&choices.coins))),
+    );
+    let isolated: Vec<Pid> = Pid::all(n).filter(|p| choices.isolates(*p, n)).collect();
+    lines.extend((!isolated.is_empty()).then(|| format!("isolate {}", listed(&isolated))));
+    let mut groups: Vec<(Pid, &Link, Vec<Pid>)> = vec![];
+    for ((from, to), link) in choices
+        .links
+        .iter()
+        .filter(|((p, q), _)| p == q || !isolated.contains(p) && !isolated.contains(q))
+    {
+        match groups.iter_mut().find(|group| (group.0, group.1) == (*from, link)) {
+            Some((_, _, receivers)) => receivers.push(*to),
+            None => groups.push((*from, link, vec![*to])),
+        }
+    }
+    lines.extend(groups.iter().map(|(from, link, to)| link_statement(*from, to, link)));
+    lines.extend(choices.picks.iter().map(|(p, script)| pick_statement(*p, script)));
+    lines.extend(choices.expected.iter().map(Expectation::to_string));
+    let lines: String = lines.iter().map(|line| format!("  {line}\n")).collect();
+    format!("{}\n{lines}", address(algorithm, scenario.setup.first_round() + index))
+}
+
+/// The text of a file.
+pub fn print(scenario: &Scenario, algorithm: &Algorithm) -> String {
+    let sections: String =
+        (0..scenario.rounds.len()).map(|index| section(scenario, algorithm, index)).collect();
+    format!(
+        "{}{}{sections}",
+        head(scenario, algorithm),
+        if sections.is_empty() { "" } else { "\n" }
+    )
+}

@@ -1,0 +1,354 @@
+//! From registered texts to one [`Algorithm`].
+
+mod imported;
+mod members;
+mod names;
+mod pool;
+mod references;
+
+use crate::sorts::SortError;
+use heardof_model::datum::Sort;
+use heardof_model::declarations::Declarations;
+use heardof_model::ir::text::TextError;
+use heardof_model::ir::{self, Algorithm, Function, Pos, SpecText};
+use heardof_model::process::Rounds;
+use heardof_model::spec::{Spec, Specified};
+use heardof_model::value::Value;
+use pool::TextReader;
+use std::fmt;
+
+pub use heardof_model::registration::*;
+pub use heardof_model::spec::Source;
+
+/// Why an algorithm has no description.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum DescribeError {
+    /// A text does not parse: an error of the attributes, not of the user.
+    Text {
+        /// The item.
+        of: String,
+        /// What is wrong.
+        error: TextError,
+    },
+    /// A function that the traits demand is not in the text.
+    Missing {
+        /// The item.
+        of: String,
+        /// The function.
+        function: &'static str,
+    },
+    /// Two helpers or methods have one name, and calls name no more than that.
+    Ambiguous {
+        /// The name.
+        function: String,
+        /// Where the body of the one begins.
+        first: Pos,
+        /// Where the body of the other begins; the file may be another.
+        second: Pos,
+    },
+    /// Helpers or methods that call each other in a circle.
+    Cycle {
+        /// The cycle: each function calls the next, and the last calls the first.
+        functions: Vec<String>,
+        /// Where the body of the first begins.
+        at: Pos,
+    },
+    /// The sorts do not fit.
+    Sort(SortError),
+}
+
+impl fmt::Display for DescribeError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            DescribeError::Text { of, error } => {
+                write!(f, "the IR of {of} does not parse: {error}")
+            }
+            DescribeError::Missing { of, function } => write!(f, "{of} has no `{function}`"),
+            DescribeError::Ambiguous { function, first, second } => {
+                write!(
+                    f,
+                    "two functions are called `{function}`, {first} and {second}: give one of \
+                     them another name"
+                )
+            }
+            DescribeError::Cycle { functions, at } => {
+                let calls: Vec<String> = functions
+                    .iter()
+                    .chain(functions.first())
+                    .map(|name| format!("`{name}`"))
+                    .collect();
+                write!(
+                    f,
+                    "recursion, {at}: {}; write `#[native(\"why\")]` on one of them, or remove \
+                     the recursion",
+                    calls.join(" calls ")
+                )
+            }
+            DescribeError::Sort(error) => write!(f, "{error}"),
+        }
+    }
+}
+
+impl std::error::Error for DescribeError {}
+
+/// `LastVoting` → `last_voting`
+pub fn snake_case(name: &str) -> String {
+    let mut out = String::new();
+    for (k, c) in name.chars().enumerate() {
+        if c.is_uppercase() && k > 0 {
+            out.push('_');
+        }
+        out.extend(c.to_lowercase());
+    }
+    out
+}
+
+/// The algorithm `P` as data, with every sort inferred.
+pub fn describe<P: Described>() -> Result<Algorithm, DescribeError> {
+    if let Some(algorithm) = P::read() {
+        return Ok(algorithm);
+    }
+    let spec = |spec: Spec<P>| SpecSource {
+        speaks: spec.run.speaks(),
+        name: spec.name.to_string(),
+        kind: spec.kind,
+        source: spec.source.into(),
+        problem: spec.problem.map(str::to_string),
+        doc: spec.doc.to_string(),
+    };
+    let generic =
+        |(name, bounds, sort): (&str, &str, Sort)| (name.to_string(), bounds.to_string(), sort);
+    let mut declarations = Declarations::default();
+    let types = [
+        P::declare,
+        P::Parameters::declare,
+        P::Request::declare,
+        P::Input::declare,
+        P::Rounds::declare_messages,
+    ];
+    types.iter().for_each(|declare| declare(&mut declarations));
+    let texts = Texts {
+        type_name: P::type_name().to_string(),
+        doc: P::doc().to_string(),
+        process: P::source().into(),
+        rounds: P::Rounds::texts(),
+        sources: P::sources().into_iter().map(Passage::from).collect(),
+        specs: P::specs().into_iter().map(spec).collect(),
+        generics: P::generics().into_iter().map(generic).collect(),
+        fields: P::fields(),
+        state: P::sort(),
+        parameters: P::Parameters::sort(),
+        request: P::Request::sort(),
+        input: P::Input::sort(),
+        transferable: P::transferable(),
+        problems: P::problems().into_iter().map(str::to_string).collect(),
+    };
+    assemble_declared(texts, &declarations)
+}
+
+/// What is known of `P` without its text: the sorts and the names. Every function is native.
+#[doc(hidden)]
+pub fn outline<P: Specified>() -> Algorithm {
+    let function = |name: &str| Function {
+        name: name.to_string(),
+        params: vec![],
+        body: Err("its IR is not available".into()),
+    };
+    let round = |(name, message): (&str, Sort)| ir::Round {
+        name: name.to_string(),
+        message,
+        send: function("send"),
+        update: function("update"),
+        ready: None,
+        doc: String::new(),
+    };
+    let spec = |spec: Spec<P>| SpecText {
+        name: spec.name.to_string(),
+        speaks: spec.run.speaks(),
+        kind: spec.kind,
+        problem: None,
+        doc: String::new(),
+        function: function(spec.name),
+    };
+    let type_name = P::type_name();
+    Algorithm {
+        name: snake_case(type_name),
+        type_name: type_name.to_string(),
+        doc: String::new(),
+        generics: vec![],
+        state: P::sort(),
+        fields: P::fields(),
+        parameters: P::Parameters::sort(),
+        request: P::Request::sort(),
+        input: P::Input::sort(),
+        transferable: P::transferable(),
+        init: function("init"),
+        halted: None,
+        coordinator: None,
+        faults: None,
+        rounds: P::Rounds::names().into_iter().zip(P::Rounds::messages()).map(round).collect(),
+        functions: vec![],
+        specs: P::specs().into_iter().map(spec).map(SpecText::marked).collect(),
+        problems: vec![],
+    }
+}
+
+/// What an algorithm says of itself, as its attributes wrote it or as a reader found it. Here its
+/// types end: the rest is compiled once, not for each.
+#[derive(Clone, Debug)]
+pub struct Texts {
+    /// The name of the state type: `LastVoting`.
+    pub type_name: String,
+    /// The documentation of the state type.
+    pub doc: String,
+    /// `init`, `coordinator`, `halted`, `faults`, as far as they are written.
+    pub process: Passage,
+    /// The rounds of a phase.
+    pub rounds: Vec<RoundSource>,
+    /// Methods that the problems ask for, and unmarked functions of the specification.
+    pub sources: Vec<Passage>,
+    /// The marked functions, those of the problems first.
+    pub specs: Vec<SpecSource>,
+    /// Generic parameters: name, bounds as written, sort.
+    pub generics: Vec<(String, String, Sort)>,
+    /// The fields of the state with their marks.
+    pub fields: Vec<ir::Field>,
+    /// The sort of the state.
+    pub state: Sort,
+    /// The sort of the parameters.
+    pub parameters: Sort,
+    /// The sort of requests.
+    pub request: Sort,
+    /// The sort of the input.
+    pub input: Sort,
+    /// Whether a process that has halted passes on its outputs.
+    pub transferable: bool,
+    /// The names of the problems.
+    pub problems: Vec<String>,
+}
+
+/// A marked function of the specification.
+#[derive(Clone, Debug)]
+pub struct SpecSource {
+    /// Its name.
+    pub name: String,
+    /// What it is.
+    pub kind: ir::SpecKind,
+    /// What it speaks of.
+    pub speaks: ir::Speaks,
+    /// Its text: one function.
+    pub source: Passage,
+    /// The problem it comes from, if not the algorithm's own.
+    pub problem: Option<String>,
+    /// Its documentation.
+    pub doc: String,
+}
+
+/// One algorithm of these texts, with every sort inferred.
+pub fn assemble(texts: Texts) -> Result<Algorithm, DescribeError> {
+    assemble_declared(texts, &Declarations::default())
+}
+
+/// As [`assemble`], with what the declarations of the types say beyond their sorts.
+#[doc(hidden)]
+pub fn assemble_declared(
+    texts: Texts,
+    declarations: &Declarations,
+) -> Result<Algorithm, DescribeError> {
+    let type_name = texts.type_name;
+    let mut reader = TextReader::new(type_name.clone());
+    let mut process = reader.read(&texts.process)?;
+    let mut take =
+        |name: &str| process.iter().position(|f| f.name == name).map(|k| process.remove(k));
+    let init =
+        take("init").ok_or(DescribeError::Missing { of: type_name.clone(), function: "init" })?;
+    let (halted, coordinator, faults) = (take("halted"), take("coordinator"), take("faults"));
+    let rounds =
+        texts.rounds.into_iter().map(|r| round(&mut reader, r)).collect::<Result<Vec<_>, _>>()?;
+    for (k, source) in texts.sources.iter().enumerate() {
+        let functions = reader.read(source)?;
+        // The methods of the problems come first. Compiled code would run an overriding function,
+        // and the prover would read the problem's.
+        let of_problem = texts.specs.iter().filter(|spec| {
+            spec.problem.is_some() && spec.problem.as_ref() == texts.problems.get(k)
+        });
+        if let Some(f) =
+            functions.iter().find(|f| of_problem.clone().any(|spec| spec.name == f.name))
+        {
+            return Err(names::error(
+                f,
+                format!("`{}` overrides a marked function of the problem; delete it", f.name),
+            ));
+        }
+        reader.add(functions)?;
+    }
+    let mut specs = vec![];
+    for SpecSource { name, kind, speaks, source, problem, doc } in texts.specs {
+        let function = reader.read(&source)?.pop();
+        let function =
+            function.ok_or(DescribeError::Missing { of: name.clone(), function: "body" })?;
+        specs.push(SpecText { name, kind, speaks, problem, doc, function }.marked());
+    }
+    let mut algorithm = Algorithm {
+        name: snake_case(&type_name),
+        type_name,
+        doc: texts.doc,
+        generics: texts.generics,
+        state: texts.state,
+        fields: texts.fields,
+        parameters: texts.parameters,
+        request: texts.request,
+        input: texts.input,
+        transferable: texts.transferable,
+        init,
+        halted,
+        coordinator,
+        faults,
+        rounds,
+        functions: vec![],
+        specs,
+        problems: texts.problems,
+    };
+    let offered = members::add(&mut algorithm, reader, declarations)?;
+    names::unplace_library(&mut algorithm);
+    resolved(algorithm, &offered, declarations)
+}
+
+/// Resolves the names of an algorithm, and infers its sorts. The `offered` functions stay only if
+/// they are called.
+fn resolved(
+    mut algorithm: Algorithm,
+    offered: &[String],
+    declarations: &Declarations,
+) -> Result<Algorithm, DescribeError> {
+    let hidden = members::take_hidden(&mut algorithm);
+    pool::no_cycles(&algorithm.functions, &pool::by_name)?;
+    names::check(&algorithm)?;
+    imported::qualify(&mut algorithm)?;
+    members::spell_out_sequences(&mut algorithm)?;
+    members::keep_called(&mut algorithm, offered)?;
+    let resolution = crate::sorts::resolve(&algorithm).map_err(DescribeError::Sort)?;
+    pool::no_cycles(&algorithm.functions, &|e| members::called(&resolution, e))?;
+    members::check(&algorithm, &resolution, &hidden)?;
+    references::check(&algorithm, &resolution)?;
+    crate::sorts::infer_lowered(&mut algorithm, declarations).map_err(DescribeError::Sort)?;
+    // Every tool starts from the typed program, so its limits are errors of the source.
+    crate::typed::Typed::new(&algorithm).map_err(DescribeError::Sort)?;
+    Ok(algorithm)
+}
+
+fn round(reader: &mut TextReader, round: RoundSource) -> Result<ir::Round, DescribeError> {
+    let mut functions = reader.read(&round.source)?;
+    let mut take = |name: &'static str| {
+        functions.iter().position(|f| f.name == name).map(|k| functions.remove(k))
+    };
+    let missing = |function| DescribeError::Missing { of: round.name.clone(), function };
+    Ok(ir::Round {
+        name: round.name.clone(),
+        message: round.message,
+        send: take("send").ok_or(missing("send"))?,
+        update: take("update").ok_or(missing("update"))?,
+        ready: take("ready"),
+        doc: round.doc,
+    })
+}

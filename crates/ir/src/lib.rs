@@ -1,0 +1,20 @@
+//! The tools' representation of an algorithm, and its static analyses.
+//!
+//! [`describe`] assembles the registered texts, [`sorts`] infers their types, and the hidden module
+//! `typed` builds the program that every tool reads. This code runs once for each algorithm, not in
+//! each round. The stable paths of these items are in `heardof-core`.
+
+pub mod describe;
+pub mod explain;
+pub mod lifetime;
+#[doc(hidden)]
+pub mod schedule;
+pub mod sorts;
+pub mod transfer;
+#[doc(hidden)]
+pub mod typed;
+pub mod widths;
+
+#[cfg(test)]
+#[path = "../../model/src/ir/sample.rs"]
+mod sample;

@@ -1,0 +1,138 @@
+//! Types as users write them on closure parameters, `let` statements and helpers.
+
+use super::{Inference, Inferred, Ty};
+use heardof_model::ir::Expr;
+use heardof_model::ir::ascription::Ascription;
+use heardof_model::word::WORDS;
+
+/// Rust's numeric types that the language lacks.
+const UNSUPPORTED: [&str; 7] = ["i8", "i16", "i128", "isize", "u128", "f32", "f64"];
+
+/// How to read the name of one of the algorithm's type parameters.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Generics {
+    Instantiated,
+    /// The name may be a helper's own type parameter.
+    Unknown,
+}
+
+impl<'a> Inference<'a> {
+    pub(super) fn ascribed(&mut self, ascription: Ascription<'_>, inner: &'a Expr) -> Inferred<Ty> {
+        let written = self.written(ascription.written, Generics::Unknown)?;
+        if let Some(name) = ascription.variable {
+            self.unify(&self.ascribed_variable(name)?, &written)?;
+            return self.expr(inner);
+        }
+        let ty = self.expr(inner)?;
+        self.unify(&ty, &written)?;
+        Ok(ty)
+    }
+
+    /// The type of the variable that an ascription names. A number is the position of a parameter.
+    pub(super) fn ascribed_variable(&self, name: &str) -> Inferred<Ty> {
+        if let Some(ty) = name
+            .strip_prefix("closure-")
+            .and_then(|position| self.closure.get(position.parse::<usize>().ok()?))
+        {
+            return Ok(ty.clone());
+        }
+        match name.parse::<usize>().ok().and_then(|position| self.vars.get(position)) {
+            Some((_, ty)) => Ok(ty.clone()),
+            None => Ok(self.variable(name)?.1),
+        }
+    }
+
+    /// The type that `text` names: `&V`, `u8`, `&Option<(Pid, _)>`. A macro cannot see through an
+    /// alias, so an unknown name is an unknown type, which is recorded in `opaque`.
+    pub(super) fn written(&mut self, text: &str, generics: Generics) -> Inferred<Ty> {
+        let text = without_references(text);
+        if let Some(inner) = text.strip_prefix('(').and_then(|rest| rest.strip_suffix(')')) {
+            let mut items = self.all_written(inner, generics)?;
+            return Ok(match items.len() {
+                0 => Ty::Unit,
+                1 if !inner.trim_end().ends_with(',') => items.remove(0),
+                _ => Ty::Tuple(items),
+            });
+        }
+        if let Some(inner) = text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
+            let element = inner
+                .rsplit_once(';')
+                .filter(|(_, len)| !len.contains(']'))
+                .map_or(inner, |(element, _)| element);
+            let ty = self.written(element, generics)?;
+            self.array_elements.extend((element != inner).then(|| ty.clone()));
+            return Ok(Ty::sequence(ty));
+        }
+        let (path, arguments) =
+            text.strip_suffix('>').and_then(|rest| rest.split_once('<')).unwrap_or((text, ""));
+        let name = path.trim_end_matches([':', ' ']).rsplit("::").next().unwrap_or(path).trim();
+        let generic = self.generics.get(name).filter(|_| generics == Generics::Instantiated);
+        if let Some(sort) = generic {
+            return Ok(Ty::of(sort));
+        }
+        if let Some(sort) = self.structs.get(name).cloned() {
+            return Ok(self.constructed(&sort));
+        }
+        let boxed = |ty: &Ty| Box::new(ty.clone());
+        Ok(match (name, self.all_written(arguments, generics)?.as_slice()) {
+            ("Option", [ty]) => Ty::Option(boxed(ty)),
+            ("Set", [ty]) => Ty::Set(boxed(ty)),
+            ("Map", [key, value]) => Ty::Map(boxed(key), boxed(value)),
+            ("Vec", [ty]) => Ty::sequence(ty.clone()),
+            ("BTreeSet", [ty]) => Ty::btree(Ty::Set(boxed(ty))),
+            ("BTreeMap", [key, value]) => Ty::btree(Ty::Map(boxed(key), boxed(value))),
+            ("Mailbox", [ty]) => Ty::Mailbox(boxed(ty)),
+            ("Outbox", [ty]) => Ty::Outbox(boxed(ty)),
+            ("Context", _) => Ty::Context,
+            ("System", _) => Ty::System,
+            ("HeardOf", _) => Ty::HeardOf,
+            ("bool", []) => Ty::Bool,
+            ("usize", []) => Ty::Nat,
+            ("String", []) => Ty::Text,
+            ("Pid", []) => Ty::Pid,
+            ("Phase", []) => Ty::Phase,
+            ("_", []) => self.solver.fresh(),
+            _ if UNSUPPORTED.contains(&name) => {
+                return self.fail(format!(
+                    "`{name}` is outside the subset; use `usize` or one of `{}`",
+                    WORDS.join("`, `")
+                ));
+            }
+            _ => match WORDS.iter().find(|word| **word == name) {
+                Some(word) => Ty::Word(word),
+                None => {
+                    let unknown = self.unknown_name(name);
+                    self.opaque.push((unknown.clone(), name.to_string()));
+                    unknown
+                }
+            },
+        })
+    }
+
+    /// The types of a list, which is split at the commas outside all brackets.
+    fn all_written(&mut self, list: &str, generics: Generics) -> Inferred<Vec<Ty>> {
+        let mut depth = 0;
+        let parts = list.split(|c| {
+            depth +=
+                i32::from(matches!(c, '<' | '(' | '[')) - i32::from(matches!(c, '>' | ')' | ']'));
+            c == ',' && depth == 0
+        });
+        parts
+            .filter(|part| !part.trim().is_empty())
+            .map(|part| self.written(part, generics))
+            .collect()
+    }
+}
+
+/// `&'a mut T` → `T`
+fn without_references(text: &str) -> &str {
+    let text = text.trim();
+    let lifetime = || {
+        text.strip_prefix('\'')
+            .map(|rest| rest.trim_start_matches(|c: char| c.is_alphanumeric() || c == '_'))
+    };
+    text.strip_prefix('&')
+        .or_else(|| text.strip_prefix("mut "))
+        .or_else(lifetime)
+        .map_or(text, without_references)
+}

@@ -1,0 +1,64 @@
+//! What the declaration of a struct or an enum says beyond its sort.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Facts about the user's types, by the name of the type.
+#[derive(Clone, Debug, Default)]
+pub struct Declarations {
+    /// The fields that mention a type parameter, each with its type as written.
+    pub generic_fields: BTreeMap<String, BTreeMap<String, String>>,
+    /// The types and the operations that they define themselves.
+    own_operations: BTreeSet<(String, String)>,
+    /// The methods and the `default` of each type, by the names of the type and of the function.
+    pub members: BTreeMap<(String, String), Vec<Member>>,
+}
+
+/// The texts of the helpers that a method or `default` needs, then its own text. There are none if
+/// the tools cannot read it.
+#[derive(Clone, Debug)]
+pub enum Member {
+    /// They are asked for only if the algorithm may call it.
+    Compiled(fn() -> Vec<String>),
+    Read(Vec<String>),
+}
+
+impl Declarations {
+    /// Records that the written type of `field` (in an enum: `Variant::field`) mentions a type
+    /// parameter.
+    pub fn generic_field(&mut self, of: &str, field: &str, written: &str) {
+        self.generic_fields
+            .entry(of.to_string())
+            .or_default()
+            .insert(field.to_string(), written.to_string());
+    }
+
+    /// Records that a type has an inherent method of this name, or for `*` that it implements
+    /// `Deref`.
+    pub fn own_operation(&mut self, of: &str, operation: &str) {
+        self.own_operations.insert((of.to_string(), operation.to_string()));
+    }
+
+    /// Records a method or the `default` of a compiled type. `texts` gives what
+    /// [`Declarations::read_member`] takes.
+    #[doc(hidden)]
+    pub fn compiled_member(&mut self, of: &str, name: &str, texts: fn() -> Vec<String>) {
+        self.members
+            .entry((of.to_string(), name.to_string()))
+            .or_default()
+            .push(Member::Compiled(texts));
+    }
+
+    /// Records a method or the `default` of a type that was read: the texts of the helpers that it
+    /// needs, then its own.
+    #[doc(hidden)]
+    pub fn read_member(&mut self, of: &str, name: &str, texts: Vec<String>) {
+        self.members
+            .entry((of.to_string(), name.to_string()))
+            .or_default()
+            .push(Member::Read(texts));
+    }
+
+    pub fn defines(&self, of: &str, operation: &str) -> bool {
+        self.own_operations.contains(&(of.to_string(), operation.to_string()))
+    }
+}

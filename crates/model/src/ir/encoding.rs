@@ -1,0 +1,179 @@
+//! The bytes that fingerprints and digests hash. Recordings, node logs and frames contain those
+//! hashes, so this format is frozen.
+//!
+//! It looks like Rust's `Debug` output, but every name and field is spelled out here: renaming a
+//! type or adding a field changes nothing.
+
+use super::{
+    Algorithm, Arm, Boundary, Expr, ExprNode, Field, Function, Lambda, Op, Pat, Pos, Round, Sort,
+    Speaks, SpecKind, SpecText,
+};
+
+/// The encoding of `value`.
+pub fn canonical(value: &dyn Encode) -> String {
+    let mut out = String::new();
+    value.encode(&mut out);
+    out
+}
+
+pub trait Encode {
+    fn encode(&self, out: &mut String);
+}
+
+fn list<'a>(
+    out: &mut String,
+    open: &str,
+    items: impl IntoIterator<Item = &'a dyn Encode>,
+    close: &str,
+) {
+    out.push_str(open);
+    for (k, item) in items.into_iter().enumerate() {
+        out.push_str(if k == 0 { "" } else { ", " });
+        item.encode(out);
+    }
+    out.push_str(close);
+}
+
+/// `Name` or `Name(a, b)`
+fn variant(out: &mut String, name: &str, parts: &[&dyn Encode]) {
+    out.push_str(name);
+    if !parts.is_empty() {
+        list(out, "(", parts.iter().copied(), ")");
+    }
+}
+
+/// `Name { a: 1, b: 2 }`
+fn record(out: &mut String, name: &str, fields: &[(&str, &dyn Encode)]) {
+    out.push_str(name);
+    for (k, (field, value)) in fields.iter().enumerate() {
+        out.extend([if k == 0 { " { " } else { ", " }, field, ": "]);
+        value.encode(out);
+    }
+    out.push_str(" }");
+}
+
+macro_rules! encode {
+    ($([$($generic:ident),*] $ty:ty: |$this:pat_param, $out:ident| $body:expr;)*) => {$(
+        impl<$($generic: Encode),*> Encode for $ty {
+            fn encode(&self, $out: &mut String) {
+                let $this = self;
+                $body;
+            }
+        }
+    )*};
+}
+
+encode! {
+    [] bool: |b, out| out.push_str(&b.to_string());
+    [] u32: |k, out| out.push_str(&k.to_string());
+    [] u64: |k, out| out.push_str(&k.to_string());
+    [] usize: |k, out| out.push_str(&k.to_string());
+    [] &str: |text, out| out.push_str(&format!("{text:?}"));
+    [] String: |text, out| text.as_str().encode(out);
+    [T] Box<T>: |inner, out| (**inner).encode(out);
+    [T] Vec<T>: |items, out| list(out, "[", items.iter().map(|item| item as &dyn Encode), "]");
+    [A, B] (A, B): |(a, b), out| variant(out, "", &[a, b]);
+    [A, B, C] (A, B, C): |(a, b, c), out| variant(out, "", &[a, b, c]);
+    [A, B, C, D, E] (A, B, C, D, E): |(a, b, c, d, e), out| variant(out, "", &[a, b, c, d, e]);
+    [T] Option<T>: |option, out| match option {
+        Some(value) => variant(out, "Some", &[value]),
+        None => variant(out, "None", &[]),
+    };
+    [T, E] Result<T, E>: |result, out| match result {
+        Ok(value) => variant(out, "Ok", &[value]),
+        Err(error) => variant(out, "Err", &[error]),
+    };
+
+    [] Pos: |at, out| record(out, "Pos", &[("line", &at.line), ("column", &at.column)]);
+    [] Expr: |e, out| record(out, "Expr", &[("node", &e.node), ("at", &e.at)]);
+    [] Lambda: |l, out| record(out, "Lambda", &[("params", &l.params), ("body", &l.body), ("sorts", &l.sorts)]);
+    [] Arm: |arm, out| record(out, "Arm", &[("pat", &arm.pat), ("guard", &arm.guard), ("body", &arm.body)]);
+    [] Function: |f, out| record(out, "Function", &[("name", &f.name), ("params", &f.params), ("body", &f.body)]);
+    [] Field: |f, out| record(out, "Field", &[("name", &f.name), ("sort", &f.sort), ("output", &f.output), ("ghost", &f.ghost)]);
+    [] Round: |r, out| record(out, "Round", &[
+        ("name", &r.name), ("message", &r.message), ("send", &r.send), ("update", &r.update), ("ready", &r.ready), ("doc", &r.doc),
+    ]);
+    [] SpecText: |s, out| record(out, "SpecText", &[
+        ("name", &s.name), ("kind", &s.kind), ("speaks", &s.speaks), ("problem", &s.problem), ("doc", &s.doc), ("function", &s.function),
+    ]);
+    [] Algorithm: |a, out| record(out, "Algorithm", &[
+        ("name", &a.name), ("type_name", &a.type_name), ("doc", &a.doc), ("generics", &a.generics), ("state", &a.state),
+        ("fields", &a.fields), ("parameters", &a.parameters), ("request", &a.request), ("input", &a.input), ("init", &a.init),
+        ("halted", &a.halted), ("coordinator", &a.coordinator), ("faults", &a.faults), ("rounds", &a.rounds),
+        ("functions", &a.functions), ("specs", &a.specs), ("problems", &a.problems),
+    ]);
+
+    [] Sort: |sort, out| match sort {
+        Sort::Unit => variant(out, "Unit", &[]),
+        Sort::Bool => variant(out, "Bool", &[]),
+        Sort::Nat => variant(out, "Nat", &[]),
+        Sort::Word(name) => variant(out, "Word", &[name]),
+        Sort::Text => variant(out, "Text", &[]),
+        Sort::Pid => variant(out, "Pid", &[]),
+        Sort::Phase => variant(out, "Phase", &[]),
+        Sort::Tuple(items) => variant(out, "Tuple", &[items]),
+        Sort::Option(inner) => variant(out, "Option", &[inner]),
+        Sort::Set(element) => variant(out, "Set", &[element]),
+        Sort::Map(key, value) => variant(out, "Map", &[key, value]),
+        Sort::Struct(name, fields) => variant(out, "Struct", &[name, fields]),
+        Sort::Enum(name, variants) => variant(out, "Enum", &[name, variants]),
+    };
+    [] ExprNode: |node, out| match node {
+        ExprNode::Nat(k) => variant(out, "Nat", &[k]),
+        ExprNode::Bool(b) => variant(out, "Bool", &[b]),
+        ExprNode::Unit => variant(out, "Unit", &[]),
+        ExprNode::Var(name) => variant(out, "Var", &[name]),
+        ExprNode::Field(of, name) => variant(out, "Field", &[of, name]),
+        ExprNode::Index(of, index) => variant(out, "Index", &[of, index]),
+        ExprNode::Call(name, args) => variant(out, "Call", &[name, args]),
+        ExprNode::Method(name, of, args) => variant(out, "Method", &[name, of, args]),
+        ExprNode::Op(op, a, b) => variant(out, "Op", &[op, a, b]),
+        ExprNode::Not(e) => variant(out, "Not", &[e]),
+        ExprNode::Lambda(closure) => variant(out, "Lambda", &[closure]),
+        ExprNode::Struct(name, fields, base) => variant(out, "Struct", &[name, fields, base]),
+        ExprNode::Variant(name, fields) => variant(out, "Variant", &[name, fields]),
+        ExprNode::Tuple(items) => variant(out, "Tuple", &[items]),
+        ExprNode::If(c, a, b) => variant(out, "If", &[c, a, b]),
+        ExprNode::LetCond(pat, e) => variant(out, "LetCond", &[pat, e]),
+        ExprNode::Match(e, arms) => variant(out, "Match", &[e, arms]),
+        ExprNode::Block(statements) => variant(out, "Block", &[statements]),
+        ExprNode::Let(pat, e) => variant(out, "Let", &[pat, e]),
+        ExprNode::Set(place, e) => variant(out, "Set", &[place, e]),
+    };
+    [] Pat: |pat, out| match pat {
+        Pat::Wild => variant(out, "Wild", &[]),
+        Pat::Bind(name) => variant(out, "Bind", &[name]),
+        Pat::At(name, inner) => variant(out, "At", &[name, inner]),
+        Pat::Nat(k) => variant(out, "Nat", &[k]),
+        Pat::Bool(b) => variant(out, "Bool", &[b]),
+        Pat::Tuple(items) => variant(out, "Tuple", &[items]),
+        Pat::Variant(name, fields) => variant(out, "Variant", &[name, fields]),
+        Pat::Struct(name, fields) => variant(out, "Struct", &[name, fields]),
+        Pat::Or(alternatives) => variant(out, "Or", &[alternatives]),
+    };
+    [] Op: |op, out| out.push_str(match op {
+        Op::Add => "Add", Op::Sub => "Sub", Op::Mul => "Mul", Op::Div => "Div", Op::Rem => "Rem", Op::And => "And", Op::Or => "Or",
+        Op::Eq => "Eq", Op::Ne => "Ne", Op::Lt => "Lt", Op::Le => "Le", Op::Gt => "Gt", Op::Ge => "Ge",
+    });
+    [] SpecKind: |kind, out| match kind {
+        SpecKind::Initial => variant(out, "Initial", &[]),
+        SpecKind::Resilience => variant(out, "Resilience", &[]),
+        SpecKind::Safety => variant(out, "Safety", &[]),
+        SpecKind::Property => variant(out, "Property", &[]),
+        SpecKind::Lemma { rounds } => record(out, "Lemma", &[("rounds", rounds)]),
+        SpecKind::Invariant(boundary) => variant(out, "Invariant", &[boundary]),
+        SpecKind::Liveness { rounds, stage } => record(out, "Liveness", &[("rounds", rounds), ("stage", stage)]),
+        SpecKind::Progress { stage, before } => record(out, "Progress", &[("stage", stage), ("before", before)]),
+        SpecKind::Termination => variant(out, "Termination", &[]),
+        SpecKind::Helper => variant(out, "Helper", &[]),
+    };
+    [] Speaks: |speaks, out| out.push_str(match speaks {
+        Speaks::State => "State", Speaks::Step => "Step", Speaks::Heard => "Heard", Speaks::StateHeard => "StateHeard",
+        Speaks::HeardTwice => "HeardTwice", Speaks::Size => "Size",
+    });
+    [] Boundary: |boundary, out| match boundary {
+        Boundary::Phase => variant(out, "Phase", &[]),
+        Boundary::Always => variant(out, "Always", &[]),
+        Boundary::Before(rounds) => variant(out, "Before", &[rounds]),
+    };
+}

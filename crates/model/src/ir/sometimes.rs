@@ -1,0 +1,45 @@
+//! `#[sometimes]` in the IR.
+//!
+//! [`SpecKind`] is frozen, so such a function has the kind [`SpecKind::Helper`] and a reserved
+//! name: the [`SpecText`] `commits` contains the function `sometimes:commits`. No Rust function has
+//! such a name, so nothing calls it. A tool that does not know the mark neither assumes the
+//! function nor claims it.
+
+use super::{Algorithm, SpecKind, SpecText};
+
+const PREFIX: &str = "sometimes:";
+
+impl SpecText {
+    /// Whether it is marked `#[sometimes]`: some reachable state, or some step, has to satisfy it.
+    pub fn is_sometimes(&self) -> bool {
+        self.kind == SpecKind::Helper && self.function.name.starts_with(PREFIX)
+    }
+
+    /// Whether other functions can call it.
+    #[doc(hidden)]
+    pub fn is_callable(&self) -> bool {
+        self.kind == SpecKind::Helper && !self.is_sometimes()
+    }
+
+    /// The IR of a marked function. Of the marks, only `#[sometimes]` is registered with the kind
+    /// [`SpecKind::Helper`].
+    #[doc(hidden)]
+    pub fn marked(mut self) -> SpecText {
+        if self.kind == SpecKind::Helper {
+            self.function.name.insert_str(0, PREFIX);
+        }
+        self
+    }
+}
+
+impl Algorithm {
+    /// The functions that are marked `#[sometimes]`, each with its index in [`Algorithm::specs`].
+    pub fn sometimes(&self) -> impl Iterator<Item = (usize, &SpecText)> {
+        self.specs.iter().enumerate().filter(|(_, spec)| spec.is_sometimes())
+    }
+}
+
+/// The name that a function of the IR has in the source.
+pub fn written_name(function: &str) -> &str {
+    function.strip_prefix(PREFIX).unwrap_or(function)
+}
