@@ -1,6 +1,7 @@
 //! Starts a replica with settings that a [`Config`] cannot hold.
 
 use crate::environment::Environment;
+use crate::erased::BoxedMachine;
 use crate::handle::Launcher;
 use crate::settings::Settings;
 use crate::{
@@ -137,7 +138,15 @@ impl Builder {
         file: impl AsRef<Path>,
         machine: S,
     ) -> Result<Restored, RestoreError> {
-        let (env, path) = (Environment::os(), file.as_ref());
+        self.restore_boxed(file.as_ref(), BoxedMachine::new(machine))
+    }
+
+    fn restore_boxed(
+        self,
+        path: &Path,
+        machine: BoxedMachine<'_>,
+    ) -> Result<Restored, RestoreError> {
+        let env = Environment::os();
         crate::run::restore(&env, &self.settings, (crate::backup::open(&env, path)?, path), machine)
     }
 
@@ -160,8 +169,8 @@ impl Builder {
         self,
         state: S,
     ) -> Result<(LocalReplica, Pending<Log<S>>), Error> {
-        let (launcher, pending) = Launcher::new(self.settings.for_new_run());
-        launcher.into_local(&self.start, state).map(|replica| (replica, pending))
+        let (launcher, pending) = Launcher::new(self.settings.for_new_run(), state);
+        launcher.into_local(&self.start).map(|replica| (replica, pending))
     }
 
     /// [Recovers](crate::recover) the folder of a log that began with this state, as

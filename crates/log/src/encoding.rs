@@ -9,6 +9,7 @@ mod census;
 mod change_tests;
 mod decoder;
 mod encoder;
+mod erased;
 mod error;
 mod fingerprint;
 mod input;
@@ -19,13 +20,16 @@ pub(crate) mod shapes;
 mod tests;
 mod wire;
 
+pub(crate) use erased::{Record, Source, Target};
 pub(crate) use error::{DecodeError, EncodeError};
 pub(crate) use fingerprint::fingerprint;
+pub(crate) use input::Reader;
 
 use census::Census;
 use decoder::{Decoder, EmptyFields};
-use encoder::{Output, encode};
-use input::{Slice, Stream};
+use encoder::{Encoder, Output, Sink, encode};
+use erased::CborOnly;
+use input::Input;
 use serde::{Serialize, de::DeserializeOwned};
 use std::{io, mem};
 
@@ -64,8 +68,30 @@ pub(crate) fn encode_command<T: Serialize + DeserializeOwned>(
     command: &T,
     out: &mut Vec<u8>,
 ) -> Result<(), EncodeError> {
-    let start = out.len();
-    append_verified(format, command, out).inspect_err(|_| out.truncate(start))
+    match format {
+        Format::Cbor => encode_cbor_command(command, out),
+        Format::MessagePack => append_verified(command, out, |out| {
+            let start = out.len();
+            rmp_serde::encode::write::<dyn io::Write, T>(out, command)?;
+            rmp_serde::from_slice(&out[start..])
+                .map_err(|error| EncodeError::Unreadable(error.into()))
+        }),
+    }
+}
+
+/// [`encode_command`] without the code for format 1.
+pub(crate) fn encode_cbor_command<T: Serialize + DeserializeOwned>(
+    command: &T,
+    out: &mut Vec<u8>,
+) -> Result<(), EncodeError> {
+    append_verified(command, out, |out| {
+        out.extend_from_slice(&[COMMAND_MARKER, Format::Cbor.number()]);
+        let start = out.len();
+        encode(command, &mut Output(&mut *out))?;
+
+        let mut decoder = Decoder::new(Input::slice(&out[start..]), &[], EmptyFields::Drop, None);
+        decoder.read_all().map_err(|error| EncodeError::Unreadable(*error))
+    })
 }
 
 /// The format of an encoded command.
@@ -88,16 +114,25 @@ pub(crate) fn command_format(bytes: &[u8]) -> Result<Format, DecodeError> {
 pub(crate) fn decode_command<T: Serialize + DeserializeOwned>(
     bytes: &[u8],
     retired: &[&str],
-    dropped: &mut impl FnMut(&str),
+    dropped: &mut dyn FnMut(&str),
 ) -> Result<T, DecodeError> {
-    if command_format(bytes)? == Format::MessagePack {
-        return Ok(rmp_serde::from_slice(bytes)?);
+    match command_format(bytes)? {
+        Format::MessagePack => Ok(rmp_serde::from_slice(bytes)?),
+        Format::Cbor => decode_cbor_body(&bytes[2..], retired, dropped),
     }
-    let body = &bytes[2..];
-    let mut decoder = Decoder::new(Slice::new(body), retired, EmptyFields::Drop, ());
+}
+
+/// Decodes what follows the marker and the number of format 2.
+#[inline]
+fn decode_cbor_body<T: Serialize + DeserializeOwned>(
+    body: &[u8],
+    retired: &[&str],
+    dropped: &mut dyn FnMut(&str),
+) -> Result<T, DecodeError> {
+    let mut decoder = Decoder::new(Input::slice(body), retired, EmptyFields::Drop, None);
     let command = decoder.read_all().map_err(|error| *error)?;
     if decoder.has_buffered && !encodes_to(&command, body) {
-        decoder.dropped.append(&mut audit_command::<T>(body, retired)?);
+        decoder.dropped.append(&mut audit_command(body, retired, &mut CborOnly::<T>(None))?);
     }
     if !decoder.dropped.is_empty() {
         report_once(mem::take(&mut decoder.dropped), dropped);
@@ -107,83 +142,104 @@ pub(crate) fn decode_command<T: Serialize + DeserializeOwned>(
 
 /// Writes `value` without a prefix, in many small writes: `out` should be buffered. Does not flush,
 /// and does not verify the round trip.
-pub(crate) fn write_value<T: Serialize>(
+pub(crate) fn write_value(
     format: Format,
-    value: &T,
+    value: &dyn Source,
     mut out: impl io::Write,
 ) -> Result<(), EncodeError> {
     match format {
-        Format::MessagePack => {
-            // `rmp_serde` limits the nesting only when it reads.
-            fingerprint(value)?;
-            Ok(rmp_serde::encode::write(&mut out, value)?)
-        }
-        Format::Cbor => encode(value, &mut Output(out)),
+        Format::MessagePack => value.write_message_pack(&mut out, 0),
+        Format::Cbor => value.encode(Encoder::new(&mut Output(out))).map_err(|error| *error),
     }
 }
 
-/// Reads exactly one value. In format 2, a stored field that `T` does not know is an error, unless
-/// its name is in `retired`.
-pub(crate) fn read_value<T: Serialize + DeserializeOwned>(
+/// Reads exactly one value. In format 2, a stored field that its type does not know is an error,
+/// unless its name is in `retired`.
+pub(crate) fn read_into(
     format: Format,
-    input: &mut impl io::BufRead,
+    input: &mut Reader<'_>,
     retired: &[&str],
-) -> Result<T, DecodeError> {
+    target: &mut dyn Target,
+) -> Result<(), DecodeError> {
     if format == Format::MessagePack {
-        return Ok(rmp_serde::from_read(input)?);
+        return target.read_message_pack(input);
     }
+
     // A stream cannot be read twice, so the census runs before it is known to be needed.
     let mut census = Census::new(retired);
-    let mut decoder = Decoder::new(Stream::new(input), retired, EmptyFields::Refuse, &mut census);
-    let value = decoder.read().map_err(|error| *error)?;
-    if decoder.has_buffered
-        && let Some(field) = census.compare(&value)?.into_iter().find(|field| !field.may_be_skipped)
-    {
-        return Err(DecodeError::UnknownField { name: field.name });
+    let mut decoder =
+        Decoder::new(Input::stream(input), retired, EmptyFields::Refuse, Some(&mut census));
+    target.decode(&mut decoder).and_then(|()| decoder.finish()).map_err(|error| *error)?;
+    if !decoder.has_buffered {
+        return Ok(());
     }
-    Ok(value)
+    drop(decoder);
+
+    let lost = census.compare(&|encoder| target.encode_again(encoder))?;
+    match lost.into_iter().find(|field| !field.may_be_skipped) {
+        Some(field) => Err(DecodeError::UnknownField { name: field.name }),
+        None => Ok(()),
+    }
 }
 
-fn append_verified<T: Serialize + DeserializeOwned>(
-    format: Format,
+/// [`read_into`] for a value in format 2 that fills `bytes`.
+pub(crate) fn read_cbor<T: Serialize + DeserializeOwned>(
+    bytes: &[u8],
+    retired: &[&str],
+) -> Result<T, DecodeError> {
+    let mut input = io::BufReader::with_capacity(bytes.len(), bytes);
+    let mut value = CborOnly(None);
+    read_into(Format::Cbor, &mut input, retired, &mut value)?;
+
+    let is_at_end = input.buffer().is_empty() && input.get_ref().is_empty();
+    value.0.filter(|_| is_at_end).ok_or(DecodeError::TrailingBytes)
+}
+
+/// The inverse of [`read_cbor`]. Does not verify the round trip.
+pub(crate) fn write_cbor<T: Serialize>(value: &T) -> Result<Vec<u8>, EncodeError> {
+    let mut bytes = vec![];
+    value.serialize(Encoder::<dyn Sink>::new(&mut Output(&mut bytes))).map_err(|error| *error)?;
+    Ok(bytes)
+}
+
+/// `append` encodes the command, and returns what it decodes from the result.
+#[inline]
+fn append_verified<T: Serialize>(
     command: &T,
     out: &mut Vec<u8>,
+    append: impl FnOnce(&mut Vec<u8>) -> Result<T, EncodeError>,
 ) -> Result<(), EncodeError> {
     // This comes first because it enforces the nesting limit for format 1 too.
     let expected = fingerprint(command)?;
     let start = out.len();
-    let decoded: T = match format {
-        Format::MessagePack => {
-            rmp_serde::encode::write(out, command)?;
-            rmp_serde::from_slice(&out[start..])
-                .map_err(|error| EncodeError::Unreadable(error.into()))?
-        }
-        Format::Cbor => {
-            out.extend_from_slice(&[COMMAND_MARKER, format.number()]);
-            encode(command, &mut Output(&mut *out))?;
-            let mut decoder =
-                Decoder::new(Slice::new(&out[start + 2..]), &[], EmptyFields::Drop, ());
-            decoder.read_all().map_err(|error| EncodeError::Unreadable(*error))?
-        }
-    };
-    // Only the discriminant distinguishes untagged variants with equal contents.
-    let is_same = mem::discriminant(command) == mem::discriminant(&decoded)
-        && fingerprint(&decoded)? == expected;
-    if is_same { Ok(()) } else { Err(EncodeError::Altered) }
+    let result = append(out).and_then(|decoded| {
+        // Only the discriminant distinguishes untagged variants with equal contents.
+        let is_same = mem::discriminant(command) == mem::discriminant(&decoded)
+            && fingerprint(&decoded)? == expected;
+        if is_same { Ok(()) } else { Err(EncodeError::Altered) }
+    });
+    if result.is_err() {
+        out.truncate(start);
+    }
+    result
 }
 
 /// Decodes a command again, with a census. Returns the empty fields that serde dropped from its
 /// buffers.
 #[cold]
-fn audit_command<T: Serialize + DeserializeOwned>(
+fn audit_command(
     body: &[u8],
     retired: &[&str],
+    command: &mut dyn Target,
 ) -> Result<Vec<String>, DecodeError> {
     let mut census = Census::new(retired);
-    let command: T = Decoder::new(Slice::new(body), retired, EmptyFields::Drop, &mut census)
-        .read_all()
-        .map_err(|error| *error)?;
-    Ok(census.compare(&command)?.into_iter().map(|field| field.name).collect())
+    let mut decoder =
+        Decoder::new(Input::slice(body), retired, EmptyFields::Drop, Some(&mut census));
+    command.decode(&mut decoder).and_then(|()| decoder.finish()).map_err(|error| *error)?;
+    drop(decoder);
+
+    let lost = census.compare(&|encoder| command.encode_again(encoder))?;
+    Ok(lost.into_iter().map(|field| field.name).collect())
 }
 
 #[cold]
@@ -194,25 +250,6 @@ fn report_once(mut names: Vec<String>, report: &mut dyn FnMut(&str)) {
 }
 
 fn encodes_to<T: Serialize>(value: &T, bytes: &[u8]) -> bool {
-    let mut output = Output(Expected(bytes));
-    encode(value, &mut output).is_ok() && output.0.0.is_empty()
-}
-
-/// A writer that accepts only these bytes.
-struct Expected<'a>(&'a [u8]);
-
-impl io::Write for Expected<'_> {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.write_all(bytes).map(|()| bytes.len())
-    }
-
-    #[inline]
-    fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
-        self.0 = self.0.strip_prefix(bytes).ok_or(io::ErrorKind::InvalidData)?;
-        Ok(())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
-    }
+    let mut encoded = Vec::with_capacity(bytes.len());
+    encode(value, &mut Output(&mut encoded)).is_ok() && encoded == bytes
 }

@@ -11,12 +11,14 @@ mod executor;
 mod fault;
 mod head;
 mod in_memory;
+mod launcher;
 mod local;
 mod machine;
 mod on_disk;
 mod operations;
 mod panics;
 mod pending;
+mod questions;
 mod queue;
 mod request;
 mod request_id;
@@ -28,6 +30,7 @@ mod strings;
 mod subscription;
 #[cfg(test)]
 mod tests;
+mod warnings;
 
 pub use command::MAX_PROPOSAL;
 pub use disk_state::{Commit, DiskSnapshot, DiskState, OnDisk, StorageError};
@@ -36,6 +39,9 @@ pub use executor::Replicated;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use fault::StateFault;
 pub(crate) use fault::message;
+#[cfg(any(test, feature = "testing"))]
+pub(crate) use launcher::machine_at_rest;
+pub(crate) use launcher::{Launcher, with_machine};
 pub use local::LocalReplica;
 pub use operations::Operation;
 pub use pending::Pending;
@@ -47,25 +53,17 @@ pub use status::{Status, Watch};
 pub use subscription::{Applied, Subscription};
 
 use crate::encoding::{Format, encode_command};
-use crate::environment::{Environment, thread};
-use crate::error::ReplicaError;
-use crate::run::{Admission, Driver};
 use crate::settings::Settings;
 use crate::{Address, Config, Metrics, Start};
 use command::RecordKind;
-use entries::Entries;
 use executor::Executor;
-use heardof_net::Scheduler;
-use machine::Machine;
-use queue::{Program, Queue};
+use queue::Queue;
 use request::Reply;
 use request_id::Tag;
-use requests::{Proposal, Requests, View};
+use requests::Proposal;
 use std::cell::RefCell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::rc::Rc;
 use std::sync::Arc;
-use std::task::Poll;
 
 thread_local! {
     /// Memory for the next command of this thread.
@@ -152,29 +150,10 @@ impl<S: Replicated> Log<S> {
     }
 
     pub(crate) fn launch(config: Settings, start: Start, state: S) -> Pending<Log<S>> {
-        let (launcher, pending) = Launcher::new(config.clone());
-        let begin = move || {
-            let queue = launcher.0.clone();
-            let failed = |why: String| queue.end(&Error::Failed(why));
-            // Not on a shared thread, for it blocks.
-            let admission = match Admission::ask(&Environment::os(), &config, &start) {
-                Ok(admission) => admission,
-                Err(error) => return failed(error.to_string()),
-            };
-            let shared = config.thread.clone();
-            let replica = async move |scheduler: Scheduler| {
-                _ = launcher.run(&scheduler, &admission, state).await
-            };
-            match shared {
-                Some(shared) => {
-                    shared.spawn(replica).unwrap_or_else(|error| failed(error.to_string()))
-                }
-                None => Scheduler::block_on(replica),
-            }
-        };
-        match thread("heardof-log").spawn(begin) {
-            Ok(_) => pending,
-            Err(error) => Pending::known(Err(Error::Failed(error.to_string()))),
+        let (launcher, pending) = Launcher::new(config, state);
+        match launcher.spawn(start) {
+            Ok(()) => pending,
+            Err(error) => Pending::known(Err(error)),
         }
     }
 
@@ -298,17 +277,19 @@ impl<S: Replicated> Log<S> {
         &self,
         read: impl FnOnce(&S) -> T + Send + 'static,
     ) -> Pending<T> {
-        self.ask(|view| read(view.state))
+        self.ask(|state, _| read(state))
     }
 
+    /// `read` also gets the index after which a subscription to the following commands begins.
     fn ask<T: Send + 'static>(
         &self,
-        read: impl FnOnce(View<'_, S>) -> T + Send + 'static,
+        read: impl FnOnce(&S, u64) -> T + Send + 'static,
     ) -> Pending<T> {
         let (sender, pending) = Pending::new();
         self.0.0.ask(Box::new(move |view, answering| {
             let answer = view.and_then(|view| {
-                catch_unwind(AssertUnwindSafe(|| read(view)))
+                let state = view.state.downcast_ref().expect("a queue serves one type of state");
+                catch_unwind(AssertUnwindSafe(|| read(state, view.last_index)))
                     .map_err(|panic| Error::Panicked(message(&*panic)))
             });
             answering.send(Reply::Plain(sender), answer.map_err(Into::into))
@@ -331,7 +312,7 @@ impl<S: Replicated> Log<S> {
         read: impl FnOnce(&S) -> T + Send + 'static,
     ) -> Pending<(T, Subscription<S>)> {
         let entries = self.0.0.entries.clone();
-        self.ask(|view| (read(view.state), Subscription::new(entries, view.last_index)))
+        self.ask(|state, last_index| (read(state), Subscription::new(entries, last_index)))
     }
 
     /// The current metrics of this replica.
@@ -356,104 +337,4 @@ impl<S: Replicated> Log<S> {
         self.0.0.close(Some(sender));
         pending
     }
-}
-
-/// A replica that is about to run, with the channel for its first handle.
-pub(crate) struct Launcher<S: Replicated>(Arc<Queue<S>>);
-
-impl<S: Replicated> Launcher<S> {
-    pub(crate) fn new(settings: Settings) -> (Launcher<S>, Pending<Log<S>>) {
-        let (sender, pending) = Pending::new();
-        (Launcher(Arc::new(Queue::new(sender, settings))), pending)
-    }
-
-    /// Prepares the replica for the event loop of the calling thread.
-    pub(crate) fn into_local(self, start: &Start, state: S) -> Result<LocalReplica, Error> {
-        let queue = self.0.clone();
-        if queue.settings.thread.is_some() {
-            return Err(Error::Failed(
-                "a local replica runs on the caller's thread: expected no `Config::thread`".into(),
-            ));
-        }
-        let admission = Admission::ask(&Environment::os(), &queue.settings, start)
-            .map_err(|error| Error::Failed(error.to_string()))?;
-        let replica =
-            async move |scheduler: Scheduler| _ = self.run(&scheduler, &admission, state).await;
-        LocalReplica::new(replica, move || queue.end(&Error::Closed))
-            .map_err(|error| Error::Failed(error.to_string()))
-    }
-
-    /// Runs the replica, and answers what is open when it ends. Returns how it has ended, or the
-    /// message of a panic.
-    pub(crate) async fn run(
-        self,
-        driver: &impl Driver,
-        admission: &Admission,
-        state: S,
-    ) -> Result<Result<(), ReplicaError>, String> {
-        let (Launcher(queue), env) = (self, &admission.env);
-        let config = &queue.settings.0;
-        let version = config.propose_as.unwrap_or(S::Executor::VERSION).min(S::Executor::VERSION);
-        let requests = Rc::new(RefCell::new(Requests::new(env.system.random(), version)));
-        let program = Program::new(queue.clone(), requests.clone(), env.system.clone());
-        let mut run = Box::pin(async {
-            let machine = Machine::new(
-                env,
-                state,
-                requests.clone(),
-                queue.entries.clone(),
-                config.events.clone(),
-            );
-            crate::run::replicate(driver, admission, config, machine, program).await.map(drop)
-        });
-        let poll =
-            |context: &mut std::task::Context<'_>| match catch_unwind(AssertUnwindSafe(|| {
-                run.as_mut().poll(context)
-            })) {
-                Ok(poll) => poll.map(Ok),
-                Err(panic) => Poll::Ready(Err(message(&*panic))),
-            };
-        let ending = std::future::poll_fn(poll).await;
-        // After a panic it still has the state, whose storage must be closed when `close` returns.
-        drop(run);
-        let why = match &ending {
-            Ok(Ok(())) => Error::Closed,
-            Ok(Err(error)) => Error::Failed(error.to_string()),
-            Err(panic) => Error::Failed(panic.clone()),
-        };
-        // Whoever gets an answer from here on finds the status of an ended replica.
-        queue.board.end(&why);
-        requests.borrow_mut().end(&why);
-        queue.end(&why);
-        ending
-    }
-}
-
-/// Gives `work` the machine of a replica that does not run, and turns its errors and panics into
-/// [`Error::Failed`].
-pub(crate) fn with_machine<S: Replicated, T, E: ToString>(
-    settings: &Settings,
-    state: S,
-    work: impl FnOnce(Machine<S>) -> Result<T, E>,
-) -> Result<T, Error> {
-    let done = catch_unwind(AssertUnwindSafe(|| {
-        work(machine_at_rest(&Environment::os(), settings, state))
-    }));
-    done.map_err(|panic| Error::Failed(message(&*panic)))?
-        .map_err(|error| Error::Failed(error.to_string()))
-}
-
-pub(crate) fn machine_at_rest<S: Replicated>(
-    env: &Environment,
-    settings: &Settings,
-    state: S,
-) -> Machine<S> {
-    let requests = Rc::new(RefCell::new(Requests::new(env.system.random(), S::Executor::VERSION)));
-    Machine::new(
-        env,
-        state,
-        requests,
-        Arc::new(Entries::new(settings.kept_entries)),
-        settings.events.clone(),
-    )
 }

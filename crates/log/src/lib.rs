@@ -88,6 +88,7 @@ mod directory;
 mod disk;
 mod encoding;
 mod environment;
+mod erased;
 mod error;
 pub mod events;
 mod frozen;

@@ -10,6 +10,7 @@ pub(crate) use restore::restore;
 pub use restore::{RestoreError, Restored};
 
 use crate::environment::Environment;
+use crate::erased::BoxedMachine;
 use crate::error::ReplicaError;
 use crate::operation::CloseOnDrop;
 use crate::server::{Ending, Parts};
@@ -137,16 +138,20 @@ pub(crate) fn run_with<S: StateMachine, F: Protocol>(
 /// # Errors
 /// If the folder has no log of this replica, is in use, or cannot be written.
 pub fn recover<S: StateMachine>(config: &Config, machine: S) -> Result<u64, NetError> {
+    recover_boxed(config, BoxedMachine::new(machine))
+}
+
+fn recover_boxed(config: &Config, machine: BoxedMachine<'_>) -> Result<u64, NetError> {
     let admission = Admission::ask(&Environment::os(), config, &Start::Member)
         .map_err(|error| error.into_public("configuration"))?;
     recover_directory(&admission, config, machine)
         .map_err(|error| error.into_public(admission.own.name()))
 }
 
-pub(crate) fn recover_directory<S: StateMachine>(
+pub(crate) fn recover_directory(
     admission: &Admission,
     config: &Config,
-    machine: S,
+    machine: BoxedMachine<'_>,
 ) -> Result<u64, ReplicaError> {
     let directory =
         config.storage.as_deref().filter(|directory| Disk::exists(&admission.env, directory));

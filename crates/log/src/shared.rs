@@ -1,7 +1,7 @@
 //! What `heardof-runtime` shares with the handle of a log, for example
 //! `let (sender, pending) = channel()`. No stable API.
 
-use crate::encoding::{Format, decode_command, encode_command};
+use crate::encoding::{decode_command, encode_cbor_command};
 use crate::{Error, Pending, environment};
 use serde::{Serialize, de::DeserializeOwned};
 use std::sync::{Mutex, MutexGuard};
@@ -21,7 +21,7 @@ pub fn known<T>(answer: Result<T, Error>) -> Pending<T> {
 
 /// Appends a value in format 2, and verifies that it is read back unchanged.
 pub fn encode<T: Serialize + DeserializeOwned>(value: &T, out: &mut Vec<u8>) -> Result<(), Error> {
-    encode_command(Format::Cbor, value, out)
+    encode_cbor_command(value, out)
         .map_err(|error| Error::Refused(format!("the value cannot be stored: {error}")))
 }
 

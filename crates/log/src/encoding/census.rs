@@ -5,10 +5,9 @@
 //! items by field name, and subtracts the items of the decoded value. For example, if `note` is
 //! stored three times and the decoded value has it twice, then one `note` was dropped.
 
-use super::encoder::{self, Sink, encode};
+use super::encoder::{self, Encoder, Sink};
 use super::error::DecodeError;
 use super::wire::{Head, Length};
-use serde::Serialize;
 use std::collections::BTreeMap;
 use std::mem;
 
@@ -33,25 +32,6 @@ pub(super) struct EmptyField {
     /// Serde does not report `skip_serializing_if` in a struct with flattened fields, so the type
     /// may know the field.
     pub(super) may_be_skipped: bool,
-}
-
-/// A census, or `()` for none. With `()`, the compiler removes the counting from the decoder.
-pub(super) trait MaybeCensus<'a> {
-    fn get(&mut self) -> Option<&mut Census<'a>>;
-}
-
-impl<'a> MaybeCensus<'a> for () {
-    #[inline]
-    fn get(&mut self) -> Option<&mut Census<'a>> {
-        None
-    }
-}
-
-impl<'a> MaybeCensus<'a> for &mut Census<'a> {
-    #[inline]
-    fn get(&mut self) -> Option<&mut Census<'a>> {
-        Some(self)
-    }
 }
 
 /// What is counted for each name. The last three belong to the innermost field around the item.
@@ -153,14 +133,14 @@ impl<'a> Census<'a> {
         }
     }
 
-    /// Compares the stored items with those of `decoded`. The loss of anything but an empty field
-    /// is an error.
-    pub(super) fn compare<T: Serialize>(
+    /// Compares the stored items with those that `decoded` encodes. The loss of anything but an
+    /// empty field is an error.
+    pub(super) fn compare(
         mut self,
-        decoded: &T,
+        decoded: &dyn Fn(Encoder<'_, dyn Sink + '_>) -> encoder::Result,
     ) -> Result<Vec<EmptyField>, DecodeError> {
         self.sign = -1;
-        encode(decoded, &mut self)
+        decoded(Encoder::new(&mut self))
             .map_err(|error| DecodeError::Unverifiable { message: error.to_string() })?;
         let fields = self
             .names

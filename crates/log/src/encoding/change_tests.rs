@@ -2,7 +2,7 @@
 //! inside an untagged enum.
 
 use super::shapes::{samples, unknown_length, values};
-use super::{DecodeError, Format, decode_command, encode_command, read_value, write_value};
+use super::{DecodeError, decode_cbor_body, encode_cbor_command, read_cbor, write_cbor};
 use proptest::prelude::*;
 use serde::{Serialize, de::DeserializeOwned};
 use std::collections::BTreeMap;
@@ -43,15 +43,13 @@ fn as_command<B: Value>(
     retired: &[&str],
 ) -> Result<(String, Vec<String>), DecodeError> {
     let (mut bytes, mut dropped) = (vec![], vec![]);
-    encode_command(Format::Cbor, old, &mut bytes).unwrap();
-    let new: B = decode_command(&bytes, retired, &mut |name| dropped.push(name.to_owned()))?;
+    encode_cbor_command(old, &mut bytes).unwrap();
+    let new: B = decode_cbor_body(&bytes[2..], retired, &mut |name| dropped.push(name.to_owned()))?;
     Ok((format!("{new:?}"), dropped))
 }
 
 fn as_snapshot<B: Value>(old: &impl Value, retired: &[&str]) -> Result<String, DecodeError> {
-    let mut bytes = vec![];
-    write_value(Format::Cbor, old, &mut bytes).unwrap();
-    read_value::<B>(Format::Cbor, &mut &bytes[..], retired).map(|new| format!("{new:?}"))
+    read_cbor::<B>(&write_cbor(old).unwrap(), retired).map(|new| format!("{new:?}"))
 }
 
 #[track_caller]

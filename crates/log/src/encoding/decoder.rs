@@ -4,13 +4,17 @@
 //! The hot functions are inlined only in optimised builds. Without optimisation, inlining would
 //! enlarge the recursive stack frames.
 
-use super::census::MaybeCensus;
+mod access;
+
+use super::census::Census;
 use super::error::{DecodeError, fail};
-use super::input::{Content, Input, Result, Slice};
+use super::input::{Content, Input, Result};
 use super::scalar::visit_scalar;
 use super::wire::{self, Head, Length, MAX_DEPTH};
-use serde::de::value::{BorrowedStrDeserializer, StrDeserializer};
+use access::{Fields, Items, Variant};
+use serde::de::value::StrDeserializer;
 use serde::de::{self, DeserializeOwned, DeserializeSeed, Error as _, Unexpected, Visitor};
+use std::borrow::Cow;
 use std::mem;
 
 /// What happens to an unknown field whose value is empty.
@@ -21,17 +25,17 @@ pub(super) enum EmptyFields {
 }
 
 /// Reads one value.
-pub(super) struct Decoder<'r, I, C> {
+pub(crate) struct Decoder<'r, 'de> {
     /// Whether serde may have buffered a part of the value, so that the decoder has not seen every
     /// loss.
     pub(super) has_buffered: bool,
     /// The unknown empty fields.
     pub(super) dropped: Vec<String>,
-    input: I,
+    input: Input<'de>,
     depth: usize,
     retired: &'r [&'r str],
     empty_fields: EmptyFields,
-    census: C,
+    census: Option<&'de mut Census<'r>>,
     /// The last field name, if its struct does not list it.
     unknown_field: Option<Box<UnknownField>>,
 }
@@ -43,22 +47,13 @@ struct UnknownField {
     tag_value: Option<&'static str>,
 }
 
-impl<'r, C: MaybeCensus<'r>> Decoder<'r, Slice<'_>, C> {
-    /// Reads a value that fills the slice.
-    #[cfg_attr(not(debug_assertions), inline(always))]
-    pub(super) fn read_all<T: DeserializeOwned>(&mut self) -> Result<T> {
-        let value = self.read()?;
-        if self.input.is_empty() { Ok(value) } else { fail(DecodeError::TrailingBytes) }
-    }
-}
-
-impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
+impl<'r, 'de> Decoder<'r, 'de> {
     #[inline]
     pub(super) fn new(
-        input: I,
+        input: Input<'de>,
         retired: &'r [&'r str],
         empty_fields: EmptyFields,
-        census: C,
+        census: Option<&'de mut Census<'r>>,
     ) -> Self {
         Decoder {
             has_buffered: false,
@@ -72,21 +67,68 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
         }
     }
 
+    /// Reads a value that fills the slice.
     #[cfg_attr(not(debug_assertions), inline(always))]
-    pub(super) fn read<T: DeserializeOwned>(&mut self) -> Result<T> {
+    pub(super) fn read_all<T: DeserializeOwned>(&mut self) -> Result<T> {
         let value = T::deserialize(&mut *self)?;
+        self.finish()?;
+        Ok(value)
+    }
+
+    /// Checks the position after the value.
+    #[inline]
+    pub(super) fn finish(&self) -> Result {
         // An error leaves its level open. If `Deserialize` discarded that error, it has continued
         // at a wrong position.
-        if self.depth == 0 {
-            Ok(value)
-        } else {
-            Err(Box::custom("`Deserialize` discarded an error inside a nested value"))
+        if self.depth != 0 {
+            return Err(Box::custom("`Deserialize` discarded an error inside a nested value"));
+        }
+        if self.input.is_slice_empty() { Ok(()) } else { fail(DecodeError::TrailingBytes) }
+    }
+
+    /// Reads a struct that needs all of these fields. `value` gets the index of each.
+    pub(super) fn record(
+        &mut self,
+        known: &'static [&'static str],
+        mut value: impl FnMut(usize, &mut Self) -> Result,
+    ) -> Result {
+        let length = self.struct_head(&"a struct")?;
+        let mut is_read = vec![false; known.len()];
+        self.container(length, |items| {
+            let mut fields = Fields { items, name: "", known, index: 0 };
+            while let Some(name) = de::MapAccess::next_key::<String>(&mut fields)? {
+                match known.iter().position(|known| *known == name) {
+                    Some(index) if mem::replace(&mut is_read[index], true) => {
+                        return Err(Box::duplicate_field(known[index]));
+                    }
+                    Some(index) => value(index, fields.items.decoder)?,
+                    None => fields.items.decoder.ignore()?,
+                }
+            }
+            Ok(())
+        })?;
+
+        let missing = is_read.iter().position(|is_read| !is_read);
+        missing.map_or(Ok(()), |index| Err(Box::missing_field(known[index])))
+    }
+
+    /// Reads the head of the map in which a struct is stored.
+    fn struct_head(&mut self, expected: &dyn de::Expected) -> Result<Length> {
+        if !matches!(self.input.peek()?, wire::MAP..=wire::INDEFINITE_MAP | wire::UNKNOWN_LENGTH) {
+            // Serde would assign the elements of an array to the fields by position.
+            return self.mismatch(expected);
+        }
+        match self.head()? {
+            Head::Map(length) => Ok(length),
+            _ => self.nested(|_| Err(Box::invalid_type(Unexpected::Seq, expected))),
         }
     }
 
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn byte(&mut self) -> Result<u8> {
-        self.input.array().map(|[byte]| byte)
+        let byte = self.input.peek()?;
+        self.input.skip_peeked();
+        Ok(byte)
     }
 
     /// Reads the argument of an initial byte (RFC 8949, section 3).
@@ -95,6 +137,12 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
         match initial & 0x1F {
             small @ ..24 => Ok(small.into()),
             24 => self.byte().map(u64::from),
+            _ => self.long_argument(initial),
+        }
+    }
+
+    fn long_argument(&mut self, initial: u8) -> Result<u64> {
+        match initial & 0x1F {
             25 => self.input.array().map(|bytes| u16::from_be_bytes(bytes).into()),
             26 => self.input.array().map(|bytes| u32::from_be_bytes(bytes).into()),
             27 => self.input.array().map(u64::from_be_bytes),
@@ -110,25 +158,28 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
         if !(major..=major | 27).contains(&initial) {
             return Ok(None);
         }
-        self.byte()?;
+        self.input.skip_peeked();
         self.argument(initial).map(Some)
     }
 
     /// Consumes the next byte if it is `expected`.
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn accept(&mut self, expected: u8) -> Result<bool> {
-        if self.input.peek()? == expected { self.byte().map(|_| true) } else { Ok(false) }
+        let is_expected = self.input.peek()? == expected;
+        if is_expected {
+            self.input.skip_peeked();
+        }
+        Ok(is_expected)
     }
 
     #[inline]
     fn count(&mut self, head: Head) {
-        if let Some(census) = self.census.get() {
+        if let Some(census) = &mut self.census {
             census.count(head, &[]);
         }
     }
 
     /// Reads and counts any head. A string is counted later, with its content.
-    #[cfg_attr(not(debug_assertions), inline(always))]
     fn head(&mut self) -> Result<Head> {
         let initial = self.byte()?;
         let head = match initial {
@@ -169,26 +220,29 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
 
     /// Reads and counts the content of the string that begins with `head`.
     #[cfg_attr(not(debug_assertions), inline(always))]
-    fn content<T>(
-        &mut self,
-        head: impl Fn(u64) -> Head,
-        length: u64,
-        visit: impl FnOnce(Content<'de, '_>) -> Result<T>,
-    ) -> Result<T> {
-        self.input.content(length, |content| {
-            if let Some(census) = self.census.get() {
-                census.count(head(length), content.bytes());
-            }
-            visit(content)
-        })
+    fn content(&mut self, head: fn(u64) -> Head, length: u64) -> Result<Content<'de, '_>> {
+        let content = self.input.content(length)?;
+        if let Some(census) = &mut self.census {
+            census.count(head(length), content.bytes());
+        }
+        Ok(content)
     }
 
     #[inline]
     fn text<V: Visitor<'de>>(&mut self, length: u64, visitor: V) -> Result<V::Value> {
-        self.content(Head::Text, length, |content| match content {
-            Content::Borrowed(bytes) => visitor.visit_borrowed_str(utf8(bytes)?),
-            Content::Transient(bytes) => visitor.visit_str(utf8(bytes)?),
-            Content::Owned(bytes) => visitor.visit_string(
+        match self.text_content(length)? {
+            Content::Borrowed(text) => visitor.visit_borrowed_str(text),
+            Content::Transient(text) => visitor.visit_str(text),
+            Content::Owned(text) => visitor.visit_string(text),
+        }
+    }
+
+    #[inline]
+    fn text_content(&mut self, length: u64) -> Result<Content<'de, '_, str>> {
+        Ok(match self.content(Head::Text, length)? {
+            Content::Borrowed(bytes) => Content::Borrowed(utf8(bytes)?),
+            Content::Transient(bytes) => Content::Transient(utf8(bytes)?),
+            Content::Owned(bytes) => Content::Owned(
                 String::from_utf8(bytes).or_else(|_| fail(DecodeError::InvalidUtf8))?,
             ),
         })
@@ -196,11 +250,11 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
 
     #[inline]
     fn bytes<V: Visitor<'de>>(&mut self, length: u64, visitor: V) -> Result<V::Value> {
-        self.content(Head::Bytes, length, |content| match content {
+        match self.content(Head::Bytes, length)? {
             Content::Borrowed(bytes) => visitor.visit_borrowed_bytes(bytes),
             Content::Transient(bytes) => visitor.visit_bytes(bytes),
             Content::Owned(bytes) => visitor.visit_byte_buf(bytes),
-        })
+        }
     }
 
     /// Reads the name of a field or variant if it is among `candidates`. This avoids the validation
@@ -208,7 +262,7 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn known_name(&mut self, candidates: &'static [&'static str]) -> Result<Option<&'static str>> {
         let name = self.input.short_text_among(candidates)?;
-        if let (Some(name), Some(census)) = (name, self.census.get()) {
+        if let (Some(name), Some(census)) = (name, &mut self.census) {
             census.count(Head::Text(name.len() as u64), name.as_bytes());
         }
         Ok(name)
@@ -222,20 +276,28 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
         known: &[&str],
         tag_value: Option<&'static str>,
     ) -> Result<S::Value> {
+        let name = self.name(known)?;
+        let value = seed.deserialize(StrDeserializer::<Box<DecodeError>>::new(&name))?;
+        self.note_name(name, tag_value);
+        Ok(value)
+    }
+
+    /// The name is borrowed exactly if it is `known`.
+    fn name<'k>(&mut self, known: &[&'k str]) -> Result<Cow<'k, str>> {
         let Some(length) = self.argument_of(wire::TEXT)? else {
             return self.mismatch(&"the name of a field or variant");
         };
-        let (value, unknown_field) = self.content(Head::Text, length, |content| {
-            let name = utf8(content.bytes())?;
-            let value = seed.deserialize(StrDeserializer::<Box<DecodeError>>::new(name))?;
-            Ok((
-                value,
-                (!known.contains(&name))
-                    .then(|| Box::new(UnknownField { name: name.into(), tag_value })),
-            ))
-        })?;
-        self.unknown_field = unknown_field;
-        Ok(value)
+        let content = self.content(Head::Text, length)?;
+        let name = utf8(content.bytes())?;
+        let known = known.iter().copied().find(|known| *known == name);
+        Ok(known.map_or_else(|| Cow::Owned(name.into()), Cow::Borrowed))
+    }
+
+    fn note_name(&mut self, name: Cow<'_, str>, tag_value: Option<&'static str>) {
+        self.unknown_field = match name {
+            Cow::Borrowed(_) => None,
+            Cow::Owned(name) => Some(Box::new(UnknownField { name, tag_value })),
+        };
     }
 
     /// Reports that the next item is not what the type expects.
@@ -255,12 +317,15 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
         Err(Box::invalid_type(found, expected))
     }
 
+    #[inline]
+    fn enter(&mut self) -> Result {
+        self.depth += 1;
+        if self.depth > MAX_DEPTH { fail(DecodeError::TooDeep) } else { Ok(()) }
+    }
+
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn nested<T>(&mut self, read: impl FnOnce(&mut Self) -> Result<T>) -> Result<T> {
-        self.depth += 1;
-        if self.depth > MAX_DEPTH {
-            return fail(DecodeError::TooDeep);
-        }
+        self.enter()?;
         let result = read(self);
         self.depth -= usize::from(result.is_ok());
         result
@@ -273,18 +338,12 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
         length: Length,
         read: impl FnOnce(&mut Items<'_, Self>) -> Result<T>,
     ) -> Result<T> {
-        self.nested(|decoder| {
-            let remaining = if let Length::Known(length) = length { Some(length) } else { None };
-            let mut items = Items { decoder, remaining };
-            let value = read(&mut items)?;
-            if items.advance()? {
-                return fail(DecodeError::ExtraElements);
-            }
-            if let Some(census) = items.decoder.census.get() {
-                census.close();
-            }
-            Ok(value)
-        })
+        self.enter()?;
+        let remaining = if let Length::Known(length) = length { Some(length) } else { None };
+        let mut items = Items { decoder: self, remaining };
+        let value = read(&mut items)?;
+        items.close()?;
+        Ok(value)
     }
 
     /// Passes the next item to `visitor` as it is stored.
@@ -311,8 +370,8 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
         let head = self.head()?;
         match head {
             Head::Some => self.nested(Self::skip).map(|_| false),
-            Head::Text(length) => self.content(Head::Text, length, |_| Ok(length == 0)),
-            Head::Bytes(length) => self.content(Head::Bytes, length, |_| Ok(length == 0)),
+            Head::Text(length) => self.content(Head::Text, length).map(|_| length == 0),
+            Head::Bytes(length) => self.content(Head::Bytes, length).map(|_| length == 0),
             Head::Array(length) | Head::Map(length) => self.container(length, |items| {
                 let mut is_empty = true;
                 while items.advance()? {
@@ -338,14 +397,12 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
         let tag_length =
             if tag_value.is_some() && !is_retired { self.argument_of(wire::TEXT)? } else { None };
         let is_empty = if let Some(length) = tag_length {
-            if self.content(Head::Text, length, |content| {
-                Ok(Some(content.bytes()) == tag_value.map(str::as_bytes))
-            })? {
+            if Some(self.content(Head::Text, length)?.bytes()) == tag_value.map(str::as_bytes) {
                 return Ok(());
             }
             length == 0
         } else {
-            if let Some(census) = self.census.get() {
+            if let Some(census) = &mut self.census {
                 census.ignore_field();
             }
             self.skip()?
@@ -404,7 +461,7 @@ macro_rules! floats {
     )* };
 }
 
-impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::Deserializer<'de> for &mut Decoder<'r, I, C> {
+impl<'de> de::Deserializer<'de> for &mut Decoder<'_, 'de> {
     type Error = Box<DecodeError>;
 
     expect! {
@@ -425,9 +482,9 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::Deserializer<'de> for &mut 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
         self.has_buffered = true;
         let was_buffering =
-            self.census.get().is_some_and(|census| mem::replace(&mut census.is_buffering, true));
+            self.census.as_mut().is_some_and(|census| mem::replace(&mut census.is_buffering, true));
         let result = self.stored(visitor);
-        if let Some(census) = self.census.get() {
+        if let Some(census) = &mut self.census {
             census.is_buffering = was_buffering;
         }
         result
@@ -484,17 +541,8 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::Deserializer<'de> for &mut 
         let length = if self.accept(wire::INDEFINITE_MAP)? {
             self.count(Head::Map(Length::Record));
             Length::Record
-        } else if matches!(
-            self.input.peek()?,
-            wire::MAP..wire::INDEFINITE_MAP | wire::UNKNOWN_LENGTH
-        ) {
-            let Head::Map(length) = self.head()? else {
-                return self.nested(|_| Err(Box::invalid_type(Unexpected::Seq, &visitor)));
-            };
-            length
         } else {
-            // Serde would assign the elements of an array to the fields by position.
-            return self.mismatch(&visitor);
+            self.struct_head(&visitor)?
         };
         self.container(length, |items| visitor.visit_map(Fields { items, name, known, index: 0 }))
     }
@@ -523,171 +571,5 @@ impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::Deserializer<'de> for &mut 
 
     fn is_human_readable(&self) -> bool {
         true
-    }
-}
-
-/// The elements of an array, or the entries of a map.
-struct Items<'a, D> {
-    decoder: &'a mut D,
-    /// `None` until the break of an indefinite length is read.
-    remaining: Option<u64>,
-}
-
-impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Items<'_, Decoder<'r, I, C>> {
-    /// Moves to the next element or entry. Returns whether there is one.
-    #[cfg_attr(not(debug_assertions), inline(always))]
-    fn advance(&mut self) -> Result<bool> {
-        match &mut self.remaining {
-            Some(0) => return Ok(false),
-            Some(remaining) => *remaining -= 1,
-            None if self.decoder.accept(wire::BREAK)? => {
-                self.remaining = Some(0);
-                return Ok(false);
-            }
-            None => {}
-        }
-        Ok(true)
-    }
-}
-
-impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::SeqAccess<'de>
-    for Items<'_, Decoder<'r, I, C>>
-{
-    type Error = Box<DecodeError>;
-
-    #[inline]
-    fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {
-        if self.advance()? { seed.deserialize(&mut *self.decoder).map(Some) } else { Ok(None) }
-    }
-
-    fn size_hint(&self) -> Option<usize> {
-        self.remaining
-            .map(|remaining| remaining.min(self.decoder.input.max_size_hint() as u64) as usize)
-    }
-}
-
-impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::MapAccess<'de>
-    for Items<'_, Decoder<'r, I, C>>
-{
-    type Error = Box<DecodeError>;
-
-    fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {
-        de::SeqAccess::next_element_seed(self, seed)
-    }
-
-    fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value> {
-        seed.deserialize(&mut *self.decoder)
-    }
-
-    fn size_hint(&self) -> Option<usize> {
-        de::SeqAccess::size_hint(self)
-    }
-}
-
-/// The fields of a struct.
-struct Fields<'a, 'b, D> {
-    items: &'a mut Items<'b, D>,
-    name: &'static str,
-    known: &'static [&'static str],
-    index: usize,
-}
-
-impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::MapAccess<'de>
-    for Fields<'_, '_, Decoder<'r, I, C>>
-{
-    type Error = Box<DecodeError>;
-
-    #[cfg_attr(not(debug_assertions), inline(always))]
-    fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {
-        if !self.items.advance()? {
-            return Ok(None);
-        }
-        // Fields are usually stored in the order of their declaration.
-        let candidates = self.known.get(self.index..).unwrap_or_default();
-        self.index += 1;
-        let decoder = &mut *self.items.decoder;
-        match decoder.known_name(candidates)? {
-            Some(name) => seed.deserialize(BorrowedStrDeserializer::new(name)).map(Some),
-            None => decoder
-                .any_name(
-                    seed,
-                    self.known,
-                    (self.index == 1 && !self.name.is_empty()).then_some(self.name),
-                )
-                .map(Some),
-        }
-    }
-
-    #[cfg_attr(not(debug_assertions), inline(always))]
-    fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value> {
-        seed.deserialize(&mut *self.items.decoder)
-    }
-}
-
-/// A variant of an externally tagged enum.
-struct Variant<'a, D> {
-    decoder: &'a mut D,
-    known: &'static [&'static str],
-    has_content: bool,
-}
-
-impl<'a, D> Variant<'a, D> {
-    #[inline]
-    fn content(self) -> Result<&'a mut D> {
-        if self.has_content {
-            Ok(self.decoder)
-        } else {
-            Err(Box::invalid_type(Unexpected::UnitVariant, &"a variant with content"))
-        }
-    }
-}
-
-impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::EnumAccess<'de>
-    for Variant<'_, Decoder<'r, I, C>>
-{
-    type Error = Box<DecodeError>;
-    type Variant = Self;
-
-    #[cfg_attr(not(debug_assertions), inline(always))]
-    fn variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<(S::Value, Self)> {
-        let variant = match self.decoder.known_name(self.known)? {
-            Some(name) => seed.deserialize(BorrowedStrDeserializer::new(name)),
-            None => self.decoder.any_name(seed, self.known, None),
-        };
-        Ok((variant?, self))
-    }
-}
-
-impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::VariantAccess<'de>
-    for Variant<'_, Decoder<'r, I, C>>
-{
-    type Error = Box<DecodeError>;
-
-    #[inline]
-    fn unit_variant(self) -> Result {
-        if self.has_content {
-            Err(Box::invalid_type(Unexpected::Other("variant with content"), &"a unit variant"))
-        } else {
-            Ok(())
-        }
-    }
-
-    #[inline]
-    fn newtype_variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<S::Value> {
-        seed.deserialize(self.content()?)
-    }
-
-    #[inline]
-    fn tuple_variant<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value> {
-        de::Deserializer::deserialize_tuple(self.content()?, length, visitor)
-    }
-
-    #[inline]
-    fn struct_variant<V: Visitor<'de>>(
-        self,
-        known: &'static [&'static str],
-        visitor: V,
-    ) -> Result<V::Value> {
-        de::Deserializer::deserialize_struct(self.content()?, "", known, visitor)
     }
 }

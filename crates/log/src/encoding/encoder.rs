@@ -6,18 +6,18 @@ use super::wire::{self, Head, Length, MAX_DEPTH};
 use serde::ser::{self, Serialize};
 use std::io;
 
-pub(super) type Result<T = ()> = std::result::Result<T, Box<EncodeError>>;
+pub(crate) type Result<T = ()> = std::result::Result<T, Box<EncodeError>>;
 
 /// Passes the items of `value` to `sink`.
 pub(super) fn encode<T: Serialize>(
     value: &T,
     sink: &mut impl Sink,
 ) -> std::result::Result<(), EncodeError> {
-    value.serialize(Encoder { sink, depth: 0 }).map_err(|error| *error)
+    value.serialize(Encoder::new(sink)).map_err(|error| *error)
 }
 
 /// Receives the items of a value in order.
-pub(super) trait Sink {
+pub(crate) trait Sink {
     /// A head, with the content if it is that of a string.
     fn item(&mut self, head: Head, content: &[u8]) -> Result;
     /// The end of an array or map.
@@ -105,12 +105,30 @@ pub(super) fn deeper(depth: usize) -> Result<usize> {
     if depth < MAX_DEPTH { Ok(depth + 1) } else { fail(EncodeError::TooDeep) }
 }
 
-struct Encoder<'a, S> {
+pub(crate) struct Encoder<'a, S: ?Sized> {
     sink: &'a mut S,
     depth: usize,
 }
 
-impl<'a, S: Sink> Encoder<'a, S> {
+impl<'a, S: Sink + ?Sized> Encoder<'a, S> {
+    pub(super) fn new(sink: &'a mut S) -> Self {
+        Encoder { sink, depth: 0 }
+    }
+
+    /// Writes a struct with these fields. `value` gets the index of each.
+    pub(super) fn record(
+        self,
+        names: &[&str],
+        value: impl Fn(usize, Encoder<'_, S>) -> Result,
+    ) -> Result {
+        let mut record = self.begin(Head::Map, Length::Record)?;
+        for (index, name) in names.iter().enumerate() {
+            record.encoder.text(name)?;
+            value(index, record.encoder.reborrow())?;
+        }
+        record.finish(false)
+    }
+
     #[inline]
     fn text(&mut self, text: &str) -> Result {
         self.sink.item(Head::Text(text.len() as u64), text.as_bytes())
@@ -171,7 +189,7 @@ fn signed_128(n: i128) -> Head {
     }
 }
 
-impl<'a, S: Sink> ser::Serializer for Encoder<'a, S> {
+impl<'a, S: Sink + ?Sized> ser::Serializer for Encoder<'a, S> {
     type Ok = ();
     type Error = Box<EncodeError>;
     type SerializeSeq = Compound<'a, S>;
@@ -292,7 +310,7 @@ impl<'a, S: Sink> ser::Serializer for Encoder<'a, S> {
 }
 
 /// An array or map that is being written.
-struct Compound<'a, S> {
+pub(crate) struct Compound<'a, S: ?Sized> {
     encoder: Encoder<'a, S>,
     length: Length,
     /// Elements or entries so far.
@@ -300,7 +318,7 @@ struct Compound<'a, S> {
     awaits_value: bool,
 }
 
-impl<S: Sink> Compound<'_, S> {
+impl<S: Sink + ?Sized> Compound<'_, S> {
     #[inline]
     fn element<T: Serialize + ?Sized>(&mut self, value: &T) -> Result {
         self.count += 1;
@@ -343,7 +361,7 @@ macro_rules! compounds {
         });
     };
     (@one $trait:ident, $is_variant:literal, { $($methods:tt)* }) => {
-        impl<S: Sink> ser::$trait for Compound<'_, S> {
+        impl<S: Sink + ?Sized> ser::$trait for Compound<'_, S> {
             type Ok = ();
             type Error = Box<EncodeError>;
 
@@ -366,7 +384,7 @@ compounds! {
     SerializeStructVariant, is_variant: true, fields;
 }
 
-impl<S: Sink> ser::SerializeMap for Compound<'_, S> {
+impl<S: Sink + ?Sized> ser::SerializeMap for Compound<'_, S> {
     type Ok = ();
     type Error = Box<EncodeError>;
 

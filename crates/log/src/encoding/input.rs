@@ -1,20 +1,20 @@
 //! The sources of the decoder: a slice, which lends its strings, and a stream. For example,
-//! `Slice::new(&[7]).array()` returns `[7]`.
+//! `Input::slice(&[7]).array()` returns `[7]`.
 
 use super::error::{DecodeError, fail};
 use super::wire;
-use std::io::{self, BufRead, Read};
+use std::io::{self, BufRead, BufReader, Read};
 
-pub(super) type Result<T = ()> = std::result::Result<T, Box<DecodeError>>;
+pub(crate) type Result<T = ()> = std::result::Result<T, Box<DecodeError>>;
 
 /// The most elements for which a collection in a stream reserves memory in advance.
 const MAX_RESERVED_ELEMENTS: usize = 4096;
 
 /// The content of a string.
-pub(super) enum Content<'de, 'a> {
-    Borrowed(&'de [u8]),
-    Transient(&'a [u8]),
-    Owned(Vec<u8>),
+pub(super) enum Content<'de, 'a, T: ToOwned + ?Sized = [u8]> {
+    Borrowed(&'de T),
+    Transient(&'a T),
+    Owned(T::Owned),
 }
 
 impl Content<'_, '_> {
@@ -28,147 +28,163 @@ impl Content<'_, '_> {
     }
 }
 
-/// A source of bytes.
-pub(super) trait Input<'de> {
-    fn peek(&mut self) -> Result<u8>;
-    fn array<const N: usize>(&mut self) -> Result<[u8; N]>;
-    /// Passes the next `length` bytes to `visit`. A damaged length does not allocate more than a
-    /// multiple of the remaining input.
-    fn content<T>(
-        &mut self,
-        length: u64,
-        visit: impl FnOnce(Content<'de, '_>) -> Result<T>,
-    ) -> Result<T>;
-    /// Consumes a text if it is among `candidates`, shorter than 24 bytes and already in memory.
-    fn short_text_among(&mut self, candidates: &[&'static str]) -> Result<Option<&'static str>>;
-    /// An upper bound for size hints, in elements.
-    fn max_size_hint(&self) -> usize;
+/// Any reader, behind a buffer that is read without indirect calls.
+pub(crate) type Reader<'a> = BufReader<dyn Read + 'a>;
+
+/// A source of bytes. One type serves both sources, so that a `Deserialize` is compiled once: for a
+/// stream the slice is empty, and each method turns to the stream where the slice is too short.
+pub(super) struct Input<'de> {
+    slice: &'de [u8],
+    stream: Stream<'de>,
 }
 
-/// Input that is in memory.
-pub(super) struct Slice<'de>(&'de [u8]);
-
-impl<'de> Slice<'de> {
+impl<'de> Input<'de> {
     #[inline]
-    pub(super) fn new(bytes: &'de [u8]) -> Self {
-        Slice(bytes)
+    pub(super) fn slice(slice: &'de [u8]) -> Self {
+        Input { slice, stream: Stream { reader: None, lent: 0 } }
+    }
+
+    pub(super) fn stream(reader: &'de mut Reader<'_>) -> Self {
+        Input { slice: &[], stream: Stream { reader: Some(reader), lent: 0 } }
     }
 
     #[inline]
-    pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-}
-
-impl<'de> Input<'de> for Slice<'de> {
-    #[cfg_attr(not(debug_assertions), inline(always))]
-    fn peek(&mut self) -> Result<u8> {
-        self.0.first().map_or_else(|| fail(DecodeError::Truncated), |&byte| Ok(byte))
+    pub(super) fn is_slice_empty(&self) -> bool {
+        self.slice.is_empty()
     }
 
     #[cfg_attr(not(debug_assertions), inline(always))]
-    fn array<const N: usize>(&mut self) -> Result<[u8; N]> {
-        let Some((bytes, rest)) = self.0.split_first_chunk() else {
-            return fail(DecodeError::Truncated);
+    pub(super) fn peek(&mut self) -> Result<u8> {
+        match self.slice {
+            [byte, ..] => Ok(*byte),
+            [] => self.stream.peek(),
+        }
+    }
+
+    /// Consumes the byte that [`peek`](Input::peek) has just returned.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    pub(super) fn skip_peeked(&mut self) {
+        match self.slice {
+            [_, rest @ ..] => self.slice = rest,
+            [] => self.stream.lent = 1,
+        }
+    }
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    pub(super) fn array<const N: usize>(&mut self) -> Result<[u8; N]> {
+        let Some((bytes, rest)) = self.slice.split_first_chunk() else {
+            return self.stream.array();
         };
-        self.0 = rest;
+        self.slice = rest;
         Ok(*bytes)
     }
 
+    /// The next `length` bytes. A damaged length does not allocate more than a multiple of the
+    /// remaining input.
     #[inline]
-    fn content<T>(
-        &mut self,
-        length: u64,
-        visit: impl FnOnce(Content<'de, '_>) -> Result<T>,
-    ) -> Result<T> {
-        let Some(bytes) =
-            usize::try_from(length).ok().and_then(|length| self.0.split_off(..length))
-        else {
-            return fail(DecodeError::Truncated);
-        };
-        visit(Content::Borrowed(bytes))
+    pub(super) fn content(&mut self, length: u64) -> Result<Content<'de, '_>> {
+        // An empty string never reaches the stream. It can be the end of the value, after which the
+        // reader might block.
+        match usize::try_from(length).ok().and_then(|length| self.slice.split_off(..length)) {
+            Some(bytes) => Ok(Content::Borrowed(bytes)),
+            None => self.stream.content(length),
+        }
     }
 
+    /// Consumes a text if it is among `candidates`, shorter than 24 bytes and already in memory.
     #[cfg_attr(not(debug_assertions), inline(always))]
-    fn short_text_among(&mut self, candidates: &[&'static str]) -> Result<Option<&'static str>> {
-        Ok(find_short_text(self.0, candidates).inspect(|text| self.0 = &self.0[1 + text.len()..]))
+    pub(super) fn short_text_among(
+        &mut self,
+        candidates: &[&'static str],
+    ) -> Result<Option<&'static str>> {
+        if self.slice.is_empty() {
+            return self.stream.short_text_among(candidates);
+        }
+        let text = find_short_text(self.slice, candidates);
+        Ok(text.inspect(|text| self.slice = &self.slice[1 + text.len()..]))
     }
 
+    /// An upper bound for size hints, in elements.
     #[inline]
-    fn max_size_hint(&self) -> usize {
-        self.0.len()
+    pub(super) fn max_size_hint(&self) -> usize {
+        if self.stream.reader.is_some() { MAX_RESERVED_ELEMENTS } else { self.slice.len() }
     }
 }
 
 /// Input that arrives in pieces. No byte after the value is consumed.
-pub(super) struct Stream<R>(R);
+struct Stream<'a> {
+    reader: Option<&'a mut Reader<'a>>,
+    /// So many bytes in the buffer have been read. They are consumed before the next access.
+    lent: usize,
+}
 
-impl<R: BufRead> Stream<R> {
-    pub(super) fn new(reader: R) -> Self {
-        Stream(reader)
-    }
-
-    /// The next bytes, at least one.
-    fn buffered(&mut self) -> Result<&[u8]> {
-        self.peek()?;
-        self.0.fill_buf().or_else(|error| fail(error.into()))
+impl Drop for Stream<'_> {
+    #[inline]
+    fn drop(&mut self) {
+        if let Some(reader) = &mut self.reader {
+            reader.consume(self.lent);
+        }
     }
 }
 
-impl<'de, R: BufRead> Input<'de> for Stream<R> {
-    #[cfg_attr(not(debug_assertions), inline(always))]
-    fn peek(&mut self) -> Result<u8> {
-        loop {
-            match self.0.fill_buf() {
-                Ok([byte, ..]) => return Ok(*byte),
-                Ok([]) => return fail(DecodeError::Truncated),
-                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                Err(error) => return fail(error.into()),
-            }
+impl<'a> Stream<'a> {
+    /// The reader, with at least one byte in its buffer, and `lent`, which is 0.
+    #[inline]
+    fn filled(&mut self) -> Result<(&mut Reader<'a>, &mut usize)> {
+        let Some(reader) = &mut self.reader else { return fail(DecodeError::Truncated) };
+        reader.consume(std::mem::take(&mut self.lent));
+        if reader.buffer().is_empty() {
+            fill(reader)?;
         }
+        Ok((reader, &mut self.lent))
     }
 
-    #[cfg_attr(not(debug_assertions), inline(always))]
+    #[cold]
+    fn peek(&mut self) -> Result<u8> {
+        self.filled().map(|(reader, _)| reader.buffer()[0])
+    }
+
+    #[inline(never)]
     fn array<const N: usize>(&mut self) -> Result<[u8; N]> {
+        let (reader, _) = self.filled()?;
         let mut bytes = [0; N];
-        self.0.read_exact(&mut bytes).or_else(|error| fail(error.into()))?;
+        reader.read_exact(&mut bytes).or_else(|error| fail(error.into()))?;
         Ok(bytes)
     }
 
-    fn content<T>(
-        &mut self,
-        length: u64,
-        visit: impl FnOnce(Content<'de, '_>) -> Result<T>,
-    ) -> Result<T> {
-        // An empty string can be the end of the value, after which the reader might block.
-        if length == 0 {
-            return visit(Content::Transient(&[]));
+    fn content(&mut self, length: u64) -> Result<Content<'static, '_>> {
+        let (reader, lent) = self.filled()?;
+        if length <= reader.buffer().len() as u64 {
+            *lent = length as usize;
+            return Ok(Content::Transient(&reader.buffer()[..*lent]));
         }
-        let buffered = self.buffered()?;
-        if let Some(bytes) = usize::try_from(length).ok().and_then(|length| buffered.get(..length))
-        {
-            let (count, result) = (bytes.len(), visit(Content::Transient(bytes)));
-            self.0.consume(count);
-            return result;
-        }
+
         let mut bytes = Vec::new();
-        self.0.by_ref().take(length).read_to_end(&mut bytes).or_else(|error| fail(error.into()))?;
+        reader.take(length).read_to_end(&mut bytes).or_else(|error| fail(error.into()))?;
         // The value may keep this allocation.
         bytes.shrink_to_fit();
         if bytes.len() as u64 == length {
-            visit(Content::Owned(bytes))
+            Ok(Content::Owned(bytes))
         } else {
             fail(DecodeError::Truncated)
         }
     }
 
     fn short_text_among(&mut self, candidates: &[&'static str]) -> Result<Option<&'static str>> {
-        Ok(find_short_text(self.buffered()?, candidates)
-            .inspect(|text| self.0.consume(1 + text.len())))
+        let (reader, lent) = self.filled()?;
+        Ok(find_short_text(reader.buffer(), candidates).inspect(|text| *lent = 1 + text.len()))
     }
+}
 
-    fn max_size_hint(&self) -> usize {
-        MAX_RESERVED_ELEMENTS
+#[cold]
+fn fill(reader: &mut Reader<'_>) -> Result {
+    loop {
+        match reader.fill_buf() {
+            Ok([]) => return fail(DecodeError::Truncated),
+            Ok(_) => return Ok(()),
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+            Err(error) => return fail(error.into()),
+        }
     }
 }
 

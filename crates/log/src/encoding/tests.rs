@@ -64,7 +64,9 @@ fn survives<T: Value>(format: Format, value: &T) -> bool {
     assert_eq!(format!("{decoded:?}"), format!("{value:?}"));
     let bytes = snapshot(format, value);
     let mut stream = BufReader::with_capacity(7, bytes.chain(&b"rest"[..]));
-    let read: T = read_value(format, &mut stream, &[]).unwrap();
+    let mut read = None::<T>;
+    read_into(format, &mut stream, &[], &mut read).unwrap();
+    let read = read.unwrap();
     assert_eq!(
         (format!("{read:?}"), fingerprint(&read)),
         (format!("{value:?}"), fingerprint(value))
@@ -209,6 +211,48 @@ fn stored_bytes_are_stable() {
 }
 
 #[test]
+fn a_record_is_stored_like_a_struct() {
+    values! { struct Both { id: u8, tagged: Tagged } }
+    let names = &["id", "tagged"];
+    let read = |format, bytes: &[u8]| {
+        let mut id = None::<u8>;
+        let mut tagged = None::<Tagged>;
+        let mut record = Record::<&mut dyn Target, 2> { names, values: [&mut id, &mut tagged] };
+        read_into(format, &mut BufReader::new(bytes), &["retired"], &mut record)?;
+        Ok(format!("{:?}", Both { id: id.unwrap(), tagged: tagged.unwrap() }))
+    };
+
+    let both = Both { id: 1, tagged: Tagged::A { x: 2 } };
+    for format in [MessagePack, Cbor] {
+        let mut bytes = vec![];
+        let record = Record::<&dyn Source, 2> { names, values: [&both.id, &both.tagged] };
+        write_value(format, &record, &mut bytes).unwrap();
+        assert_eq!(bytes, snapshot(format, &both));
+        assert_eq!(read(format, &bytes), Ok(format!("{both:?}")));
+        assert!((0..bytes.len()).all(|length| read(format, &bytes[..length]).is_err()));
+    }
+    assert!(read(MessagePack, &snapshot(MessagePack, &(1, &both.tagged, 3))).is_err());
+
+    let id = &b"\x62id\x01"[..];
+    let tagged = &b"\x66tagged\xBF\x64type\x61A\x61x\x02\xFF"[..];
+    let with_buffered_unknown = &b"\x66tagged\xBF\x64type\x61A\x61x\x02\x61y\x03\xFF"[..];
+    let cases: [&[&[u8]]; _] = [
+        &[tagged, id],
+        &[id, tagged, b"\x67retired\x01"],
+        &[id, tagged, b"\x63new\x00"],
+        &[id, with_buffered_unknown],
+        &[id, id, tagged],
+        &[id],
+    ];
+    for (index, fields) in cases.into_iter().enumerate() {
+        let bytes = [&[wire::INDEFINITE_MAP][..], &fields.concat(), &[wire::BREAK]].concat();
+        let expected = read_cbor::<Both>(&bytes, &["retired"]).map(|both| format!("{both:?}"));
+        assert_eq!(expected.is_ok(), index < 2, "{expected:?}");
+        assert_eq!(read(Cbor, &bytes), expected);
+    }
+}
+
+#[test]
 fn ciborium_reads_the_output() {
     use ciborium::Value as V;
     let parse = |bytes: Vec<u8>| {
@@ -256,18 +300,17 @@ fn commands_lend_their_strings() {
 
 #[test]
 fn names_match_only_if_all_bytes_are_equal() {
-    use input::Input;
     for length in 0..30 {
         let name = &"abcdefghijklmnopqrstuvwxyz0123"[..length];
         let stored = snapshot(Cbor, &name);
         assert_eq!(
-            Slice::new(&stored).short_text_among(&["?", name]),
+            Input::slice(&stored).short_text_among(&["?", name]),
             Ok((length < 24).then_some(name))
         );
         for position in 0..stored.len() {
             let mut changed = stored.clone();
             changed[position] ^= 0x20;
-            assert_eq!(Slice::new(&changed).short_text_among(&[name]), Ok(None));
+            assert_eq!(Input::slice(&changed).short_text_among(&[name]), Ok(None));
         }
     }
 }
@@ -286,10 +329,7 @@ fn errors_name_the_damage() {
     for major in [wire::BYTES, wire::TEXT, wire::ARRAY, wire::MAP] {
         let huge = [&[0xC1, 2, major | 27][..], &[0xFF; 8]].concat();
         assert_eq!(decode::<serde_json::Value>(&huge), Err(DecodeError::Truncated));
-        assert_eq!(
-            read_value::<serde_json::Value>(Cbor, &mut &huge[2..], &[]),
-            Err(DecodeError::Truncated)
-        );
+        assert_eq!(read_cbor::<serde_json::Value>(&huge[2..], &[]), Err(DecodeError::Truncated));
     }
     for format in [MessagePack, Cbor] {
         assert!(matches!(
@@ -313,7 +353,8 @@ fn faulty_implementations_are_errors() {
         Ok(u8::deserialize(deserializer).unwrap_or(0))
     }
     values! { struct Lenient(#[serde(deserialize_with = "lenient")] u8); }
-    assert!(read_value::<(Lenient, u8)>(Cbor, &mut &snapshot(Cbor, &(vec![7],))[..], &[]).is_err());
+    let read = read_cbor::<(Lenient, u8)>(&snapshot(Cbor, &(vec![7],)), &[]);
+    assert!(read.is_err_and(|error| error != DecodeError::TrailingBytes));
 }
 
 #[test]
@@ -324,12 +365,12 @@ fn damaged_bytes_never_panic() {
             let position = 2 + position % (bytes.len() - 2);
             assert_eq!(decode::<Shape>(&bytes[..position]).err(), Some(DecodeError::Truncated));
             assert_eq!(
-                read_value::<Shape>(Cbor, &mut &bytes[2..position], &[]).err(),
+                read_cbor::<Shape>(&bytes[2..position], &[]).err(),
                 Some(DecodeError::Truncated)
             );
             let mut damaged = bytes.clone();
             damaged[position] = byte;
-            _ = (decode::<Shape>(&damaged), read_value::<Shape>(Cbor, &mut &damaged[2..], &[]));
+            _ = (decode::<Shape>(&damaged), read_cbor::<Shape>(&damaged[2..], &[]));
         }
     }
 }
@@ -356,12 +397,12 @@ fn the_deepest_values_fit_a_small_stack() {
             MAX_DEPTH,
         );
         assert_eq!(
-            read_value::<serde_json::Value>(Cbor, &mut &[0x81; 9999][..], &[]),
+            read_cbor::<serde_json::Value>(&[0x81; 9999][..], &[]),
             Err(DecodeError::TooDeep)
         );
         let unknown_field = [&b"\xBF\x61x"[..], &[0x81; 9999]].concat();
         assert_eq!(
-            read_value::<Deposit>(Cbor, &mut &unknown_field[..], &["x"]).err(),
+            read_cbor::<Deposit>(&unknown_field[..], &["x"]).err(),
             Some(DecodeError::TooDeep)
         );
         // `Chain` recurses on a value without a tag, and consumes nothing.

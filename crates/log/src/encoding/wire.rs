@@ -46,7 +46,7 @@ pub(super) const SIXTEEN_BYTES: u8 = BYTES | 16;
 
 /// A scalar, or the beginning of a longer item.
 #[derive(Clone, Copy, PartialEq, Debug)]
-pub(super) enum Head {
+pub(crate) enum Head {
     Unsigned(u64),
     /// The number `-1 - n`.
     Negative(u64),
@@ -68,7 +68,7 @@ pub(super) enum Head {
 
 /// The length of an array in elements, or of a map in entries.
 #[derive(Clone, Copy, PartialEq, Debug)]
-pub(super) enum Length {
+pub(crate) enum Length {
     Known(u64),
     /// A struct or tuple, which ends with [`BREAK`].
     Record,

@@ -63,7 +63,7 @@ pub(crate) trait Executor: Sized + 'static {
         &mut self,
         command: &[u8],
         execution: Execution,
-        dropped: &mut impl FnMut(&str),
+        dropped: &mut dyn FnMut(&str),
     ) -> Result<Answer<Self>, Failure>;
     /// Whether a command can be undone without changing any of the `answers` so far.
     fn can_revoke(&self, _id: CommandId, _answers: u64) -> bool {

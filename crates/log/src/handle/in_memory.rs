@@ -5,16 +5,14 @@ use super::executor::{Executable, Execution, Executor, Failure, Replicated, chec
 use super::fault::{FaultCell, StateFault, message};
 use super::head::Head;
 use super::panics::CommandId;
-use super::snapshot::{Reading, Snapshot};
+use super::snapshot::Snapshot;
 use super::state::{Answers, Entry, State};
 use super::strings::Strings;
 use crate::encoding::{Format, decode_command};
 use crate::environment::Environment;
 use crate::{FrozenDigest, SnapshotReader, SnapshotWriter};
 use std::any::Any;
-use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Arc;
 
 /// After so many commands a new copy is taken, if that is cheap.
 const COMMANDS: usize = 1024;
@@ -38,7 +36,7 @@ pub(crate) struct Undo<S> {
     copy: S,
     /// What was executed since the copy was taken, and which of those commands were revoked.
     since: Strings<Execution>,
-    revoked: BTreeSet<CommandId>,
+    revoked: Vec<CommandId>,
     /// When the copy was taken, and how long that took, in milliseconds.
     copied: u64,
     cost: u64,
@@ -57,7 +55,7 @@ impl<S: State> Executor for Undo<S> {
             state,
             copy,
             since: Strings::default(),
-            revoked: BTreeSet::new(),
+            revoked: vec![],
             copied,
             cost: 0,
             env: env.clone(),
@@ -73,7 +71,7 @@ impl<S: State> Executor for Undo<S> {
         &mut self,
         command: &[u8],
         execution: Execution,
-        dropped: &mut impl FnMut(&str),
+        dropped: &mut dyn FnMut(&str),
     ) -> Result<S::Answer, Failure> {
         match execute(&mut self.state, command, &execution.entry, dropped) {
             Ok(answer) => {
@@ -97,7 +95,7 @@ impl<S: State> Executor for Undo<S> {
     }
 
     fn revoke(&mut self, id: CommandId) -> Result<(), StateFault> {
-        self.revoked.insert(id);
+        self.revoked.push(id);
         self.rebuild().map_err(|_| StateFault::ExecutedHere(id))
     }
 
@@ -107,25 +105,20 @@ impl<S: State> Executor for Undo<S> {
     }
 
     fn writer(&self, head: &Head, format: Format, fault: FaultCell) -> SnapshotWriter {
-        let mut snapshot =
-            Snapshot { version: S::VERSION, head: head.clone(), state: self.state.clone() };
-        snapshot.head.last_index.take_if(|_| format == Format::MessagePack);
-        Arc::new(move |take| {
-            snapshot.write(format, take).map_err(|error| fault.set(error)) == Ok(true)
-        })
+        Snapshot::writer(S::VERSION, head, Box::new(self.state.clone()), format, fault)
     }
 
     fn reader(&self) -> Box<dyn SnapshotReader> {
-        Box::new(Reading::<S>::default())
+        Snapshot::reader(&self.state)
     }
 
     fn install(&mut self, reader: Box<dyn Any>, _: u64) -> Result<(Head, Format), StateFault> {
-        let (snapshot, format) = reader
-            .downcast::<Reading<S>>()
-            .map_err(|_| StateFault::UnknownSnapshotFormat)?
-            .end()?;
+        let (snapshot, format) = Snapshot::from_reader(reader)?;
         check_version::<Self>(snapshot.version)?;
-        let old = std::mem::replace(self, Undo::new(snapshot.state, &self.env));
+        let state: Box<dyn Any> = snapshot.state;
+        let state = state.downcast().map_err(|_| StateFault::UnknownSnapshotFormat)?;
+
+        let old = std::mem::replace(self, Undo::new(*state, &self.env));
         self.env.free(Some(old));
         Ok((snapshot.head, format))
     }
@@ -162,7 +155,7 @@ fn execute<S: State>(
     state: &mut S,
     command: &[u8],
     entry: &Entry,
-    dropped: &mut impl FnMut(&str),
+    dropped: &mut dyn FnMut(&str),
 ) -> Result<S::Answer, Failure> {
     let command = decode_command(command, S::RETIRED_FIELDS, dropped);
     let command = command

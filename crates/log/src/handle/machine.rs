@@ -6,30 +6,24 @@ use super::entries::{Entries, Label, first_index};
 use super::error::{Error, RequestError};
 use super::executor::{Execution, Executor, Failure, Replicated, check_version};
 use super::fault::{FaultCell, StateFault};
-use super::head::{Head, Proposer};
-use super::panics::{CommandId, Verdict};
+use super::head::Head;
+use super::panics::{CommandId, Previewed, Verdict};
+use super::questions::View;
 use super::request_id::Tag;
-use super::requests::{Requests, View};
+use super::requests::Requests;
 use super::state::Entry;
+use super::warnings::Warnings;
 use crate::encoding::{Format, command_format};
 use crate::environment::Environment;
 use crate::events::EventSink;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::Committed;
 use crate::replica::SKIPPED_SLOTS;
-use crate::{Event, Fault, SnapshotReader, SnapshotWriter, StateMachine};
-use std::borrow::Cow;
+use crate::{Fault, SnapshotReader, SnapshotWriter, StateMachine};
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
-
-/// After so long a run of a program without commands is forgotten, and so is a verdict; in
-/// milliseconds.
-const FORGOTTEN: u64 = 24 * 60 * 60 * 1000;
-/// How many names of dropped fields are reported.
-const MAX_DROPPED: usize = 256;
 
 type Outcome<S> = Result<<S as Replicated>::Answer, RequestError>;
 
@@ -37,7 +31,7 @@ type Outcome<S> = Result<<S as Replicated>::Answer, RequestError>;
 pub(crate) struct Machine<S: Replicated> {
     head: Head,
     executor: S::Executor,
-    requests: Rc<RefCell<Requests<S>>>,
+    requests: Rc<RefCell<Requests<S::Answer>>>,
     entries: Arc<Entries>,
     /// The slot that is being applied, and the index of its last record so far.
     slot: u64,
@@ -45,26 +39,22 @@ pub(crate) struct Machine<S: Replicated> {
     /// Whether that slot has moved the clock of the log, and whether the next one does.
     is_slot_timed: bool,
     has_clock_moved: bool,
-    /// The first verdict on commands that the journals hold and that are still to be replayed.
-    previewed: BTreeMap<CommandId, Verdict>,
-    /// The unknown empty fields that were reported.
-    dropped: BTreeSet<String>,
+    previewed: Previewed,
     fault: FaultCell,
-    events: EventSink,
+    warnings: Warnings,
 }
 
 impl<S: Replicated> Machine<S> {
     pub(crate) fn new(
         env: &Environment,
         state: S,
-        requests: Rc<RefCell<Requests<S>>>,
+        requests: Rc<RefCell<Requests<S::Answer>>>,
         entries: Arc<Entries>,
         events: EventSink,
     ) -> Machine<S> {
         let (head, executor, fault) =
             (Head::default(), S::Executor::new(state, env), FaultCell::default());
-        let (previewed, dropped) = Default::default();
-        let mut machine = Machine {
+        let mut machine = Self {
             head,
             executor,
             requests,
@@ -73,10 +63,9 @@ impl<S: Replicated> Machine<S> {
             index: 0,
             is_slot_timed: false,
             has_clock_moved: false,
-            previewed,
-            dropped,
+            previewed: Previewed::default(),
             fault,
-            events,
+            warnings: Warnings::new(events),
         };
         match machine.executor.load() {
             Ok(head) => {
@@ -106,33 +95,11 @@ impl<S: Replicated> Machine<S> {
         requests.counters.ids = self.head.completed.len() as u64;
     }
 
-    /// The whole command, if this is its last part and it was not executed before.
-    fn collect<'a>(&mut self, record: &Record<'a>) -> Option<Cow<'a, [u8]>> {
-        let time = self.head.time;
-        if time > self.head.looked + FORGOTTEN {
-            self.head.proposers.retain(|_, proposer| proposer.time + FORGOTTEN >= time);
-            self.head.panics.settled.retain(|_, settled| *settled + FORGOTTEN >= time);
-            self.head.looked = time;
-        }
-        let fresh = || Proposer { last: record.number.wrapping_sub(1), ..Proposer::default() };
-        let proposer = self.head.proposers.entry(record.incarnation).or_insert_with(fresh);
-        if record.number != proposer.last.wrapping_add(1) {
-            return None;
-        }
-        (proposer.last, proposer.time) = (record.number, time);
-        let is_last = record.kind != RecordKind::Part;
-        if is_last && proposer.parts.is_empty() {
-            return Some(record.bytes.into());
-        }
-        proposer.parts.extend_from_slice(record.bytes);
-        is_last.then(|| std::mem::take(&mut proposer.parts).into())
-    }
-
     #[inline]
     fn execute(&mut self, record: &Record<'_>) -> Result<(), StateFault> {
         check_version::<S::Executor>(record.version)?;
         self.index += 1;
-        let answer = match (self.collect(record), record.kind) {
+        let answer = match (self.head.collect(record), record.kind) {
             (Some(verdict), RecordKind::Verdict) => self.judge(&verdict).map(|()| None)?,
             (Some(tagged), RecordKind::Tagged) => Some(self.run_once(record, &tagged)?),
             (Some(command), _) => Some(self.run(record, &command)?),
@@ -186,17 +153,11 @@ impl<S: Replicated> Machine<S> {
             requests.counters.commands += 1;
             requests.answers
         };
-        let Machine { dropped, events, .. } = self;
-        let mut report = |field: &str| {
-            if dropped.len() < MAX_DROPPED && dropped.insert(field.into()) {
-                events.emit(&Event::warn("unknown_field").with("field", field));
-            }
-        };
-        let outcome = match self.previewed.get(&id) {
-            Some(Verdict::Void) => {
-                Err(Failure::Panicked("the log records that it has panicked".into()))
-            }
-            _ => self.executor.apply(command, Execution { id, entry, answers }, &mut report),
+        let outcome = if self.previewed.is_void(id) {
+            Err(Failure::Panicked("the log records that it has panicked".into()))
+        } else {
+            let mut report = |field: &str| self.warnings.unknown_field(field);
+            self.executor.apply(command, Execution { id, entry, answers }, &mut report)
         };
         match outcome {
             Ok(answer) => {
@@ -234,11 +195,9 @@ impl<S: Replicated> Machine<S> {
     fn note_panic(&mut self, id: CommandId, message: &str, needs_verdict: bool) {
         self.head.panicked += 1;
         self.requests.borrow_mut().counters.panicked += 1;
-        let event =
-            Event::warn("panicked").with("proposer", format_args!("{:016x}", id.incarnation));
-        self.events.emit(&event.with("number", id.number).with("message", message));
+        self.warnings.panicked(id, message);
         if needs_verdict && !injected(Bug::PanicUnrecorded) {
-            self.head.panics.open.insert(id);
+            self.head.panics.add(id);
             self.requests.borrow_mut().doubts.add(id);
         }
     }
@@ -266,11 +225,7 @@ impl<S: Replicated> Machine<S> {
             Verdict::Void if has_panicked => requests.doubts.settle(id),
             // A later command may have panicked only because this one was executed.
             Verdict::Void
-                if is_final
-                    || panics
-                        .open
-                        .iter()
-                        .any(|open| self.previewed.get(open) != Some(&Verdict::Void)) =>
+                if is_final || panics.open.iter().any(|open| !self.previewed.is_void(*open)) =>
             {
                 return Err(StateFault::ExecutedHere(id));
             }
@@ -279,16 +234,11 @@ impl<S: Replicated> Machine<S> {
             }
             Verdict::Void => {
                 self.executor.revoke(id)?;
-                self.events.emit(
-                    &Event::warn("undone")
-                        .with("proposer", format_args!("{:016x}", id.incarnation))
-                        .with("number", id.number),
-                );
+                self.warnings.undone(id);
             }
         }
-        panics.open.remove(&id);
-        panics.settled.insert(id, self.head.time);
-        self.previewed.remove(&id);
+        panics.settle(id, self.head.time);
+        self.previewed.remove(id);
         Ok(())
     }
 }
@@ -326,12 +276,7 @@ impl<S: Replicated> StateMachine for Machine<S> {
     }
 
     fn preview(&mut self, command: &[u8]) {
-        let verdict = Record::read(command).filter(|record| record.kind == RecordKind::Verdict);
-        if let Some((verdict @ (Verdict::Void | Verdict::Executed), id)) =
-            verdict.and_then(|record| Verdict::from_bytes(record.bytes))
-        {
-            self.previewed.entry(id).or_insert(verdict);
-        }
+        self.previewed.note(command);
     }
 
     fn is_read(&self, command: &[u8]) -> bool {

@@ -18,7 +18,7 @@ use super::executor::{Executable, Execution, Executor, Failure, Replicated, chec
 use super::fault::{FaultCell, StateFault, StorageStep, message};
 use super::head::Head;
 use super::state::Answers;
-use crate::encoding::{Format, decode_command, read_value, write_value};
+use crate::encoding::{Format, decode_command, read_cbor, write_cbor};
 use crate::environment::{Environment, lock};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::{CHECKPOINT, Committed};
@@ -76,15 +76,64 @@ fn call<T>(
 }
 
 fn encode(value: &impl Serialize) -> Result<Vec<u8>, StateFault> {
-    let mut bytes = vec![];
-    write_value(Format::Cbor, value, &mut bytes).map(|()| bytes).map_err(StateFault::Unserializable)
+    write_cbor(value).map_err(StateFault::Unserializable)
 }
 
-fn decode<T: Serialize + DeserializeOwned>(key: &str, mut bytes: &[u8]) -> Result<T, StateFault> {
-    read_value(Format::Cbor, &mut bytes, &[])
-        .ok()
-        .filter(|_| bytes.is_empty())
-        .ok_or_else(|| StateFault::Record(key.into()))
+fn decode<T: Serialize + DeserializeOwned>(key: &str, bytes: &[u8]) -> Result<T, StateFault> {
+    read_cbor(bytes, &[]).map_err(|_| StateFault::Record(key.into()))
+}
+
+fn read_records(
+    records: Vec<(String, Vec<u8>)>,
+    check_version: fn(u16) -> Result<(), StateFault>,
+) -> Result<(Head, Committed), StateFault> {
+    let mut position = None;
+    let mut clients = std::collections::BTreeMap::new();
+    for (key, value) in records {
+        match key.strip_prefix(CLIENT) {
+            Some(client) => _ = clients.insert(client.into(), decode(&key, &value)?),
+            None if key == HEAD => position = Some(decode::<Position>(&key, &value)?),
+            None => return Err(StateFault::Record(key)),
+        }
+    }
+
+    let (mut head, committed) = match position {
+        Some(Position { version, slot, life, replica, machine }) => {
+            check_version(version)?;
+            (machine, Committed { slot, life, head: replica.into_vec(), open_bytes: 0 })
+        }
+        None if clients.is_empty() => Default::default(),
+        None => return Err(StateFault::Record(HEAD.into())),
+    };
+    head.completed = Completed::from(clients);
+    head.completed.track_changes();
+    Ok((head, committed))
+}
+
+/// A key with its new value, or with `None` to delete it.
+type Change = (String, Option<Vec<u8>>);
+
+fn changed_records(
+    version: u16,
+    head: &mut Head,
+    committed: &Committed,
+) -> Result<Vec<Change>, StateFault> {
+    let completed = std::mem::take(&mut head.completed);
+    let position = Position {
+        version,
+        slot: committed.slot,
+        life: committed.life,
+        replica: committed.head.clone().into(),
+        machine: head.clone(),
+    };
+    head.completed = completed;
+    let mut records = vec![(HEAD.into(), Some(encode(&position)?))];
+    for (name, client) in
+        head.completed.take_changes().filter(|_| !injected(Bug::RequestIdsUnstored))
+    {
+        records.push((format!("{CLIENT}{name}"), client.map(encode).transpose()?));
+    }
+    Ok(records)
 }
 
 impl<D: DiskState> Executor for Stored<D> {
@@ -98,26 +147,10 @@ impl<D: DiskState> Executor for Stored<D> {
     }
 
     fn load(&mut self) -> Result<Head, StateFault> {
-        let (mut position, mut clients) = (None, std::collections::BTreeMap::new());
-        for (key, value) in call(StorageStep::Records, || self.state.records())? {
-            match key.strip_prefix(CLIENT) {
-                Some(client) => _ = clients.insert(client.into(), decode(&key, &value)?),
-                None if key == HEAD => position = Some(decode::<Position>(&key, &value)?),
-                None => return Err(StateFault::Record(key)),
-            }
-        }
+        let records = call(StorageStep::Records, || self.state.records())?;
         self.committed = Committed::default();
-        let mut head = match position {
-            Some(Position { version, slot, life, replica, machine }) => {
-                check_version::<Self>(version)?;
-                self.committed = Committed { slot, life, head: replica.into_vec(), open_bytes: 0 };
-                machine
-            }
-            None if clients.is_empty() => Head::default(),
-            None => return Err(StateFault::Record(HEAD.into())),
-        };
-        head.completed = Completed::from(clients);
-        head.completed.track_changes();
+        let (head, committed) = read_records(records, check_version::<Self>)?;
+        self.committed = committed;
         Ok(head)
     }
 
@@ -129,7 +162,7 @@ impl<D: DiskState> Executor for Stored<D> {
         &mut self,
         bytes: &[u8],
         execution: Execution,
-        dropped: &mut impl FnMut(&str),
+        dropped: &mut dyn FnMut(&str),
     ) -> Result<D::Answer, Failure> {
         let Execution { entry, .. } = execution;
         let command = decode_command(bytes, D::RETIRED_FIELDS, dropped);
@@ -190,21 +223,7 @@ impl<D: DiskState> Executor for Stored<D> {
     }
 
     fn commit(&mut self, head: &mut Head, committed: Committed) -> Result<(), StateFault> {
-        let completed = std::mem::take(&mut head.completed);
-        let position = Position {
-            version: D::VERSION,
-            slot: committed.slot,
-            life: committed.life,
-            replica: committed.head.clone().into(),
-            machine: head.clone(),
-        };
-        head.completed = completed;
-        let mut records = vec![(HEAD.into(), Some(encode(&position)?))];
-        for (name, client) in
-            head.completed.take_changes().filter(|_| !injected(Bug::RequestIdsUnstored))
-        {
-            records.push((format!("{CLIENT}{name}"), client.map(encode).transpose()?));
-        }
+        let records = changed_records(D::VERSION, head, &committed)?;
         call(StorageStep::Commit, || {
             self.state.0.commit(&Commit { index: first_index(committed.slot), records })
         })?;

@@ -10,6 +10,7 @@
 //! The first `Void` or `Executed` in the log counts. Until it is applied, a replica that has
 //! panicked goes on executing but holds its answers back: they depend on the outcome.
 
+use super::command::{Record, RecordKind};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
@@ -71,6 +72,41 @@ pub(crate) struct Panics {
 impl Panics {
     pub(crate) fn is_empty(&self) -> bool {
         self.open.is_empty() && self.settled.is_empty()
+    }
+
+    pub(crate) fn add(&mut self, command: CommandId) {
+        self.open.insert(command);
+    }
+
+    /// The command has got its verdict at this time of the log.
+    pub(crate) fn settle(&mut self, command: CommandId, time: u64) {
+        self.open.remove(&command);
+        self.settled.insert(command, time);
+    }
+}
+
+/// The first verdict on commands that the journals hold and that are still to be replayed.
+#[derive(Default)]
+pub(crate) struct Previewed(BTreeMap<CommandId, Verdict>);
+
+impl Previewed {
+    /// Takes any record of a journal.
+    pub(crate) fn note(&mut self, command: &[u8]) {
+        let verdict = Record::read(command).filter(|record| record.kind == RecordKind::Verdict);
+        if let Some((verdict @ (Verdict::Void | Verdict::Executed), id)) =
+            verdict.and_then(|record| Verdict::from_bytes(record.bytes))
+        {
+            self.0.entry(id).or_insert(verdict);
+        }
+    }
+
+    #[inline]
+    pub(crate) fn is_void(&self, command: CommandId) -> bool {
+        self.0.get(&command) == Some(&Verdict::Void)
+    }
+
+    pub(crate) fn remove(&mut self, command: CommandId) {
+        self.0.remove(&command);
     }
 }
 

@@ -3,7 +3,8 @@
 use super::blocking::may_block;
 use super::entries::Entries;
 use super::pending::Sender;
-use super::requests::{Answering, Proposal, Question, REQUEST_BYTES, Requests};
+use super::questions::Question;
+use super::requests::{Answering, Proposal, REQUEST_BYTES, Requests};
 use super::status::{Board, Measured, Status};
 use super::strings::Strings;
 use crate::encoding::Format;
@@ -48,7 +49,7 @@ pub(crate) struct Queue<S: Replicated> {
 /// What the replica has not taken yet.
 struct Waiting<S: Replicated> {
     commands: Proposals<S>,
-    questions: Vec<Question<S>>,
+    questions: Vec<Question>,
     waker: Option<Waker>,
     /// The replica was woken, and has not looked since.
     woken: bool,
@@ -200,7 +201,7 @@ impl<S: Replicated> Queue<S> {
         wake(self.waiting());
     }
 
-    pub(crate) fn ask(&self, question: Question<S>) {
+    pub(crate) fn ask(&self, question: Question) {
         match self.open(0, IfFull::Block) {
             Ok(mut waiting) => {
                 waiting.questions.push(question);
@@ -253,7 +254,7 @@ fn wake<S: Replicated>(mut waiting: MutexGuard<'_, Waiting<S>>) {
 /// The program's side of the replica's loop.
 pub(crate) struct Program<S: Replicated> {
     queue: Arc<Queue<S>>,
-    requests: Rc<RefCell<Requests<S>>>,
+    requests: Rc<RefCell<Requests<S::Answer>>>,
     /// Changes places with the queue, so that both keep their memory.
     taken: Proposals<S>,
     opening: Opening,
@@ -273,12 +274,12 @@ enum Opening {
 impl<S: Replicated> Program<S> {
     pub(crate) fn new(
         queue: Arc<Queue<S>>,
-        requests: Rc<RefCell<Requests<S>>>,
+        requests: Rc<RefCell<Requests<S::Answer>>>,
         system: Arc<dyn System>,
     ) -> Program<S> {
         if queue.entries.are_kept() {
             let entries = queue.entries.clone();
-            requests.borrow_mut().put_question(Box::new(move |view, _| {
+            requests.borrow_mut().questions.put(Box::new(move |view, _| {
                 view.iter().for_each(|_| entries.confirm());
                 None
             }));
@@ -301,7 +302,7 @@ impl<S: Replicated> Program<S> {
         let questions = std::mem::take(&mut waiting.questions);
         drop(waiting);
         self.taken.drain(|command, proposal| requests.put_command(command, proposal));
-        questions.into_iter().for_each(|question| requests.put_question(question));
+        questions.into_iter().for_each(|question| requests.questions.put(question));
     }
 
     fn post_status(&mut self, replica: &dyn ReplicaHandle) {
@@ -391,11 +392,11 @@ impl<S: Replicated> Embedded for Program<S> {
             crate::Requests::Reads => {
                 let mut requests = self.requests.borrow_mut();
                 while replica.room() > 0
-                    && let Some(record) = requests.ask()
+                    && let Some(record) = requests.questions.ask()
                 {
                     replica.submit(&record);
                 }
-                requests.has_questions()
+                requests.questions.has_unasked()
             }
         }
     }

@@ -3,26 +3,16 @@
 
 use super::command::{Record, RecordKind, parts};
 use super::panics::{CommandId, Delivery, Doubts, Verdict};
+use super::questions::{Questions, View};
 use super::request::{Claimant, Reply};
 use super::strings::Strings;
 use crate::encoding::Format;
 use crate::injected_bug::{Bug, injected};
-use crate::{Error, Replicated, RequestError};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use crate::{Error, RequestError};
+use std::collections::BTreeSet;
 
 /// The memory that a request takes besides its command, roughly.
 pub(crate) const REQUEST_BYTES: usize = 128;
-
-/// What a read sees.
-pub(crate) struct View<'a, S> {
-    pub(crate) state: &'a S,
-    /// Where a subscription to the following commands begins.
-    pub(crate) last_index: u64,
-}
-
-/// A closure that reads the state and answers.
-pub(crate) type Question<S> =
-    Box<dyn FnOnce(Result<View<'_, S>, Error>, Answering) -> Option<Delivery> + Send>;
 
 /// When an answer is sent.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -49,10 +39,10 @@ impl Answering {
 }
 
 /// A record that is not executed yet.
-struct Part<S: Replicated> {
+struct Part<A> {
     number: u64,
     /// The last part of a command has it.
-    answer: Option<Reply<S::Answer>>,
+    answer: Option<Reply<A>>,
 }
 
 /// What goes with an encoded command until it has its numbers.
@@ -75,24 +65,21 @@ pub(crate) struct Counters {
 }
 
 /// What this program has asked for.
-pub(crate) struct Requests<S: Replicated> {
+pub(crate) struct Requests<A> {
     /// Which run of which program this is.
     pub(crate) incarnation: u64,
     /// The version as which commands are proposed.
     version: u16,
     /// Commands that can still be cancelled, and those that came after them.
-    held: Strings<Proposal<S::Answer>>,
-    parts: Strings<Part<S>>,
+    held: Strings<Proposal<A>>,
+    parts: Strings<Part<A>>,
     /// How many of `parts`, from the front, the replica has.
     submitted: usize,
     /// The last part that any replica was given. It may be executed even if this one has forgotten
     /// it.
     last_submitted: u64,
     next_part: u64,
-    questions: BTreeMap<u64, Question<S>>,
-    /// Questions that the replica does not have.
-    unasked: VecDeque<u64>,
-    next_question: u64,
+    pub(crate) questions: Questions,
     /// How many commands and reads were answered.
     pub(crate) answers: u64,
     pub(crate) doubts: Doubts,
@@ -101,20 +88,17 @@ pub(crate) struct Requests<S: Replicated> {
     pub(crate) counters: Counters,
 }
 
-impl<S: Replicated> Requests<S> {
-    pub(crate) fn new(incarnation: u64, version: u16) -> Requests<S> {
-        let (parts, questions, unasked) = (Strings::default(), BTreeMap::new(), VecDeque::new());
+impl<A: 'static> Requests<A> {
+    pub(crate) fn new(incarnation: u64, version: u16) -> Requests<A> {
         Requests {
             incarnation,
             version,
             held: Strings::default(),
-            parts,
+            parts: Strings::default(),
             submitted: 0,
             last_submitted: 0,
             next_part: 1,
-            questions,
-            unasked,
-            next_question: 1,
+            questions: Questions::new(incarnation),
             answers: 0,
             doubts: Doubts::default(),
             format: Format::MessagePack,
@@ -136,7 +120,7 @@ impl<S: Replicated> Requests<S> {
         kind: RecordKind,
         version: u16,
         bytes: &[u8],
-        answer: Option<Reply<S::Answer>>,
+        answer: Option<Reply<A>>,
     ) {
         let record =
             Record { kind, version, incarnation: self.incarnation, number: self.next_part, bytes };
@@ -156,7 +140,7 @@ impl<S: Replicated> Requests<S> {
     }
 
     #[inline]
-    pub(crate) fn put_command(&mut self, command: &[u8], proposal: Proposal<S::Answer>) {
+    pub(crate) fn put_command(&mut self, command: &[u8], proposal: Proposal<A>) {
         if proposal.reply.claim().is_some() || self.held.len() > 0 {
             self.held.push(proposal, |out| out.extend_from_slice(command));
         } else {
@@ -165,7 +149,7 @@ impl<S: Replicated> Requests<S> {
     }
 
     #[inline]
-    fn put_parts(&mut self, command: &[u8], Proposal { kind: last, reply }: Proposal<S::Answer>) {
+    fn put_parts(&mut self, command: &[u8], Proposal { kind: last, reply }: Proposal<A>) {
         let mut reply = Some(reply);
         for (kind, bytes) in parts(command, last) {
             self.put_record(kind, self.version, bytes, reply.take_if(|_| kind == last));
@@ -192,12 +176,6 @@ impl<S: Replicated> Requests<S> {
         }
     }
 
-    pub(crate) fn put_question(&mut self, question: Question<S>) {
-        self.unasked.push_back(self.next_question);
-        self.questions.insert(self.next_question, question);
-        self.next_question += 1;
-    }
-
     /// The next record of a command for the replica.
     pub(crate) fn submit(&mut self) -> Option<&[u8]> {
         let (record, part) = self.parts.get(self.submitted)?;
@@ -210,46 +188,15 @@ impl<S: Replicated> Requests<S> {
         self.submitted < self.parts.len()
     }
 
-    /// The next question for the replica, as a record.
-    pub(crate) fn ask(&mut self) -> Option<Vec<u8>> {
-        let number = self.unasked.pop_front()?;
-        let mut record = Vec::new();
-        Record {
-            kind: RecordKind::Read,
-            version: 0,
-            incarnation: self.incarnation,
-            number,
-            bytes: &[],
-        }
-        .write(&mut record);
-        Some(record)
-    }
-
-    pub(crate) fn has_questions(&self) -> bool {
-        !self.unasked.is_empty()
-    }
-
     /// The replica has forgotten what is not executed: it gets everything again. The state ignores
     /// what it has executed already.
     pub(crate) fn submit_again(&mut self) {
         self.submitted = 0;
-        self.ask_again();
-    }
-
-    /// Questions get new numbers: the replica may still have the old ones.
-    fn ask_again(&mut self) {
-        self.unasked.clear();
-        for question in std::mem::take(&mut self.questions).into_values() {
-            self.put_question(question);
-        }
+        self.questions.ask_again();
     }
 
     /// A part was executed; with the last one of a command comes its answer.
-    pub(crate) fn executed(
-        &mut self,
-        number: u64,
-        answer: Option<Result<S::Answer, RequestError>>,
-    ) {
+    pub(crate) fn executed(&mut self, number: u64, answer: Option<Result<A, RequestError>>) {
         self.forget_before(number);
         if let Some(part) = self.parts.pop_front_if(|part| part.number == number) {
             self.submitted = self.submitted.saturating_sub(1);
@@ -268,7 +215,7 @@ impl<S: Replicated> Requests<S> {
         self.doubts = Doubts::default();
         panicked.iter().for_each(|command| self.doubts.add(*command));
         self.forget_before(last + 1);
-        self.ask_again();
+        self.questions.ask_again();
     }
 
     fn forget_before(&mut self, number: u64) {
@@ -281,8 +228,8 @@ impl<S: Replicated> Requests<S> {
     }
 
     /// Answers a question from the state.
-    pub(crate) fn answer(&mut self, number: u64, view: View<'_, S>) {
-        let Some(question) = self.questions.remove(&number) else { return };
+    pub(crate) fn answer(&mut self, number: u64, view: View<'_>) {
+        let Some(question) = self.questions.take(number) else { return };
         self.counters.reads += 1;
         if let Some(delivery) = question(Ok(view), self.answering()) {
             self.doubts.hold(delivery);
@@ -301,9 +248,7 @@ impl<S: Replicated> Requests<S> {
             }
         }
         self.held.drain(|_, proposal| proposal.reply.fail(why.clone()));
-        std::mem::take(&mut self.questions)
-            .into_values()
-            .for_each(|question| _ = question(Err(why.clone()), Answering::Now));
+        self.questions.fail(why);
         self.doubts = Doubts::default();
     }
 }
@@ -311,13 +256,7 @@ impl<S: Replicated> Requests<S> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Entry, Pending, Request, State};
-
-    impl State for () {
-        type Command = ();
-        type Answer = ();
-        fn apply(&mut self, (): (), _: &Entry) {}
-    }
+    use crate::{Pending, Request};
 
     #[test]
     fn a_command_that_was_submitted_in_any_epoch_may_be_executed() {

@@ -1,6 +1,6 @@
 //! The trait of a replicated state.
 
-use crate::encoding::{Format, decode_command, encode_command};
+use crate::encoding::{decode_command, encode_cbor_command};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::fmt;
@@ -74,7 +74,7 @@ impl<A: Serialize + DeserializeOwned> Answers<A> {
     pub const fn kept_for(lifetime: Duration) -> Answers<A> {
         let encode = |answer: &A| {
             let mut bytes = vec![];
-            encode_command(Format::Cbor, answer, &mut bytes).ok().map(|()| bytes)
+            encode_cbor_command(answer, &mut bytes).ok().map(|()| bytes)
         };
         Answers(Some(Keeping {
             lifetime,

@@ -7,13 +7,13 @@ use crate::environment::Environment;
 use crate::run::Admission;
 use crate::{Config, Entry, Error, Start, State};
 use heardof_net::{Scheduler, reserve_addresses};
+use heardof_test_support::wait_until;
 use proptest::prelude::*;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::path::PathBuf;
-use std::time::Duration;
 
 trait Value: Clone + Debug + Serialize + DeserializeOwned + Send + Sync + 'static {}
 impl<T: Clone + Debug + Serialize + DeserializeOwned + Send + Sync + 'static> Value for T {}
@@ -48,14 +48,18 @@ impl Directory {
 
     /// Like `Log::open`, with small journals.
     fn open<S: State>(&self, state: S) -> Result<Log<S>, Error> {
-        let ((launcher, opening), config) = (Launcher::new(self.0.clone().into()), self.0.clone());
+        let (launcher, opening) = Launcher::new(self.0.clone().into(), state);
+        self.spawn(launcher);
+        opening.wait()
+    }
+
+    fn spawn(&self, launcher: Launcher) {
         let env = Environment { size_divisor: 64, ..Environment::os() };
-        let admission = Admission::new(&env, &config, &Start::Member, None)
+        let admission = Admission::new(&env, &self.0, &Start::Member, None)
             .expect("the configuration is valid");
         std::thread::spawn(move || {
-            Scheduler::block_on(async |on| _ = launcher.run(&on, &admission, state).await)
+            Scheduler::block_on(async |on| _ = launcher.run(&on, &admission).await)
         });
-        opening.wait()
     }
 
     fn files(&self) -> BTreeMap<String, Vec<u8>> {
@@ -76,11 +80,11 @@ impl Directory {
     /// snapshot has replaced the first journal.
     fn read<T: Value>(&self, compacts: bool) -> Result<Vec<String>, Error> {
         let log = self.open(List::<T>(vec![]))?;
-        let read =
-            || log.read(|list| list.0.iter().map(|value| format!("{value:?}")).collect()).wait();
-        while compacts && self.path().join("journal.0").exists() {
-            read()?;
-            std::thread::park_timeout(Duration::from_millis(10));
+        let read = || log.read(|list| texts(&list.0)).wait();
+        if compacts {
+            wait_until("a snapshot replaces the journal", || {
+                read().is_err() || !self.path().join("journal.0").exists()
+            });
         }
         let values = read();
         log.close().wait().and(values)

@@ -6,6 +6,7 @@
 use crate::backup::{self, Backup, BackupError};
 use crate::cluster::ClusterId;
 use crate::environment::Environment;
+use crate::erased::BoxedMachine;
 use crate::error::ReplicaError;
 use crate::{Config, Disk, Location, Replica, StateMachine};
 use heardof_core::Pid;
@@ -71,11 +72,11 @@ fn failed(error: impl ToString) -> RestoreError {
 }
 
 /// Restores the backup in `file`, whose name is `path`.
-pub(crate) fn restore<S: StateMachine>(
+pub(crate) fn restore(
     env: &Environment,
     config: &Config,
     (file, path): (impl Read, &Path),
-    machine: S,
+    machine: BoxedMachine<'_>,
 ) -> Result<Restored, RestoreError> {
     let locations = config.locations().map_err(RestoreError::Config)?;
     let [own]: [Location; 1] =

@@ -6,6 +6,7 @@
 
 use super::driver::Driver;
 use super::ledger::{Answer, Bare, Command, Ledger};
+use crate::erased::{BoxedMachine, BoxedProtocol};
 use crate::error::ReplicaError;
 use crate::handle::Launcher;
 use crate::operation::{Action, Outcome};
@@ -62,26 +63,32 @@ pub(super) fn poll<F: Future + Unpin>(future: &mut F) -> Poll<F::Output> {
 
 impl Launch {
     pub(super) fn typed<S: HasLedger>(self, state: S) -> Started {
-        let Launch { driver, admission, settings } = self;
-        let (launcher, opening) = Launcher::new(settings);
-        let run = async move {
-            launcher.run(&driver, &admission, state).await.unwrap_or_else(|panic| panic!("{panic}"))
-        };
-        (
-            Box::pin(run),
-            Access::Opening(Box::pin(async { opening.await.map(|log| Box::new(log) as _) })),
-        )
+        let (launcher, opening) = Launcher::new(self.settings.clone(), state);
+        let opening = async { opening.await.map(|log| Box::new(log) as _) };
+        (self.run_typed(launcher), Access::Opening(Box::pin(opening)))
     }
 
     /// The machine speaks the protocol of the ledger.
     pub(super) fn bare(self, machine: impl StateMachine + 'static) -> Started {
+        (self.run_bare(BoxedMachine::new(machine)), Access::Connections)
+    }
+
+    // Inlining either of these would compile the server in the crate that uses the test kit.
+    #[inline(never)]
+    fn run_typed(self, launcher: Launcher) -> Later<(), ReplicaError> {
+        let Launch { driver, admission, .. } = self;
+        Box::pin(async move {
+            launcher.run(&driver, &admission).await.unwrap_or_else(|panic| panic!("{panic}"))
+        })
+    }
+
+    #[inline(never)]
+    fn run_bare(self, machine: BoxedMachine<'static>) -> Later<(), ReplicaError> {
         let Launch { driver, admission, settings } = self;
-        (
-            Box::pin(async move {
-                replicate(&driver, &admission, &settings, machine, Bare).await.map(drop)
-            }),
-            Access::Connections,
-        )
+        let protocol = BoxedProtocol::new(Bare);
+        Box::pin(async move {
+            replicate(&driver, &admission, &settings, machine, protocol).await.map(drop)
+        })
     }
 }
 

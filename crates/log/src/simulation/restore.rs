@@ -9,6 +9,7 @@ use super::volume::Volume;
 use super::world::{Crash, Shape, World, address};
 use super::{CLIENT_PORT, MS, PEER_PORT, TIMEOUT};
 use crate::environment::{Environment, lock};
+use crate::erased::BoxedMachine;
 use crate::error::ReplicaError;
 use crate::handle::with_machine;
 use crate::run::restore;
@@ -26,7 +27,7 @@ fn restore_typed<S: Replicated>(
     state: S,
 ) -> Result<Restored, RestoreError> {
     let restored = with_machine(&config.clone().into(), state, |machine| {
-        Ok::<_, Infallible>(restore(env, config, file, machine))
+        Ok::<_, Infallible>(restore(env, config, file, BoxedMachine::new(machine)))
     });
     restored.expect("it does not panic")
 }
@@ -44,7 +45,7 @@ impl World {
                 restore_typed(&env, &config, file, self.open_store(host))
             }
             Shape { is_typed: true, .. } => restore_typed(&env, &config, file, Ledger::default()),
-            _ => restore(&env, &config, file, Ledger::default()),
+            _ => restore(&env, &config, file, BoxedMachine::new(Ledger::default())),
         }
     }
 

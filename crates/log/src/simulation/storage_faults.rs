@@ -6,6 +6,7 @@ use super::volume::{Commits, Volume};
 use super::world::{Crash, Shape, World};
 use super::{MS, TIMEOUT};
 use crate::environment::lock;
+use crate::erased::BoxedMachine;
 use crate::error::ReplicaError;
 use crate::handle::{StateFault, machine_at_rest};
 use crate::run::recover_directory;
@@ -280,7 +281,8 @@ impl World {
     fn run_recovery<S: Replicated>(&mut self, state: S) -> Result<u64, ReplicaError> {
         let (process, launch) = self.prepare(0);
         let machine = machine_at_rest(&launch.admission.env, &launch.settings, state);
-        let result = recover_directory(&launch.admission, &launch.settings, machine);
+        let result =
+            recover_directory(&launch.admission, &launch.settings, BoxedMachine::new(machine));
         process.kill();
         result
     }

@@ -38,7 +38,7 @@ pub use super::random::Random;
 pub use failure::{Cause, Failure};
 pub use run::Summary;
 
-use crate::encoding::{Format, encode_command};
+use crate::encoding::encode_cbor_command;
 use crate::{DiskState, State, StateMachine, StorageError};
 use recorder::{Input, Observer};
 use run::{Plan, Subject};
@@ -198,7 +198,7 @@ impl<C> Debug for Kit<C> {
 
 fn encode_typed<C: Serialize + DeserializeOwned + Debug>(command: &C) -> Input {
     let mut bytes = vec![];
-    let encoded = encode_command(Format::Cbor, command, &mut bytes);
+    let encoded = encode_cbor_command(command, &mut bytes);
     Input {
         text: format!("{command:?}"),
         bytes: encoded.map(|()| bytes).map_err(|error| error.to_string()),

@@ -4,7 +4,7 @@ use super::failure::Cause;
 use super::recorder::{self, Origin};
 use super::run::{Replay, Subject};
 use super::value::Value;
-use crate::encoding::{Format, read_value, write_value};
+use crate::encoding::{read_cbor, write_cbor};
 use crate::simulation::application::{HasLedger, Launch, Started};
 use crate::simulation::ledger::{Answer, Command, Ledger};
 use crate::{Answers, Entry, State};
@@ -58,10 +58,9 @@ impl<S: State<Answer: Value>> HasLedger for Hosted<S> {
 }
 
 fn round_trip<S: State>(state: &S) -> Result<S, String> {
-    let mut bytes = vec![];
-    write_value(Format::Cbor, state, &mut bytes)
-        .map_err(|error| format!("the state cannot be serialized: {error}"))?;
-    read_value(Format::Cbor, &mut &bytes[..], S::RETIRED_FIELDS)
+    let bytes =
+        write_cbor(state).map_err(|error| format!("the state cannot be serialized: {error}"))?;
+    read_cbor(&bytes, S::RETIRED_FIELDS)
         .map_err(|error| format!("the state cannot be deserialized: {error}"))
 }
 

@@ -1,0 +1,179 @@
+//! State machines and protocols as trait objects. The server for them is compiled once, in this
+//! crate, and serves every typed state.
+//!
+//! Generic code, which includes the body of every `async fn`, is compiled in the crate that uses
+//! it. So the way from a generic function to the server must lead through a plain function, such as
+//! [`Launcher::spawn`](crate::handle::Launcher::spawn).
+//!
+//! [`run`](crate::run()) keeps a server of its own for a bare state machine: its commands can be so
+//! cheap that indirect calls would count.
+
+use crate::machine::Committed;
+use crate::{Embedded, Protocol, ReplicaHandle, StateMachine, Wait, Wake};
+use crate::{Fault, Frozen, FrozenDigest, SnapshotReader, SnapshotWriter};
+
+/// Any state machine.
+pub(crate) struct BoxedMachine<'a>(Box<dyn StateMachine + 'a>);
+
+impl<'a> BoxedMachine<'a> {
+    pub(crate) fn new(machine: impl StateMachine + 'a) -> Self {
+        BoxedMachine(Box::new(machine))
+    }
+}
+
+/// Any protocol that keeps no state for a connection.
+pub(crate) struct BoxedProtocol(Box<dyn Protocol<Connection = ()>>);
+
+impl BoxedProtocol {
+    pub(crate) fn new(protocol: impl Protocol<Connection = ()> + 'static) -> Self {
+        BoxedProtocol(Box::new(protocol))
+    }
+}
+
+#[deny(clippy::missing_trait_methods, reason = "a default would hide the boxed method")]
+impl StateMachine for BoxedMachine<'_> {
+    #[inline]
+    fn apply(&mut self, command: &[u8], answer: &mut Vec<u8>) {
+        self.0.apply(command, answer);
+    }
+
+    #[inline]
+    fn fault(&self) -> Option<&Fault> {
+        self.0.fault()
+    }
+
+    #[inline]
+    fn needs_preview(&self) -> bool {
+        self.0.needs_preview()
+    }
+
+    #[inline]
+    fn preview(&mut self, command: &[u8]) {
+        self.0.preview(command);
+    }
+
+    #[inline]
+    fn is_read(&self, command: &[u8]) -> bool {
+        self.0.is_read(command)
+    }
+
+    #[inline]
+    fn read(&mut self, command: &[u8], answer: &mut Vec<u8>) {
+        self.0.read(command, answer);
+    }
+
+    #[inline]
+    fn time(&mut self, now: u64) {
+        self.0.time(now);
+    }
+
+    #[inline]
+    fn version(&self) -> u32 {
+        self.0.version()
+    }
+
+    #[inline]
+    fn appeared(&mut self, listens: bool) -> Vec<Vec<u8>> {
+        self.0.appeared(listens)
+    }
+
+    #[inline]
+    fn program_version(&self) -> u32 {
+        self.0.program_version()
+    }
+
+    #[inline]
+    fn digest(&self) -> Option<FrozenDigest> {
+        self.0.digest()
+    }
+
+    #[inline]
+    fn snapshot(&self, out: &mut Vec<u8>) {
+        self.0.snapshot(out);
+    }
+
+    #[inline]
+    fn freeze(&self) -> Frozen {
+        self.0.freeze()
+    }
+
+    #[inline]
+    fn restore(&mut self, snapshot: &[u8]) -> bool {
+        self.0.restore(snapshot)
+    }
+
+    #[inline]
+    fn snapshot_writer(&self) -> SnapshotWriter {
+        self.0.snapshot_writer()
+    }
+
+    #[inline]
+    fn snapshot_reader(&self) -> Box<dyn SnapshotReader> {
+        self.0.snapshot_reader()
+    }
+
+    #[inline]
+    fn adopt(&mut self, reader: Box<dyn SnapshotReader>) -> bool {
+        self.0.adopt(reader)
+    }
+
+    #[inline]
+    fn enter_slot(&mut self, slot: u64) {
+        self.0.enter_slot(slot);
+    }
+
+    #[inline]
+    fn own_storage(&self) -> Option<&Committed> {
+        self.0.own_storage()
+    }
+
+    #[inline]
+    fn commit_own_storage(&mut self, committed: Committed) {
+        self.0.commit_own_storage(committed);
+    }
+
+    #[inline]
+    fn sync_own_storage(&mut self) {
+        self.0.sync_own_storage();
+    }
+}
+
+#[deny(clippy::missing_trait_methods, reason = "a default would hide the boxed method")]
+impl Protocol for BoxedProtocol {
+    type Connection = ();
+
+    #[inline]
+    fn hear(
+        &mut self,
+        connection: &mut (),
+        bytes: &[u8],
+        replica: &mut dyn ReplicaHandle,
+    ) -> Option<usize> {
+        self.0.hear(connection, bytes, replica)
+    }
+
+    #[inline]
+    fn answer(&mut self, connection: &mut (), answer: &[u8], out: &mut Vec<u8>) {
+        self.0.answer(connection, answer, out);
+    }
+
+    #[inline]
+    fn waits<'a>(&self, connection: &'a ()) -> Option<Wait<'a>> {
+        self.0.waits(connection)
+    }
+
+    #[inline]
+    fn wake(&mut self, connection: &mut (), why: Wake, replica: &mut dyn ReplicaHandle) {
+        self.0.wake(connection, why, replica);
+    }
+
+    #[inline]
+    fn is_health_check(&self, bytes: &[u8]) -> bool {
+        self.0.is_health_check(bytes)
+    }
+
+    #[inline]
+    fn embedded(&mut self) -> Option<&mut dyn Embedded> {
+        self.0.embedded()
+    }
+}

@@ -1,0 +1,178 @@
+//! Starts the replica of a typed state. What does not depend on its type is in plain functions, so
+//! that it is [compiled once](crate::erased).
+
+use super::entries::Entries;
+use super::executor::{Executor, Replicated};
+use super::machine::Machine;
+use super::queue::{Program, Queue};
+use super::requests::Requests;
+use super::{Error, LocalReplica, Log, Pending, message};
+use crate::Start;
+use crate::environment::{Environment, thread};
+use crate::erased::{BoxedMachine, BoxedProtocol};
+use crate::error::ReplicaError;
+use crate::run::{Admission, Driver, replicate};
+use crate::settings::Settings;
+use heardof_net::Scheduler;
+use std::cell::RefCell;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::rc::Rc;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+
+/// How a replica has ended, or the message of a panic.
+type Ending = Result<Result<(), ReplicaError>, String>;
+
+/// A replica that is about to run.
+pub(crate) struct Launcher {
+    settings: Settings,
+    assemble: Box<dyn FnOnce(&Environment) -> Parts + Send>,
+    /// For a replica that does not run to its end.
+    abort: Arc<dyn Fn(&Error) + Send + Sync>,
+}
+
+/// What is made on the thread of the replica.
+struct Parts {
+    /// It calls the state, which may panic.
+    machine: Box<dyn FnOnce(&Environment) -> BoxedMachine<'static>>,
+    program: BoxedProtocol,
+    /// Answers all open requests with this error.
+    end: Box<dyn FnOnce(&Error)>,
+}
+
+impl Parts {
+    fn new<S: Replicated>(env: &Environment, queue: Arc<Queue<S>>, state: S) -> Parts {
+        let newest = S::Executor::VERSION;
+        let version = queue.settings.propose_as.unwrap_or(newest).min(newest);
+        let requests = Rc::new(RefCell::new(Requests::new(env.system.random(), version)));
+        let program = Program::new(queue.clone(), requests.clone(), env.system.clone());
+
+        let machine = {
+            let requests = requests.clone();
+            let entries = queue.entries.clone();
+            let events = queue.settings.events.clone();
+            move |env: &Environment| {
+                BoxedMachine::new(Machine::new(env, state, requests, entries, events))
+            }
+        };
+        let end = move |why: &Error| {
+            // Whoever gets an answer from here on finds the status of an ended replica.
+            queue.board.end(why);
+            requests.borrow_mut().end(why);
+            queue.end(why);
+        };
+        Parts {
+            machine: Box::new(machine),
+            program: BoxedProtocol::new(program),
+            end: Box::new(end),
+        }
+    }
+}
+
+impl Launcher {
+    /// Also returns the first handle of the replica.
+    pub(crate) fn new<S: Replicated>(settings: Settings, state: S) -> (Launcher, Pending<Log<S>>) {
+        let (sender, pending) = Pending::new();
+        let queue = Arc::new(Queue::new(sender, settings.clone()));
+        let aborted = queue.clone();
+        let launcher = Launcher {
+            settings,
+            assemble: Box::new(move |env| Parts::new(env, queue, state)),
+            abort: Arc::new(move |why| aborted.end(why)),
+        };
+        (launcher, pending)
+    }
+
+    /// Runs the replica on a new thread, or on the shared one of its settings.
+    pub(crate) fn spawn(self, start: Start) -> Result<(), Error> {
+        let abort = self.abort.clone();
+        let begin = move || {
+            // Not on a shared thread, for it blocks.
+            let admission = match Admission::ask(&Environment::os(), &self.settings, &start) {
+                Ok(admission) => admission,
+                Err(error) => return abort(&failed(error)),
+            };
+
+            let shared = self.settings.thread.clone();
+            let replica = async move |on: Scheduler| _ = self.run(&on, &admission).await;
+            match shared {
+                Some(shared) => shared.spawn(replica).unwrap_or_else(|error| abort(&failed(error))),
+                None => Scheduler::block_on(replica),
+            }
+        };
+        thread("heardof-log").spawn(begin).map(drop).map_err(failed)
+    }
+
+    /// Prepares the replica for the event loop of the calling thread.
+    pub(crate) fn into_local(self, start: &Start) -> Result<LocalReplica, Error> {
+        if self.settings.thread.is_some() {
+            return Err(failed(
+                "a local replica runs on the caller's thread: expected no `Config::thread`",
+            ));
+        }
+        let admission =
+            Admission::ask(&Environment::os(), &self.settings, start).map_err(failed)?;
+
+        let abort = self.abort.clone();
+        let replica = async move |on: Scheduler| _ = self.run(&on, &admission).await;
+        LocalReplica::new(replica, move || abort(&Error::Closed)).map_err(failed)
+    }
+
+    /// Runs the replica, and answers what is open when it ends.
+    pub(crate) async fn run(self, driver: &impl Driver, admission: &Admission) -> Ending {
+        let Parts { machine, program, end } = (self.assemble)(&admission.env);
+        let mut run = Box::pin(async {
+            let machine = machine(&admission.env);
+            replicate(driver, admission, &self.settings, machine, program).await.map(drop)
+        });
+        let poll = |context: &mut Context<'_>| match catch_unwind(AssertUnwindSafe(|| {
+            run.as_mut().poll(context)
+        })) {
+            Ok(poll) => poll.map(Ok),
+            Err(panic) => Poll::Ready(Err(message(&*panic))),
+        };
+        let ending = std::future::poll_fn(poll).await;
+
+        // After a panic it still has the state, whose storage must be closed when `close` returns.
+        drop(run);
+        end(&match &ending {
+            Ok(Ok(())) => Error::Closed,
+            Ok(Err(error)) => failed(error),
+            Err(panic) => failed(panic),
+        });
+        ending
+    }
+}
+
+fn failed(why: impl ToString) -> Error {
+    Error::Failed(why.to_string())
+}
+
+/// Gives `work` the machine of a replica that does not run, and turns its errors and panics into
+/// [`Error::Failed`].
+pub(crate) fn with_machine<S: Replicated, T, E: ToString>(
+    settings: &Settings,
+    state: S,
+    work: impl FnOnce(Machine<S>) -> Result<T, E>,
+) -> Result<T, Error> {
+    let done = catch_unwind(AssertUnwindSafe(|| {
+        work(machine_at_rest(&Environment::os(), settings, state))
+    }));
+    done.map_err(|panic| Error::Failed(message(&*panic)))?
+        .map_err(|error| Error::Failed(error.to_string()))
+}
+
+pub(crate) fn machine_at_rest<S: Replicated>(
+    env: &Environment,
+    settings: &Settings,
+    state: S,
+) -> Machine<S> {
+    let requests = Rc::new(RefCell::new(Requests::new(env.system.random(), S::Executor::VERSION)));
+    Machine::new(
+        env,
+        state,
+        requests,
+        Arc::new(Entries::new(settings.kept_entries)),
+        settings.events.clone(),
+    )
+}

@@ -1,0 +1,40 @@
+//! The events that the machine of a typed state emits.
+
+use super::panics::CommandId;
+use crate::events::{Event, EventSink};
+use std::collections::BTreeSet;
+
+/// How many names of dropped fields are reported.
+const MAX_DROPPED: usize = 256;
+
+pub(super) struct Warnings {
+    events: EventSink,
+    /// The unknown empty fields that were reported.
+    dropped: BTreeSet<String>,
+}
+
+impl Warnings {
+    pub(super) fn new(events: EventSink) -> Warnings {
+        Warnings { events, dropped: BTreeSet::new() }
+    }
+
+    pub(super) fn unknown_field(&mut self, field: &str) {
+        if self.dropped.len() < MAX_DROPPED && self.dropped.insert(field.into()) {
+            self.events.emit(&Event::warn("unknown_field").with("field", field));
+        }
+    }
+
+    pub(super) fn panicked(&self, command: CommandId, message: &str) {
+        self.events.emit(&about(command, Event::warn("panicked")).with("message", message));
+    }
+
+    pub(super) fn undone(&self, command: CommandId) {
+        self.events.emit(&about(command, Event::warn("undone")));
+    }
+}
+
+fn about(command: CommandId, event: Event) -> Event {
+    event
+        .with("proposer", format_args!("{:016x}", command.incarnation))
+        .with("number", command.number)
+}
