@@ -4,7 +4,7 @@
 #![allow(deprecated)]
 
 use heardof_smr::{Resp, Setup, Store};
-use heardof_test_support::not_tested;
+use heardof_test_support::{not_tested, wait_for};
 use std::net::TcpListener;
 use std::time::Duration;
 
@@ -76,12 +76,11 @@ fn a_program_for_heardof_smr_builds_and_runs() {
             )
         });
     }
-    let ask = |_| {
-        std::thread::park_timeout(Duration::from_millis(20));
+    let ask = || {
         heardof_net::ask(addresses(7200)[0], None, b"40\n2\n", Duration::from_secs(60), |answer| {
             answer.len() >= 6
         })
         .ok()
     };
-    assert_eq!((0..1000).find_map(ask).as_deref(), Some(&b"40\n42\n"[..]));
+    assert_eq!(wait_for("replica 0 answers", ask), b"40\n42\n");
 }

@@ -1,11 +1,10 @@
 //! The example as its users see it: three servers, of which the leader's is killed while clients
 //! add and reserve.
 
-mod http;
-
+use crate::http::{PATIENCE, Servers, Stop, ask, await_start, now};
 use heardof_linear::{Object, Operation, broken};
 use heardof_net::reserve_addresses;
-use http::{PATIENCE, Servers, Stop, ask, await_start, now};
+use heardof_test_support::wait_until;
 use std::net::SocketAddr;
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -118,10 +117,9 @@ fn killing_the_leader_loses_nothing() {
             .collect();
         let stop = Stop(&stop);
         // The first one leads a new log. It is killed once it has answered under load.
-        let until = now() + PATIENCE;
-        while ask(http[0], "GET", "/item1", "").is_none_or(|(_, count)| count == "0") {
-            assert!(now() < until, "clients add to the stock");
-        }
+        wait_until("clients add to the stock", || {
+            ask(http[0], "GET", "/item1", "").is_some_and(|(_, count)| count != "0")
+        });
         servers.0[0].kill().expect("it runs");
         drop(stop);
         clients.into_iter().flat_map(|client| client.join().expect("a history")).collect()

@@ -1,11 +1,9 @@
 //! The key-value service under load, while its processes are killed and restarted: the history is
 //! linearizable, and the recordings replay. `KILLS=100` makes a campaign of it.
 
-mod http;
-
+use crate::http::{PATIENCE, Servers, Stop, ask, await_start, now};
 use heardof_linear::{Object, Operation, broken};
 use heardof_net::reserve_addresses;
-use http::{PATIENCE, Servers, Stop, ask, await_start, now};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};

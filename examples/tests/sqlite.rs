@@ -1,17 +1,13 @@
 //! The SQLite service while its processes are killed. `MEGABYTES=2000 KILLS=50` and `LEADERS=100`
 //! make campaigns of these tests.
 
-#[path = "../sqlite/src/database.rs"]
-mod database;
-mod http;
-#[path = "../sqlite/src/tables.rs"]
-mod tables;
-
+use crate::http::{Servers, Stop, ask, ask_with, await_start, now};
+use crate::{database, tables};
 use heardof_linear::{Object, Operation, broken};
 use heardof_log::admin::{Access, Admin};
 use heardof_log::testing::Kit;
 use heardof_net::reserve_addresses;
-use http::{PATIENCE, Servers, Stop, ask, ask_with, await_start, now};
+use heardof_test_support::{poll_for, wait_for, wait_until};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::process::{Child, Command, Stdio};
@@ -46,17 +42,6 @@ fn the_database_passes_the_test_kit() {
 fn setting(name: &str, default: usize) -> usize {
     std::env::var(name)
         .map_or(default, |text| text.parse().unwrap_or_else(|_| panic!("{name} is a number")))
-}
-
-fn until<T>(what: &str, mut attempt: impl FnMut() -> Option<T>) -> T {
-    let deadline = now() + PATIENCE;
-    loop {
-        if let Some(found) = attempt() {
-            return found;
-        }
-        assert!(now() < deadline, "{what}");
-        std::thread::park_timeout(Duration::from_millis(5));
-    }
 }
 
 /// Three servers. The fourth set of addresses is for one that replaces the first, at its HTTP
@@ -154,7 +139,7 @@ impl Cluster {
     }
 
     fn counter(&self, id: usize, name: &str) -> i64 {
-        until("a server answers", || {
+        wait_for("a server answers", || {
             number(ask(self.http[id], "GET", &format!("/counters/{name}"), ""))
         })
     }
@@ -164,7 +149,7 @@ impl Cluster {
             ask(self.http[*id], "GET", "/metrics", "")
                 .is_some_and(|(_, text)| text.contains("\nheardof_leads 1\n"))
         };
-        until("a server leads", || (0..3).find(leads))
+        wait_for("a server leads", || (0..3).find(leads))
     }
 
     /// Replaces the first server by one that has no data.
@@ -182,7 +167,7 @@ impl Cluster {
                 &Access::of("", None).expect("no certificate is needed"),
                 self.clients[id].into(),
             );
-            until("it writes a snapshot", || admin.snapshot().ok());
+            wait_for("it writes a snapshot", || admin.snapshot().ok());
             self.kill(id);
             self.restart(id..id + 1);
         }
@@ -264,7 +249,7 @@ fn kills_and_a_replaced_replica_lose_nothing() {
     let (mut cluster, documents) = (Cluster::start(), megabytes * 1_000_000 / DOCUMENT_BYTES);
     let (http, began, stop) = (cluster.http, now(), &AtomicBool::new(false));
     let put = |k: usize| {
-        until("a document is stored", || {
+        wait_for("a document is stored", || {
             ask(http[0], "PUT", &format!("/documents/{k}"), &document(k)).filter(|it| it.0 == 200)
         })
     };
@@ -304,14 +289,14 @@ fn kills_and_a_replaced_replica_lose_nothing() {
         .max()
         .expect("there were operations");
     let read = |(id, key): (usize, usize)| {
-        until("a server answers", || {
+        wait_for("a server answers", || {
             Some(call(http[id], key, 0, began)).filter(|it| it.returned.is_some())
         })
     };
     history.extend((0..3).flat_map(|id| (0..=keys).map(move |key| (id, key))).map(read));
     assert_eq!(broken(&history), None);
     for (id, k) in (0..3).flat_map(|id| (0..documents).map(move |k| (id, k))) {
-        let found = until("a server answers", || {
+        let found = wait_for("a server answers", || {
             ask(http[id], "GET", &format!("/documents/{k}"), "").filter(|it| it.0 != 503)
         });
         assert!(found == (200, document(k)), "document {k} at server {id}");
@@ -345,11 +330,11 @@ fn retrying_client(
             number(ask_with(http[server % 3], "POST", &format!("/counters/sum/{amount}"), &id, ""))
         };
         let mut attempts = 0;
-        let sum = until("a retry is answered", || add(&mut attempts));
+        let sum = wait_for("a retry is answered", || add(&mut attempts));
         retried += usize::from(attempts > 1);
         if sequence % 8 == 0 {
             assert_eq!(
-                until("a retry is answered", || add(&mut attempts)),
+                wait_for("a retry is answered", || add(&mut attempts)),
                 sum,
                 "a retry gets the first answer"
             );
@@ -368,7 +353,8 @@ fn subscriber(
     has_failed: &AtomicBool,
 ) -> Vec<(i64, i64)> {
     let (mut sums, mut after, mut sum, mut server) = (vec![], 0, 0, 0);
-    while sum < end.load(Relaxed) && !has_failed.load(Relaxed) {
+    // The test sets the deadlines.
+    poll_for(Duration::MAX, || {
         server += 1;
         let (_, lines) = ask(http[server % 3], "GET", &format!("/changes/{after}"), "")
             .filter(|it| it.0 == 200)
@@ -384,8 +370,8 @@ fn subscriber(
             sums.push((amount, sum));
         }
         seen.store(sum, Relaxed);
-        std::thread::park_timeout(Duration::from_millis(5));
-    }
+        (sum >= end.load(Relaxed) || has_failed.load(Relaxed)).then_some(())
+    });
     sums
 }
 
@@ -404,7 +390,7 @@ fn killed_leaders_repeat_no_increment_and_no_entry() {
             // A restarted replica has no earlier entries, so the subscriber must not stay behind
             // all restarts.
             let sum = cluster.counter(restarted, "sum");
-            until("the subscriber follows", || (seen.load(Relaxed) > sum).then_some(()));
+            wait_until("the subscriber follows", || seen.load(Relaxed) > sum);
             restarted = cluster.leader();
             cluster.kill(restarted);
             cluster.counter((restarted + 1) % 3, "sum");
@@ -415,7 +401,7 @@ fn killed_leaders_repeat_no_increment_and_no_entry() {
             clients.into_iter().map(|client| client.join().expect("its answers")).collect();
         let sum = cluster.counter(0, "sum");
         end.store(sum, Relaxed);
-        until("the subscriber follows", || (seen.load(Relaxed) >= sum).then_some(()));
+        wait_until("the subscriber follows", || seen.load(Relaxed) >= sum);
         (answers, subscriber.join().expect("its entries"))
     });
     let retried: usize = answers.iter().map(|(_, retried)| retried).sum();
