@@ -1,12 +1,13 @@
 //! Backups of real replicas, and what a restore refuses. `BACKUP_MEGABYTES=200` makes the state
 //! under load larger.
 
-use crate::cluster::{Counters, add, configs, eventually, open};
+use crate::cluster::{Counters, add, configs, open};
 use crate::members::{folder, with_disks};
 use heardof_log::admin::{Access, Admin};
 use heardof_log::{
     Backup, BackupError, Builder, Config, Entry, Log, OperationError, RestoreError, State,
 };
+use heardof_test_support::wait_until;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
@@ -40,7 +41,7 @@ fn back_up_under_load(
     let counts = || acknowledged.each_ref().map(|count| count.load(Ordering::SeqCst));
     let back_up = |k: usize| {
         let earlier = counts();
-        eventually("all writers go on", || {
+        wait_until("all writers go on", || {
             counts().iter().zip(earlier).all(|(now, earlier)| *now > earlier)
         });
         let (file, before) = (folder.join(format!("{k}.backup")), counts());

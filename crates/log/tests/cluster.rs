@@ -69,11 +69,3 @@ pub fn open(configs: &[Config]) -> Vec<Log<Counters>> {
 pub fn add(log: &Log<Counters>, name: &str, more: u64) -> Result<u64, heardof_log::Error> {
     log.propose(Command::Add(name.into(), more)).wait()
 }
-
-pub fn eventually(what: &str, mut is_so: impl FnMut() -> bool) {
-    let after_a_pause = |_| {
-        std::thread::park_timeout(Duration::from_millis(10));
-        is_so()
-    };
-    assert!((0..6000).any(after_a_pause), "{what}");
-}

@@ -1,8 +1,9 @@
 //! A replica whose state differs from that of the others.
 
-use crate::cluster::{Counters, add, configs, eventually};
+use crate::cluster::{Counters, add, configs};
 use crate::members::folder;
 use heardof_log::{Config, Error, Log};
+use heardof_test_support::wait_until;
 use std::time::Duration;
 
 #[test]
@@ -22,7 +23,7 @@ fn a_replica_that_differs_ends_until_it_has_an_empty_folder() {
     });
     let logs = opening.map(|log| log.wait().expect("it takes part"));
     let differs = |error: Error| matches!(error, Error::Failed(why) if why.contains("differs from that of a majority"));
-    eventually("it answers no more", || {
+    wait_until("it answers no more", || {
         add(&logs[1], "a", 1).is_ok() && logs[0].read(|_| ()).wait().is_err_and(differs)
     });
     assert!(
@@ -31,7 +32,7 @@ fn a_replica_that_differs_ends_until_it_has_an_empty_folder() {
     );
     std::fs::remove_dir_all(folder.join("0")).expect("it was there");
     let again: Log<Counters> = Log::open(configs[0].clone()).wait().expect("it takes part again");
-    eventually("its state is the same", || {
+    wait_until("its state is the same", || {
         add(&again, "a", 1).is_ok() && again.status().health.verified.is_some()
     });
 }

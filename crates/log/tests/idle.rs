@@ -1,10 +1,11 @@
 //! A cluster without clients whose leader is gone. What needs the log to advance must cause the
 //! election that no command causes.
 
-use crate::cluster::{add, configs, eventually, open};
+use crate::cluster::{add, configs, open};
 use crate::members::{folder, with_disks};
 use heardof_log::admin::{Access, Admin};
 use heardof_log::{Config, Log};
+use heardof_test_support::wait_until;
 
 /// Stopped replicas whose folders have one command, the leader first. It stops last, so it cannot
 /// hand over.
@@ -27,7 +28,7 @@ fn a_replica_that_has_lost_its_folder_takes_part_again() {
         std::fs::remove_dir_all(configs[lost].storage.as_ref().expect("it has a folder"))
             .expect("it was there");
         let opening = std::thread::spawn(move || open(&configs[started]));
-        eventually(case, || opening.is_finished());
+        wait_until(case, || opening.is_finished());
         assert_eq!(add(&opening.join().expect("all take part")[0], "a", 1), Ok(2), "{case}");
     }
 }

@@ -1,8 +1,9 @@
 //! What a replica holds, and gives back: memory, its data directory, its claim to be ready.
 
-use crate::cluster::{Command, Counters, add, configs, eventually, open};
+use crate::cluster::{Command, Counters, add, configs, open};
 use crate::members::{folder, with_disks};
 use heardof_log::{Error, Log, MAX_QUEUED};
+use heardof_test_support::wait_until;
 
 #[test]
 fn proposals_wait_for_a_log_that_makes_progress_and_are_refused_by_one_that_does_not() {
@@ -28,11 +29,11 @@ fn giving_up_on_open_frees_the_data_directory_and_the_ports() {
     let abandoned = Log::<Counters>::open(configs[0].clone());
     let is_listening =
         || std::net::TcpStream::connect(configs[0].peer_addresses[0].to_string()).is_ok();
-    eventually("it waits for the other one", is_listening);
+    wait_until("it waits for the other one", is_listening);
     drop(abandoned);
-    eventually("it ends", || !is_listening());
+    wait_until("it ends", || !is_listening());
     let _other = Log::<Counters>::open(configs[1].clone());
-    eventually("it opens again", || {
+    wait_until("it opens again", || {
         Log::open(configs[0].clone()).wait().is_ok_and(|log| add(&log, "a", 1) == Ok(1))
     });
 }
@@ -40,7 +41,7 @@ fn giving_up_on_open_frees_the_data_directory_and_the_ports() {
 #[test]
 fn a_replica_that_has_ended_is_not_ready() {
     let log = open(&configs(1)).remove(0);
-    eventually("it is ready", || log.status().health.is_ready && log.status().leads);
+    wait_until("it is ready", || log.status().health.is_ready && log.status().leads);
     log.close().wait().expect("it ends");
     let status = log.status();
     assert!(!status.health.is_ready && !status.leads && !status.takes_part, "{status:?}");

@@ -8,6 +8,7 @@ use crate::members::{folder, with_disks};
 use drive::drive;
 use heardof_log::admin::{Access, Admin};
 use heardof_log::{Builder, Config, Error, LocalReplica, Log, MAX_QUEUED, Pending, SharedThread};
+use heardof_test_support::wait_until;
 use std::io::ErrorKind;
 use std::os::fd::AsFd;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -29,9 +30,10 @@ fn increment(log: &Log<Counters>) -> Pending<u64> {
 fn alone() -> (LocalReplica, Log<Counters>) {
     let (mut replica, log) = open_local(&configs(1)[0]);
     let opening = std::thread::spawn(|| log.wait());
-    while !opening.is_finished() {
-        std::thread::park_timeout(replica.turn().expect("it runs").min(Duration::from_millis(1)));
-    }
+    wait_until("the replica takes part", || {
+        replica.turn().expect("it runs");
+        opening.is_finished()
+    });
     (replica, opening.join().expect("it does not panic").expect("it takes part"))
 }
 

@@ -1,8 +1,9 @@
 //! Replicas that come, go, and come back with what they have on their disks.
 
-use crate::cluster::{Command, Counters, add, configs, eventually, open};
+use crate::cluster::{Command, Counters, add, configs, open};
 use heardof_log::admin::{Access, Admin};
 use heardof_log::{Config, Log};
+use heardof_test_support::wait_until;
 use std::path::{Path, PathBuf};
 
 pub fn folder(name: &str) -> PathBuf {
@@ -127,7 +128,7 @@ fn a_removal_waits_until_a_majority_of_the_rest_votes() {
     );
     let removal = std::thread::spawn(move || admin.remove(&name));
     let opening = std::thread::spawn(move || open(&configs[2..]));
-    eventually("it takes part again", || opening.is_finished());
+    wait_until("it takes part again", || opening.is_finished());
     let _again = opening.join().expect("it runs");
     assert_eq!(removal.join().expect("it ends").expect("it is removed").list.len(), 2);
     assert_eq!(add(&logs[0], "a", 1), Ok(2));

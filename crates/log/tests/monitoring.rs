@@ -1,7 +1,8 @@
 //! Events, metrics and callbacks.
 
-use crate::cluster::{Counters, add, configs, eventually};
+use crate::cluster::{Counters, add, configs};
 use heardof_log::{Builder, Error};
+use heardof_test_support::wait_until;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, mpsc};
 
@@ -27,7 +28,7 @@ fn closures_tracing_and_metrics_see_a_replica() {
     );
     let counts =
         || ["commands_applied_total", "reads_total", "leads"].map(|name| log.metrics().get(name));
-    eventually("the metrics follow", || counts() == [Some(2), Some(1), Some(1)]);
+    wait_until("the metrics follow", || counts() == [Some(2), Some(1), Some(1)]);
     assert!(
         log.metrics()
             .to_string()
@@ -35,7 +36,7 @@ fn closures_tracing_and_metrics_see_a_replica() {
     );
 
     stops.store(true, Relaxed);
-    eventually("it ends", || add(&log, "a", 0) == Err(Error::Closed));
+    wait_until("it ends", || add(&log, "a", 0) == Err(Error::Closed));
     assert_eq!(log.metrics().get("leads"), Some(0));
     assert!(received.try_iter().any(|event| event == "leader"));
     let traced = std::fs::read_to_string(lines.path()).expect("it is text");

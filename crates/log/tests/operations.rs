@@ -1,9 +1,10 @@
 //! Operating real replicas through handles and through `Admin`.
 
-use crate::cluster::{Counters, add, configs, eventually, open};
+use crate::cluster::{Counters, add, configs, open};
 use crate::members::{folder, with_disks};
 use heardof_log::admin::{Access, Admin};
 use heardof_log::{Address, Builder, Config, Log, OperationError, Progress};
+use heardof_test_support::wait_until;
 use std::path::Path;
 
 fn name(config: &Config) -> String {
@@ -24,9 +25,9 @@ fn handles_and_admin_transfer_snapshot_and_remove() {
     let logs = open(&configs);
     add(&logs[0], "a", 1).expect("it is executed");
     logs[1].transfer_leadership(&name(&configs[2])).wait().expect("it runs");
-    eventually("the successor leads", || logs[2].status().leads);
+    wait_until("the successor leads", || logs[2].status().leads);
     admin(&configs[0], None).transfer_leadership(&name(&configs[1])).expect("it runs");
-    eventually("the successor leads", || logs[1].status().leads);
+    wait_until("the successor leads", || logs[1].status().leads);
     assert!(
         matches!(admin(&configs[0], None).transfer_leadership("typo"), Err(OperationError::NotAMember(name)) if name == "typo")
     );
@@ -43,7 +44,7 @@ fn handles_and_admin_transfer_snapshot_and_remove() {
         [name(&configs[0]), name(&configs[2])]
     );
     assert_eq!(add(&logs[2], "a", 1), Ok(2));
-    eventually("the removed replica ends", || {
+    wait_until("the removed replica ends", || {
         matches!(logs[1].members().wait(), Err(OperationError::Stopped))
     });
 }

@@ -1,7 +1,8 @@
 //! Deadlines, and request ids.
 
-use crate::cluster::{Command, Counters, add, configs, eventually, open};
+use crate::cluster::{Command, Counters, add, configs, open};
 use heardof_log::{Answers, Entry, Error, Log, RequestError, RequestId, State};
+use heardof_test_support::wait_until;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -52,7 +53,7 @@ fn without_a_majority_a_request_times_out_and_is_never_executed() {
     let configs = crate::members::with_disks(2, &crate::members::folder("deadline"));
     let (logs, soon) = (open(&configs), Duration::from_millis(20));
     logs[1].close().wait().expect("it ends");
-    eventually("the other one notices", || !logs[0].status().health.is_ready);
+    wait_until("the other one notices", || !logs[0].status().health.is_ready);
     assert_eq!(
         logs[0].submit(Command::Add("a".into(), 1)).timeout(soon).wait(),
         Err(RequestError::Cancelled)
@@ -94,5 +95,5 @@ fn ids_expire_and_stop_a_program_that_keeps_no_answers() {
     assert!(
         matches!(other.read(|_| ()).wait(), Err(Error::Failed(why)) if why.contains("ANSWERS"))
     );
-    eventually("the id expires", || keeping[1].submit_once(&id, ()).wait() == Ok(2));
+    wait_until("the id expires", || keeping[1].submit_once(&id, ()).wait() == Ok(2));
 }

@@ -1,8 +1,9 @@
 //! Subscriptions to the applied commands.
 
-use crate::cluster::{Command, Counters, add, configs, eventually, open};
+use crate::cluster::{Command, Counters, add, configs, open};
 use crate::members::{folder, with_disks};
 use heardof_log::{Builder, Config, Error, Log, RequestId, SubscriptionError};
+use heardof_test_support::wait_until;
 
 fn keeping(configs: &[Config], bytes: usize) -> Vec<Log<Counters>> {
     let opening: Vec<_> = configs
@@ -80,7 +81,7 @@ fn a_subscriber_that_is_up_to_date_resumes_after_a_snapshot_and_a_restart() {
             let is_snapshot = |entry: std::fs::DirEntry| {
                 entry.file_name().to_string_lossy().starts_with("snapshot.")
             };
-            eventually("a restart leads to a snapshot", || {
+            wait_until("a restart leads to a snapshot", || {
                 directory.read_dir().expect("it exists").flatten().any(is_snapshot)
             });
         } else {

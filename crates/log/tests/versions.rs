@@ -2,6 +2,7 @@
 
 use crate::cluster::configs;
 use heardof_log::{Config, Entry, Error, Event, Log, Pending, State};
+use heardof_test_support::wait_for;
 use serde::{Deserialize, Serialize};
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -36,15 +37,10 @@ fn an_old_program_ends_rather_than_guess() {
     new[0].close().wait().expect("it ends");
     let newest: Log<Sum<2>> = Log::open(configs[1].clone()).wait().expect("it takes part again");
     assert_eq!(newest.propose(1).wait(), Ok((3, 2)));
-    let refused = loop {
-        // The old one ends when it comes to that command, and may take one before.
-        if let Err(why) = old.propose(0).wait() {
-            break if why == Error::Unknown {
-                old.propose(0).wait().expect_err("it has ended")
-            } else {
-                why
-            };
-        }
+    // The old one ends when it comes to that command, and may take one before.
+    let refused = match wait_for("the old program ends", || old.propose(0).wait().err()) {
+        Error::Unknown => old.propose(0).wait().expect_err("it has ended"),
+        why => why,
     };
     assert!(matches!(&refused, Error::Failed(why) if why.contains("version 2")), "{refused:?}");
     assert_eq!(new[1].propose(1).wait(), Ok((4, 1)), "two of three go on");

@@ -256,18 +256,17 @@ mod tests {
         let (endpoint, address) = (Endpoint::default(), "db:1".parse().expect("an address"));
         assert_eq!(endpoint.next(), None);
         endpoint.set(&address);
-        let arrives = |resolve, last: u8| {
-            (0..6000).any(|_| {
-                std::thread::park_timeout(Duration::from_millis(10));
-                endpoint.next_by(resolve) == Some((([127, 0, 0, last], 1).into(), None))
-            })
+        let arrives = |what, resolve, last: u8| {
+            let expected = Some((([127, 0, 0, last], 1).into(), None));
+            heardof_test_support::wait_until(what, || endpoint.next_by(resolve) == expected);
         };
-        assert!(arrives(|_| Ok(vec![([127, 0, 0, 1], 1).into()]), 1));
-        assert!(arrives(|_| Ok(vec![([127, 0, 0, 2], 1).into()]), 2));
+        arrives("the name is resolved", |_| Ok(vec![([127, 0, 0, 1], 1).into()]), 1);
+        arrives("the new address is used", |_| Ok(vec![([127, 0, 0, 2], 1).into()]), 2);
         endpoint.looked_up(&address, Err(io::ErrorKind::TimedOut.into()));
-        assert!(
-            arrives(|_| Err(io::ErrorKind::TimedOut.into()), 2),
-            "without a name server the last address stays"
+        arrives(
+            "the last address is used without a name server",
+            |_| Err(io::ErrorKind::TimedOut.into()),
+            2,
         );
     }
 }

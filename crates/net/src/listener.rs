@@ -220,10 +220,8 @@ mod tests {
             "there is no such service"
         );
         slow.write_all(&tag[3..]).expect("it is still open");
-        let accept = |_| {
-            b.accept().inspect_err(|_| std::thread::park_timeout(Duration::from_millis(10))).ok()
-        };
-        assert_eq!((0..6000).find_map(accept).map(|(_, from)| from), slow.local_addr().ok());
+        let (_, from) = heardof_test_support::wait_for("it is accepted", || b.accept().ok());
+        assert_eq!(Some(from), slow.local_addr().ok());
         assert!(a.accept().is_err());
         drop((a, b));
         assert!(!lock(&PORTS).contains_key(&port));

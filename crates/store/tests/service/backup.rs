@@ -4,10 +4,10 @@
 //! --nocapture` restores twenty backups of 200 MB.
 
 use crate::cluster::{
-    Client, Cluster, Ends, PATIENCE, STORE, answer, eventually, fails, folder, members, metric,
-    now, spawned,
+    Client, Cluster, Ends, PATIENCE, STORE, answer, fails, folder, members, metric, now, spawned,
 };
 use crate::cluster::{succeeds, takes_part};
+use heardof_test_support::wait_until;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::process::Command;
@@ -108,7 +108,7 @@ fn restored_cluster(file: &Path, folder: &Path) -> Cluster {
         ));
         assert!(takes_part(cluster.client_addresses[id]), "replica {id} has joined");
     }
-    eventually("all know of three", || {
+    wait_until("all know of three", || {
         cluster.client_addresses.iter().all(|address| metric(*address, "replicas") == Some(3))
     });
     cluster.kill(0);
@@ -137,7 +137,7 @@ fn a_backup_under_load_has_every_acknowledged_write() {
         }
         for round in 0..backups {
             let earlier = counts();
-            eventually("all writers go on", || {
+            wait_until("all writers go on", || {
                 counts().iter().zip(earlier).all(|(count, earlier)| *count >= earlier + 10)
             });
             let (directory, source) = (folder("backup restored"), (old.leader() + 1 + round) % 3);

@@ -2,12 +2,15 @@
 
 use heardof_linear::{Object, Operation};
 use heardof_net::reserve_addresses;
+use heardof_test_support::{poll_for, wait_for, wait_until};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
+
+pub use heardof_test_support::wait_until as eventually;
 
 pub const STORE: &str = env!("CARGO_BIN_EXE_heardof-store");
 /// How long clients wait for an answer; an operation without one may have happened or not. Far
@@ -15,6 +18,8 @@ pub const STORE: &str = env!("CARGO_BIN_EXE_heardof-store");
 pub const PATIENCE: Duration = Duration::from_secs(60);
 /// How often each client is answered at least when what happens is over.
 const ANSWERS: usize = 30;
+/// How many clients a load has.
+const CLIENTS: usize = 4;
 
 #[expect(clippy::disallowed_methods, reason = "histories of real processes have real times")]
 pub fn now() -> Instant {
@@ -132,14 +137,9 @@ impl Cluster {
             client.0.get_ref().set_read_timeout(Some(Duration::from_millis(300))).expect("a time");
             client.text("INFO").filter(|text| text.contains("\nleads:1\r"))
         };
-        loop {
-            if let Some(leader) =
-                self.client_addresses.iter().position(|address| leads(address).is_some())
-            {
-                return leader;
-            }
-            assert!(now() < until, "somebody leads");
-        }
+        wait_for("a replica leads", || {
+            self.client_addresses.iter().position(|address| leads(address).is_some())
+        })
     }
 }
 
@@ -195,17 +195,11 @@ pub struct Client(pub BufReader<TcpStream>);
 impl Client {
     /// Tries until the address is open.
     pub fn new(address: SocketAddr, until: Instant) -> Option<Client> {
-        loop {
-            match TcpStream::connect_timeout(&address, PATIENCE) {
-                Ok(stream) => {
-                    stream.set_read_timeout(Some(PATIENCE)).expect("a time");
-                    stream.set_nodelay(true).expect("a socket");
-                    return Some(Client(BufReader::new(stream)));
-                }
-                Err(_) if now() < until => std::thread::yield_now(),
-                Err(_) => return None,
-            }
-        }
+        let connect = || TcpStream::connect_timeout(&address, PATIENCE).ok();
+        let stream = poll_for(until.saturating_duration_since(now()), connect)?;
+        stream.set_read_timeout(Some(PATIENCE)).expect("a time");
+        stream.set_nodelay(true).expect("a socket");
+        Some(Client(BufReader::new(stream)))
     }
 
     /// Sends a line and reads one; `None` if the outcome is unknown.
@@ -235,21 +229,7 @@ impl Client {
 pub fn takes_part(address: SocketAddr) -> bool {
     let until = now() + PATIENCE;
     let asked = || Client::new(address, until)?.ask("GET /ready HTTP/1.1\r\n");
-    while now() < until {
-        if asked().is_some_and(|answer| answer == "HTTP/1.1 200 OK") {
-            return true;
-        }
-        std::thread::park_timeout(Duration::from_millis(5));
-    }
-    false
-}
-
-pub fn eventually(what: &str, mut is_so: impl FnMut() -> bool) {
-    let until = now() + PATIENCE;
-    while !is_so() {
-        assert!(now() < until, "{what}");
-        std::thread::park_timeout(Duration::from_millis(10));
-    }
+    poll_for(PATIENCE, || asked().filter(|answer| answer == "HTTP/1.1 200 OK")).is_some()
 }
 
 /// The first line of the answer to a request.
@@ -330,6 +310,20 @@ impl Drop for Ends<'_> {
     }
 }
 
+/// Counts the periods of work in which a client of a load was answered.
+#[derive(Default)]
+pub struct Load(AtomicUsize);
+
+impl Load {
+    /// Waits for answers to commands that are sent after this call.
+    #[track_caller]
+    pub fn wait_for_answers(&self) {
+        // Each client may still report a period that began earlier.
+        let enough = self.0.load(Ordering::Relaxed) + 3 * CLIENTS;
+        wait_until("the clients are answered", || self.0.load(Ordering::Relaxed) >= enough);
+    }
+}
+
 /// What four clients of these replicas see while something happens to them, and until each has been
 /// answered some more times.
 pub fn under_load(
@@ -337,14 +331,26 @@ pub fn under_load(
     start: Instant,
     happens: impl FnOnce(),
 ) -> Vec<Operation<Counter>> {
+    under_watched_load(client_addresses, start, |_| happens())
+}
+
+/// The same, for what waits until the clients make progress.
+pub fn under_watched_load(
+    client_addresses: &[SocketAddr],
+    start: Instant,
+    happens: impl FnOnce(&Load),
+) -> Vec<Operation<Counter>> {
+    let load = Load::default();
     let stop = AtomicBool::new(false);
     let until_stopped = |k: usize| {
         let mut history = vec![];
         let (mut after, mut until) = (0, None);
         while after < ANSWERS {
             let more = work(client_addresses, k, start, now() + Duration::from_millis(50));
+            let answered = more.iter().filter(|operation| operation.returned.is_some()).count();
+            load.0.fetch_add(usize::from(answered > 0), Ordering::Relaxed);
             if stop.load(Ordering::Relaxed) {
-                after += more.iter().filter(|operation| operation.returned.is_some()).count();
+                after += answered;
                 assert!(
                     now() < *until.get_or_insert_with(|| now() + PATIENCE),
                     "client {k} is answered again"
@@ -356,9 +362,9 @@ pub fn under_load(
     };
     let until_stopped = &until_stopped;
     std::thread::scope(|scope| {
-        let clients: Vec<_> = (0..4).map(|k| scope.spawn(move || until_stopped(k))).collect();
+        let clients: Vec<_> = (0..CLIENTS).map(|k| scope.spawn(move || until_stopped(k))).collect();
         let ends = Ends(&stop);
-        happens();
+        happens(&load);
         drop(ends);
         clients.into_iter().flat_map(|client| client.join().expect("a history")).collect()
     })

@@ -1,6 +1,7 @@
 //! What stock clients of Redis rely on, from replica to replica.
 
 use crate::cluster::{Client, Cluster, PATIENCE, now};
+use heardof_test_support::wait_until;
 use std::io::{Read, Write};
 
 fn client(cluster: &Cluster, id: usize) -> Client {
@@ -61,9 +62,13 @@ fn a_client_that_dies_in_the_middle_leaves_nothing() {
     says(&mut waits, &[b"BLPOP", b"queue", b"0"]);
     // It has been heard when another one of its replica sees it.
     let mut other = client(&cluster, 2);
-    while !other.text("INFO").expect("an answer").contains("blocked_clients:1\r") {}
+    wait_until("one client is blocked", || {
+        other.text("INFO").expect("an answer").contains("blocked_clients:1\r")
+    });
     drop(waits);
-    while !other.text("INFO").expect("an answer").contains("blocked_clients:0\r") {}
+    wait_until("no client is blocked", || {
+        other.text("INFO").expect("an answer").contains("blocked_clients:0\r")
+    });
     for (asked, expected) in [("RPUSH queue a", ":1"), ("LLEN queue", ":1"), ("EXISTS half", ":0")]
     {
         assert_eq!(other.ask(asked).expect("an answer"), expected, "{asked}");
@@ -84,7 +89,9 @@ fn who_waits_is_served_by_any_replica() {
             .expect("it takes everything");
     }
     let mut other = client(&cluster, 1);
-    while !other.text("INFO").expect("an answer").contains("blocked_clients:2\r") {}
+    wait_until("two clients are blocked", || {
+        other.text("INFO").expect("an answer").contains("blocked_clients:2\r")
+    });
     assert_eq!(pushes.ask("RPUSH queue a b c").expect("an answer"), ":3");
     let answers =
         |client: &mut Client, count: usize| (0..count).map(|_| line(client)).collect::<Vec<_>>();

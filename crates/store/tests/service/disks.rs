@@ -11,12 +11,11 @@ use heardof_node::App;
 use heardof_node::storage::Owner;
 use heardof_store::Store;
 use heardof_store::resp::put_request;
-use heardof_test_support::not_tested;
+use heardof_test_support::{not_tested, wait_until};
 use std::fs::File;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::time::Duration;
 
 const MS: u64 = 1_000_000;
 
@@ -100,25 +99,17 @@ impl Host {
         self.replica.keep(slot, 2, &state);
     }
 
-    /// Whether the vote in this slot becomes durable in so many milliseconds.
-    fn is_durable(&mut self, slot: u64, patience: u64) -> bool {
-        (0..patience).any(|_| {
-            self.now += MS;
-            let durable = self.disk.sync(&mut self.replica, self.now).expect("it works");
-            let is_durable = durable.contains(&(slot, 2));
-            if !is_durable {
-                // Threads make room.
-                std::thread::park_timeout(Duration::from_millis(1));
-            }
-            is_durable
-        })
+    /// Syncs a millisecond later. Returns whether that makes the vote in this slot durable.
+    fn sync(&mut self, slot: u64) -> bool {
+        self.now += MS;
+        self.disk.sync(&mut self.replica, self.now).expect("it works").contains(&(slot, 2))
     }
 
     /// These slots are voted for and decided.
     fn goes_on(&mut self, slots: std::ops::Range<u64>) {
         for slot in slots {
             self.votes(slot);
-            assert!(self.is_durable(slot, 60_000), "slot {slot} waits for the disk");
+            wait_until(&format!("the vote in slot {slot} is durable"), || self.sync(slot));
             self.replica.learn(slot, batch(slot));
         }
     }
@@ -171,9 +162,9 @@ fn a_replica_starts_on_a_full_disk_and_waits_for_room() {
     assert!(host.replica.applied() >= 99);
     host.replica.learn(99, batch(99));
     host.votes(100);
-    assert!(!host.is_durable(100, 50), "there is no room");
+    assert!(!(0..50).any(|_| host.sync(100)), "there is no room");
     std::fs::remove_file(other).expect("it is there");
-    assert!(host.is_durable(100, 60_000), "there is room again");
+    wait_until("there is room again", || host.sync(100));
     host.replica.learn(100, batch(100));
     host.goes_on(101..200);
 }

@@ -5,9 +5,11 @@
 //! each twenty times and prints the length of the outages. The test creates its networks and disks
 //! (namespaces, tmpfs). That needs root; without it, the test is skipped.
 
-use crate::cluster::{Client, Cluster, PATIENCE, folder, now, silence, under_load};
+use crate::cluster::{
+    Client, Cluster, PATIENCE, folder, now, silence, under_load, under_watched_load,
+};
 use heardof_linear::broken;
-use heardof_test_support::{Tool, not_tested, require};
+use heardof_test_support::{Tool, deliberate_delay, not_tested, require, wait_until};
 use std::net::{IpAddr, SocketAddr};
 use std::process::{Command, Stdio};
 use std::sync::Mutex;
@@ -117,7 +119,7 @@ fn strikes(cluster: &Cluster, nets: Option<&Nets>, faults: &[Fault], how_long: D
     );
     let struck = Mutex::new(vec![]);
     let time = || start.elapsed().as_nanos() as u64;
-    let history = under_load(&cluster.client_addresses, start, || {
+    let history = under_watched_load(&cluster.client_addresses, start, |load| {
         for round in 0..times(1) {
             for fault in faults {
                 let leader = cluster.leader();
@@ -142,7 +144,7 @@ fn strikes(cluster: &Cluster, nets: Option<&Nets>, faults: &[Fault], how_long: D
                     answers.is_some(),
                     "round {round}: {fault:?}: the others go on while it lasts"
                 );
-                std::thread::park_timeout(how_long);
+                deliberate_delay(how_long);
                 if let Fault::Paused = fault {
                     cluster.signal(leader, "-CONT")
                 } else {
@@ -160,7 +162,7 @@ fn strikes(cluster: &Cluster, nets: Option<&Nets>, faults: &[Fault], how_long: D
                     healed,
                     time(),
                 ));
-                std::thread::park_timeout(Duration::from_millis(200));
+                load.wait_for_answers();
             }
         }
     });
@@ -249,10 +251,9 @@ fn a_disk_may_be_full() {
             Client::new(cluster.client_addresses[1], now() + PATIENCE)
                 .and_then(|mut client| client.text("INFO"))
         };
-        let until = now() + PATIENCE;
-        while ask().is_none_or(|figures| figures.contains("disk_full_total:0")) {
-            assert!(now() < until, "it says that its disk is full");
-        }
+        wait_until("it says that its disk is full", || {
+            ask().is_some_and(|figures| !figures.contains("disk_full_total:0"))
+        });
         std::fs::remove_file(other).expect("it is there");
         let answers = Client::new(cluster.client_addresses[1], now() + PATIENCE)
             .and_then(|mut client| client.ask("INCRBY 0 0"));

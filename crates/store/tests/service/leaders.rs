@@ -4,14 +4,15 @@
 //! `KILLS=100 cargo test --release -p heardof-store --test service -- --nocapture` kills a hundred
 //! leaders and prints the length of the outages.
 
-use crate::cluster::{Client, Cluster, PATIENCE, folder, now, silence, takes_part, under_load};
+use crate::cluster::{
+    Client, Cluster, PATIENCE, folder, now, silence, takes_part, under_load, under_watched_load,
+};
 use heardof_linear::broken;
 use heardof_log::admin;
 use heardof_net::reserve_addresses;
 use std::io::{BufRead, Read, Write};
 use std::net::SocketAddr;
 use std::process::{Command, Stdio};
-use std::time::Duration;
 
 #[test]
 fn every_replica_answers_every_client() {
@@ -66,18 +67,19 @@ fn nothing_acknowledged_is_lost_when_the_leader_is_killed() {
             "it answers"
         );
         let (client_addresses, mut killed) = (cluster.client_addresses.clone(), 0);
-        let history = under_load(&client_addresses, start, || {
-            std::thread::park_timeout(Duration::from_millis(300));
+        let history = under_watched_load(&client_addresses, start, |load| {
+            load.wait_for_answers();
             killed = start.elapsed().as_nanos() as u64;
             cluster.replicas[0].kill().expect("it runs");
-            std::thread::park_timeout(Duration::from_millis(600));
+            load.wait_for_answers();
         });
         assert_eq!(
             broken(&history),
             None,
             "kill {kill}: a counter whose history is not linearizable"
         );
-        silences.push(silence(&history, killed, killed + 600_000_000));
+        let last_answer = history.iter().filter_map(|o| o.returned).map(|(at, _)| at).max();
+        silences.push(silence(&history, killed, last_answer.unwrap_or(killed)));
         operations += history.len();
     }
     silences.sort_unstable();
@@ -95,9 +97,9 @@ fn all_can_be_killed_at_once_if_they_have_disks() {
     let start = now();
     let client_addresses = cluster.client_addresses.clone();
     let kills = std::env::var("KILLS").map_or(3, |text| text.parse().expect("KILLS is a number"));
-    let history = under_load(&client_addresses, start, || {
+    let history = under_watched_load(&client_addresses, start, |load| {
         for _ in 0..kills {
-            std::thread::park_timeout(Duration::from_millis(400));
+            load.wait_for_answers();
             cluster.replicas.iter_mut().for_each(|replica| replica.kill().expect("it runs"));
             cluster
                 .replicas
@@ -108,7 +110,7 @@ fn all_can_be_killed_at_once_if_they_have_disks() {
                 .and_then(|mut client| client.ask("PING"));
             assert!(answers.is_some(), "they answer again");
         }
-        std::thread::park_timeout(Duration::from_millis(400));
+        load.wait_for_answers();
     });
     assert_eq!(broken(&history), None, "a counter whose history is not linearizable");
     let answered = history.iter().filter(|o| o.returned.is_some()).count();
@@ -126,7 +128,7 @@ fn replicas_join_and_leave_while_clients_go_on() {
         "it answers"
     );
     let client_addresses = [&cluster.client_addresses[..], &new[2..]].concat();
-    let history = under_load(&client_addresses, start, || {
+    let history = under_watched_load(&client_addresses, start, |load| {
         for k in 0..2 {
             let begun = now();
             let mut command = Command::new(env!("CARGO_BIN_EXE_heardof-store"));
@@ -160,7 +162,7 @@ fn replicas_join_and_leave_while_clients_go_on() {
         }
         // Three are left, and one of them is enough to lose.
         cluster.replicas[1].kill().expect("it runs");
-        std::thread::park_timeout(Duration::from_millis(500));
+        load.wait_for_answers();
     });
     assert_eq!(broken(&history), None, "a counter whose history is not linearizable");
     let times: Vec<u64> = history.iter().filter_map(|o| o.returned.map(|(at, _)| at)).collect();

@@ -3,6 +3,7 @@
 use crate::cluster::{Client, Cluster, PATIENCE, answer, folder, now, takes_part};
 use heardof_log::{MAX_COMMAND, Protocol, ReplicaHandle, Setup, StateMachine};
 use heardof_net::reserve_addresses;
+use heardof_test_support::wait_until;
 use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -99,11 +100,7 @@ fn who_has_gone_leaves_no_connection() {
         // It may be hung up on in the middle.
         let _ = stream.write_all(said);
     }
-    let until = now() + PATIENCE;
-    while open_files(&cluster, 0) > before {
-        assert!(now() < until, "{} files are open, {before} were before", open_files(&cluster, 0));
-        std::thread::park_timeout(Duration::from_millis(5));
-    }
+    wait_until("it has closed those connections", || open_files(&cluster, 0) <= before);
 }
 
 /// Machines and networks go without a word. `/proc/net/tcp` says of each connection which timer
@@ -119,7 +116,6 @@ fn connections_on_which_nothing_is_said_are_looked_after() {
         at(cluster.client_addresses[0].port()),
         at(client.0.get_ref().local_addr().expect("it is bound").port()),
     );
-    let until = now() + PATIENCE;
     let timer = || {
         let table = std::fs::read_to_string("/proc/net/tcp").expect("Linux has it");
         let words = |line: &str| line.split_whitespace().map(String::from).collect::<Vec<_>>();
@@ -129,10 +125,7 @@ fn connections_on_which_nothing_is_said_are_looked_after() {
             .find(|words| words[1] == own && words[2] == other)
             .map(|words| words[5][..2].to_string())
     };
-    while timer().as_deref() != Some("02") {
-        assert!(now() < until, "nobody asks: {:?}", timer());
-        std::thread::park_timeout(Duration::from_millis(5));
-    }
+    wait_until("the keep-alive timer runs", || timer().as_deref() == Some("02"));
 }
 
 /// As in the documentation of the crate.

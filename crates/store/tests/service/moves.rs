@@ -1,11 +1,11 @@
 //! Replicas with names, at new addresses, and without a vote.
 
 use crate::cluster::{
-    Cluster, STORE, answer, eventually, folder, members, metric, now, spawned, takes_part,
-    under_load,
+    Cluster, STORE, answer, folder, members, metric, now, spawned, takes_part, under_load,
 };
 use heardof_linear::broken;
 use heardof_net::reserve_addresses;
+use heardof_test_support::wait_until;
 use std::process::Command;
 
 /// Starts a replica at the addresses that the cluster has now, by host name.
@@ -44,7 +44,7 @@ fn replicas_move_while_clients_go_on() {
                         cluster.peers[id].port(),
                         cluster.client_addresses[id]
                     );
-                    eventually("the others know it", || {
+                    wait_until("the others know it", || {
                         members(cluster.client_addresses[(id + 1) % 3]).contains(&line)
                     });
                 }
@@ -106,7 +106,7 @@ fn a_learner_serves_clients_and_does_not_vote() {
                 "it reads what was written elsewhere"
             );
         }
-        eventually("it is listed", || {
+        wait_until("it is listed", || {
             members(cluster.client_addresses[1])
                 .contains(&format!("far={} {} 0 learner", own[0], own[1]))
         });
@@ -114,7 +114,7 @@ fn a_learner_serves_clients_and_does_not_vote() {
     });
     assert_eq!(broken(&history), None, "a counter whose history is not linearizable");
     cluster.kill(1);
-    eventually("it makes no majority", || {
+    wait_until("it makes no majority", || {
         [own[1], cluster.client_addresses[2]].map(|address| metric(address, "ready"))
             == [Some(0); 2]
     });

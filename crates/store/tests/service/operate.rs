@@ -1,14 +1,13 @@
 //! Operating replicas: the configuration file, certificates, signals, metrics.
 
 use crate::cluster::{
-    Client, Cluster, PATIENCE, STORE, eventually, folder, now, silence, spawned, succeeds,
-    under_load,
+    Client, Cluster, PATIENCE, STORE, folder, now, silence, spawned, succeeds, under_watched_load,
 };
 use heardof_linear::broken;
 use heardof_log::{admin, certificate_names};
 use heardof_net::Access;
+use heardof_test_support::wait_until;
 use std::process::{Command, Stdio};
-use std::time::Duration;
 
 #[test]
 fn the_example_of_a_configuration_starts() {
@@ -86,17 +85,16 @@ fn with_certificates_nobody_else_speaks_or_listens() {
     cluster.options = ["--certificates".into(), certificates.display().to_string()].into();
     let cluster = cluster.started();
     let access = Access::open(&certificates).expect("they are there");
-    let until = now() + PATIENCE;
-    while asked(&cluster, &access, "SET greeting hello\r\n", "\r\n").as_deref() != Some("+OK\r\n") {
-        assert!(now() < until, "they find each other");
-    }
-    eventually("it is ready", || {
+    wait_until("they find each other", || {
+        asked(&cluster, &access, "SET greeting hello\r\n", "\r\n").as_deref() == Some("+OK\r\n")
+    });
+    wait_until("it is ready", || {
         asked(&cluster, &access, "GET /ready HTTP/1.1\r\n\r\n", "200 OK").is_some()
     });
     let stranger = Access::open(&others).expect("they are there");
     assert_eq!(asked(&cluster, &stranger, "GET greeting\r\n", "hello"), None, "another authority");
     assert!(
-        Client::new(cluster.client_addresses[1], until)
+        Client::new(cluster.client_addresses[1], now() + PATIENCE)
             .expect("it listens")
             .ask("GET greeting")
             .is_none_or(|said| !said.contains("hello"))
@@ -129,7 +127,7 @@ fn who_is_asked_to_end_hands_over() {
         "it answers"
     );
     let client_addresses = cluster.client_addresses.clone();
-    let history = under_load(&client_addresses, start, || {
+    let history = under_watched_load(&client_addresses, start, |load| {
         for (id, address) in client_addresses.iter().enumerate() {
             let begun = now();
             cluster.signal(id, "-TERM");
@@ -144,7 +142,7 @@ fn who_is_asked_to_end_hands_over() {
                 ended.as_millis(),
                 begun.elapsed().as_millis()
             );
-            std::thread::park_timeout(Duration::from_millis(100));
+            load.wait_for_answers();
         }
     });
     assert_eq!(broken(&history), None, "a counter whose history is not linearizable");

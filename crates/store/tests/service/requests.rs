@@ -2,12 +2,12 @@
 //! Also replicas behind forwarded ports.
 
 use crate::cluster::{
-    Cluster, PATIENCE, STORE, answer, eventually, fails, folder, members, metric, now, spawned,
-    succeeds,
+    Cluster, PATIENCE, STORE, answer, fails, folder, members, metric, now, spawned, succeeds,
 };
 use crate::cluster::{takes_part, under_load};
 use heardof_linear::broken;
 use heardof_net::{Access, reserve_addresses};
+use heardof_test_support::wait_until;
 use std::fs;
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::process::Command;
@@ -34,7 +34,7 @@ fn the_leader_is_transferred_while_clients_go_on() {
     let history = under_load(addresses, now(), || {
         for id in [2, 1, 1, 0] {
             succeeds(&mut transfer(&cluster.peers[id].to_string()));
-            eventually("it leads", || metric(addresses[id], "leads") == Some(1));
+            wait_until("it leads", || metric(addresses[id], "leads") == Some(1));
         }
     });
     assert_eq!(broken(&history), None, "a counter whose history is not linearizable");
@@ -111,7 +111,7 @@ fn certificates_are_replaced_without_a_restart() {
             });
         answer.is_ok_and(|answer| answer == b"+OK\r\n")
     };
-    eventually("they find each other", || (0..3).all(|id| writes(&old_client, id)));
+    wait_until("they find each other", || (0..3).all(|id| writes(&old_client, id)));
 
     let authorities =
         [&live, &new].map(|folder| fs::read(folder.join("ca.pem")).expect("it was made"));
@@ -128,7 +128,7 @@ fn certificates_are_replaced_without_a_restart() {
     }
     for id in 0..3 {
         cluster.signal(id, "-HUP");
-        eventually("it has the new certificate", || writes(&new_client, id));
+        wait_until("it has the new certificate", || writes(&new_client, id));
         assert!(!writes(&old_client, id));
     }
 
@@ -136,7 +136,7 @@ fn certificates_are_replaced_without_a_restart() {
     fs::write(live.join("ca.pem"), &authorities[1]).expect("there is room");
     cluster.kill(2);
     cluster.replicas[2] = cluster.replica(2);
-    eventually("it is back", || writes(&new_client, 2));
+    wait_until("it is back", || writes(&new_client, 2));
 
     fs::write(live.join("ca.pem"), "damaged").expect("there is room");
     assert!(

@@ -1,8 +1,7 @@
 //! What an operator sees when replicas fail, and the way back when most disks are gone.
 
-use crate::cluster::{
-    Cluster, STORE, answer, eventually, folder, members, metric, spawned, takes_part,
-};
+use crate::cluster::{Cluster, STORE, answer, folder, members, metric, spawned, takes_part};
+use heardof_test_support::wait_until;
 use std::process::Command;
 
 #[test]
@@ -15,15 +14,15 @@ fn a_follower_that_is_behind_shows() {
         format!("replica_slots_behind{{replica=\"{}\"}}", cluster.peers[2]),
     );
     assert!(cluster.client_addresses.iter().all(|address| takes_part(*address)));
-    eventually("it has reported", || metric(address, &name) == Some(0));
+    wait_until("it has reported", || metric(address, &name) == Some(0));
     cluster.kill(2);
     (0..20).for_each(|_| assert_eq!(answer(address, "SET a b"), "+OK"));
-    eventually("it is behind", || {
+    wait_until("it is behind", || {
         metric(address, &name) >= Some(20) && members(address).contains(" silent behind=")
     });
     cluster.replicas[2] = cluster.replica(2);
-    eventually("it has caught up", || members(address).matches(" behind=0").count() == 3);
-    eventually("its state is compared", || {
+    wait_until("it has caught up", || members(address).matches(" behind=0").count() == 3);
+    wait_until("its state is compared", || {
         answer(address, "SET a b") == "+OK"
             && metric(cluster.client_addresses[2], "verified_slot") > Some(20)
     });
@@ -45,7 +44,7 @@ fn one_disk_of_three_is_enough_to_go_on() {
         std::fs::remove_dir_all(folder.join(id.to_string())).expect("it was there");
         cluster.replicas[id] = cluster.replica(id);
     }
-    eventually("all are connected", || {
+    wait_until("all are connected", || {
         members(client_addresses[2]).matches(" starting ").count() == 2
     });
     assert!(
@@ -80,7 +79,7 @@ fn one_disk_of_three_is_enough_to_go_on() {
         );
         assert!(takes_part(client_addresses[id]), "replica {id} has joined");
     }
-    eventually("all know of three", || {
+    wait_until("all know of three", || {
         client_addresses.iter().all(|address| metric(*address, "replicas") == Some(3))
     });
     cluster.kill(2);

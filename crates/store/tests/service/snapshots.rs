@@ -7,6 +7,7 @@ use heardof_log::batch::put_command;
 use heardof_log::snapshot::{Incoming, Snapshot, SnapshotId};
 use heardof_log::{Batch, Replica};
 use heardof_store::Store;
+use heardof_test_support::poll_for;
 use std::io::{BufRead, Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::time::Duration;
@@ -60,18 +61,16 @@ fn played() -> (Cluster, Vec<TcpStream>) {
 
 /// How many slots it has applied, when that is as expected, or after a while.
 fn applied(address: SocketAddr, expected: u64, patience: Duration) -> String {
-    let until = now() + patience;
-    loop {
+    let read = || {
         let mut client = Client::new(address, now() + PATIENCE).expect("it lets clients in");
         client.0.get_mut().write_all(b"GET /metrics HTTP/1.1\r\n\r\n").expect("it listens");
         let figure = |line: std::io::Result<String>| {
             Some(line.ok()?.strip_prefix("heardof_slots_applied_total ")?.to_string())
         };
-        let applied = client.0.lines().find_map(figure).expect("a figure");
-        if applied == expected.to_string() || now() > until {
-            return applied;
-        }
-    }
+        client.0.lines().find_map(figure).expect("a figure")
+    };
+    poll_for(patience, || Some(read()).filter(|applied| *applied == expected.to_string()))
+        .unwrap_or_else(read)
 }
 
 #[test]

@@ -15,6 +15,7 @@
 //! so both are drawn beside it.
 
 use crate::cluster::{Client, Cluster, PATIENCE, folder, memory, now};
+use heardof_test_support::deliberate_delay;
 use std::fs::File;
 use std::io::{self, Read, Seek, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -152,9 +153,7 @@ fn slowest_write(folder: &Path, until: Instant) -> io::Result<f64> {
         file.write_all(&[1; 4096])?;
         file.sync_data()?;
         slowest = slowest.max(start.elapsed().as_secs_f64() * 1000.0);
-        std::thread::park_timeout(
-            Duration::from_millis(100).min(until.saturating_duration_since(now())),
-        );
+        deliberate_delay(Duration::from_millis(100).min(until.saturating_duration_since(now())));
     }
     Ok(slowest)
 }
@@ -199,7 +198,7 @@ fn steady(cluster: &Cluster, rate: f64, how_long: Duration) -> io::Result<Vec<Po
     let send = |mut sender: Sender, mut at: Instant, sent: Sent<Instant>| {
         while at < end {
             while let Some(early) = at.checked_duration_since(now()) {
-                std::thread::park_timeout(early);
+                deliberate_delay(early);
             }
             sent.send(at).map_err(io::Error::other)?;
             sender.send()?;
@@ -217,7 +216,7 @@ fn steady(cluster: &Cluster, rate: f64, how_long: Duration) -> io::Result<Vec<Po
     let watch = || {
         while now() < end {
             let before = processors();
-            std::thread::park_timeout(Duration::from_millis(500));
+            deliberate_delay(Duration::from_millis(500));
             part.store((1000.0 * had(before)).max(50.0) as u64, Relaxed);
         }
     };
