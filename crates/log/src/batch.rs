@@ -274,7 +274,12 @@ impl Value for Batch {
         Sort::Text
     }
     fn to_datum(&self) -> Datum {
-        let text: String = self.0.iter().map(|byte| format!("{byte:02x}")).collect();
+        const DIGITS: &[u8; 16] = b"0123456789abcdef";
+        let mut text = String::with_capacity(2 * self.0.len());
+        for &byte in self.0.iter() {
+            text.push(DIGITS[usize::from(byte >> 4)].into());
+            text.push(DIGITS[usize::from(byte & 15)].into());
+        }
         Datum::Text(text.into())
     }
     fn from_datum(datum: &Datum) -> Option<Batch> {
