@@ -1,6 +1,7 @@
 //! The sources of earlier releases, extracted from the Git history. `earlier` builds them, and
 //! `semver` compares their API with ours.
 
+use crate::files::{at, empty_directory, write};
 use crate::production::finish;
 use std::fs;
 use std::path::Path;
@@ -8,11 +9,11 @@ use std::process::{Command, Stdio};
 
 /// The earliest release from which a rolling upgrade must work.
 pub const EARLIEST_RELEASE: &str = "4b19c3d";
-/// The release whose public API must stay compatible. It is the first one with typed logs that a
-/// rolling upgrade must support.
-pub const BASELINE_RELEASE: &str = "3ca6a6a";
+/// The releases whose public API must stay compatible, and from which a rolling upgrade of a typed
+/// log must work.
+pub const BASELINE_RELEASES: [&str; 2] = ["3ca6a6a", "af242cfa"];
 
-/// Replaces `directory` by the sources of `commit`, without their Cargo profiles.
+/// Replaces `directory` by the sources of `commit`.
 ///
 /// # Errors
 /// If the clone does not contain the commit.
@@ -28,11 +29,8 @@ pub fn extract(root: &Path, commit: &str, directory: &Path) -> Result<(), String
              a shallow clone"
         ));
     }
-    let in_directory = |error| format!("{}: {error}", directory.display());
-    if directory.exists() {
-        fs::remove_dir_all(directory).map_err(in_directory)?;
-    }
-    fs::create_dir_all(directory).map_err(in_directory)?;
+
+    empty_directory(directory)?;
     finish(
         Command::new("git")
             .args(["archive", commit, "--output"])
@@ -41,16 +39,22 @@ pub fn extract(root: &Path, commit: &str, directory: &Path) -> Result<(), String
     )?;
     // `-m` gives the files the current time. With the time of their commit, Cargo would take the
     // artifacts of another release in the same target directory for up to date.
-    finish(Command::new("tar").args(["-xmf", "sources.tar"]).current_dir(directory))?;
+    finish(Command::new("tar").args(["-xmf", "sources.tar"]).current_dir(directory))
+}
 
-    // Without the release's own profiles, Cargo optimises nothing, and all releases share the
-    // artifacts of their dependencies.
-    let path = directory.join("Cargo.toml");
-    let manifest = fs::read_to_string(&path).map_err(in_directory)?;
-    let mut manifest: toml::Table =
-        manifest.parse().map_err(|error| format!("{}: {error}", path.display()))?;
+/// Returns a Cargo command for a disposable copy of the sources, whose profiles it removes. Cargo
+/// then optimises nothing, and all copies share the artifacts of their dependencies in `target`.
+pub fn cargo(sources: &Path, target: &Path) -> Result<Command, String> {
+    let path = sources.join("Cargo.toml");
+    let manifest = fs::read_to_string(&path).map_err(at(&path))?;
+    let mut manifest: toml::Table = manifest.parse().map_err(at(&path))?;
     manifest.remove("profile");
-    fs::write(&path, manifest.to_string()).map_err(in_directory)
+    write(&path, manifest.to_string())?;
+
+    let mut cargo = Command::new(env!("CARGO"));
+    cargo.current_dir(sources).env("CARGO_TARGET_DIR", target);
+    cargo.env("CARGO_PROFILE_DEV_DEBUG", "false").env("CARGO_INCREMENTAL", "0");
+    Ok(cargo)
 }
 
 #[cfg(test)]

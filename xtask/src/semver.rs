@@ -1,120 +1,169 @@
-//! `semver`: checks with cargo-semver-checks that no published library breaks the public API of the
+//! `semver`: checks with cargo-semver-checks that no published library breaks the public API of a
 //! baseline release.
 //!
-//! For example, a new variant of an exhaustive public enum fails, and a new public function passes.
-//! Left to itself, the tool builds each crate in a project of its own, with the newest
-//! dependencies. Here one `cargo doc --locked` describes all crates of a release.
+//! For example, a new variant of an exhaustive public enum fails. A new function, a deprecation and
+//! an item that moves to another crate and is re-exported pass. Left to itself, the tool builds
+//! each crate in a project of its own, with the newest dependencies. Here one `cargo doc --locked`
+//! describes all crates of a release, and the tool sees them as one crate.
 
-use crate::history::{BASELINE_RELEASE, extract};
+mod merge;
+#[cfg(test)]
+mod tests;
+
+use crate::cache::{Cache, lock};
+use crate::files::{at, copy, empty_directory, output, write};
+use crate::history::{BASELINE_RELEASES, cargo, extract};
 use crate::production::finish;
+use serde_json::Value;
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+const TOOL: &str = "cargo-semver-checks";
 /// This version must understand the rustdoc JSON of the toolchain in `rust-toolchain.toml`.
 const TOOL_VERSION: &str = "0.51.0";
-/// The members of the baseline's workspace that have `publish = false`. Newer crates have no
-/// baseline, and are not compared.
-const UNPUBLISHED: [&str; 4] =
-    ["heardof-campaign", "heardof-examples", "heardof-stripped", "xtask"];
+/// The optional features with a stable API. Others stay off, so an item cannot move behind one.
+const STABLE_FEATURES: [&str; 2] = ["cli", "testing"];
 const RUSTDOC_FLAGS: &str = "-Z unstable-options --output-format=json --document-private-items \
                              --document-hidden-items --cap-lints=allow";
 
-/// Returns the crates that fail the check. The tool prints the reasons.
-pub fn run(root: &Path) -> Result<Vec<String>, String> {
+/// Returns the releases whose API the working tree breaks. The tool prints the reasons.
+pub fn run(root: &Path) -> Result<Vec<&'static str>, String> {
     let directory = root.join("target/semver");
-    let sources = directory.join(BASELINE_RELEASE);
-    extract(root, BASELINE_RELEASE, &sources)?;
-    let tool = install(&directory)?;
-    // Each side has its own target directory, because Cargo does not tell equal packages of two
-    // workspaces apart.
-    let baseline = document(&sources, &directory.join("baseline"))?;
-    let current = document(root, &directory.join("current"))?;
+    let _lock = lock(&directory, "semver")?;
+    let cache = Cache::open(root)?;
 
-    let files = fs::read_dir(&baseline)
-        .and_then(|files| files.map(|file| Ok(file?.file_name())).collect::<Result<Vec<_>, _>>());
-    let files = files.map_err(|error| format!("{}: {error}", baseline.display()))?;
-    let mut crates: Vec<&str> =
-        files.iter().filter_map(|file| file.to_str()?.strip_suffix(".json")).collect();
-    crates.sort_unstable();
-    if crates.is_empty() {
-        return Err(format!("rustdoc wrote no JSON into {}", baseline.display()));
+    // The digest covers this program too, and so the list of baselines.
+    let files = working_tree(root)?;
+    let code: Vec<_> = files.iter().filter(|(name, _)| !name.ends_with(".md")).collect();
+    let digest = cache.key(code);
+    let last_passed = directory.join("passed");
+    if fs::read_to_string(&last_passed).is_ok_and(|passed| passed == digest) {
+        return Ok(vec![]);
     }
-    let mut failed = vec![];
-    for name in crates {
-        // The tool does not name the crate when it is given JSON files.
-        eprintln!("semver: {name}");
-        let file = format!("{name}.json");
-        let mut check = Command::new(&tool);
-        // Both sides have the same version number. A minor release may add to the API, and may
-        // break nothing.
-        check.args(["semver-checks", "--release-type", "minor"]);
-        check
-            .arg("--baseline-rustdoc")
-            .arg(baseline.join(&file))
-            .arg("--current-rustdoc")
-            .arg(current.join(&file));
-        if !check.status().map_err(|error| format!("{check:?}: {error}"))?.success() {
-            failed.push(name.to_string());
+
+    let sources = directory.join("sources");
+    let target = directory.join("target");
+    let mut baselines = vec![];
+    for commit in BASELINE_RELEASES {
+        let inputs = (RUSTDOC_FLAGS, STABLE_FEATURES);
+        baselines.push(cache.entry(&format!("rustdoc-{commit}"), inputs, |entry| {
+            eprintln!("semver: documenting {commit}");
+            extract(root, commit, &sources)?;
+            document(&sources, &target, entry)
+        })?);
+    }
+
+    // A copy of the working tree is built like a release, and shares the dependencies with them.
+    eprintln!("semver: documenting the working tree");
+    let crates = directory.join("crates");
+    let current = directory.join("current.json");
+    empty_directory(&sources)?;
+    files.iter().try_for_each(|(name, content)| write(&sources.join(name), content))?;
+    document(&sources, &target, &crates)?;
+    merge::files(&crates, &current)?;
+
+    let tool = install(&cache)?;
+    let mut broken = vec![];
+    for (commit, crates) in BASELINE_RELEASES.into_iter().zip(baselines) {
+        let baseline = directory.join(format!("{commit}.json"));
+        merge::files(&crates, &baseline)?;
+
+        eprintln!("semver: comparing with {commit}");
+        if !comparison(&tool, &baseline, &current).status().map_err(at(&tool))?.success() {
+            broken.push(commit);
         }
     }
-    Ok(failed)
+
+    if broken.is_empty() {
+        write(&last_passed, digest)?;
+    }
+    Ok(broken)
 }
 
-/// Returns the tool from the `PATH` if it has the pinned version, and otherwise builds it below
-/// `directory`, once.
-fn install(directory: &Path) -> Result<PathBuf, String> {
-    let own = directory.join("bin/cargo-semver-checks");
-    let is_pinned = |program: &PathBuf| {
-        let output = Command::new(program).arg("--version").output();
-        output.is_ok_and(|output| {
-            String::from_utf8_lossy(&output.stdout)
-                .split_whitespace()
-                .any(|word| word == TOOL_VERSION)
-        })
-    };
-    if let Some(tool) = ["cargo-semver-checks".into(), own.clone()].into_iter().find(is_pinned) {
-        return Ok(tool);
+/// The content of every file that Git does not ignore, by its relative path.
+fn working_tree(root: &Path) -> Result<BTreeMap<String, Vec<u8>>, String> {
+    let list = ["ls-files", "-z", "--cached", "--others", "--exclude-standard"];
+    let mut files = BTreeMap::new();
+    for name in output(Command::new("git").args(list).current_dir(root))?.split('\0') {
+        // Git lists a deleted file until the deletion is staged.
+        let path = root.join(name);
+        if path.is_file() {
+            files.insert(name.to_string(), fs::read(&path).map_err(at(&path))?);
+        }
     }
-    println!("semver: building cargo-semver-checks {TOOL_VERSION} (takes minutes)");
-    let mut cargo = Command::new(env!("CARGO"));
-    cargo
-        .args([
-            "install",
-            "--quiet",
-            "--locked",
-            "--force",
-            "cargo-semver-checks",
-            "--version",
-            TOOL_VERSION,
-            "--root",
-        ])
-        .arg(directory);
-    // Optimising the tool takes longer than it saves in one run.
-    finish(
-        cargo.env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "0").env("CARGO_PROFILE_RELEASE_LTO", "off"),
-    )?;
-    Ok(own)
+    Ok(files)
 }
 
-/// Writes the rustdoc JSON of the libraries of a workspace, and returns its directory.
-fn document(workspace: &Path, target: &Path) -> Result<PathBuf, String> {
-    let output = target.join("doc");
-    // A file from an earlier run would hide that its crate was removed.
-    if output.exists() {
-        fs::remove_dir_all(&output).map_err(|error| format!("{}: {error}", output.display()))?;
+/// The command that compares two merged files.
+fn comparison(tool: &Path, baseline: &Path, current: &Path) -> Command {
+    let mut check = Command::new(tool);
+    // Both sides have the same version number. A minor release may add to the API and deprecate
+    // items, and may break nothing.
+    check.args(["semver-checks", "--release-type", "minor"]);
+    check.arg("--baseline-rustdoc").arg(baseline).arg("--current-rustdoc").arg(current);
+    check
+}
+
+/// Returns the tool from the `PATH` if it has the pinned version, and otherwise from the cache.
+fn install(cache: &Cache) -> Result<PathBuf, String> {
+    let version = output(Command::new(TOOL).arg("--version")).unwrap_or_default();
+    if version.split_whitespace().any(|word| word == TOOL_VERSION) {
+        return Ok(TOOL.into());
     }
-    let mut cargo = Command::new(env!("CARGO"));
-    cargo
-        .args(["doc", "--quiet", "--locked", "--no-deps", "--lib", "--workspace", "--target-dir"])
-        .arg(target);
-    cargo.args(UNPUBLISHED.iter().flat_map(|name| ["--exclude", name]));
+
+    let entry = cache.entry(TOOL, TOOL_VERSION, |entry| {
+        eprintln!("semver: building {TOOL} {TOOL_VERSION} (takes minutes)");
+        let mut cargo = Command::new(env!("CARGO"));
+        cargo.args(["install", "--quiet", "--locked", TOOL, "--version", TOOL_VERSION]);
+        // Optimising the tool takes longer than it saves in one run.
+        cargo.envs([
+            ("CARGO_PROFILE_RELEASE_OPT_LEVEL", "0"),
+            ("CARGO_PROFILE_RELEASE_LTO", "off"),
+            ("CARGO_PROFILE_RELEASE_CODEGEN_UNITS", "16"),
+        ]);
+        finish(cargo.arg("--root").arg(entry))
+    })?;
+    Ok(entry.join("bin").join(TOOL))
+}
+
+/// Replaces the directory `crates` by the rustdoc JSON of the published libraries in `sources`.
+fn document(sources: &Path, target: &Path, crates: &Path) -> Result<(), String> {
+    let metadata = ["metadata", "--no-deps", "--format-version=1"];
+    let metadata = output(cargo(sources, target)?.args(metadata))?;
+    let metadata: Value = serde_json::from_str(&metadata).map_err(at(sources))?;
+
+    let mut doc = cargo(sources, target)?;
+    doc.args(["doc", "--quiet", "--locked", "--no-deps", "--lib"]);
+    let mut files = vec![];
+    for package in metadata["packages"].as_array().into_iter().flatten() {
+        let Some((name, library)) = package["name"].as_str().zip(published_library(package)) else {
+            continue;
+        };
+        let features = STABLE_FEATURES.iter().filter(|name| package["features"][name].is_array());
+        doc.args(["-p", name]).args(features.map(|feature| format!("-F{name}/{feature}")));
+        files.push(format!("{library}.json"));
+    }
+
     // rustdoc's JSON is unstable. `RUSTC_BOOTSTRAP` enables it on a stable toolchain, as
     // cargo-semver-checks itself does.
-    cargo
-        .env("RUSTC_BOOTSTRAP", "1")
-        .env("RUSTDOCFLAGS", RUSTDOC_FLAGS)
-        .env("CARGO_PROFILE_DEV_DEBUG", "false");
-    finish(cargo.current_dir(workspace))?;
-    Ok(output)
+    let written = target.join("doc");
+    empty_directory(&written)?;
+    finish(doc.env("RUSTC_BOOTSTRAP", "1").env("RUSTDOCFLAGS", RUSTDOC_FLAGS))?;
+
+    empty_directory(crates)?;
+    files.iter().try_for_each(|file| copy(file, &written, crates))
+}
+
+/// The name of the library of a package in `cargo metadata`, unless it has `publish = false`.
+fn published_library(package: &Value) -> Option<&str> {
+    if package["publish"].as_array().is_some_and(Vec::is_empty) {
+        return None;
+    }
+    let is_library = |target: &&Value| {
+        let kind = target["kind"][0].as_str().unwrap_or_default();
+        kind.ends_with("lib") || kind == "proc-macro"
+    };
+    package["targets"].as_array()?.iter().find(is_library)?["name"].as_str()
 }

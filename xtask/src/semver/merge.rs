@@ -1,0 +1,189 @@
+//! Merges the rustdoc JSON of several crates into that of one crate, `api`, with a module for each.
+//!
+//! cargo-semver-checks does not follow a re-export into another crate. After the merge,
+//! `pub use b::Item` in crate `a` is an ordinary re-export, and the tool checks `api::a::Item`.
+//!
+//! Each file numbers items on its own. Its table `index` has the items that it defines, and `paths`
+//! has the kind and the defining path of those that it mentions, which identify them across files.
+
+use crate::files::{at, write};
+use serde_json::{Map, Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::Path;
+
+/// The `crate_id` of the crate that a file describes.
+const LOCAL: usize = 0;
+
+/// Merges all files in the directory `crates` into the file `merged`.
+pub fn files(crates: &Path, merged: &Path) -> Result<(), String> {
+    let mut files = BTreeMap::new();
+    for entry in fs::read_dir(crates).map_err(at(crates))? {
+        let path = entry.map_err(at(crates))?.path();
+        files.insert(path.file_stem().unwrap_or_default().to_string_lossy().into_owned(), path);
+    }
+
+    let mut api = Api { members: files.keys().cloned().collect(), ..Api::default() };
+    for path in files.values() {
+        let text = fs::read_to_string(path).map_err(at(path))?;
+        let file = text.parse().map_err(at(path))?;
+        api.add(file).ok_or("unknown format of rustdoc JSON").map_err(at(path))?;
+    }
+    write(merged, api.finish().map_err(at(crates))?.to_string())
+}
+
+/// The merged crate.
+#[derive(Default)]
+struct Api {
+    /// The names of the crates that are merged.
+    members: BTreeSet<String>,
+    /// The new `crate_id` of each other crate.
+    dependencies: BTreeMap<String, usize>,
+    /// The new id for each kind and defining path.
+    named: BTreeMap<String, u64>,
+    last_id: u64,
+    roots: Vec<u64>,
+    index: Map<String, Value>,
+    paths: Map<String, Value>,
+    external_crates: Map<String, Value>,
+    /// The remaining fields of a file, such as the version of the format.
+    header: Value,
+}
+
+impl Api {
+    fn fresh_id(&mut self) -> u64 {
+        self.last_id += 1;
+        self.last_id
+    }
+
+    /// Adds one crate. Returns `None` if a field is missing.
+    fn add(&mut self, mut file: Value) -> Option<()> {
+        let mut table = |name: &str| file.get_mut(name)?.as_object_mut().map(std::mem::take);
+        let crate_ids = self.add_crates(table("external_crates")?)?;
+        let index = table("index")?;
+        let mut ids = self.add_paths(table("paths")?, &index, &crate_ids)?;
+
+        // rustdoc copies each blanket impl to every type that it applies to. The copies are most of
+        // a file, and the original stays with its trait.
+        let copies: BTreeSet<u64> = index
+            .values()
+            .filter(|item| !item["inner"]["impl"]["blanket_impl"].is_null())
+            .filter_map(|item| item["id"].as_u64())
+            .collect();
+
+        for mut item in index.into_values() {
+            if copies.contains(&item["id"].as_u64()?) {
+                continue;
+            }
+            item["crate_id"] = json!(crate_ids.get(&item["crate_id"].as_u64()?)?);
+            item["docs"] = Value::Null;
+            item["links"] = json!({});
+            self.renumber(&mut item["id"], &mut ids, &copies);
+            self.renumber(&mut item["inner"], &mut ids, &copies);
+            self.index.insert(item["id"].to_string(), item);
+        }
+
+        let root = *ids.get(&file["root"].as_u64()?)?;
+        self.index.get_mut(&root.to_string())?["inner"]["module"]["is_crate"] = json!(false);
+        self.roots.push(root);
+        self.header = file;
+        Some(())
+    }
+
+    /// Returns the new `crate_id` for each one of a file.
+    fn add_crates(&mut self, crates: Map<String, Value>) -> Option<BTreeMap<u64, usize>> {
+        let mut crate_ids = BTreeMap::from([(0, LOCAL)]);
+        for (old, external) in crates {
+            let name = external["name"].as_str()?;
+            let mut new = LOCAL;
+            if !self.members.contains(name) {
+                let next = self.dependencies.len() + 1;
+                new = *self.dependencies.entry(name.into()).or_insert(next);
+                self.external_crates.insert(new.to_string(), external);
+            }
+            crate_ids.insert(old.parse().ok()?, new);
+        }
+        Some(crate_ids)
+    }
+
+    /// Returns the new id of each item of a file that has a path.
+    fn add_paths(
+        &mut self,
+        paths: Map<String, Value>,
+        index: &Map<String, Value>,
+        crate_ids: &BTreeMap<u64, usize>,
+    ) -> Option<BTreeMap<u64, u64>> {
+        let mut ids = BTreeMap::new();
+        let mut defined = BTreeSet::new();
+        for (old, mut summary) in paths {
+            // The crate of a derive macro lists it under the name of its function.
+            if let Some(item) = index.get(&old)
+                && summary["kind"] == "proc_derive"
+            {
+                *summary["path"].as_array_mut()?.last_mut()? = item["name"].clone();
+            }
+
+            let name = format!("{} {}", summary["kind"], summary["path"]);
+            let mut new = self.fresh_id();
+            // Items that cannot be named, such as `const _`, may share a path and must stay apart.
+            if summary["crate_id"] != LOCAL || defined.insert(name.clone()) {
+                new = *self.named.entry(name).or_insert(new);
+            }
+
+            summary["crate_id"] = json!(crate_ids.get(&summary["crate_id"].as_u64()?)?);
+            self.paths.insert(new.to_string(), summary);
+            ids.insert(old.parse().ok()?, new);
+        }
+        Some(ids)
+    }
+
+    /// Replaces every number in `value`, and removes the `dropped` ones from lists. In the field
+    /// `inner` of an item, all numbers are ids: lengths and discriminants are strings.
+    fn renumber(
+        &mut self,
+        value: &mut Value,
+        ids: &mut BTreeMap<u64, u64>,
+        dropped: &BTreeSet<u64>,
+    ) {
+        if let Some(old) = value.as_u64() {
+            *value = Value::from(*ids.entry(old).or_insert_with(|| self.fresh_id()));
+        } else if let Value::Array(list) = value {
+            list.retain(|part| part.as_u64().is_none_or(|id| !dropped.contains(&id)));
+            list.iter_mut().for_each(|part| self.renumber(part, ids, dropped));
+        } else if let Value::Object(fields) = value {
+            fields.values_mut().for_each(|part| self.renumber(part, ids, dropped));
+        }
+    }
+
+    /// Adds the root module, and returns the merged file.
+    fn finish(mut self) -> Result<Value, String> {
+        // The tool would ignore a re-export that leads nowhere.
+        for import in self.index.values().filter_map(|item| item["inner"].get("use")) {
+            let id = import["id"].to_string();
+            let is_ours = self.paths.get(&id).is_some_and(|summary| summary["crate_id"] == LOCAL);
+            if is_ours && !self.index.contains_key(&id) {
+                return Err(format!("cannot resolve the re-export of {}", import["source"]));
+            }
+        }
+
+        let id = self.fresh_id();
+        let first = self.roots.first().ok_or("no published library")?;
+        let mut root = self.index[&first.to_string()].clone();
+        root["id"] = json!(id);
+        root["name"] = json!("api");
+        root["attrs"] = json!([]);
+        root["deprecation"] = Value::Null;
+        root["inner"]["module"]["is_crate"] = json!(true);
+        root["inner"]["module"]["items"] = json!(self.roots);
+        self.index.insert(id.to_string(), root);
+        let summary = json!({ "crate_id": LOCAL, "path": ["api"], "kind": "module" });
+        self.paths.insert(id.to_string(), summary);
+
+        let mut merged = self.header;
+        merged["root"] = json!(id);
+        merged["index"] = self.index.into();
+        merged["paths"] = self.paths.into();
+        merged["external_crates"] = self.external_crates.into();
+        Ok(merged)
+    }
+}
