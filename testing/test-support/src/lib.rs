@@ -8,8 +8,10 @@
 //! std::process::Command::new(cvc5).arg("problem.smt2").status().expect("cvc5 starts");
 //! ```
 
+mod sample;
 mod wait;
 
+pub use sample::Sample;
 pub use wait::{deliberate_delay, poll_for, wait_for, wait_until};
 
 use std::fmt::Display;

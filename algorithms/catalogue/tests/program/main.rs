@@ -1,6 +1,7 @@
 //! The program `heardof`, as a user runs it.
 
 mod bad_input;
+mod certificates;
 mod documents;
 mod evidence;
 mod explore;
@@ -14,6 +15,7 @@ mod modelling;
 mod mutants_proved;
 mod new;
 mod prover_verdicts;
+mod releases;
 mod restarts;
 mod simulated;
 mod simulated_services;

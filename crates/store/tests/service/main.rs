@@ -15,6 +15,7 @@ mod leaders;
 mod limits;
 mod moves;
 mod operate;
+mod releases;
 #[path = "../../../../fuzz/src/replay.rs"]
 mod replay;
 mod requests;

@@ -7,13 +7,21 @@ use heardof_linear::broken;
 use heardof_test_support::earlier_program;
 
 #[test]
+#[ignore = "slow"]
 fn replicas_of_4b19c3d_are_replaced_one_by_one() {
     upgrade_from("4b19c3d", false);
 }
 
 #[test]
+#[ignore = "slow"]
 fn replicas_of_3ca6a6a_are_replaced_one_by_one() {
     upgrade_from("3ca6a6a", true);
+}
+
+#[test]
+#[ignore = "slow"]
+fn replicas_of_af242cfa_are_replaced_one_by_one() {
+    upgrade_from("af242cfa", true);
 }
 
 /// `reports_role` says whether the heartbeats of that release contain a role. If not, `--members`

@@ -1,7 +1,7 @@
 //! A rolling upgrade of a typed log under load. `src/main.rs` is the replica, and describes the
 //! lines that it reads and prints.
 //!
-//! `HEARDOF_EARLIER=$(cargo run -p xtask -- earlier) cargo test -p heardof-upgrade`
+//! `HEARDOF_EARLIER=$(cargo run -p xtask -- earlier) cargo test -p heardof-upgrade -- --ignored`
 
 use heardof_net::reserve_addresses;
 use heardof_test_support::earlier_program;
@@ -23,10 +23,21 @@ const MAX_STEPS_BEFORE_SNAPSHOT: usize = 120;
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[test]
+#[ignore = "slow"]
 fn a_rolling_upgrade_from_3ca6a6a_keeps_every_acknowledged_command() {
-    let Some(earlier) = earlier_program("typed-replica-3ca6a6a") else { return };
+    upgrade_from("3ca6a6a");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_rolling_upgrade_from_af242cfa_keeps_every_acknowledged_command() {
+    upgrade_from("af242cfa");
+}
+
+fn upgrade_from(commit: &str) {
+    let Some(earlier) = earlier_program(&format!("typed-replica-{commit}")) else { return };
     let current = Path::new(env!("CARGO_BIN_EXE_typed-replica"));
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::new(commit);
     cluster.start_all(&earlier);
     (0..REPLICAS).for_each(|id| cluster.load(id));
     cluster.wait_for_progress();
@@ -95,8 +106,9 @@ struct Cluster {
 }
 
 impl Cluster {
-    fn new() -> Cluster {
-        let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("typed-upgrade");
+    fn new(commit: &str) -> Cluster {
+        let directory =
+            Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("typed-upgrade-{commit}"));
         // It exists only if the test ran before.
         let _ = std::fs::remove_dir_all(&directory);
         let addresses = reserve_addresses(2 * REPLICAS).expect("there are free ports").leak();

@@ -1,0 +1,112 @@
+//! Certificates survive a change of layout, and no change of meaning.
+
+use crate::files::{folder, run};
+use heardof_prove::solver::{Choice, locate};
+use heardof_test_support::{Sample, not_tested};
+use std::fs;
+use std::path::Path;
+
+/// Two subtractions in one function, with different conditions.
+const JOINED: &str = "use heardof::prelude::*;
+#[derive(State)]
+pub struct P { pub a: bool }
+#[process]
+impl Process for P {
+    type Input = bool;
+    type Rounds = (A,);
+    fn init(a: bool, _ctx: &Context) -> Self { Self { a } }
+}
+pub struct A;
+#[round]
+impl Round<P> for A {
+    type Message = bool;
+    fn send(_p: &P, _ctx: &Context) -> Outbox<bool> { broadcast(true) }
+    fn update(_p: &mut P, _mailbox: &Mailbox<bool>, _ctx: &Context) {}
+}
+#[spec]
+impl P {
+    #[property]
+    pub fn claim(s: &System<Self>) -> bool { s.n() < 4 || s.n() - 3 <= s.n() - 2 }
+}";
+const FILES: [&str; 2] = ["p.defined_claim_sub.cert", "p.defined_claim_sub~2.cert"];
+const PROVE: &str = "prove p.rs --certificates .";
+const CERTIFY: &str = "certify . p.rs --complete";
+
+fn has_solver() -> bool {
+    locate(&Choice::Z3).map_err(not_tested).is_ok()
+}
+
+/// Runs a command with `source` in `p.rs`.
+#[track_caller]
+fn expect(here: &Path, source: &str, line: &str, exit: i32, part: &str) {
+    fs::write(here.join("p.rs"), source).expect("the directory is writable");
+    let (code, printed) = run(here, line, "");
+    assert!(code == Some(exit) && printed.contains(part), "{line}: {code:?}\n{printed}");
+}
+
+#[test]
+fn lines_may_be_moved_split_and_joined() {
+    if !has_solver() {
+        return;
+    }
+    let here = folder("moved_lines");
+    let split = JOINED.replace(" <= ", "\n<= ");
+
+    expect(&here, JOINED, PROVE, 0, "");
+    expect(&here, &format!("\n\n{JOINED}"), CERTIFY, 0, "3 accepted");
+    expect(&here, &split, CERTIFY, 0, "3 accepted");
+
+    expect(&here, &split, PROVE, 0, "");
+    expect(&here, JOINED, CERTIFY, 0, "3 accepted");
+}
+
+#[test]
+fn a_certificate_counts_only_for_the_condition_that_it_proves() {
+    if !has_solver() {
+        return;
+    }
+    let here = folder("own_condition");
+    expect(&here, JOINED, PROVE, 0, "");
+    expect(&here, &JOINED.replace("- 3", "- 5"), CERTIFY, 1, &format!("REJECTED {}", FILES[0]));
+
+    let missing = "no certificate: p defined/claim:sub@20#2";
+    fs::remove_file(here.join(FILES[1])).expect("it was written");
+    expect(&here, JOINED, CERTIFY, 3, missing);
+
+    fs::copy(here.join(FILES[0]), here.join(FILES[1])).expect("it was written");
+    expect(&here, JOINED, CERTIFY, 3, missing);
+}
+
+#[test]
+fn files_with_line_numbers_are_read_and_replaced() {
+    if !has_solver() {
+        return;
+    }
+    let here = folder("line_numbers");
+    expect(&here, JOINED, PROVE, 0, "");
+    for (file, position) in FILES.iter().zip(["20", "20#2"]) {
+        let earlier = here.join(format!("p.defined_claim_sub_{position}.cert"));
+        fs::rename(here.join(file), earlier).expect("it was written");
+    }
+
+    // A partial proof removes no file that another condition needs.
+    let split = format!("\n{}", JOINED.replace(" <= ", "\n<= "));
+    expect(&here, &split, &format!("{PROVE} --only defined/claim:sub@22"), 0, "");
+    expect(&here, &split, CERTIFY, 0, " 0 rejected");
+
+    let changed = split.replace("- 2", "- 1");
+    expect(&here, &changed, CERTIFY, 1, "REJECTED p.defined_claim_sub_20#2.cert");
+    expect(&here, &changed, PROVE, 0, "");
+    expect(&here, &changed, CERTIFY, 0, "3 certificates: 3 accepted");
+}
+
+#[test]
+#[ignore = "slow"]
+fn certificates_of_af242cfa_prove_raft_and_abd() {
+    if !has_solver() {
+        return;
+    }
+    let sample = Sample::unpack("af242cfa", "certificates");
+    let (code, printed) = run(&sample, "certify . --complete", "");
+    assert!(code == Some(0) && printed.contains("292 accepted, 0 rejected"), "{printed}");
+}

@@ -1,0 +1,83 @@
+//! Recordings, a scenario and data directories of an earlier release. They depend on the
+//! fingerprints of `raft` and `hotstuff`.
+
+use crate::files::run;
+use heardof_net::reserve_addresses;
+use heardof_test_support::Sample;
+use serde_json::Value;
+use std::fs::{self, File};
+use std::io::{BufRead, BufReader};
+use std::process::{Command, Stdio};
+
+#[test]
+#[ignore = "slow"]
+fn recordings_and_a_scenario_of_af242cfa_replay() {
+    let sample = Sample::unpack("af242cfa", "recordings");
+    for (files, expected) in [
+        (
+            "raft/p0.trace raft/p1.trace raft/p2.trace",
+            "1005 process-rounds replayed in lock-step, 0 mismatches",
+        ),
+        (
+            "hotstuff/p1.trace hotstuff/p2.trace hotstuff/p3.trace",
+            "48 process-rounds replayed in lock-step, 0 mismatches",
+        ),
+        ("overwrite.scenario", "passes: 25 rounds"),
+    ] {
+        let (code, printed) = run(&sample, &format!("replay {files}"), "");
+        assert!(code == Some(0) && printed.contains(expected), "{files}: {printed}");
+    }
+}
+
+/// The three processes were killed twice. `applied.json` has their 35 entries.
+#[test]
+#[ignore = "slow"]
+fn raft_resumes_from_the_directories_of_af242cfa() {
+    let sample = Sample::unpack("af242cfa", "run-raft");
+    let read = |name: &str| fs::read_to_string(sample.join(name)).expect("it is in the archive");
+    let stored: Vec<Value> = serde_json::from_str(&read("applied.json")).expect("it is a list");
+
+    let mut addresses = reserve_addresses(3).expect("there are free ports").leak().into_iter();
+    let mut cluster = String::new();
+    for line in read("cluster.toml").lines() {
+        cluster += &match line.starts_with("address") {
+            true => format!("address = \"{}\"\n", addresses.next().expect("there are three")),
+            false => format!("{line}\n"),
+        };
+    }
+    fs::write(sample.join("cluster.toml"), cluster).expect("it is writable");
+    // A candidate that loses drops its request, so there are several.
+    fs::write(sample.join("requests"), "200\n".repeat(100)).expect("it is writable");
+
+    let mut processes = [0, 1, 2].map(|id| {
+        let line = format!("run raft --cluster cluster.toml --id {id} --storage {id}");
+        Command::new(env!("CARGO_BIN_EXE_heardof"))
+            .args(line.split(' '))
+            .args(["--time-limit", "60s"])
+            .current_dir(&*sample)
+            .stdin(File::open(sample.join("requests")).expect("it was written"))
+            .stdout(Stdio::piped())
+            .spawn()
+            .expect("the program starts")
+    });
+    // What each process applies before the first new command.
+    let logs = processes.each_mut().map(|process| {
+        let mut log = vec![];
+        for line in BufReader::new(process.stdout.as_mut()?).lines() {
+            let entry = line.ok()?.parse::<Value>().ok()?["value"].take();
+            if entry["command"] == 200 {
+                return Some(log);
+            }
+            log.push(entry);
+        }
+        None
+    });
+    for mut process in processes {
+        process.kill().and_then(|()| process.wait()).expect("it was started");
+    }
+
+    for log in logs {
+        let log = log.expect("a new command is applied");
+        assert!(log.starts_with(&stored), "{log:?}");
+    }
+}
