@@ -115,12 +115,13 @@ impl Api {
     ) -> Option<BTreeMap<u64, u64>> {
         let mut ids = BTreeMap::new();
         let mut defined = BTreeSet::new();
-        for (old, mut summary) in paths {
-            // The crate of a derive macro lists it under the name of its function.
-            if let Some(item) = index.get(&old)
-                && summary["kind"] == "proc_derive"
-            {
-                *summary["path"].as_array_mut()?.last_mut()? = item["name"].clone();
+        for (mut old, mut summary) in paths {
+            // rustdoc lists the path of a derive macro under another id than the macro itself.
+            if summary["kind"] == "proc_derive" && summary["crate_id"] == LOCAL {
+                let (id, _) = index.iter().find(|(_, item)| {
+                    item["inner"]["proc_macro"].is_object() && item["name"] == summary["path"][1]
+                })?;
+                old.clone_from(id);
             }
 
             let name = format!("{} {}", summary["kind"], summary["path"]);
