@@ -7,5 +7,6 @@ use std::process::ExitCode;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
+    heardof::cli::embed_sources(heardof_bundle::sources!());
     heardof::cli::main(heardof_catalogue::registry())
 }

@@ -20,7 +20,7 @@ use workspace::File;
 pub fn sources(_: TokenStream) -> TokenStream {
     let package = std::env::var_os("CARGO_MANIFEST_DIR").unwrap_or_default();
     let code = match workspace::files(Path::new(&package)) {
-        Ok(files) => format!("&[{}]", files.iter().map(element).collect::<String>()),
+        Ok(files) => format!("const {{ &[{}] }}", files.iter().map(element).collect::<String>()),
         Err(error) => format!("compile_error!({:?})", format!("cannot embed the sources: {error}")),
     };
     code.parse().expect("`Debug` writes strings as Rust literals")

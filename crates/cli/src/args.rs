@@ -82,8 +82,8 @@ pub enum Command {
 pub struct New {
     /// The directory to create; its last component names the crate
     pub name: PathBuf,
-    /// The source of Heardof, on which the crate depends [default: the one that this program was
-    /// built from]
+    /// The source of Heardof, on which the crate depends [default: `heardof` puts a copy into the
+    /// crate; other programs use the one that they were built from]
     #[arg(long, value_name = "PATH")]
     pub heardof: Option<PathBuf>,
 }

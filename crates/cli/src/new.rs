@@ -4,11 +4,16 @@
 //! Example: `heardof new guestbook` copies `crates/cli/template` to `guestbook`. The workspace
 //! compiles and tests the same files as the program `starter` of `examples`.
 
+mod libraries;
+
+pub use libraries::embed_sources;
+
 use crate::args::New;
 use crate::{Failure, Verdict};
+use libraries::{File, Libraries};
 use std::fs;
 use std::io::{self, ErrorKind};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// The name of the crate in the template.
 const PLACEHOLDER: &str = "starter";
@@ -24,13 +29,6 @@ const TEMPLATE: [(&str, &str); 5] = [
     ("src/main.rs", include_str!("../template/src/main.rs")),
     ("tests/verify.rs", include_str!("../template/tests/verify.rs")),
 ];
-
-/// The crates that the manifest names, as directories of the source.
-const DEPENDENCIES: [&str; 2] = ["crates/heardof", "crates/runtime"];
-
-/// The files of the source that make the new crate use the same versions of compiler and
-/// dependencies.
-const VERSIONS: [&str; 2] = ["Cargo.lock", "rust-toolchain.toml"];
 
 /// Names that Cargo or rustc do not accept for a program, or that shadow the standard library.
 const RESERVED: [&str; 12] = [
@@ -52,8 +50,10 @@ const RESERVED: [&str; 12] = [
 const MAX_NAME: usize = 64;
 
 pub fn new(args: &New) -> Result<Verdict, Failure> {
-    let (directory, name) = (&args.name, crate_name(&args.name)?);
-    let files = files(name, &source(args.heardof.as_deref())?)?;
+    let directory = &args.name;
+    let name = crate_name(directory)?;
+    let files = files(name, &Libraries::find(args.heardof.as_deref())?)?;
+
     fs::create_dir(directory).map_err(|error| match error.kind() {
         ErrorKind::AlreadyExists => {
             Failure::usage(format!("`{}` already exists; choose another name", directory.display()))
@@ -65,6 +65,7 @@ pub fn new(args: &New) -> Result<Verdict, Failure> {
         let _ = fs::remove_dir_all(directory);
         return Err(Failure::usage(format!("cannot write to `{}`: {error}", directory.display())));
     }
+
     println!("created the crate `{name}` in {}", directory.display());
     println!("  src/algorithm.rs  a replicated log, with its specification");
     println!("  src/main.rs       a key-value service on it");
@@ -99,55 +100,20 @@ fn crate_name(directory: &Path) -> Result<&str, Failure> {
     )))
 }
 
-/// The absolute path of the source of Heardof: the `given` one, or the one that this program was
-/// built from.
-fn source(given: Option<&Path>) -> Result<PathBuf, Failure> {
-    let built_from =
-        Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap_or(Path::new("/"));
-    let root = given.unwrap_or(built_from);
-    let manifests = DEPENDENCIES.map(|directory| format!("{directory}/Cargo.toml"));
-    if let Some(missing) =
-        manifests.iter().map(String::as_str).chain(VERSIONS).find(|file| !root.join(file).is_file())
-    {
-        let origin = if given.is_none() { ", where this program was built" } else { "" };
-        return Err(Failure::usage(format!(
-            "the source of Heardof is not in `{}`{origin}: {missing} is missing. The new crate \
-             depends on it; pass the root directory of a copy with --heardof PATH",
-            root.display()
-        )));
-    }
-    root.canonicalize()
-        .map_err(|error| Failure::usage(format!("cannot resolve `{}`: {error}", root.display())))
-}
-
-/// The path and the text of each file of the new crate.
-fn files(name: &str, source: &Path) -> Result<Vec<(&'static str, String)>, Failure> {
-    let root = source.to_str().ok_or_else(|| {
-        Failure::usage(format!("`{}` is not UTF-8, which Cargo needs", source.display()))
-    })?;
-    // TOML has the escapes of JSON.
-    let quoted = serde_json::Value::from(root).to_string();
-    let manifest =
-        MANIFEST.replace(PLACEHOLDER, name).replace("$HEARDOF", &quoted[1..quoted.len() - 1]);
-    let mut files = vec![("Cargo.toml", manifest)];
-    files.extend(TEMPLATE.map(|(path, text)| (path, text.replace(PLACEHOLDER, name))));
-    for path in VERSIONS {
-        let text = fs::read_to_string(source.join(path));
-        files.push((
-            path,
-            text.map_err(|error| {
-                Failure::usage(format!("cannot read `{}`: {error}", source.join(path).display()))
-            })?,
-        ));
-    }
+fn files(name: &str, libraries: &Libraries) -> Result<Vec<File>, Failure> {
+    let manifest = libraries.manifest(&MANIFEST.replace(PLACEHOLDER, name));
+    let mut files = vec![("Cargo.toml".into(), manifest.into())];
+    files
+        .extend(TEMPLATE.map(|(path, text)| (path.into(), text.replace(PLACEHOLDER, name).into())));
+    files.extend(libraries.files()?);
     Ok(files)
 }
 
-fn write(directory: &Path, files: &[(&str, String)]) -> io::Result<()> {
-    for (path, text) in files {
+fn write(directory: &Path, files: &[File]) -> io::Result<()> {
+    for (path, content) in files {
         let path = directory.join(path);
         fs::create_dir_all(path.parent().unwrap_or(directory))?;
-        fs::write(path, text)?;
+        fs::write(path, content)?;
     }
     Ok(())
 }

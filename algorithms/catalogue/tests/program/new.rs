@@ -10,31 +10,70 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().expect("the project exists")
 }
 
-#[test]
-fn the_crate_resolves_and_its_service_links_no_tool() {
-    let here = folder("new");
+/// Creates a crate in the folder of `test`, and returns the directory to which it was then moved.
+fn moved_crate(test: &str) -> PathBuf {
+    let here = folder(test);
     let (code, output) = run(&here, "new guestbook", "");
     assert_eq!(code, Some(0), "{output}");
-    let manifest = here.join("guestbook/Cargo.toml");
-    let shown = fs::read_to_string(&manifest)
-        .expect("it was created")
-        .replace(root().to_str().expect("UTF-8"), "/path/to/heardof");
+
+    // At another depth, a relative path out of the crate breaks too.
+    let moved = here.join("another machine/copy");
+    fs::create_dir_all(&moved).expect("the folder is writable");
+    fs::rename(here.join("guestbook"), &moved).expect("the folder is writable");
+    moved
+}
+
+/// Runs Cargo, which must succeed without a warning, and returns its standard output.
+fn cargo(directory: &Path, line: &str) -> String {
+    let mut cargo = Command::new(env!("CARGO"));
+    cargo.args(line.split(' ')).arg("--offline").current_dir(directory);
+    cargo.env("CARGO_TARGET_DIR", Path::new(env!("CARGO_TARGET_TMPDIR")).join("new"));
+    let output = cargo.env("CARGO_PROFILE_DEV_DEBUG", "false").output().expect("cargo runs");
+
+    let errors = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success() && !errors.contains("warning"), "{cargo:?}\n{errors}");
+    String::from_utf8_lossy(&output.stdout).into_owned()
+}
+
+#[test]
+fn the_crate_contains_no_absolute_path() {
+    let directory = moved_crate("new_paths");
+    for file in ["Cargo.lock", "vendor/heardof/LICENSE-APACHE", "vendor/heardof/LICENSE-MIT"] {
+        assert!(directory.join(file).is_file(), "{file} is missing");
+    }
+
+    let source = format!("\"{}/crates", root().display());
+    let mut paths = vec![directory];
+    while let Some(path) = paths.pop() {
+        assert!(!path.is_symlink(), "{} is a link", path.display());
+        if path.is_dir() {
+            let entries = fs::read_dir(path).expect("it is readable");
+            paths.extend(entries.map(|entry| entry.expect("it is readable").path()));
+            continue;
+        }
+        let content = fs::read(&path).expect("it is readable");
+        let absolute = if path.ends_with("Cargo.toml") { "path = \"/" } else { &source };
+        assert!(!String::from_utf8_lossy(&content).contains(absolute), "{}", path.display());
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_crate_compiles_after_a_move() {
+    cargo(&moved_crate("new_moved"), "check --all-targets");
+}
+
+#[test]
+fn the_crate_resolves_and_its_service_links_no_tool() {
+    let directory = moved_crate("new");
+    let manifest = fs::read_to_string(directory.join("Cargo.toml")).expect("it was created");
     assert!(
-        include_str!("../../../../docs/book/src/new.md").contains(&shown),
-        "the book shows another manifest than\n{shown}"
+        include_str!("../../../../docs/book/src/new.md").contains(&manifest),
+        "the book shows another manifest than\n{manifest}"
     );
 
-    let dependencies = |edges: &str| {
-        let mut cargo = Command::new(env!("CARGO"));
-        let output = cargo
-            .args(["tree", "--offline", "--edges", edges, "--manifest-path"])
-            .arg(&manifest)
-            .output()
-            .expect("cargo runs");
-        assert!(output.status.success(), "{cargo:?}\n{}", String::from_utf8_lossy(&output.stderr));
-        String::from_utf8_lossy(&output.stdout).into_owned()
-    };
-    let (service, tests) = (dependencies("normal"), dependencies("normal,dev"));
+    let service = cargo(&directory, "tree --edges normal");
+    let tests = cargo(&directory, "tree --edges normal,dev");
     assert!(service.contains("heardof-runtime "), "{service}");
     for tool in ["heardof-check ", "heardof-prove "] {
         assert!(!service.contains(tool) && tests.contains(tool), "{tool} in\n{service}\n{tests}");
