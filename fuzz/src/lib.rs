@@ -1,8 +1,7 @@
 //! What comes from outside, fuzzed: coverage-guided, one target for each module here.
 //!
 //! ```console
-//! cargo install cargo-fuzz
-//! RUSTC_BOOTSTRAP=1 cargo fuzz run --sanitizer none frames -- -max_total_time=600
+//! cargo run -p xtask -- deep --minutes 20 fuzz
 //! ```
 //!
 //! No sanitizer: there is no unsafe code to find anything in. Each target has `run`, which panics

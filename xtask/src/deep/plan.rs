@@ -1,0 +1,237 @@
+//! The steps of each part of `deep`, as Cargo commands.
+//!
+//! For example, `fuzz` has a build, and a search for each program in `fuzz/Cargo.toml`. The crates
+//! outside the workspace get its target directory and profiles, and so share third-party artifacts.
+
+use super::options::{Options, Part};
+use crate::files::{at, copy, write};
+use crate::manifest;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+const CANARIES: &str = "testing/canaries";
+const FUZZ: &str = "fuzz";
+const BENCHES: &str = "benches/peers";
+const WORKSPACE: &str = ".";
+
+/// The package and the target of each program in [`CAMPAIGNS`], with the directory of its
+/// workspace.
+const TOOLS: (&str, &str) = (WORKSPACE, "-p heardof-campaign");
+const LOG: (&str, &str) = (CANARIES, "--bin log-canaries");
+const FRAMES: (&str, &str) = (WORKSPACE, "-p heardof-node --example hostile");
+const CERTIFICATES: (&str, &str) = (WORKSPACE, "-p heardof-certify --example corruptions");
+
+/// Name, program, arguments, and the number of seeds in a batch. In the arguments, `FIRST` stands
+/// for the first seed of a batch, and `COUNT` for that number.
+const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 9] = [
+    ("verdicts", TOOLS, "--seed FIRST --cases COUNT", 100),
+    ("verdicts, ordinary Rust", TOOLS, "--ordinary --seed FIRST --cases COUNT", 50),
+    ("rustc", TOOLS, "compile --seed FIRST --cases COUNT", 100),
+    ("rustc, ordinary Rust", TOOLS, "compile --ordinary --seed FIRST --cases COUNT", 100),
+    ("rewrites", TOOLS, "rewrite --seed FIRST --cases COUNT", 200),
+    ("reductions", TOOLS, "reduction --seed FIRST --cases COUNT", 200),
+    ("log simulation", LOG, "campaign FIRST COUNT", 200),
+    ("hostile frames", FRAMES, "--seed FIRST", 1),
+    ("corrupt certificates", CERTIFICATES, "--count 200 --seed FIRST crates/certify/proofs", 1),
+];
+
+/// The coverage instrumentation that guides libFuzzer. Only sanitizers need a nightly compiler.
+const FUZZ_FLAGS: &str = "--cfg fuzzing -Cdebug-assertions -Cpasses=sancov-module \
+                          -Cllvm-args=-sanitizer-coverage-level=4 \
+                          -Cllvm-args=-sanitizer-coverage-inline-8bit-counters \
+                          -Cllvm-args=-sanitizer-coverage-pc-table \
+                          -Cllvm-args=-sanitizer-coverage-trace-compares";
+/// An input that takes longer is a finding.
+const FUZZ_INPUT_SECONDS: u32 = 60;
+
+pub struct Step {
+    pub part: Part,
+    pub name: String,
+    pub work: Work,
+}
+
+pub enum Work {
+    /// The later steps of the part run only if this passes.
+    Setup(Command),
+    Test(Command),
+    /// A search by libFuzzer, which is given its time as an argument.
+    Fuzz(Command),
+    /// A search in batches of `seeds` seeds. `command` takes the first seed of a batch.
+    Batches {
+        seeds: u64,
+        command: Box<dyn Fn(u64) -> Command>,
+    },
+}
+
+impl Work {
+    pub fn is_search(&self) -> bool {
+        matches!(self, Work::Fuzz(_) | Work::Batches { .. })
+    }
+}
+
+/// The steps of the selected parts. It also writes the files that they need.
+pub fn steps(root: &Path, options: &Options) -> Result<Vec<Step>, String> {
+    let cargo = Cargo::prepare(root, &options.profile)?;
+    let mut steps = vec![];
+    for &part in &options.parts {
+        let works = match (part, options.check) {
+            (Part::Canaries, false) => canaries(&cargo)?,
+            (Part::Canaries, true) => check(&cargo, CANARIES, ""),
+            (Part::Campaigns, false) => campaigns(&cargo),
+            // The workspace and the canaries contain all campaigns.
+            (Part::Campaigns, true) => vec![],
+            (Part::Fuzz, false) => fuzz(&cargo)?,
+            (Part::Fuzz, true) => check(&cargo, FUZZ, "--no-default-features"),
+            (Part::Algorithms, false) => algorithms(&cargo),
+            (Part::Algorithms, true) => check_algorithms(&cargo),
+            (Part::Benches, _) => check(&cargo, BENCHES, "--locked --all-features"),
+        };
+        steps.extend(works.into_iter().map(|(name, work)| Step { part, name, work }));
+    }
+
+    if steps.is_empty() {
+        return Err("nothing to check: the campaigns are in the workspace and in `canaries`".into());
+    }
+    Ok(steps)
+}
+
+type Works = Vec<(String, Work)>;
+
+fn solver(cargo: &Cargo) -> (String, Work) {
+    ("solver".into(), Work::Setup(cargo.command("run --quiet -p xtask -- solver")))
+}
+
+fn canaries(cargo: &Cargo) -> Result<Works, String> {
+    let mut works = vec![
+        solver(cargo),
+        ("build".into(), Work::Setup(cargo.with_profile("build", CANARIES, "--bins --tests"))),
+        ("test".into(), Work::Test(cargo.with_profile("test", CANARIES, "-- --include-ignored"))),
+    ];
+    for program in cargo.programs(CANARIES)? {
+        let run = cargo.with_profile("run", CANARIES, &format!("--quiet --bin {program}"));
+        works.push((program, Work::Test(run)));
+    }
+    Ok(works)
+}
+
+fn campaigns(cargo: &Cargo) -> Works {
+    let mut works = vec![solver(cargo)];
+    for (directory, target) in [TOOLS, LOG, FRAMES, CERTIFICATES] {
+        let name = format!("build {}", target.rsplit(' ').next().unwrap_or(target));
+        works.push((name, Work::Setup(cargo.with_profile("build", directory, target))));
+    }
+
+    for (name, (directory, target), arguments, seeds) in CAMPAIGNS {
+        let cargo = cargo.clone();
+        let line = format!("--quiet {target} -- {arguments}").replace("COUNT", &seeds.to_string());
+        let command = Box::new(move |first: u64| {
+            cargo.with_profile("run", directory, &line.replace("FIRST", &first.to_string()))
+        });
+        works.push((name.into(), Work::Batches { seeds, command }));
+    }
+    works
+}
+
+fn fuzz(cargo: &Cargo) -> Result<Works, String> {
+    let instrumented = |verb, line: &str| {
+        // With an explicit target, the flags do not apply to build scripts and macros.
+        let mut command = cargo.with_profile(verb, FUZZ, &format!("--target host-tuple {line}"));
+        command.env("RUSTFLAGS", FUZZ_FLAGS).env_remove("CARGO_ENCODED_RUSTFLAGS");
+        command
+    };
+
+    let mut works = vec![("build".into(), Work::Setup(instrumented("build", "--bins")))];
+    for program in cargo.programs(FUZZ)? {
+        let corpus = cargo.scratch().join("corpus").join(&program);
+        fs::create_dir_all(&corpus).map_err(at(&corpus))?;
+
+        let mut run = instrumented("run", &format!("--quiet --bin {program} --"));
+        // libFuzzer adds inputs only to the first directory, so the committed seeds do not change.
+        run.arg(corpus).arg(format!("{FUZZ}/corpus/{program}"));
+        run.arg(format!("-artifact_prefix={}-", cargo.scratch().join(&program).display()));
+        run.arg(format!("-timeout={FUZZ_INPUT_SECONDS}"));
+        run.args(["-verbosity=0", "-print_funcs=0", "-print_final_stats=1"]);
+        works.push((program, Work::Fuzz(run)));
+    }
+    Ok(works)
+}
+
+fn algorithms(cargo: &Cargo) -> Works {
+    let test = |rest| {
+        let line = format!("-p heardof-catalogue --features every-algorithm --test native {rest}");
+        cargo.with_profile("test", WORKSPACE, &line)
+    };
+    vec![
+        ("build".into(), Work::Setup(test("--no-run"))),
+        ("compare".into(), Work::Test(test("-- --include-ignored"))),
+    ]
+}
+
+fn check_algorithms(cargo: &Cargo) -> Works {
+    // With the arguments of CI's run of Clippy, only the catalogue is checked again.
+    let line = "clippy --quiet --workspace --locked --test native \
+                --features heardof-catalogue/every-algorithm -- -D warnings";
+    vec![("types".into(), Work::Test(cargo.command(line)))]
+}
+
+fn check(cargo: &Cargo, directory: &str, features: &str) -> Works {
+    let format = cargo.command(&format!("fmt --check --manifest-path {directory}/Cargo.toml"));
+    let types =
+        cargo.in_workspace("check", directory, &format!("--quiet --all-targets {features}"));
+    vec![("format".into(), Work::Test(format)), ("types".into(), Work::Test(types))]
+}
+
+/// Creates the commands. Each `line` is a list of arguments, separated by spaces.
+#[derive(Clone)]
+struct Cargo {
+    root: PathBuf,
+    target: PathBuf,
+    profile: String,
+}
+
+impl Cargo {
+    fn prepare(root: &Path, profile: &str) -> Result<Cargo, String> {
+        let target = manifest::target_directory(root)?;
+        let cargo = Cargo { root: root.into(), target, profile: profile.into() };
+        write(&cargo.config(), manifest::profiles(root)?)?;
+
+        // These crates have no committed lock file. They test the versions that the workspace uses.
+        for directory in [CANARIES, FUZZ] {
+            copy("Cargo.lock", root, &root.join(directory))?;
+        }
+        Ok(cargo)
+    }
+
+    fn scratch(&self) -> PathBuf {
+        self.target.join("deep")
+    }
+
+    fn config(&self) -> PathBuf {
+        self.scratch().join("profiles.toml")
+    }
+
+    fn command(&self, line: &str) -> Command {
+        let mut command = manifest::cargo(&self.root);
+        command.args(line.split_whitespace()).env("CARGO_TARGET_DIR", &self.target);
+        command
+    }
+
+    fn in_workspace(&self, verb: &str, directory: &str, line: &str) -> Command {
+        let mut command = self.command(&format!("{verb} --manifest-path {directory}/Cargo.toml"));
+        command.arg("--config").arg(self.config()).args(line.split_whitespace());
+        command
+    }
+
+    fn with_profile(&self, verb: &str, directory: &str, line: &str) -> Command {
+        self.in_workspace(verb, directory, &format!("--profile={} {line}", self.profile))
+    }
+
+    /// The names of the `[[bin]]` sections of the crate in `directory`.
+    fn programs(&self, directory: &str) -> Result<Vec<String>, String> {
+        let manifest = manifest::read(&self.root.join(directory))?;
+        let sections = manifest.get("bin").and_then(toml::Value::as_array);
+        let sections = sections.ok_or(format!("{directory}/Cargo.toml lists no program"))?;
+        Ok(sections.iter().filter_map(|bin| Some(bin.get("name")?.as_str()?.into())).collect())
+    }
+}
