@@ -1,0 +1,54 @@
+# Runs `.ci/run` for every change, and the long tests once a week.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: "17 2 * * 0"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    if: github.event_name != 'schedule'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    # Some tests mount file systems and create network namespaces.
+    container:
+      image: rust:1.95-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          # The API check and the upgrade tests build earlier commits.
+          fetch-depth: 0
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # `.ci/run` installs the solver with pip, and actionlint with micromamba.
+      - run: apt-get update && apt-get install -y --no-install-recommends python3-pip
+      - uses: mamba-org/setup-micromamba@v2
+      - run: .ci/run
+
+  deep:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 260
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install
+      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends cvc5
+      - name: Run the long tests with new seeds
+        run: cargo run --locked -p xtask -- deep --minutes 240 --seed "$((GITHUB_RUN_NUMBER % 4000 * 1000000))"
+      - if: failure()
+        uses: actions/upload-artifact@v6
+        with:
+          name: failing-inputs
+          path: |
+            target/campaign
+            target/deep
