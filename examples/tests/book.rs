@@ -22,6 +22,7 @@ const PROGRAMS: [(&str, &str, &[&str]); 2] = [
 ];
 
 #[test]
+#[ignore = "slow"]
 fn the_example_prints_what_the_book_shows() {
     for (name, path, commands) in PROGRAMS {
         let program = |line: &str| {

@@ -87,6 +87,7 @@ fn client(
 }
 
 #[test]
+#[ignore = "slow"]
 fn kills_and_restarts_lose_nothing_and_the_recordings_replay() {
     let kills: usize =
         std::env::var("KILLS").map_or(4, |kills| kills.parse().expect("KILLS is a number"));

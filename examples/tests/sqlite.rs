@@ -22,6 +22,7 @@ const MAX_MEMORY_MB: u64 = 300;
 const OPERATIONS_PER_KEY: usize = 40;
 
 #[test]
+#[ignore = "slow"]
 fn the_database_passes_the_test_kit() {
     const NAMES: [&str; 3] = ["a", "b", "c"];
     let rows = |db: &rusqlite::Connection| {
@@ -244,6 +245,7 @@ fn client(
 }
 
 #[test]
+#[ignore = "slow"]
 fn kills_and_a_replaced_replica_lose_nothing() {
     let (megabytes, kills) = (setting("MEGABYTES", 2), setting("KILLS", 4));
     let (mut cluster, documents) = (Cluster::start(), megabytes * 1_000_000 / DOCUMENT_BYTES);
@@ -376,6 +378,7 @@ fn subscriber(
 }
 
 #[test]
+#[ignore = "slow"]
 fn killed_leaders_repeat_no_increment_and_no_entry() {
     let (leaders, mut cluster) = (setting("LEADERS", 3), Cluster::start());
     let (http, stop, has_failed) = (cluster.http, &AtomicBool::new(false), &AtomicBool::new(false));

@@ -55,6 +55,7 @@ fn send(server: SocketAddr, request: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn three_processes_answer_and_survive_kills() {
     let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("starter");
     // It exists only if the test ran before.

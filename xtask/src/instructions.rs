@@ -31,9 +31,8 @@ pub fn run(root: &Path) -> Result<Measured, String> {
     if Command::new("valgrind").arg("--version").output().is_err() {
         return Ok(Measured::NoValgrind);
     }
-    let built = Command::new("cargo")
+    let built = crate::manifest::cargo(root)
         .args(["build", "--release", "-p", "heardof-node", "--example", "engine"])
-        .current_dir(root)
         .status()
         .map_err(|e| format!("cargo build: {e}"))?;
     if !built.success() {

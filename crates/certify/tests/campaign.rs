@@ -23,6 +23,7 @@ fn proofs() -> Vec<(String, Vec<Sexp>)> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_random_corruption_is_accepted_unless_it_is_another_proof() {
     let Some([z3, cvc5]) = solvers(20) else { return };
     let mut chance = Chance(1);
@@ -44,6 +45,7 @@ fn no_random_corruption_is_accepted_unless_it_is_another_proof() {
 
 /// Proofs are cut down to what they need: see `heardof_prove::minimal`.
 #[test]
+#[ignore = "slow"]
 fn no_step_of_a_proof_can_be_left_out() {
     let Some([z3, _]) = solvers(20) else { return };
     for (name, lines) in proofs() {

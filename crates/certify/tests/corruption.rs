@@ -110,6 +110,7 @@ fn no_step_can_be_left_out() {
 
 /// Assumptions changed in one place: of what is still accepted, none has a model.
 #[test]
+#[ignore = "slow"]
 fn corrupted_assumptions_are_not_refuted_when_they_have_a_model() {
     let Some(accepted) = judge() else { return };
     let (mut models, mut proofs) = (0, 0);

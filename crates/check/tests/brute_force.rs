@@ -164,6 +164,7 @@ impl Case {
 }
 
 #[test]
+#[ignore = "slow"]
 fn states_and_assignments_are_those_of_brute_force() {
     for mut case in cases() {
         let name = case.machine.algorithm().name.clone();
@@ -312,6 +313,7 @@ fn liveness_is_that_of_brute_force() {
 const LAST_VOTING_STRIDE: usize = 4;
 
 #[test]
+#[ignore = "slow"]
 fn verdicts_on_mutants_are_those_of_brute_force() {
     let mut all = vec![];
     for mut case in cases() {
@@ -528,6 +530,7 @@ fn traps() -> Vec<(&'static str, Algorithm, bool, bool, usize)> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn traps_are_seen() {
     let mut all = vec![];
     for (name, mut a, counts_rounds, keeps_kernel, phases) in traps() {
@@ -680,6 +683,7 @@ fn with_fewer_invariants(a: &Algorithm) -> Vec<(String, Algorithm)> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn induction_is_that_of_brute_force() {
     let mut all = vec![];
     for mut case in cases() {

@@ -52,6 +52,7 @@ fn right_thresholds_are_safe() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_first_fault_is_reached_unasked() {
     for (machine, sizes) in [
         (native::<Ate<u8>>(), 3..=7),

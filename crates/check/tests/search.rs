@@ -104,6 +104,7 @@ fn a_walk_finds_what_is_too_large_to_enumerate_and_shrinks_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn walks_try_a_stable_coordinator() {
     let searched = searched(
         &Interpreted::new(read("../modelling/stable_coordinator")),

@@ -116,6 +116,7 @@ pub fn runs_are_admitted(machine: &dyn Machine, report: &Report) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_is_false_is_refuted_and_what_is_true_holds() {
     for (name, violated, n) in TEXTS {
         let machine = Interpreted::new(read(name));

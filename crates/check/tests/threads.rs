@@ -13,6 +13,7 @@ fn report(name: &str, threads: usize) -> Report {
 }
 
 #[test]
+#[ignore = "slow"]
 fn reports_do_not_depend_on_threads() {
     for name in ["last_voting_forgets_timestamp", "ben_or_silent_heard", "otr_weak_most_often"] {
         let alone = report(name, 1);

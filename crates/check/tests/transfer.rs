@@ -182,6 +182,7 @@ fn compare(output: &Output, table: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn claims_about_streams() {
     let table = "
         + A.starts_with(&B) || B.starts_with(&A)

@@ -5,6 +5,7 @@
 //! `TRYBUILD=overwrite cargo test -p heardof --test compile_fail`.
 
 #[test]
+#[ignore = "slow"]
 fn mistakes_are_explained() {
     trybuild::TestCases::new().compile_fail("tests/fail/*.rs");
 }

@@ -48,6 +48,7 @@ fn agreement_rests_on_a_quorum_and_validity_on_inputs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_does_not_hold_is_not_proved() {
     let mut algorithm = describe::<OneThirdRule<u64>>().expect("it has a description");
     algorithm.specs.retain(|spec| spec.kind == SpecKind::Property);

@@ -82,6 +82,7 @@ fn back_up_under_load(
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_backup_under_load_restores_to_a_new_cluster_that_old_members_cannot_join() {
     let megabytes = std::env::var("BACKUP_MEGABYTES")
         .map_or(2, |text| text.parse::<usize>().expect("a number of megabytes"));

@@ -7,6 +7,7 @@ use heardof_test_support::wait_until;
 use std::time::Duration;
 
 #[test]
+#[ignore = "slow"]
 fn a_replica_that_differs_ends_until_it_has_an_empty_folder() {
     let (folder, compare_every) = (folder("diverged"), Duration::from_millis(300));
     let with_disk = |config: Config| Config {

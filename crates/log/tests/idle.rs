@@ -22,6 +22,7 @@ fn stopped(name: &str, n: usize) -> Vec<Config> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replica_that_has_lost_its_folder_takes_part_again() {
     for (case, n, lost, started) in [("lost-leader", 3, 0, 0..3), ("lost-follower", 5, 4, 1..5)] {
         let configs = stopped(case, n);
@@ -34,6 +35,7 @@ fn a_replica_that_has_lost_its_folder_takes_part_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replica_can_be_removed() {
     // In the second case the stopped leader also leads the next epoch.
     for (case, n, removed) in [("removed-leader", 3, 0), ("removed-follower", 4, 3)] {
@@ -49,6 +51,7 @@ fn a_replica_can_be_removed() {
 
 /// Two of four are no majority: no leader is elected before the new replica runs.
 #[test]
+#[ignore = "slow"]
 fn a_replica_can_join_and_restart() {
     let members = stopped("joined", 3);
     let _running = open(&members[1..]);

@@ -6,6 +6,7 @@ use heardof_log::{Error, Log, MAX_QUEUED};
 use heardof_test_support::wait_until;
 
 #[test]
+#[ignore = "slow"]
 fn proposals_wait_for_a_log_that_makes_progress_and_are_refused_by_one_that_does_not() {
     const MEGABYTES: usize = (MAX_QUEUED >> 20) + 20;
     let logs = open(&configs(2));

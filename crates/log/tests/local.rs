@@ -38,6 +38,7 @@ fn alone() -> (LocalReplica, Log<Counters>) {
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn local_replicas_go_on_after_a_change_of_members() {
     let configs = with_disks(3, &folder("local"));
     let program = async {

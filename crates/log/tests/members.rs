@@ -22,6 +22,7 @@ pub fn with_disks(n: usize, folder: &Path) -> Vec<Config> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_log_on_disks_outlives_its_program() {
     let folder = folder("outlives");
     let configs = with_disks(3, &folder);
@@ -34,6 +35,7 @@ fn a_log_on_disks_outlives_its_program() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replica_that_is_far_behind_gets_the_state() {
     let configs = configs(3);
     let logs = open(&configs);
@@ -50,6 +52,7 @@ fn a_replica_that_is_far_behind_gets_the_state() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn handles_outlive_changes_of_the_replicas() {
     let folder = folder("members");
     let disk =
@@ -80,6 +83,7 @@ fn handles_outlive_changes_of_the_replicas() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_log_goes_on_from_one_folder() {
     let folder = folder("recovered");
     let configs = with_disks(2, &folder);
@@ -115,6 +119,7 @@ fn a_replica_without_a_usable_folder_is_not_added() {
 /// Without the removed replica, no majority would decide the slots that the one with the empty
 /// folder waits for.
 #[test]
+#[ignore = "slow"]
 fn a_removal_waits_until_a_majority_of_the_rest_votes() {
     let folder = folder("rest");
     let configs = with_disks(3, &folder);

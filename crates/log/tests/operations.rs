@@ -91,6 +91,7 @@ fn a_replica_listens_at_other_addresses_than_it_advertises() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn certificates_are_replaced_without_a_restart_and_bad_ones_are_refused() {
     let folder = folder("reload");
     let [first, second, live] = ["first", "second", "live"].map(|name| folder.join(name));

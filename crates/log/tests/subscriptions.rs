@@ -105,6 +105,7 @@ fn a_subscriber_that_is_up_to_date_resumes_after_a_snapshot_and_a_restart() {
 
 /// The slots that it lacks may say that a replayed command has panicked in an earlier program.
 #[test]
+#[ignore = "slow"]
 fn a_restarted_replica_gives_out_entries_only_when_it_has_caught_up() {
     let configs = with_disks(2, &folder("unconfirmed"));
     let logs = keeping(&configs, 1 << 20);

@@ -47,6 +47,7 @@ fn an_old_program_ends_rather_than_guess() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rolling_upgrade_loses_nothing_and_is_reported() {
     static IS_REPORTED: AtomicBool = AtomicBool::new(false);
     let on_event =

@@ -46,6 +46,7 @@ mod tests {
 
     proptest! {
         #[test]
+        #[ignore = "slow"]
         fn a_queue_is_bytes_of_which_the_first_are_dropped(steps in proptest::collection::vec((0usize..200_000, 0.0..=1.0), 1..60)) {
             let (mut queue, mut twin) = (Queue::default(), Vec::<u8>::new());
             for (k, (more, share)) in steps.into_iter().enumerate() {

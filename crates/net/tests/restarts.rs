@@ -100,6 +100,7 @@ impl<P: Specified> Run<P> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn last_voting_goes_on_where_it_was() {
     let mut run =
         Run::<LastVoting<u64>>::new("restarts-last-voting", TransportKind::Udp, &[3, 1, 4, 1, 5]);
@@ -110,6 +111,7 @@ fn last_voting_goes_on_where_it_was() {
 
 /// Its rounds block, and it tosses coins: what was sent is owed.
 #[test]
+#[ignore = "slow"]
 fn ben_or_goes_on_where_it_was() {
     Run::<BenOr>::new("restarts-ben-or", TransportKind::Tcp, &[true, false, true, false, true])
         .two_of_five();

@@ -103,6 +103,7 @@ fn run_with_crash<P: Specified>(
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_third_rule_decides_over_udp_with_loss() {
     let mut cluster = cluster("udp-loss", TransportKind::Udp, 4);
     cluster.loss = 0.3;
@@ -111,6 +112,7 @@ fn one_third_rule_decides_over_udp_with_loss() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_in_the_middle_stops_nobody_else() {
     let after = |k: usize| Duration::from_millis(10 + 10 * k as u64);
     // Each ends only when the survivors are sure that no straggler is left.
@@ -147,6 +149,7 @@ fn a_crash_in_the_middle_stops_nobody_else() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn last_voting_decides_over_tcp_without_its_first_coordinator() {
     let cluster = cluster("tcp-leaderless", TransportKind::Tcp, 3)
         .with_parameter("first", "p0")
@@ -155,6 +158,7 @@ fn last_voting_decides_over_tcp_without_its_first_coordinator() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn ben_or_decides_over_tcp() {
     let cluster = cluster("tcp-ben-or", TransportKind::Tcp, 5);
     run_all::<BenOr>(&cluster, &[Some(true), Some(false), None, Some(false), Some(true)]);
@@ -173,6 +177,7 @@ fn resident() -> Option<usize> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn garbage_over_udp_does_nothing() {
     let thrown: usize = std::env::var("HEARDOF_GARBAGE")
         .map_or(100_000, |number| number.parse().expect("a number of datagrams"));

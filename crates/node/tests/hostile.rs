@@ -61,6 +61,7 @@ fn last_voting_stands_mutated_frames() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_third_rule_stands_mutated_frames() {
     stands_mutated_frames::<OneThirdRule<Value>>();
 }

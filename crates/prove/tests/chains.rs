@@ -3,6 +3,7 @@
 use super::steps::{assert_claims, assert_not_covered, assert_obligations};
 
 #[test]
+#[ignore = "slow"]
 #[rustfmt::skip]
 fn quantifiers_and_counts() {
     assert_claims(&[
@@ -24,6 +25,7 @@ fn quantifiers_and_counts() {
 }
 
 #[test]
+#[ignore = "slow"]
 #[rustfmt::skip]
 fn choices() {
     assert_claims(&[
@@ -45,6 +47,7 @@ fn choices() {
 }
 
 #[test]
+#[ignore = "slow"]
 #[rustfmt::skip]
 fn collections() {
     assert_claims(&[

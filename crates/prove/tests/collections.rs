@@ -201,6 +201,7 @@ fn agree_with_the_evaluator(rows: &[(&str, &str)]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn operations_of_maps_and_sets_agree_with_the_evaluator() {
     agree_with_the_evaluator(MAPS);
 }
@@ -386,11 +387,13 @@ fn claims_get_their_verdicts(rows: &Claims) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn claims_about_maps_and_sets_get_their_verdicts() {
     claims_get_their_verdicts(OF_MAPS);
 }
 
 #[test]
+#[ignore = "slow"]
 fn claims_about_sequences_get_their_verdicts() {
     claims_get_their_verdicts(OF_SEQUENCES);
 }

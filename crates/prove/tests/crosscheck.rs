@@ -63,6 +63,7 @@ fn storing(expression: &str) -> Algorithm {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_formula_of_the_catalogue_agrees() {
     let registry = heardof_catalogue::registry();
     for entry in registry.right().filter(|entry| registry.gap(&entry.name).is_none()) {

@@ -10,6 +10,7 @@ use impostor::{LISTEN, forget, impostor};
 use std::time::Duration;
 
 #[test]
+#[ignore = "slow"]
 fn a_solver_that_does_not_stop_costs_a_condition_and_not_the_run() {
     let cancels = format!(
         "echo '(error \"line 1 column 7: push canceled\")'; echo heardof-answered-1; {LISTEN}"

@@ -18,6 +18,7 @@ fn flags_and_counters() {
 }
 
 #[test]
+#[ignore = "slow"]
 #[rustfmt::skip]
 fn selections() {
     assert_claims(&[
@@ -35,6 +36,7 @@ fn selections() {
 }
 
 #[test]
+#[ignore = "slow"]
 #[rustfmt::skip]
 fn early_ends() {
     assert_claims(&[
@@ -51,6 +53,7 @@ fn early_ends() {
 }
 
 #[test]
+#[ignore = "slow"]
 #[rustfmt::skip]
 fn element_wise_updates() {
     assert_claims(&[

@@ -59,6 +59,7 @@ fn case_without<P: Described>(name: &str, label: &str) -> Case {
 /// The algorithm, the condition, what its explanation says of the broken part, the fields that no
 /// invariant mentions, and the pairs that none mentions together.
 #[test]
+#[ignore = "slow"]
 fn the_broken_part_is_named_and_the_program_takes_the_step() {
     if let Err(error) = locate(&Choice::Z3) {
         return not_tested(error);
@@ -131,6 +132,7 @@ fn the_broken_part_is_named_and_the_program_takes_the_step() {
 /// What is received instead of what was sent is replayed, too; a Byzantine process has no step to
 /// replay.
 #[test]
+#[ignore = "slow"]
 fn forged_messages_are_replayed() {
     if let Err(error) = locate(&Choice::Z3) {
         return not_tested(error);

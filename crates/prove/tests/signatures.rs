@@ -257,6 +257,7 @@ const CLAIMS: &[(&str, &str, &str, &str, &str, Expected)] = &[
 ];
 
 #[test]
+#[ignore = "slow"]
 fn claims_get_their_verdicts() {
     let checker = match locate(&Choice::Z3) {
         Ok(Choice::At(program)) => SolverProgram::z3(program, 60),

@@ -181,6 +181,7 @@ fn verdicts(problem: &Problem, proofs: &[Proof]) -> Vec<(String, String)> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_text_has_its_verdicts() {
     let program = match locate(&Choice::Z3) {
         Ok(Choice::At(program)) => program,

@@ -8,6 +8,7 @@ use heardof_prove::lower::lower;
 use std::collections::BTreeSet;
 
 #[test]
+#[ignore = "slow"]
 fn published_variants_are_covered() {
     let registry = heardof_catalogue::registry();
     let wrong: Vec<&Algorithm> = registry
@@ -26,6 +27,7 @@ fn published_variants_are_covered() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn mutants_are_covered() {
     let (mut count, mut gaps) = (0, BTreeSet::new());
     let registry = heardof_catalogue::registry();

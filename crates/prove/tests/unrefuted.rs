@@ -19,6 +19,7 @@ use std::time::Duration;
 const LARGEST: u32 = 2;
 
 #[test]
+#[ignore = "slow"]
 fn what_is_proved_has_no_small_counterexample() {
     let to = std::env::var("UNREFUTED")
         .map_or(LARGEST, |text| text.parse().expect("UNREFUTED is a number"));

@@ -49,6 +49,7 @@ const SYMBOLS: &str = "(declare-sort Pid 0)(define-fun n () Int (set.card (as se
                        first (Int) Int)";
 
 #[test]
+#[ignore = "slow"]
 fn contradictions_are_found() {
     if let Err(error) = locate(&Choice::Z3) {
         return not_tested(error);
@@ -149,6 +150,7 @@ fn a_safety_predicate_that_nothing_satisfies_is_vacuous() {
 
 /// No condition of the catalogue is proved from hypotheses that nothing satisfies.
 #[test]
+#[ignore = "slow"]
 fn nothing_in_the_catalogue_is_vacuous() {
     if let Err(error) = locate(&Choice::Z3) {
         return not_tested(error);

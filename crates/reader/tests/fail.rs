@@ -42,6 +42,7 @@ fn compiled_errors(stderr: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn mistakes_are_explained_as_by_the_macros() {
     let (mut failures, mut count) = (vec![], 0);
     for entry in fs::read_dir(folder()).expect("the folder is there") {

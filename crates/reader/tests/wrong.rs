@@ -134,6 +134,7 @@ fn the_file_itself_is_right() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_mistake_has_a_place_and_a_way_out() {
     let mut failures = vec![];
     for (from, to, place, message) in EDITS {

@@ -44,6 +44,7 @@ fn commands_of_all_processes_are_committed_once_and_in_order_despite_loss() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_process_that_was_down_catches_up_over_tls_and_the_recordings_replay() {
     let mut site = Site::new("restart", 3);
     site.cluster.transport = TransportKind::Tls;

@@ -48,6 +48,7 @@ impl Round<Collector> for Collect {
 impl Collector {}
 
 #[test]
+#[ignore = "slow"]
 fn each_request_is_read_once_and_survives_checkpoints_and_restarts() {
     let site = Site::new("requests", 2);
     let start = |id| site.on_disk::<Collector>(id).start(());

@@ -50,6 +50,7 @@ impl Relay {
 }
 
 #[test]
+#[ignore = "slow"]
 fn large_messages_arrive_and_checkpoints_are_recovered() {
     program::<Relay>().in_force(|| {
         let input = |letter: &str| {

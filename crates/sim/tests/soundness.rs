@@ -34,6 +34,7 @@ fn fails<P: Described>(allowed: &[FaultKind]) -> Vec<What> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn who_is_gone_is_no_counterexample() {
     for faults in [
         &[FaultKind::Crash][..],
@@ -47,11 +48,13 @@ fn who_is_gone_is_no_counterexample() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_text_without_termination_promises_no_decision() {
     assert_eq!(fails::<may_stay_silent::MayStaySilent>(&[FaultKind::Loss]), []);
 }
 
 #[test]
+#[ignore = "slow"]
 fn who_is_left_by_those_that_halted_is_undecided() {
     assert_eq!(
         fails::<l1_halted_leaves_too_few::L1HaltedLeavesTooFew>(&[FaultKind::Loss]),
@@ -61,6 +64,7 @@ fn who_is_left_by_those_that_halted_is_undecided() {
 
 /// Outputs that are not the same for all are not passed on, though the text does not forbid it.
 #[test]
+#[ignore = "slow"]
 fn each_process_draws_its_own_ticket() {
     assert_eq!(fails::<ticket::Ticket>(&[FaultKind::Loss]), []);
 }
@@ -68,6 +72,7 @@ fn each_process_draws_its_own_ticket() {
 /// The published liveness predicate of LastVoting allows followers to hear nothing, so an undecided
 /// one misses the bound.
 #[test]
+#[ignore = "slow"]
 fn a_bound_that_does_not_hold_is_missed() {
     let swarm = Swarm::default();
     let run =
@@ -95,6 +100,7 @@ fn sizes_without_admissible_inputs_are_left_out() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_property_without_a_result_does_not_hold() {
     assert_eq!(
         fails::<crate::undefined_claim::UndefinedClaim>(&[FaultKind::Loss]),

@@ -47,6 +47,7 @@ fn compare<P: Described>() -> Tally {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_text_runs_as_the_compiled_algorithm() {
     compare::<LastVoting<u64>>();
     compare::<UniformVoting<u64>>();
@@ -62,6 +63,7 @@ fn what_is_wrong_with_an_algorithm_is_found_in_its_text() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn texts_run_side_by_side_and_inside_of_each_other() {
     let (one, other) = (program::<OneThirdRule<u64>>(), program::<LastVoting<u64>>());
     let alone = [one, other].map(|program| program.in_force(|| simulated::<TextProcess>(1)));

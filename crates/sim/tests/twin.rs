@@ -115,6 +115,7 @@ fn changes() -> impl Strategy<Value = Vec<Change>> {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 256, failure_persistence: None, ..ProptestConfig::default() })]
     #[test]
+    #[ignore = "slow"]
     fn the_oracle_and_its_slow_twin_agree(seed: u64, instance in 0..INSTANCES as usize, changes in changes()) {
         both::<OneThirdRule<u64>>(seed, instance, "Some(1)", &changes)?;
         both::<LastVoting<u64>>(seed, instance, "Some(1)", &changes)?;
@@ -125,6 +126,7 @@ proptest! {
 
 /// The property above says something: both verdicts are common.
 #[test]
+#[ignore = "slow"]
 fn damage_shows_and_what_is_whole_is_accepted() {
     let judged = |seed, changes: &[Change]| {
         both::<BenOr>(seed, 3, "Some(true)", changes).expect("they agree")

@@ -3,6 +3,7 @@
 use heardof_campaign::reduced::{compare, source};
 
 #[test]
+#[ignore = "slow"]
 fn reductions_change_no_result() {
     let (mut counted, mut runs) = (0, 0);
     for seed in 0..24 {

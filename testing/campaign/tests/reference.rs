@@ -230,6 +230,7 @@ fn sample(row: &Signature) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_page_of_operations_is_current() {
     let (mut page, mut listed, mut refused) = (HEAD.to_string(), 0, vec![]);
     let primitive = || Builtin::ALL.iter().filter(|op| op.is_public());

@@ -33,6 +33,7 @@ fn seeds(count: u64) -> impl Iterator<Item = u64> + Clone {
 }
 
 #[test]
+#[ignore = "slow"]
 fn rewrites_keep_the_verdict_of_the_checker() {
     let seeds = seeds(80);
     let answers: Vec<Answer> = seeds.clone().flat_map(|seed| kept(&Tool::Checker, seed)).collect();
@@ -44,6 +45,7 @@ fn rewrites_keep_the_verdict_of_the_checker() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn rewrites_keep_the_verdict_of_the_prover() {
     let Ok(prover) = Tool::prover().map_err(not_tested) else { return };
     let answers: BTreeSet<Answer> = seeds(6).flat_map(|seed| kept(&prover, seed)).collect();

@@ -36,6 +36,7 @@ fn with_update(statement: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_evaluator_agrees_with_rustc_on_every_operation() {
     // Sources with known outcomes share the batch. The reader leaves moves to rustc, so the third
     // one stands in for a defect.

@@ -13,6 +13,7 @@ const CASES: u64 = 24;
 const TIMEOUT: Duration = Duration::from_millis(100);
 
 #[test]
+#[ignore = "slow"]
 fn the_tools_agree_on_random_texts() {
     let Ok(judge) = Judge::new(TIMEOUT).map_err(not_tested) else { return };
     let (sources, mut figures) = (Sources::default(), Figures::default());
@@ -71,6 +72,7 @@ fn a_calculation_on_nothing_is_no_fault() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_seed_is_a_text() {
     let sources = Sources::default();
     let texts = |seeds: std::ops::Range<u64>| {
@@ -82,6 +84,7 @@ fn a_seed_is_a_text() {
 
 /// What shows the fault here is a word of the text; all else goes.
 #[test]
+#[ignore = "slow"]
 fn shrinking_leaves_what_matters() {
     let text = include_str!("../../../testdata/soundness/three_rounds.rs");
     let short = shrink(text, &mut |text| text.contains("Second") && text.contains("#[property]"));

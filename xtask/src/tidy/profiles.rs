@@ -8,16 +8,14 @@
 use super::Finding;
 use toml::{Table, Value};
 
-/// The crates that only read and prove algorithms. They may have level 1 or 2, which shortens the
-/// build.
-const OFFLINE_TOOLS: [&str; 6] = [
-    "heardof-certify",
-    "heardof-infer",
-    "heardof-logic",
-    "heardof-prove",
-    "heardof-reader",
-    "heardof-syntax",
-];
+/// The crates that analyse and prove algorithms. They may have any level but 0.
+const ANALYSES: [&str; 5] =
+    ["heardof-certify", "heardof-infer", "heardof-ir", "heardof-logic", "heardof-prove"];
+
+/// The crates that run in no event loop and no search. They may be unoptimised.
+const COLD: &str = "annotate-snippets axum axum-core clap_builder clap_complete console deranged futures-util \
+    heardof-cli heardof-explorer heardof-reader heardof-syntax http hyper indicatif proc-macro2 \
+    quote rcgen strsim syn time toml toml_parser unicode-ident winnow yasna";
 
 /// The findings in one manifest.
 pub fn check(file: &str, manifest: &str) -> Vec<Finding> {
@@ -37,9 +35,14 @@ pub fn check(file: &str, manifest: &str) -> Vec<Finding> {
         let overrides = overrides.map(|(package, settings)| (package.as_str(), settings));
         for (package, settings) in [("*", profile)].into_iter().chain(overrides) {
             let Some(level) = settings.get("opt-level") else { continue };
-            let required = if OFFLINE_TOOLS.contains(&package) { 1 } else { 3 };
-            // The levels "s" and "z" are strings, and optimise for size.
-            if level.as_integer().is_none_or(|level| level < required) {
+            let required = match package {
+                _ if COLD.split_whitespace().any(|cold| cold == package) => 0,
+                _ if ANALYSES.contains(&package) => 1,
+                _ => 3,
+            };
+
+            // The levels "s" and "z" optimise for size, and count as 1.
+            if level.as_integer().unwrap_or(1) < required {
                 let what = format!(
                     "profile `{name}` compiles `{package}` with opt-level {level}; it needs at \
                      least {required}"

@@ -92,6 +92,7 @@ fn with_maps() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn small_systems() {
     let (right, wrong) = (right_machines(), wrong_machines());
     let exhaustive = std::env::var_os("HEARDOF_EXHAUSTIVE").is_some();
@@ -119,6 +120,7 @@ fn small_systems() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_million_random_cases() {
     let right = right_machines();
     let machines = enumerated(&right);

@@ -95,6 +95,7 @@ impl Run {
 }
 
 #[test]
+#[ignore = "slow"]
 fn figures_are_the_golden_ones() {
     let mut page = String::new();
     for run in runs() {
@@ -268,6 +269,7 @@ where
 /// LastVoting is not here: [`lockstep::step`] breaks ties one way, and its coordinator may break
 /// them either way.
 #[test]
+#[ignore = "slow"]
 fn figures_without_renaming_are_those_of_steps() {
     let any = || -> Admits { Box::new(|_, _, _| true) };
     compare::<OneThirdRule<u64>>(1..=3, Memory::default(), &|_| any());

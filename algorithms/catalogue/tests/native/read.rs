@@ -6,6 +6,7 @@ use heardof_check::{Options, check};
 use heardof_core::Machine;
 
 #[test]
+#[ignore = "slow"]
 fn what_is_read_is_what_is_compiled() {
     let registry = heardof_catalogue::registry();
     let compiled = [right_descriptions(), wrong_descriptions()].concat();

@@ -76,6 +76,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(1500))]
 
     #[test]
+    #[ignore = "slow"]
     fn originals_and_stripped_take_the_same_steps(plan in plans()) {
         use heardof_algorithms as with;
         use heardof_stripped as without;

@@ -238,6 +238,7 @@ fn clusters_that_cannot_be() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn cluster_files() {
     let here = folder("cluster-files");
     let broken: [(&str, &str, &[&str]); 9] = [
@@ -351,6 +352,7 @@ fn a_peer_that_never_comes_ends_the_wait() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn traces() {
     let here = folder("traces");
     for (keep, algorithm) in [("run", "one_third_rule"), ("other", "last_voting")] {

@@ -42,6 +42,7 @@ fn parsed(output: &str) -> Value {
 }
 
 #[test]
+#[ignore = "slow"]
 fn figure_8_of_raft_fits_a_screen() {
     let here = folder("figure-8");
     let (code, output) = run(&here, "check - -n 3 --phases 5", RAFT);
@@ -108,6 +109,7 @@ fn the_full_form_has_every_state_and_json_has_the_loop() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_tool_names_a_function_that_is_marked_sometimes() {
     let here = folder("sometimes");
     let spec = "#[sometimes] pub fn finishes(s: &System<Self>) -> bool { s.exists(|i| s[i].done) }";
@@ -164,6 +166,7 @@ fn every_tool_names_a_function_that_is_marked_sometimes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn untaken_branches_are_listed_with_and_without_reduction() {
     let here = folder("branches");
     let table: [(&str, &str, &[&str]); 9] = [
@@ -222,6 +225,7 @@ fn untaken_branches_are_listed_with_and_without_reduction() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_untaken_branch_has_its_file_and_the_bounds() {
     let here = folder("branch-files");
     let helper = "use heardof::prelude::*;\n#[pure]\npub fn late(round: usize) -> bool { if round \

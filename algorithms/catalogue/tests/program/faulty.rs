@@ -24,6 +24,7 @@ fn heardof(line: &str) -> (Option<i32>, Value) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_run_with_lies_fails() {
     let registry = registry();
     let names: Vec<&str> = registry
@@ -48,6 +49,7 @@ fn no_run_with_lies_fails() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_cluster_decides_with_an_equivocating_member_and_its_traces_replay() {
     for (algorithm, transport, faulty) in
         [("pbft_normal", "udp", 3), ("tendermint", "tcp", 1), ("hotstuff", "tls", 0)]

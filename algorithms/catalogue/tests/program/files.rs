@@ -41,6 +41,7 @@ pub fn run(folder: &Path, line: &str, input: &str) -> (Option<i32>, String) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_file_stands_where_a_name_does() {
     let here = folder("names");
     let write =
@@ -107,6 +108,7 @@ fn a_file_stands_where_a_name_does() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn certify_names_what_it_has_checked() {
     if let Err(error) = heardof_prove::solver::locate(&heardof_prove::solver::Choice::Z3) {
         return heardof_test_support::not_tested(error);

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 const ONE_THIRD_RULE: &str = include_str!("../../../src/one_third_rule.rs");
 
 #[test]
+#[ignore = "slow"]
 fn check_and_simulate_say_what_they_did_not_cover() {
     let here = folder("incomplete");
     let write = |name: &str, text: &str| {

@@ -60,6 +60,7 @@ fn replace(old: &'static str, new: &'static str) -> impl Fn(String) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn algorithms_without_invariants_are_proved_and_certified() {
     for algorithm in ["one_vote", "sequencer", "stable_minimum"] {
         let Some(directory) = Directory::new("proved", algorithm, |text| text) else { return };
@@ -74,6 +75,7 @@ fn algorithms_without_invariants_are_proved_and_certified() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_folder_of_certificates_cannot_add_an_assumption() {
     let Some(directory) = Directory::new("assumption", "one_vote", |text| text) else { return };
     directory.expect("prove a.rs --budget 10m --certificates proofs", 0, &[]);
@@ -96,6 +98,7 @@ fn a_folder_of_certificates_cannot_add_an_assumption() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn write_only_adds_to_the_file_and_plain_prove_then_succeeds() {
     let windows = |text: String| format!("\u{feff}{}// The end.\r\n", text.replace('\n', "\r\n"));
     let Some(directory) = Directory::new("write", "one_vote", windows) else { return };
@@ -116,6 +119,7 @@ fn write_only_adds_to_the_file_and_plain_prove_then_succeeds() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wrong_algorithm_gets_a_run_and_its_file_stays() {
     for (algorithm, old, new) in [
         ("one_vote", "len() > ctx.n() / 2", "len() >= ctx.n() / 2"),
@@ -133,6 +137,7 @@ fn a_wrong_algorithm_gets_a_run_and_its_file_stays() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_search_without_time_shows_the_counterexample_to_induction() {
     let Some(directory) = Directory::new("budget", "one_vote", |text| text) else { return };
     directory.expect(

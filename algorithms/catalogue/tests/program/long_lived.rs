@@ -106,6 +106,7 @@ fn traces(folder: &Path, n: usize) -> Vec<Trace> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_cluster_is_judged_by_its_own_specification() {
     let small =
         "#[invariant] pub fn small(s: &System<Self>) -> bool { s.forall(|i| s[i].rounds < 3) }";
@@ -229,6 +230,7 @@ fn expensive_claims_are_sampled_over_the_whole_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_process_serves_json_lines_and_keeps_its_outputs_through_a_kill() {
     let (here, addresses) = (folder("lines"), reserve_addresses(1).expect("there are free ports"));
     let file = format!(

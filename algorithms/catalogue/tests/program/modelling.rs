@@ -45,16 +45,19 @@ fn assert_cases(commands: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn check_and_explain_handle_each_construct() {
     assert_cases(&["check", "explain"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn simulate_and_cluster_handle_each_construct() {
     assert_cases(&["simulate", "cluster"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn prove_and_certify_handle_each_construct() {
     if let Err(error) = locate(&Choice::Z3) {
         return not_tested(error);

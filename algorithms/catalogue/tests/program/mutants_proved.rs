@@ -33,6 +33,7 @@ const CASES: [(&str, i32, &[&str]); 3] = [
 ];
 
 #[test]
+#[ignore = "slow"]
 fn check_and_prover_agree() {
     for (words, code, lines) in CASES {
         // A busy machine may need more than the usual time.

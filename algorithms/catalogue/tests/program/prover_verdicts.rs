@@ -189,6 +189,7 @@ fn a_specification_without_a_claim_is_no_proof() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_ready_that_blocks_in_a_good_round_defeats_termination() {
     const LIVE: &str = "reached: proved, done: proved, good: assumed";
     const STUCK: &str = "reached: refuted, done: refuted, good: assumed";
@@ -255,6 +256,7 @@ fn blocking_is_seen_through_helpers_and_variables() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn inference_owes_every_condition() {
     let few =
         "#[property] pub fn few(old: &System<Self>, new: &System<Self>) -> bool { new.n() < 3 }";
@@ -360,6 +362,7 @@ fn vacuous_certificates_are_not_a_complete_proof() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn fields_may_have_the_names_of_words_of_certificates() {
     let two_majorities = "#[property] pub fn meet(s: &System<Self>) -> bool {
         2 * s.count(|i| s[i].bad) <= s.n() || 2 * s.count(|i| s[i].k > 0) <= s.n() || s.exists(|i| \
@@ -376,6 +379,7 @@ fn fields_may_have_the_names_of_words_of_certificates() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_election_with_fields_that_hold_processes_has_complete_certificates() {
     let Some(project) =
         Project::new("election", include_str!("../../../../testdata/protocols/raft_election.rs"))

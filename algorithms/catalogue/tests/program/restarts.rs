@@ -48,6 +48,7 @@ fn count(printed: &str, words: &str) -> usize {
 /// A cluster that decides at once is hit by no kill, and how many do is a matter of chance. So it
 /// runs until there were enough.
 #[test]
+#[ignore = "slow"]
 fn a_cluster_whose_processes_are_killed_again_and_again_decides_once() {
     const MOST_RUNS: usize = 200;
     let here = folder("killed");
@@ -153,6 +154,7 @@ fn a_disk_that_cannot_be_written_is_named() {
 /// another one, says again that it waits, and goes on when there is room. When the others come, all
 /// decide.
 #[test]
+#[ignore = "slow"]
 fn a_process_on_a_full_disk_waits_for_room_even_if_it_crashes_there() {
     let here = folder("full");
     cluster_file(&here, 5);

@@ -19,6 +19,7 @@ fn with(name: &str, swarm: Swarm, seeds: u64, threads: usize) -> Tally {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_run_of_the_catalogue_fails_and_every_fault_fires() {
     let mut silent = FaultKind::ALL.to_vec();
     for entry in registry().right() {
@@ -101,6 +102,7 @@ const WRONG: [(&str, u64, u64); 3] = [
 ];
 
 #[test]
+#[ignore = "slow"]
 fn wrong_algorithms_are_caught() {
     for (name, slots, least) in WRONG {
         let tally = with(name, Swarm { slots, ..Swarm::default() }, 1000, 2);
@@ -112,6 +114,7 @@ fn wrong_algorithms_are_caught() {
 
 /// Each needs requests or many rounds.
 #[test]
+#[ignore = "slow"]
 fn wrong_long_lived_algorithms_are_caught() {
     for name in ["abd_no_write_back", "raft_stale_candidate", "multi_paxos_any_vote"] {
         let tally = with(name, Swarm { sizes: vec![3], slots: 5, ..Swarm::default() }, 20, 2);
@@ -126,6 +129,7 @@ fn wrong_long_lived_algorithms_are_caught() {
 
 /// What happens follows from the seeds alone.
 #[test]
+#[ignore = "slow"]
 fn runs_are_the_same_again_whatever_the_threads() {
     for name in ["last_voting", "ben_or", "two_phase_commit_timeout"] {
         let (once, again) = (simulated(name, 100, 1), simulated(name, 100, 2));

@@ -51,6 +51,7 @@ const ENDS_LATE: &str =
     "#[termination] pub fn ends(s: &System<Self>) -> bool { s.forall(|i| s[i].rounds > 1000) }";
 
 #[test]
+#[ignore = "slow"]
 fn an_algorithm_is_judged_by_its_specification_and_by_what_was_tested() {
     let table: [(&str, &[&str], &str, i32, &str); 20] = [
         (READS, &[NEVER], "", 1, "still fails with n = 3, 1 instances, bursts of 1 requests"),

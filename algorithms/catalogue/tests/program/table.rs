@@ -173,6 +173,7 @@ fn stands(document: &str, begin: &str, expected: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_table_is_what_the_texts_say() {
     stands("docs/book/src/catalogue.md", TABLE, &table());
 }

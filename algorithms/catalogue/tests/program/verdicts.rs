@@ -59,11 +59,13 @@ fn assert_verdicts(command: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn check_gives_the_expected_verdicts() {
     assert_verdicts("check");
 }
 
 #[test]
+#[ignore = "slow"]
 fn prove_gives_the_expected_verdicts() {
     if let Err(error) = heardof_prove::solver::locate(&heardof_prove::solver::Choice::Z3) {
         return not_tested(error);

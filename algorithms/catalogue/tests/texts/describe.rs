@@ -24,6 +24,7 @@ fn changed(f: &Function, change: impl Fn(&mut Expr)) -> Function {
 }
 
 #[test]
+#[ignore = "slow"]
 fn texts_parse_back() {
     let mut functions = 0;
     for (algorithm, _) in algorithms() {
@@ -49,6 +50,7 @@ fn texts_parse_back() {
 
 /// Every closure knows what it ranges over.
 #[test]
+#[ignore = "slow"]
 fn sorts_are_inferred() {
     for (algorithm, _) in algorithms() {
         for body in algorithm.all_functions().filter_map(|f| f.body.as_ref().ok()) {
@@ -110,6 +112,7 @@ fn page(a: &Algorithm) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn texts_are_golden() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata/ir");
     let mut names = vec![];

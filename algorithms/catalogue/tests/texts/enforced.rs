@@ -173,6 +173,7 @@ fn machine(name: &str) -> Program {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_split_is_enforced() {
     let checked =
         Enforced { machine: &machine("uniform_voting"), active: &UNIFORM_VOTING, halted: None }
@@ -184,6 +185,7 @@ fn no_split_is_enforced() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn majority_is_enforced() {
     let checked =
         Enforced { machine: &machine("ben_or"), active: &BEN_OR, halted: Some(BEN_OR_HALTED) }

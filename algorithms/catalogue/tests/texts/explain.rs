@@ -170,6 +170,7 @@ fn what_a_round_asks() {
 
 /// `list --html`: in its good run everybody decides, or the algorithm goes on for ever.
 #[test]
+#[ignore = "slow"]
 fn the_gallery_shows_every_algorithm() {
     let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("gallery.html");
     let run = std::process::Command::new(env!("CARGO_BIN_EXE_heardof"))

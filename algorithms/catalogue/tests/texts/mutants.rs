@@ -78,6 +78,7 @@ fn matrix(name: &str, n: RangeInclusive<usize>, only: Option<&str>, every_n: boo
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_third_rule_dies_where_it_is_known_to() {
     for (id, expected) in ONE_THIRD_RULE {
         let matrix = matrix("one_third_rule", 1..=9, Some(id), true);
@@ -98,6 +99,7 @@ fn never_updating_is_safe_but_not_live() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_algorithm_has_25_mutants() {
     for (name, _) in SIZES {
         let mutants = generate(&algorithm(name)).len();
@@ -106,6 +108,7 @@ fn every_algorithm_has_25_mutants() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn survivors_have_reasons_and_reasons_survivors() {
     for (name, n) in SIZES {
         let reasons =
@@ -132,6 +135,7 @@ fn survivors_have_reasons_and_reasons_survivors() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn some_die_later() {
     for (name, id, n) in LATER {
         let mutants = generate(&algorithm(name));

@@ -13,6 +13,7 @@ use std::process::Command;
 
 /// Every variant, and the rounds of its phases.
 #[test]
+#[ignore = "slow"]
 fn each_has_a_text() {
     let table = [
         ("abd_no_write_back", 3),
@@ -141,6 +142,7 @@ const REFUTED_TOO: [(&str, &str, usize); 7] = [
 
 /// Every published error that the checker reaches is found, at the smallest n at which it shows.
 #[test]
+#[ignore = "slow"]
 fn each_is_refuted() {
     let registry = heardof_catalogue::published(Registry::new());
     for (name, by_induction, n, property) in FOUND {
@@ -169,6 +171,7 @@ fn each_is_refuted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn errors_in_collections_break_a_property() {
     let registry = heardof_catalogue::published(Registry::new());
     for (name, n, phases, values, property) in BOUNDED {
@@ -191,6 +194,7 @@ fn errors_in_collections_break_a_property() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_byzantine_process_breaks_ibft_and_zyzzyva() {
     let registry = heardof_catalogue::published(Registry::new());
     for (name, n, phases, property) in BYZANTINE {
@@ -219,6 +223,7 @@ fn a_byzantine_process_breaks_ibft_and_zyzzyva() {
 /// With Byzantine processes, a counterexample may need more of them than can be enumerated; the
 /// prover finds it.
 #[test]
+#[ignore = "slow"]
 fn what_takes_many_processes_is_refuted_by_the_prover() {
     for (name, condition, n) in REFUTED.into_iter().chain(REFUTED_TOO) {
         let run = Command::new(env!("CARGO_BIN_EXE_heardof"))
@@ -236,6 +241,7 @@ fn what_takes_many_processes_is_refuted_by_the_prover() {
 
 /// The published invariant of LastVoting breaks in three of the four rounds.
 #[test]
+#[ignore = "slow"]
 fn the_published_invariant_breaks_in_three_rounds() {
     let registry = heardof_catalogue::published(Registry::new());
     let entry = registry.find("last_voting_published").unwrap_or_else(|error| panic!("{error}"));

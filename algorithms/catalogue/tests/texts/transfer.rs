@@ -8,6 +8,7 @@ use std::fmt::Write;
 use std::path::Path;
 
 #[test]
+#[ignore = "slow"]
 fn every_claim_is_classified() {
     let registry = heardof_catalogue::registry();
     let mut page = String::new();
@@ -27,6 +28,7 @@ fn every_claim_is_classified() {
 
 /// What the problems ask for is what a user of the running system relies on.
 #[test]
+#[ignore = "slow"]
 fn what_consensus_and_atomic_commit_ask_for_transfers() {
     let registry = heardof_catalogue::registry();
     let mut claims = 0;

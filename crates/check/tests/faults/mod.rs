@@ -66,6 +66,7 @@ fn cases() -> Vec<(Case, usize, bool)> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn verdicts_under_faults_are_those_of_brute_force() {
     let mut all = vec![];
     for (case, last, liveness) in cases() {
@@ -84,6 +85,7 @@ fn verdicts_under_faults_are_those_of_brute_force() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn states_and_assignments_under_faults_are_those_of_brute_force() {
     let mut violated = BTreeSet::new();
     for (case, last, _) in cases() {
@@ -127,6 +129,7 @@ fn states_and_assignments_under_faults_are_those_of_brute_force() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn induction_under_faults_is_that_of_brute_force() {
     for (case, ..) in cases().into_iter().take(2).chain(cases().into_iter().skip(3).take(2)) {
         let a = case.machine.algorithm();

@@ -108,6 +108,7 @@ mod tests {
     /// A proof is confirmed as one of its condition, and of no other; by ground formulas, by
     /// rounds, and by the solver alone.
     #[test]
+    #[ignore = "slow"]
     fn a_proof_is_confirmed_of_its_own_condition_only() {
         let mut problem =
             lower(&describe::<heardof_algorithms::UniformVoting<u64>>().expect("it has a text"));

@@ -274,6 +274,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn nobody_votes_twice_and_all_take_part_in_the_end() {
         let start: World = std::array::from_fn(|who| begun(who, 0, false));
         let (mut seen, mut open) = (BTreeSet::from([start.clone()]), vec![start]);

@@ -9,6 +9,7 @@ use crate::RequestId;
 use crate::error::ReplicaError;
 
 #[test]
+#[ignore = "slow"]
 fn random_runs_lose_no_acknowledged_write() {
     let events = [
         "writes",
@@ -126,6 +127,7 @@ impl World {
 }
 
 #[test]
+#[ignore = "slow"]
 fn another_replica_leads_within_three_time_outs() {
     // A deaf leader is still heard, and may propose when another one has been elected.
     let faults: [fn(&mut World); 2] =

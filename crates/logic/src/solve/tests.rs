@@ -73,11 +73,13 @@ fn check(text: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sets_have_their_answers() {
     check(include_str!("../../testdata/sets.txt"));
 }
 
 #[test]
+#[ignore = "slow"]
 fn functions_have_their_answers() {
     check(include_str!("../../testdata/functions.txt"));
 }

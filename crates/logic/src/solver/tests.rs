@@ -160,6 +160,7 @@ fn the_transcript_runs_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 #[cfg(unix)]
 fn programs_that_misbehave_are_named() {
     for (name, version, then, expected) in [

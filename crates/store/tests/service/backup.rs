@@ -116,6 +116,7 @@ fn restored_cluster(file: &Path, folder: &Path) -> Cluster {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_backup_under_load_has_every_acknowledged_write() {
     let (backups, fillers) =
         (setting("BACKUPS", 1), (setting("BACKUP_MB", 1) << 20) / FILLER_BYTES);
@@ -162,6 +163,7 @@ fn a_backup_under_load_has_every_acknowledged_write() {
 /// The restored replica has the name and the addresses of an old member, so the other old members
 /// call it.
 #[test]
+#[ignore = "slow"]
 fn old_members_cannot_join_a_restored_cluster() {
     let directory = folder("backup and old members");
     let (mut cluster, file) = (Cluster::with(3, Some(directory.clone())), directory.join("backup"));

@@ -10,8 +10,6 @@ use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-pub use heardof_test_support::wait_until as eventually;
-
 pub const STORE: &str = env!("CARGO_BIN_EXE_heardof-store");
 /// How long clients wait for an answer; an operation without one may have happened or not. Far
 /// above what any takes, also on a busy machine.

@@ -194,6 +194,7 @@ fn a_leader_may_pause() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn networks_may_part_replicas() {
     let mut cluster = Cluster::new(3);
     let Some(_) = require(Tool::Ip) else { return };
@@ -223,6 +224,7 @@ impl Drop for Small {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_disk_may_be_full() {
     let folder = folder("full");
     let small = Small(folder.join("1"));

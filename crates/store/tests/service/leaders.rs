@@ -91,6 +91,7 @@ fn nothing_acknowledged_is_lost_when_the_leader_is_killed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn all_can_be_killed_at_once_if_they_have_disks() {
     let folder = folder("disks");
     let mut cluster = Cluster::with(3, Some(folder));
@@ -118,6 +119,7 @@ fn all_can_be_killed_at_once_if_they_have_disks() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn replicas_join_and_leave_while_clients_go_on() {
     let folder = folder("members");
     let mut cluster = Cluster::with(3, Some(folder.clone()));

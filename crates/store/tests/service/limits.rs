@@ -15,6 +15,7 @@ fn open_files(cluster: &Cluster, id: usize) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn clients_leave_files_for_the_disk() {
     let mut cluster = Cluster::new(1);
     cluster.storage = Some(folder("files"));

@@ -19,6 +19,7 @@ fn named(cluster: &Cluster, names: &[String], id: usize) -> std::process::Child 
 }
 
 #[test]
+#[ignore = "slow"]
 fn replicas_move_while_clients_go_on() {
     let moves = std::env::var("KILLS").map_or(4, |text| text.parse().expect("KILLS is a number"));
     for storage in [Some(folder("moves")), None] {

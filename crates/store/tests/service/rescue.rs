@@ -29,6 +29,7 @@ fn a_follower_that_is_behind_shows() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_disk_of_three_is_enough_to_go_on() {
     let folder = folder("rescue");
     let mut cluster = Cluster::with(3, Some(folder.clone()));

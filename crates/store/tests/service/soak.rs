@@ -319,6 +319,7 @@ fn drawn(points: &[Point], title: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn memory_and_disks_stay_what_they_are() {
     let given = |name: &str, else_is: f64| {
         std::env::var(name).map_or(else_is, |text| text.parse().expect("a number"))

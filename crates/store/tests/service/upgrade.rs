@@ -1,10 +1,11 @@
 //! Rolling upgrades under load, from the releases that `cargo run -p xtask -- earlier` builds.
 
 use crate::cluster::{
-    Cluster, answer, eventually, folder, members, metric, now, spawned, takes_part, under_load,
+    Cluster, answer, folder, members, metric, now, spawned, takes_part, under_load,
 };
 use heardof_linear::broken;
 use heardof_test_support::earlier_program;
+use heardof_test_support::wait_until;
 
 #[test]
 #[ignore = "slow"]
@@ -50,19 +51,19 @@ fn upgrade_from(commit: &str, reports_role: bool) {
                 "both releases answer"
             );
             let without_role = if reports_role { 0 } else { 2 - id };
-            eventually("every replica is listed with its role", || {
+            wait_until("every replica is listed with its role", || {
                 let listed = members(client_addresses[id]);
                 let count = |role: &str| listed.matches(role).count();
                 count("earlier-release") == without_role
                     && count("leader") + count("follower") == 3 - without_role
             });
         }
-        eventually("the states are equal", || {
+        wait_until("the states are equal", || {
             client_addresses.iter().all(|address| metric(*address, "verified_slot") > Some(0))
         });
     });
     assert_eq!(broken(&history), None, "a counter whose history is not linearizable");
-    eventually("new commands are accepted", || {
+    wait_until("new commands are accepted", || {
         answer(client_addresses[1], "ZADD after 1 a") == ":1"
     });
 }

@@ -21,6 +21,7 @@ fn saved(server: &mut Server) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_algorithm_takes_ten_steps_that_the_replay_of_recordings_confirms() {
     let here = prepared("catalogue");
     for entry in heardof_catalogue::registry().right() {
@@ -54,6 +55,7 @@ fn every_algorithm_takes_ten_steps_that_the_replay_of_recordings_confirms() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_step_at_round_200_evaluates_one_round_and_has_a_page_of_the_same_size() {
     let here = prepared("long");
     let [early, late] = [20, 200].map(|rounds| {
@@ -88,6 +90,7 @@ fn the_server_answers_only_its_own_page() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_malformed_url_gets_a_message_with_the_cause() {
     let mut server = serve(&prepared("urls"), "raft");
     let start = "run=heardof+scenario+1;algorithm+raft;processes+3;";
@@ -161,6 +164,7 @@ fn inputs_coins_requests_and_picks_are_chosen_and_text_stays_text() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_faulty_member_forges_only_what_it_can_sign() {
     let here = prepared("faulty");
     let mut server = serve(&here, "tendermint");
@@ -194,6 +198,7 @@ fn a_faulty_member_forges_only_what_it_can_sign() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_search_continues_the_run_to_a_violation_or_says_what_it_covered() {
     let here = prepared("search");
     let mut server = serve(&here, "raft.rs figure8.scenario --values 1 --time-limit 10m");

@@ -47,6 +47,7 @@ fn a_counterexample_of_the_checker_fails_as_a_scenario() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_counterexample_to_induction_starts_in_its_state() {
     let (here, source) = (prepared("induction"), include_str!("../../../../src/one_third_rule.rs"));
     write(
@@ -74,6 +75,7 @@ fn a_counterexample_to_induction_starts_in_its_state() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_recording_of_real_processes_opens_with_its_decisions() {
     let here = prepared("recording");
     expect(

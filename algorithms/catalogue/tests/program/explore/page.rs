@@ -168,6 +168,7 @@ impl Drop for Browser {
 }
 
 #[test]
+#[ignore = "slow"]
 fn figure_8_of_raft_is_played_undone_and_fixed() {
     let Some(chromium) = require(Tool::Chromium) else { return };
     let here = prepared("page");

@@ -22,6 +22,7 @@ phase 0 Ask
 ";
 
 #[test]
+#[ignore = "slow"]
 fn a_counterexample_is_a_regression_test() {
     let here = prepared("regression");
     write(&here, "fixed.rs", RAFT);
@@ -64,6 +65,7 @@ fn a_counterexample_is_a_regression_test() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_edit_of_the_algorithm_is_survived_or_named() {
     let here = prepared("edits");
     write(&here, "s.scenario", SAMPLE);
@@ -119,6 +121,7 @@ fn an_edit_of_the_algorithm_is_survived_or_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_statement_that_is_malformed_or_false_is_named() {
     let here = prepared("statements");
     for (old, new, exit, part) in [

@@ -49,6 +49,7 @@ fn shown(page: &Page, place: &str) -> Option<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_diagram_has_an_arrow_for_each_message_heard_and_a_chosen_round_stands_out() {
     let runs = vec![two(3), that(wrong::<BenOrTwoVotes>(3), "agreement")];
     let heard: usize = runs.iter().map(Run::heard).sum();

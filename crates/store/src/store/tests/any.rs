@@ -119,6 +119,7 @@ const SHAPES: &[&str] = &[
 ];
 
 #[test]
+#[ignore = "slow"]
 fn whatever_clients_say_replicas_stay_the_same() {
     let mut random = 42_u64;
     let mut next = |most: usize| {

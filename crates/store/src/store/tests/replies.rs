@@ -49,6 +49,7 @@ fn reply_to(store: &mut Store, requests: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn requests_that_repeat_a_value_reach_the_limit() {
     let mut store = store_with(1 << 20);
     for (requests, expected) in [

@@ -1,0 +1,62 @@
+//! Runs every command once on a small input, so that the quick tier leaves none out.
+
+use super::files::{folder, run};
+use std::collections::BTreeSet;
+use std::fs;
+
+/// A command line and a part of its output. Later lines read the files of earlier ones.
+const LINES: [(&str, &str); 18] = [
+    ("new guestbook", "created the crate"),
+    ("list one_third_rule", "Consensus"),
+    ("explain one_third_rule", "Exchange"),
+    ("check one_third_rule -n 1..3", "holds"),
+    ("explore one_third_rule --save run.scenario", "written: run.scenario"),
+    ("replay run.scenario", "passes"),
+    ("prove two_phase_commit --certificates proofs", "all proved"),
+    ("certify proofs", "accepted"),
+    ("solve formula.smt2", "unsat"),
+    ("mutants two_phase_commit", "killed"),
+    ("simulate one_third_rule --seeds 20", "no run fails"),
+    ("run one_third_rule --cluster cluster.toml --id 0 --input 7", "decision = Some(7)"),
+    ("cluster one_third_rule -n 3", "0 mismatches"),
+    ("certificates --cluster cluster.toml", "ca.pem"),
+    ("bench slot_voting --in-flight 1 --lasts 300ms", "in flight"),
+    ("demo", "demo: holds"),
+    ("completions bash", "_heardof"),
+    ("help check", "--induction"),
+];
+
+#[test]
+fn every_command_runs() {
+    let here = folder("smoke");
+    let socket = std::net::UdpSocket::bind("127.0.0.1:0").expect("a port is free");
+    let address = socket.local_addr().expect("it is bound");
+    drop(socket);
+
+    let cluster = format!(
+        "cluster = 'smoke'\ntransport = 'udp'\nround_timeout = '50ms'\n\
+         [[process]]\nid = 0\naddress = '{address}'\n"
+    );
+    let formula = "(declare-const x Int) (assert (< x x)) (check-sat)";
+    fs::write(here.join("cluster.toml"), cluster).expect("the folder is writable");
+    fs::write(here.join("formula.smt2"), formula).expect("the folder is writable");
+
+    let failures: Vec<String> = LINES
+        .iter()
+        .filter_map(|(line, expected)| {
+            let (code, output) = run(&here, line, "");
+            let passes = code == Some(0) && output.contains(expected);
+            (!passes).then(|| format!("heardof {line}: {code:?}\n{output}"))
+        })
+        .collect();
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+#[test]
+fn every_command_has_a_line() {
+    let (_, help) = run(&folder("smoke_help"), "--help", "");
+    let rows = help.lines().skip_while(|line| *line != "Commands:").skip(1);
+    let commands: BTreeSet<&str> = rows.map_while(|row| row.split_whitespace().next()).collect();
+
+    assert_eq!(commands, LINES.iter().filter_map(|(line, _)| line.split(' ').next()).collect());
+}
