@@ -2,8 +2,8 @@
 //! nothing, and what cannot work says so.
 //!
 //! A million datagrams instead of the default hundred thousand, with the figures:
-//! `HEARDOF_GARBAGE=1000000 cargo test --release -p heardof-net --test sockets garbage_over_udp --
-//! --nocapture`.
+//! `HEARDOF_GARBAGE=1000000 cargo test --release -p heardof-net garbage_over_udp --
+//! --include-ignored --nocapture`.
 
 use crate::support::with_enough_time;
 use heardof::core::spec::Specified;

@@ -1,6 +1,6 @@
 //! All conditions of the algorithms, as text: what changes in the lowering shows here.
 //!
-//! `BLESS=1 cargo test -p heardof-prove --test conditions` writes the files anew.
+//! `BLESS=1 cargo test -p heardof-prove conditions -- --include-ignored` writes the files anew.
 
 use heardof_algorithms::{
     Ate, BenOr, ByzantineBenOr, FloodMin, KSetFloodMin, LastVoting, LatticeAgreement, OneThirdRule,

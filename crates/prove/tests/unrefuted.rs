@@ -1,10 +1,10 @@
 //! No condition of the catalogue, all of which are proved, has a counterexample with few processes.
 //!
 //! The proofs reason about cardinalities; the search here expands every formula for n processes and
-//! knows nothing of them. Up to n = 2 in the ordinary tests;
-//! `UNREFUTED=4 cargo test --release -p heardof-prove --test unrefuted -- --nocapture` looks at n =
-//! 1..4. Only that longer run includes the algorithms with collections or keys, for which `prove`
-//! itself searches small counterexamples first.
+//! knows nothing of them. Up to n = 2 in the ordinary tests; `UNREFUTED=4 cargo test --release -p
+//! heardof-prove unrefuted -- --include-ignored --nocapture` looks at n = 1..4. Only that longer
+//! run includes the algorithms with collections or keys, for which `prove` itself searches small
+//! counterexamples first.
 
 use heardof_core::Sort;
 use heardof_prove::condition::Condition;

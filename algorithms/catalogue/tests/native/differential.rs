@@ -12,7 +12,7 @@
 //!
 //! All of it, 55 million comparisons:
 //! `HEARDOF_EXHAUSTIVE=1 cargo test --release -p heardof-catalogue --features every-algorithm
-//! --test native -- --nocapture`
+//! --test native -- --include-ignored --nocapture`
 
 use crate::cases::{Limits, Pair};
 use crate::compiled::{right_machines, wrong_machines};
@@ -42,7 +42,7 @@ fn compare(machines: &[&dyn Machine], sizes: &[usize], limits: Limits) -> Report
     let pairs: Vec<Pair<'_>> = sizes.iter().flat_map(pairs_of).collect();
     let cases: Vec<_> = pairs.iter().flat_map(|p| p.cases(limits)).collect();
     run(&cases).unwrap_or_else(|mismatch| {
-        panic!("{mismatch}\ncargo test -p heardof-catalogue --test native")
+        panic!("{mismatch}\ncargo test -p heardof-catalogue --test native -- --include-ignored")
     })
 }
 

@@ -1,8 +1,8 @@
 //! Golden figures: how many states, successors and heard-of assignments a check covers. A figure
 //! that moves without a reason is a state that is lost or counted twice.
 //!
-//! `BLESS=1 cargo test -p heardof-catalogue figures` writes `testdata/figures.txt` anew; a change
-//! of it wants a sentence on why.
+//! `BLESS=1 cargo test -p heardof-catalogue figures -- --include-ignored` writes
+//! `testdata/figures.txt` anew; a change of it wants a sentence on why.
 //!
 //! What the golden file says is compared with two counts that know nothing of the checker:
 //! assignments by their closed form, states and assignments by running [`lockstep::step`] under
@@ -114,9 +114,15 @@ fn figures_are_the_golden_ones() {
     }
     let expected = std::fs::read_to_string(&path).expect("there is a golden file");
     for (found, expected) in page.lines().zip(expected.lines()) {
-        assert_eq!(found, expected, "to accept: BLESS=1 cargo test -p heardof-catalogue figures");
+        assert_eq!(
+            found, expected,
+            "to accept: BLESS=1 cargo test -p heardof-catalogue figures -- --include-ignored"
+        );
     }
-    assert_eq!(page, expected, "to accept: BLESS=1 cargo test -p heardof-catalogue figures");
+    assert_eq!(
+        page, expected,
+        "to accept: BLESS=1 cargo test -p heardof-catalogue figures -- --include-ignored"
+    );
 }
 
 /// Where every state admits the same number of assignments, so many times the states from which a

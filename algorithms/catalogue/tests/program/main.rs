@@ -19,5 +19,6 @@ mod releases;
 mod restarts;
 mod simulated;
 mod simulated_services;
+mod smoke;
 mod table;
 mod verdicts;

@@ -1,14 +1,14 @@
 //! The table of algorithms in the book is what their texts say, and what it calls proved is. The
 //! README has its totals.
 //!
-//! `BLESS=1 cargo test -p heardof-catalogue table` writes it anew. What was checked and simulated
-//! for long is kept in `testdata/campaigns.txt`, and forgotten when a text changes. These write it
-//! anew:
+//! `BLESS=1 cargo test -p heardof-catalogue table -- --include-ignored` writes it anew. What was
+//! checked and simulated for long is kept in `testdata/campaigns.txt`, and forgotten when a text
+//! changes. These write it anew:
 //!
 //! ```text
 //! target/release/heardof check --all --json > target/checked.json
 //! target/release/heardof simulate --all --seeds 20000 --json > target/simulated.json
-//! BLESS=1 cargo test -p heardof-catalogue table
+//! BLESS=1 cargo test -p heardof-catalogue table -- --include-ignored
 //! ```
 
 use heardof_catalogue::registry;
@@ -167,7 +167,7 @@ fn stands(document: &str, begin: &str, expected: &str) {
         assert_eq!(
             format!("{found}\n"),
             expected,
-            "{document}: BLESS=1 cargo test -p heardof-catalogue table"
+            "{document}: BLESS=1 cargo test -p heardof-catalogue table -- --include-ignored"
         );
     }
 }

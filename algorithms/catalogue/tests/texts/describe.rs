@@ -1,8 +1,9 @@
 //! Every algorithm has a description: its text prints and parses back to the same tree, and is the
 //! golden text in `testdata/ir`.
 //!
-//! `BLESS=1 cargo test -p heardof-catalogue describe` writes the golden texts anew. Places
-//! (`@line:column`) are left out of them: moving a function is no change of the algorithm.
+//! `BLESS=1 cargo test -p heardof-catalogue describe -- --include-ignored` writes the golden texts
+//! anew. Places (`@line:column`) are left out of them: moving a function is no change of the
+//! algorithm.
 
 use heardof_core::ir::text::{parse_functions, print_function};
 use heardof_core::ir::{Algorithm, Expr, ExprNode, Function, Pos};
@@ -125,7 +126,7 @@ fn texts_are_golden() {
         let expected = std::fs::read_to_string(&path).unwrap_or_default();
         assert_eq!(
             page, expected,
-            "{}: BLESS=1 cargo test -p heardof-catalogue describe",
+            "{}: BLESS=1 cargo test -p heardof-catalogue describe -- --include-ignored",
             algorithm.name
         );
         names.push(format!("{}.txt", algorithm.name));

@@ -1,7 +1,8 @@
 //! What transfers to the asynchronous system: one line for each claim of every algorithm, wrong
 //! variants included.
 //!
-//! `BLESS=1 cargo test -p heardof-catalogue transfer` writes the golden list anew.
+//! `BLESS=1 cargo test -p heardof-catalogue transfer -- --include-ignored` writes the golden list
+//! anew.
 
 use heardof_core::ir::transfer::{Transfer, transfers};
 use std::fmt::Write;
@@ -23,7 +24,10 @@ fn every_claim_is_classified() {
         std::fs::write(&path, &page).expect("the golden list can be written");
     }
     let expected = std::fs::read_to_string(&path).expect("there is a golden list");
-    assert_eq!(page, expected, "BLESS=1 cargo test -p heardof-catalogue transfer");
+    assert_eq!(
+        page, expected,
+        "BLESS=1 cargo test -p heardof-catalogue transfer -- --include-ignored"
+    );
 }
 
 /// What the problems ask for is what a user of the running system relies on.

@@ -1,7 +1,7 @@
 //! Backups under load, and the clusters that are restored from them.
 //!
 //! `BACKUPS=20 BACKUP_MB=200 cargo test --release -p heardof-store --test service backup --
-//! --nocapture` restores twenty backups of 200 MB.
+//! --include-ignored --nocapture` restores twenty backups of 200 MB.
 
 use crate::cluster::{
     Client, Cluster, Ends, PATIENCE, STORE, answer, fails, folder, members, metric, now, spawned,

@@ -116,6 +116,7 @@ impl Host {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_small_disk_does_not_fill_with_journals() {
     let Some(small) = Small::new("small", "70m") else { return };
     // Four times as many bytes as there is room for.
@@ -151,6 +152,7 @@ fn journals_that_reach_the_last_byte_are_replaced_by_a_snapshot() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replica_starts_on_a_full_disk_and_waits_for_room() {
     let Some(small) = Small::new("full", "40m") else { return };
     let mut host = Host::start(&small.0);

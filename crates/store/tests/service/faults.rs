@@ -1,9 +1,9 @@
 //! Paused replicas, network partitions and full disks: acknowledged results stay valid, and clients
 //! are soon answered again.
 //!
-//! `FAULTS=20 cargo test --release -p heardof-store --test service faults -- --nocapture` injects
-//! each twenty times and prints the length of the outages. The test creates its networks and disks
-//! (namespaces, tmpfs). That needs root; without it, the test is skipped.
+//! `FAULTS=20 cargo test --release -p heardof-store --test service faults -- --include-ignored
+//! --nocapture` injects each twenty times and prints the length of the outages. The test creates
+//! its networks and disks (namespaces, tmpfs). That needs root; without it, the test is skipped.
 
 use crate::cluster::{
     Client, Cluster, PATIENCE, folder, now, silence, under_load, under_watched_load,

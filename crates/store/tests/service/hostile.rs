@@ -1,7 +1,7 @@
 //! Hostile or faulty clients do not affect other clients.
 //!
-//! `CLIENTS=10000 cargo test --release -p heardof-store --test service hostile -- --nocapture` has
-//! ten thousand of them at once, and says what that costs.
+//! `CLIENTS=10000 cargo test --release -p heardof-store --test service hostile -- --include-ignored
+//! --nocapture` has ten thousand of them at once, and says what that costs.
 
 use crate::cluster::{Client, Cluster, PATIENCE, memory, now};
 use std::io::{ErrorKind, Read, Write};

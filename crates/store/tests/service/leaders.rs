@@ -1,8 +1,8 @@
 //! Real replicas in processes of their own: any client can use any of them, and when the leader is
 //! killed nothing that was acknowledged is lost.
 //!
-//! `KILLS=100 cargo test --release -p heardof-store --test service -- --nocapture` kills a hundred
-//! leaders and prints the length of the outages.
+//! `KILLS=100 cargo test --release -p heardof-store --test service -- --include-ignored
+//! --nocapture` kills a hundred leaders and prints the length of the outages.
 
 use crate::cluster::{
     Client, Cluster, PATIENCE, folder, now, silence, takes_part, under_load, under_watched_load,

@@ -1,7 +1,7 @@
 //! Steady load for long: whether memory, disks and latency stay what they are.
 //!
-//! `SOAK=30 cargo test --release -p heardof-store --test service soak -- --nocapture` goes on for
-//! thirty minutes, and draws what it sees.
+//! `SOAK=30 cargo test --release -p heardof-store --test service soak -- --include-ignored
+//! --nocapture` goes on for thirty minutes, and draws what it sees.
 //!
 //! First it finds out how many commands a second the replicas take, if each of 32 connections sends
 //! 16 and waits for the answers. Then it sends 80 % of it, or the share that `SHARE` says, on as

@@ -140,7 +140,7 @@ fn what_is_not_what_was_sent_is_marked_and_byzantine_processes_have_no_states() 
     assert_eq!(run.marks, [Mark { after: 6, process: None, says: "✗ agreement".into() }]);
 }
 
-/// `BLESS=1 cargo test -p heardof-cli --lib page` draws the pictures of the book anew.
+/// `BLESS=1 cargo test -p heardof-explorer page` draws the pictures of the book anew.
 #[test]
 fn the_book_shows_counterexamples_as_they_are_drawn() {
     let pictures = [
@@ -165,7 +165,7 @@ fn the_book_shows_counterexamples_as_they_are_drawn() {
         let shown = std::fs::read_to_string(&path).unwrap_or_default();
         assert!(
             shown == drawn,
-            "{}: drawn otherwise now; BLESS=1 cargo test -p heardof-cli --lib page",
+            "{}: drawn otherwise now; BLESS=1 cargo test -p heardof-explorer page",
             path.display()
         );
     }
