@@ -22,7 +22,8 @@ mod budget;
 mod complete;
 mod conjecture;
 mod finite;
-#[deprecated(note = "the search by templates was replaced by `find`")]
+// The test harness would count as a user of the deprecated modules.
+#[cfg_attr(not(test), deprecated(note = "the search by templates was replaced by `find`"))]
 #[allow(deprecated, reason = "its modules use each other")]
 mod legacy;
 mod lemmas;
@@ -34,7 +35,7 @@ mod search;
 pub mod source;
 mod system;
 
-#[expect(deprecated, reason = "earlier programs import these from here")]
+#[allow(deprecated, reason = "earlier programs import these from here")]
 pub use legacy::{
     LARGEST_EXPLORED, LARGEST_SEARCHED, MOST_STATES, PHASES, arena, candidate, houdini, select,
     surface, templates, vocabulary,

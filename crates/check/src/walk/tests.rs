@@ -6,7 +6,7 @@ use crate::quorums::boundaries;
 use crate::run::cases::{admissible, cases};
 use crate::run::{facts, phases};
 use crate::step::Setting;
-use heardof_core::machine::{Interpreted, Machine};
+use heardof_core::machine::Interpreted;
 use std::collections::BTreeSet;
 use std::path::Path;
 
