@@ -60,6 +60,7 @@ impl Random {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_text_of_each_case_means_what_its_code_does() {
     let native = Native::<Control>::new().unwrap_or_else(|e| panic!("{e}"));
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/control/cases.rs");

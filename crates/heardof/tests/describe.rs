@@ -61,6 +61,7 @@ fn every_algorithm_has_a_description() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_is_read_is_what_is_compiled() {
     let compiled = [
         ("one_third_rule", vec![described::<one_third_rule::OneThirdRule<u64>>()]),

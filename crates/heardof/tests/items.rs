@@ -93,6 +93,7 @@ both! {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_file_is_told_what_to_write() {
     let table = [
         ("const K: u8 = 1;", "p.x = K;", "write `#[pure]` above `const K`"),

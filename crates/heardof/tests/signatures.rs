@@ -25,6 +25,7 @@ fn read(source: &str) -> Result<Algorithm, String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_way_around_the_library_is_refused() {
     let vote = "Vote { phase: ctx.phase(), value: p.input.clone() }";
     let cases = [

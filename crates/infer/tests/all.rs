@@ -1,4 +1,6 @@
 //! The tests of the search for invariants.
 
+#![allow(deprecated, reason = "the template modules remain public API")]
+
 mod one_third_rule;
 mod pasted;

@@ -1,5 +1,6 @@
 //! The handle of a replica in this process.
 
+mod answering;
 mod blocking;
 mod command;
 mod completed;

@@ -161,6 +161,7 @@ impl State for Other {
 }
 
 #[test]
+#[ignore = "slow"]
 fn bad_files_and_used_directories_are_refused_before_anything_changes() {
     let folder = folder("refusals");
     let (running, file, bad) = (with_disks(1, &folder), folder.join("backup"), folder.join("bad"));

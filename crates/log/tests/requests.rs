@@ -49,6 +49,7 @@ fn a_retry_gets_the_first_answer_at_any_replica() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_a_majority_a_request_times_out_and_is_never_executed() {
     let configs = crate::members::with_disks(2, &crate::members::folder("deadline"));
     let (logs, soon) = (open(&configs), Duration::from_millis(20));

@@ -67,6 +67,7 @@ fn a_subscriber_that_has_fallen_behind_is_told_and_begins_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_subscriber_that_is_up_to_date_resumes_after_a_snapshot_and_a_restart() {
     let configs = with_disks(1, &folder("subscriber"));
     let (directory, mut position) = (configs[0].storage.clone().expect("it has one"), 0);

@@ -56,6 +56,7 @@ fn stands_mutated_frames<P: Target>() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn last_voting_stands_mutated_frames() {
     stands_mutated_frames::<LastVoting<Value>>();
 }

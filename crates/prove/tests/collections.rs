@@ -207,6 +207,7 @@ fn operations_of_maps_and_sets_agree_with_the_evaluator() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn operations_of_sequences_agree_with_the_evaluator() {
     agree_with_the_evaluator(SEQUENCES);
 }

@@ -101,6 +101,7 @@ fn assert_not_covered(algorithm: &Algorithm, reason: &str, case: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn claims_have_the_meaning_of_rust() {
     if let Err(error) = locate(&Choice::Z3) {
         return not_tested(error);

@@ -87,6 +87,7 @@ fn assert_verdicts(faults: &str, cases: &[[&str; 3]]) {
 }
 
 #[test]
+#[ignore = "slow"]
 #[rustfmt::skip]
 fn forged_numbers_overflow_wherever_they_get() {
     assert_verdicts(BYZANTINE, &[

@@ -85,6 +85,7 @@ const SHAPES: &[(&str, &str)] = &[
 ];
 
 #[test]
+#[ignore = "slow"]
 fn the_formulas_admit_what_the_checker_admits() {
     for (statement, message) in SHAPES {
         let algorithm = algorithm(

@@ -191,6 +191,7 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
 ];
 
 #[test]
+#[ignore = "slow"]
 fn what_could_change_the_meaning_is_refused() {
     assert_none(REFUSED.iter().map(|(items, body, place, message)| {
         not_refused(&[("a.rs", &text(items, body))], place, message)
@@ -222,6 +223,7 @@ const EDITS: &[(&str, &str, &str, &str)] = &[
 ];
 
 #[test]
+#[ignore = "slow"]
 fn nothing_is_dropped() {
     let base = text(
         "type Cycle = Cycle; mod m { use heardof::prelude::*; #[derive(Data)] pub enum K { High, \

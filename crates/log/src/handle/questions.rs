@@ -1,8 +1,8 @@
 //! The reads of this program that have no answer yet.
 
+use super::answering::Answering;
 use super::command::{Record, RecordKind};
 use super::panics::Delivery;
-use super::requests::Answering;
 use crate::Error;
 use std::any::Any;
 use std::collections::{BTreeMap, VecDeque};

@@ -1,10 +1,11 @@
 //! The queue from handles in any thread to the replica's thread.
 
+use super::answering::Answering;
 use super::blocking::may_block;
 use super::entries::Entries;
 use super::pending::Sender;
 use super::questions::Question;
-use super::requests::{Answering, Proposal, REQUEST_BYTES, Requests};
+use super::requests::{Proposal, REQUEST_BYTES, Requests};
 use super::status::{Board, Measured, Status};
 use super::strings::Strings;
 use crate::encoding::Format;

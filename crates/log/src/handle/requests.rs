@@ -1,6 +1,7 @@
 //! Requests of this program that have no answer yet. The replica's thread owns them: the state
 //! machine answers, the queue submits.
 
+use super::answering::Answering;
 use super::command::{Record, RecordKind, parts};
 use super::panics::{CommandId, Delivery, Doubts, Verdict};
 use super::questions::{Questions, View};
@@ -13,30 +14,6 @@ use std::collections::BTreeSet;
 
 /// The memory that a request takes besides its command, roughly.
 pub(crate) const REQUEST_BYTES: usize = 128;
-
-/// When an answer is sent.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Answering {
-    Now,
-    Later,
-}
-
-impl Answering {
-    /// Sends the answer, or returns what does that.
-    #[inline]
-    pub(crate) fn send<T: 'static>(
-        self,
-        reply: Reply<T>,
-        answer: Result<T, RequestError>,
-    ) -> Option<Delivery> {
-        let deliver = move || reply.send(answer);
-        match self {
-            Answering::Now => deliver(),
-            Answering::Later => return Some(Box::new(deliver)),
-        }
-        None
-    }
-}
 
 /// A record that is not executed yet.
 struct Part<A> {

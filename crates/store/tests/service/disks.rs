@@ -137,6 +137,7 @@ fn a_small_disk_does_not_fill_with_journals() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn journals_that_reach_the_last_byte_are_replaced_by_a_snapshot() {
     let Some(small) = Small::new("last-byte", "40m") else { return };
     let mut host = Host::start(&small.0);

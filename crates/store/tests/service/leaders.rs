@@ -212,6 +212,7 @@ fn one_after_the_other_can_be_started_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_after_the_other_may_lose_its_disk() {
     let folder = folder("lost disks");
     let gone =

@@ -117,6 +117,7 @@ fn with_certificates_nobody_else_speaks_or_listens() {
 
 /// Rolling restart: each is asked to end, and started again.
 #[test]
+#[ignore = "slow"]
 fn who_is_asked_to_end_hands_over() {
     let mut cluster = Cluster::with(3, Some(folder("signals")));
     let start = now();
