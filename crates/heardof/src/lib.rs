@@ -123,11 +123,13 @@
 #[doc(hidden)]
 pub mod __private;
 
-pub use heardof_core as core;
 // Hidden, so that the errors of rustc name the prelude.
 #[doc(hidden)]
 pub use heardof_language::language;
 pub use heardof_language::{prelude, problems, signatures};
+
+// This follows the prelude, because the errors of rustc name the first path to an item.
+pub use heardof_core as core;
 
 /// The command line for any set of algorithms, and for files.
 #[cfg(feature = "cli")]

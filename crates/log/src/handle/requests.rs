@@ -3,7 +3,7 @@
 
 use super::answering::Answering;
 use super::command::{Record, RecordKind, parts};
-use super::panics::{CommandId, Delivery, Doubts, Verdict};
+use super::panics::{CommandId, Doubts, Verdict};
 use super::questions::{Questions, View};
 use super::request::{Claimant, Reply};
 use super::strings::Strings;
