@@ -186,7 +186,7 @@ pub struct Lambda {
     pub params: Vec<(Pat, Option<String>)>,
     /// The body.
     pub body: Box<Expr>,
-    /// The sorts of the parameters, filled in by [`sorts`]; empty in freshly parsed text, not
+    /// The sorts of the parameters, filled in by `sorts`; empty in freshly parsed text, not
     /// printed.
     pub sorts: Vec<Sort>,
 }

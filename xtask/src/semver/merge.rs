@@ -167,6 +167,14 @@ impl Api {
             }
         }
 
+        // The tool identifies a derived trait by its defining path, which a move changes.
+        for summary in self.paths.values_mut() {
+            if summary["kind"] == "trait" && summary["crate_id"] == LOCAL {
+                let name = summary["path"].as_array().and_then(|path| path.last());
+                summary["path"] = json!(["api", name]);
+            }
+        }
+
         let id = self.fresh_id();
         let first = self.roots.first().ok_or("no published library")?;
         let mut root = self.index[&first.to_string()].clone();
