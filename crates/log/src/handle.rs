@@ -34,7 +34,7 @@ mod tests;
 mod warnings;
 
 pub use command::MAX_PROPOSAL;
-pub use disk_state::{Commit, DiskSnapshot, DiskState, OnDisk, StorageError};
+pub use disk_state::{Commit, Damaged, DiskSnapshot, DiskState, OnDisk, StorageError};
 pub use error::{Error, RequestError, SubscriptionError};
 pub use executor::Replicated;
 #[cfg(any(test, feature = "testing"))]

@@ -130,7 +130,7 @@ pub use handle::Operation;
 pub use handle::{
     Answers, Applied, Replicated, Request, RequestError, RequestId, Subscription, SubscriptionError,
 };
-pub use handle::{Commit, DiskSnapshot, DiskState, OnDisk, StorageError};
+pub use handle::{Commit, Damaged, DiskSnapshot, DiskState, OnDisk, StorageError};
 pub use handle::{
     Entry, Error, LocalReplica, Log, MAX_PROPOSAL, MAX_QUEUED, Pending, State, Status, Watch,
 };

@@ -6,12 +6,29 @@ use serde::de::DeserializeOwned;
 use std::io::Write;
 use std::ops::Deref;
 
-/// An error of the storage. It stops the replica; the other replicas go on.
+/// An error of the storage. One in [`snapshot`](DiskState::snapshot),
+/// [`contents`](DiskState::contents) or [`receive`](DiskState::receive) fails only that copy or
+/// digest. Any other stops this replica.
 pub type StorageError = Box<dyn std::error::Error + Send + Sync>;
+
+/// The [`StorageError`] of a state that finds its own data corrupt while it writes its
+/// [contents](DiskState::contents). The replica then differs from all others, and stops if a
+/// majority agrees.
+#[derive(Debug, thiserror::Error)]
+#[error("the stored data is damaged: {0}")]
+#[non_exhaustive]
+pub struct Damaged(StorageError);
+
+impl Damaged {
+    /// Marks an error or a message as evidence of corruption.
+    pub fn new(cause: impl Into<StorageError>) -> Damaged {
+        Damaged(cause.into())
+    }
+}
 
 /// A frozen view of a [`DiskState`], which writes all of it. The log calls it in a background
 /// thread while commands go on, and again after a lost connection or for another replica. Every
-/// call must write the same bytes.
+/// call must write the same bytes. Several views may exist at once.
 pub type DiskSnapshot = Box<dyn FnMut(&mut dyn Write) -> Result<(), StorageError> + Send>;
 
 /// A replicated state in a transactional store, such as SQLite or redb. Open it as [`OnDisk`].
@@ -91,6 +108,26 @@ pub trait DiskState: Sized + Send + 'static {
     /// # Errors
     /// If the storage fails.
     fn install(&mut self, snapshot: Self::Incoming) -> Result<(), StorageError>;
+
+    /// Freezes the state as of the last commit, for a digest that replicas compare. No batch is
+    /// open. The log calls the view once, in a background thread, and hashes what it writes.
+    ///
+    /// Equal states must write equal bytes, however they were batched, restarted or installed. So
+    /// write the data in the order of its keys, without the index and the records of a [`Commit`].
+    /// With `None`, replicas compare only their [answers](DiskState::ANSWERS).
+    ///
+    /// # Errors
+    /// If the storage fails; this comparison is then skipped. [`Damaged`] counts as a difference.
+    fn contents(&self) -> Result<Option<DiskSnapshot>, StorageError> {
+        Ok(None)
+    }
+
+    /// Identifies what answers and [contents](DiskState::contents) depend on besides the commands,
+    /// such as a schema that the program migrates when it starts. Replicas are compared only while
+    /// they have the same layout and [`VERSION`](DiskState::VERSION).
+    fn layout(&self) -> u64 {
+        0
+    }
 }
 
 /// What the log stores with a batch.
