@@ -13,6 +13,7 @@ mod erased;
 mod error;
 mod fingerprint;
 mod input;
+mod layout;
 mod scalar;
 #[cfg(test)]
 pub(crate) mod shapes;
@@ -24,6 +25,7 @@ pub(crate) use erased::{Record, Source, Target};
 pub(crate) use error::{DecodeError, EncodeError};
 pub(crate) use fingerprint::fingerprint;
 pub(crate) use input::Reader;
+pub(crate) use layout::Layout;
 
 use census::Census;
 use decoder::{Decoder, EmptyFields};
@@ -84,14 +86,28 @@ pub(crate) fn encode_cbor_command<T: Serialize + DeserializeOwned>(
     command: &T,
     out: &mut Vec<u8>,
 ) -> Result<(), EncodeError> {
+    encode_noting_buffers(command, out).map(drop)
+}
+
+/// [`encode_cbor_command`], which also returns whether serde decodes a part of the command by its
+/// content instead of its type.
+#[inline]
+pub(crate) fn encode_noting_buffers<T: Serialize + DeserializeOwned>(
+    command: &T,
+    out: &mut Vec<u8>,
+) -> Result<bool, EncodeError> {
+    let mut has_buffered = false;
     append_verified(command, out, |out| {
         out.extend_from_slice(&[COMMAND_MARKER, Format::Cbor.number()]);
         let start = out.len();
         encode(command, &mut Output(&mut *out))?;
 
         let mut decoder = Decoder::new(Input::slice(&out[start..]), &[], EmptyFields::Drop, None);
-        decoder.read_all().map_err(|error| EncodeError::Unreadable(*error))
-    })
+        let decoded = decoder.read_all().map_err(|error| EncodeError::Unreadable(*error));
+        has_buffered = decoder.has_buffered;
+        decoded
+    })?;
+    Ok(has_buffered)
 }
 
 /// The format of an encoded command.

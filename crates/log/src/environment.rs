@@ -7,8 +7,8 @@ use crate::fs::{FileSystem, OsFiles};
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::mpsc::{Sender, channel};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
 
 /// Work for a [`Worker`].
 pub(crate) type Task = Box<dyn FnOnce() + Send>;
@@ -17,6 +17,8 @@ pub(crate) type Task = Box<dyn FnOnce() + Send>;
 pub(crate) trait System: Send + Sync {
     /// Wall-clock milliseconds since 1970.
     fn unix_time(&self) -> u64;
+    /// Milliseconds since some moment in the life of this process.
+    fn monotonic_time(&self) -> u64;
     /// A number that no other call returns, on any machine.
     fn random(&self) -> u64;
     /// Starts a background thread.
@@ -144,6 +146,12 @@ struct Os;
 impl System for Os {
     fn unix_time(&self) -> u64 {
         heardof_net::unix_time()
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "this is the driver's clock")]
+    fn monotonic_time(&self) -> u64 {
+        static START: LazyLock<Instant> = LazyLock::new(Instant::now);
+        START.elapsed().as_millis() as u64
     }
 
     fn random(&self) -> u64 {

@@ -2,6 +2,8 @@
 
 mod answering;
 mod blocking;
+mod claim;
+mod clock;
 mod command;
 mod completed;
 mod digest;
@@ -31,6 +33,7 @@ mod strings;
 mod subscription;
 #[cfg(test)]
 mod tests;
+mod waiters;
 mod warnings;
 
 pub use command::MAX_PROPOSAL;
@@ -52,15 +55,18 @@ pub use request_id::RequestId;
 pub use state::{Answers, Entry, State};
 pub use status::{Status, Watch};
 pub use subscription::{Applied, Subscription};
+pub use waiters::Waiters;
 
-use crate::encoding::{Format, encode_command};
+use crate::encoding::{Format, encode_command, encode_noting_buffers};
 use crate::settings::Settings;
 use crate::{Address, Config, Metrics, Start};
 use command::RecordKind;
+use digest::CommandDigest;
 use executor::Executor;
+use questions::Question;
 use queue::Queue;
 use request::Reply;
-use request_id::Tag;
+use request_id::{Attempt, Tag};
 use requests::Proposal;
 use std::cell::RefCell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -79,7 +85,7 @@ struct Handle<S: Replicated>(Arc<Queue<S>>);
 
 impl<S: Replicated> Drop for Handle<S> {
     fn drop(&mut self) {
-        self.0.close(None);
+        drop(self.0.close());
     }
 }
 
@@ -226,7 +232,14 @@ impl<S: Replicated> Log<S> {
             Some(_) if self.0.0.format() != Format::Cbor => reply.send(Err(RequestError::Busy)),
             Some(keeping) => {
                 let lifetime = keeping.lifetime.as_millis().try_into().unwrap_or(u64::MAX);
-                let tag = Tag { client: &id.client, sequence: id.sequence, lifetime, digest: 0 };
+                let tag = Tag {
+                    client: &id.client,
+                    sequence: id.sequence,
+                    lifetime,
+                    digest: 0,
+                    attempt: None,
+                };
+                reply.claim().inspect(|claim| self.0.0.date(claim));
                 self.enqueue(Some(tag), &command, reply, true);
             }
         }
@@ -242,7 +255,11 @@ impl<S: Replicated> Log<S> {
     ) {
         let mut bytes = ENCODED.take();
         let format = self.0.0.format();
-        if let Err(error) = encode_command(format, command, &mut bytes) {
+        let is_buffered = match format {
+            Format::Cbor => encode_noting_buffers(command, &mut bytes),
+            Format::MessagePack => encode_command(format, command, &mut bytes).map(|()| false),
+        };
+        if let Err(error) = &is_buffered {
             let until =
                 if format == Format::MessagePack { " until all replicas are upgraded" } else { "" };
             return reply
@@ -254,11 +271,14 @@ impl<S: Replicated> Log<S> {
                 bytes.len()
             )));
         }
-        if let Some(tag) = tag {
+        if let (Some(tag), Ok(is_buffered)) = (tag, is_buffered) {
             // The digest comes after the encoding, which has refused a command that is nested too
             // deeply.
             let length = bytes.len();
-            Tag { digest: digest::command_digest(command), ..tag }.write(&mut bytes);
+            let (named, digest) = CommandDigest::new(command, S::Executor::VERSION, is_buffered);
+            // The replica fills in the time.
+            let attempt = Some(Attempt { submitted: 0, digest: named });
+            Tag { digest, attempt, ..tag }.write(&mut bytes);
             bytes.rotate_left(length);
         }
         let kind = if tag.is_some() { RecordKind::Tagged } else { RecordKind::Last };
@@ -270,7 +290,8 @@ impl<S: Replicated> Log<S> {
 
     /// Reads the state as of now: with the effect of every command that was answered anywhere
     /// before this call. Takes no place in the log. `read` runs on the replica's thread, so it
-    /// should copy what it needs and return.
+    /// should copy what it needs and return. It does not run once the result is dropped, or its
+    /// [deadline](Pending::timeout) has passed.
     ///
     /// # Errors
     /// If the replica has ended, or `read` panics.
@@ -286,15 +307,19 @@ impl<S: Replicated> Log<S> {
         &self,
         read: impl FnOnce(&S, u64) -> T + Send + 'static,
     ) -> Pending<T> {
-        let (sender, pending) = Pending::new();
-        self.0.0.ask(Box::new(move |view, answering| {
-            let answer = view.and_then(|view| {
-                let state = view.state.downcast_ref().expect("a queue serves one type of state");
-                catch_unwind(AssertUnwindSafe(|| read(state, view.last_index)))
-                    .map_err(|panic| Error::Panicked(message(&*panic)))
-            });
-            answering.send(Reply::Plain(sender), answer.map_err(Into::into))
-        }));
+        let (sender, claim, pending) = Pending::claimed();
+        self.0.0.ask(Question {
+            claim: Some(claim),
+            read: Box::new(move |view, answering| {
+                let answer = view.and_then(|view| {
+                    let state =
+                        view.state.downcast_ref().expect("a queue serves one type of state");
+                    catch_unwind(AssertUnwindSafe(|| read(state, view.last_index)))
+                        .map_err(|panic| Error::Panicked(message(&*panic)))
+                });
+                answering.send(Reply::Plain(sender), answer.map_err(Into::into))
+            }),
+        });
         pending
     }
 
@@ -334,8 +359,6 @@ impl<S: Replicated> Log<S> {
     /// Stops the replica. It first hands over if it leads, and answers the requests it has
     /// accepted.
     pub fn close(&self) -> Pending<()> {
-        let (sender, pending) = Pending::new();
-        self.0.0.close(Some(sender));
-        pending
+        self.0.0.close()
     }
 }

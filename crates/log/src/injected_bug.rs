@@ -64,6 +64,18 @@ heardof_core::bugs! {
     RequestIdsUnstored "request-ids-unstored",
     /// A request that is reported as cancelled is submitted.
     CancelIgnored "cancel-ignored",
+    /// A read runs after its caller has given up.
+    ExpiredReadRuns "expired-read-runs",
+    /// An attempt is judged by the ids that are kept when it arrives, however late that is.
+    LateAttemptRuns "late-attempt-runs",
+    /// A program submits its open commands again to a log that has forgotten it.
+    ForgottenResubmitted "forgotten-resubmitted",
+    /// Commands with the same id are compared by the positions of their fields.
+    CommandsByPosition "commands-by-position",
+    /// States are compared by the positions of their fields.
+    StatesByPosition "states-by-position",
+    /// A command gets a tag that a member of an earlier release cannot read.
+    TagTooNew "tag-too-new",
     /// A subscriber is not told that a snapshot has replaced entries.
     GapUnreported "gap-unreported",
 }

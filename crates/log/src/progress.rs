@@ -6,7 +6,7 @@
 //!   to EPOCH PROCESS IDENTITY                       the intended receiver
 //!   replica IDENTITY ROLE BEHIND [PEERS CLIENTS]    for each replica
 //!   digest SLOT DIGEST                              of the last states that were compared
-//!   protocol 2 EPOCH MEMBERS                        the epoch of the sender, and how many of the replicas are members
+//!   protocol 3 EPOCH MEMBERS                        the epoch of the sender, and how many of the replicas are members
 //!   cluster ID FOUNDER..  or  founders FOUNDER..    its credentials
 //!   history SLOT HASH                               of its log before that slot
 //!   time NANOSECONDS                                when the question was sent; the answer repeats it
@@ -16,11 +16,15 @@
 //! ignores them.
 
 use crate::Location;
-use crate::cluster::{ClusterId, Credentials, Founders, PROTOCOL};
+use crate::cluster::{ClusterId, Credentials, Founders};
 use std::fmt;
 use std::net::SocketAddr;
 use std::num::NonZeroU64;
 use std::sync::Arc;
+
+/// The version of the protocol between replicas that this release speaks. Charters exist since 2,
+/// and commands with tag 2 since 3. Earlier releases report nothing.
+pub(crate) const PROTOCOL: u32 = 3;
 
 /// What a heartbeat begins with, before the number of its format.
 const MARK: &str = "heartbeat ";
@@ -100,6 +104,10 @@ pub struct Health {
     /// The identity of the cluster. `None` until all members run a release that knows identities,
     /// and for a moment at the first start.
     pub cluster: Option<ClusterId>,
+    /// The least protocol of the members and learners; 0 until all members have reported theirs.
+    pub(crate) protocol: u32,
+    /// It is ready, and no replica has reported more slots than it has applied.
+    pub(crate) is_caught_up: bool,
 }
 
 /// The sender of a heartbeat.
@@ -152,6 +160,8 @@ pub(crate) struct Heartbeat {
 pub(crate) struct Epoch {
     pub(crate) number: u64,
     pub(crate) members: usize,
+    /// The [`PROTOCOL`] of the sender.
+    pub(crate) protocol: u32,
 }
 
 impl Heartbeat {
@@ -194,9 +204,12 @@ impl Heartbeat {
                 ["digest", slot, digest, ..] => {
                     beat.digests.push((slot.parse().ok()?, digest.parse().ok()?))
                 }
-                ["protocol", _, number, members, ..] => {
-                    beat.epoch =
-                        Some(Epoch { number: number.parse().ok()?, members: members.parse().ok()? })
+                ["protocol", protocol, number, members, ..] => {
+                    beat.epoch = Some(Epoch {
+                        number: number.parse().ok()?,
+                        members: members.parse().ok()?,
+                        protocol: protocol.parse().ok()?,
+                    })
                 }
                 ["cluster", ..] => beat.credentials = Credentials::Chartered(line.parse().ok()?),
                 ["founders", ref founders @ ..] => {
@@ -240,7 +253,7 @@ impl fmt::Display for Heartbeat {
         }
         self.digests.iter().try_for_each(|(slot, digest)| writeln!(f, "digest {slot} {digest}"))?;
         self.epoch.iter().try_for_each(|epoch| {
-            writeln!(f, "protocol {PROTOCOL} {} {}", epoch.number, epoch.members)
+            writeln!(f, "protocol {} {} {}", epoch.protocol, epoch.number, epoch.members)
         })?;
         match &self.credentials {
             Credentials::EarlierRelease => {}

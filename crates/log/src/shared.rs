@@ -6,6 +6,8 @@ use crate::{Error, Pending, environment};
 use serde::{Serialize, de::DeserializeOwned};
 use std::sync::{Mutex, MutexGuard};
 
+pub use crate::handle::Waiters;
+
 /// Gives the answer of a [`Pending`]. If it is dropped, the answer is [`Error::Unknown`].
 pub type Sender<T> = oneshot::Sender<Result<T, Error>>;
 

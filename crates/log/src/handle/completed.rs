@@ -1,10 +1,23 @@
 //! The executed commands that had a [request id](crate::RequestId), with their answers.
 //!
-//! Whether a command is executed depends only on the log: on ids, digests and times. Whether an
-//! answer is kept may differ between versions of a program, and changes no state.
+//! Whether a command is executed depends only on the log: on ids and times. Whether an answer is
+//! kept, or a digest recognised, may differ between versions of a program, and changes no state.
+//!
+//! An attempt can be under way for any time, so it is judged as of its submission:
+//!
+//! ```text
+//!   kept ── lifetime ──► expired ── GRACE ──► forgotten
+//!                        only attempts from   attempts from before the expiry are
+//!                        before see it        behind the horizon, and are refused
+//! ```
+//!
+//! Until the log has a tag 2 there is no [`Horizon`], and an id is forgotten when it expires. So
+//! earlier releases take the same decisions on every log that they can read.
 
+use super::digest::CommandDigest;
 use super::error::RequestError;
 use super::request_id::{RequestId, Tag};
+use crate::injected_bug::{Bug, injected};
 use serde::{Deserialize, Serialize, Serializer};
 use serde_bytes::ByteBuf;
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,6 +28,37 @@ const MAX_ANSWERS: usize = 64 << 20;
 /// Times of expiry are rounded up to this many milliseconds, so that a busy client seldom moves in
 /// the queue.
 const GRANULARITY: u64 = 1000;
+/// How long expired requests stay for the attempts that are under way, in milliseconds. It counts
+/// from the slot that finds them expired, so an outage of the whole cluster does not use it up.
+const GRACE: u64 = 30_000;
+
+/// Which attempts are too old to be judged, by the clock of the log.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Horizon {
+    /// The time of the first tag 2. A tag 1 that follows it counts as submitted then.
+    since: u64,
+    /// All forgotten clients have expired before this time.
+    forgotten: u64,
+}
+
+impl Horizon {
+    /// At the first tag 2, whose slot has moved the clock from `before` to `now`. Nothing records
+    /// what was forgotten so far, but it was executed before this slot, and a lifetime ago.
+    pub(crate) fn first(tag: &Tag<'_>, before: u64, now: u64) -> Horizon {
+        let forgotten = now.saturating_sub(tag.lifetime.max(GRANULARITY)).min(before);
+        Horizon { since: now, forgotten }
+    }
+}
+
+/// What the table knows of a request.
+pub(crate) enum Found<'a> {
+    /// Only then is the command executed.
+    New,
+    Executed(&'a Outcome),
+    /// Its id may have been forgotten since it was submitted.
+    Late,
+    Refused(RequestError),
+}
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(from = "BTreeMap<String, Client>")]
@@ -26,26 +70,73 @@ pub(crate) struct Completed {
     /// How many requests there are, and the length of their answers.
     count: usize,
     bytes: usize,
+    /// The same for the expired requests, which have the same limits.
+    expired_count: usize,
+    expired_bytes: usize,
     /// The clients that have changed since the last commit of a state on disk; `None` in memory.
     changed: Option<BTreeSet<String>>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Client {
-    /// By the clock of the log.
+    /// By the clock of the log. Without requests, it is the end of the grace period.
     expires: u64,
     /// A lifetime that begins when that clock moves next.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     renewal: Option<u64>,
     /// In the order of their sequence numbers, which are less than a window apart.
     requests: Vec<Outcome>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    expired: Option<Box<Expired>>,
+}
+
+/// The requests that a client had when it last expired.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct Expired {
+    /// Attempts from before this time see them.
+    before: u64,
+    requests: Vec<Outcome>,
+    /// The horizon for the requests of this client that are gone.
+    forgotten: u64,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-struct Outcome {
+pub(crate) struct Outcome {
     sequence: u64,
     digest: u64,
     answer: Option<ByteBuf>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    named: Option<CommandDigest>,
+}
+
+impl Outcome {
+    /// The answer for another attempt. `had_digest` says whether its command had a digest by
+    /// position in an earlier program.
+    pub(crate) fn answer_for(
+        &self,
+        tag: &Tag<'_>,
+        had_digest: &dyn Fn(u64) -> bool,
+    ) -> Result<&[u8], RequestError> {
+        let is_same = match (self.named, tag.attempt) {
+            _ if injected(Bug::CommandsByPosition) => self.digest == tag.digest,
+            (Some(first), Some(attempt)) => first.matches(&attempt.digest),
+            _ => self.digest == tag.digest || had_digest(self.digest),
+        };
+        if !is_same {
+            return Err(RequestError::IdReused);
+        }
+
+        self.answer.as_ref().map(|answer| &answer[..]).ok_or(RequestError::AnswerLost)
+    }
+}
+
+fn search(requests: &[Outcome], sequence: u64) -> Option<Found<'_>> {
+    if let Ok(k) = requests.binary_search_by_key(&sequence, |outcome| outcome.sequence) {
+        return Some(Found::Executed(&requests[k]));
+    }
+
+    let is_too_old = requests.last()?.sequence.saturating_sub(sequence) >= RequestId::WINDOW;
+    is_too_old.then_some(Found::Refused(RequestError::TooOld))
 }
 
 fn answer_bytes(requests: &[Outcome]) -> usize {
@@ -69,6 +160,7 @@ impl Serialize for Completed {
 
 impl From<BTreeMap<String, Client>> for Completed {
     fn from(clients: BTreeMap<String, Client>) -> Completed {
+        let expired = || clients.values().flat_map(|client| &client.expired);
         Completed {
             by_expiry: clients
                 .iter()
@@ -81,6 +173,8 @@ impl From<BTreeMap<String, Client>> for Completed {
                 .collect(),
             count: clients.values().map(|client| client.requests.len()).sum(),
             bytes: clients.values().map(|client| answer_bytes(&client.requests)).sum(),
+            expired_count: expired().map(|expired| expired.requests.len()).sum(),
+            expired_bytes: expired().map(|expired| answer_bytes(&expired.requests)).sum(),
             clients,
             changed: None,
         }
@@ -96,9 +190,9 @@ impl Completed {
         self.count
     }
 
-    /// The clock of the log has moved: forgets the clients whose time has passed.
+    /// The clock of the log has moved: expires the clients whose time has passed.
     #[inline]
-    pub(crate) fn expire(&mut self, now: u64) {
+    pub(crate) fn expire(&mut self, now: u64, horizon: &mut Option<Horizon>) {
         while let Some(name) = self.renewing.pop() {
             let lifetime = self.clients.get_mut(&name).and_then(|client| client.renewal.take());
             self.keep_until(&name, now.saturating_add(lifetime.unwrap_or(0)));
@@ -106,52 +200,75 @@ impl Completed {
         while self.by_expiry.first().is_some_and(|(expires, _)| *expires < now)
             && let Some((_, name)) = self.by_expiry.pop_first()
         {
-            let requests = self.clients.remove(&name).unwrap_or_default().requests;
-            (self.count, self.bytes) =
-                (self.count - requests.len(), self.bytes - answer_bytes(&requests));
-            self.note_change(&name);
+            self.expire_client(&name, now, horizon);
         }
     }
 
-    /// The first answer to a request, or `None` if it is to be executed now. After an error it must
-    /// not be executed.
-    pub(crate) fn look_up(&self, tag: &Tag<'_>) -> Result<Option<&[u8]>, RequestError> {
+    fn expire_client(&mut self, name: &str, now: u64, horizon: &mut Option<Horizon>) {
+        let Client { expires, mut requests, expired, .. } =
+            self.clients.remove(name).unwrap_or_default();
+        let earlier = expired.map(|expired| *expired).unwrap_or_default();
+        self.count -= requests.len();
+        self.bytes -= answer_bytes(&requests);
+        self.expired_count -= earlier.requests.len();
+        self.expired_bytes -= answer_bytes(&earlier.requests);
+        self.note_change(name);
+
+        let Some(horizon) = horizon else { return };
+        let before = if requests.is_empty() { earlier.before } else { expires + 1 };
+        if requests.is_empty() || self.expired_count + requests.len() > RequestId::MAX_KEPT {
+            horizon.forgotten = horizon.forgotten.max(before);
+            return;
+        }
+
+        if self.expired_bytes + answer_bytes(&requests) > MAX_ANSWERS {
+            requests.iter_mut().for_each(|outcome| outcome.answer = None);
+        }
+        self.expired_count += requests.len();
+        self.expired_bytes += answer_bytes(&requests);
+        let expired = Some(Box::new(Expired { before, requests, forgotten: earlier.before }));
+        self.clients.insert(name.into(), Client { expired, ..Client::default() });
+        self.keep_until(name, now.saturating_add(GRACE));
+    }
+
+    pub(crate) fn look_up(&self, tag: &Tag<'_>, horizon: Option<Horizon>) -> Found<'_> {
+        let submitted = match horizon.filter(|_| !injected(Bug::LateAttemptRuns)) {
+            Some(horizon) => tag.attempt.map_or(horizon.since, |attempt| attempt.submitted),
+            None => u64::MAX,
+        };
         let client = self.clients.get(tag.client);
-        let requests = client.map_or(&[][..], |client| &client.requests);
-        match requests
-            .binary_search_by_key(&tag.sequence, |outcome| outcome.sequence)
-            .map(|k| &requests[k])
+        let expired = client
+            .and_then(|client| client.expired.as_deref())
+            .filter(|expired| submitted < expired.before);
+
+        let found = expired.and_then(|expired| search(&expired.requests, tag.sequence));
+        if let Some(found) = found.or_else(|| search(&client?.requests, tag.sequence)) {
+            return found;
+        }
+
+        let displaced = client.map_or(0, |client| client.displaced_by(tag.sequence));
+        if horizon.is_some_and(|horizon| submitted < horizon.forgotten)
+            || expired.is_some_and(|expired| submitted < expired.forgotten)
         {
-            Ok(outcome) if outcome.digest != tag.digest => Err(RequestError::IdReused),
-            Ok(outcome) => outcome
-                .answer
-                .as_ref()
-                .map(|answer| Some(&answer[..]))
-                .ok_or(RequestError::AnswerLost),
-            Err(_)
-                if requests.last().is_some_and(|last| {
-                    last.sequence.saturating_sub(tag.sequence) >= RequestId::WINDOW
-                }) =>
-            {
-                Err(RequestError::TooOld)
-            }
-            Err(_)
-                if self.count - client.map_or(0, |client| client.displaced_by(tag.sequence))
-                    >= RequestId::MAX_KEPT =>
-            {
-                Err(RequestError::TooManyIds)
-            }
-            Err(_) => Ok(None),
+            Found::Late
+        } else if self.count - displaced >= RequestId::MAX_KEPT {
+            Found::Refused(RequestError::TooManyIds)
+        } else {
+            Found::New
         }
     }
 
     /// Records a request that [`look_up`](Completed::look_up) has not found.
     pub(crate) fn insert(&mut self, tag: &Tag<'_>, answer: Option<Vec<u8>>, now: u64) {
-        let client = self.clients.entry(tag.client.into()).or_insert_with(|| Client {
-            expires: 0,
-            renewal: None,
-            requests: Vec::with_capacity(1),
-        });
+        let client = self
+            .clients
+            .entry(tag.client.into())
+            .or_insert_with(|| Client { requests: Vec::with_capacity(1), ..Client::default() });
+        if client.requests.is_empty() && client.expired.is_some() {
+            // The lifetime replaces the grace period, which may be longer.
+            self.by_expiry.remove(&(std::mem::take(&mut client.expires), tag.client.into()));
+        }
+
         let displaced = client.displaced_by(tag.sequence);
         self.bytes -= answer_bytes(&client.requests[..displaced]);
         client.requests.drain(..displaced);
@@ -167,6 +284,7 @@ impl Completed {
                 sequence: tag.sequence,
                 digest: tag.digest,
                 answer: answer.map(ByteBuf::from),
+                named: tag.attempt.map(|attempt| attempt.digest),
             },
         );
         self.keep_until(tag.client, now.saturating_add(tag.lifetime));
@@ -217,23 +335,95 @@ impl Completed {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::encoding::shapes::samples;
+    use crate::encoding::{read_cbor, write_cbor};
+    use crate::handle::request_id::Attempt;
+
+    impl Completed {
+        fn answer(&self, tag: &Tag<'_>) -> Result<Option<&[u8]>, RequestError> {
+            match self.look_up(tag, None) {
+                Found::New => Ok(None),
+                Found::Executed(outcome) => outcome.answer_for(tag, &|_| false).map(Some),
+                Found::Refused(error) => Err(error),
+                Found::Late => panic!("there is no horizon"),
+            }
+        }
+    }
+
+    fn attempt(client: &str, sequence: u64, submitted: u64) -> Tag<'_> {
+        let digest = CommandDigest { exact: 1, values: 2, program: 3 };
+        Tag { attempt: Some(Attempt { submitted, digest }), ..tag(client, sequence) }
+    }
+
+    /// The reference never forgets an execution.
+    #[test]
+    fn an_attempt_from_within_the_lifetime_is_never_executed_again() {
+        let mut completed = Completed::default();
+        let mut horizon = Some(Horizon { since: 0, forgotten: 0 });
+        let mut executed = BTreeMap::new();
+        let mut now = 1 << 30;
+        let mut late = 0;
+
+        let steps = (0..4_usize, 0..3_u64, 0..17_u32, 0..19_u32);
+        for (client, sequence, pause, delay) in samples(steps, 1, 2000) {
+            now += 1 << pause;
+            completed.expire(now, &mut horizon);
+            if pause == 0 {
+                let bytes = write_cbor(&completed).expect("it can be written");
+                completed = read_cbor(&bytes, &[]).expect("it was just written");
+            }
+
+            let submitted = now - (1 << delay);
+            let tag = attempt(["a", "b", "c", "d"][client], sequence, submitted);
+            match completed.look_up(&tag, horizon) {
+                Found::New => {
+                    let earlier = executed.insert((client, sequence), now);
+                    assert!(earlier.is_none_or(|earlier| earlier + tag.lifetime < submitted));
+                    completed.insert(&tag, Some(vec![0]), now);
+                }
+                Found::Executed(_) => assert!(executed.contains_key(&(client, sequence))),
+                Found::Late | Found::Refused(_) => {
+                    assert!(now - submitted > tag.lifetime, "a fresh attempt is refused");
+                    late += 1;
+                }
+            }
+        }
+        assert!(late > 0);
+
+        (2..6).step_by(2).for_each(|k| completed.expire(now + k * GRACE, &mut horizon));
+        assert!(completed.is_empty() && completed.by_expiry.is_empty());
+        assert_eq!([completed.expired_count, completed.expired_bytes], [0, 0]);
+    }
+
+    #[test]
+    fn without_room_for_expired_requests_the_horizon_moves() {
+        let mut completed =
+            Completed { expired_count: RequestId::MAX_KEPT, ..Completed::default() };
+        let mut horizon = Some(Horizon { since: 0, forgotten: 0 });
+        completed.insert(&attempt("a", 0, 0), None, 0);
+        completed.expire(5001, &mut horizon);
+
+        assert!(matches!(completed.look_up(&tag("a", 0), horizon), Found::Late));
+        assert!(matches!(completed.look_up(&attempt("a", 0, 5000), horizon), Found::Late));
+        assert!(matches!(completed.look_up(&attempt("a", 0, 5001), horizon), Found::New));
+    }
 
     fn tag(client: &str, sequence: u64) -> Tag<'_> {
-        Tag { client, sequence, lifetime: 5000, digest: sequence }
+        Tag { client, sequence, lifetime: 5000, digest: sequence, attempt: None }
     }
 
     #[test]
     fn a_request_is_executed_again_only_after_its_client_has_expired() {
         let mut completed = Completed::default();
         for (sequence, now) in [(1, 0), (3, 10), (2, 20), (RequestId::WINDOW + 1, 1500)] {
-            assert_eq!(completed.look_up(&tag("a", sequence)), Ok(None));
+            assert_eq!(completed.answer(&tag("a", sequence)), Ok(None));
             completed.insert(
                 &tag("a", sequence),
                 (sequence != 3).then(|| vec![sequence as u8]),
                 now,
             );
         }
-        completed.expire(6500);
+        completed.expire(6500, &mut None);
         let table = [
             (tag("a", 1), Err(RequestError::TooOld)),
             (tag("a", 2), Ok(Some(&[2][..]))),
@@ -246,7 +436,7 @@ mod tests {
         let restored = Completed::from(completed.clients.clone());
         for (tag, expected) in table {
             assert_eq!(
-                (completed.look_up(&tag), restored.look_up(&tag)),
+                (completed.answer(&tag), restored.answer(&tag)),
                 (expected.clone(), expected),
                 "{tag:?}"
             );
@@ -255,9 +445,9 @@ mod tests {
             (completed.count, completed.bytes, &completed.by_expiry),
             (restored.count, restored.bytes, &restored.by_expiry)
         );
-        completed.expire(7001);
+        completed.expire(7001, &mut None);
         assert_eq!(
-            (completed.look_up(&tag("a", 2)), completed.count, completed.bytes),
+            (completed.answer(&tag("a", 2)), completed.count, completed.bytes),
             (Ok(None), 0, 0)
         );
     }
@@ -274,12 +464,12 @@ mod tests {
         }
         completed.insert(&tag("large", 0), Some(vec![0; MAX_ANSWER + 1]), 0);
         for lost in [tag("busy", RequestId::WINDOW), tag("large", 0)] {
-            assert_eq!(completed.look_up(&lost), Err(RequestError::AnswerLost));
+            assert_eq!(completed.answer(&lost), Err(RequestError::AnswerLost));
         }
         completed.count = RequestId::MAX_KEPT;
-        assert_eq!(completed.look_up(&tag("new", 0)), Err(RequestError::TooManyIds));
+        assert_eq!(completed.answer(&tag("new", 0)), Err(RequestError::TooManyIds));
         assert_eq!(
-            completed.look_up(&tag("busy", RequestId::WINDOW + 1)),
+            completed.answer(&tag("busy", RequestId::WINDOW + 1)),
             Ok(None),
             "it takes the place of an earlier one"
         );

@@ -49,8 +49,9 @@ pub enum RequestError {
     /// [`Error::Unknown`].
     #[error(transparent)]
     NotExecuted(Error),
-    /// [`MAX_QUEUED`](crate::MAX_QUEUED) bytes of requests wait at this replica, or the cluster is
-    /// being upgraded from a release without request ids. This attempt was not executed.
+    /// [`MAX_QUEUED`](crate::MAX_QUEUED) bytes of requests wait at this replica, the cluster is
+    /// being upgraded from a release without request ids, or the log has forgotten ids while this
+    /// attempt was delayed. This attempt was not executed.
     #[error("not executed: the replica cannot take the request now")]
     Busy,
     /// The log keeps [`MAX_KEPT`](crate::RequestId::MAX_KEPT) requests, and takes no new id until
@@ -63,9 +64,9 @@ pub enum RequestError {
     /// A different command with this id was executed. This one was not.
     #[error("not executed: a different command had this request id")]
     IdReused,
-    /// The client has completed a request that is a [window](crate::RequestId::WINDOW) later. An
-    /// earlier attempt may have been executed.
-    #[error("the client has gone on too far for the log to know whether this request was executed")]
+    /// The client has completed a request that is a [window](crate::RequestId::WINDOW) later, or this
+    /// attempt was delayed for longer than ids are kept. Another attempt may have been executed.
+    #[error("the request is too old for the log to know whether it was executed")]
     TooOld,
     /// An earlier attempt was executed. Its answer was too large to keep, or cannot be encoded or
     /// decoded.

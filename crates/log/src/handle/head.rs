@@ -1,7 +1,7 @@
 //! What is replicated besides the state of the program.
 
 use super::command::{Record, RecordKind};
-use super::completed::Completed;
+use super::completed::{Completed, Horizon};
 use super::panics::Panics;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -9,7 +9,10 @@ use std::collections::BTreeMap;
 
 /// After so long a run of a program without commands is forgotten, and so is a verdict; in
 /// milliseconds.
-const FORGOTTEN: u64 = 24 * 60 * 60 * 1000;
+pub(super) const FORGOTTEN: u64 = 24 * 60 * 60 * 1000;
+/// Replaces the first parts of a command after that time, so that its rest is not taken for a whole
+/// command. No command, tag or verdict begins like this.
+pub(super) const DROPPED_PARTS: [u8; 2] = [0xC1, 0];
 
 /// Format 2 stores the names of these fields, and format 1 their order. The optional ones are
 /// always empty in format 1.
@@ -26,6 +29,9 @@ pub(crate) struct Head {
     /// The name has the number of the format of request ids.
     #[serde(rename = "requests 1", default, skip_serializing_if = "Completed::is_empty")]
     pub(crate) completed: Completed,
+    /// `None` until the log has a tag 2.
+    #[serde(rename = "requests 2", default, skip_serializing_if = "Option::is_none")]
+    pub(crate) horizon: Option<Horizon>,
     /// No executed command has a greater index. Only a replica that keeps entries for subscriptions
     /// stores it: earlier releases refuse it.
     #[serde(rename = "index 1", default, skip_serializing_if = "Option::is_none")]
@@ -56,7 +62,14 @@ impl Head {
 
     #[cold]
     fn forget_old(&mut self, time: u64) {
-        self.proposers.retain(|_, proposer| proposer.time + FORGOTTEN >= time);
+        self.proposers.retain(|_, proposer| {
+            let is_recent = proposer.time + FORGOTTEN >= time;
+            let is_within_command = !proposer.parts.is_empty();
+            if is_within_command && !is_recent {
+                proposer.parts = DROPPED_PARTS.into();
+            }
+            is_recent || is_within_command
+        });
         self.panics.settled.retain(|_, settled| *settled + FORGOTTEN >= time);
         self.looked = time;
     }
@@ -71,4 +84,22 @@ pub(crate) struct Proposer {
     pub(super) time: u64,
     /// The parts of a command whose last one is still to come.
     pub(super) parts: Vec<u8>,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_rest_of_a_forgotten_command_is_no_command() {
+        let record =
+            |kind, number| Record { kind, version: 1, incarnation: 7, number, bytes: b"x" };
+        let mut head = Head::default();
+        assert_eq!(head.collect(&record(RecordKind::Part, 1)), None);
+
+        head.time = FORGOTTEN + 1;
+        let rest = head.collect(&record(RecordKind::Last, 2));
+        assert!(rest.is_some_and(|rest| rest.starts_with(&DROPPED_PARTS)));
+        assert_eq!(head.collect(&record(RecordKind::Last, 3)).as_deref(), Some(&b"x"[..]));
+    }
 }

@@ -3,6 +3,7 @@
 
 use super::entries::Entries;
 use super::executor::{Executor, Replicated};
+use super::local::Running;
 use super::machine::Machine;
 use super::queue::{Program, Queue};
 use super::requests::Requests;
@@ -44,7 +45,7 @@ impl Parts {
     fn new<S: Replicated>(env: &Environment, queue: Arc<Queue<S>>, state: S) -> Parts {
         let newest = S::Executor::VERSION;
         let version = queue.settings.propose_as.unwrap_or(newest).min(newest);
-        let requests = Rc::new(RefCell::new(Requests::new(env.system.random(), version)));
+        let requests = Rc::new(RefCell::new(Requests::new(env.system.clone(), version)));
         let program = Program::new(queue.clone(), requests.clone(), env.system.clone());
 
         let machine = {
@@ -113,9 +114,15 @@ impl Launcher {
         let admission =
             Admission::ask(&Environment::os(), &self.settings, start).map_err(failed)?;
 
-        let abort = self.abort.clone();
+        let running = self.on_this_thread();
         let replica = async move |on: Scheduler| _ = self.run(&on, &admission).await;
-        LocalReplica::new(replica, move || abort(&Error::Closed)).map_err(failed)
+        LocalReplica::new(replica, running).map_err(failed)
+    }
+
+    /// What the owner of a local replica holds beside it.
+    pub(crate) fn on_this_thread(&self) -> Running {
+        let abort = self.abort.clone();
+        Running::new(move || abort(&Error::Closed))
     }
 
     /// Runs the replica, and answers what is open when it ends.
@@ -167,7 +174,7 @@ pub(crate) fn machine_at_rest<S: Replicated>(
     settings: &Settings,
     state: S,
 ) -> Machine<S> {
-    let requests = Rc::new(RefCell::new(Requests::new(env.system.random(), S::Executor::VERSION)));
+    let requests = Rc::new(RefCell::new(Requests::new(env.system.clone(), S::Executor::VERSION)));
     Machine::new(
         env,
         state,

@@ -31,9 +31,20 @@ pub struct LocalReplica {
 }
 
 /// Tells the handles if the replica is dropped before it has ended.
-struct Running {
+pub(crate) struct Running {
     on_abort: Option<Box<dyn FnOnce()>>,
     _thread: NoBlocking,
+}
+
+impl Running {
+    pub(crate) fn new(on_abort: impl FnOnce() + 'static) -> Running {
+        Running { on_abort: Some(Box::new(on_abort)), _thread: NoBlocking::enter() }
+    }
+
+    /// The replica has ended, and has told its handles why.
+    pub(crate) fn finish(mut self) {
+        self.on_abort = None;
+    }
 }
 
 impl Drop for Running {
@@ -47,9 +58,8 @@ impl Drop for Running {
 impl LocalReplica {
     pub(crate) fn new(
         replica: impl AsyncFnOnce(Scheduler) + 'static,
-        on_abort: impl FnOnce() + 'static,
+        running: Running,
     ) -> io::Result<LocalReplica> {
-        let running = Running { on_abort: Some(Box::new(on_abort)), _thread: NoBlocking::enter() };
         Ok(LocalReplica { node: PolledNode::new(replica)?, running: Some(running) })
     }
 
@@ -61,8 +71,8 @@ impl LocalReplica {
     /// descriptors. `None`: the replica has ended, and its handles say why.
     pub fn turn(&mut self) -> Option<Duration> {
         let idle = self.node.turn();
-        if let Some(mut running) = self.running.take_if(|_| idle.is_none()) {
-            running.on_abort = None;
+        if let Some(running) = self.running.take_if(|_| idle.is_none()) {
+            running.finish();
         }
         idle
     }

@@ -2,24 +2,27 @@
 //! nothing, and one that cannot be decoded stops the replica.
 
 use super::command::{Record, RecordKind};
+use super::completed::{Found, Horizon};
+use super::digest::had_positional;
 use super::entries::{Entries, Label, first_index};
 use super::error::{Error, RequestError};
 use super::executor::{Execution, Executor, Failure, Replicated, check_version};
 use super::fault::{FaultCell, StateFault};
-use super::head::Head;
+use super::head::{DROPPED_PARTS, Head};
 use super::panics::{CommandId, Previewed, Verdict};
 use super::questions::View;
 use super::request_id::Tag;
 use super::requests::Requests;
 use super::state::Entry;
 use super::warnings::Warnings;
-use crate::encoding::{Format, command_format};
+use crate::encoding::{Format, command_format, decode_command};
 use crate::environment::Environment;
 use crate::events::EventSink;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::Committed;
 use crate::replica::SKIPPED_SLOTS;
 use crate::{Fault, SnapshotReader, SnapshotWriter, StateMachine};
+use std::borrow::Cow;
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -39,6 +42,8 @@ pub(crate) struct Machine<S: Replicated> {
     /// Whether that slot has moved the clock of the log, and whether the next one does.
     is_slot_timed: bool,
     has_clock_moved: bool,
+    /// The time from which that clock has moved last.
+    previous_time: u64,
     previewed: Previewed,
     fault: FaultCell,
     warnings: Warnings,
@@ -63,6 +68,7 @@ impl<S: Replicated> Machine<S> {
             index: 0,
             is_slot_timed: false,
             has_clock_moved: false,
+            previous_time: 0,
             previewed: Previewed::default(),
             fault,
             warnings: Warnings::new(events),
@@ -80,6 +86,7 @@ impl<S: Replicated> Machine<S> {
 
     /// The executor has a state that precedes the current slot, and this is its head.
     fn take_head(&mut self, head: Head) {
+        let skipped = head.time.saturating_sub(self.head.time);
         self.head = head;
         // After a recovery or a restore, subscribers may have seen commands that are gone, so none
         // may resume.
@@ -92,6 +99,11 @@ impl<S: Replicated> Machine<S> {
         let last =
             self.head.proposers.get(&requests.incarnation).map_or(0, |proposer| proposer.last);
         requests.took_over(last, &self.head.panics.open);
+        if last == 0 {
+            requests.took_over_as_stranger(skipped);
+        }
+        requests.clock.set_log_time(self.head.time);
+        requests.has_tag_2 = self.head.horizon.is_some();
         requests.counters.ids = self.head.completed.len() as u64;
     }
 
@@ -100,6 +112,10 @@ impl<S: Replicated> Machine<S> {
         check_version::<S::Executor>(record.version)?;
         self.index += 1;
         let answer = match (self.head.collect(record), record.kind) {
+            (Some(Cow::Owned(rest)), _) if rest.starts_with(&DROPPED_PARTS) => {
+                let why = "the parts of the command have reached the log more than a day apart";
+                Some(Err(Error::Refused(why.into()).into()))
+            }
             (Some(verdict), RecordKind::Verdict) => self.judge(&verdict).map(|()| None)?,
             (Some(tagged), RecordKind::Tagged) => Some(self.run_once(record, &tagged)?),
             (Some(command), _) => Some(self.run(record, &command)?),
@@ -117,14 +133,25 @@ impl<S: Replicated> Machine<S> {
     fn run_once(&mut self, record: &Record<'_>, tagged: &[u8]) -> Result<Outcome<S>, StateFault> {
         let (tag, command) = Tag::read(tagged).ok_or(StateFault::UnknownRecord)?;
         let keeping = S::Executor::ANSWERS.0.ok_or(StateFault::AnswersNotKept)?;
-        match self.head.completed.look_up(&tag) {
-            Ok(None) => {}
-            Ok(Some(answer)) => {
-                self.requests.borrow_mut().counters.repeated += 1;
-                return Ok((keeping.decode)(answer).ok_or(RequestError::AnswerLost));
-            }
-            Err(error) => return Ok(Err(error)),
+        if tag.attempt.is_some() && self.head.horizon.is_none() {
+            self.begin_horizon(&tag);
         }
+
+        match self.head.completed.look_up(&tag, self.head.horizon) {
+            Found::New => {}
+            Found::Executed(first) => {
+                let answer =
+                    first.answer_for(&tag, &|stored| self.had_digest(record, command, stored));
+                self.requests.borrow_mut().counters.repeated += u64::from(answer.is_ok());
+                return Ok(answer
+                    .and_then(|answer| (keeping.decode)(answer).ok_or(RequestError::AnswerLost)));
+            }
+            Found::Late => {
+                return Ok(Err(self.requests.borrow().late(record.number, tag.lifetime)));
+            }
+            Found::Refused(error) => return Ok(Err(error)),
+        }
+
         let outcome = self.run(record, command)?;
         if let Ok(answer) = &outcome {
             self.head.completed.insert(&tag, (keeping.encode)(answer), self.head.time);
@@ -137,6 +164,26 @@ impl<S: Replicated> Machine<S> {
             requests.counters.ids = self.head.completed.len() as u64;
         }
         Ok(outcome)
+    }
+
+    #[cold]
+    fn begin_horizon(&mut self, tag: &Tag<'_>) {
+        let before = if self.is_slot_timed { self.previous_time } else { self.head.time };
+        self.head.horizon = Some(Horizon::first(tag, before, self.head.time));
+
+        let mut requests = self.requests.borrow_mut();
+        requests.has_tag_2 = true;
+        requests.format = Format::Cbor;
+    }
+
+    /// Whether an earlier version of the program has stored this digest for the command. Only the
+    /// replica that answers needs to know.
+    #[cold]
+    fn had_digest(&self, record: &Record<'_>, command: &[u8], stored: u64) -> bool {
+        S::Executor::VERSION > 1
+            && record.incarnation == self.requests.borrow().incarnation
+            && decode_command::<S::Command>(command, S::Executor::RETIRED_FIELDS, &mut |_| ())
+                .is_ok_and(|decoded| had_positional(&decoded, command.len(), stored))
     }
 
     #[inline]
@@ -284,10 +331,14 @@ impl<S: Replicated> StateMachine for Machine<S> {
     }
 
     fn time(&mut self, now: u64) {
-        self.has_clock_moved = std::mem::replace(&mut self.head.time, now) < now;
-        if self.has_clock_moved && !self.head.completed.is_empty() {
-            self.head.completed.expire(now);
-            self.requests.borrow_mut().counters.ids = self.head.completed.len() as u64;
+        self.previous_time = std::mem::replace(&mut self.head.time, now);
+        self.has_clock_moved = self.previous_time < now;
+        let has_ids = S::Executor::ANSWERS.0.is_some() || !self.head.completed.is_empty();
+        if self.has_clock_moved && has_ids {
+            self.head.completed.expire(now, &mut self.head.horizon);
+            let mut requests = self.requests.borrow_mut();
+            requests.clock.set_log_time(now);
+            requests.counters.ids = self.head.completed.len() as u64;
         }
     }
 

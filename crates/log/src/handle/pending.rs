@@ -1,16 +1,17 @@
 //! An answer that is still to come.
 
 use super::blocking::assert_may_block;
+use super::claim::{Claim, Interest};
 use crate::Error;
 use std::future::{Future, IntoFuture};
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
 /// An answer that is still to come: `.await` it in async code, or [`wait`](Pending::wait) for it in
-/// a thread. The request goes on when this is dropped.
+/// a thread. A command goes on when this is dropped; a read that has not begun does not run.
 #[must_use = "without the answer it is unknown whether the request succeeded"]
 #[derive(Debug)]
-pub struct Pending<T>(State<T>);
+pub struct Pending<T>(State<T>, Option<Interest>);
 
 #[derive(Debug)]
 enum State<T> {
@@ -26,11 +27,22 @@ pub(crate) type Sender<T> = oneshot::Sender<Result<T, Error>>;
 impl<T> Pending<T> {
     pub(crate) fn new() -> (Sender<T>, Pending<T>) {
         let (sender, receiver) = oneshot::channel();
-        (sender, Pending(State::Asked(receiver)))
+        (sender, Pending(State::Asked(receiver), None))
+    }
+
+    /// For a request that is given up when nobody waits for it.
+    pub(crate) fn claimed() -> (Sender<T>, Claim, Pending<T>) {
+        let (sender, Pending(state, _)) = Pending::new();
+        let claim = Claim::default();
+        (sender, claim.clone(), Pending(state, Some(Interest(claim))))
+    }
+
+    pub(crate) fn claim(&self) -> Option<&Claim> {
+        self.1.as_ref().map(|interest| &interest.0)
     }
 
     pub(crate) fn known(answer: Result<T, Error>) -> Pending<T> {
-        Pending(State::Known(answer))
+        Pending(State::Known(answer), None)
     }
 
     /// Blocks this thread until the answer is there.

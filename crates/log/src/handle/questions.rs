@@ -1,9 +1,11 @@
 //! The reads of this program that have no answer yet.
 
 use super::answering::Answering;
+use super::claim::Claim;
 use super::command::{Record, RecordKind};
 use super::panics::Delivery;
 use crate::Error;
+use crate::injected_bug::{Bug, injected};
 use std::any::Any;
 use std::collections::{BTreeMap, VecDeque};
 
@@ -16,11 +18,37 @@ pub(crate) struct View<'a> {
 }
 
 /// A closure that reads the state and answers.
-pub(crate) type Question =
-    Box<dyn FnOnce(Result<View<'_>, Error>, Answering) -> Option<Delivery> + Send>;
+type Read = Box<dyn FnOnce(Result<View<'_>, Error>, Answering) -> Option<Delivery> + Send>;
+
+pub(crate) struct Question {
+    pub(crate) read: Read,
+    /// `None` if the replica itself asks.
+    pub(crate) claim: Option<Claim>,
+}
+
+impl Question {
+    /// Calls `then` when this replica has applied all that was answered anywhere before.
+    pub(crate) fn barrier(then: impl FnOnce() + Send + 'static) -> Question {
+        let read: Read = Box::new(move |view, _| {
+            if view.is_ok() {
+                then();
+            }
+            None
+        });
+        Question { read, claim: None }
+    }
+
+    pub(crate) fn fail(self, why: Error) {
+        (self.read)(Err(why), Answering::Now);
+    }
+
+    fn is_wanted(&self) -> bool {
+        !self.claim.as_ref().is_some_and(Claim::is_withdrawn) || injected(Bug::ExpiredReadRuns)
+    }
+}
 
 pub(crate) struct Questions {
-    incarnation: u64,
+    pub(crate) incarnation: u64,
     open: BTreeMap<u64, Question>,
     /// Those that the replica does not have.
     unasked: VecDeque<u64>,
@@ -65,13 +93,19 @@ impl Questions {
     }
 
     pub(crate) fn take(&mut self, number: u64) -> Option<Question> {
-        self.open.remove(&number)
+        self.open.remove(&number).filter(Question::is_wanted)
+    }
+
+    /// Frees the questions that nobody waits for.
+    pub(crate) fn sweep(&mut self) {
+        self.open.retain(|_, question| question.is_wanted());
+        self.unasked.retain(|number| self.open.contains_key(number));
     }
 
     /// Answers all with this error.
     pub(crate) fn fail(&mut self, why: &Error) {
         for question in std::mem::take(&mut self.open).into_values() {
-            question(Err(why.clone()), Answering::Now);
+            question.fail(why.clone());
         }
     }
 }

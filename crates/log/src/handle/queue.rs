@@ -1,18 +1,21 @@
 //! The queue from handles in any thread to the replica's thread.
 
-use super::answering::Answering;
 use super::blocking::may_block;
+use super::claim::Claim;
+use super::clock::Moment;
 use super::entries::Entries;
-use super::pending::Sender;
+use super::pending::{Pending, Sender};
 use super::questions::Question;
-use super::requests::{Proposal, REQUEST_BYTES, Requests};
+use super::request_id::TAG_2_PROTOCOL;
+use super::requests::{CatchUp, Proposal, REQUEST_BYTES, Requests};
 use super::status::{Board, Measured, Status};
 use super::strings::Strings;
+use super::waiters::Waiters;
 use crate::encoding::Format;
 use crate::environment::System;
 use crate::settings::Settings;
 use crate::{Embedded, Protocol, ReplicaHandle};
-use crate::{Error, Log, Replicated, RequestError};
+use crate::{Error, Health, Log, Replicated, RequestError};
 use heardof_net::Waker;
 use std::cell::RefCell;
 use std::panic::AssertUnwindSafe;
@@ -52,6 +55,8 @@ struct Waiting<S: Replicated> {
     commands: Proposals<S>,
     questions: Vec<Question>,
     waker: Option<Waker>,
+    /// The machine of the replica. It is set before there is a handle.
+    system: Option<Arc<dyn System>>,
     /// The replica was woken, and has not looked since.
     woken: bool,
     /// The channel for the first handle, which is sent when the replica takes part.
@@ -87,7 +92,7 @@ enum IfFull {
 enum Life {
     Runs,
     /// It is to end; these wait for that.
-    Closing(Vec<Sender<()>>),
+    Closing(Waiters),
     Ended(Error),
 }
 
@@ -98,6 +103,7 @@ impl<S: Replicated> Queue<S> {
             commands: Strings::default(),
             questions: vec![],
             waker: None,
+            system: None,
             woken: false,
             opening,
             life: Life::Runs,
@@ -198,6 +204,12 @@ impl<S: Replicated> Queue<S> {
         }
     }
 
+    /// Notes that an attempt is submitted now. The replica may take it much later.
+    pub(crate) fn date(&self, claim: &Claim) {
+        let system = self.waiting().system.clone().expect("the replica has given out a handle");
+        claim.submitted().get_or_init(|| Moment::now(&*system));
+    }
+
     pub(crate) fn wake(&self) {
         wake(self.waiting());
     }
@@ -208,19 +220,21 @@ impl<S: Replicated> Queue<S> {
                 waiting.questions.push(question);
                 wake(waiting);
             }
-            Err(why) => _ = question(Err(why.into_plain()), Answering::Now),
+            Err(why) => question.fail(why.into_plain()),
         }
     }
 
-    /// Asks the replica to end; `ended` is told when it has.
-    pub(crate) fn close(&self, ended: Option<Sender<()>>) {
+    /// Asks the replica to end. Completes when it has.
+    pub(crate) fn close(&self) -> Pending<()> {
         let mut waiting = self.waiting();
-        match &mut waiting.life {
-            Life::Runs => waiting.life = Life::Closing(ended.into_iter().collect()),
-            Life::Closing(senders) => senders.extend(ended),
-            Life::Ended(_) => ended.into_iter().for_each(|ended| _ = ended.send(Ok(()))),
+        if let Life::Runs = waiting.life {
+            waiting.life = Life::Closing(Waiters::default());
         }
+
+        let Life::Closing(waiters) = &mut waiting.life else { return Pending::known(Ok(())) };
+        let ended = waiters.add();
         wake(waiting);
+        ended
     }
 
     /// The replica has ended, and takes nothing any more.
@@ -236,9 +250,9 @@ impl<S: Replicated> Queue<S> {
         self.has_room.notify_all();
         opening.into_iter().for_each(|opening| _ = opening.send(Err(why.clone())));
         commands.drain(|_, proposal| proposal.reply.fail(why.clone()));
-        questions.into_iter().for_each(|question| _ = question(Err(why.clone()), Answering::Now));
-        if let Life::Closing(senders) = life {
-            senders.into_iter().for_each(|ended| _ = ended.send(Ok(())));
+        questions.into_iter().for_each(|question| question.fail(why.clone()));
+        if let Life::Closing(mut waiters) = life {
+            waiters.wake(Ok(()));
         }
     }
 }
@@ -280,17 +294,18 @@ impl<S: Replicated> Program<S> {
     ) -> Program<S> {
         if queue.entries.are_kept() {
             let entries = queue.entries.clone();
-            requests.borrow_mut().questions.put(Box::new(move |view, _| {
-                view.iter().for_each(|_| entries.confirm());
-                None
-            }));
+            requests.borrow_mut().questions.put(Question::barrier(move || entries.confirm()));
         }
+        queue.waiting().system = Some(system.clone());
         Program { queue, requests, taken: Strings::default(), opening: Opening::Starting, system }
     }
 
     /// Takes what handles have put into the queue.
     fn take(&mut self) {
         let mut requests = self.requests.borrow_mut();
+        // Not under the lock: the closure of a read may own a handle.
+        requests.sweep();
+
         let mut waiting = self.queue.waiting();
         waiting.woken = false;
         let has_shrunk = requests.size() < waiting.taken_bytes;
@@ -368,6 +383,18 @@ impl<S: Replicated> Program<S> {
     }
 }
 
+#[inline]
+fn follow_health<A>(requests: &mut Requests<A>, health: &Health) {
+    requests.allows_tag_2 = health.protocol >= TAG_2_PROTOCOL;
+    requests.catch_up = match requests.catch_up {
+        CatchUp::Passed | CatchUp::Done if !health.is_ready => CatchUp::Unknown,
+        CatchUp::Passed => CatchUp::Done,
+        // With ids, only a barrier tells whether they have expired while the replica was down.
+        CatchUp::Unknown if health.is_caught_up && requests.counters.ids == 0 => CatchUp::Done,
+        other => other,
+    };
+}
+
 impl<S: Replicated> Embedded for Program<S> {
     fn begin(&mut self, waker: Waker) {
         self.requests.borrow_mut().submit_again();
@@ -381,12 +408,19 @@ impl<S: Replicated> Embedded for Program<S> {
                 self.post_status(replica);
                 let mut requests = self.requests.borrow_mut();
                 let is_ready = replica.health().is_some_and(|health| health.is_ready);
+                replica.health().inspect(|health| follow_health(&mut requests, health));
                 requests.release(is_ready && replica.room() > 0);
                 while replica.room() > 0
                     && let Some(record) = requests.submit()
                 {
                     replica.submit(record);
                     requests.release(is_ready);
+                }
+
+                if requests.catch_up == CatchUp::Needed {
+                    requests.catch_up = CatchUp::Asked;
+                    let queue = self.queue.clone();
+                    requests.questions.put(Question::barrier(move || queue.wake()));
                 }
                 requests.has_commands()
             }
@@ -403,6 +437,11 @@ impl<S: Replicated> Embedded for Program<S> {
     }
 
     fn ends(&self) -> bool {
+        // An attempt that was accepted before `close` gets its turn.
+        if self.requests.borrow().catch_up == CatchUp::Passed {
+            return false;
+        }
+
         let waiting = self.queue.waiting();
         // Without the result of `open`, nothing could close the replica later.
         matches!(waiting.life, Life::Closing(_))

@@ -1,11 +1,12 @@
 //! An answer that is still to come, with a time-out and cancellation.
 
 use super::blocking::assert_may_block;
+use super::claim::{Claim, Claimant};
 use super::error::{Error, RequestError};
 use super::pending::{Pending, Sender};
 use futures_timer::Delay;
 use std::pin::Pin;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::task::{Context, Poll, Wake, Waker, ready};
 use std::time::Duration;
 
@@ -27,30 +28,8 @@ pub struct Request<T> {
 
 #[derive(Debug)]
 enum Source<T> {
-    Cancellable(Pending<Result<T, RequestError>>, Claim),
+    Cancellable(Pending<Result<T, RequestError>>),
     Other(Pending<T>),
-}
-
-/// Who has taken a request first.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Claimant {
-    Caller,
-    Log,
-}
-
-/// Decides the race between cancelling a request and submitting it.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Claim(Arc<OnceLock<Claimant>>);
-
-impl Claim {
-    /// Whether the request belongs to this side from now on.
-    pub(crate) fn take(&self, claimant: Claimant) -> bool {
-        *self.0.get_or_init(|| claimant) == claimant
-    }
-
-    pub(crate) fn is_withdrawn(&self) -> bool {
-        self.0.get() == Some(&Claimant::Caller)
-    }
 }
 
 /// Where the answer to a command goes.
@@ -80,7 +59,8 @@ impl<T> Reply<T> {
 }
 
 impl<T> Pending<T> {
-    /// Stops waiting after this time, with [`RequestError::Unknown`]. The request itself goes on.
+    /// Stops waiting after this time, with [`RequestError::Unknown`]. A command goes on; a read that
+    /// has not begun does not run.
     pub fn timeout(self, timeout: Duration) -> Request<T> {
         Request { source: Source::Other(self), timer: None }.timeout(timeout)
     }
@@ -88,17 +68,19 @@ impl<T> Pending<T> {
 
 impl<T> Request<T> {
     pub(crate) fn new() -> (Reply<T>, Request<T>) {
-        let ((sender, pending), claim) = (Pending::new(), Claim::default());
+        let (sender, claim, pending) = Pending::claimed();
         (
-            Reply::Cancellable(sender, claim.clone()),
-            Request { source: Source::Cancellable(pending, claim), timer: None },
+            Reply::Cancellable(sender, claim),
+            Request { source: Source::Cancellable(pending), timer: None },
         )
     }
 
-    /// Sets a deadline, this long from now. If it passes while the request is awaited, the result
-    /// is that of [`cancel`](Request::cancel).
+    /// Sets a deadline, this long from now. When it has passed, the result is that of
+    /// [`cancel`](Request::cancel).
     pub fn timeout(mut self, timeout: Duration) -> Request<T> {
-        self.timer = Some(Delay::new(timeout.min(MAX_TIMEOUT)));
+        let timeout = timeout.min(MAX_TIMEOUT);
+        self.claim().inspect(|claim| claim.expire_after(timeout));
+        self.timer = Some(Delay::new(timeout));
         self
     }
 
@@ -136,21 +118,24 @@ impl<T> Request<T> {
 
     fn poll_answer(&mut self, context: &mut Context<'_>) -> Poll<Result<T, RequestError>> {
         Poll::Ready(match &mut self.source {
-            Source::Cancellable(pending, _) => ready!(Pin::new(pending).poll(context))?,
+            Source::Cancellable(pending) => ready!(Pin::new(pending).poll(context))?,
             Source::Other(pending) => Ok(ready!(Pin::new(pending).poll(context))?),
         })
     }
 
-    fn withdraw(&self) -> RequestError {
-        let is_withdrawn =
-            matches!(&self.source, Source::Cancellable(_, claim) if claim.take(Claimant::Caller));
-        if is_withdrawn { RequestError::Cancelled } else { RequestError::Unknown }
+    fn claim(&self) -> Option<&Claim> {
+        match &self.source {
+            Source::Cancellable(pending) => pending.claim(),
+            Source::Other(pending) => pending.claim(),
+        }
     }
-}
 
-impl<T> Drop for Request<T> {
-    fn drop(&mut self) {
-        self.withdraw();
+    fn withdraw(&self) -> RequestError {
+        let is_withdrawn = self.claim().is_some_and(|claim| claim.take(Claimant::Caller));
+        match self.source {
+            Source::Cancellable(_) if is_withdrawn => RequestError::Cancelled,
+            _ => RequestError::Unknown,
+        }
     }
 }
 

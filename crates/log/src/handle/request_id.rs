@@ -1,5 +1,6 @@
 //! The identity of a command that may be sent more than once.
 
+use super::digest::CommandDigest;
 use crate::environment::random_number;
 use std::fmt;
 
@@ -60,7 +61,11 @@ impl fmt::Display for RequestId {
 }
 
 /// What precedes a command with an id in the log:
-/// `format 1 │ lifetime 8 │ digest 8 │ sequence 8 │ length 1 │ client`.
+///
+/// ```text
+///   format 1 │ lifetime 8 │ digest 8 │ sequence 8 │ length 1 │ client      tags 1 and 2
+///   submitted 8 │ digest by names 24                                       only tag 2
+/// ```
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Tag<'a> {
     pub(crate) client: &'a str,
@@ -68,29 +73,57 @@ pub(crate) struct Tag<'a> {
     /// How long the id is kept, in milliseconds. It is in the log so that programs with different
     /// settings agree.
     pub(crate) lifetime: u64,
-    /// Of the command.
+    /// Of the command, by the positions of its fields.
     pub(crate) digest: u64,
+    /// `None` in tag 1, which is written while a replica may not know tag 2.
+    pub(crate) attempt: Option<Attempt>,
 }
 
-const FORMAT: u8 = 1;
+/// What tag 2 adds.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Attempt {
+    /// When the caller has submitted it, by the clock of the log.
+    pub(crate) submitted: u64,
+    pub(crate) digest: CommandDigest,
+}
+
+/// The first [protocol](crate::progress::PROTOCOL) with tag 2.
+pub(crate) const TAG_2_PROTOCOL: u32 = 3;
 
 impl<'a> Tag<'a> {
     pub(crate) fn write(&self, out: &mut Vec<u8>) {
-        out.push(FORMAT);
+        out.push(if self.attempt.is_some() { 2 } else { 1 });
         out.extend_from_slice(
             [self.lifetime, self.digest, self.sequence].map(u64::to_le_bytes).as_flattened(),
         );
         out.push(self.client.len().try_into().expect("longer names are refused"));
         out.extend_from_slice(self.client.as_bytes());
+
+        if let Some(Attempt { submitted, digest }) = self.attempt {
+            let words = [submitted, digest.exact, digest.values, digest.program];
+            out.extend_from_slice(words.map(u64::to_le_bytes).as_flattened());
+        }
     }
 
     /// The tag, and the command after it.
-    pub(crate) fn read(bytes: &'a [u8]) -> Option<(Tag<'a>, &'a [u8])> {
-        let (words, rest) = bytes.strip_prefix(&[FORMAT])?.split_first_chunk::<24>()?;
-        let [lifetime, digest, sequence] =
-            words.as_chunks().0.first_chunk()?.map(u64::from_le_bytes);
-        let (length, rest) = rest.split_first()?;
-        let (client, command) = rest.split_at_checked((*length).into())?;
-        Some((Tag { client: str::from_utf8(client).ok()?, sequence, lifetime, digest }, command))
+    pub(crate) fn read(mut bytes: &'a [u8]) -> Option<(Tag<'a>, &'a [u8])> {
+        let format = *bytes.split_off_first()?;
+        let [lifetime, digest, sequence] = take_words(&mut bytes)?;
+        let length = usize::from(*bytes.split_off_first()?);
+        let client = str::from_utf8(bytes.split_off(..length)?).ok()?;
+
+        let attempt = match format {
+            1 => None,
+            2 => {
+                let [submitted, exact, values, program] = take_words(&mut bytes)?;
+                Some(Attempt { submitted, digest: CommandDigest { exact, values, program } })
+            }
+            _ => return None,
+        };
+        Some((Tag { client, sequence, lifetime, digest, attempt }, bytes))
     }
+}
+
+fn take_words<const N: usize>(bytes: &mut &[u8]) -> Option<[u64; N]> {
+    Some(bytes.split_off(..8 * N)?.as_chunks().0.first_chunk()?.map(u64::from_le_bytes))
 }

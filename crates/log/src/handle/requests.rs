@@ -2,18 +2,39 @@
 //! machine answers, the queue submits.
 
 use super::answering::Answering;
+use super::claim::{Claim, Claimant};
+use super::clock::{Clock, Moment};
 use super::command::{Record, RecordKind, parts};
+use super::head::FORGOTTEN;
 use super::panics::{CommandId, Doubts, Verdict};
 use super::questions::{Questions, View};
-use super::request::{Claimant, Reply};
+use super::request::Reply;
+use super::request_id::{Attempt, Tag};
 use super::strings::Strings;
 use crate::encoding::Format;
+use crate::environment::System;
 use crate::injected_bug::{Bug, injected};
 use crate::{Error, RequestError};
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 /// The memory that a request takes besides its command, roughly.
 pub(crate) const REQUEST_BYTES: usize = 128;
+/// How often requests that were given up are looked for, in milliseconds.
+const SWEEP_INTERVAL: u64 = 200;
+
+/// Whether this replica has caught up since it last lacked a majority. One that is far behind would
+/// date a fresh attempt far back, and get it refused.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum CatchUp {
+    Unknown,
+    /// An attempt waits for a read barrier, which is still to be put, or is under way.
+    Needed,
+    Asked,
+    /// The barrier has passed, and the attempt is still to be released.
+    Passed,
+    Done,
+}
 
 /// A record that is not executed yet.
 struct Part<A> {
@@ -63,10 +84,17 @@ pub(crate) struct Requests<A> {
     /// The format that all members can read.
     pub(crate) format: Format,
     pub(crate) counters: Counters,
+    pub(crate) clock: Clock,
+    pub(crate) catch_up: CatchUp,
+    /// Whether the log has a tag 2, and whether all replicas report that they can read one.
+    pub(crate) has_tag_2: bool,
+    pub(crate) allows_tag_2: bool,
+    sweep_at: u64,
 }
 
 impl<A: 'static> Requests<A> {
-    pub(crate) fn new(incarnation: u64, version: u16) -> Requests<A> {
+    pub(crate) fn new(system: Arc<dyn System>, version: u16) -> Requests<A> {
+        let incarnation = system.random();
         Requests {
             incarnation,
             version,
@@ -80,6 +108,11 @@ impl<A: 'static> Requests<A> {
             doubts: Doubts::default(),
             format: Format::MessagePack,
             counters: Counters::default(),
+            clock: Clock::new(system),
+            catch_up: CatchUp::Unknown,
+            has_tag_2: false,
+            allows_tag_2: false,
+            sweep_at: 0,
         }
     }
 
@@ -137,20 +170,85 @@ impl<A: 'static> Requests<A> {
     /// numbers the next one; a cancellable one only if the replica `is_ready`.
     #[inline]
     pub(crate) fn release(&mut self, is_ready: bool) {
-        while let Some((command, Proposal { reply, .. })) = self.held.get(0) {
+        while let Some((command, Proposal { reply, kind })) = self.held.get(0) {
             let claim = reply.claim();
             let is_withdrawn = claim.is_some_and(|claim| claim.is_withdrawn());
             if !is_withdrawn && (self.submitted < self.parts.len() || claim.is_some() && !is_ready)
             {
                 return;
             }
+            if !is_withdrawn && *kind == RecordKind::Tagged && self.catch_up != CatchUp::Done {
+                if self.catch_up == CatchUp::Unknown {
+                    self.catch_up = CatchUp::Needed;
+                }
+                return;
+            }
+
             let command = claim
                 .is_none_or(|claim| claim.take(Claimant::Log) || injected(Bug::CancelIgnored))
-                .then(|| command.to_vec());
-            if let (Some(proposal), Some(command)) = (self.held.pop_front_if(|_| true), command) {
-                self.put_parts(&command, proposal);
+                .then(|| match claim.and_then(|claim| claim.submitted().get()) {
+                    Some(submitted) => self.dated(command, *submitted),
+                    None => command.to_vec(),
+                });
+            let proposal = self.held.pop_front_if(|_| true).expect("it was just looked at");
+            match command {
+                Some(command) => self.put_parts(&command, proposal),
+                None => proposal.reply.send(Err(RequestError::Cancelled)),
             }
         }
+    }
+
+    /// Completes the tag of a command, in a format that all replicas can read.
+    fn dated(&self, tagged: &[u8], submitted: Moment) -> Vec<u8> {
+        let (tag, command) = Tag::read(tagged).expect("the handle has written the tag");
+        let submitted = self.clock.log_time_at(submitted);
+        let attempt = tag
+            .attempt
+            .filter(|_| self.has_tag_2 || self.allows_tag_2 || injected(Bug::TagTooNew))
+            .map(|attempt| Attempt { submitted, ..attempt });
+
+        let mut bytes = Vec::with_capacity(tagged.len());
+        Tag { attempt, ..tag }.write(&mut bytes);
+        bytes.extend_from_slice(command);
+        bytes
+    }
+
+    /// The error for an own attempt that the log has found too late. Another attempt is useful only
+    /// within the lifetime of the id.
+    pub(crate) fn late(&self, number: u64, lifetime: u64) -> RequestError {
+        let part = self.parts.get(self.parts.partition_point(|part| part.number < number));
+        match part.and_then(|(_, part)| part.answer.as_ref()?.claim()?.submitted().get()) {
+            Some(submitted) if self.clock.least_age(*submitted) < lifetime => RequestError::Busy,
+            _ => RequestError::TooOld,
+        }
+    }
+
+    /// Frees the requests that were given up. During an outage they would fill the queue.
+    #[inline]
+    pub(crate) fn sweep(&mut self) {
+        if self.held.len() + self.questions.len() > 0
+            && self.clock.monotonic_time() >= self.sweep_at
+        {
+            self.sweep_now();
+        }
+    }
+
+    #[cold]
+    fn sweep_now(&mut self) {
+        self.questions.sweep();
+
+        let is_withdrawn =
+            |proposal: &Proposal<A>| proposal.reply.claim().is_some_and(Claim::is_withdrawn);
+        if (0..).map_while(|k| self.held.get(k)).any(|(_, proposal)| is_withdrawn(proposal)) {
+            std::mem::take(&mut self.held).drain(|command, proposal| {
+                if is_withdrawn(&proposal) {
+                    proposal.reply.send(Err(RequestError::Cancelled));
+                } else {
+                    self.held.push(proposal, |out| out.extend_from_slice(command));
+                }
+            });
+        }
+        self.sweep_at = self.clock.monotonic_time() + SWEEP_INTERVAL;
     }
 
     /// The next record of a command for the replica.
@@ -195,6 +293,19 @@ impl<A: 'static> Requests<A> {
         self.questions.ask_again();
     }
 
+    /// A state was taken over that is so many milliseconds later, and does not know this program.
+    /// If it may have forgotten it, nothing tells which of the open commands were executed. They
+    /// must not be submitted again, and the numbers begin anew under another incarnation.
+    pub(crate) fn took_over_as_stranger(&mut self, skipped: u64) {
+        // Half of the period leaves a margin for clocks that differ.
+        let is_old = self.clock.greatest_age(self.clock.started) > FORGOTTEN / 2;
+        if skipped > FORGOTTEN && is_old && !injected(Bug::ForgottenResubmitted) {
+            self.forget_before(self.next_part);
+            self.incarnation = self.incarnation.wrapping_add(1);
+            self.questions.incarnation = self.incarnation;
+        }
+    }
+
     fn forget_before(&mut self, number: u64) {
         while let Some(part) = self.parts.pop_front_if(|part| part.number < number) {
             self.submitted = self.submitted.saturating_sub(1);
@@ -207,8 +318,13 @@ impl<A: 'static> Requests<A> {
     /// Answers a question from the state.
     pub(crate) fn answer(&mut self, number: u64, view: View<'_>) {
         let Some(question) = self.questions.take(number) else { return };
-        self.counters.reads += 1;
-        if let Some(delivery) = question(Ok(view), self.answering()) {
+        self.catch_up = match self.catch_up {
+            CatchUp::Unknown | CatchUp::Done => CatchUp::Done,
+            CatchUp::Needed | CatchUp::Asked | CatchUp::Passed => CatchUp::Passed,
+        };
+
+        self.counters.reads += u64::from(question.claim.is_some());
+        if let Some(delivery) = (question.read)(Ok(view), self.answering()) {
             self.doubts.hold(delivery);
         }
     }
@@ -233,11 +349,32 @@ impl<A: 'static> Requests<A> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::environment::Environment;
+    use crate::handle::questions::Question;
     use crate::{Pending, Request};
+    use std::time::Duration;
+
+    #[test]
+    fn requests_that_were_given_up_are_freed_behind_one_that_waits() {
+        let mut requests = Requests::<()>::new(Environment::os().system, 1);
+        let [_waiting, dropped, expired] = [(); 3].map(|()| {
+            let (reply, request) = Request::new();
+            requests.put_command(&[], Proposal { kind: RecordKind::Last, reply });
+            let (_, claim, read) = Pending::<()>::claimed();
+            requests.questions.put(Question { claim: Some(claim), ..Question::barrier(|| ()) });
+            (request, read)
+        });
+        drop(dropped);
+        let never_polled = (expired.0.timeout(Duration::ZERO), expired.1.timeout(Duration::ZERO));
+
+        requests.sweep();
+        assert_eq!(requests.size(), 2 * REQUEST_BYTES);
+        assert_eq!(never_polled.0.wait(), Err(RequestError::Cancelled));
+    }
 
     #[test]
     fn a_command_that_was_submitted_in_any_epoch_may_be_executed() {
-        let mut requests = Requests::<()>::new(1, 1);
+        let mut requests = Requests::<()>::new(Environment::os().system, 1);
         let answers = [(); 2].map(|()| {
             let (sender, pending) = Pending::new();
             requests
@@ -252,7 +389,7 @@ mod tests {
 
     #[test]
     fn a_cancelled_command_is_not_submitted() {
-        let mut requests = Requests::<()>::new(1, 1);
+        let mut requests = Requests::<()>::new(Environment::os().system, 1);
         let [first, second, third] = [1, 2, 3].map(|command| {
             let (reply, request) = Request::new();
             requests.put_command(&[command], Proposal { kind: RecordKind::Last, reply });

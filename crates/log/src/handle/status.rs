@@ -1,7 +1,8 @@
 //! The status of a replica.
 
-use super::pending::{Pending, Sender};
+use super::pending::Pending;
 use super::requests::Counters;
+use super::waiters::Waiters;
 use crate::{Error, Figures, Health, Metrics, Progress};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -64,7 +65,7 @@ struct Posted {
     leader_changes: u64,
     /// How often it has changed.
     changes: u64,
-    waiting: Vec<Sender<(u64, Status)>>,
+    waiting: Waiters,
     ended: Option<Error>,
 }
 
@@ -131,8 +132,7 @@ impl Board {
         posted.status = status;
         if is_new {
             posted.changes += 1;
-            let next = (posted.changes, posted.status.clone());
-            posted.waiting.drain(..).for_each(|waiting| _ = waiting.send(Ok(next.clone())));
+            posted.waiting.wake(Ok(()));
         }
     }
 
@@ -142,7 +142,7 @@ impl Board {
         let status = &mut posted.status;
         (status.takes_part, status.leads, status.leader, status.open) = (false, false, None, 0);
         (status.health.is_ready, status.health.replicas) = (false, Arc::default());
-        posted.waiting.drain(..).for_each(|waiting| _ = waiting.send(Err(why.clone())));
+        posted.waiting.wake(Err(why));
     }
 }
 
@@ -164,13 +164,13 @@ impl Watch {
     }
 
     /// Waits for a status that differs from the last one returned in more than its counters. The
-    /// first call returns at once if there is a status.
+    /// first call returns at once if there is a status. Dropping the future loses no change.
     ///
     /// # Errors
     /// If the replica has ended.
     pub async fn changed(&mut self) -> Result<Status, Error> {
-        let next = self.next();
-        self.saw(next.await)
+        self.change().await?;
+        Ok(self.take())
     }
 
     /// The blocking form of [`changed`](Watch::changed).
@@ -178,26 +178,22 @@ impl Watch {
     /// # Errors
     /// If the replica has ended.
     pub fn wait(&mut self) -> Result<Status, Error> {
-        let next = self.next();
-        self.saw(next.wait())
+        self.change().wait()?;
+        Ok(self.take())
     }
 
-    fn next(&self) -> Pending<(u64, Status)> {
+    fn change(&self) -> Pending<()> {
         let mut posted = self.board.posted();
-        if let Some(why) = &posted.ended {
-            return Pending::known(Err(why.clone()));
+        match &posted.ended {
+            Some(why) => Pending::known(Err(why.clone())),
+            None if posted.changes > self.seen => Pending::known(Ok(())),
+            None => posted.waiting.add(),
         }
-        if posted.changes > self.seen {
-            return Pending::known(Ok((posted.changes, posted.status.clone())));
-        }
-        let (sender, pending) = Pending::new();
-        posted.waiting.push(sender);
-        pending
     }
 
-    fn saw(&mut self, next: Result<(u64, Status), Error>) -> Result<Status, Error> {
-        let (changes, status) = next?;
-        self.seen = changes;
-        Ok(status)
+    fn take(&mut self) -> Status {
+        let posted = self.board.posted();
+        self.seen = posted.changes;
+        posted.status.clone()
     }
 }

@@ -10,7 +10,7 @@ use super::messages::{frame, kind};
 use super::timing::RoundTrips;
 use super::{Protocol, Server};
 use crate::network::Network;
-use crate::progress::{Callee, Epoch, Health, Heartbeat, Progress, Role, Sender};
+use crate::progress::{Callee, Epoch, Health, Heartbeat, PROTOCOL, Progress, Role, Sender};
 use crate::{Event, StateMachine};
 use heardof_net::ClientId;
 use std::collections::BTreeMap;
@@ -26,9 +26,15 @@ pub(super) struct Heartbeats {
     pub(super) health: Health,
     /// By process id.
     contacts: Vec<Contact>,
-    /// The learners that have called, and when they last did.
-    learners: BTreeMap<ClientId, (Progress, u64)>,
+    learners: BTreeMap<ClientId, Learner>,
     ask_at: u64,
+}
+
+/// A learner that has called.
+struct Learner {
+    progress: Progress,
+    called_at: u64,
+    protocol: u32,
 }
 
 /// What is known of another replica.
@@ -44,6 +50,8 @@ struct Contact {
     /// The epoch that it has reported on the connection that there is.
     epoch: Option<Epoch>,
     round_trips: RoundTrips,
+    /// The protocol that it has last reported, on any connection.
+    protocol: u32,
 }
 
 /// A heartbeat that is not answered yet.
@@ -61,6 +69,10 @@ impl Contact {
 }
 
 impl Heartbeat {
+    fn protocol(&self) -> u32 {
+        self.epoch.map_or(0, |epoch| epoch.protocol)
+    }
+
     pub(super) fn to_frame(&self) -> Vec<u8> {
         let mut out = vec![];
         frame(&mut out, kind::MEMBERS, &[&[0; 8], self.to_string().as_bytes()]);
@@ -156,7 +168,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             to: None,
             replicas: self.progress(),
             digests: self.comparison.own(),
-            epoch: Some(Epoch { number: members.epoch, members: replica.place().1 }),
+            epoch: Some(Epoch {
+                number: members.epoch,
+                members: replica.place().1,
+                protocol: PROTOCOL,
+            }),
             credentials: replica.credentials(),
             histories: slots
                 .filter_map(|slot| Some((slot, replica.history_before(slot)?)))
@@ -193,10 +209,14 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if let Some((sender, progress)) =
             beat.sender().filter(|(_, progress)| progress.role == Role::Learner)
         {
-            learners.retain(|_, (known, _)| known.identity != sender.identity);
+            learners.retain(|_, known| known.progress.identity != sender.identity);
             let behind = Some(self.replica.applied().saturating_sub(sender.applied));
             if learners.len() < LEARNERS {
-                learners.insert(from, (Progress { behind, ..progress.clone() }, self.now));
+                let progress = Progress { behind, ..progress.clone() };
+                learners.insert(
+                    from,
+                    Learner { progress, called_at: self.now, protocol: beat.protocol() },
+                );
             }
         }
         self.learn_locations(beat, None);
@@ -229,6 +249,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         contact.answered =
             Some((self.now, beat.sender().map_or(Role::Earlier, |(_, progress)| progress.role)));
         contact.epoch = beat.epoch;
+        contact.protocol = beat.protocol();
         let before = std::mem::replace(&mut contact.report, beat.from);
         if let Some(sender) = beat.from {
             (contact.behind, contact.ahead) =
@@ -349,11 +370,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                     behind,
                 }
             });
-        members.chain(learners.values().map(|(progress, _)| progress.clone())).collect()
+        members.chain(learners.values().map(|learner| learner.progress.clone())).collect()
     }
 
     pub(super) fn update_health(&mut self) {
-        self.heartbeats.learners.retain(|_, (_, at)| self.now < *at + SILENT);
+        self.heartbeats.learners.retain(|_, learner| self.now < learner.called_at + SILENT);
         let answering = self
             .heartbeats
             .contacts
@@ -372,7 +393,18 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             && !is_in_transit;
         let (verified, differing) = (self.comparison.verified, self.comparison.differing());
         let cluster = self.replica.charter().map(|charter| charter.id);
-        self.heartbeats.health =
-            Health { is_ready, replicas: replicas.into(), verified, differing, cluster };
+        let of_members = self.others().map(|who| self.heartbeats.contacts[who].protocol);
+        let of_learners = self.heartbeats.learners.values().map(|learner| learner.protocol);
+        let protocol = of_members.chain(of_learners).fold(PROTOCOL, u32::min);
+        let is_caught_up = is_ready && self.furthest_reported() <= Some(self.replica.applied());
+        self.heartbeats.health = Health {
+            is_ready,
+            replicas: replicas.into(),
+            verified,
+            differing,
+            cluster,
+            protocol,
+            is_caught_up,
+        };
     }
 }

@@ -17,17 +17,24 @@ type Tasks = Arc<Mutex<VecDeque<Task>>>;
 pub(super) struct Process {
     /// In milliseconds since 1970.
     wall_clock: AtomicU64,
+    monotonic_clock: AtomicU64,
     random: Mutex<Random>,
     workers: Mutex<Vec<Tasks>>,
 }
 
 impl Process {
     pub(super) fn new(seed: u64) -> Process {
-        Process { wall_clock: START.into(), random: Random(seed).into(), workers: Mutex::default() }
+        Process {
+            wall_clock: START.into(),
+            monotonic_clock: 0.into(),
+            random: Random(seed).into(),
+            workers: Mutex::default(),
+        }
     }
 
     pub(super) fn set_time(&self, now: u64, skew_ms: u64) {
         self.wall_clock.store(START + now / MS + skew_ms, Ordering::Relaxed);
+        self.monotonic_clock.store(now / MS, Ordering::Relaxed);
     }
 
     pub(super) fn has_tasks(&self) -> bool {
@@ -58,6 +65,10 @@ impl Process {
 impl System for Process {
     fn unix_time(&self) -> u64 {
         self.wall_clock.load(Ordering::Relaxed)
+    }
+
+    fn monotonic_time(&self) -> u64 {
+        self.monotonic_clock.load(Ordering::Relaxed)
     }
 
     fn random(&self) -> u64 {
