@@ -116,6 +116,8 @@ pub mod shared;
 #[doc(hidden)]
 pub mod simulation;
 pub mod snapshot;
+#[cfg(feature = "sqlite")]
+pub mod sqlite;
 mod standing;
 
 pub use backup::{Backup, BackupError};

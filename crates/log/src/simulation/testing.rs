@@ -196,6 +196,20 @@ impl<C> Debug for Kit<C> {
     }
 }
 
+/// For this project's tests, which call a [`DiskState`] without a log.
+#[doc(hidden)]
+#[must_use]
+pub fn commit(index: u64, records: Vec<(String, Option<Vec<u8>>)>) -> crate::Commit {
+    crate::Commit { index, records }
+}
+
+/// For this project's tests, which call a generator without a kit.
+#[doc(hidden)]
+#[must_use]
+pub fn random(seed: u64) -> Random {
+    Random(seed)
+}
+
 fn encode_typed<C: Serialize + DeserializeOwned + Debug>(command: &C) -> Input {
     let mut bytes = vec![];
     let encoded = encode_cbor_command(command, &mut bytes);

@@ -1,0 +1,212 @@
+//! SQLite as the state of a log. It needs the cargo feature `sqlite`.
+//!
+//! Each command behaves like one transaction of a plain SQLite database. A command that fails, or
+//! that would not be deterministic, changes nothing and is answered with a [`Rejection`].
+//!
+//! ```text
+//! heardof_log::sqlite::driver!(Rusqlite);
+//! impl Tables for Notes { type Driver = Rusqlite; .. }
+//! let log = Log::open_with(config, OnDisk::new(Sqlite::<Notes>::open(directory)?)).await?;
+//! ```
+//!
+//! The chapter "SQLite" of the book has a whole program, and lists what commands may not do.
+
+#[doc(hidden)]
+pub mod binding;
+mod contents;
+mod copy;
+mod error;
+mod files;
+mod functions;
+mod guard;
+mod session;
+
+#[doc(inline)]
+pub use crate::__sqlite_driver as driver;
+pub use binding::Driver;
+pub use error::Rejection;
+
+use crate::{Answers, Commit, DiskSnapshot, DiskState, Entry, StorageError};
+use binding::{Access, Handle};
+use files::Directory;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use session::Session;
+use std::any::Any;
+use std::marker::PhantomData;
+use std::ops::Deref;
+use std::path::Path;
+use std::{fmt, io};
+use tempfile::NamedTempFile;
+
+/// The tables of an application, and the commands that change them.
+pub trait Tables: 'static {
+    /// The type that [`driver!`] has defined.
+    type Driver: Driver;
+    /// What changes the tables.
+    type Command: Clone + Serialize + DeserializeOwned + Send;
+    /// What [`Log::propose`](crate::Log::propose) returns, for example `Result<i64, Rejection>`.
+    type Answer: From<Rejection> + Serialize + DeserializeOwned + Send;
+
+    /// The statements that create a new database. This is the initial state, so it must never
+    /// change: migrate with commands.
+    const SCHEMA: &'static str;
+    /// As [`State::VERSION`](crate::State::VERSION).
+    const VERSION: u16 = 1;
+    /// As [`State::RETIRED_FIELDS`](crate::State::RETIRED_FIELDS), for commands.
+    const RETIRED_FIELDS: &'static [&'static str] = &[];
+    /// As [`State::ANSWERS`](crate::State::ANSWERS). Replicas compare only answers that are kept.
+    const ANSWERS: Answers<Self::Answer> = Answers::KEPT;
+
+    /// Executes a command on a `rusqlite::Connection`. It may be called again after a rollback, so
+    /// it must have no other effect. It must not configure the connection.
+    ///
+    /// # Errors
+    /// Return every error of SQLite, except a violated constraint that you want to handle. An
+    /// error of the command becomes a [`Rejection`], and an error of the storage stops the replica.
+    fn execute(
+        db: &<Self::Driver as Driver>::Connection,
+        command: Self::Command,
+        entry: &Entry,
+    ) -> Result<Self::Answer, <Self::Driver as Driver>::Error>;
+}
+
+/// A replicated SQLite database. Open it as [`OnDisk`](crate::OnDisk).
+#[non_exhaustive]
+pub struct Sqlite<T: Tables> {
+    /// For [reads](crate::Log::read).
+    pub connection: ReadOnly<T::Driver>,
+    layout: u64,
+    /// Its lock is released after the connection is closed.
+    directory: Directory,
+}
+
+/// Dereferences to a `rusqlite::Connection` that sees all applied commands and refuses to write.
+#[non_exhaustive]
+pub struct ReadOnly<D> {
+    session: Session,
+    driver: PhantomData<D>,
+}
+
+/// A snapshot that is being received.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Incoming(NamedTempFile);
+
+impl<T: Tables> Sqlite<T> {
+    /// Opens or creates the database in a directory of its own.
+    ///
+    /// # Errors
+    /// If the storage fails, another process uses the directory, or the schema is rejected.
+    pub fn open(directory: &Path) -> Result<Sqlite<T>, StorageError> {
+        let directory = Directory::open(directory)?;
+        let layout = contents::layout(T::Driver::open)?;
+        let mut session = Session::open(T::Driver::open, &directory.database())?;
+
+        session.create(T::SCHEMA)?;
+        directory.remove_old_generations()?;
+        Ok(Sqlite { connection: ReadOnly { session, driver: PhantomData }, layout, directory })
+    }
+
+    /// A connection that keeps seeing the last commit.
+    fn freeze(&self) -> Result<Box<dyn Handle>, StorageError> {
+        let reader = T::Driver::open(&self.directory.database(), Access::Read)?;
+        // A read transaction begins with its first read.
+        reader.script("BEGIN; SELECT count(*) FROM log_index")?;
+        Ok(reader)
+    }
+}
+
+impl<T: Tables> DiskState for Sqlite<T> {
+    type Command = T::Command;
+    type Answer = T::Answer;
+    type Incoming = Incoming;
+    const VERSION: u16 = T::VERSION;
+    const RETIRED_FIELDS: &'static [&'static str] = T::RETIRED_FIELDS;
+    const ANSWERS: Answers<T::Answer> = T::ANSWERS;
+
+    fn apply(&mut self, command: T::Command, &entry: &Entry) -> Result<T::Answer, StorageError> {
+        let execute = move |handle: &dyn Handle| {
+            let answer = T::execute(connection::<T::Driver>(handle), command.clone(), &entry);
+            Ok(Box::new(answer.map_err(T::Driver::error)?) as Box<dyn Any>)
+        };
+
+        Ok(match self.connection.session.apply(entry.time, Box::new(execute))? {
+            Ok(answer) => *answer.downcast().expect("it is the answer of this command"),
+            Err(rejection) => rejection.into(),
+        })
+    }
+
+    fn commit(&mut self, commit: &Commit) -> Result<(), StorageError> {
+        Ok(self.connection.session.commit(commit)?)
+    }
+
+    fn sync(&mut self) -> Result<u64, StorageError> {
+        // Every commit is durable.
+        Ok(self.connection.session.index()?)
+    }
+
+    fn records(&self) -> Result<Vec<(String, Vec<u8>)>, StorageError> {
+        Ok(self.connection.session.records()?)
+    }
+
+    fn snapshot(&self) -> Result<DiskSnapshot, StorageError> {
+        Ok(copy::snapshot(T::Driver::open, self.freeze()?, self.directory.path().into()))
+    }
+
+    fn contents(&self) -> Result<Option<DiskSnapshot>, StorageError> {
+        let reader = self.freeze()?;
+        Ok(Some(Box::new(move |out| contents::write(&*reader, out))))
+    }
+
+    fn layout(&self) -> u64 {
+        self.layout
+    }
+
+    fn receive(&self) -> Result<Incoming, StorageError> {
+        Ok(Incoming(NamedTempFile::new_in(self.directory.path())?))
+    }
+
+    fn install(&mut self, Incoming(file): Incoming) -> Result<(), StorageError> {
+        // Earlier releases have sent and backed up databases without checking them.
+        copy::verify(T::Driver::open, file.path())?;
+
+        self.directory.install(file)?;
+        self.connection.session = Session::open(T::Driver::open, &self.directory.database())?;
+        Ok(self.directory.remove_old_generations()?)
+    }
+}
+
+fn connection<D: Driver>(handle: &dyn Handle) -> &D::Connection {
+    (handle as &dyn Any).downcast_ref::<D>().expect("this driver has opened it").connection()
+}
+
+impl<D: Driver> Deref for ReadOnly<D> {
+    type Target = D::Connection;
+
+    fn deref(&self) -> &D::Connection {
+        connection::<D>(self.session.read())
+    }
+}
+
+impl io::Write for Incoming {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.flush()
+    }
+}
+
+impl<T: Tables> fmt::Debug for Sqlite<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Sqlite").field(&self.directory.database()).finish()
+    }
+}
+
+impl<D> fmt::Debug for ReadOnly<D> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("ReadOnly").finish_non_exhaustive()
+    }
+}

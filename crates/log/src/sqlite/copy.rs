@@ -1,0 +1,68 @@
+//! A snapshot is a copy of the database file. It passes `PRAGMA integrity_check` before its first
+//! byte is sent, and again before it is installed.
+
+use super::binding::{Access, Handle, Open, SqlError, SqlResult};
+use super::error::{CORRUPT, FULL};
+use crate::DiskSnapshot;
+use std::io::{self, BufReader};
+use std::path::{Path, PathBuf};
+use tempfile::NamedTempFile;
+
+/// A copy leaves this much space, because a commit that finds the disk full stops the replica.
+const SPARE_BYTES: u64 = 16 << 20;
+
+/// `reader` has a read transaction.
+pub(super) fn snapshot(open: Open, reader: Box<dyn Handle>, directory: PathBuf) -> DiskSnapshot {
+    let file = std::cell::LazyCell::new(move || {
+        let file = copy(&*reader, &directory)?;
+        // The write-ahead log grows as long as the reader exists.
+        drop(reader);
+        verify(open, file.path()).map(|()| file)
+    });
+
+    Box::new(move |out| {
+        let file = file.as_ref().map_err(SqlError::clone)?;
+        io::copy(&mut BufReader::with_capacity(1 << 20, file.reopen()?), out)?;
+        Ok(())
+    })
+}
+
+pub(super) fn verify(open: Open, path: &Path) -> SqlResult {
+    // A read-only connection would leave its write-ahead log behind.
+    let db = open(path, Access::Write)?;
+    // A constraint on `CURRENT_TIMESTAMP` need not hold any more.
+    db.script("PRAGMA ignore_check_constraints = ON")?;
+
+    match &*db.value("PRAGMA integrity_check(1)", &[])?.text() {
+        // An empty file passes that check.
+        "ok" => db.script("SELECT 1 FROM log_index, log_records"),
+        finding => Err(SqlError::new(CORRUPT, finding.replace('\n', " "))),
+    }
+}
+
+fn copy(reader: &dyn Handle, directory: &Path) -> SqlResult<NamedTempFile> {
+    let file = NamedTempFile::new_in(directory)?;
+    let page_bytes = reader.value("PRAGMA page_size", &[])?.unsigned();
+
+    reader.copy(file.path(), &|pages| {
+        let needed = pages * page_bytes + SPARE_BYTES;
+        let Some(free) = free_bytes(directory).filter(|free| *free < needed) else { return Ok(()) };
+
+        let place = directory.display();
+        let message = format!("a copy needs {needed} bytes in {place}, and {free} are free");
+        Err(SqlError::new(FULL, message))
+    })?;
+    Ok(file)
+}
+
+/// `None` if the file system does not report its size.
+#[cfg(unix)]
+fn free_bytes(directory: &Path) -> Option<u64> {
+    let disk = rustix::fs::statvfs(directory).ok().filter(|disk| disk.f_blocks > 0)?;
+    Some(disk.f_bavail.saturating_mul(disk.f_frsize))
+}
+
+#[cfg(not(unix))]
+fn free_bytes(_: &Path) -> Option<u64> {
+    None
+}

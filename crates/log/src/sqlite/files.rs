@@ -1,0 +1,91 @@
+//! The directory of a database.
+//!
+//! The database is `state.N`. A snapshot of another replica is installed as `state.N+1`: under the
+//! same name it could meet the write-ahead log of the old database.
+
+use crate::StorageError;
+use std::fs::{self, File, TryLockError};
+use std::io;
+use std::path::{Path, PathBuf};
+use tempfile::NamedTempFile;
+
+pub(super) struct Directory {
+    /// It is absolute, so SQLite does not take it for a URI.
+    path: PathBuf,
+    generation: u64,
+    _lock: File,
+}
+
+impl Directory {
+    pub(super) fn open(path: &Path) -> Result<Directory, StorageError> {
+        Directory::lock(path)
+            .map_err(|error| format!("cannot open {}: {error}", path.display()).into())
+    }
+
+    fn lock(path: &Path) -> io::Result<Directory> {
+        let path = std::path::absolute(path)?;
+        let missing = path.ancestors().take_while(|each| !each.exists()).count();
+        fs::create_dir_all(&path)?;
+
+        let lock = File::create(path.join("lock"))?;
+        lock.try_lock().map_err(|error| match error {
+            TryLockError::WouldBlock => io::Error::other("another process uses it"),
+            TryLockError::Error(error) => error,
+        })?;
+
+        // New directories become durable, and so does an installation that a crash has cut short.
+        for directory in path.ancestors().take(missing + 1) {
+            File::open(directory)?.sync_all()?;
+        }
+
+        // A crash has left these snapshots.
+        let names = names(&path)?;
+        for name in names.iter().filter(|name| name.starts_with(".tmp")) {
+            // The job of a closed replica may have removed it.
+            let _ = fs::remove_file(path.join(name));
+        }
+
+        let generation = names.iter().filter_map(|name| generation(name)).max().unwrap_or(0);
+        Ok(Directory { path, generation, _lock: lock })
+    }
+
+    pub(super) fn path(&self) -> &Path {
+        &self.path
+    }
+
+    pub(super) fn database(&self) -> PathBuf {
+        self.file(self.generation)
+    }
+
+    /// Makes a file the database, atomically and durably.
+    pub(super) fn install(&mut self, file: NamedTempFile) -> io::Result<()> {
+        file.as_file().sync_all()?;
+        file.persist(self.file(self.generation + 1))?;
+
+        self.generation += 1;
+        File::open(&self.path)?.sync_all()
+    }
+
+    pub(super) fn remove_old_generations(&self) -> io::Result<()> {
+        for name in names(&self.path)? {
+            let database = name.trim_end_matches("-wal").trim_end_matches("-shm");
+            if generation(database).is_some_and(|found| found < self.generation) {
+                // A snapshot that closes its connection may have removed it.
+                let _ = fs::remove_file(self.path.join(name));
+            }
+        }
+        Ok(())
+    }
+
+    fn file(&self, generation: u64) -> PathBuf {
+        self.path.join(format!("state.{generation}"))
+    }
+}
+
+fn generation(name: &str) -> Option<u64> {
+    name.strip_prefix("state.")?.parse().ok()
+}
+
+fn names(directory: &Path) -> io::Result<Vec<String>> {
+    fs::read_dir(directory)?.map(|entry| Ok(entry?.file_name().to_string_lossy().into())).collect()
+}

@@ -1,0 +1,117 @@
+//! Replaces the SQL functions that are not deterministic. In a command, `random()` fails and
+//! `CURRENT_TIMESTAMP` is the time of the log.
+//!
+//! The replacements also apply in defaults, triggers and views, and see arguments that come from
+//! rows. A second connection evaluates the original functions.
+
+use super::binding::{Access, Handle, Open, SqlError, SqlResult, Value};
+use super::error::ERROR;
+use super::guard::{Guard, Mode, is_among};
+use crate::environment::lock;
+use std::sync::{Arc, Mutex};
+
+#[derive(Clone, Copy)]
+enum Kind {
+    /// Only reads may call it.
+    Local,
+    /// It describes or changes the connection.
+    Unavailable,
+    /// It is this function of the current time.
+    Clock(&'static str),
+    /// Its arguments at these positions are time values, and the later ones are modifiers.
+    ///
+    /// It is allowed in an index, and cannot know whether an index calls it. So `'now'` cannot be
+    /// the time of the log: that would corrupt the index.
+    Date(&'static [usize]),
+}
+
+/// With the number of arguments; -1 is any.
+const REPLACED: [(&str, i32, Kind); 22] = [
+    ("random", 0, Kind::Local),
+    ("randomblob", 1, Kind::Local),
+    ("sqlite_version", 0, Kind::Local),
+    ("sqlite_source_id", 0, Kind::Local),
+    ("sqlite_compileoption_get", 1, Kind::Local),
+    ("sqlite_compileoption_used", 1, Kind::Local),
+    ("fts5_source_id", 0, Kind::Local),
+    ("fts5_locale", 2, Kind::Unavailable),
+    ("fts3_tokenizer", 1, Kind::Unavailable),
+    ("fts3_tokenizer", 2, Kind::Unavailable),
+    ("sqlite_offset", 1, Kind::Unavailable),
+    ("total_changes", 0, Kind::Unavailable),
+    ("current_date", 0, Kind::Clock("date")),
+    ("current_time", 0, Kind::Clock("time")),
+    ("current_timestamp", 0, Kind::Clock("datetime")),
+    ("date", -1, Kind::Date(&[0])),
+    ("time", -1, Kind::Date(&[0])),
+    ("datetime", -1, Kind::Date(&[0])),
+    ("julianday", -1, Kind::Date(&[0])),
+    ("unixepoch", -1, Kind::Date(&[0])),
+    ("strftime", -1, Kind::Date(&[1])),
+    ("timediff", 2, Kind::Date(&[0, 1])),
+];
+
+pub(super) fn replace(open: Open, db: &dyn Handle, guard: &Arc<Guard>) -> SqlResult {
+    let originals = Arc::new(Mutex::new(open(":memory:".as_ref(), Access::Write)?));
+
+    for (name, arity, kind) in REPLACED {
+        let originals = originals.clone();
+        let guard = guard.clone();
+        let function = move |arguments: &[Value]| {
+            let mode = guard.status().mode;
+            evaluate(&**lock(&originals), name, kind, mode, arguments)
+        };
+        db.define(name, arity, matches!(kind, Kind::Date(_)), Box::new(function))?;
+    }
+    Ok(())
+}
+
+fn evaluate(
+    originals: &dyn Handle,
+    name: &str,
+    kind: Kind,
+    mode: Mode,
+    arguments: &[Value],
+) -> SqlResult<Value> {
+    let refuse = |reason: &str| Err(SqlError::new(ERROR, format!("{name}() {reason}")));
+    let call = |function: &str, arguments: &[Value]| {
+        let sql = format!("SELECT {function}({})", vec!["?"; arguments.len()].join(","));
+        match originals.value(&sql, arguments)? {
+            Value::Text(text) if str::from_utf8(&text).is_err() => refuse("needs UTF-8 text"),
+            value => Ok(value),
+        }
+    };
+
+    match (kind, mode) {
+        (Kind::Unavailable, _) => refuse("is not deterministic"),
+        (Kind::Local, Mode::Command(_)) => {
+            refuse("is not deterministic; put the value into the command")
+        }
+        (Kind::Date(times), Mode::Command(_)) if depends_on_machine(times, arguments) => refuse(
+            "is not deterministic with 'now', 'localtime' or 'utc'; pass it CURRENT_TIMESTAMP, \
+             which is the time of the log",
+        ),
+        (Kind::Clock(function), Mode::Command(time)) => {
+            let seconds = Value::Integer(time.as_secs().cast_signed());
+            call(function, &[seconds, Value::Text(b"unixepoch".into())])
+        }
+        (Kind::Clock(function), _) => call(function, &[]),
+        (Kind::Local | Kind::Date(_), _) => call(name, arguments),
+    }
+}
+
+/// Source: <https://sqlite.org/deterministic.html>, section 3.
+fn depends_on_machine(times: &[usize], arguments: &[Value]) -> bool {
+    let is_local = |(position, argument): (usize, &Value)| {
+        let text = argument.text();
+        // SQLite reads a text or a blob as a C string.
+        let word = text.split('\0').next().unwrap_or_default();
+        if times.contains(&position) {
+            is_among(word, &["now", "subsec", "subsecond"])
+        } else {
+            is_among(word, &["localtime", "utc"])
+        }
+    };
+
+    arguments.len() == times[0] || arguments.iter().enumerate().skip(times[0]).any(is_local)
+}
