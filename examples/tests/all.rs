@@ -6,6 +6,7 @@ mod http;
 mod inventory;
 mod kv;
 mod names;
+mod sql;
 mod sqlite;
 mod starter;
 #[path = "../../crates/cli/template/tests/verify.rs"]

@@ -137,6 +137,7 @@ async fn write(log: &Log, headers: &HeaderMap, command: Command) -> Response {
         Answer::Stored => Ok(String::new()),
         Answer::Sum(sum) => Ok(sum.to_string()),
         Answer::Overflow => Err((StatusCode::CONFLICT, "the counter would overflow".into())),
+        Answer::Rejected(rejection) => Err((StatusCode::CONFLICT, rejection.message)),
     }
 }
 

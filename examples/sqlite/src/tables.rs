@@ -1,6 +1,6 @@
-//! The tables of the application, and what changes them. Every statement must be deterministic: no
-//! `random()`, no `datetime('now')`.
+//! The tables of the application, and what changes them. Each command is one transaction.
 
+use heardof_log::sqlite::Rejection;
 use rusqlite::{Connection, OptionalExtension, Result};
 use serde::{Deserialize, Serialize};
 
@@ -19,6 +19,13 @@ pub enum Answer {
     Stored,
     Sum(i64),
     Overflow,
+    Rejected(Rejection),
+}
+
+impl From<Rejection> for Answer {
+    fn from(rejection: Rejection) -> Answer {
+        Answer::Rejected(rejection)
+    }
 }
 
 pub fn execute(db: &Connection, command: Command) -> Result<Answer> {

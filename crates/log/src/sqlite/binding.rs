@@ -150,6 +150,14 @@ macro_rules! __sqlite_driver {
                 }
             }
 
+            // With `rusqlite` 0.44, closing frees the hooks and then rolls back an open
+            // transaction, which would call the freed hook.
+            impl Drop for $name {
+                fn drop(&mut self) {
+                    let _ = self.0.rollback_hook(None::<fn()>);
+                }
+            }
+
             impl Handle for $name {
                 fn script(&self, sql: &str) -> SqlResult {
                     self.0.execute_batch(sql).map_err(convert)

@@ -74,7 +74,7 @@ pub(super) struct Effects {
     pub(super) has_continued: bool,
     pub(super) has_max_rowid: bool,
     pub(super) defers_keys: bool,
-    /// Why its last denied action was denied.
+    /// Why its first denied action was denied.
     pub(super) refusal: Option<String>,
 }
 
@@ -111,7 +111,7 @@ impl Guard {
             Mode::Adapter | Mode::Commit => Verdict::Allow,
             Mode::Command(_) | Mode::Read if !status.is_rolled_back => {
                 status.judge(action, database.unwrap_or("main")).unwrap_or_else(|refusal| {
-                    status.effects.refusal = Some(refusal);
+                    status.effects.refusal.get_or_insert(refusal);
                     Verdict::Deny
                 })
             }

@@ -1,0 +1,113 @@
+//! `heardof_log::sqlite` with any SQL as commands, and plain SQLite as the reference.
+
+mod commands;
+mod generate;
+mod random;
+mod storage;
+
+use crate::database::Rusqlite;
+use heardof_log::sqlite::{Rejection, Sqlite, Tables};
+use heardof_log::{DiskSnapshot, DiskState, Entry, StorageError};
+use rusqlite::{Connection, Error, ffi, types::Value};
+use std::cell::Cell;
+use std::time::Duration;
+use tempfile::TempDir;
+
+/// 2001-09-09 01:46:40.
+const ENTRY: Entry = Entry { time: Duration::from_secs(1_000_000_000), version: 1 };
+
+thread_local! {
+    /// The result code with which the next execution ends.
+    static FAULT: Cell<Option<i32>> = const { Cell::new(None) };
+}
+
+struct Scripts;
+
+type Database = Sqlite<Scripts>;
+
+impl Tables for Scripts {
+    type Driver = Rusqlite;
+    type Command = String;
+    type Answer = Result<String, Rejection>;
+    const SCHEMA: &str = "
+        CREATE TABLE t0 (a INTEGER PRIMARY KEY, b);
+        CREATE TABLE t1 (a, b REFERENCES t0 DEFERRABLE INITIALLY DEFERRED);
+        INSERT INTO t0 VALUES (1, 'now');";
+
+    fn execute(db: &Connection, script: String, _: &Entry) -> rusqlite::Result<Self::Answer> {
+        let output = run(db, &script)?;
+        let failure = |code| Err(Error::SqliteFailure(ffi::Error::new(code), None));
+        FAULT.take().map_or(Ok(Ok(output)), failure)
+    }
+}
+
+/// Executes statements that ` | ` separates, and prints their values. After `try`, any error is
+/// ignored.
+fn run(db: &Connection, script: &str) -> rusqlite::Result<String> {
+    let mut output = vec![];
+    for statement in script.split(" | ") {
+        output.extend(match statement.strip_prefix("try ") {
+            Some(statement) => values(db, statement).unwrap_or_else(|_| vec!["failed".into()]),
+            None => values(db, statement)?,
+        });
+    }
+    Ok(output.join(" "))
+}
+
+fn values(db: &Connection, sql: &str) -> rusqlite::Result<Vec<String>> {
+    let mut statement = db.prepare_cached(sql)?;
+    let mut rows = statement.query([])?;
+    let mut values = vec![];
+
+    while let Some(row) = rows.next()? {
+        values.extend((0..).map_while(|k| row.get(k).ok()).map(|value| match value {
+            Value::Integer(number) => number.to_string(),
+            Value::Text(text) => text,
+            other => format!("{other:?}"),
+        }));
+    }
+    Ok(values)
+}
+
+/// The schema and all rows, without those of the log.
+fn dump(db: &Connection) -> Vec<String> {
+    let objects = "FROM sqlite_schema WHERE tbl_name NOT GLOB 'log_*'";
+    let mut dump = values(db, &format!("SELECT name, sql {objects} ORDER BY 1")).unwrap();
+
+    for name in values(db, &format!("SELECT name {objects} AND type = 'table' ORDER BY 1")).unwrap()
+    {
+        let rows = run(db, &format!("SELECT rowid, * FROM {name} ORDER BY 1"))
+            .or_else(|_| run(db, &format!("SELECT * FROM {name} ORDER BY 1")));
+        dump.push(format!("{name}: {}", rows.unwrap()));
+    }
+    dump
+}
+
+fn open() -> (TempDir, Database) {
+    let directory = TempDir::new().unwrap();
+    let database = Database::open(directory.path()).unwrap();
+    (directory, database)
+}
+
+fn apply(database: &mut Database, script: &str) -> Result<String, Rejection> {
+    database.apply(script.into(), &ENTRY).unwrap_or_else(|error| panic!("{script}: {error}"))
+}
+
+fn commit(database: &mut Database) -> Result<(), StorageError> {
+    database.commit(&heardof_log::testing::commit(1, vec![("key".into(), Some(vec![1]))]))
+}
+
+fn bytes(mut snapshot: DiskSnapshot) -> Result<Vec<u8>, StorageError> {
+    let mut bytes = vec![];
+    snapshot(&mut bytes).map(|()| bytes)
+}
+
+fn contents(database: &Database) -> Result<Vec<u8>, StorageError> {
+    bytes(database.contents()?.expect("SQLite has a digest"))
+}
+
+fn install(database: &mut Database, snapshot: &[u8]) -> Result<(), StorageError> {
+    let mut incoming = database.receive()?;
+    std::io::Write::write_all(&mut incoming, snapshot)?;
+    database.install(incoming)
+}

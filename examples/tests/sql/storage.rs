@@ -1,0 +1,90 @@
+//! Errors and damage that only one replica has.
+
+use super::{Database, ENTRY, FAULT, apply, bytes, commit, contents, dump, install, open, run};
+use heardof_log::{Damaged, DiskState};
+use rusqlite::ffi;
+use std::collections::BTreeSet;
+use std::fs;
+
+const PAGE_BYTES: usize = 4096;
+const FILL: &str = "WITH n(k) AS (VALUES (1) UNION SELECT k + 1 FROM n LIMIT 20)
+    INSERT INTO t0 (b) SELECT zeroblob(3000) FROM n";
+
+#[test]
+fn an_error_of_the_storage_is_no_answer_and_nothing_is_committed_after_it() {
+    use ffi::{SQLITE_BUSY, SQLITE_CORRUPT, SQLITE_FULL, SQLITE_IOERR_READ, SQLITE_NOMEM};
+
+    for code in [SQLITE_BUSY, SQLITE_CORRUPT, SQLITE_FULL, SQLITE_IOERR_READ, SQLITE_NOMEM] {
+        let (_directory, mut database) = open();
+        FAULT.set(Some(code));
+
+        assert!(database.apply(FILL.into(), &ENTRY).is_err(), "{code}");
+        assert!(run(&database.connection, "SELECT a FROM t0").is_err(), "{code}");
+        assert!(commit(&mut database).is_err(), "{code}");
+    }
+}
+
+#[test]
+fn a_damaged_page_is_not_sent_installed_or_ignored() {
+    let (directory, mut database) = open();
+    apply(&mut database, FILL).unwrap();
+    commit(&mut database).unwrap();
+    drop(database);
+
+    let path = directory.path().join("state.0");
+    let good = fs::read(&path).unwrap();
+    let mut damaged = good.clone();
+    damaged[15 * PAGE_BYTES..][..PAGE_BYTES].fill(0);
+    fs::write(&path, &damaged).unwrap();
+
+    let mut database = Database::open(directory.path()).unwrap();
+    let mut sent = vec![];
+    assert!(database.snapshot().unwrap()(&mut sent).unwrap_err().is::<Damaged>());
+    assert!(sent.is_empty());
+    assert!(contents(&database).unwrap_err().is::<Damaged>());
+
+    let ignored = database.apply("try SELECT count(b) FROM t0".into(), &ENTRY);
+    assert!(ignored.unwrap_err().is::<Damaged>());
+
+    let (directory, mut receiver) = open();
+    let before = dump(&receiver.connection);
+    for snapshot in [&damaged, &good[..10 * PAGE_BYTES], b"no database", b""] {
+        install(&mut receiver, snapshot).unwrap_err();
+        assert_eq!(dump(&receiver.connection), before);
+    }
+
+    install(&mut receiver, &good).unwrap();
+    bytes(receiver.snapshot().unwrap()).unwrap();
+    drop(receiver);
+    assert_eq!(fs::read_dir(&directory).unwrap().count(), 2, "the lock and the database remain");
+}
+
+#[test]
+fn every_change_shows_in_the_contents() {
+    let wide: Vec<_> = (0..2000).map(|k| format!("c{k}")).collect();
+    let changes = [
+        "UPDATE t0 SET b = 1",
+        "UPDATE t0 SET b = '1'",
+        "UPDATE t0 SET b = x'31'",
+        "UPDATE t0 SET b = CAST(x'ff' AS TEXT)",
+        "UPDATE t0 SET b = CAST(x'fe' AS TEXT)",
+        "PRAGMA user_version = 1",
+        "CREATE VIEW v AS SELECT * FROM missing",
+        "CREATE TABLE [a\"b] (rowid) | INSERT INTO [a\"b] VALUES (1)",
+        "UPDATE [a\"b] SET oid = 2",
+        "CREATE TABLE w (a PRIMARY KEY) WITHOUT ROWID",
+        "INSERT INTO w VALUES (1)",
+        "CREATE VIRTUAL TABLE f USING fts5 (a) | INSERT INTO f VALUES ('x')",
+        "UPDATE f SET a = 'y'",
+        &format!("CREATE TABLE wide ({}) | INSERT INTO wide DEFAULT VALUES", wide.join(",")),
+        "UPDATE wide SET c1999 = 1",
+    ];
+    let (_directory, mut database) = open();
+    let mut seen = BTreeSet::from([contents(&database).unwrap()]);
+
+    for change in changes {
+        apply(&mut database, change).unwrap();
+        commit(&mut database).unwrap();
+        assert!(seen.insert(contents(&database).unwrap()), "{change}");
+    }
+}
