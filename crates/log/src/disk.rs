@@ -20,7 +20,7 @@ use crate::error::{MachineStep, ReplicaError};
 use crate::fs::{Lock, Mode};
 use crate::injected_bug::{Bug, injected};
 use crate::journal::{Journal, Write, write_snapshot_file};
-use crate::machine::StateMachine;
+use crate::machine::{FaultCell, StateMachine};
 use crate::replica::{CommitTimer, Past, Replica, Vote};
 use files::{Files, JOURNAL_BYTES, RESERVE, is_full};
 use heardof_net::NetError;
@@ -81,8 +81,13 @@ pub struct Disk {
 
 #[derive(Default)]
 struct Snapshots {
-    /// The job that writes one, and returns its length; `None` if the state machine has failed.
+    /// The job that writes one, and returns its length; `None` if it has failed without
+    /// changing the directory.
     job: Option<Job<io::Result<Option<u64>>>>,
+    /// Why the last job has failed in that way.
+    fault: FaultCell,
+    /// How many have, and the last reason.
+    failures: (u64, String),
     /// The length of the last one.
     bytes: u64,
     /// Journals of this total size need none.
@@ -227,7 +232,12 @@ impl Disk {
         self.snapshots.slot
     }
 
-    /// Writes a snapshot as soon as possible, unless one has so many applied slots. A full disk
+    /// How many snapshots have failed for another reason than a full disk, and the last reason.
+    pub(crate) fn failed_snapshots(&self) -> &(u64, String) {
+        &self.snapshots.failures
+    }
+
+    /// Writes a snapshot as soon as possible, unless one has so many applied slots. A failure
     /// cancels the request.
     pub(crate) fn request_snapshot(&mut self, slot: u64) {
         self.snapshots.requested_slot = Some(slot);
@@ -316,6 +326,7 @@ impl Disk {
         if self.stuck.is_some() {
             return Err(self.storage_error(ErrorKind::StorageFull.into()).into());
         }
+        self.snapshots.is_missing = true;
         self.start_snapshot(replica);
         let job = self.snapshots.job.take().expect("it was just started");
         self.end_snapshot(job, replica).map_err(|error| self.storage_error(error))?;
@@ -326,8 +337,8 @@ impl Disk {
     /// nanoseconds since any fixed moment.
     ///
     /// # Errors
-    /// If the disk can no longer be trusted, or the state machine cannot write a snapshot: the
-    /// replica must stop, and restarts with what is readable.
+    /// If the disk can no longer be trusted, or the state machine has failed: the replica must
+    /// stop, and restarts with what is readable.
     pub fn sync<S: StateMachine>(
         &mut self,
         replica: &mut Replica<S>,
@@ -578,25 +589,36 @@ impl Disk {
 
     /// Writes a snapshot of the present state, which belongs to the journal that has just begun.
     fn start_snapshot<S: StateMachine>(&mut self, replica: &mut Replica<S>) {
-        let (state, owner, files) = (replica.checkpoint_writer(), self.owner, self.files.clone());
+        self.snapshots.fault = FaultCell::default();
+        let fault = self.snapshots.fault.clone();
+        let state = replica.checkpoint_writer(&fault);
+        let owner = self.owner;
+        let files = self.files.clone();
         let min_bytes = files.env.scaled(self.snapshots.min_bytes);
         let (number, keeps_spares) = (self.filled.end - 1, self.scarcity.is_none());
         (self.older_bytes, self.snapshots.is_due, self.snapshots.job_slot) =
             (0, false, replica.applied());
         self.snapshots.job = Some(self.files.env.spawn(move || {
             let [new, path] = ["new", "snapshot"].map(|name| files.path(name, number));
-            let mut file = files.open(&new, Mode::Create)?;
-            let written = write_snapshot_file(
-                &owner,
-                &|take| state(take) || injected(Bug::WriteUnchecked),
-                |part| files.write_slowly(&mut *file, part),
-            );
+            let written = files.open(&new, Mode::Create).and_then(|mut file| {
+                let length = write_snapshot_file(
+                    &owner,
+                    &|take| state(take) || injected(Bug::WriteUnchecked),
+                    |part| files.write_slowly(&mut *file, part),
+                )?;
+                file.sync_all().map(|()| length)
+            });
             drop(state);
             let Ok(Some(length)) = written else {
                 files.discard(&new);
-                return written;
+                return match written {
+                    Err(error) if !is_full(&error) => {
+                        fault.set(NetError::File { path: new, error });
+                        Ok(None)
+                    }
+                    other => other,
+                };
             };
-            file.sync_all()?;
             files.rename(&new, &path)?;
             let spares = min_bytes.max(length) / files.env.scaled(JOURNAL_BYTES);
             files.remove_obsolete(number, if keeps_spares { spares } else { 0 })?;
@@ -616,8 +638,17 @@ impl Disk {
                 self.snapshots.slot = Some(self.snapshots.job_slot);
             }
             Ok(Err(error)) => return Err(error),
-            // Only the code of the state machine can panic there.
-            Ok(Ok(None)) | Err(_) => replica.fail_machine(MachineStep::WriteSnapshot),
+            // The journals have a gap that only this snapshot would have closed.
+            _ if self.snapshots.is_missing || injected(Bug::FailedSnapshotStops) => {
+                let fault = self.snapshots.fault.get().or(replica.machine().fault()).cloned();
+                replica.fail(ReplicaError::Machine(MachineStep::WriteSnapshot, fault));
+            }
+            // The journals still have everything. The next attempt follows when they have grown.
+            Ok(Ok(None)) | Err(_) => {
+                let Snapshots { fault, failures, requested_slot, .. } = &mut self.snapshots;
+                *failures = (failures.0 + 1, fault.reason());
+                *requested_slot = None;
+            }
         }
         Ok(())
     }

@@ -8,7 +8,8 @@
 //! [`run`](crate::run()) keeps a server of its own for a bare state machine: its commands can be so
 //! cheap that indirect calls would count.
 
-use crate::machine::Committed;
+use crate::machine::digests::{DigestJob, StorageDigests};
+use crate::machine::{Committed, FaultCell};
 use crate::{Embedded, Protocol, ReplicaHandle, StateMachine, Wait, Wake};
 use crate::{Fault, Frozen, FrozenDigest, SnapshotReader, SnapshotWriter};
 
@@ -135,6 +136,21 @@ impl StateMachine for BoxedMachine<'_> {
     #[inline]
     fn sync_own_storage(&mut self) {
         self.0.sync_own_storage();
+    }
+
+    #[inline]
+    fn reporting_writer(&self, fault: FaultCell) -> SnapshotWriter {
+        self.0.reporting_writer(fault)
+    }
+
+    #[inline]
+    fn digest_job(&mut self) -> Option<DigestJob> {
+        self.0.digest_job()
+    }
+
+    #[inline]
+    fn storage_digests(&self) -> Option<StorageDigests> {
+        self.0.storage_digests()
     }
 }
 

@@ -71,7 +71,7 @@ pub(crate) enum ReplicaError {
     /// A majority has another state after the same log.
     #[error(
         "the state differs from that of a majority at slot {slot}; start the replica with an \
-         empty folder to take theirs"
+         empty folder, and without any state on disk, to take theirs"
     )]
     Diverged { slot: u64 },
     /// Another replica has applied a different log before this slot.

@@ -6,6 +6,7 @@ mod claim;
 mod clock;
 mod command;
 mod completed;
+mod contents;
 mod digest;
 mod disk_state;
 mod entries;
@@ -40,9 +41,9 @@ pub use command::MAX_PROPOSAL;
 pub use disk_state::{Commit, Damaged, DiskSnapshot, DiskState, OnDisk, StorageError};
 pub use error::{Error, RequestError, SubscriptionError};
 pub use executor::Replicated;
-#[cfg(any(test, feature = "testing"))]
-pub(crate) use fault::StateFault;
 pub(crate) use fault::message;
+#[cfg(any(test, feature = "testing"))]
+pub(crate) use fault::{StateFault, StorageStep};
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use launcher::machine_at_rest;
 pub(crate) use launcher::{Launcher, with_machine};

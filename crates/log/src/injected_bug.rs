@@ -62,6 +62,18 @@ heardof_core::bugs! {
     CheckpointUnsynced "checkpoint-unsynced",
     /// A state on disk does not store the request ids of its batches.
     RequestIdsUnstored "request-ids-unstored",
+    /// A replica stops if it cannot copy its state for another replica or a backup.
+    FailedCopyStops "failed-copy-stops",
+    /// A replica stops if it cannot store the state that it receives.
+    FailedReceiveStops "failed-receive-stops",
+    /// A replica stops if it cannot write a snapshot, although its journals are complete.
+    FailedSnapshotStops "failed-snapshot-stops",
+    /// Receivers share one view of a state on disk, so a stalled one blocks the others.
+    ViewShared "view-shared",
+    /// The answers of a state on disk are not compared.
+    AnswersUncompared "answers-uncompared",
+    /// The contents of a state on disk are not compared.
+    ContentsUncompared "contents-uncompared",
     /// A request that is reported as cancelled is submitted.
     CancelIgnored "cancel-ignored",
     /// A read runs after its caller has given up.

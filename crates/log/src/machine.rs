@@ -1,5 +1,8 @@
 //! The state machine that a user of the log implements.
 
+pub(crate) mod digests;
+
+use digests::{Digest, DigestJob, StorageDigests};
 use std::any::Any;
 use std::sync::{Arc, Mutex, OnceLock};
 
@@ -14,17 +17,45 @@ pub type FrozenDigest = Box<dyn FnOnce() -> u64 + Send + Sync>;
 pub type TakePiece<'a> = dyn FnMut(&[u8]) -> bool + 'a;
 
 /// A frozen copy of the state, which can be written repeatedly, in any thread, in pieces of any
-/// length. Returns whether the whole state was written and taken. A replica stops if its own
-/// snapshot is incomplete.
+/// length. Returns whether the whole state was written and taken. An incomplete copy fails only the
+/// snapshot, backup or transfer that needed it.
 pub type SnapshotWriter = Arc<dyn Fn(&mut TakePiece<'_>) -> bool + Send + Sync>;
 
 /// Why a state machine cannot go on: see [`StateMachine::fault`].
 pub type Fault = Arc<dyn std::error::Error + Send + Sync>;
 
+/// The first fault of a machine, or of one of its background jobs.
+#[derive(Clone, Debug, Default)]
+pub struct FaultCell(Arc<OnceLock<Fault>>);
+
+impl FaultCell {
+    #[cold]
+    pub(crate) fn set(&self, fault: impl Into<Box<dyn std::error::Error + Send + Sync>>) {
+        self.0.get_or_init(|| fault.into().into());
+    }
+
+    #[inline]
+    pub(crate) fn get(&self) -> Option<&Fault> {
+        self.0.get()
+    }
+
+    /// Why a job has failed. A bare state machine gives no reason.
+    pub(crate) fn reason(&self) -> String {
+        self.get().map_or("the state machine cannot write its state".into(), ToString::to_string)
+    }
+}
+
 /// Reads a snapshot in pieces of any length, in a thread of its own.
 pub trait SnapshotReader: Any + Send {
     /// Consumes the next bytes. Returns false if they are invalid.
     fn put(&mut self, bytes: &[u8]) -> bool;
+
+    /// Why the bytes so far could not be stored, whether or not they are valid. `is_complete`: no
+    /// more follow.
+    #[doc(hidden)]
+    fn storage_failure(&mut self, _is_complete: bool) -> Option<String> {
+        None
+    }
 }
 
 /// It keeps the bytes for [`StateMachine::restore`].
@@ -154,6 +185,23 @@ pub trait StateMachine {
     fn commit_own_storage(&mut self, _committed: Committed) {}
     #[doc(hidden)]
     fn sync_own_storage(&mut self) {}
+    /// A [`snapshot_writer`](StateMachine::snapshot_writer) that reports why it has failed.
+    #[doc(hidden)]
+    fn reporting_writer(&self, _fault: FaultCell) -> SnapshotWriter {
+        self.snapshot_writer()
+    }
+    /// A [`digest`](StateMachine::digest) that has a layout and may fail. Own storage is frozen as
+    /// of its last commit.
+    #[doc(hidden)]
+    fn digest_job(&mut self) -> Option<DigestJob> {
+        let digest = self.digest()?;
+        Some(Box::new(move || Ok(Digest::new(None, digest()))))
+    }
+    /// `Some` for a [`DiskState`](crate::DiskState).
+    #[doc(hidden)]
+    fn storage_digests(&self) -> Option<StorageDigests> {
+        None
+    }
 }
 
 /// A state for tests: all commands, one after the other.

@@ -49,7 +49,7 @@ pub enum OperationError {
     /// The snapshot did not fit on the disk. The earlier files are intact.
     #[error("the disk has no space for a snapshot")]
     DiskFull,
-    /// The state machine has not written all of its state.
+    /// The state machine has not written all of its state, and gives no reason.
     #[error("the state machine cannot write its state")]
     StateUnwritable,
     /// The file of a backup cannot be written.
@@ -70,6 +70,10 @@ pub enum OperationError {
     /// The connection of an [`Admin`](crate::admin::Admin) has failed.
     #[error("{0}")]
     Connection(io::Error),
+    /// The state could not be copied for a snapshot or a backup, for this reason. The replica goes
+    /// on, and the earlier files are intact.
+    #[error("the state cannot be copied: {0}")]
+    CopyFailed(String),
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -137,6 +141,7 @@ pub(crate) fn format_answer(answer: &Answer) -> String {
         Err(OperationError::StateUnwritable) => "failed state-unwritable".into(),
         Err(OperationError::NoCertificates) => "failed no-certificates".into(),
         Err(OperationError::Certificates(why)) => format!("failed certificates {why}"),
+        Err(OperationError::CopyFailed(why)) => format!("failed copy {why}"),
         Err(other) => format!("failed other {other}"),
     }
 }
@@ -153,6 +158,7 @@ pub(crate) fn parse_answer(text: &str) -> Answer {
         ["failed", "state-unwritable"] => Err(OperationError::StateUnwritable),
         ["failed", "no-certificates"] => Err(OperationError::NoCertificates),
         ["failed", "certificates", why] => Err(OperationError::Certificates(why.into())),
+        ["failed", "copy", why] => Err(OperationError::CopyFailed(why.into())),
         ["failed", ..] => Err(OperationError::Connection(io::Error::other(text))),
         _ => Err(OperationError::Unsupported),
     }

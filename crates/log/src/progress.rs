@@ -5,7 +5,9 @@
 //!   from IDENTITY APPLIED VERSION
 //!   to EPOCH PROCESS IDENTITY                       the intended receiver
 //!   replica IDENTITY ROLE BEHIND [PEERS CLIENTS]    for each replica
-//!   digest SLOT DIGEST                              of the last states that were compared
+//!   digest SLOT DIGEST                              of the last states of a bare state machine
+//!   state SLOT LAYOUT FIELDS DIGEST                 the same for a typed state
+//!   answers LAYOUT FIELDS SERIES SLOT:SUM,..        the running digest of a state on disk
 //!   protocol 3 EPOCH MEMBERS                        the epoch of the sender, and how many of the replicas are members
 //!   cluster ID FOUNDER..  or  founders FOUNDER..    its credentials
 //!   history SLOT HASH                               of its log before that slot
@@ -17,6 +19,7 @@
 
 use crate::Location;
 use crate::cluster::{ClusterId, Credentials, Founders};
+use crate::machine::digests::{AnswerSums, Digest, Digests};
 use std::fmt;
 use std::net::SocketAddr;
 use std::num::NonZeroU64;
@@ -97,7 +100,8 @@ pub struct Health {
     pub is_ready: bool,
     /// The members in their order, and then the learners.
     pub replicas: Arc<[Progress]>,
-    /// The last slot at which a majority had the same state as this replica.
+    /// The last slot at which a majority had the same state as this replica. For a state on disk
+    /// without [contents](crate::DiskState::contents): the same answers.
     pub verified: Option<u64>,
     /// How many replicas had another state than this one when they last compared.
     pub differing: usize,
@@ -145,8 +149,7 @@ pub(crate) struct Heartbeat {
     pub(crate) from: Option<Sender>,
     pub(crate) to: Option<Callee>,
     pub(crate) replicas: Vec<Progress>,
-    /// Slot and digest.
-    pub(crate) digests: Vec<(u64, u64)>,
+    pub(crate) digests: Digests,
     /// Earlier releases send none of the following.
     pub(crate) epoch: Option<Epoch>,
     pub(crate) credentials: Credentials,
@@ -202,7 +205,29 @@ impl Heartbeat {
                     })
                 }
                 ["digest", slot, digest, ..] => {
-                    beat.digests.push((slot.parse().ok()?, digest.parse().ok()?))
+                    let digest = Digest::new(None, digest.parse().ok()?);
+                    beat.digests.states.push((slot.parse().ok()?, digest));
+                }
+                ["state", slot, layout, fields, digest, ..] => {
+                    let layout = Some(layout.parse().ok()?);
+                    let digest = Digest {
+                        layout,
+                        fields: fields.parse().ok()?,
+                        value: digest.parse().ok()?,
+                    };
+                    beat.digests.states.push((slot.parse().ok()?, digest));
+                }
+                ["answers", layout, fields, series, sums, ..] => {
+                    let sums = sums.split(',').map(|pair| {
+                        let (slot, sum) = pair.split_once(':')?;
+                        Some((slot.parse().ok()?, sum.parse().ok()?))
+                    });
+                    beat.digests.answers = Some(AnswerSums {
+                        layout: layout.parse().ok()?,
+                        fields: fields.parse().ok()?,
+                        series: series.parse().ok()?,
+                        sums: sums.collect::<Option<_>>()?,
+                    });
                 }
                 ["protocol", protocol, number, members, ..] => {
                     beat.epoch = Some(Epoch {
@@ -251,7 +276,16 @@ impl fmt::Display for Heartbeat {
             location.iter().try_for_each(|location| write!(f, " {location}"))?;
             writeln!(f)?;
         }
-        self.digests.iter().try_for_each(|(slot, digest)| writeln!(f, "digest {slot} {digest}"))?;
+        for (slot, Digest { layout, fields, value }) in &self.digests.states {
+            match layout {
+                Some(layout) => writeln!(f, "state {slot} {layout} {fields} {value}")?,
+                None => writeln!(f, "digest {slot} {value}")?,
+            }
+        }
+        if let Some(AnswerSums { layout, fields, series, sums }) = &self.digests.answers {
+            let sums: Vec<_> = sums.iter().map(|(slot, sum)| format!("{slot}:{sum}")).collect();
+            writeln!(f, "answers {layout} {fields} {series} {}", sums.join(","))?;
+        }
         self.epoch.iter().try_for_each(|epoch| {
             writeln!(f, "protocol {} {} {}", epoch.protocol, epoch.number, epoch.members)
         })?;
@@ -272,7 +306,8 @@ mod tests {
     #[test]
     fn a_heartbeat_of_a_later_version_is_understood() {
         let text = "heartbeat 1\nfrom 127.0.0.1:1 7 2\nto 3 1 127.0.0.1:2\nreplica 127.0.0.1:1 \
-                    leader 0 127.0.0.1:1=db:1 db:2\nreplica 127.0.0.1:2 silent -\ndigest 5 99\n";
+                    leader 0 127.0.0.1:1=db:1 db:2\nreplica 127.0.0.1:2 silent -\ndigest 5 99\n\
+                    state 5 1 - 98\nanswers 1 - 2 5:97,7:96\n";
         let later = text.replace("heartbeat 1", "heartbeat 2\nzone west").replace('\n', " more\n");
         for read in [text, &later] {
             assert_eq!(Heartbeat::parse(read).map(|beat| beat.to_string()).as_deref(), Some(text));

@@ -262,6 +262,7 @@ impl<S: StateMachine> Replica<S> {
     /// Proposes waiting commands, and handles slots that have made no progress for `patience`
     /// nanoseconds, the time-out.
     pub fn turn(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64, patience: u64) {
+        self.resume_after_pause();
         if self.has_left_epoch() || self.has_failed() {
             return;
         }
@@ -313,6 +314,7 @@ impl<S: StateMachine> Replica<S> {
     fn advance(&mut self) {
         while !self.has_left_epoch()
             && !self.has_failed()
+            && !self.awaits_commit()
             && let Some(batch) = self.decisions.next(self.applied)
         {
             self.apply(&batch);
@@ -337,7 +339,7 @@ impl<S: StateMachine> Replica<S> {
         }
         let before = self.clock.log;
         if self.clock.applies(batch.time()) {
-            self.checkpoints.pass(slot, (before, batch.time()), &self.machine);
+            self.pass_time(slot, before, batch.time());
             self.machine.time(batch.time());
             if batch.origin() == self.incarnation {
                 self.clock.is_in_log();

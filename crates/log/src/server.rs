@@ -179,6 +179,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         replica.limit_answers(TOO_MUCH_TO_READ);
         Server {
             operations: Operations::new(config),
+            events: Events::new(config.events.clone(), disk.as_ref()),
             peers: Peers::new(me, &members, directory, config, &replica, disk.is_some()),
             replica,
             disk,
@@ -194,7 +195,6 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             catch_up: CatchUp::new((me.index() + 1) % n, n > 1),
             embedded: None,
             shutdown: Shutdown::new(config.stops.clone()),
-            events: Events::new(config.events.clone()),
             timing: Timing::new(config.timeout),
             env: env.clone(),
             now: 0,
@@ -447,15 +447,16 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
             if self.outgoing.commit_timer.is_due(&self.replica, now, self.env.size_divisor) {
                 self.replica.commit_storage();
             }
-            return Ok(false);
+            return Ok(self.digest_committed());
         };
         disk.postpone(is_postponed);
         disk.is_closing = self.shutdown.is_draining();
         let durable = disk.persist(&mut self.replica, now)?;
+        let has_paused = self.digest_committed();
         for (slot, round) in &durable {
             node.handle_durable(now, *slot, *round, &mut self.replica);
         }
-        Ok(!durable.is_empty())
+        Ok(has_paused || !durable.is_empty())
     }
 
     fn alarm(&mut self, slot: InstanceId, alarm: &Alarm) {

@@ -13,12 +13,14 @@
 //! | `world` | the machines and the virtual time |
 //! | `operator`, `storage_faults`, `storm` | what operators do, right and wrong; the same with stores; the faults of a run |
 //! | `operations`, `restore` | transfers, snapshots and backups during those faults; a restore among the old members |
+//! | `defects`, `state_faults` | errors and wrong results of a state; what may and may not follow from them |
 //! | `oracle`, `lockstep` | what must hold |
 //! | [`testing`] | the same world for a user's state |
 
 mod application;
 mod attempts;
 mod clients;
+mod defects;
 mod driver;
 mod ledger;
 mod lockstep;
@@ -28,6 +30,7 @@ mod operator;
 mod oracle;
 mod random;
 mod restore;
+mod state_faults;
 mod storage_faults;
 mod store;
 mod storm;

@@ -27,8 +27,8 @@ impl Damaged {
 }
 
 /// A frozen view of a [`DiskState`], which writes all of it. The log calls it in a background
-/// thread while commands go on, and again after a lost connection or for another replica. Every
-/// call must write the same bytes. Several views may exist at once.
+/// thread while commands go on, and again after a lost connection. Every call must write the same
+/// bytes. Each receiver and each backup has its own view, so several may exist at once.
 pub type DiskSnapshot = Box<dyn FnMut(&mut dyn Write) -> Result<(), StorageError> + Send>;
 
 /// A replicated state in a transactional store, such as SQLite or redb. Open it as [`OnDisk`].
@@ -53,7 +53,8 @@ pub trait DiskState: Sized + Send + 'static {
     const VERSION: u16 = 1;
     /// As [`State::RETIRED_FIELDS`](crate::State::RETIRED_FIELDS), for commands.
     const RETIRED_FIELDS: &'static [&'static str] = &[];
-    /// As [`State::ANSWERS`](crate::State::ANSWERS).
+    /// As [`State::ANSWERS`](crate::State::ANSWERS). With [`Answers::KEPT`], replicas also compare
+    /// the answers of all commands, so those must be deterministic.
     const ANSWERS: Answers<Self::Answer> = Answers::NOT_KEPT;
 
     /// Executes a command in the open batch, and begins one if there is none. Later commands and
@@ -114,7 +115,8 @@ pub trait DiskState: Sized + Send + 'static {
     ///
     /// Equal states must write equal bytes, however they were batched, restarted or installed. So
     /// write the data in the order of its keys, without the index and the records of a [`Commit`].
-    /// With `None`, replicas compare only their [answers](DiskState::ANSWERS).
+    /// If this returns `None` at the start, replicas compare only their
+    /// [answers](DiskState::ANSWERS).
     ///
     /// # Errors
     /// If the storage fails; this comparison is then skipped. [`Damaged`] counts as a difference.

@@ -1,13 +1,14 @@
 //! What the machine needs of a state, in memory or on disk.
 
-use super::fault::{FaultCell, StateFault};
+use super::fault::StateFault;
 use super::head::Head;
 use super::panics::CommandId;
 use super::state::{Answers, Entry};
 use crate::encoding::Format;
 use crate::environment::Environment;
-use crate::machine::Committed;
-use crate::{FrozenDigest, SnapshotReader, SnapshotWriter};
+use crate::machine::digests::{DigestJob, StorageDigests};
+use crate::machine::{Committed, FaultCell};
+use crate::{SnapshotReader, SnapshotWriter};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::any::Any;
@@ -51,7 +52,9 @@ pub(crate) trait Executor: Sized + 'static {
     const RETIRED_FIELDS: &'static [&'static str];
     const ANSWERS: Answers<Answer<Self>>;
 
-    fn new(state: Self::State, env: &Environment) -> Self;
+    /// `version` is the one as which this program proposes. What is stored is marked with it, or
+    /// with that of a later command or snapshot. So the earlier program can read it until then.
+    fn new(state: Self::State, env: &Environment, version: u16) -> Self;
     /// The head that belongs to the state at the start.
     fn load(&mut self) -> Result<Head, StateFault> {
         Ok(Head::default())
@@ -73,7 +76,8 @@ pub(crate) trait Executor: Sized + 'static {
     fn revoke(&mut self, id: CommandId) -> Result<(), StateFault> {
         Err(StateFault::ExecutedHere(id))
     }
-    fn digest(&self) -> Option<FrozenDigest> {
+    fn digest(&mut self) -> Option<DigestJob>;
+    fn storage_digests(&self) -> Option<StorageDigests> {
         None
     }
     fn writer(&self, head: &Head, format: Format, fault: FaultCell) -> SnapshotWriter;

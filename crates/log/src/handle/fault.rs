@@ -2,9 +2,8 @@
 
 use super::disk_state::StorageError;
 use super::panics::CommandId;
-use crate::Fault;
 use crate::encoding::{DecodeError, EncodeError};
-use std::sync::{Arc, OnceLock};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum StateFault {
@@ -68,7 +67,7 @@ pub(crate) enum StateFault {
 }
 
 /// A method of [`DiskState`](crate::DiskState).
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum StorageStep {
     Apply,
     Commit,
@@ -77,6 +76,7 @@ pub(crate) enum StorageStep {
     Snapshot,
     Receive,
     Install,
+    Contents,
 }
 
 impl StorageStep {
@@ -85,20 +85,14 @@ impl StorageStep {
     }
 }
 
-/// The first fault of a machine. The jobs that write its snapshots can set it, too.
-#[derive(Clone, Default)]
-pub(crate) struct FaultCell(Arc<OnceLock<Fault>>);
-
-impl FaultCell {
-    #[cold]
-    pub(crate) fn set(&self, fault: StateFault) {
-        self.0.get_or_init(|| Arc::new(fault));
-    }
-
-    #[inline]
-    pub(crate) fn get(&self) -> Option<&Fault> {
-        self.0.get()
-    }
+/// Calls a state on disk, and turns its errors and panics into faults.
+pub(super) fn call<T>(
+    step: StorageStep,
+    work: impl FnOnce() -> Result<T, StorageError>,
+) -> Result<T, StateFault> {
+    let result = catch_unwind(AssertUnwindSafe(work))
+        .unwrap_or_else(|panic| Err(format!("it has panicked: {}", message(&*panic)).into()));
+    result.map_err(|error| StateFault::Storage(step, error))
 }
 
 /// The message of a panic.

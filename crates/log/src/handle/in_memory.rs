@@ -2,7 +2,7 @@
 //! executes the other commands since.
 
 use super::executor::{Executable, Execution, Executor, Failure, Replicated, check_version};
-use super::fault::{FaultCell, StateFault, message};
+use super::fault::{StateFault, message};
 use super::head::Head;
 use super::panics::CommandId;
 use super::snapshot::Snapshot;
@@ -10,7 +10,9 @@ use super::state::{Answers, Entry, State};
 use super::strings::Strings;
 use crate::encoding::{Format, decode_command};
 use crate::environment::Environment;
-use crate::{FrozenDigest, SnapshotReader, SnapshotWriter};
+use crate::machine::FaultCell;
+use crate::machine::digests::{Digest, DigestJob};
+use crate::{SnapshotReader, SnapshotWriter};
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -40,6 +42,8 @@ pub(crate) struct Undo<S> {
     /// When the copy was taken, and how long that took, in milliseconds.
     copied: u64,
     cost: u64,
+    /// See [`Executor::new`].
+    version: u16,
     env: Environment,
 }
 
@@ -49,7 +53,7 @@ impl<S: State> Executor for Undo<S> {
     const RETIRED_FIELDS: &'static [&'static str] = S::RETIRED_FIELDS;
     const ANSWERS: Answers<S::Answer> = S::ANSWERS;
 
-    fn new(state: S, env: &Environment) -> Undo<S> {
+    fn new(state: S, env: &Environment, version: u16) -> Undo<S> {
         let (copy, copied) = (state.clone(), env.system.unix_time());
         Undo {
             state,
@@ -58,6 +62,7 @@ impl<S: State> Executor for Undo<S> {
             revoked: vec![],
             copied,
             cost: 0,
+            version,
             env: env.clone(),
         }
     }
@@ -73,6 +78,7 @@ impl<S: State> Executor for Undo<S> {
         execution: Execution,
         dropped: &mut dyn FnMut(&str),
     ) -> Result<S::Answer, Failure> {
+        self.version = self.version.max(execution.entry.version);
         match execute(&mut self.state, command, &execution.entry, dropped) {
             Ok(answer) => {
                 self.since.push(execution, |out| out.extend_from_slice(command));
@@ -99,13 +105,17 @@ impl<S: State> Executor for Undo<S> {
         self.rebuild().map_err(|_| StateFault::ExecutedHere(id))
     }
 
-    fn digest(&self) -> Option<FrozenDigest> {
+    fn digest(&mut self) -> Option<DigestJob> {
         let state = self.state.clone();
-        Some(Box::new(move || super::digest::digest(&state)))
+        Some(Box::new(move || {
+            let mut digest = Digest::new(Some(0), 0);
+            digest.value = super::digest::digest_with_layout(&state, &mut digest.fields);
+            Ok(digest)
+        }))
     }
 
     fn writer(&self, head: &Head, format: Format, fault: FaultCell) -> SnapshotWriter {
-        Snapshot::writer(S::VERSION, head, Box::new(self.state.clone()), format, fault)
+        Snapshot::writer(self.version, head, Box::new(self.state.clone()), format, fault)
     }
 
     fn reader(&self) -> Box<dyn SnapshotReader> {
@@ -118,7 +128,8 @@ impl<S: State> Executor for Undo<S> {
         let state: Box<dyn Any> = snapshot.state;
         let state = state.downcast().map_err(|_| StateFault::UnknownSnapshotFormat)?;
 
-        let old = std::mem::replace(self, Undo::new(*state, &self.env));
+        let version = self.version.max(snapshot.version);
+        let old = std::mem::replace(self, Undo::new(*state, &self.env, version));
         self.env.free(Some(old));
         Ok((snapshot.head, format))
     }

@@ -7,7 +7,7 @@ use super::digest::had_positional;
 use super::entries::{Entries, Label, first_index};
 use super::error::{Error, RequestError};
 use super::executor::{Execution, Executor, Failure, Replicated, check_version};
-use super::fault::{FaultCell, StateFault};
+use super::fault::StateFault;
 use super::head::{DROPPED_PARTS, Head};
 use super::panics::{CommandId, Previewed, Verdict};
 use super::questions::View;
@@ -19,7 +19,8 @@ use crate::encoding::{Format, command_format, decode_command};
 use crate::environment::Environment;
 use crate::events::EventSink;
 use crate::injected_bug::{Bug, injected};
-use crate::machine::Committed;
+use crate::machine::digests::{DigestJob, StorageDigests};
+use crate::machine::{Committed, FaultCell};
 use crate::replica::SKIPPED_SLOTS;
 use crate::{Fault, SnapshotReader, SnapshotWriter, StateMachine};
 use std::borrow::Cow;
@@ -57,8 +58,11 @@ impl<S: Replicated> Machine<S> {
         entries: Arc<Entries>,
         events: EventSink,
     ) -> Machine<S> {
-        let (head, executor, fault) =
-            (Head::default(), S::Executor::new(state, env), FaultCell::default());
+        let (head, executor, fault) = (
+            Head::default(),
+            S::Executor::new(state, env, requests.borrow().version),
+            FaultCell::default(),
+        );
         let mut machine = Self {
             head,
             executor,
@@ -346,7 +350,11 @@ impl<S: Replicated> StateMachine for Machine<S> {
         S::Executor::VERSION.into()
     }
 
-    fn digest(&self) -> Option<crate::FrozenDigest> {
+    fn storage_digests(&self) -> Option<StorageDigests> {
+        self.executor.storage_digests()
+    }
+
+    fn digest_job(&mut self) -> Option<DigestJob> {
         // Until the verdict, a repaired program has another state.
         self.head.panics.open.is_empty().then(|| self.executor.digest())?
     }
@@ -375,7 +383,12 @@ impl<S: Replicated> StateMachine for Machine<S> {
     }
 
     fn snapshot_writer(&self) -> SnapshotWriter {
-        self.executor.writer(&self.head, self.requests.borrow().format, self.fault.clone())
+        self.reporting_writer(FaultCell::default())
+    }
+
+    fn reporting_writer(&self, fault: FaultCell) -> SnapshotWriter {
+        let fault = if injected(Bug::FailedCopyStops) { self.fault.clone() } else { fault };
+        self.executor.writer(&self.head, self.requests.borrow().format, fault)
     }
 
     fn snapshot_reader(&self) -> Box<dyn SnapshotReader> {

@@ -12,17 +12,20 @@
 //! A snapshot for another replica is `HOD1 │ version 2 │ what the state writes`.
 
 use super::completed::Completed;
-use super::disk_state::{Commit, DiskState, OnDisk, StorageError};
+use super::contents::Scanner;
+use super::disk_state::{Commit, DiskState, OnDisk};
 use super::entries::first_index;
 use super::executor::{Executable, Execution, Executor, Failure, Replicated, check_version};
-use super::fault::{FaultCell, StateFault, StorageStep, message};
+use super::fault::{StateFault, StorageStep, call};
 use super::head::Head;
 use super::state::Answers;
 use crate::encoding::{Format, decode_command, read_cbor, write_cbor};
 use crate::environment::{Environment, lock};
 use crate::injected_bug::{Bug, injected};
-use crate::machine::{CHECKPOINT, Committed};
+use crate::machine::digests::{Digest, DigestJob, StorageDigests};
+use crate::machine::{CHECKPOINT, Committed, FaultCell};
 use crate::{SnapshotReader, SnapshotWriter, TakePiece};
+use heardof_core::value::digest_bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
@@ -61,18 +64,20 @@ struct Position {
 }
 
 pub(crate) struct Stored<D> {
+    /// It is dropped before the state that it reads.
+    scanner: Scanner,
     state: OnDisk<D>,
     committed: Committed,
+    /// See [`Executor::new`].
+    version: u16,
+    digests: StorageDigests,
 }
 
-/// Calls the storage, whose errors and panics stop the replica.
-fn call<T>(
-    step: StorageStep,
-    work: impl FnOnce() -> Result<T, StorageError>,
-) -> Result<T, StateFault> {
-    let result = catch_unwind(AssertUnwindSafe(work))
-        .unwrap_or_else(|panic| Err(format!("it has panicked: {}", message(&*panic)).into()));
-    result.map_err(|error| StateFault::Storage(step, error))
+impl<D: DiskState> Stored<D> {
+    /// `None` after a panic, which must not stop the replica.
+    fn layout(&self) -> Option<u64> {
+        catch_unwind(AssertUnwindSafe(|| self.state.layout())).ok()
+    }
 }
 
 fn encode(value: &impl Serialize) -> Result<Vec<u8>, StateFault> {
@@ -85,7 +90,7 @@ fn decode<T: Serialize + DeserializeOwned>(key: &str, bytes: &[u8]) -> Result<T,
 
 fn read_records(
     records: Vec<(String, Vec<u8>)>,
-    check_version: fn(u16) -> Result<(), StateFault>,
+    check_version: &mut dyn FnMut(u16) -> Result<(), StateFault>,
 ) -> Result<(Head, Committed), StateFault> {
     let mut position = None;
     let mut clients = std::collections::BTreeMap::new();
@@ -142,14 +147,26 @@ impl<D: DiskState> Executor for Stored<D> {
     const RETIRED_FIELDS: &'static [&'static str] = D::RETIRED_FIELDS;
     const ANSWERS: Answers<D::Answer> = D::ANSWERS;
 
-    fn new(state: OnDisk<D>, _: &Environment) -> Stored<D> {
-        Stored { state, committed: Committed::default() }
+    fn new(state: OnDisk<D>, _: &Environment, version: u16) -> Stored<D> {
+        let has_contents = !matches!(call(StorageStep::Contents, || state.contents()), Ok(None));
+        let answers = D::ANSWERS.0.map(|_| Digest::new(None, 0));
+        Stored {
+            scanner: Scanner::default(),
+            state,
+            committed: Committed::default(),
+            version,
+            digests: StorageDigests { has_contents, answers, since: 0 },
+        }
     }
 
     fn load(&mut self) -> Result<Head, StateFault> {
         let records = call(StorageStep::Records, || self.state.records())?;
         self.committed = Committed::default();
-        let (head, committed) = read_records(records, check_version::<Self>)?;
+        let (head, committed) = read_records(records, &mut |version| {
+            self.version = self.version.max(version);
+            check_version::<Self>(version)
+        })?;
+        self.digests.since = committed.slot;
         self.committed = committed;
         Ok(head)
     }
@@ -164,13 +181,41 @@ impl<D: DiskState> Executor for Stored<D> {
         execution: Execution,
         dropped: &mut dyn FnMut(&str),
     ) -> Result<D::Answer, Failure> {
-        let Execution { entry, .. } = execution;
+        let Execution { id, entry, .. } = execution;
         let command = decode_command(bytes, D::RETIRED_FIELDS, dropped);
         let command = command.map_err(|error| {
             Failure::Fault(StateFault::Command { version: entry.version, error })
         })?;
         self.committed.open_bytes += bytes.len();
-        call(StorageStep::Apply, || self.state.0.apply(command, &entry)).map_err(Failure::Fault)
+        self.version = self.version.max(entry.version);
+        let answer = call(StorageStep::Apply, || self.state.0.apply(command, &entry))
+            .map_err(Failure::Fault)?;
+
+        if let (Some(sum), Some(keeping)) = (&mut self.digests.answers, D::ANSWERS.0)
+            && !injected(Bug::AnswersUncompared)
+        {
+            // An answer whose serializer panics would otherwise stop all replicas.
+            let digest =
+                catch_unwind(AssertUnwindSafe(|| (keeping.digest)(&answer, &mut sum.fields)));
+            let words = [id.incarnation, id.number, digest.unwrap_or(0)].map(u64::to_le_bytes);
+            sum.value = sum.value.wrapping_add(digest_bytes(words.as_flattened()));
+        }
+        Ok(answer)
+    }
+
+    fn digest(&mut self) -> Option<DigestJob> {
+        if self.scanner.is_busy() || injected(Bug::ContentsUncompared) {
+            return None;
+        }
+        let view = call(StorageStep::Contents, || self.state.contents()).transpose()?;
+        let layout = self.layout()?;
+        Some(self.scanner.start(view, layout))
+    }
+
+    fn storage_digests(&self) -> Option<StorageDigests> {
+        let answers =
+            self.digests.answers.clone().map(|sum| Digest { layout: self.layout(), ..sum });
+        Some(StorageDigests { answers, ..self.digests })
     }
 
     fn writer(&self, _: &Head, _: Format, fault: FaultCell) -> SnapshotWriter {
@@ -178,10 +223,10 @@ impl<D: DiskState> Executor for Stored<D> {
             .map_err(|error| fault.set(error))
             .ok()
             .map(Mutex::new);
+        let version = self.version;
         Arc::new(move |take| {
             let Some(snapshot) = &snapshot else { return false };
-            let mut out =
-                Pieces { is_wanted: take(MAGIC) && take(&D::VERSION.to_le_bytes()), take };
+            let mut out = Pieces { is_wanted: take(MAGIC) && take(&version.to_le_bytes()), take };
             let written = call(StorageStep::Snapshot, || lock(snapshot)(&mut out));
             out.is_wanted && written.map_err(|error| fault.set(error)).is_ok()
         })
@@ -190,13 +235,16 @@ impl<D: DiskState> Executor for Stored<D> {
     fn reader(&self) -> Box<dyn SnapshotReader> {
         Box::new(Receiving::<D> {
             prefix: vec![],
+            is_flushed: false,
             incoming: call(StorageStep::Receive, || self.state.receive()),
         })
     }
 
     fn install(&mut self, reader: Box<dyn Any>, slot: u64) -> Result<(Head, Format), StateFault> {
-        let Receiving { prefix, incoming } =
+        let mut receiving =
             *reader.downcast::<Receiving<D>>().map_err(|_| StateFault::UnknownSnapshotFormat)?;
+        receiving.flush();
+        let Receiving { prefix, incoming, .. } = receiving;
         if prefix == CHECKPOINT {
             return Err(StateFault::StorageBehind { stored: self.committed.slot, needed: slot });
         }
@@ -205,10 +253,9 @@ impl<D: DiskState> Executor for Stored<D> {
             .and_then(|version| version.try_into().ok())
             .ok_or(StateFault::UnknownSnapshotFormat)?;
         check_version::<Self>(u16::from_le_bytes(version))?;
-        let mut incoming = incoming?;
-        call(StorageStep::Install, || {
-            incoming.flush().map_err(Into::into).and_then(|()| self.state.0.install(incoming))
-        })?;
+        let incoming = incoming?;
+        self.scanner.cancel();
+        call(StorageStep::Install, || self.state.0.install(incoming))?;
         let head = self.load()?;
         let found = self.committed.slot;
         if found == slot {
@@ -223,7 +270,7 @@ impl<D: DiskState> Executor for Stored<D> {
     }
 
     fn commit(&mut self, head: &mut Head, committed: Committed) -> Result<(), StateFault> {
-        let records = changed_records(D::VERSION, head, &committed)?;
+        let records = changed_records(self.version, head, &committed)?;
         call(StorageStep::Commit, || {
             self.state.0.commit(&Commit { index: first_index(committed.slot), records })
         })?;
@@ -258,7 +305,19 @@ impl Write for Pieces<'_, '_> {
 /// A snapshot that is written to the storage while it arrives.
 struct Receiving<D: DiskState> {
     prefix: Vec<u8>,
+    is_flushed: bool,
     incoming: Result<D::Incoming, StateFault>,
+}
+
+impl<D: DiskState> Receiving<D> {
+    fn flush(&mut self) {
+        if !std::mem::replace(&mut self.is_flushed, true)
+            && let Ok(incoming) = &mut self.incoming
+            && let Err(fault) = call(StorageStep::Receive, || Ok(incoming.flush()?))
+        {
+            self.incoming = Err(fault);
+        }
+    }
 }
 
 impl<D: DiskState> SnapshotReader for Receiving<D> {
@@ -273,5 +332,13 @@ impl<D: DiskState> SnapshotReader for Receiving<D> {
             self.incoming = Err(fault);
         }
         self.incoming.is_ok()
+    }
+
+    fn storage_failure(&mut self, is_complete: bool) -> Option<String> {
+        if is_complete {
+            self.flush();
+        }
+        let fault = self.incoming.as_ref().err();
+        fault.filter(|_| !injected(Bug::FailedReceiveStops)).map(ToString::to_string)
     }
 }

@@ -67,7 +67,7 @@ pub(crate) struct Requests<A> {
     /// Which run of which program this is.
     pub(crate) incarnation: u64,
     /// The version as which commands are proposed.
-    version: u16,
+    pub(super) version: u16,
     /// Commands that can still be cancelled, and those that came after them.
     held: Strings<Proposal<A>>,
     parts: Strings<Part<A>>,

@@ -3,12 +3,13 @@
 //! It is `HOL`, the number of its [format](crate::encoding) as a digit, and a [`Snapshot`] in that
 //! format.
 
-use super::fault::{FaultCell, StateFault, message};
+use super::fault::{StateFault, message};
 use super::head::Head;
 use crate::encoding::{
     EncodeError, Format, Reader, Record, Source, Target, fingerprint, read_into, write_value,
 };
 use crate::environment::thread;
+use crate::machine::FaultCell;
 use crate::{SnapshotReader, SnapshotWriter, State, TakePiece};
 use std::any::Any;
 use std::io::{self, BufRead, BufReader, Read, Write};

@@ -1,5 +1,6 @@
 //! The trait of a replicated state.
 
+use crate::encoding::Layout;
 use crate::encoding::{decode_command, encode_cbor_command};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -58,6 +59,8 @@ pub(crate) struct Keeping<A> {
     /// `None` if the answer would not be read back unchanged.
     pub(crate) encode: fn(&A) -> Option<Vec<u8>>,
     pub(crate) decode: fn(&[u8]) -> Option<A>,
+    /// For the comparison of states on disk.
+    pub(crate) digest: fn(&A, &mut Layout) -> u64,
 }
 
 impl<A> Answers<A> {
@@ -80,6 +83,7 @@ impl<A: Serialize + DeserializeOwned> Answers<A> {
             lifetime,
             encode,
             decode: |bytes| decode_command(bytes, &[], &mut |_| ()).ok(),
+            digest: super::digest::digest_with_layout,
         }))
     }
 }

@@ -267,11 +267,10 @@ fn a_state_that_would_be_read_back_differently_does_not_replace_the_journal() {
     let directory = Directory::new("ambiguous");
     directory.write::<u64>(&[7]);
     let log = directory.open(Ambiguous::Small(0)).expect("the commands can be read");
-    let mut watch = log.watch();
-    let error = std::iter::repeat_with(|| watch.wait()).find_map(Result::err);
-    assert!(
-        matches!(&error, Some(Error::Failed(why)) if why.contains("read back with another value")),
-        "{error:?}"
-    );
-    assert_eq!(directory.read::<u64>(false), Ok(texts([7])));
+    let error = log.snapshot().wait().expect_err("the snapshot is checked").to_string();
+    assert!(error.contains("read back with another value"), "{error}");
+
+    log.propose(8).wait().expect("the replica goes on");
+    log.close().wait().expect("it ends");
+    assert_eq!(directory.read::<u64>(false), Ok(texts([7, 8])));
 }

@@ -10,7 +10,7 @@ use super::log::Log;
 use crate::batch::Batch;
 use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
-use crate::machine::{CHECKPOINT, Committed, SnapshotWriter, StateMachine};
+use crate::machine::{CHECKPOINT, Committed, FaultCell, SnapshotWriter, StateMachine};
 use crate::standing::Standing;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -53,6 +53,7 @@ impl CommitTimer {
             return false;
         }
         let is_due = now.abs_diff(*self.opened.get_or_insert(now)) >= BATCH_TIME
+            || replica.awaits_commit()
             || committed.open_bytes >= BATCH_BYTES / size_divisor as usize;
         self.opened = self.opened.filter(|_| !is_due);
         is_due
@@ -156,9 +157,9 @@ impl<S: StateMachine> Replica<S> {
 
     /// What the snapshot file in the data directory is to hold. Own storage is made durable first,
     /// and the file only refers to it.
-    pub(crate) fn checkpoint_writer(&mut self) -> SnapshotWriter {
+    pub(crate) fn checkpoint_writer(&mut self, fault: &FaultCell) -> SnapshotWriter {
         if !self.has_own_storage() {
-            return self.writer();
+            return self.writer(fault);
         }
         self.commit_storage();
         if !self.has_failed() && !injected(Bug::CheckpointUnsynced) {

@@ -20,11 +20,12 @@ use super::log::Log;
 use crate::cluster::{Charter, ClusterId};
 use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
-use crate::machine::{Frozen, SnapshotReader, SnapshotWriter, StateMachine};
+use crate::machine::{FaultCell, Frozen, SnapshotReader, SnapshotWriter, StateMachine};
 use crate::members::Members;
 use crate::sessions::{LastCommands, Sessions};
 use heardof_core::Pid;
 use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 const FORMAT: &str = "head 2\n";
@@ -153,10 +154,22 @@ impl<S: StateMachine> Replica<S> {
         })
     }
 
-    /// The same in pieces.
-    pub(crate) fn writer(&self) -> SnapshotWriter {
-        let (head, machine) = (self.snapshot_head(), self.machine.snapshot_writer());
-        Arc::new(move |take| take(&head) && machine(take))
+    /// The same in pieces. A failure or a panic of the machine fails only this copy, and `fault`
+    /// gets the reason.
+    pub(crate) fn writer(&self, fault: &FaultCell) -> SnapshotWriter {
+        let head = self.snapshot_head();
+        let machine =
+            catch_unwind(AssertUnwindSafe(|| self.machine.reporting_writer(fault.clone()))).ok();
+        let fault = fault.clone();
+        Arc::new(move |take| {
+            let is_whole = machine.as_ref().and_then(|machine| {
+                catch_unwind(AssertUnwindSafe(|| take(&head) && machine(take))).ok()
+            });
+            if is_whole.is_none() {
+                fault.set("the state machine has panicked");
+            }
+            is_whole == Some(true)
+        })
     }
 
     /// What a snapshot holds besides the state of the machine, which follows.

@@ -25,6 +25,9 @@ const CAUGHT_UP: u64 = 300_000_000;
 /// take that of another one.
 pub(super) const SETTLED: u64 = 2_000_000_000;
 
+/// The pause after a failed transfer doubles so often, from [`ASK_AGAIN`] to 12.8 seconds.
+const MAX_DOUBLINGS: u32 = 7;
+
 /// What this replica asks for to catch up.
 pub(super) struct CatchUp {
     /// Which replica is asked for the log next.
@@ -52,12 +55,16 @@ struct Fetch {
     silent_at: u64,
     /// How often it did.
     silences: usize,
+    /// How many transfers have failed.
+    failures: u32,
 }
 
 /// How far a [`Fetch`] has come.
 enum Coming {
     /// The state is being written.
     Nothing,
+    /// A transfer has failed, and the next source is asked at this time.
+    Paused(u64),
     /// Some parts of a snapshot.
     Parts(Incoming),
     /// Some parts of a stream, which are read already.
@@ -75,7 +82,7 @@ impl Coming {
     /// Which slot is next after it, if that is known.
     fn slot(&self) -> Option<u64> {
         match self {
-            Coming::Nothing => None,
+            Coming::Nothing | Coming::Paused(_) => None,
             Coming::Parts(incoming) => Some(incoming.id().slot),
             Coming::Stream(receiver) => Some(receiver.slot),
         }
@@ -101,7 +108,9 @@ impl CatchUp {
 
     /// Whether the source of the state is about to have something to send.
     pub(super) fn waits(&self) -> bool {
-        self.fetch.as_ref().is_some_and(|fetch| !matches!(fetch.coming, Coming::Parts(_)))
+        self.fetch
+            .as_ref()
+            .is_some_and(|fetch| !matches!(fetch.coming, Coming::Parts(_) | Coming::Paused(_)))
     }
 }
 
@@ -203,32 +212,62 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn offered_stream(&mut self, from: ClientId, slot: u64, body: &[u8]) -> Option<()> {
         let (id, head) = body.split_first_chunk()?;
         let (id, head) = (u64::from_le_bytes(*id), u64::from_le_bytes(head.try_into().ok()?));
-        let (events, env, reader) =
-            (self.events.sink.clone(), self.env.clone(), self.replica.machine().snapshot_reader());
         let Some((fetch, source)) = self.fetch_from(from, slot) else { return Some(()) };
-        match &mut fetch.coming {
-            Coming::Stream(receiver) if (receiver.id, receiver.slot) == (id, slot) => {
-                receiver.ask_again()
-            }
-            other => {
-                *other = Coming::Stream(StateReceiver::new(&env, slot, id, head, reader));
-                events.emit(&Event::info("takes_snapshot").with("slot", slot).with("from", source));
-            }
+        if let Coming::Stream(receiver) = &mut fetch.coming
+            && (receiver.id, receiver.slot) == (id, slot)
+        {
+            receiver.ask_again();
+            return Some(());
         }
+
+        let reader = self.replica.machine().snapshot_reader();
+        let receiver = StateReceiver::new(&self.env, slot, id, head, reader);
+        self.catch_up.fetch.as_mut()?.coming = Coming::Stream(receiver);
+        self.events.emit(&Event::info("takes_snapshot").with("slot", slot).with("from", source));
         Some(())
+    }
+
+    /// A replica that was asked for the log or the state cannot copy its state.
+    pub(super) fn source_has_failed(&mut self, from: ClientId, why: &str) {
+        if self.fetch_from(from, u64::MAX).is_some()
+            && let Some(fetch) = self.catch_up.fetch.take()
+        {
+            self.retry_later(fetch, &format!("the source cannot copy its state: {why}"));
+        }
+    }
+
+    /// Gives up a transfer. The own state is unchanged, so the replica goes on with it.
+    fn retry_later(&mut self, mut fetch: Fetch, why: &str) {
+        let event = Event::warn("waits_for_state").with("from", self.name(fetch.source));
+        self.events.emit(&event.with("why", why));
+
+        let pause = ASK_AGAIN << fetch.failures.min(MAX_DOUBLINGS);
+        let failed = std::mem::replace(&mut fetch.coming, Coming::Paused(self.now + pause));
+        self.env.free(Some(failed));
+        fetch.failures += 1;
+        fetch.source = self.after(fetch.source);
+        self.catch_up.fetch = Some(fetch);
     }
 
     /// Takes the state as of this slot from the replica that offers it, if it is needed and comes
     /// from no other one. Returns the name of that replica, too.
     fn fetch_from(&mut self, from: ClientId, slot: u64) -> Option<(&mut Fetch, String)> {
         let source = self.peers.at(from)?;
-        let is_other = self.catch_up.fetch.as_ref().is_some_and(|fetch| fetch.source != source);
+        let is_other = self.catch_up.fetch.as_ref().is_some_and(|fetch| {
+            fetch.source != source || matches!(fetch.coming, Coming::Paused(_))
+        });
         if is_other || slot <= self.replica.applied() {
             return None;
         }
         self.replica.hold(true);
-        let new =
-            Fetch { source, coming: Coming::Nothing, ask_at: None, silent_at: 0, silences: 0 };
+        let new = Fetch {
+            source,
+            coming: Coming::Nothing,
+            ask_at: None,
+            silent_at: 0,
+            silences: 0,
+            failures: 0,
+        };
         let fetch = self.catch_up.fetch.get_or_insert(new);
         (fetch.ask_at, fetch.silent_at) = (None, self.now + SILENT);
         Some((fetch, self.peers.directory.name(&self.members.list[source])))
@@ -240,7 +279,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let Some(fetch) = &mut self.catch_up.fetch else { return Some(()) };
         let place = u64::from_le_bytes(*place);
         let is_next = match &mut fetch.coming {
-            Coming::Nothing => false,
+            Coming::Nothing | Coming::Paused(_) => false,
             Coming::Parts(incoming) => incoming.put(digest, place, part),
             Coming::Stream(receiver) => receiver.put(digest, place, part),
         };
@@ -308,7 +347,16 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             // The log has brought more.
             return self.env.free(self.catch_up.fetch.take());
         };
-        let Some(mut fetch) = self.end_stream(fetch) else { return };
+        let Some(mut fetch) = self.end_stream(fetch, clients) else { return };
+        if let Coming::Paused(until) = fetch.coming {
+            if self.now < until {
+                self.catch_up.fetch = Some(fetch);
+                return;
+            }
+            fetch.coming = Coming::Nothing;
+            fetch.ask_at = Some(self.now);
+            fetch.silent_at = self.now + SILENT;
+        }
         if self.now >= fetch.silent_at {
             fetch.silences += 1;
             if let Some(link) = self.peers.list[fetch.source].link.take() {
@@ -322,10 +370,14 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let mut out = vec![];
         if fetch.ask_at.is_some_and(|at| self.now >= at) {
             fetch.ask_at = Some(self.now + ASK_AGAIN);
-            frame(&mut out, kind::ASK, &[&applied.to_le_bytes(), &[1]]);
+            let resumed = match &fetch.coming {
+                Coming::Stream(receiver) => &receiver.id.to_le_bytes()[..],
+                _ => &[],
+            };
+            frame(&mut out, kind::ASK, &[&applied.to_le_bytes(), &[1], resumed]);
         } else {
             let mut next = || match &mut fetch.coming {
-                Coming::Nothing => None,
+                Coming::Nothing | Coming::Paused(_) => None,
                 Coming::Parts(incoming) => Some((incoming.id().digest, incoming.wants()?)),
                 Coming::Stream(receiver) => Some((receiver.id, receiver.wants()?)),
             };
@@ -347,18 +399,27 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Takes the state that has come as a stream, if it is read to its end. Otherwise the fetch
     /// goes on.
-    fn end_stream(&mut self, mut fetch: Fetch) -> Option<Fetch> {
-        match &fetch.coming {
-            Coming::Stream(receiver) if receiver.is_over() => {}
-            Coming::Stream(receiver) => {
-                if !receiver.waits() {
-                    // The source has nothing to send: what has come is being read.
-                    fetch.silent_at = self.now + SILENT;
-                }
-                return Some(fetch);
+    fn end_stream(&mut self, mut fetch: Fetch, clients: &mut impl Network) -> Option<Fetch> {
+        let Coming::Stream(receiver) = &fetch.coming else { return Some(fetch) };
+        // In this order, no fault of a finished transfer is missed.
+        let is_over = receiver.is_over();
+        if let Some(fault) = receiver.fault.get() {
+            let why = format!("this replica cannot store the state: {fault}");
+            // The source frees its copy when the connection ends.
+            if let Some(link) = self.peers.list[fetch.source].link.take() {
+                clients.cut(link);
             }
-            _ => return Some(fetch),
+            self.retry_later(fetch, &why);
+            return None;
         }
+        if !is_over {
+            if !receiver.waits() {
+                // The source has nothing to send: what has come is being read.
+                fetch.silent_at = self.now + SILENT;
+            }
+            return Some(fetch);
+        }
+
         if let Coming::Stream(receiver) = fetch.coming {
             match receiver.into_state() {
                 Some(Received { head, reader, is_readable, .. }) => {

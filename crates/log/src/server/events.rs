@@ -1,6 +1,7 @@
 //! Events for the operator: what has changed since the last turn.
 
 use super::{Protocol, Server};
+use crate::disk::Disk;
 use crate::events::{Event, EventSink};
 use crate::machine::StateMachine;
 use heardof_core::Pid;
@@ -11,11 +12,13 @@ pub(super) struct Events {
     leader: Option<Pid>,
     takes_part: bool,
     full_disk: u64,
+    failed_snapshots: u64,
 }
 
 impl Events {
-    pub(super) fn new(sink: EventSink) -> Events {
-        Events { sink, leader: None, takes_part: false, full_disk: 0 }
+    pub(super) fn new(sink: EventSink, disk: Option<&Disk>) -> Events {
+        let failed_snapshots = disk.map_or(0, |disk| disk.failed_snapshots().0);
+        Events { sink, leader: None, takes_part: false, full_disk: 0, failed_snapshots }
     }
 
     pub(super) fn emit(&self, event: &Event) {
@@ -24,7 +27,7 @@ impl Events {
 }
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
-    /// Reports another leader, a full disk, and whether this replica takes part.
+    /// Reports another leader, a full disk, a failed snapshot, and whether this replica takes part.
     pub(super) fn report_changes(&mut self) {
         let Server { events, replica, members, me, peers, heartbeats, .. } = self;
         let (leader, takes_part) = (replica.leader(), replica.is_member());
@@ -48,6 +51,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         if full_disk > events.full_disk {
             events.emit(&Event::warn("disk_full").with("slot", slot));
+        }
+        if let Some((count, why)) = self.disk.as_ref().map(Disk::failed_snapshots)
+            && std::mem::replace(&mut events.failed_snapshots, *count) < *count
+        {
+            events.emit(&Event::warn("snapshot_failed").with("slot", slot).with("why", why));
         }
         (events.takes_part, events.full_disk) = (takes_part, full_disk);
     }

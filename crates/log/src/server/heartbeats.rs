@@ -266,8 +266,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             }
             self.learn_locations(&beat, Some(who));
             self.follow_redirect(&beat);
-            self.comparison
-                .heard(who, if sender.version == version { beat.digests } else { vec![] });
+            self.comparison.heard(
+                who,
+                if sender.version == version { beat.digests } else { Default::default() },
+            );
         }
         if is_new {
             self.propose_charter();

@@ -14,7 +14,7 @@ pub(crate) mod kind {
     /// `incarnation 8 │ records`: to be proposed.
     pub const COMMANDS: u8 = 1;
     /// `slot 8 │ 1`: what was decided from there on? Replicas of earlier versions leave out the
-    /// last byte: they understand no [`STREAM`].
+    /// last byte: they understand no [`STREAM`]. The `id 8` of an interrupted stream may follow.
     pub const ASK: u8 = 2;
     /// `slot 8 │ batch`
     pub const DECIDED: u8 = 3;
@@ -57,6 +57,9 @@ pub(crate) mod kind {
     pub const STREAM: u8 = 18;
     /// `id 8 │ length 8 │ digest 8`: these were all parts of a stream.
     pub const END: u8 = 19;
+    /// `0 8 │ reason`: this replica cannot copy its state now. A replica of an earlier release closes
+    /// the connection, and so turns to another one, too.
+    pub const NO_COPY: u8 = 20;
 }
 
 pub(crate) fn frame(out: &mut Vec<u8>, kind: u8, parts: &[&[u8]]) {

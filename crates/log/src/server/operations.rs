@@ -7,13 +7,13 @@
 //! | snapshot | needs none | the data directory has one with all that was applied at the request |
 
 use super::messages::{frame, kind};
-use super::transfer::{StateSender, StateSource};
+use super::transfer::{STALL_TIMEOUT, StateSender, StateSource};
 use super::{Protocol, Server};
 use crate::backup::Writer;
 use crate::environment::Environment;
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
-use crate::machine::{SnapshotWriter, StateMachine};
+use crate::machine::{FaultCell, SnapshotWriter, StateMachine};
 use crate::members::{CHANGE_TIMEOUT, Change};
 use crate::network::Network;
 use crate::operation::{Action, Answer, Control, OperationError, Outcome, WAIT, format_answer};
@@ -34,9 +34,6 @@ const REPEAT: u64 = 200_000_000;
 const SUCCESSOR_TIMEOUT: u64 = 2_000_000_000;
 /// A successor may be this many slots behind.
 const MAX_SUCCESSOR_LAG: u64 = 1024;
-/// A connection that takes nothing of its backup for so long is closed, in nanoseconds. It holds a
-/// frozen state.
-const STALL_TIMEOUT: u64 = 60_000_000_000;
 
 pub(super) struct Operations {
     pub(super) control: Arc<Control>,
@@ -72,10 +69,12 @@ enum Stage {
         since: u64,
         applied: u64,
     },
-    /// The snapshot is to have so many slots. The disk had been full so often before.
+    /// The snapshot is to have so many slots. The disk had been full so often before, and so many
+    /// snapshots had failed.
     Snapshot {
         applied: u64,
         full: u64,
+        failed: u64,
     },
     Refused(String),
 }
@@ -90,6 +89,7 @@ enum Step {
 /// A backup on its way over a connection.
 struct Download {
     sender: StateSender,
+    fault: FaultCell,
     /// When the connection last took something, or had nothing left to take.
     progressed_at: u64,
 }
@@ -172,6 +172,12 @@ impl Task {
 
 fn fail(error: OperationError) -> Step {
     Step::Answer(Err(error))
+}
+
+fn unwritable(fault: &FaultCell) -> OperationError {
+    fault
+        .get()
+        .map_or(OperationError::StateUnwritable, |why| OperationError::CopyFailed(why.to_string()))
 }
 
 fn send_text(clients: &mut impl Network, to: ClientId, text: &str) {
@@ -322,8 +328,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     fn step_snapshot(&mut self, stage: &mut Stage) -> Step {
         let Some(disk) = &mut self.disk else { return fail(OperationError::NoDataDirectory) };
-        let Stage::Snapshot { applied, full } = *stage else {
-            *stage = Stage::Snapshot { applied: self.replica.applied(), full: disk.full };
+        let Stage::Snapshot { applied, full, failed } = *stage else {
+            *stage = Stage::Snapshot {
+                applied: self.replica.applied(),
+                full: disk.full,
+                failed: disk.failed_snapshots().0,
+            };
             disk.request_snapshot(self.replica.applied());
             return Step::Wait;
         };
@@ -333,6 +343,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 Step::Answer(Ok(Outcome::Slot(slot)))
             }
             _ if disk.full > full => fail(OperationError::DiskFull),
+            _ if disk.failed_snapshots().0 > failed => {
+                fail(OperationError::CopyFailed(disk.failed_snapshots().1.clone()))
+            }
             _ => Step::Wait,
         }
     }
@@ -354,20 +367,20 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.events.emit(&Event::info("backup").with("slot", self.replica.snapshot_slot()));
         match (action, caller) {
             (Action::BackupTo(path), Caller::Handle(sender)) => {
-                let (env, control, state) =
-                    (self.env.clone(), self.operations.control.clone(), self.replica.writer());
+                let env = self.env.clone();
+                let control = self.operations.control.clone();
+                let fault = FaultCell::default();
+                let state = self.replica.writer(&fault);
                 self.env.spawn(move || {
-                    _ = sender.send(write_backup(&env, &control, state, &path).map(Outcome::Backup))
+                    let backup = write_backup(&env, &control, state, &fault, &path);
+                    _ = sender.send(backup.map(Outcome::Backup));
                 });
             }
             (Action::StreamBackup, Caller::Connection(to)) => {
-                let sender = StateSender::new(
-                    &self.env,
-                    &StateSource::new(&self.replica, self.env.system.random()),
-                    to,
-                    &(0..u64::MAX),
-                );
-                self.operations.downloads.push(Download { sender, progressed_at: self.now });
+                let source = StateSource::new(&self.replica, self.env.system.random());
+                let sender = StateSender::new(&self.env, &source, to, &(0..u64::MAX));
+                let download = Download { sender, fault: source.fault, progressed_at: self.now };
+                self.operations.downloads.push(download);
             }
             (action, _) => unreachable!("this caller cannot ask for {action:?}"),
         }
@@ -376,7 +389,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     fn send_backups(&mut self, clients: &mut impl Network, tells: bool) {
         let (Operations { downloads, has_sent, .. }, now) = (&mut self.operations, self.now);
         *has_sent = false;
-        downloads.retain_mut(|Download { sender, progressed_at }| {
+        downloads.retain_mut(|Download { sender, fault, progressed_at }| {
             let mut is_drained = false;
             clients.write(sender.to, |out| {
                 let has_put = sender.put(out);
@@ -387,11 +400,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             });
             let is_stalled = now > *progressed_at + STALL_TIMEOUT;
             if sender.has_failed {
-                send_text(
-                    clients,
-                    sender.to,
-                    &format_answer(&Err(OperationError::StateUnwritable)),
-                );
+                send_text(clients, sender.to, &format_answer(&Err(unwritable(fault))));
             } else if is_stalled {
                 clients.cut(sender.to);
             } else if is_drained && tells {
@@ -407,6 +416,7 @@ fn write_backup(
     env: &Environment,
     control: &Control,
     state: SnapshotWriter,
+    fault: &FaultCell,
     path: &Path,
 ) -> Result<Backup, OperationError> {
     let (mut writer, mut written) = (Writer::create(env, path)?, Ok(()));
@@ -421,5 +431,5 @@ fn write_backup(
         written.is_ok()
     });
     written?;
-    if is_whole { Ok(writer.finish()?) } else { Err(OperationError::StateUnwritable) }
+    if is_whole { Ok(writer.finish()?) } else { Err(unwritable(fault)) }
 }

@@ -209,7 +209,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             kind::ASK if body == [FOLLOW] && word >= self.replica.applied() => {
                 _ = self.outgoing.learners.insert(from, word)
             }
-            kind::ASK => self.serve_log(from, word, !body.is_empty()),
+            kind::ASK => self.serve_log(from, word, body),
             kind::PARTS => self.asked_for_parts(from, word, body)?,
             kind::REACH => {
                 if let Some(reach) = self.replica.reach() {
@@ -244,6 +244,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             kind::OFFER => self.offered(from, word, body)?,
             kind::PART => self.part_came(word, body)?,
             kind::STREAM => self.offered_stream(from, word, body)?,
+            kind::NO_COPY => self.source_has_failed(from, &String::from_utf8_lossy(body)),
             kind::END => self.stream_ends(word, body)?,
             kind::REACHED => {
                 let reach = u64::from_le_bytes(*body.first_chunk()?);

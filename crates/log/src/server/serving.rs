@@ -4,14 +4,15 @@
 //! ```text
 //!   ASK slot ──┬──► DECIDED, DECIDED .. NOTHING
 //!              ├──► STREAM ◄── PARTS ──► PART, PART .. END    the state, while it is written: [`super::streams`]
+//!              ├──► NO_COPY                                   the state cannot be copied now
 //!              └──► OFFER  ◄── PARTS ──► PART, PART ..        a snapshot, for replicas of earlier versions: [`crate::snapshot`]
 //! ```
 
-use super::messages::{frame, kind};
-use super::streams::Streams;
+use super::messages::{FOLLOW, frame, kind};
+use super::streams::{KEPT, Streams};
 use super::{Protocol, Server};
 use crate::disk::Disk;
-use crate::error::MachineStep;
+use crate::events::Event;
 use crate::frozen::Shared;
 use crate::machine::StateMachine;
 use crate::network::Network;
@@ -22,8 +23,6 @@ use std::ops::Range;
 
 /// How many bytes of the log are sent to a replica that is behind before it asks again.
 const PORTION: usize = 1 << 20;
-/// How long a snapshot is kept for the next replica that asks, in nanoseconds.
-const KEPT: u64 = 3_000_000_000;
 
 /// The state of this replica for others.
 #[derive(Default)]
@@ -34,8 +33,8 @@ pub(super) struct Outgoing {
     ranges: Vec<(ClientId, Range<u64>)>,
     /// The state for replicas that read it while it is written.
     pub(super) streams: Streams,
-    /// When a replica last asked for either.
-    pub(super) used_at: u64,
+    /// When a replica last asked for the snapshot.
+    used_at: u64,
     /// Learners that have the whole log, and the slot that each waits for.
     pub(super) learners: BTreeMap<ClientId, u64>,
     /// How many bytes of the log are kept at least.
@@ -56,7 +55,7 @@ impl Outgoing {
 
     /// Whether there is something in memory that is as long as the state, or soon will be.
     pub(super) fn is_there(&self) -> bool {
-        self.snapshot.is_some() || self.streams.source.is_some()
+        self.snapshot.is_some() || !self.streams.is_empty()
     }
 
     /// Whether a thread is writing what a replica waits for.
@@ -67,10 +66,11 @@ impl Outgoing {
 }
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
-    /// A replica asks for the log from this slot on.
-    pub(super) fn serve_log(&mut self, to: ClientId, slot: u64, knows_streams: bool) {
+    /// A replica asks for the log from this slot on. `body` is the rest of its question.
+    pub(super) fn serve_log(&mut self, to: ClientId, slot: u64, body: &[u8]) {
         if slot < self.replica.applied() && self.replica.log_from(slot).is_none() {
-            return if knows_streams { self.offer_stream(to) } else { self.offer(to) };
+            let resumed = body.last_chunk().copied().map(u64::from_le_bytes);
+            return if body.is_empty() { self.offer(to) } else { self.offer_stream(to, resumed) };
         }
         let mut out = vec![];
         for (batch, slot) in
@@ -93,7 +93,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             self.outgoing.learners.iter().find(|(_, slot)| **slot < self.replica.applied())
         {
             self.outgoing.learners.remove(&to);
-            self.serve_log(to, slot, true);
+            self.serve_log(to, slot, &[FOLLOW]);
         }
     }
 
@@ -126,16 +126,16 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     ) -> Option<()> {
         let (from, end) = range.split_first_chunk()?;
         let range = u64::from_le_bytes(*from)..u64::from_le_bytes(end.try_into().ok()?);
-        if self.outgoing.streams.goes_on(&self.env, to, digest, &range) {
-            self.outgoing.used_at = self.now;
+        if self.outgoing.streams.goes_on(&self.env, to, digest, &range, self.now) {
             return Some(());
         }
         let snapshot = self.outgoing.snapshot.as_ref().and_then(Shared::get);
         if snapshot.is_some_and(|snapshot| snapshot.id().digest == digest) {
             self.outgoing.used_at = self.now;
             self.outgoing.ranges.push((to, range));
-        } else if self.outgoing.streams.knows(to) {
-            self.offer_stream(to);
+        } else if self.outgoing.streams.knows(to) || self.credentials_at(to).is_some() {
+            // Every release that sends heartbeats understands streams.
+            self.offer_stream(to, None);
         } else {
             self.offer(to);
         }
@@ -157,16 +157,18 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 });
             }
         }
-        if streams.send(clients, self.now) || streams.is_needed() {
-            *used_at = self.now;
-        }
         if self.now > *used_at + KEPT {
             self.env.free(snapshot.take());
-            self.env.free(streams.end());
         }
-        if streams.has_failed() {
-            self.replica.fail_machine(MachineStep::WriteSnapshot);
+        streams.send(clients, self.now);
+        if let Some(why) = streams.close_failed(clients, &self.env, self.now) {
+            self.events.emit(&Event::warn("copy_failed").with("why", why));
         }
+        if streams.close_idle(&self.env, self.now) {
+            self.events
+                .emit(&Event::warn("copy_abandoned").with("why", "its receiver has stalled"));
+        }
+
         let state_bytes = self.disk.as_ref().map_or(0, Disk::snapshot_bytes).max(streams.furthest);
         // A state on disk may be far larger than the memory.
         let state_bytes = if self.replica.has_own_storage() { 0 } else { state_bytes };

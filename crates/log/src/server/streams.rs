@@ -1,121 +1,199 @@
-//! Streams the state to a lagging replica: see [`super::transfer`]. Replicas of earlier versions
+//! Streams the state to lagging replicas: see [`super::transfer`]. Replicas of earlier versions
 //! get [snapshots](super::serving).
+//!
+//! Receivers share a frozen state in memory. A view of a state on disk has one writer at a time,
+//! which waits for its receiver, so each receiver gets its own.
 
-use super::transfer::{SILENT, StateSender, StateSource};
+use super::messages::{frame, kind};
+use super::transfer::{SILENT, STALL_TIMEOUT, StateSender, StateSource};
 use super::{Protocol, Server};
 use crate::environment::Environment;
+use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::network::Network;
 use heardof_net::ClientId;
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::ops::Range;
 
+/// How long an unused frozen state is kept for the next request, in nanoseconds.
+pub(super) const KEPT: u64 = 3_000_000_000;
 /// How often a replica hears that the next part is being written, in nanoseconds: less than it
 /// takes for [silence](SILENT).
 const TOLD: u64 = SILENT / 5;
+/// No new copy is made for so long after one has failed, in nanoseconds.
+const PAUSE_AFTER_FAILURE: u64 = 1_000_000_000;
+const MAX_REASON_BYTES: usize = 1024;
 
 /// The state of this replica for others, and how far each of them has it.
 #[derive(Default)]
 pub(super) struct Streams {
-    /// The same state for all replicas that ask.
-    pub source: Option<StateSource>,
-    /// How many bytes of it a replica was sent, at most.
+    streams: Vec<Stream>,
+    /// How many bytes of a state a replica was sent, at most.
     pub furthest: u64,
-    senders: Vec<StateSender>,
-    /// The connections over which it was offered.
-    offered: BTreeSet<ClientId>,
+    /// The id of the state that was last offered over each connection.
+    offered: BTreeMap<ClientId, u64>,
     /// Something was sent in this turn, and more may follow at once.
     pub more: bool,
     /// When the replicas that wait for a part hear again that it is being written.
     told_at: u64,
+    /// The message about the last failed copy, and until when it answers all requests.
+    refusal: Option<(Vec<u8>, u64)>,
+}
+
+/// A frozen state with its receivers.
+struct Stream {
+    source: StateSource,
+    is_shared: bool,
+    senders: Vec<StateSender>,
+    /// When a receiver last asked for something, took something, or waited for the writer.
+    used_at: u64,
+}
+
+impl Stream {
+    fn is_unfinished(&self) -> bool {
+        self.senders.iter().any(|sender| !sender.has_sent_all())
+    }
 }
 
 impl Streams {
-    /// A replica asks for parts of a state. False: it is not the one that there is.
+    /// A replica asks for parts of a state. False: there is no such state.
     pub(super) fn goes_on(
         &mut self,
         env: &Environment,
         to: ClientId,
         id: u64,
         range: &Range<u64>,
+        now: u64,
     ) -> bool {
-        let Some(source) = self.source.as_ref().filter(|source| source.id == id) else {
+        let Some(Stream { source, is_shared, senders, used_at }) =
+            self.streams.iter_mut().find(|stream| stream.source.id == id)
+        else {
             return false;
         };
-        let sender = self.senders.iter_mut().find(|sender| (sender.to, sender.id) == (to, id));
+
+        *used_at = now;
+        let sender = senders.iter_mut().find(|sender| sender.to == to);
         if !sender.is_some_and(|sender| sender.goes_on(range)) {
-            self.senders.retain(|sender| sender.to != to);
-            self.senders.push(StateSender::new(env, source, to, range));
+            // Another sender of an unshared state serves a lost connection of the same receiver.
+            senders.retain(|sender| *is_shared && sender.to != to);
+            senders.push(StateSender::new(env, source, to, range));
         }
         true
     }
 
     /// Whether the replica at the other end understands streams.
     pub(super) fn knows(&self, client: ClientId) -> bool {
-        self.offered.contains(&client)
+        self.offered.contains_key(&client)
     }
 
     pub(super) fn is_gone(&mut self, client: ClientId) {
-        self.senders.retain(|sender| sender.to != client);
+        for stream in &mut self.streams {
+            stream.senders.retain(|sender| sender.to != client);
+        }
         self.offered.remove(&client);
     }
 
-    /// No replica needs the state any more.
-    pub(super) fn end(&mut self) -> Option<StateSource> {
-        self.senders.clear();
-        self.furthest = 0;
-        self.source.take()
+    pub(super) fn is_empty(&self) -> bool {
+        self.streams.is_empty()
     }
 
-    /// Whether a replica has not been sent all of it.
-    pub(super) fn is_needed(&self) -> bool {
-        self.senders.iter().any(|sender| !sender.has_sent_all())
-    }
-
-    /// Sends what is written. Whether that was anything.
-    pub(super) fn send(&mut self, clients: &mut impl Network, now: u64) -> bool {
+    /// Sends what is written.
+    pub(super) fn send(&mut self, clients: &mut impl Network, now: u64) {
         let tells = now >= self.told_at;
         if tells {
             self.told_at = now + TOLD;
         }
         self.more = false;
-        for sender in self.senders.iter_mut().filter(|sender| sender.waits()) {
-            clients.write(sender.to, |out| {
-                let has_more = sender.put(out);
-                if has_more && !sender.has_sent_all() {
-                    self.furthest = self.furthest.max(sender.sent);
-                }
-                if tells && out.is_empty() {
-                    sender.is_there(out);
-                }
-                self.more |= has_more;
-            });
+        for Stream { senders, used_at, .. } in &mut self.streams {
+            for sender in senders.iter_mut().filter(|sender| sender.waits()) {
+                clients.write(sender.to, |out| {
+                    let has_more = sender.put(out);
+                    if has_more && !sender.has_sent_all() {
+                        self.furthest = self.furthest.max(sender.sent);
+                    }
+                    if has_more || out.is_empty() {
+                        *used_at = now;
+                    }
+                    if tells && out.is_empty() {
+                        sender.is_there(out);
+                    }
+                    self.more |= has_more;
+                });
+            }
         }
-        self.more
     }
 
-    /// Whether the state machine could not write its state.
-    #[inline]
-    pub(super) fn has_failed(&self) -> bool {
-        self.senders.iter().any(|sender| sender.has_failed)
+    /// Frees a state that could not be written, and tells its receivers. Returns the reason.
+    pub(super) fn close_failed(
+        &mut self,
+        clients: &mut impl Network,
+        env: &Environment,
+        now: u64,
+    ) -> Option<String> {
+        let has_failed = |stream: &Stream| stream.senders.iter().any(|sender| sender.has_failed);
+        let stream = self.streams.remove(self.streams.iter().position(has_failed)?);
+        let why = stream.source.fault.reason();
+
+        let mut message = vec![];
+        let reason = &why.as_bytes()[..why.len().min(MAX_REASON_BYTES)];
+        frame(&mut message, kind::NO_COPY, &[&[0; 8], reason]);
+        for sender in stream.senders.iter().filter(|sender| !sender.has_sent_all()) {
+            clients.send(sender.to, &message);
+        }
+        self.refusal = Some((message, now + PAUSE_AFTER_FAILURE));
+        env.free(Some(stream));
+        Some(why)
+    }
+
+    /// Frees the states that no replica takes. Returns whether a receiver has stalled in one.
+    pub(super) fn close_idle(&mut self, env: &Environment, now: u64) -> bool {
+        let is_idle = |stream: &mut Stream| {
+            now > stream.used_at + if stream.is_unfinished() { STALL_TIMEOUT } else { KEPT }
+        };
+        let mut has_stalled = false;
+        for stream in self.streams.extract_if(.., is_idle) {
+            has_stalled |= stream.is_unfinished();
+            env.free(Some(stream));
+        }
+
+        if self.is_empty() {
+            self.furthest = 0;
+        }
+        has_stalled
     }
 
     /// Whether a replica waits for what is not written yet.
     pub(super) fn wait(&self) -> bool {
-        self.senders.iter().any(StateSender::waits)
+        self.streams.iter().flat_map(|stream| &stream.senders).any(StateSender::waits)
     }
 }
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
-    /// Offers the state of now, or the one that others are taking, if the log goes on from there.
-    pub(super) fn offer_stream(&mut self, to: ClientId) {
-        let Server { outgoing, replica, now, env, .. } = self;
-        outgoing.used_at = *now;
-        outgoing.streams.offered.insert(to);
-        let source = &mut outgoing.streams.source;
-        if source.as_ref().is_none_or(|source| replica.log_from(source.slot).is_none()) {
-            env.free(source.replace(StateSource::new(replica, env.system.random())));
-        }
-        self.connections.out.extend(source.as_ref().map(|source| (to, source.offer())));
+    /// Offers a state that is frozen already if the log goes on from there, or else the present
+    /// one. `resumed` is the id of the state that the receiver has in part.
+    pub(super) fn offer_stream(&mut self, to: ClientId, resumed: Option<u64>) {
+        let Server { outgoing, replica, now, env, connections, .. } = self;
+        let Streams { streams, offered, refusal, .. } = &mut outgoing.streams;
+        let own = [resumed, offered.get(&to).copied()];
+        let is_available =
+            |stream: &Stream| stream.is_shared || own.contains(&Some(stream.source.id));
+        let mut found = streams.iter().position(is_available).map(|at| streams.remove(at));
+        env.free(found.take_if(|stream| replica.log_from(stream.source.slot).is_none()));
+
+        let stream = match (found, refusal) {
+            (Some(stream), _) => Stream { used_at: *now, ..stream },
+            (None, Some((message, until))) if *now < *until => {
+                return connections.out.push((to, message.clone()));
+            }
+            (None, _) => Stream {
+                source: StateSource::new(replica, env.system.random()),
+                is_shared: !replica.has_own_storage() || injected(Bug::ViewShared),
+                senders: vec![],
+                used_at: *now,
+            },
+        };
+        offered.insert(to, stream.source.id);
+        connections.out.push((to, stream.source.offer()));
+        streams.push(stream);
     }
 }

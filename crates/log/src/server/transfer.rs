@@ -10,7 +10,7 @@
 //! written again, and sent from the receiver's position.
 
 use crate::environment::{Environment, Job, Worker, lock};
-use crate::machine::{SnapshotReader, SnapshotWriter, StateMachine};
+use crate::machine::{FaultCell, SnapshotReader, SnapshotWriter, StateMachine};
 use crate::replica::Replica;
 use crate::server::{frame, kind};
 use crate::snapshot::{PART, extend_checksum};
@@ -25,6 +25,8 @@ use std::sync::{Mutex, PoisonError};
 /// After so long without a part the same replica is called anew, and then another one, in
 /// nanoseconds.
 pub(super) const SILENT: u64 = 1_000_000_000;
+/// A receiver that takes nothing for so long loses its frozen state, in nanoseconds.
+pub(super) const STALL_TIMEOUT: u64 = 60_000_000_000;
 /// About how many bytes of parts go from one thread to another at once.
 const PIECE: usize = 512 << 10;
 /// How many pieces are written ahead.
@@ -51,15 +53,19 @@ pub(crate) struct StateSource {
     /// How many bytes come before the state of the machine.
     head: u64,
     state: SnapshotWriter,
+    /// Why the state could not be written.
+    pub fault: FaultCell,
 }
 
 impl StateSource {
     pub(crate) fn new<S: StateMachine>(replica: &Replica<S>, id: u64) -> StateSource {
+        let fault = FaultCell::default();
         StateSource {
             slot: replica.snapshot_slot(),
             id,
             head: replica.snapshot_head().len() as u64,
-            state: replica.writer(),
+            state: replica.writer(&fault),
+            fault,
         }
     }
 
@@ -224,6 +230,8 @@ pub(crate) struct StateReceiver {
     head: u64,
     stage: Stage,
     received: Arc<Mutex<Option<Received>>>,
+    /// Why this replica cannot store the state.
+    pub fault: FaultCell,
     /// Pieces that are read, to be used again.
     spare: (Sender<Vec<u8>>, Mutex<Receiver<Vec<u8>>>),
 }
@@ -266,6 +274,7 @@ impl StateReceiver {
             head,
             stage,
             received,
+            fault: FaultCell::default(),
             spare: (spares, spare.into()),
         }
     }
@@ -289,19 +298,25 @@ impl StateReceiver {
             self.came += part.len() as u64;
             self.piece.extend_from_slice(part);
             if self.piece.len() >= PIECE {
-                self.pass_on();
+                self.pass_on(false);
             }
         }
         is_next
     }
 
-    fn pass_on(&mut self) {
+    fn pass_on(&mut self, is_last: bool) {
         let Stage::Receiving(worker) = &self.stage else { return };
         let piece = std::mem::replace(&mut self.piece, room(unlocked(&mut self.spare.1)));
         let (received, read, spares, head) =
             (self.received.clone(), self.read.clone(), self.spare.0.clone(), self.head);
+        let fault = self.fault.clone();
         worker.submit(Box::new(move || {
-            lock(&received).iter_mut().for_each(|received| received.put(&piece, head));
+            if let Some(received) = &mut *lock(&received) {
+                received.put(&piece, head);
+                if let Some(why) = received.reader.storage_failure(is_last) {
+                    fault.set(why);
+                }
+            }
             read.fetch_add(piece.len() as u64, Ordering::Relaxed);
             // An error: the transfer was given up.
             let _ = spares.send(piece);
@@ -311,7 +326,7 @@ impl StateReceiver {
     /// So many bytes were all, with this digest.
     pub(crate) fn ends(&mut self, id: u64, length: u64, digest: u64) {
         if (id, length) == (self.id, self.came) && !self.has_all() {
-            self.pass_on();
+            self.pass_on(true);
             if let Stage::Receiving(worker) = std::mem::replace(&mut self.stage, Stage::Ended) {
                 self.stage = Stage::Reading(Job::on(worker, || ()), digest);
             }

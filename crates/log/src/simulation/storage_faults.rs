@@ -111,7 +111,7 @@ impl World {
     }
 
     /// A host that is not a member is never started again.
-    fn retire(&mut self, host: usize) {
+    pub(super) fn retire(&mut self, host: usize) {
         self.oracle.borrow_mut().removed.insert(host);
         self.hosts[host].error = Some(ReplicaError::Removed);
     }

@@ -4,12 +4,17 @@
 //! last sync. Its commits are part of the host's volume, so the process can die before any of them.
 
 use super::application::HasLedger;
+use super::defects::Deviation;
 use super::ledger::{Answer, Command, Ledger};
 use super::volume::Mount;
-use crate::{Answers, Commit, DiskSnapshot, DiskState, Entry, OnDisk, State, StorageError};
+use crate::handle::StorageStep;
+use crate::{
+    Answers, Commit, Damaged, DiskSnapshot, DiskState, Entry, OnDisk, State, StorageError,
+};
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 use std::collections::BTreeMap;
+use std::io::{self, Write};
 use std::sync::Arc;
 
 /// The content of a store after a commit.
@@ -27,7 +32,43 @@ pub(super) struct Store {
     ledger: Ledger,
 }
 
+/// A snapshot that is being received.
+pub(super) struct Incoming {
+    mount: Mount,
+    bytes: Vec<u8>,
+}
+
+/// A point at which a method may fail.
+fn pass(mount: &Mount, step: StorageStep) -> Result<(), StorageError> {
+    mount.content()?.defects.pass(step)
+}
+
+impl Write for Incoming {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.flush()?;
+        self.bytes.write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        pass(&self.mount, StorageStep::Receive).map_err(io::Error::other)
+    }
+}
+
 impl Store {
+    fn view(&self, step: StorageStep, bytes: Vec<u8>) -> Result<DiskSnapshot, StorageError> {
+        pass(&self.mount, step)?;
+        let mount = self.mount.clone();
+        let mut is_uncounted = step == StorageStep::Snapshot;
+        Ok(Box::new(move |out| {
+            mount.content()?.defects.written_views += u64::from(std::mem::take(&mut is_uncounted));
+            for half in bytes.chunks(bytes.len() / 2 + 1) {
+                out.write_all(half)?;
+                pass(&mount, step)?;
+            }
+            Ok(())
+        }))
+    }
+
     pub(super) fn open(mount: Mount) -> Result<Store, StorageError> {
         let bytes = mount.content()?.store.last();
         let committed: Version =
@@ -45,14 +86,23 @@ impl HasLedger for OnDisk<Store> {
 impl DiskState for Store {
     type Command = Command;
     type Answer = Answer;
-    type Incoming = Vec<u8>;
+    type Incoming = Incoming;
     const ANSWERS: Answers<Answer> = Ledger::ANSWERS;
 
     fn apply(&mut self, command: Command, entry: &Entry) -> Result<Answer, StorageError> {
-        Ok(State::apply(&mut self.ledger, command, entry))
+        pass(&self.mount, StorageStep::Apply)?;
+        let mut answer = State::apply(&mut self.ledger, command, entry);
+        if command.id == 0 {
+            answer.hash ^= self.layout();
+            if let Some(Deviation::Answers(noise)) = self.mount.content()?.defects.deviation {
+                answer.hash ^= noise;
+            }
+        }
+        pass(&self.mount, StorageStep::Apply).map(|()| answer)
     }
 
     fn commit(&mut self, commit: &Commit) -> Result<(), StorageError> {
+        pass(&self.mount, StorageStep::Commit)?;
         let Version { index, ledger, records } = &mut self.committed;
         assert!(commit.index >= *index, "the index of a commit never decreases");
         (*index, *ledger) = (commit.index, self.ledger.clone());
@@ -63,15 +113,18 @@ impl DiskState for Store {
             };
         }
         self.mount.change()?.store.push(rmp_serde::to_vec(&self.committed)?.into());
-        Ok(())
+        pass(&self.mount, StorageStep::Commit)
     }
 
     fn sync(&mut self) -> Result<u64, StorageError> {
+        pass(&self.mount, StorageStep::Sync)?;
         self.mount.change()?.store.sync();
+        pass(&self.mount, StorageStep::Sync)?;
         Ok(self.committed.index)
     }
 
     fn records(&self) -> Result<Vec<(String, Vec<u8>)>, StorageError> {
+        pass(&self.mount, StorageStep::Records)?;
         Ok(self
             .committed
             .records
@@ -81,21 +134,37 @@ impl DiskState for Store {
     }
 
     fn snapshot(&self) -> Result<DiskSnapshot, StorageError> {
-        let bytes = rmp_serde::to_vec(&self.committed)?;
-        Ok(Box::new(move |out| Ok(out.write_all(&bytes)?)))
+        self.view(StorageStep::Snapshot, rmp_serde::to_vec(&self.committed)?)
     }
 
-    fn receive(&self) -> Result<Vec<u8>, StorageError> {
-        Ok(vec![])
+    fn contents(&self) -> Result<Option<DiskSnapshot>, StorageError> {
+        let noise = match self.mount.content()?.defects.deviation {
+            Some(Deviation::Damage) => return Err(Damaged::new("a zeroed page").into()),
+            Some(Deviation::Contents(noise)) => noise,
+            _ => 0,
+        };
+        let contents = (self.committed.ledger.answer(0), self.layout(), noise);
+        self.view(StorageStep::Contents, rmp_serde::to_vec(&contents)?).map(Some)
     }
 
-    fn install(&mut self, snapshot: Vec<u8>) -> Result<(), StorageError> {
+    fn layout(&self) -> u64 {
+        self.mount.content().map_or(0, |content| content.defects.layout)
+    }
+
+    fn receive(&self) -> Result<Incoming, StorageError> {
+        pass(&self.mount, StorageStep::Receive)?;
+        Ok(Incoming { mount: self.mount.clone(), bytes: vec![] })
+    }
+
+    fn install(&mut self, Incoming { bytes: snapshot, .. }: Incoming) -> Result<(), StorageError> {
+        pass(&self.mount, StorageStep::Install)?;
         let version: Version = rmp_serde::from_slice(&snapshot)?;
         let mut content = self.mount.change()?;
         content.store.push(Arc::from(snapshot));
         content.store.sync();
         content.changes_left = content.changes_after_install.take().or(content.changes_left);
         (self.ledger, self.committed) = (version.ledger.clone(), version);
-        Ok(())
+        content.defects.installs += 1;
+        content.defects.pass(StorageStep::Install)
     }
 }

@@ -35,6 +35,7 @@ enum Fault {
     LoseLog,
     OldLog,
     Learner,
+    StateDefect,
     Transfer,
     Snapshot,
     Backup,
@@ -75,6 +76,7 @@ const ON_DISK: &[Fault] = {
         ForeignDirectory,
         Damage,
         WrongProgram,
+        StateDefect,
         Panic,
         Transfer,
         Snapshot,
@@ -93,6 +95,10 @@ const OF_STORES: &[Fault] = &[
     Fault::LoseLog,
     Fault::OldLog,
     Fault::Learner,
+    Fault::StateDefect,
+    Fault::StateDefect,
+    Fault::StateDefect,
+    Fault::StateDefect,
 ];
 
 impl World {
@@ -217,6 +223,11 @@ impl World {
                 self.make_whole();
                 self.follow();
             }
+            Fault::StateDefect if *pending_removals > 0 || !self.shape.is_typed => {}
+            Fault::StateDefect if self.shape.has_store => {
+                self.strike_store(host, members.len() >= 3)
+            }
+            Fault::StateDefect => self.fail_serialization(host),
             Fault::LoseLog => self.lose_log(host),
             Fault::OldLog if members.len() >= 3 + *pending_removals => {
                 self.make_whole();

@@ -59,6 +59,7 @@ impl Subscriber {
         let Subscriber::Following(cursor, feed) = self else { return None };
         let error = loop {
             match feed() {
+                Ok(Some(applied)) if applied.command.id == 0 => {}
                 Ok(Some(applied)) => {
                     assert!(applied.index > cursor.index, "the indices of a subscription increase");
                     *cursor = Cursor {

@@ -3,6 +3,7 @@
 //! A loss of power keeps what was synced. Of the rest it keeps any sectors of a file, and the first
 //! few changes of the directory.
 
+use super::defects::Defects;
 use super::random::Random;
 use crate::environment::lock;
 use crate::fs::{File, FileSystem, Lock, Mode};
@@ -73,6 +74,7 @@ pub(super) struct Content {
     pub(super) store: Commits,
     /// The same for a real store.
     pub(super) real_store: Option<Arc<tempfile::TempDir>>,
+    pub(super) defects: Defects,
     inodes: Vec<Inode>,
     names: Names,
     /// The directory at the last sync and after each change since, without its present state.

@@ -150,6 +150,14 @@ impl<D: DiskState<Answer: Value>> DiskState for Hosted<D> {
         self.reported("snapshot", self.store.snapshot())
     }
 
+    fn contents(&self) -> Result<Option<DiskSnapshot>, StorageError> {
+        self.reported("contents", self.store.contents())
+    }
+
+    fn layout(&self) -> u64 {
+        self.store.layout()
+    }
+
     fn receive(&self) -> Result<D::Incoming, StorageError> {
         self.reported("receive", self.store.receive())
     }

@@ -78,9 +78,15 @@ pub(super) struct Plan {
 impl Guest for Rc<dyn Subject> {
     fn launch(&self, mut launch: Launch) -> Started {
         launch.settings.events.set_callback(Arc::new(|event| {
-            if event.event == "has_snapshot" {
-                recorder::count_transfer();
-            }
+            // A replica survives these failures, but the state has a defect.
+            let cause = match event.event {
+                "has_snapshot" => return recorder::count_transfer(),
+                "snapshot_failed" | "copy_failed" | "waits_for_state" => Cause::Snapshot,
+                "digest_failed" | "state_damaged" => Cause::Storage,
+                "states_differ" => Cause::Cluster,
+                _ => return,
+            };
+            recorder::report(cause, None, format!("a replica warns: {event}"));
         }));
         Subject::launch(&**self, launch)
     }
