@@ -1,6 +1,7 @@
 //! `heardof_log::sqlite` with any SQL as commands, and plain SQLite as the reference.
 
 mod commands;
+mod earlier;
 mod generate;
 mod random;
 mod storage;

@@ -9,7 +9,7 @@
 //! let log = Log::open_with(config, OnDisk::new(Sqlite::<Notes>::open(directory)?)).await?;
 //! ```
 //!
-//! The chapter "SQLite" of the book has a whole program, and lists what commands may not do.
+//! `examples/sqlite` is a whole program. The book's chapter "SQLite" lists what commands may do.
 
 #[doc(hidden)]
 pub mod binding;

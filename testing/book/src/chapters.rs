@@ -49,6 +49,7 @@ chapters! {
     Signatures = "../../../docs/book/src/signatures.md";
     Simulate = "../../../docs/book/src/simulate.md";
     Speed = "../../../docs/book/src/speed.md";
+    Sqlite = "../../../docs/book/src/sqlite.md";
     StateOnDisk = "../../../docs/book/src/state-on-disk.md";
     StoreAccess = "../../../docs/book/src/store-access.md";
     StoreBackup = "../../../docs/book/src/store-backup.md";
