@@ -2,8 +2,7 @@
 //! origin give three commands.
 
 use crate::batch::{HEADER, RawBatch};
-use crate::inbox::wait_in;
-use heardof_log::shared::{self, Sender, known, lock};
+use heardof_log::shared::{self, Waiters, known, lock};
 use heardof_log::{Error, Pending};
 use serde::{Serialize, de::DeserializeOwned};
 use std::marker::PhantomData;
@@ -16,7 +15,7 @@ pub(crate) struct Feed(Mutex<State>);
 #[derive(Default)]
 struct State {
     runs: Vec<Run>,
-    readers: Vec<Sender<()>>,
+    readers: Waiters,
     end: Option<Error>,
 }
 
@@ -52,11 +51,11 @@ impl Feed {
 }
 
 /// Wakes readers when it is dropped.
-pub(crate) struct Wakeup(Vec<Sender<()>>);
+pub(crate) struct Wakeup(Waiters);
 
 impl Drop for Wakeup {
     fn drop(&mut self) {
-        self.0.drain(..).for_each(|reader| _ = reader.send(Ok(())));
+        self.0.wake(Ok(()));
     }
 }
 
@@ -156,6 +155,6 @@ impl<T: Serialize + DeserializeOwned> Commands<T> {
         if state.end.is_some() || state.runs.last().is_some_and(|run| run.end() > self.index) {
             return known(Ok(()));
         }
-        wait_in(&mut state.readers)
+        state.readers.add()
     }
 }

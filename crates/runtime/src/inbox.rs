@@ -1,7 +1,7 @@
 //! The queue from handles in any thread to the thread of the process. For example, `propose` pushes
 //! a job with a [`Ticket`], and the next turn of the process takes it.
 
-use heardof_log::shared::{Sender, channel, known, lock};
+use heardof_log::shared::{Sender, Waiters, channel, known, lock};
 use heardof_log::{Error, Pending};
 use heardof_net::Waker;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -23,8 +23,8 @@ struct State<J> {
     waker: Option<Waker>,
     life: Life,
     /// Who waits for room, and who for the end.
-    hungry: Vec<Sender<()>>,
-    mourners: Vec<Sender<()>>,
+    hungry: Waiters,
+    mourners: Waiters,
 }
 
 enum Life {
@@ -84,8 +84,13 @@ pub(crate) fn timed_out() -> Error {
 
 impl<J> Inbox<J> {
     pub(crate) fn new(limit: usize) -> Inbox<J> {
-        let state =
-            State { jobs: vec![], waker: None, life: Life::Open, hungry: vec![], mourners: vec![] };
+        let state = State {
+            jobs: vec![],
+            waker: None,
+            life: Life::Open,
+            hungry: Waiters::default(),
+            mourners: Waiters::default(),
+        };
         Inbox { state: Mutex::new(state), queued: Arc::default(), limit }
     }
 
@@ -133,7 +138,7 @@ impl<J> Inbox<J> {
         match state.life.refusal() {
             Some(error) => known(Err(error)),
             None if self.queued.load(Ordering::Relaxed) < self.limit => known(Ok(())),
-            None => wait_in(&mut state.hungry),
+            None => state.hungry.add(),
         }
     }
 
@@ -151,8 +156,8 @@ impl<J> Inbox<J> {
     pub(crate) fn ended(&self) -> Pending<()> {
         let mut state = lock(&self.state);
         match &state.life {
-            Life::Ended(error) => known(outcome(error)),
-            Life::Open | Life::Closing => wait_in(&mut state.mourners),
+            Life::Ended(error) => known(outcome(error).map_err(Error::clone)),
+            Life::Open | Life::Closing => state.mourners.add(),
         }
     }
 
@@ -169,8 +174,8 @@ impl<J> Inbox<J> {
     /// Tells those who wait for room that there is some.
     pub(crate) fn announce_room(&self) {
         if self.queued.load(Ordering::Relaxed) < self.limit {
-            let hungry = std::mem::take(&mut lock(&self.state).hungry);
-            hungry.into_iter().for_each(|sender| _ = sender.send(Ok(())));
+            let mut hungry = std::mem::take(&mut lock(&self.state).hungry);
+            hungry.wake(Ok(()));
         }
     }
 
@@ -180,14 +185,14 @@ impl<J> Inbox<J> {
             jobs: vec![],
             waker: None,
             life: Life::Ended(error.clone()),
-            hungry: vec![],
-            mourners: vec![],
+            hungry: Waiters::default(),
+            mourners: Waiters::default(),
         };
-        let State { jobs, hungry, mourners, .. } =
+        let State { jobs, mut hungry, mut mourners, .. } =
             std::mem::replace(&mut *lock(&self.state), ended);
         refuse(jobs);
-        hungry.into_iter().for_each(|sender| _ = sender.send(Err(error.clone())));
-        mourners.into_iter().for_each(|sender| _ = sender.send(outcome(error)));
+        hungry.wake(Err(error));
+        mourners.wake(outcome(error));
     }
 }
 
@@ -201,16 +206,6 @@ impl Life {
     }
 }
 
-fn outcome(error: &Error) -> Result<(), Error> {
-    if *error == Error::Closed { Ok(()) } else { Err(error.clone()) }
-}
-
-/// Adds a waiter, and drops those that have given up.
-pub(crate) fn wait_in(waiters: &mut Vec<Sender<()>>) -> Pending<()> {
-    if waiters.len() == waiters.capacity() {
-        waiters.retain(|sender| !sender.is_closed());
-    }
-    let (sender, pending) = channel();
-    waiters.push(sender);
-    pending
+fn outcome(error: &Error) -> Result<(), &Error> {
+    if *error == Error::Closed { Ok(()) } else { Err(error) }
 }

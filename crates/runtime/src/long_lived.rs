@@ -41,6 +41,10 @@ pub(crate) struct Watcher<F, T>(pub(crate) F, pub(crate) Ticket<T>);
 
 impl<P, T: Send, F: FnMut(&P) -> Option<T> + Send> Watch<P> for Watcher<F, T> {
     fn look(&mut self, state: &P) -> bool {
+        if self.1.is_abandoned() {
+            return false;
+        }
+
         // The function only reads the state, so a panic leaves it whole.
         let seen = catch_unwind(AssertUnwindSafe(|| self.0(state)))
             .map_err(|panic| Error::Panicked(panic_message(&*panic)));
