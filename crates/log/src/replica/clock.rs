@@ -71,6 +71,13 @@ impl Clock {
     /// A batch of this time is applied. Whether the clock of the log goes on with it.
     #[inline]
     pub(super) fn applies(&mut self, time: u64) -> bool {
+        // A guess from before the log had a time gives way. Otherwise this replica would make the
+        // clock jump to its wall clock when it leads, and ids would expire early.
+        let is_first = self.source == Source::Wall && self.log == 0 && time > 0;
+        if is_first && self.time.saturating_sub(time) > UNKNOWN {
+            self.time = time;
+        }
+
         let is_later = time > self.log;
         self.log = self.log.max(time);
         is_later
@@ -206,6 +213,15 @@ mod tests {
                 clock.wall = walls[1];
             }
         }
+    }
+
+    #[test]
+    fn a_guess_gives_way_to_the_first_time_in_the_log() {
+        let mut clock = Clock { wall: THEN + HOUR, ..Clock::default() };
+        clock.pass(0, false);
+        clock.applies(THEN);
+        clock.pass(10 * MS, false);
+        assert_eq!((clock.time, clock.known()), (THEN + 10, None));
     }
 
     #[test]
