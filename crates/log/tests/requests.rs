@@ -60,13 +60,17 @@ fn without_a_majority_a_request_times_out_and_is_never_executed() {
         Err(RequestError::Cancelled)
     );
     drop(logs[0].submit(Command::Add("a".into(), 10)));
-    assert_eq!(logs[0].read(|_| ()).timeout(soon).wait(), Err(RequestError::Unknown));
+    let (reads, run) = std::sync::mpsc::channel();
+    let read = |reads: std::sync::mpsc::Sender<()>| logs[0].read(move |_| reads.send(()));
+    let _never_awaited = read(reads.clone()).timeout(soon);
+    assert_eq!(read(reads).timeout(soon).wait(), Err(RequestError::Unknown));
     let (held, behind) = (
         logs[0].submit(Command::Add("a".into(), 100)),
         logs[0].propose(Command::Add("a".into(), 1000)),
     );
     let _restarted = open(&configs[1..]);
     assert_eq!((held.wait(), behind.wait()), (Ok(100), Ok(1100)));
+    assert!(run.recv().is_err(), "an expired read has run");
 }
 
 #[derive(Clone, Default, Serialize, Deserialize)]

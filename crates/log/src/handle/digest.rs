@@ -20,12 +20,7 @@ use walk::{Walk, pair};
 const MAX_GUESSES: usize = 256;
 const MAX_GUESSED_BYTES: usize = 4 << 20;
 
-/// The digest of a state or an answer.
-pub(super) fn digest<T: Serialize + ?Sized>(value: &T) -> u64 {
-    Walk::default().run(value).values
-}
-
-/// The same digest. Adds the fields of the value to `layout`.
+/// The digest of a state or an answer. Adds its fields to `layout`.
 pub(super) fn digest_with_layout<T: Serialize + ?Sized>(value: &T, layout: &mut Layout) -> u64 {
     if injected(Bug::StatesByPosition) {
         return Walk::default().run(value).positional;

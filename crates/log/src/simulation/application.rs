@@ -17,6 +17,8 @@ use crate::{
     SubscriptionError,
 };
 use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Waker};
 
 /// A result that is still to come.
@@ -43,6 +45,8 @@ pub(super) trait Handle {
     fn propose(&self, command: Command) -> Pending<Answer>;
     fn submit(&self, id: Option<&RequestId>, command: Command) -> Request<Answer>;
     fn read(&self, key: u8) -> Pending<Answer>;
+    /// Sets `alarm` if it runs after the result was dropped.
+    fn read_unless_dropped(&self, key: u8, alarm: Arc<AtomicBool>) -> Later<Answer>;
     fn read_ledger(&self) -> Pending<Ledger>;
     fn operate(&self, action: Action) -> Operation<Outcome>;
     fn subscribe(&self, after: u64) -> Feed;
@@ -77,8 +81,13 @@ impl Launch {
     #[inline(never)]
     fn run_typed(self, launcher: Launcher) -> Later<(), ReplicaError> {
         let Launch { driver, admission, .. } = self;
+        let local = driver.machine.is_local.get().then(|| launcher.on_this_thread());
         Box::pin(async move {
-            launcher.run(&driver, &admission).await.unwrap_or_else(|panic| panic!("{panic}"))
+            let ending = launcher.run(&driver, &admission).await;
+            if let Some(running) = local {
+                running.finish();
+            }
+            ending.unwrap_or_else(|panic| panic!("{panic}"))
         })
     }
 
@@ -109,6 +118,19 @@ impl<S: HasLedger> Handle for Log<S> {
 
     fn read(&self, key: u8) -> Pending<Answer> {
         Log::read(self, move |state| state.ledger().answer(key))
+    }
+
+    fn read_unless_dropped(&self, key: u8, alarm: Arc<AtomicBool>) -> Later<Answer> {
+        let caller = Arc::new(());
+        let waits = Arc::downgrade(&caller);
+        let pending = Log::read(self, move |state| {
+            alarm.fetch_or(waits.strong_count() == 0, Ordering::Relaxed);
+            state.ledger().answer(key)
+        });
+        Box::pin(async move {
+            let _caller = caller;
+            pending.await
+        })
     }
 
     fn read_ledger(&self) -> Pending<Ledger> {

@@ -62,7 +62,8 @@ impl Attempt {
         random: &mut Random,
         oracle: &mut Oracle,
     ) -> Option<(usize, Attempt)> {
-        let retry = oracle.retries.pop_front()?;
+        let retry =
+            oracle.retries.pop_front().filter(|retry| !oracle.is_stale(retry.operation, now))?;
         if retry.answer.is_some() && random.one_in(4) {
             let (operation, command) = oracle.call(now, retry.command.key, 1, false);
             oracle.refuse(operation);
@@ -101,7 +102,8 @@ impl Purpose {
             (Err(TooOld), Purpose::ReusedId) => {}
             (Err(TooOld), Purpose::Once(_)) => {
                 assert!(
-                    oracle.operations() as u64 > operation as u64 + RequestId::WINDOW,
+                    oracle.operations() as u64 > operation as u64 + RequestId::WINDOW
+                        || oracle.is_stale(operation, now),
                     "a request within the window is too old"
                 );
             }

@@ -2,7 +2,7 @@
 //! bare one.
 
 use super::MS;
-use super::application::{Access, poll};
+use super::application::{Access, Later, poll};
 use super::attempts::Attempt;
 use super::ledger::{Answer, Command, REPLY, parse_reply, request};
 use super::network::{End, Network};
@@ -27,6 +27,8 @@ enum Call {
     Sent,
     Pending(Pending<Answer>),
     Cancellable(Attempt),
+    /// A read that the client gives up at this time.
+    Impatient(Later<Answer>, u64),
 }
 
 #[derive(Default)]
@@ -152,12 +154,19 @@ impl Clients {
 
 impl Open {
     fn deadline(&self) -> u64 {
-        if let Call::Cancellable(attempt) = &self.call { attempt.deadline } else { u64::MAX }
+        match &self.call {
+            Call::Cancellable(Attempt { deadline, .. }) | Call::Impatient(_, deadline) => *deadline,
+            Call::Sent | Call::Pending(_) => u64::MAX,
+        }
     }
 
     fn abandon(self, now: u64, oracle: &mut Oracle) {
-        if let Call::Cancellable(Attempt { request, purpose, .. }) = self.call {
-            purpose.conclude(self.operation, request.cancel(), now, oracle);
+        match self.call {
+            Call::Cancellable(Attempt { request, purpose, .. }) => {
+                purpose.conclude(self.operation, request.cancel(), now, oracle);
+            }
+            Call::Impatient(..) => oracle.count("expired reads"),
+            Call::Sent | Call::Pending(_) => {}
         }
     }
 }
@@ -181,6 +190,13 @@ impl Client {
             (random.below(KEYS) as u8, random.below(3) as u8, random.one_in(3));
         let (operation, command) = oracle.call(now, key, amount, is_read);
         let call = match access {
+            Access::Handle(log) if is_read && random.one_in(3) => {
+                let patience = random.pick(&[MS / 100, MS, 100 * MS]);
+                Call::Impatient(
+                    log.read_unless_dropped(key, oracle.expired_reads_run.clone()),
+                    now + random.below(patience),
+                )
+            }
             Access::Handle(log) if is_read => Call::Pending(log.read(key)),
             Access::Handle(log) if random.one_in(2) => Call::Pending(log.propose(command)),
             Access::Handle(log) => {
@@ -199,6 +215,7 @@ impl Client {
     fn next_outcome(&mut self, network: &mut Network) -> Option<Result<Answer, RequestError>> {
         let polled = match &mut self.open.front_mut()?.call {
             Call::Pending(pending) => poll(pending).map_err(Error::into),
+            Call::Impatient(read, _) => poll(read).map_err(Error::into),
             Call::Cancellable(attempt) => poll(&mut attempt.request),
             Call::Sent => return self.next_reply(network),
         };

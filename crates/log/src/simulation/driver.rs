@@ -37,6 +37,11 @@ pub(super) struct Machine {
     /// How many hundredths its monotonic clock is fast.
     pub(super) drift: Cell<u64>,
     pub(super) is_port_taken: Cell<bool>,
+    /// It runs as a [`LocalReplica`](crate::LocalReplica) does: turns come early and late, and when
+    /// it is dropped, its clients live on and believe what their handles say.
+    pub(super) is_local: Cell<bool>,
+    /// It reports protocol 2, and takes every other replica for one that does.
+    pub(super) is_earlier_release: Cell<bool>,
     /// It runs with the data of another cluster, so the oracle does not compare its slots.
     pub(super) is_foreign: Cell<bool>,
     pub(super) view: RefCell<View>,
@@ -75,6 +80,34 @@ impl Driver {
         self.machine.blocked_until.set(until);
         self.machine.wakes_at.set(until);
         yield_to_world().await;
+    }
+
+    /// The event loop of an application has other work, and spurious wake-ups.
+    fn shift_local_turn(&self) {
+        let Machine { is_local, wakes_at, blocked_until, .. } = &*self.machine;
+        if !is_local.get() {
+            return;
+        }
+
+        let Network { now, random, .. } = &mut *self.network.borrow_mut();
+        match random.below(32) {
+            0 => blocked_until.update(|until| until + random.below(10 * MS)),
+            1 | 2 => wakes_at.set(*now),
+            _ => {}
+        }
+    }
+
+    /// The bytes of a connection as the release of this host writes and understands them.
+    fn in_own_release(&self, mut bytes: Vec<u8>) -> Vec<u8> {
+        const LINE: &[u8] = b"\nprotocol ";
+        if self.machine.is_earlier_release.get() {
+            for at in 0..bytes.len() {
+                if bytes[..at].ends_with(LINE) {
+                    bytes[at] = b'2';
+                }
+            }
+        }
+        bytes
     }
 
     /// Records the rounds of the node, and sends its frames.
@@ -205,6 +238,7 @@ impl crate::run::Driver for Driver {
                         idle.max(SHORTEST_SLEEP.as_nanos() as u64) * 100 / speed + 1
                     },
             );
+            self.shift_local_turn();
             yield_to_world().await;
             now = clock();
             connections.receive(server, &mut node, now);
@@ -267,9 +301,9 @@ impl<'a> Connections<'a> {
     }
 
     fn flush(&mut self) {
-        std::mem::take(&mut self.unsent)
-            .into_iter()
-            .for_each(|(end, bytes)| self.driver.network.borrow_mut().send(end, bytes));
+        std::mem::take(&mut self.unsent).into_iter().for_each(|(end, bytes)| {
+            self.driver.network.borrow_mut().send(end, self.driver.in_own_release(bytes))
+        });
         std::mem::take(&mut self.hanging_up)
             .into_iter()
             .for_each(|client| crate::network::Network::cut(self, client));
@@ -303,6 +337,7 @@ impl<'a> Connections<'a> {
                 continue;
             };
             let bytes = std::mem::take(&mut network.borrow_mut().sockets[end].received);
+            let bytes = self.driver.in_own_release(bytes);
             let used = if bytes.is_empty() {
                 Some(0)
             } else {

@@ -3,6 +3,7 @@
 
 use crate::{Answers, Entry, FrozenDigest, Protocol, ReplicaHandle, State, StateMachine};
 use heardof_core::value::digest_bytes;
+use serde::ser::SerializeStruct;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser};
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -24,6 +25,11 @@ pub(super) enum Program {
     OtherState,
     /// Its state cannot be serialized.
     Unwritable,
+    /// Its commands have another field, and leave zeros out. Its state may have another field, with
+    /// this value.
+    Extended {
+        added: Option<u8>,
+    },
 }
 
 thread_local! {
@@ -32,14 +38,16 @@ thread_local! {
 }
 
 /// Adds to a counter.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Deserialize)]
 pub(super) struct Command {
     /// No other command has it, except those with 0, which change nothing.
     #[serde(deserialize_with = "read_id")]
     pub(super) id: u32,
+    #[serde(default)]
     pub(super) key: u8,
+    #[serde(default)]
     pub(super) amount: u8,
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default)]
     pub(super) is_poisoned: bool,
 }
 
@@ -51,12 +59,12 @@ pub(super) struct Answer {
     pub(super) hash: u64,
 }
 
-#[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Default, PartialEq, Eq, Debug, Deserialize)]
 pub(super) struct Ledger {
     sums: BTreeMap<u8, u32>,
     /// The ids of the executed commands.
     pub(super) executed: Vec<u32>,
-    #[serde(serialize_with = "write_hash", deserialize_with = "read_hash")]
+    #[serde(deserialize_with = "read_hash")]
     hash: u64,
     /// The time of the log.
     time: u64,
@@ -78,12 +86,46 @@ fn read_hash<'de, D: Deserializer<'de>>(from: D) -> Result<u64, D::Error> {
     }
 }
 
-fn write_hash<S: Serializer>(hash: &u64, to: S) -> Result<S::Ok, S::Error> {
-    // Digests are not human-readable, and stay equal.
-    if PROGRAM.get() == Program::Unwritable && to.is_human_readable() {
-        Err(ser::Error::custom("out of range"))
-    } else {
-        hash.serialize(to)
+impl Serialize for Command {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        // Only format 2 is written by that program, and it needs no length.
+        let is_extended = matches!(PROGRAM.get(), Program::Extended { .. });
+        let mut fields = to.serialize_struct("Command", 3 + usize::from(self.is_poisoned))?;
+        fields.serialize_field("id", &self.id)?;
+        for (name, value) in [("key", self.key), ("amount", self.amount)] {
+            if is_extended && value == 0 {
+                fields.skip_field(name)?;
+            } else {
+                fields.serialize_field(name, &value)?;
+            }
+        }
+        if self.is_poisoned {
+            fields.serialize_field("is_poisoned", &true)?;
+        }
+        if is_extended {
+            fields.serialize_field("note", &None::<u8>)?;
+        }
+        fields.end()
+    }
+}
+
+impl Serialize for Ledger {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        // Digests are not human-readable, and stay equal.
+        let is_unwritable = PROGRAM.get() == Program::Unwritable && to.is_human_readable();
+        let mut fields = to.serialize_struct("Ledger", 4)?;
+        fields.serialize_field("sums", &self.sums)?;
+        fields.serialize_field("executed", &self.executed)?;
+        if is_unwritable {
+            return Err(ser::Error::custom("out of range"));
+        }
+
+        fields.serialize_field("hash", &self.hash)?;
+        fields.serialize_field("time", &self.time)?;
+        if let Program::Extended { added: Some(added) } = PROGRAM.get() {
+            fields.serialize_field("added", &added)?;
+        }
+        fields.end()
     }
 }
 
@@ -114,6 +156,7 @@ impl Ledger {
 impl State for Ledger {
     type Command = Command;
     type Answer = Answer;
+    const RETIRED_FIELDS: &'static [&'static str] = &["added"];
     const ANSWERS: Answers<Answer> = Answers::kept_for(ID_LIFETIME);
     fn apply(&mut self, command: Command, entry: &Entry) -> Answer {
         self.time = entry.time.as_millis() as u64;

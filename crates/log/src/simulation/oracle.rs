@@ -2,11 +2,14 @@
 //! client gets them, and the rest at the end.
 
 use super::PEER_PORT;
-use super::ledger::{Answer, Command, extend_hash};
+use super::ledger::{Answer, Command, ID_LIFETIME, extend_hash};
 use super::lockstep::Recordings;
+use crate::batch::Record;
 use crate::{Applied, Batch, Entry, Member, Members, Replica, RequestId, StateMachine};
 use heardof_linear::{Object, Operation, broken};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// How often each kind of event has happened in some runs.
 pub type Coverage = BTreeMap<&'static str, u64>;
@@ -111,6 +114,8 @@ pub(super) struct Oracle {
     /// When the last answer was given, and the longest time between two.
     answered_at: u64,
     pub(super) silence: u64,
+    /// Set by a read that runs although its client has given up.
+    pub(super) expired_reads_run: Arc<AtomicBool>,
     pub(super) coverage: Coverage,
 }
 
@@ -174,6 +179,19 @@ impl Oracle {
         self.count(if next.list.len() > self.members.list.len() { "joins" } else { "removals" });
         self.epoch_ends.insert(self.members.epoch, slot + 1);
         self.members = next;
+    }
+
+    pub(super) fn has_tag_2(&self) -> bool {
+        self.slots.values().any(|batch| {
+let batch = Batch::from_bytes(batch).expect("it was applied");
+// A record of kind 4 has its tag after a head of 19 bytes.
+batch.records().any(|record| matches!(record, Record::Command { bytes: bytes @ [4, ..], .. } if bytes[19] == 2))
+})
+    }
+
+    /// Whether an operation has begun so long ago that its client must not retry.
+    pub(super) fn is_stale(&self, operation: usize, now: u64) -> bool {
+        now - self.history[operation].called > ID_LIFETIME.as_nanos() as u64 / 2
     }
 
     pub(super) fn operations(&self) -> usize {
@@ -279,6 +297,8 @@ impl Oracle {
     /// Checks that the answers are linearizable, and that every recorded slot is an execution of
     /// the model whose decision is in the log.
     pub(super) fn check_history(&mut self, executed: &[u32]) {
+        assert!(!self.expired_reads_run.load(Ordering::Relaxed), "an expired read has run");
+
         // An operation without an answer has had no effect unless its command is in the final
         // state.
         let executed: BTreeSet<usize> =

@@ -45,6 +45,10 @@ fn command<T: Serialize + DeserializeOwned>(command: &T, version: u16) -> Comman
     CommandDigest::new(command, version, is_buffered).0
 }
 
+fn digest(value: &impl Serialize) -> u64 {
+    state(value).0
+}
+
 fn state(state: &impl Serialize) -> (u64, Layout) {
     let mut layout = Layout::default();
     (digest_with_layout(state, &mut layout), layout)
