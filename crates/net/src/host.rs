@@ -14,7 +14,7 @@ use crate::clock::now;
 use crate::cluster::AUTHENTIC_LINKS;
 use crate::disk::{Disk, Opened, Truncation};
 use crate::refused::Losses;
-use crate::refused::{Greeting, Refusals, Refused};
+use crate::refused::{Greeting, Origin, Refusals, Refused};
 use crate::tls::{Certificates, Tls};
 use crate::transport::Transport;
 use crate::{Address, Cluster, NetError, Scheduler, TransportKind};
@@ -360,14 +360,16 @@ impl Host {
         transport.receive(woken, |from, frame| {
             if loss.strikes() {
                 *injected_loss += 1;
-                return;
+                return Origin::Unknown;
             }
             let known = node.counters().frames_in;
             node.handle_frame(*now, from, frame);
             if node.counters().frames_in > known {
                 heard(node, from, *now);
+                Origin::Peer
             } else {
                 refusals.frame(from, frame);
+                refusals.origin(frame)
             }
         });
         transport.losses.refused.drain(..).for_each(|refused| refusals.tell(refused));

@@ -231,6 +231,18 @@ struct Peer {
     since: Option<(Instant, Instant)>,
 }
 
+/// What a frame shows about its sender.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Origin {
+    /// The node has accepted the frame.
+    Peer,
+    /// The frame is intact, and has the name of another cluster.
+    OtherCluster,
+    /// Nothing. A hello keeps the configured name after its cluster is renamed, so a renamed node
+    /// refuses those of its peers, too.
+    Unknown,
+}
+
 /// All refused senders.
 pub(crate) struct Refusals {
     header: Header,
@@ -280,6 +292,15 @@ impl Refusals {
         {
             self.told.push(refused.clone());
             self.news.push_back(refused);
+        }
+    }
+
+    /// The origin of a frame that the node has refused.
+    #[cold]
+    pub(crate) fn origin(&self, bytes: &[u8]) -> Origin {
+        match wire::decode(bytes) {
+            Ok(frame) if frame.header.cluster != self.header.cluster => Origin::OtherCluster,
+            _ => Origin::Unknown,
         }
     }
 

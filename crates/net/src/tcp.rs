@@ -12,6 +12,9 @@
 //! sent before the next connection attempt are dropped, as the model allows: they would arrive too
 //! late anyway.
 //!
+//! A caller is answered on its own connection only while the node accepts its frames. A process of
+//! another cluster may call with the id of a peer, and must not get the frames for that peer.
+//!
 //! All connections read into one buffer, from which frames are delivered without copying. A
 //! connection stores only its incomplete frame. Outgoing frames are collected for each peer and
 //! written together.
@@ -21,7 +24,7 @@ use crate::address::{Endpoint, Tag};
 use crate::clock::now;
 use crate::error::would_block;
 use crate::listener::Listener;
-use crate::refused::{Losses, Why};
+use crate::refused::{Losses, Origin, Why};
 use crate::stream::{Stream, ends_when_lost};
 use crate::tls::Tls;
 use heardof_core::Pid;
@@ -92,6 +95,8 @@ struct Connection {
     /// connection.
     address: SocketAddr,
     with: Option<Pid>,
+    /// What its last conclusive frame has shown.
+    origin: Origin,
     /// This process has called.
     called: bool,
     /// The beginning of a frame, and since when it is there.
@@ -176,7 +181,7 @@ impl Tcp {
         now: Instant,
         events: &Events,
         losses: &mut Losses,
-        frame: &mut impl FnMut(Pid, &[u8]),
+        frame: &mut impl FnMut(Pid, &[u8]) -> Origin,
     ) {
         self.now = now;
         for place in std::mem::take(&mut self.unread) {
@@ -314,8 +319,7 @@ impl Tcp {
         Some(place)
     }
 
-    /// A caller has identified itself. Frames to it now use this connection, unless this process
-    /// has also called and has the higher id.
+    /// A caller has identified itself. Limits the connections with its id.
     #[cold]
     fn said_hello(&mut self, place: usize, caller: Pid) {
         let is_old = |c: &Option<Connection>| {
@@ -331,6 +335,24 @@ impl Tcp {
                 .sort_by_key(|k| self.connections[*k].as_ref().map(|connection| connection.since));
             self.hang_up(others[0]);
         }
+    }
+
+    /// A caller has turned out to belong to another cluster, so the peer of its id is called anew.
+    #[cold]
+    fn stop_answering(&mut self, place: usize, caller: Pid) {
+        let Some(peer) = &mut self.peers[caller.index()] else { return };
+        match peer.line {
+            Line::Up(used) if used == place && peer.out.is_empty() => peer.down(self.now),
+            // Half a frame may be written, so the connection cannot be used again.
+            Line::Up(used) if used == place => self.hang_up(place),
+            _ => {}
+        }
+    }
+
+    /// Frames to a caller now use its connection, unless this process has also called and has the
+    /// higher id.
+    #[cold]
+    fn start_answering(&mut self, place: usize, caller: Pid) {
         let Some(peer) = &mut self.peers[caller.index()] else { return };
         let mut unused = None;
         match peer.line {
@@ -363,7 +385,7 @@ impl Tcp {
         place: usize,
         event: &Event,
         losses: &mut Losses,
-        frame: &mut impl FnMut(Pid, &[u8]),
+        frame: &mut impl FnMut(Pid, &[u8]) -> Origin,
     ) {
         let Some(Some(connection)) = self.connections.get_mut(place) else { return };
         connection.closed |= event.is_read_closed();
@@ -381,11 +403,17 @@ impl Tcp {
     }
 
     /// Reads a connection and hands over its frames.
-    fn read(&mut self, place: usize, losses: &mut Losses, frame: &mut impl FnMut(Pid, &[u8])) {
+    fn read(
+        &mut self,
+        place: usize,
+        losses: &mut Losses,
+        frame: &mut impl FnMut(Pid, &[u8]) -> Origin,
+    ) {
         let Some(Some(connection)) = self.connections.get_mut(place) else { return };
         let mut reading =
             Reading { buffer: &mut self.buffer, now: self.now, n: self.peers.len(), losses };
         let was_silent = connection.with.is_none();
+        let earlier_origin = connection.origin;
         match connection.read(&mut reading, frame) {
             Ok(true) if !std::mem::replace(&mut connection.more, true) => self.unread.push(place),
             Ok(true) => {}
@@ -405,11 +433,19 @@ impl Tcp {
                 }
             }
         }
-        if was_silent
-            && let Some(caller) =
-                self.connections[place].as_ref().and_then(|connection| connection.with)
-        {
+
+        let Some(Connection { with: Some(caller), called: false, origin, .. }) =
+            self.connections[place]
+        else {
+            return;
+        };
+        if was_silent {
             self.said_hello(place, caller);
+        }
+        match origin {
+            _ if origin == earlier_origin => {}
+            Origin::Peer => self.start_answering(place, caller),
+            Origin::OtherCluster | Origin::Unknown => self.stop_answering(place, caller),
         }
     }
 
@@ -547,6 +583,7 @@ impl Connection {
             stream,
             address,
             with,
+            origin: Origin::Unknown,
             called: with.is_some(),
             half: vec![],
             since: now,
@@ -561,7 +598,7 @@ impl Connection {
     fn read(
         &mut self,
         reading: &mut Reading<'_>,
-        frame: &mut impl FnMut(Pid, &[u8]),
+        frame: &mut impl FnMut(Pid, &[u8]) -> Origin,
     ) -> io::Result<bool> {
         for _ in 0..READ.1 {
             let had = self.half.len();
@@ -593,7 +630,7 @@ impl Connection {
         &mut self,
         filled: usize,
         reading: &mut Reading<'_>,
-        frame: &mut impl FnMut(Pid, &[u8]),
+        frame: &mut impl FnMut(Pid, &[u8]) -> Origin,
     ) -> io::Result<usize> {
         let mut rest = &reading.buffer[..filled];
         while let Some((length, after)) = rest.split_first_chunk::<LENGTH>() {
@@ -609,7 +646,10 @@ impl Connection {
                     Err((holder, why)) => return Err(self.refuse(holder, why, reading.losses)),
                 },
             };
-            frame(from, bytes);
+            match frame(from, bytes) {
+                Origin::Unknown => {}
+                origin => self.origin = origin,
+            }
             rest = after;
         }
         Ok(filled - rest.len())

@@ -6,7 +6,7 @@
 
 use crate::clock::now;
 use crate::listener::Listener;
-use crate::refused::Losses;
+use crate::refused::{Losses, Origin};
 use crate::tcp::Tcp;
 use crate::tls::{Certificates, Tls};
 use crate::udp::Udp;
@@ -88,9 +88,12 @@ impl Transport {
     }
 
     /// Hands over the frames that are there, up to a bound.
-    pub(crate) fn receive(&mut self, now: Instant, mut frame: impl FnMut(Pid, &[u8])) {
+    pub(crate) fn receive(&mut self, now: Instant, mut frame: impl FnMut(Pid, &[u8]) -> Origin) {
         match &mut self.link {
-            Link::Udp(udp) => udp.receive(!self.events.is_empty(), &mut self.losses, &mut frame),
+            Link::Udp(udp) => {
+                let is_ready = !self.events.is_empty();
+                udp.receive(is_ready, &mut self.losses, &mut |from, bytes| _ = frame(from, bytes));
+            }
             Link::Tcp(tcp) => tcp.turn(now, &self.events, &mut self.losses, &mut frame),
         }
     }

@@ -1,4 +1,4 @@
-use crate::refused::Why;
+use crate::refused::{Origin, Why};
 use crate::tls::Tls;
 use crate::transport::Transport;
 use crate::{Cluster, TransportKind, make_certificates, reserve_addresses};
@@ -24,7 +24,10 @@ fn hears(transport: &mut Transport, cluster: &Cluster) -> bool {
     let mut heard = false;
     for _ in 0..TURNS {
         let woken = transport.wait(Duration::from_millis(10)).expect("the system tells");
-        transport.receive(woken, |from, _| heard |= from == Pid::new(1));
+        transport.receive(woken, |from, _| {
+            heard |= from == Pid::new(1);
+            Origin::Peer
+        });
         if heard {
             break;
         }
@@ -58,7 +61,8 @@ fn what_is_said_first_is_heard() {
             let transport = &mut both[turn % 2];
             let woken = transport.wait(Duration::from_millis(5)).expect("the system tells");
             transport.receive(woken, |from, said| {
-                heard.extend((said == frame(2, from.index())).then_some(from.index()))
+                heard.extend((said == frame(2, from.index())).then_some(from.index()));
+                Origin::Peer
             });
             transport.flush();
             if heard.len() == speakers.len() {
@@ -113,7 +117,7 @@ fn who_has_gone_is_refused_by_address() {
     drop(peer);
     for _ in 0..TURNS {
         let woken = transport.wait(Duration::from_millis(10)).expect("the system tells");
-        transport.receive(woken, |_, _| ());
+        transport.receive(woken, |_, _| Origin::Peer);
         if !transport.losses.refused.is_empty() {
             break;
         }
@@ -151,7 +155,10 @@ fn a_certificate_and_the_hello_have_to_agree() {
             let _ = peer.read(&mut [0]);
             said = said || peer.write(&hello(claims)).is_ok();
             let woken = transport.wait(Duration::from_millis(1)).expect("the system tells");
-            transport.receive(woken, |from, _| heard.push(from));
+            transport.receive(woken, |from, _| {
+                heard.push(from);
+                Origin::Peer
+            });
             if !heard.is_empty() || !transport.losses.refused.is_empty() {
                 break;
             }
@@ -162,5 +169,46 @@ fn a_certificate_and_the_hello_have_to_agree() {
             expected
         );
         assert_eq!(heard, if claims == 2 { vec![Pid::new(2)] } else { vec![] });
+    }
+}
+
+#[test]
+fn a_caller_of_another_cluster_does_not_get_the_frames_for_a_peer() {
+    // A node accepts the hello of a cluster with the same configured name until it is renamed.
+    for of_hello in [Origin::Peer, Origin::Unknown] {
+        let addresses = reserve_addresses(2).expect("free ports").leak();
+        let cluster = Cluster::local("neighbour", TransportKind::Tcp, addresses);
+        let [mut own, mut peer] = [0, 1].map(|me| {
+            Transport::open(
+                &cluster,
+                Pid::new(me),
+                &hello(me)[super::LENGTH..],
+                &Default::default(),
+            )
+            .expect("it listens")
+        });
+        let turn = |transport: &mut Transport, origin| {
+            let mut has_frame = false;
+            let woken = transport.wait(Duration::from_millis(1)).expect("the system tells");
+            transport.receive(woken, |_, _| {
+                has_frame = true;
+                origin
+            });
+            transport.flush();
+            has_frame
+        };
+
+        let mut neighbour = TcpStream::connect(cluster.addresses[0]).expect("it listens");
+        for origin in [of_hello, Origin::OtherCluster] {
+            neighbour.write_all(&hello(1)).expect("written");
+            assert!((0..TURNS).any(|_| turn(&mut own, origin)));
+        }
+
+        let is_delivered = (0..TURNS).any(|_| {
+            own.send(Pid::new(1), b"a vote");
+            turn(&mut own, Origin::Peer);
+            turn(&mut peer, Origin::Peer)
+        });
+        assert!(is_delivered, "{of_hello:?}");
     }
 }
