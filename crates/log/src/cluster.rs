@@ -2,7 +2,11 @@
 //!
 //! The leader proposes a [`Charter`] as soon as all members run a release that knows charters. The
 //! first one in the log counts. Until a replica knows the charter, it is recognised by the founders
-//! of its log.
+//! of its log. A restore or a recovery begins another cluster: see [`Fork`].
+
+mod fork;
+
+pub(crate) use fork::{Fork, SKIPPED_SLOTS};
 
 use crate::environment::System;
 use crate::injected_bug::{Bug, injected};
@@ -33,14 +37,19 @@ impl fmt::Display for ClusterId {
 /// The numbers by which the replicas that began a log knew each other. Two such lists of one log
 /// share a number: of any two founders, at least one has heard the other in the life in which that
 /// one began. Empty if a replica has not begun the log.
+///
+/// The list in a charter may end with a digest of the first configuration. Releases that do not know
+/// the digest take it for one more founder.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Founders(pub(crate) Vec<u64>);
 
 impl Founders {
     fn exclude(&self, other: &Founders) -> bool {
-        !self.0.is_empty()
-            && !other.0.is_empty()
-            && !self.0.iter().any(|founder| other.0.contains(founder))
+        !self.0.is_empty() && !other.0.is_empty() && !self.overlap(other)
+    }
+
+    pub(crate) fn overlap(&self, other: &Founders) -> bool {
+        self.0.iter().any(|founder| other.0.contains(founder))
     }
 
     pub(crate) fn parse(words: &[&str]) -> Option<Founders> {
@@ -64,13 +73,13 @@ pub(crate) struct Charter {
 }
 
 impl Charter {
-    /// A restored cluster has no founders. In their place it has 0 and the time of the restore,
-    /// which are the numbers of no replica.
+    /// A restored or recovered cluster has no founders. In their place it has 0 and the time of its
+    /// creation, which are the numbers of no replica.
     pub(crate) fn restored(id: ClusterId, at: u64) -> Charter {
         Charter { id, founders: Founders(vec![0, at]) }
     }
 
-    /// When the cluster was restored from a backup, in milliseconds since 1970.
+    /// When the cluster was restored or recovered, in milliseconds since 1970.
     pub(crate) fn restored_at(&self) -> Option<u64> {
         if let [0, at] = self.founders.0[..] { Some(at) } else { None }
     }
@@ -116,6 +125,8 @@ pub(crate) enum Mismatch {
         theirs: ClusterId,
     },
     Founders,
+    /// This replica has no identity yet, and its members are not those of the other cluster.
+    Members(ClusterId),
 }
 
 impl fmt::Display for Mismatch {
@@ -126,6 +137,11 @@ impl fmt::Display for Mismatch {
             ),
             Mismatch::Identity { own, theirs } => write!(f, "cluster {own} here, {theirs} there"),
             Mismatch::Founders => f.write_str("the logs were begun by different replicas"),
+            Mismatch::Members(theirs) => write!(
+                f,
+                "cluster {theirs} has other members or addresses than this configuration; if this \
+                 replica belongs to it, correct the configuration or start it to join"
+            ),
         }
     }
 }

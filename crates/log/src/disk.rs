@@ -13,6 +13,9 @@
 mod files;
 mod journal_file;
 mod load;
+mod offline;
+
+pub(crate) use offline::Purpose;
 
 use crate::directory::Location;
 use crate::environment::{Environment, Job};
@@ -123,7 +126,7 @@ impl Disk {
     /// replica must not take part.
     pub fn open(folder: &Path, owner: Owner) -> Result<(Disk, Past), NetError> {
         let mut snapshot = None;
-        let opened = Disk::load(&Environment::os(), folder, owner, &mut snapshot);
+        let opened = Disk::load(&Environment::os(), folder, owner, Purpose::Run, &mut snapshot);
         let (disk, Loaded { past, .. }) =
             opened.map_err(|error| error.into_public(folder.display()))?;
         Ok((disk, Past { snapshot, ..past }))
@@ -134,15 +137,21 @@ impl Disk {
         env: &Environment,
         directory: &Path,
         own: &Location,
+        purpose: Purpose,
         replica: &mut Replica<S>,
     ) -> Result<Disk, ReplicaError> {
         replica.resume_storage();
         replica.take_failure().map_or(Ok(()), Err)?;
+        if purpose == Purpose::Recover && Disk::stored_fork(env, directory, replica)?.is_some() {
+            // The state on disk has begun the new history, so it needs no journal of the old one.
+            return Ok(Disk::load(env, directory, own.owner(), purpose, &mut None)?.0);
+        }
+
         let stored = replica.applied();
         let blame =
             |error: ReplicaError| if stored > 0 { error.blame_state(directory) } else { error };
         let (mut disk, Loaded { mut past, standing, journaled, .. }) =
-            Disk::load(env, directory, own.owner(), replica).map_err(blame)?;
+            Disk::load(env, directory, own.owner(), purpose, replica).map_err(blame)?;
         if stored > 0 && disk.is_new() {
             return Err(ReplicaError::StateWithoutLog.at(directory));
         }
@@ -162,10 +171,12 @@ impl Disk {
         env: &Environment,
         directory: &Path,
         owner: Owner,
+        purpose: Purpose,
         loader: &mut dyn Loader,
     ) -> Result<(Disk, Loaded), ReplicaError> {
         let files = Files::new(env, directory);
         let lock = files.lock(owner.process)?;
+        files.check_unfinished(&owner, purpose).map_err(|error| files.error(error))?;
         let loaded = load(&files, &owner, loader)?;
         // What a crash has left: files that were not finished, and those that the snapshot has
         // replaced. The name of the snapshot may not be durable yet if only the process has died.
@@ -293,27 +304,6 @@ impl Disk {
         is_shared: bool,
     ) -> io::Result<Option<String>> {
         Files::new(env, directory).first_file(is_shared)
-    }
-
-    /// Makes the state of a replica that does not run the content of a new directory. No replica
-    /// starts from it until all is durable.
-    pub(crate) fn create<S: StateMachine>(
-        env: &Environment,
-        directory: &Path,
-        owner: Owner,
-        replica: &mut Replica<S>,
-    ) -> Result<(), ReplicaError> {
-        let (mut disk, _) = Disk::load(env, directory, owner, &mut None)?;
-        let fail = |error| NetError::File { path: directory.into(), error };
-        if !disk.is_new() {
-            return Err(fail(io::Error::other(
-                "another process has used the data directory meanwhile",
-            ))
-            .into());
-        }
-        disk.files.begin_restore().map_err(fail)?;
-        disk.replace(replica)?;
-        Ok(disk.files.end_restore().map_err(fail)?)
     }
 
     /// Replaces the content of the directory by the state of a replica that does not run, and waits

@@ -327,7 +327,7 @@ impl<S: Replicated> Log<S> {
     /// Follows the commands that this replica applies after this [index](Applied::index); 0 is the
     /// beginning of the log. The replica must [keep entries](crate::Builder::keep_entries).
     pub fn subscribe(&self, after: u64) -> Subscription<S> {
-        Subscription::new(self.0.0.entries.clone(), after)
+        Subscription::resume(self, after)
     }
 
     /// [Reads](Log::read) the state, and subscribes to exactly the commands that follow it.

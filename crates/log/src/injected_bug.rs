@@ -58,6 +58,20 @@ heardof_core::bugs! {
     BackupUnsynced "backup-unsynced",
     /// A restored cluster has the identity of the old one.
     RestoreKeepsIdentity "restore-keeps-identity",
+    /// A recovered cluster has the identity of the old one.
+    RecoveryKeepsIdentity "recovery-keeps-identity",
+    /// All restores and recoveries of one state continue at the same slot.
+    ForksOverlap "forks-overlap",
+    /// A subscriber may resume at a position that its history has not reached.
+    PositionUnchecked "position-unchecked",
+    /// A start does not notice that a recovery was interrupted.
+    RecoveryUnmarked "recovery-unmarked",
+    /// A restore changes the state on disk before it marks the data directory.
+    RestoreMarkedLate "restore-marked-late",
+    /// A new replica adopts the identity of any cluster that calls its address.
+    NeighbourAdopted "neighbour-adopted",
+    /// A new replica forwards commands before it knows the cluster of the receiver.
+    ForwardsToNeighbour "forwards-to-neighbour",
     /// Journals are deleted although the state on disk that replaces them is not synced.
     CheckpointUnsynced "checkpoint-unsynced",
     /// A state on disk does not store the request ids of its batches.

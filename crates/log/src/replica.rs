@@ -64,7 +64,6 @@ pub use forwarding::ForwardReason;
 pub(crate) use own_storage::CommitTimer;
 pub(crate) use reads::Barrier;
 pub use reads::CLOCK;
-pub(crate) use recovery::SKIPPED_SLOTS;
 pub use recovery::{Incarnations, Past, VOTES, Vote};
 pub(crate) use snapshots::HeadSplitter;
 pub use voting::Begun;

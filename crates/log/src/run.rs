@@ -9,9 +9,12 @@ pub(crate) use admission::Contact;
 pub(crate) use restore::restore;
 pub use restore::{RestoreError, Restored};
 
+use crate::cluster::Fork;
+use crate::disk::Purpose;
 use crate::environment::Environment;
 use crate::erased::BoxedMachine;
 use crate::error::ReplicaError;
+use crate::injected_bug::{Bug, injected};
 use crate::operation::CloseOnDrop;
 use crate::server::{Ending, Parts};
 use crate::settings::Settings;
@@ -20,6 +23,7 @@ use crate::{
 };
 use heardof_core::Pid;
 use heardof_net::{Address, Cluster, NetError, Scheduler, Served, TransportKind, serve_on};
+use std::io;
 use std::net::SocketAddr;
 
 /// How a replica enters the cluster.
@@ -135,6 +139,9 @@ pub(crate) fn run_with<S: StateMachine, F: Protocol>(
 /// that only those had stored are lost with them. No replica may run meanwhile. Returns how many
 /// slots the folder had.
 ///
+/// The cluster gets a new identity. No replica starts from a folder whose recovery was interrupted,
+/// until this function is called again.
+///
 /// # Errors
 /// If the folder has no log of this replica, is in use, or cannot be written.
 pub fn recover<S: StateMachine>(config: &Config, machine: S) -> Result<u64, NetError> {
@@ -153,16 +160,30 @@ pub(crate) fn recover_directory(
     config: &Config,
     machine: BoxedMachine<'_>,
 ) -> Result<u64, ReplicaError> {
-    let directory =
-        config.storage.as_deref().filter(|directory| Disk::exists(&admission.env, directory));
-    let (mut disk, mut replica) =
-        admission.restore(directory.ok_or(ReplicaError::NothingToRecover)?, machine)?;
-    let kept = replica.go_on_alone(admission.own.member(0));
-    match replica.take_failure() {
-        Some(failure) => Err(failure),
-        None if kept == 0 => Err(ReplicaError::NothingToRecover),
-        None => disk.replace(&mut replica).map(|()| kept),
+    let Admission { env, own, .. } = admission;
+    let directory = config.storage.as_deref().filter(|directory| Disk::exists(env, directory));
+    let directory = directory.ok_or(ReplicaError::NothingToRecover)?;
+    let (disk, mut replica) = admission.restore(directory, Purpose::Recover, machine)?;
+    replica.apply_last_votes();
+    replica.take_failure().map_or(Ok(()), Err)?;
+
+    let mut fork = match Disk::stored_fork(env, directory, &replica)? {
+        Some(fork) => fork,
+        None if replica.applied() == 0 => return Err(ReplicaError::NothingToRecover),
+        None => {
+            Fork::draw(&*env.system, replica.applied(), replica.members().epoch, replica.charter())
+                .map_err(|why| NetError::File {
+                    path: directory.into(),
+                    error: io::Error::other(why),
+                })?
+        }
+    };
+    if let Some(old) = replica.charter().filter(|_| injected(Bug::RecoveryKeepsIdentity)) {
+        fork.charter = old.clone();
     }
+
+    replica.begin_history(own.member(0), &fork);
+    disk.recover(&mut replica, &fork).map(|()| fork.kept)
 }
 
 /// Connects a server to the network and the clock for one epoch: [`serve_on`] with sockets, or the

@@ -12,7 +12,8 @@
 //! | `clients`, `attempts`, `subscribers` | its clients; their cancellations and retries; their subscriptions |
 //! | `world` | the machines and the virtual time |
 //! | `operator`, `storage_faults`, `storm` | what operators do, right and wrong; the same with stores; the faults of a run |
-//! | `operations`, `restore` | transfers, snapshots and backups during those faults; a restore among the old members |
+//! | `operations`, `restore` | transfers, snapshots and backups during those faults; restores and recoveries, killed and repeated |
+//! | `neighbour` | a second cluster at an address of the first |
 //! | `defects`, `state_faults` | errors and wrong results of a state; what may and may not follow from them |
 //! | `oracle`, `lockstep` | what must hold |
 //! | [`testing`] | the same world for a user's state |
@@ -24,6 +25,7 @@ mod defects;
 mod driver;
 mod ledger;
 mod lockstep;
+mod neighbour;
 mod network;
 mod operations;
 mod operator;

@@ -10,6 +10,7 @@
 //! | `reserve` | space that is given up when the disk is full |
 //! | `diverged` | the reason why no replica may start from this directory |
 //! | `restoring` | empty. Says that a restore has not finished |
+//! | `recovering` | the [fork](crate::cluster::Fork) of a recovery that has not finished |
 //! | `lock` | keeps a second process out |
 
 use crate::environment::Environment;
@@ -32,7 +33,8 @@ pub(super) const RESERVE: &str = "reserve";
 /// Enough for a new journal and a small snapshot.
 const RESERVE_BYTES: u64 = 4 << 20;
 const DIVERGED: &str = "diverged";
-const RESTORING: &str = "restoring";
+pub(super) const RESTORING: &str = "restoring";
+pub(super) const RECOVERING: &str = "recovering";
 const MARKER: &str = "journals.";
 
 /// A data directory. Background jobs have clones.
@@ -80,14 +82,6 @@ impl Files {
                 error: io::Error::other(String::from_utf8_lossy(&why)),
             });
         }
-        if self.env.files.read(&self.directory.join(RESTORING)).map_err(fail)?.is_some() {
-            let why = "the restore of a backup has not finished; remove the data directory and \
-                       any state on disk, and restore again";
-            return Err(NetError::File {
-                path: self.directory.clone(),
-                error: io::Error::other(why),
-            });
-        }
         let lock = self.env.files.lock(&self.directory.join("lock")).map_err(fail)?;
         lock.ok_or_else(|| NetError::Locked { path: self.directory.clone(), process })
     }
@@ -95,16 +89,6 @@ impl Files {
     /// Makes every later start from this directory fail with this reason.
     pub(super) fn condemn(&self, why: &str) -> io::Result<()> {
         self.env.files.replace(&self.directory.join(DIVERGED), why.as_bytes())
-    }
-
-    pub(super) fn begin_restore(&self) -> io::Result<()> {
-        self.open(&self.directory.join(RESTORING), Mode::Create)?.sync_all()?;
-        self.env.files.sync_directory(&self.directory)
-    }
-
-    pub(super) fn end_restore(&self) -> io::Result<()> {
-        self.env.files.remove(&self.directory.join(RESTORING))?;
-        self.env.files.sync_directory(&self.directory)
     }
 
     /// See [`Disk::first_file`](super::Disk::first_file).
@@ -117,7 +101,7 @@ impl Files {
             Some(("snapshot" | "journal" | "journals" | "new" | "next" | "spare", number)) => {
                 number.starts_with(char::is_numeric)
             }
-            _ => [RESERVE, DIVERGED, RESTORING, "addresses"].contains(&name),
+            _ => [RESERVE, DIVERGED, RESTORING, RECOVERING, "addresses"].contains(&name),
         };
         Ok(names
             .into_iter()

@@ -9,6 +9,7 @@ use super::strings::Strings;
 use crate::environment::lock;
 use crate::injected_bug::{Bug, injected};
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 /// An index is `slot │ position in the slot`, and the position has this many bits. Positions count
 /// from 1.
@@ -16,6 +17,9 @@ const POSITION_BITS: u32 = 12;
 const _: () = assert!(crate::replica::MOST / HEAD < 1 << POSITION_BITS);
 /// The memory that an entry takes besides its command.
 const ENTRY_BYTES: usize = 80;
+/// A replica that has caught up since its start refuses a position that is more slots ahead of it.
+/// The positions of another [history](crate::cluster::Fork) are about a million times as far away.
+const MAX_LEAD_SLOTS: u64 = 1 << 22;
 
 /// Greater than the indices of earlier slots, and less than those of this one.
 pub(crate) fn first_index(slot: u64) -> u64 {
@@ -39,6 +43,8 @@ pub(crate) enum Next {
 pub(crate) struct Entries {
     /// In bytes; 0: none are kept.
     capacity: usize,
+    /// No command of a later slot has been applied.
+    slot: AtomicU64,
     buffer: Mutex<Buffer>,
 }
 
@@ -74,12 +80,31 @@ impl Buffer {
 
 impl Entries {
     pub(crate) fn new(capacity: usize) -> Entries {
-        Entries { capacity, buffer: Mutex::default() }
+        Entries { capacity, slot: AtomicU64::new(0), buffer: Mutex::default() }
     }
 
     #[inline]
     pub(crate) fn are_kept(&self) -> bool {
         self.capacity > 0
+    }
+
+    #[inline]
+    pub(crate) fn enter_slot(&self, slot: u64) {
+        self.slot.store(slot, Ordering::Relaxed);
+    }
+
+    /// How many slots an index is ahead of this replica.
+    fn lead(&self, index: u64) -> u64 {
+        if injected(Bug::PositionUnchecked) {
+            return 0;
+        }
+        (index >> POSITION_BITS).saturating_sub(self.slot.load(Ordering::Relaxed))
+    }
+
+    /// Whether this is the index of a command that the replica has not reached. An index between
+    /// two slots may follow a change of the members, which the state machine does not see.
+    pub(crate) fn lacks_command(&self, index: u64) -> bool {
+        self.lead(index) > 0 && !index.is_multiple_of(1 << POSITION_BITS)
     }
 
     /// Appends an entry. The newest one is kept even if it exceeds the capacity.
@@ -101,6 +126,10 @@ impl Entries {
         let mut buffer = lock(&self.buffer);
         buffer.released = buffer.released.max(index);
         buffer.wake();
+    }
+
+    pub(crate) fn wake(&self) {
+        lock(&self.buffer).wake();
     }
 
     /// The replica has answered a read.
@@ -149,13 +178,19 @@ impl Entries {
         buffer.wake();
     }
 
-    /// The first entry after this index.
-    pub(crate) fn after(&self, index: u64) -> Result<Next, SubscriptionError> {
+    /// The first entry after this index. `is_foreign` is set before the replica passes an index
+    /// that its history lacks, so it is read under the lock.
+    pub(crate) fn after(
+        &self,
+        index: u64,
+        is_foreign: &AtomicBool,
+    ) -> Result<Next, SubscriptionError> {
         if !self.are_kept() {
             return Err(SubscriptionError::NotKept);
         }
         let mut buffer = lock(&self.buffer);
-        if index < buffer.floor {
+        let is_far_ahead = buffer.is_current && self.lead(index) > MAX_LEAD_SLOTS;
+        if index < buffer.floor || is_far_ahead || is_foreign.load(Ordering::Relaxed) {
             return Err(SubscriptionError::Lagged { missed_until: buffer.floor });
         }
         let next = buffer.entries.get(buffer.entries.partition_point(|label| label.index <= index));

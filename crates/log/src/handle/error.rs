@@ -108,12 +108,13 @@ impl From<Error> for RequestError {
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum SubscriptionError {
-    /// This replica lacks entries after the position of the subscriber. Another replica may have
-    /// them; otherwise begin again with
+    /// This replica lacks entries after the position of the subscriber, or the position is of
+    /// another history: see [`Builder::restore`](crate::Builder::restore). Another replica may have
+    /// the entries; otherwise begin again with
     /// [`Log::read_and_subscribe`](crate::Log::read_and_subscribe).
     #[error(
-        "the subscriber has fallen behind: this replica has only the entries after index \
-         {missed_until}"
+        "the subscriber has fallen behind, or has followed another history: this replica has only \
+         the entries after index {missed_until}"
     )]
     Lagged {
         /// The replica has all entries after this index.

@@ -15,13 +15,13 @@ use super::request_id::Tag;
 use super::requests::Requests;
 use super::state::Entry;
 use super::warnings::Warnings;
+use crate::cluster::SKIPPED_SLOTS;
 use crate::encoding::{Format, command_format, decode_command};
 use crate::environment::Environment;
 use crate::events::EventSink;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::digests::{DigestJob, StorageDigests};
 use crate::machine::{Committed, FaultCell};
-use crate::replica::SKIPPED_SLOTS;
 use crate::{Fault, SnapshotReader, SnapshotWriter, StateMachine};
 use std::borrow::Cow;
 use std::cell::RefCell;
@@ -417,6 +417,7 @@ impl<S: Replicated> StateMachine for Machine<S> {
     #[inline]
     fn enter_slot(&mut self, slot: u64) {
         (self.slot, self.index) = (slot, first_index(slot));
+        self.entries.enter_slot(slot);
         self.is_slot_timed = std::mem::take(&mut self.has_clock_moved);
     }
 

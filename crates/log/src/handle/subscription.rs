@@ -1,5 +1,6 @@
 //! Follows the commands that a replica applies.
 
+use super::Log;
 use super::entries::{Entries, Label, Next};
 use super::error::SubscriptionError;
 use super::executor::{Executor, Replicated};
@@ -8,7 +9,8 @@ use super::state::Entry;
 use crate::encoding::decode_command;
 use std::fmt;
 use std::marker::PhantomData;
-use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 
 /// A command that has been applied.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -30,6 +32,10 @@ pub struct Applied<C> {
 pub struct Subscription<S> {
     entries: Arc<Entries>,
     position: u64,
+    /// The position is that of a command which this history lacks.
+    is_foreign: Arc<AtomicBool>,
+    /// The read that finds this out. It is dropped with the last clone.
+    check: Option<Arc<Mutex<Pending<()>>>>,
     state: PhantomData<fn() -> S>,
 }
 
@@ -37,7 +43,29 @@ type Found<S> = Result<Applied<<S as Replicated>::Command>, Pending<()>>;
 
 impl<S: Replicated> Subscription<S> {
     pub(crate) fn new(entries: Arc<Entries>, position: u64) -> Subscription<S> {
-        Subscription { entries, position, state: PhantomData }
+        Subscription {
+            entries,
+            position,
+            is_foreign: Arc::default(),
+            check: None,
+            state: PhantomData,
+        }
+    }
+
+    /// Resumes at a stored position. If that is ahead of the replica, a read shows whether the
+    /// replica is behind: it waits for all commands that any replica of this history has applied.
+    pub(super) fn resume(log: &Log<S>, position: u64) -> Subscription<S> {
+        let entries = log.0.0.entries.clone();
+        let mut subscription = Subscription::new(entries.clone(), position);
+        if entries.are_kept() && entries.lacks_command(position) {
+            let is_foreign = subscription.is_foreign.clone();
+            let read = log.read(move |_| {
+                is_foreign.store(entries.lacks_command(position), Ordering::Relaxed);
+                entries.wake();
+            });
+            subscription.check = Some(Arc::new(read.into()));
+        }
+        subscription
     }
 
     /// The index after which the next entry comes. [`Log::subscribe`](crate::Log::subscribe)
@@ -49,8 +77,8 @@ impl<S: Replicated> Subscription<S> {
     /// Waits for the next entry. Dropping the future loses none.
     ///
     /// # Errors
-    /// [`Lagged`](SubscriptionError::Lagged) if this replica no longer has it, or never had it. The
-    /// position then stays as it is, and so does the error.
+    /// [`Lagged`](SubscriptionError::Lagged) if this replica no longer has it, never had it, or has
+    /// another history than the position. The position then stays as it is.
     pub async fn next(&mut self) -> Result<Applied<S::Command>, SubscriptionError> {
         loop {
             let later = match self.find()? {
@@ -83,7 +111,7 @@ impl<S: Replicated> Subscription<S> {
     }
 
     fn find(&mut self) -> Result<Found<S>, SubscriptionError> {
-        match self.entries.after(self.position)? {
+        match self.entries.after(self.position, &self.is_foreign)? {
             Next::Later(later) => Ok(Err(later)),
             Next::Entry(Label { index, entry, .. }, bytes) => {
                 let command = decode_command(&bytes, S::Executor::RETIRED_FIELDS, &mut |_| ());
@@ -100,7 +128,12 @@ impl<S: Replicated> Subscription<S> {
 
 impl<S> Clone for Subscription<S> {
     fn clone(&self) -> Subscription<S> {
-        Subscription { entries: self.entries.clone(), ..*self }
+        Subscription {
+            entries: self.entries.clone(),
+            is_foreign: self.is_foreign.clone(),
+            check: self.check.clone(),
+            ..*self
+        }
     }
 }
 

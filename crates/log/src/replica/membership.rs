@@ -7,7 +7,7 @@
 
 use super::Replica;
 use super::recovery::Incarnations;
-use crate::cluster::{Charter, ClusterId, Credentials, Founders};
+use crate::cluster::{Charter, Credentials, Founders};
 use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
@@ -250,23 +250,6 @@ impl<S: StateMachine> Replica<S> {
             self.integrity.history = NonZeroU64::new(charter.id.0 as u64 | 1);
             self.adopt_charter(charter);
         }
-    }
-
-    /// Makes a new replica that has taken the state of a backup the only member of another cluster.
-    /// `now` is the wall-clock time.
-    pub(crate) fn begin_restored_cluster(&mut self, own: Member, id: ClusterId, now: u64) {
-        self.membership.epoch = self.membership.members.epoch;
-        self.go_on_alone(own);
-        let old = self.membership.standing.charter.take();
-        // The clock of this machine may be behind that of an earlier restore.
-        let restored_at =
-            now.max(old.as_ref().and_then(Charter::restored_at).unwrap_or(0).saturating_add(1));
-        (self.integrity.history, self.membership.removed) = (None, vec![]);
-        self.apply_charter(
-            old.filter(|_| injected(Bug::RestoreKeepsIdentity))
-                .unwrap_or(Charter::restored(id, restored_at)),
-        );
-        self.begin_life();
     }
 
     /// Takes the charter from the log, a snapshot, a journal or a heartbeat.

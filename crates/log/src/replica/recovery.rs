@@ -13,6 +13,7 @@
 use super::log::Log;
 use super::{Replica, WINDOW};
 use crate::batch::Batch;
+use crate::cluster::Fork;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::members::{Member, Members};
@@ -31,12 +32,6 @@ pub(super) const PHASE: u64 =
 /// may adopt a proposal. Changes in the other rounds do not outlast the phase, and no process reads
 /// a decision (`tests/volatile.rs`).
 pub const VOTES: u8 = 0b0010;
-
-/// How many slots and epochs a cluster skips that goes on from one disk. The lost replicas may have
-/// come further than that disk knows; if one returns, it has to be behind, and to take the whole
-/// state.
-pub(crate) const SKIPPED_SLOTS: u64 = 1 << 40;
-const SKIPPED_EPOCHS: u64 = 1000;
 
 /// The durable state of a process in one slot.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -230,9 +225,9 @@ impl<S: StateMachine> Replica<S> {
         self.advance();
     }
 
-    /// Makes this replica the only member. Its last votes count as decided: clients may have been
-    /// answered because of them. Returns how many slots of the old log it has.
-    pub(crate) fn go_on_alone(&mut self, own: Member) -> u64 {
+    /// Takes the last votes as decided, before a recovery: clients may have been answered because of
+    /// them.
+    pub(crate) fn apply_last_votes(&mut self) {
         while let Some(vote) = self
             .recovery
             .votes
@@ -241,15 +236,22 @@ impl<S: StateMachine> Replica<S> {
         {
             self.replay([(self.applied, vote.x)].into());
         }
-        let (kept, epoch) = (self.applied, self.membership.epoch + SKIPPED_EPOCHS);
-        self.decisions.skip(kept, SKIPPED_SLOTS);
-        self.applied += SKIPPED_SLOTS;
+    }
+
+    /// Makes a replica that does not run the only member of a new history.
+    pub(crate) fn begin_history(&mut self, own: Member, fork: &Fork) {
+        self.decisions = Default::default();
+        self.applied = fork.slot;
         self.recovery =
-            Recovery { participation: Participation::From(self.applied), ..Recovery::default() };
-        self.membership.members = Members { epoch, list: vec![own] };
-        self.membership.standing.ticket = None;
-        self.leadership.begin_epoch(self.applied);
-        kept
+            Recovery { participation: Participation::From(fork.slot), ..Recovery::default() };
+        self.leadership.begin_epoch(fork.slot);
+
+        self.membership.members = Members { epoch: fork.epoch, list: vec![own] };
+        self.membership.removed.clear();
+        self.membership.standing = Standing::default();
+        self.integrity.history = None;
+        self.apply_charter(fork.charter.clone());
+        self.begin_life();
     }
 
     /// Decisions after a gap, for the next journal.

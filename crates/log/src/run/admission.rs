@@ -13,6 +13,7 @@ use super::Start;
 use crate::admin::{Access, Admin};
 use crate::cluster::Mismatch;
 use crate::directory::Directory;
+use crate::disk::Purpose;
 use crate::environment::Environment;
 use crate::error::ReplicaError;
 use crate::progress::Heartbeat;
@@ -132,10 +133,11 @@ impl Admission {
     pub(super) fn restore<S: StateMachine>(
         &self,
         directory: &Path,
+        purpose: Purpose,
         machine: S,
     ) -> Result<(Disk, Replica<S>), ReplicaError> {
         let mut replica = Replica::new(Pid::new(0), 1, self.env.system.random(), machine);
-        match Disk::restore(&self.env, directory, &self.own, &mut replica) {
+        match Disk::restore(&self.env, directory, &self.own, purpose, &mut replica) {
             // Where the owner has a cluster, a replica has its name.
             Err(ReplicaError::Environment(NetError::Refused {
                 path,
@@ -157,9 +159,9 @@ impl Admission {
         machine: S,
     ) -> Result<(Replica<S>, Option<Disk>, Members), ReplicaError> {
         let (mut disk, mut replica) = match &config.storage {
-            Some(directory) => {
-                self.restore(directory, machine).map(|(disk, replica)| (Some(disk), replica))?
-            }
+            Some(directory) => self
+                .restore(directory, Purpose::Run, machine)
+                .map(|(disk, replica)| (Some(disk), replica))?,
             None => (None, self.replica_without_directory(machine)?),
         };
         if disk.as_ref().is_some_and(Disk::is_new) {

@@ -1,13 +1,13 @@
 //! Makes a backup the data directory of the only member of a new cluster.
 //!
-//! The identity of that cluster is drawn here, so no two restores have the same. Further members
-//! join.
+//! Each restore draws a [`Fork`] of its own. Further members join.
 
 use crate::backup::{self, Backup, BackupError};
-use crate::cluster::ClusterId;
+use crate::cluster::{ClusterId, Fork};
 use crate::environment::Environment;
 use crate::erased::BoxedMachine;
 use crate::error::ReplicaError;
+use crate::injected_bug::{Bug, injected};
 use crate::{Config, Disk, Location, Replica, StateMachine};
 use heardof_core::Pid;
 use std::io::Read;
@@ -102,18 +102,39 @@ pub(crate) fn restore(
     let (mut reader, mut is_readable) = (replica.machine().snapshot_reader(), true);
     let (backup, head) =
         backup::read(file, path, |bytes| is_readable = is_readable && reader.put(bytes))?;
-    replica.adopt(head.bytes(), reader, is_readable);
-    let why = match replica.take_failure() {
-        Some(ReplicaError::Machine(_, Some(fault))) => {
-            Some(format!("this program cannot use the state in the backup: {fault}"))
-        }
-        Some(_) => Some("the backup belongs to another state machine".into()),
-        None => (replica.applied() == 0).then(|| "the backup has no state".into()),
-    };
-    why.map_or(Ok(()), |why| Err(RestoreError::Rejected { path: path.into(), why }))?;
 
-    let cluster = ClusterId::random(&*env.system);
-    replica.begin_restored_cluster(own.member(0), cluster, env.system.unix_time());
-    Disk::create(env, directory, own.owner(), &mut replica).map_err(failed)?;
-    Ok(Restored { cluster, backup })
+    // A state on disk changes when it installs the backup. One in memory changes no file, so its
+    // rejection leaves no directory behind.
+    let begin = || Disk::begin_restore(env, directory, own.owner()).map_err(failed);
+    let is_marked_first = replica.has_own_storage() && !injected(Bug::RestoreMarkedLate);
+    let marked = is_marked_first.then(begin).transpose()?;
+    replica.adopt(head.bytes(), reader, is_readable);
+    let fork = match fork_of(env, &mut replica) {
+        Ok(fork) => fork,
+        Err(why) => {
+            marked.map(Disk::end_restore).transpose().map_err(failed)?;
+            return Err(RestoreError::Rejected { path: path.into(), why });
+        }
+    };
+
+    let mut disk = marked.map_or_else(begin, Ok)?;
+    replica.begin_history(own.member(0), &fork);
+    disk.replace(&mut replica).map_err(failed)?;
+    disk.end_restore().map_err(failed)?;
+    Ok(Restored { cluster: fork.charter.id, backup })
+}
+
+/// The fork of a replica that was given a backup, or why it rejects that.
+fn fork_of(env: &Environment, replica: &mut Replica<BoxedMachine<'_>>) -> Result<Fork, String> {
+    match replica.take_failure() {
+        Some(ReplicaError::Machine(_, Some(fault))) => {
+            Err(format!("this program cannot use the state in the backup: {fault}"))
+        }
+        Some(_) => Err("the backup belongs to another state machine".into()),
+        None if replica.applied() == 0 => Err("the backup has no state".into()),
+        None => {
+            Fork::draw(&*env.system, replica.applied(), replica.members().epoch, replica.charter())
+                .map_err(|why| why.to_string())
+        }
+    }
 }

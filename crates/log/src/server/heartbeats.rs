@@ -6,6 +6,7 @@
 //! earlier releases answer with some text instead of closing the connection.
 
 use super::connections::Connection;
+use super::identity::Route;
 use super::messages::{frame, kind};
 use super::timing::RoundTrips;
 use super::{Protocol, Server};
@@ -194,7 +195,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             {
                 *credentials = Some(beat.credentials.clone().into());
             }
-            if self.check_heartbeat(beat, beat.to.is_some_and(|to| to.identity == own.identity)) {
+            let is_addressed = beat.to.is_some_and(|to| to.identity == own.identity);
+            if self.check_heartbeat(beat, Route::Call { is_addressed }) {
                 self.note_caller(from, beat);
             }
         }
@@ -233,7 +235,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             self.replica.machine().program_version(),
         );
         let is_new = self.peers.list[who].credentials.replace(beat.credentials.clone()).is_none();
-        if !self.check_heartbeat(&beat, true) {
+        if !self.check_heartbeat(&beat, Route::Answer) {
             // It counts as silent, and is asked again.
             self.heartbeats.link_is_gone(who);
             return self.check_own_cluster();
@@ -280,9 +282,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Takes the addresses of replicas that the sender reaches and this one does not, and those
     /// that `called` reports of itself.
     fn learn_locations(&mut self, beat: &Heartbeat, called: Option<usize>) {
+        // A sender without the identity may be founding another cluster with the same names.
+        let is_vouched = beat.credentials.charter().is_some() || self.replica.charter().is_none();
+        let sender = beat.from.map(|sender| sender.identity);
         for location in beat
             .replicas
             .iter()
+            .filter(|replica| is_vouched || Some(replica.identity) == sender)
             .filter(|replica| replica.role != Role::Silent)
             .filter_map(|replica| replica.location.as_ref())
         {

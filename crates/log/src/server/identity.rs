@@ -5,6 +5,11 @@
 //! | a connection at the client address | the credentials in its heartbeats. Other messages of a foreign replica are ignored |
 //! | a frame with votes | its cluster name, which contains the identity |
 //! | this replica's own data | the members: it stops if a majority of them has another identity |
+//! | the identity that a new replica adopts | its configuration: see [`recognition`] |
+
+mod recognition;
+
+pub(super) use recognition::Route;
 
 use super::connections::Connection;
 use super::messages::kind;
@@ -81,6 +86,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn admits(&self, theirs: Option<&Credentials>) -> bool {
         let (announced, theirs) =
             (&self.peers.identity.own, theirs.unwrap_or(&Credentials::EarlierRelease));
+        // The charter of a recognised cluster is adopted with its heartbeat.
+        if let (None, Some(charter)) = (self.replica.charter(), theirs.charter()) {
+            return self.has_founded(charter);
+        }
+
         // A charter may have been adopted in this turn, and not be announced yet.
         let is_current = announced.charter().is_some() == self.replica.charter().is_some();
         if is_current {
@@ -132,28 +142,36 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             && self.others().all(is_upgraded)
         {
             let id = ClusterId::random(&*self.env.system);
-            self.replica.propose_charter(Charter { id, founders: self.replica.founders() });
+            let mut founders = self.replica.founders();
+            // An empty list excludes no replica, and has to stay empty.
+            if !founders.0.is_empty() {
+                founders.0.push(self.configuration_digest());
+            }
+            self.replica.propose_charter(Charter { id, founders });
         }
     }
 
     /// Checks the heartbeat of another replica against the cluster and the log of this one. Returns
-    /// whether the rest of it counts. `is_addressed`: this replica has called the sender, or the
-    /// sender has named it.
-    pub(super) fn check_heartbeat(&mut self, beat: &Heartbeat, is_addressed: bool) -> bool {
+    /// whether the rest of it counts.
+    pub(super) fn check_heartbeat(&mut self, beat: &Heartbeat, route: Route) -> bool {
         if let Err(mismatch) = self.replica.credentials().admit(&beat.credentials) {
             self.refuse(beat, mismatch);
             return false;
         }
+
         // A learner may be left over from an earlier cluster, and must not decide anything about a
         // member.
         if beat.sender().is_none_or(|(_, progress)| progress.role == Role::Learner) {
-            return true;
+            return self.admits(Some(&beat.credentials));
         }
-        if let Some(charter) =
-            beat.credentials.charter().filter(|_| is_addressed && self.replica.charter().is_none())
-        {
+        if let (None, Some(charter)) = (self.replica.charter(), beat.credentials.charter()) {
+            if !self.recognises(charter, beat, route) {
+                self.refuse(beat, Mismatch::Members(charter.id));
+                return false;
+            }
             self.replica.adopt_charter(charter.clone());
         }
+
         let differs = |(slot, theirs): &&(u64, _)| {
             self.replica.history_before(*slot).is_some_and(|own| own != *theirs)
         };
@@ -187,11 +205,14 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     #[cold]
     fn refuse(&mut self, beat: &Heartbeat, mismatch: Mismatch) {
         let Some((sender, progress)) = beat.sender() else { return };
-        let theirs =
-            &beat.replicas[..beat.epoch.map_or(0, |epoch| epoch.members.min(beat.replicas.len()))];
+        let theirs = recognition::members_of(beat);
         let is_listed = |identity| theirs.iter().any(|replica| replica.identity == identity);
-        let is_part = theirs.len() > self.members.list.len()
-            && self.members.list.iter().all(|member| is_listed(member.peer));
+        let has_grown = theirs.len() > self.members.list.len()
+            && beat.epoch.is_some_and(|epoch| epoch.number > 0);
+        let is_part = has_grown
+            && !matches!(mismatch, Mismatch::Members(_))
+            && is_listed(self.members.list[self.me.index()].peer)
+            && self.others().all(|who| self.is_among(who, theirs));
         // A restored cluster was created on purpose, perhaps under a name that the old members
         // still list.
         let is_restored = self.replica.credentials().restored_at().is_some();
@@ -220,7 +241,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     /// Stops this replica if most members belong to another cluster. A cluster from before its
-    /// restore does not count.
+    /// restore or recovery does not count.
     pub(super) fn check_own_cluster(&mut self) {
         let own = self.replica.credentials();
         let others = self.peers.list.iter().filter_map(|peer| peer.credentials.as_ref());

@@ -13,6 +13,7 @@ use super::{Protocol, Server};
 use crate::batch::Batch;
 use crate::cluster::Credentials;
 use crate::directory::{Directory, Endpoints};
+use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::members::Members;
 use crate::network::Network;
@@ -306,6 +307,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Sends commands to the replicas that are to propose them, or pass them on.
     pub(super) fn forward(&mut self, clients: &mut impl Network) {
+        if self.is_unaffiliated() && !injected(Bug::ForwardsToNeighbour) {
+            return;
+        }
         while let Some((to, reason, incarnation, records)) = self.replica.forward() {
             let kind = match reason {
                 ForwardReason::Propose => kind::COMMANDS,

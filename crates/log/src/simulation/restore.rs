@@ -1,6 +1,10 @@
 //! Restores backups: into a world of their own to see their content, and among the members of the
 //! old cluster.
 
+mod forks;
+#[cfg(test)]
+mod kills;
+
 use super::ledger::{Command, Ledger, PROGRAM, Program, REPLY, extend_hash, request};
 use super::operations::BACKUP;
 use super::operator::RECOVERY_TIME;
@@ -8,7 +12,7 @@ use super::oracle::Oracle;
 use super::volume::Volume;
 use super::world::{Crash, Shape, World, address};
 use super::{CLIENT_PORT, MS, PEER_PORT, TIMEOUT};
-use crate::environment::{Environment, lock};
+use crate::environment::Environment;
 use crate::erased::BoxedMachine;
 use crate::error::ReplicaError;
 use crate::handle::with_machine;
@@ -77,7 +81,7 @@ impl World {
     }
 
     /// Executes a command outside of the history that the oracle knows.
-    fn write_directly(&mut self, host: usize, id: u32) {
+    pub(super) fn write_directly(&mut self, host: usize, id: u32) {
         let command = Command { id, key: 0, amount: 1, is_poisoned: false };
         let is_answered = if self.shape.is_typed {
             self.run_until(RECOVERY_TIME, |world| world.handle(host).is_some());
@@ -104,29 +108,6 @@ impl World {
         let before = std::mem::replace(&mut self.hosts[host].volume, volume);
         self.start(host);
         before
-    }
-
-    /// A restore that loses power at any point is complete, has written no data, or is refused at
-    /// the start.
-    fn restore_with_crashes(&mut self, file: &[u8]) {
-        self.hosts[0].volume = Volume::default();
-        lock(&self.hosts[0].volume).changes_left =
-            Some(self.random.pick(&[8, 32, 128])).map(|most| self.random.below(most));
-        let is_reported = self.restore(0, file).is_ok();
-        self.crash(0, Crash::Power);
-        let content = lock(&self.hosts[0].volume).clone();
-        if content.store.last().is_some()
-            || content.names().iter().any(|name| name.starts_with("journal"))
-        {
-            self.start(0);
-        }
-        if !self.hosts[0].is_running() {
-            assert!(!is_reported, "a restored replica does not start: {:?}", self.hosts[0].error);
-            self.count("interrupted restores");
-            self.hosts[0].volume = Volume::default();
-            self.restore(0, file).unwrap_or_else(|error| panic!("{error}"));
-            self.start(0);
-        }
     }
 
     /// Replaces a cluster of three by a restored one, with the same addresses and secret, while its
@@ -160,7 +141,7 @@ impl World {
         // member.
         (1..3).for_each(|host| self.hosts[host].machine.is_foreign.set(true));
         (1..3).for_each(|host| self.start(host));
-        self.restore_with_crashes(&file);
+        self.fork_with_kills(&forks::Source::Backup(file));
         self.run_for(10 * TIMEOUT);
         self.write_directly(1, FIRST_NEW_ID - 1);
         write(self, 0);

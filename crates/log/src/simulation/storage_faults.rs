@@ -1,16 +1,14 @@
 //! Faults that need a snapshot transfer or a state on disk, and the recovery of a cluster from one
 //! data directory.
 
-use super::ledger::{Ledger, Program};
+use super::ledger::Program;
 use super::volume::{Commits, Volume};
 use super::world::{Crash, Shape, World};
 use super::{MS, TIMEOUT};
+use crate::Members;
 use crate::environment::lock;
-use crate::erased::BoxedMachine;
 use crate::error::ReplicaError;
-use crate::handle::{StateFault, machine_at_rest};
-use crate::run::recover_directory;
-use crate::{Members, Replicated};
+use crate::handle::StateFault;
 
 /// Whether a start has failed because the store does not belong to the data directory.
 fn is_refusal(error: &ReplicaError) -> bool {
@@ -250,20 +248,7 @@ impl World {
         self.load = Some(5 * MS);
         self.write_more(writes);
         (0..2).for_each(|host| self.crash(host, Crash::Power));
-        // The operator repeats a recovery that has crashed.
-        lock(&self.hosts[0].volume).changes_left =
-            self.random.one_in(2).then(|| self.random.below(40));
-        while let Err(error) = if self.shape.has_store {
-            self.run_recovery(self.open_store(0))
-        } else {
-            self.run_recovery(Ledger::default())
-        } {
-            assert!(lock(&self.hosts[0].volume).has_died, "the recovery fails: {error}");
-            self.count("crashes within a recovery");
-            self.crash(0, Crash::Power);
-        }
-        self.crash(0, Crash::Power);
-        self.start(0);
+        self.recover_with_kills();
         assert!(
             self.run_until(20 * TIMEOUT, |world| world.hosts[0].view().votes),
             "{}",
@@ -276,14 +261,5 @@ impl World {
         (1..3).for_each(|host| self.retire(host));
         self.join();
         self.check();
-    }
-
-    fn run_recovery<S: Replicated>(&mut self, state: S) -> Result<u64, ReplicaError> {
-        let (process, launch) = self.prepare(0);
-        let machine = machine_at_rest(&launch.admission.env, &launch.settings, state);
-        let result =
-            recover_directory(&launch.admission, &launch.settings, BoxedMachine::new(machine));
-        process.kill();
-        result
     }
 }

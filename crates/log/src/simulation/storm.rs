@@ -290,8 +290,8 @@ pub fn run(seed: u64, is_traced: bool) -> Coverage {
     let mut random = Random(seed);
     let rolls_back = random.one_in(40);
     let recovers = !rolls_back && random.one_in(30);
-    let restores = !rolls_back && !recovers && random.one_in(25);
-    let is_scripted = rolls_back || recovers || restores;
+    let has_two_clusters = !rolls_back && !recovers && random.one_in(9);
+    let is_scripted = rolls_back || recovers || has_two_clusters;
     let mut shape = Shape {
         replicas: if is_scripted { 3 } else { random.pick(&[1, 1, 2, 3, 3, 3, 4, 5, 6]) },
         has_disks: is_scripted || !random.one_in(5),
@@ -312,8 +312,10 @@ pub fn run(seed: u64, is_traced: bool) -> Coverage {
         world.roll_back()
     } else if recovers {
         world.recover_alone()
-    } else if restores {
-        world.restore_among_old_members()
+    } else if has_two_clusters {
+        let scenarios: [fn(&mut World); 3] =
+            [World::restore_among_old_members, World::fork_repeatedly, World::found_neighbour];
+        random.pick(&scenarios)(&mut world)
     } else {
         world.storm()
     }

@@ -74,7 +74,9 @@ impl Subscriber {
             }
         };
         if let SubscriptionError::Lagged { missed_until } = error {
-            assert!(missed_until > cursor.index, "a subscriber that lags is behind");
+            // After a rollback its position may be that of the other history.
+            let is_behind = missed_until > cursor.index;
+            assert!(is_behind || oracle.is_suspended, "a subscriber that lags is behind");
             oracle.count("subscribers that lag");
         }
         let cursor = *cursor;

@@ -71,6 +71,8 @@ pub(super) struct Host {
     pub(super) is_joiner: bool,
     /// It is started to follow the members instead, and has no data directory.
     pub(super) is_learner: bool,
+    /// Its members and addresses, if it belongs to another cluster.
+    pub(super) config: Option<Config>,
     pub(super) program: Program,
     /// How many milliseconds its wall clock is ahead.
     pub(super) skew: u64,
@@ -103,6 +105,8 @@ pub(super) struct World {
     pub(super) load: Option<u64>,
     /// The longest time before a background task runs.
     pub(super) task_delay: u64,
+    /// How a process dies within a disk operation; `None`: at random.
+    pub(super) death: Option<Crash>,
     pub(super) is_traced: bool,
     pub(super) guest: Option<Rc<dyn Guest>>,
 }
@@ -135,6 +139,7 @@ impl World {
             random,
             load: None,
             task_delay: MS,
+            death: None,
             is_traced: false,
             guest: None,
         };
@@ -150,6 +155,7 @@ impl World {
             volume: Volume::default(),
             is_joiner,
             is_learner: false,
+            config: None,
             program: self.hosts.first().map_or(Program::Defective, |first| first.program),
             skew: 0,
             running: None,
@@ -201,6 +207,7 @@ impl World {
             if self.hosts[host].is_joiner { host..host + 1 } else { 0..self.shape.replicas };
         let [peers, clients] = [PEER_PORT, CLIENT_PORT]
             .map(|port| listed.clone().map(|host| address(port, host)).collect());
+        let usual = || Config::new(host - listed.start, peers, clients);
         let config = Config {
             timeout: Duration::from_nanos(TIMEOUT),
             storage: (self.shape.has_disks && !self.hosts[host].is_learner).then(|| "data".into()),
@@ -208,7 +215,7 @@ impl World {
             compare_every: Duration::from_millis(500),
             ends: || IS_TERMINATED.get(),
             on_event: print_event,
-            ..Config::new(host - listed.start, peers, clients)
+            ..self.hosts[host].config.clone().unwrap_or_else(usual)
         };
         if !self.hosts[host].is_joiner {
             return (config, Start::Member, None);
@@ -347,7 +354,7 @@ impl World {
         if lock(volume).has_died {
             self.oracle.borrow_mut().count("crashes within a disk operation");
             let crash = self.random.pick(&[Crash::Process, Crash::Power, Crash::Power]);
-            self.crash(host, crash);
+            self.crash(host, self.death.unwrap_or(crash));
         } else if let Poll::Ready(result) = ended {
             self.trace(format_args!(
                 "host {host} exits: {:?}",

@@ -1,0 +1,169 @@
+//! Restores and recoveries, which rewrite a data directory and a state on disk in several steps.
+//!
+//! A marker file is durable before the first step, and is removed after the last one. No replica
+//! starts while it exists.
+//!
+//! ```text
+//!   restore    `restoring`  ─► install the state ─► journal ─► commit the state ─► snapshot
+//!   recovery   `recovering` ──────────────────────► journal ─► commit the state ─► snapshot
+//! ```
+//!
+//! A restore is repeated from its backup. A recovery has no other copy of the data, so it continues
+//! from whatever an interrupted one has left.
+
+use super::Disk;
+use super::files::{Files, RECOVERING, RESTORING};
+use crate::cluster::Fork;
+use crate::environment::Environment;
+use crate::error::ReplicaError;
+use crate::fs::Mode;
+use crate::injected_bug::{Bug, injected};
+use crate::journal::Reading;
+use crate::machine::StateMachine;
+use crate::replica::Replica;
+use heardof_net::NetError;
+use heardof_node::storage::Owner;
+use std::io;
+use std::path::Path;
+
+/// Why a data directory is opened.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    Run,
+    Recover,
+}
+
+#[derive(Debug, thiserror::Error)]
+enum Obstacle {
+    #[error(
+        "the restore of a backup has not finished; remove the data directory and any state on \
+         disk, and restore again"
+    )]
+    Restore,
+    #[error(
+        "the recovery has not finished; keep the data directory and any state on disk, and \
+         recover again"
+    )]
+    Recovery,
+    #[error(
+        "the file `{RECOVERING}` is damaged or of a later release; finish the recovery with the \
+         release that has begun it, or recover an earlier copy of the data directory"
+    )]
+    UnknownRecovery,
+    #[error("another process has used the data directory meanwhile")]
+    Used,
+}
+
+impl Files {
+    pub(super) fn error(&self, error: io::Error) -> NetError {
+        NetError::File { path: self.directory.clone(), error }
+    }
+
+    /// Refuses a directory with an unfinished operation, or prepares the repetition of a recovery.
+    /// The directory must be locked.
+    pub(super) fn check_unfinished(&self, owner: &Owner, purpose: Purpose) -> io::Result<()> {
+        if self.env.files.read(&self.directory.join(RESTORING))?.is_some() {
+            return Err(io::Error::other(Obstacle::Restore));
+        }
+        match (self.unfinished_fork()?, purpose) {
+            (None, _) => Ok(()),
+            (Some(_), Purpose::Run) if injected(Bug::RecoveryUnmarked) => Ok(()),
+            (Some(_), Purpose::Run) => Err(io::Error::other(Obstacle::Recovery)),
+            (Some(fork), Purpose::Recover) => self.remove_journal_of(&fork, owner),
+        }
+    }
+
+    fn unfinished_fork(&self) -> io::Result<Option<Fork>> {
+        let Some(bytes) = self.env.files.read(&self.directory.join(RECOVERING))? else {
+            return Ok(None);
+        };
+        let fork = Fork::parse(&String::from_utf8_lossy(&bytes));
+        fork.map(Some).ok_or_else(|| io::Error::other(Obstacle::UnknownRecovery))
+    }
+
+    /// Removes the empty journal that an interrupted recovery has written, unless its snapshot
+    /// exists. Without that snapshot the files of the old history are all there.
+    fn remove_journal_of(&self, fork: &Fork, owner: &Owner) -> io::Result<()> {
+        let Some(last) = self.numbers("journal")?.pop() else { return Ok(()) };
+        if self.numbers("snapshot")?.contains(&last) {
+            return Ok(());
+        }
+
+        let path = self.path("journal", last);
+        let mut reading = Reading::default();
+        let is_intact = reading.journal(owner, self.open(&path, Mode::Read)?)?.is_ok();
+        let is_empty = is_intact && reading.batches().next().is_none();
+        let slot = reading.applied();
+        if !is_empty || !fork.begins_at(slot, reading.end().1.charter.as_ref()) {
+            return Ok(());
+        }
+
+        // In the other order, a crash would leave a directory that seems to have lost a journal.
+        if let Some(begun) = self.marker()? {
+            self.set_marker(&(begun.start.min(last)..begun.end.min(last)))?;
+        }
+        self.remove_durably(&path)
+    }
+
+    fn remove_durably(&self, path: &Path) -> io::Result<()> {
+        self.env.files.remove(path)?;
+        self.env.files.sync_directory(&self.directory)
+    }
+}
+
+impl Disk {
+    /// Creates a directory, and marks it until [`end_restore`](Disk::end_restore).
+    pub(crate) fn begin_restore(
+        env: &Environment,
+        directory: &Path,
+        owner: Owner,
+    ) -> Result<Disk, ReplicaError> {
+        let (disk, _) = Disk::load(env, directory, owner, Purpose::Run, &mut None)?;
+        let files = &disk.files;
+        if !disk.is_new() {
+            return Err(files.error(io::Error::other(Obstacle::Used)).into());
+        }
+
+        files
+            .open(&directory.join(RESTORING), Mode::Create)
+            .and_then(|mut marker| marker.sync_all())
+            .and_then(|()| env.files.sync_directory(directory))
+            .map_err(|error| files.error(error))?;
+        Ok(disk)
+    }
+
+    pub(crate) fn end_restore(self) -> Result<(), NetError> {
+        let marker = self.files.directory.join(RESTORING);
+        self.files.remove_durably(&marker).map_err(|error| self.files.error(error))
+    }
+
+    /// The fork of an interrupted recovery, if that has stored the state that `replica` has.
+    pub(crate) fn stored_fork<S: StateMachine>(
+        env: &Environment,
+        directory: &Path,
+        replica: &Replica<S>,
+    ) -> Result<Option<Fork>, NetError> {
+        let files = Files::new(env, directory);
+        let fork = files.unfinished_fork().map_err(|error| files.error(error))?;
+        Ok(fork.filter(|fork| fork.begins_at(replica.applied(), replica.charter())))
+    }
+
+    /// Replaces the old history by the one that `replica` has begun with this fork.
+    pub(crate) fn recover<S: StateMachine>(
+        mut self,
+        replica: &mut Replica<S>,
+        fork: &Fork,
+    ) -> Result<(), ReplicaError> {
+        let files = self.files.clone();
+        let marker = files.directory.join(RECOVERING);
+        files
+            .env
+            .files
+            .replace(&marker, fork.to_string().as_bytes())
+            .map_err(|error| files.error(error))?;
+
+        self.votes.clear();
+        self.replace(replica)?;
+        Ok(files.remove_durably(&marker).map_err(|error| files.error(error))?)
+    }
+}
