@@ -77,8 +77,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     };
     let mut config = Config::parse(id.parse()?, peers, clients)?;
     config.storage = Some(directory.into());
-    // Replicas of different releases must compare their states during the test, and find no
-    // difference.
+    // No comparison during the test may stop a replica, whatever the releases of the others.
     config.compare_every = Duration::from_millis(200);
     let log = Log::<History>::open(config).wait()?;
     let mut watch = log.watch();

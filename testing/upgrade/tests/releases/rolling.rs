@@ -1,11 +1,11 @@
-//! A rolling upgrade of a typed log under load. `src/main.rs` is the replica, and describes the
-//! lines that it reads and prints.
+//! A rolling upgrade of a typed log under load. `src/main.rs` and `src/on_disk.rs` are the
+//! replicas, and describe the lines that they read and print.
 //!
 //! `HEARDOF_EARLIER=$(cargo run -p xtask -- earlier) cargo test -p heardof-upgrade -- --ignored`
 
 use heardof_net::reserve_addresses;
 use heardof_test_support::earlier_program;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader, Write};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -34,6 +34,36 @@ fn a_rolling_upgrade_from_af242cfa_keeps_every_acknowledged_command() {
     upgrade_from("af242cfa");
 }
 
+#[test]
+#[ignore = "slow"]
+fn a_rolling_upgrade_from_af242cfa_keeps_request_ids_and_a_state_on_disk() {
+    let Some(earlier) = earlier_program("disk-replica-af242cfa") else { return };
+    let current = Path::new(env!("CARGO_BIN_EXE_disk-replica"));
+    let mut cluster = Cluster::new("on-disk");
+    cluster.start_all(&earlier);
+    (0..REPLICAS).for_each(|id| cluster.load(id));
+    cluster.retry_everywhere();
+
+    // The first step can be undone. Afterwards no replica has the beginning of the log.
+    for (id, program) in [(1, current), (1, &earlier), (2, &earlier)] {
+        cluster.send(id, "snapshot");
+        cluster.wait_for(id, "written");
+        cluster.replace(id, program);
+        cluster.retry_everywhere();
+    }
+
+    // Each release installs the state of the other one.
+    for (emptied, program, upgraded) in [(0, current, 1), (2, &earlier, 2)] {
+        cluster.replace_with_empty(emptied, program);
+        cluster.retry_everywhere();
+        cluster.replace(upgraded, current);
+        cluster.retry_everywhere();
+    }
+
+    crash_and_check(&mut cluster, current);
+    cluster.retry_everywhere();
+}
+
 fn upgrade_from(commit: &str) {
     let Some(earlier) = earlier_program(&format!("typed-replica-{commit}")) else { return };
     let current = Path::new(env!("CARGO_BIN_EXE_typed-replica"));
@@ -49,8 +79,11 @@ fn upgrade_from(commit: &str) {
     for id in 0..REPLICAS {
         cluster.replace(id, current);
     }
+    crash_and_check(&mut cluster, current);
+}
 
-    // All replicas crash under load, and restart from their data directories.
+/// All replicas crash under load, and restart from their data directories.
+fn crash_and_check(cluster: &mut Cluster, current: &Path) {
     cluster
         .replicas
         .iter_mut()
@@ -103,6 +136,8 @@ struct Cluster {
     clients: u32,
     proposed: BTreeSet<String>,
     acknowledged: BTreeSet<String>,
+    /// The first answer to each client that retries.
+    answers: BTreeMap<u32, String>,
 }
 
 impl Cluster {
@@ -119,6 +154,7 @@ impl Cluster {
             clients: 0,
             proposed: BTreeSet::new(),
             acknowledged: BTreeSet::new(),
+            answers: BTreeMap::new(),
         }
     }
 
@@ -157,6 +193,40 @@ impl Cluster {
         self.wait_for(id, "ready");
         self.load(id);
         self.wait_for_progress();
+    }
+
+    /// The same with an empty directory, so that the replica needs the state of another one.
+    fn replace_with_empty(&mut self, id: usize, program: &Path) {
+        self.send(id, "close");
+        assert!(self.wait_for_exit(id), "replica {id} closes without an error");
+        std::fs::remove_dir_all(self.directory.join(id.to_string())).expect("it has run");
+
+        self.replicas[id] = self.spawn(id, program);
+        self.wait_for(id, "installed");
+        self.load(id);
+        self.wait_for_progress();
+    }
+
+    /// Submits a new request at each replica, and then retries all requests at all replicas.
+    fn retry_everywhere(&mut self) {
+        for id in 0..REPLICAS {
+            self.clients += 1;
+            let answer = self.submit_once(id, self.clients);
+            self.answers.insert(self.clients, answer);
+        }
+
+        for (client, first) in self.answers.clone() {
+            for id in 0..REPLICAS {
+                assert_eq!(self.submit_once(id, client), first, "client {client} at replica {id}");
+            }
+        }
+    }
+
+    fn submit_once(&mut self, id: usize, client: u32) -> String {
+        self.send(id, &format!("once {client}"));
+        let answer =
+            std::iter::from_fn(|| self.next_line(id)).find(|line| line.starts_with("answer"));
+        answer.unwrap_or_else(|| panic!("replica {id} exited at the request of client {client}"))
     }
 
     fn load(&mut self, id: usize) {
