@@ -2,7 +2,7 @@
 
 use crate::cluster::{Command, Counters, add, configs, open};
 use heardof_log::admin::{Access, Admin};
-use heardof_log::{Config, Log};
+use heardof_log::{Config, Log, Role};
 use heardof_test_support::wait_until;
 use std::path::{Path, PathBuf};
 
@@ -137,4 +137,34 @@ fn a_removal_waits_until_a_majority_of_the_rest_votes() {
     let _again = opening.join().expect("it runs");
     assert_eq!(removal.join().expect("it ends").expect("it is removed").list.len(), 2);
     assert_eq!(add(&logs[0], "a", 1), Ok(2));
+}
+
+#[test]
+fn a_new_cluster_takes_over_the_address_of_a_dead_member_of_another() {
+    let old_configs = configs(3);
+    let old = open(&old_configs);
+    wait_until("it has an identity", || {
+        old.iter().all(|log| log.status().health.cluster.is_some())
+    });
+    old[2].close().wait().expect("it ends");
+
+    let mut new_configs = configs(3);
+    for config in &mut new_configs {
+        config.peer_addresses[2] = old_configs[2].peer_addresses[2].clone();
+        config.client_addresses[2] = old_configs[2].client_addresses[2].clone();
+    }
+    let heir = Log::<Counters>::open(new_configs[2].clone());
+    wait_until("the old cluster has called it", || {
+        add(&old[0], "calls", 1).is_ok()
+            && old[0].status().health.replicas[2].role == Role::Starting
+    });
+    let new = open(&new_configs[..2]);
+    let heir = heir.wait().expect("it is a member of the new cluster");
+
+    // Every write of the new cluster now needs the vote from the shared address.
+    wait_until("it votes", || new[0].status().health.replicas[2].role == Role::Follower);
+    new[1].close().wait().expect("it ends");
+    for count in 1..=20 {
+        assert_eq!([add(&old[0], "a", 1), add(&heir, "a", 2)], [Ok(count), Ok(2 * count)]);
+    }
 }

@@ -121,3 +121,15 @@ fn a_restarted_replica_gives_out_entries_only_when_it_has_caught_up() {
     let _other = open(&configs[1..]);
     assert_eq!(entries.wait().map(|applied| applied.command), Ok(Command::Add("a".into(), 1)));
 }
+
+#[test]
+fn a_subscriber_of_a_cluster_that_had_come_further_is_told() {
+    let [old, new] = [(); 2].map(|()| keeping(&configs(1), 1 << 20).remove(0));
+    (1..=20).for_each(|count| assert_eq!(add(&old, "a", 1), Ok(count)));
+    let position = old.read_and_subscribe(|_| ()).wait().expect("it reads").1.position();
+
+    let mut entries = new.subscribe(position);
+    assert!(matches!(entries.wait(), Err(SubscriptionError::Lagged { .. })));
+    (1..=40).for_each(|count| assert_eq!(add(&new, "a", 1), Ok(count)));
+    assert!(matches!(entries.wait(), Err(SubscriptionError::Lagged { .. })), "the error stays");
+}
