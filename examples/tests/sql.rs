@@ -22,15 +22,16 @@ thread_local! {
     static FAULT: Cell<Option<i32>> = const { Cell::new(None) };
 }
 
-struct Scripts;
+struct Scripts<const IS_UPGRADED: bool = false>;
 
 type Database = Sqlite<Scripts>;
 
-impl Tables for Scripts {
+impl<const IS_UPGRADED: bool> Tables for Scripts<IS_UPGRADED> {
     type Driver = Rusqlite;
     type Command = String;
     type Answer = Result<String, Rejection>;
-    const SCHEMA: &str = "
+    const IS_UPGRADE_COMPLETE: bool = IS_UPGRADED;
+    const SCHEMA: &'static str = "
         CREATE TABLE t0 (a INTEGER PRIMARY KEY, b);
         CREATE TABLE t1 (a, b REFERENCES t0 DEFERRABLE INITIALLY DEFERRED);
         INSERT INTO t0 VALUES (1, 'now');";

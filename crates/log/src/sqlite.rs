@@ -57,6 +57,10 @@ pub trait Tables: 'static {
     const RETIRED_FIELDS: &'static [&'static str] = &[];
     /// As [`State::ANSWERS`](crate::State::ANSWERS). Replicas compare only answers that are kept.
     const ANSWERS: Answers<Self::Answer> = Answers::KEPT;
+    /// Concerns only a database that the earlier example has created. That program accepted any
+    /// SQL, so rejecting `random()` could lose a command that it has acknowledged. Such a command
+    /// stops the replica instead, until this is `true`. Set it once all replicas run the adapter.
+    const IS_UPGRADE_COMPLETE: bool = false;
 
     /// Executes a command on a `rusqlite::Connection`. It may be called again after a rollback, so
     /// it must have no other effect. It must not configure the connection.
@@ -101,7 +105,8 @@ impl<T: Tables> Sqlite<T> {
     pub fn open(directory: &Path) -> Result<Sqlite<T>, StorageError> {
         let directory = Directory::open(directory)?;
         let layout = contents::layout(T::Driver::open)?;
-        let mut session = Session::open(T::Driver::open, &directory.database())?;
+        let mut session =
+            Session::open(T::Driver::open, &directory.database(), T::IS_UPGRADE_COMPLETE)?;
 
         session.create(T::SCHEMA)?;
         directory.remove_old_generations()?;
@@ -172,7 +177,8 @@ impl<T: Tables> DiskState for Sqlite<T> {
         copy::verify(T::Driver::open, file.path())?;
 
         self.directory.install(file)?;
-        self.connection.session = Session::open(T::Driver::open, &self.directory.database())?;
+        self.connection.session =
+            Session::open(T::Driver::open, &self.directory.database(), T::IS_UPGRADE_COMPLETE)?;
         Ok(self.directory.remove_old_generations()?)
     }
 }

@@ -1,10 +1,12 @@
 //! The data of the example of commit af242cfa. Its one replica counted 20 sales, wrote a backup,
 //! counted 10 more, and was killed.
 
+use super::{ENTRY, Scripts};
 use crate::database::Database;
 use crate::http::PATIENCE;
 use crate::tables::{self, Answer, Command};
-use heardof_log::{Builder, Config, Log, OnDisk};
+use heardof_log::sqlite::Sqlite;
+use heardof_log::{Builder, Config, DiskState, Log, OnDisk};
 use heardof_test_support::Sample;
 
 #[test]
@@ -30,5 +32,15 @@ fn the_database_journal_and_backup_of_af242cfa_open() {
         let letter = log.read(|database| tables::document(&database.connection, "letter"));
         assert_eq!(letter.timeout(PATIENCE).wait().unwrap(), Ok(Some("Dear Sir".into())));
         log.close().wait().unwrap();
+
+        // The earlier example has acknowledged such commands.
+        let directory = sample.join(name).join("sqlite");
+        for script in ["SELECT date()", "try SELECT random()", "CREATE TEMP TABLE t (a)"] {
+            let result = Sqlite::<Scripts>::open(&directory).unwrap().apply(script.into(), &ENTRY);
+            assert!(result.unwrap_err().to_string().contains("IS_UPGRADE_COMPLETE"), "{script}");
+
+            let mut upgraded = Sqlite::<Scripts<true>>::open(&directory).unwrap();
+            assert!(upgraded.apply(script.into(), &ENTRY).is_ok(), "{script}");
+        }
     }
 }

@@ -31,7 +31,7 @@ impl Plain {
     fn new() -> Plain {
         let db = Connection::open_in_memory().unwrap();
         db.execute_batch("PRAGMA foreign_keys = ON; CREATE TEMP TABLE reset (a)").unwrap();
-        db.execute_batch(Scripts::SCHEMA).unwrap();
+        db.execute_batch(<Scripts>::SCHEMA).unwrap();
         Plain { db, accepted: 0, rollbacks: 0, failed_commits: 0 }
     }
 

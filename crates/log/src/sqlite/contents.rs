@@ -19,7 +19,8 @@ const SHADOW_SUFFIXES: [&str; 3] = ["_content", "_docsize", "_node"];
 const SCHEMA: &str = "
     SELECT type, name,
         replace(replace(replace(replace(sql, ' ', ''), x'09', ''), x'0a', ''), x'0d', '')
-    FROM sqlite_schema WHERE tbl_name NOT GLOB 'sqlite_stat*' ORDER BY type, name";
+    FROM sqlite_schema WHERE tbl_name NOT GLOB 'sqlite_stat*' AND tbl_name != 'log_index'
+    ORDER BY type, name";
 
 /// Releases of SQLite differ in their messages, so only equal ones are compared.
 pub(super) fn layout(open: Open) -> Result<u64, StorageError> {

@@ -13,7 +13,7 @@ pub(super) struct Directory {
     /// It is absolute, so SQLite does not take it for a URI.
     path: PathBuf,
     generation: u64,
-    _lock: File,
+    lock: File,
 }
 
 impl Directory {
@@ -46,7 +46,7 @@ impl Directory {
         }
 
         let generation = names.iter().filter_map(|name| generation(name)).max().unwrap_or(0);
-        Ok(Directory { path, generation, _lock: lock })
+        Ok(Directory { path, generation, lock })
     }
 
     pub(super) fn path(&self) -> &Path {
@@ -79,6 +79,13 @@ impl Directory {
 
     fn file(&self, generation: u64) -> PathBuf {
         self.path.join(format!("state.{generation}"))
+    }
+}
+
+impl Drop for Directory {
+    fn drop(&mut self) {
+        // Closing is not enough while another thread starts a process, which shares the file.
+        let _ = self.lock.unlock();
     }
 }
 

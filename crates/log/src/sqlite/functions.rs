@@ -57,10 +57,8 @@ pub(super) fn replace(open: Open, db: &dyn Handle, guard: &Arc<Guard>) -> SqlRes
     for (name, arity, kind) in REPLACED {
         let originals = originals.clone();
         let guard = guard.clone();
-        let function = move |arguments: &[Value]| {
-            let mode = guard.status().mode;
-            evaluate(&**lock(&originals), name, kind, mode, arguments)
-        };
+        let function =
+            move |arguments: &[Value]| evaluate(&**lock(&originals), name, kind, &guard, arguments);
         db.define(name, arity, matches!(kind, Kind::Date(_)), Box::new(function))?;
     }
     Ok(())
@@ -70,10 +68,15 @@ fn evaluate(
     originals: &dyn Handle,
     name: &str,
     kind: Kind,
-    mode: Mode,
+    guard: &Guard,
     arguments: &[Value],
 ) -> SqlResult<Value> {
-    let refuse = |reason: &str| Err(SqlError::new(ERROR, format!("{name}() {reason}")));
+    let mode = guard.status().mode;
+    let refuse = |reason: &str| {
+        let message = format!("{name}() {reason}");
+        guard.status().effects.refusal.get_or_insert_with(|| message.clone());
+        Err(SqlError::new(ERROR, message))
+    };
     let call = |function: &str, arguments: &[Value]| {
         let sql = format!("SELECT {function}({})", vec!["?"; arguments.len()].join(","));
         match originals.value(&sql, arguments)? {

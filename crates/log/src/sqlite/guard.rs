@@ -74,7 +74,7 @@ pub(super) struct Effects {
     pub(super) has_continued: bool,
     pub(super) has_max_rowid: bool,
     pub(super) defers_keys: bool,
-    /// Why its first denied action was denied.
+    /// The reason for its first refused action or function call.
     pub(super) refusal: Option<String>,
 }
 

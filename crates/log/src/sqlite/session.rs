@@ -31,12 +31,19 @@ const SETUP: &str = "
     PRAGMA cell_size_check = ON;";
 const CREATE_LOG_TABLES: &str = "
     CREATE TABLE IF NOT EXISTS log_records (key TEXT PRIMARY KEY, value BLOB NOT NULL);
-    CREATE TABLE IF NOT EXISTS log_index (id INTEGER PRIMARY KEY, value INTEGER NOT NULL);";
+    CREATE TABLE IF NOT EXISTS log_index
+        (id INTEGER PRIMARY KEY, value INTEGER NOT NULL /* adapter 1 */);";
+/// The earlier example has created the same tables without the comment.
+const IS_ADOPTED: &str =
+    "SELECT sql NOT LIKE '%/* adapter %' FROM sqlite_schema WHERE name = 'log_index'";
 const IS_NEW: &str = "
     SELECT NOT EXISTS (SELECT 1 FROM log_index) AND NOT EXISTS
         (SELECT 1 FROM sqlite_schema WHERE tbl_name NOT IN ('log_records', 'log_index'))";
 /// A reader may hold the write lock for a moment. Nothing may wait for the gate.
 const BEGIN: &str = "PRAGMA busy_timeout = 5000; BEGIN IMMEDIATE; PRAGMA busy_timeout = 0";
+
+const MAX_ROWID: &str =
+    "the largest rowid is not allowed, because SQLite chooses the next ones at random";
 
 type Answer = Box<dyn Any>;
 type Execute = Box<dyn Fn(&dyn Handle) -> SqlResult<Answer> + Send>;
@@ -49,6 +56,8 @@ pub(super) struct Session {
     /// A name that no command knows. It is in the text of the session's cached statements, because
     /// a command that found one in the cache would bypass the authorizer.
     tag: String,
+    /// No command can come from the earlier example any more.
+    is_upgraded: bool,
     /// The accepted commands of the open batch.
     batch: Vec<Command>,
     /// After an error of the storage, nothing is read or committed.
@@ -68,7 +77,7 @@ enum Outcome {
 }
 
 impl Session {
-    pub(super) fn open(open: Open, path: &Path) -> SqlResult<Session> {
+    pub(super) fn open(open: Open, path: &Path, is_upgraded: bool) -> SqlResult<Session> {
         let tag = format!("heardof_{:x}", RandomState::new().hash_one(path));
         let gate = format!("file:/{tag}?vfs=memdb");
         let gatekeeper = open(gate.as_ref(), Access::Write)?;
@@ -82,7 +91,15 @@ impl Session {
         guard.status().has_auto_vacuum = db.value("PRAGMA auto_vacuum", &[])?.unsigned() != 0;
         functions::replace(open, &*db, &guard)?;
         db.guard(&guard)?;
-        Ok(Session { db, gatekeeper, guard, tag, batch: vec![], failure: RefCell::default() })
+        Ok(Session {
+            db,
+            gatekeeper,
+            guard,
+            tag,
+            is_upgraded,
+            batch: vec![],
+            failure: RefCell::default(),
+        })
     }
 
     /// Executes the schema if the database is new. At every start, it would bring back on one
@@ -234,6 +251,7 @@ impl Session {
         let result = (command.execute)(&*self.db);
         self.set_mode(Mode::Adapter);
         let effects = std::mem::take(&mut self.guard.status().effects);
+        self.check_refusal(&effects)?;
 
         let mut outcome = classify(result, &effects, self.is_rolled_back())?;
         if let Outcome::Accepted(_) = outcome {
@@ -255,6 +273,21 @@ impl Session {
             self.reset_counters()?;
         }
         Ok(outcome)
+    }
+
+    /// Fails if the adapter has refused SQL that the earlier example may have acknowledged.
+    fn check_refusal(&self, effects: &Effects) -> SqlResult {
+        let refusal = effects.refusal.as_deref().or(effects.has_max_rowid.then_some(MAX_ROWID));
+        let Some(refusal) = refusal.filter(|_| !self.is_upgraded) else { return Ok(()) };
+        if self.run(IS_ADOPTED, &[])? != [[Value::Integer(1)]] {
+            return Ok(());
+        }
+
+        let message = format!(
+            "{refusal}. The earlier program may have acknowledged this command: run that program \
+             to keep it, or set `Tables::IS_UPGRADE_COMPLETE` to reject it"
+        );
+        Err(SqlError::new(AUTH, message))
     }
 
     /// Repeats a command without writing to any disk. An error that recurs is the command's own.
@@ -312,10 +345,7 @@ fn classify(
 
     Ok(match result {
         Err(error) if !error.is_deterministic() && code != Some(FULL) => return Err(error),
-        _ if effects.has_max_rowid => Outcome::Rejected(SqlError::new(
-            CONSTRAINT,
-            "the largest rowid is not allowed, because SQLite chooses the next ones at random",
-        )),
+        _ if effects.has_max_rowid => Outcome::Rejected(SqlError::new(CONSTRAINT, MAX_ROWID)),
         // The command has ignored the cause. Its result may report writes that are undone, or
         // depend on where this replica's batch began.
         _ if is_rolled_back && !explains_rollback => {
