@@ -15,9 +15,11 @@
 //! | `operations`, `restore` | transfers, snapshots and backups during those faults; restores and recoveries, killed and repeated |
 //! | `neighbour` | a second cluster at an address of the first |
 //! | `defects`, `state_faults` | errors and wrong results of a state; what may and may not follow from them |
+//! | `absence`, `upgrade` | pauses of hours and days; mixed releases and programs |
 //! | `oracle`, `lockstep` | what must hold |
 //! | [`testing`] | the same world for a user's state |
 
+mod absence;
 mod application;
 mod attempts;
 mod clients;
@@ -41,6 +43,7 @@ mod system;
 pub mod testing;
 #[cfg(test)]
 mod tests;
+mod upgrade;
 mod volume;
 mod world;
 

@@ -3,9 +3,10 @@
 use super::command::HEAD;
 use super::error::{Error, SubscriptionError};
 use super::panics::CommandId;
-use super::pending::{Pending, Sender};
+use super::pending::Pending;
 use super::state::Entry;
 use super::strings::Strings;
+use super::waiters::Waiters;
 use crate::environment::lock;
 use crate::injected_bug::{Bug, injected};
 use std::sync::Mutex;
@@ -60,13 +61,13 @@ struct Buffer {
     is_current: bool,
     /// No subscriber has taken a later entry.
     delivered: u64,
-    waiting: Vec<Sender<()>>,
+    waiting: Waiters,
     ended: Option<Error>,
 }
 
 impl Buffer {
     fn wake(&mut self) {
-        self.waiting.drain(..).for_each(|waiting| _ = waiting.send(Ok(())));
+        self.waiting.wake(Ok(()));
     }
 
     fn index_of(&self, id: CommandId) -> Option<u64> {
@@ -204,9 +205,6 @@ impl Entries {
         if let Some(why) = &buffer.ended {
             return Err(SubscriptionError::Ended(why.clone()));
         }
-        let (sender, pending) = Pending::new();
-        buffer.waiting.retain(|waiting| !waiting.is_closed());
-        buffer.waiting.push(sender);
-        Ok(Next::Later(pending))
+        Ok(Next::Later(buffer.waiting.add()))
     }
 }

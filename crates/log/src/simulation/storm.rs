@@ -247,6 +247,10 @@ impl World {
         let mut order = self.members();
         order.sort_by_cached_key(|_| self.random.next());
         for host in order {
+            if self.shape.is_typed && self.random.one_in(4) {
+                self.count("local replicas");
+                self.hosts[host].machine.is_local.set(true);
+            }
             self.hosts[host].machine.drift.set(if self.random.one_in(3) {
                 self.random.below(20)
             } else {
@@ -291,11 +295,16 @@ pub fn run(seed: u64, is_traced: bool) -> Coverage {
     let rolls_back = random.one_in(40);
     let recovers = !rolls_back && random.one_in(30);
     let has_two_clusters = !rolls_back && !recovers && random.one_in(9);
-    let is_scripted = rolls_back || recovers || has_two_clusters;
+    let typed_script = match random.below(30) {
+        0 => Some(World::stay_away as fn(&mut World)),
+        1 => Some(World::upgrade as _),
+        _ => None,
+    };
+    let is_scripted = rolls_back || recovers || has_two_clusters || typed_script.is_some();
     let mut shape = Shape {
         replicas: if is_scripted { 3 } else { random.pick(&[1, 1, 2, 3, 3, 3, 4, 5, 6]) },
         has_disks: is_scripted || !random.one_in(5),
-        is_typed: recovers || !random.one_in(3),
+        is_typed: recovers || typed_script.is_some() || !random.one_in(3),
         has_store: false,
         size_divisor: if rolls_back {
             1 << 8
@@ -316,6 +325,8 @@ pub fn run(seed: u64, is_traced: bool) -> Coverage {
         let scenarios: [fn(&mut World); 3] =
             [World::restore_among_old_members, World::fork_repeatedly, World::found_neighbour];
         random.pick(&scenarios)(&mut world)
+    } else if let Some(script) = typed_script {
+        script(&mut world)
     } else {
         world.storm()
     }

@@ -33,6 +33,10 @@ fn random_runs_lose_no_acknowledged_write() {
         "answers after an unknown outcome",
         "repeated answers",
         "reused ids",
+        "expired reads",
+        "refused late attempts",
+        "rolling upgrades",
+        "local replicas",
         "entries for subscribers",
         "resumed subscriptions",
         "subscriptions that begin with a read",
@@ -395,5 +399,22 @@ fn a_request_id_is_kept_for_its_lifetime_also_if_it_is_the_first_after_an_outage
         );
         restart_after(&mut world, lifetime - 60_000);
         assert_eq!([submit(&mut world, "late"), submit(&mut world, "late")], [2, 2], "{has_store}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn requests_survive_long_pauses_and_upgrades() {
+    for seed in 0..6 {
+        for script in [World::stay_away, World::upgrade] {
+            let shape = Shape {
+                replicas: 3,
+                has_disks: true,
+                is_typed: true,
+                has_store: seed % 2 == 1,
+                size_divisor: 1 << 14,
+            };
+            script(&mut World::new(seed, shape));
+        }
     }
 }

@@ -1,0 +1,74 @@
+//! Rolling upgrades under load: first of the release, then of the program. For example, a request
+//! is executed before its command gains a field, and retried afterwards.
+
+use super::absence::Order;
+use super::ledger::{Command, Program};
+use super::world::World;
+use super::{MS, TIMEOUT};
+use crate::RequestError;
+
+impl World {
+    /// For a new cluster of three with a typed state.
+    pub(super) fn upgrade(&mut self) {
+        self.count("rolling upgrades");
+        self.load = Some(50 * MS);
+        self.upgrade_release();
+        self.upgrade_program();
+        self.check();
+    }
+
+    fn upgrade_release(&mut self) {
+        self.hosts.iter().for_each(|host| host.machine.is_earlier_release.set(true));
+        self.await_handles();
+        self.roll(|world, host| {
+            assert!(
+                !world.oracle.borrow().has_tag_2(),
+                "the log has a tag that a member cannot read"
+            );
+            world.hosts[host].machine.is_earlier_release.set(false);
+        });
+        self.recover("the log keeps the old tag", |world| world.oracle.borrow().has_tag_2());
+        for host in self.members() {
+            // A member may write tag 1 until it has applied that slot.
+            let order = self.order(0, 0);
+            self.execute(host, &order);
+        }
+
+        // The digests by position do not survive the following change, so their clients give up.
+        self.await_answers();
+        self.load = None;
+        self.await_answers();
+        self.oracle.borrow_mut().retries.clear();
+        self.load = Some(50 * MS);
+    }
+
+    fn upgrade_program(&mut self) {
+        // The simulated store is positional, so its state cannot gain a field.
+        let added = (!self.shape.has_store).then(|| self.random.pick(&[0, 7]));
+        self.roll(|world, host| world.hosts[host].program = Program::Extended { added });
+
+        // This program leaves zeros out, so only the name of a field tells these two apart.
+        let order = self.order(0, 1);
+        self.execute(0, &order);
+        let other = Order { command: Command { key: 1, amount: 0, ..order.command }, ..order };
+        assert_eq!(self.outcome(1, &other), Err(RequestError::IdReused));
+    }
+
+    /// Restarts the members in turn. Each then gets a retry of a request from before.
+    fn roll(&mut self, change: impl Fn(&mut World, usize)) {
+        let first = self.random.below(3) as usize;
+        for host in (first..first + 3).map(|host| host % 3) {
+            let order = self.order(1, 1);
+            let answer = self.execute(host, &order);
+            self.terminate(host);
+            change(self, host);
+            self.await_handles();
+            assert_eq!(self.outcome(host, &order), Ok(answer), "a retry across an upgrade");
+
+            // The longer pause lets the replicas compare their states.
+            let pause = self.random.pick(&[0, 20 * TIMEOUT]);
+            self.run_for(pause);
+            self.supervise();
+        }
+    }
+}
