@@ -54,6 +54,9 @@ fn random_runs_lose_no_acknowledged_write() {
         "backups through a handle",
         "backups over a connection",
         "restores among old members",
+        "starts refused after an interrupted restore or recovery",
+        "subscribers of another history",
+        "neighbouring clusters",
     ];
     let mut coverage = Coverage::new();
     let missing =
