@@ -13,6 +13,10 @@ use crate::injected_bug::{Bug, injected};
 use std::fmt;
 use std::str::FromStr;
 
+/// The version of the protocol between replicas that this release speaks. Charters exist since 2,
+/// and commands with tag 2 since 3. Earlier releases report nothing.
+pub(crate) const PROTOCOL: u32 = 3;
+
 /// The identity of a cluster: a random number that is drawn once, and that all its replicas store.
 /// It is shown as 32 hexadecimal digits.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -61,7 +65,7 @@ impl fmt::Display for Founders {
 }
 
 /// The log entry that gives a cluster its identity: `cluster ID FOUNDER..`. It also says that all
-/// members speak at least [protocol](crate::progress::PROTOCOL) 2.
+/// members speak at least [`PROTOCOL`] 2.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Charter {
     pub(crate) id: ClusterId,

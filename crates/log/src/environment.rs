@@ -4,11 +4,12 @@
 //! The simulation implements these traits, and so runs the code that ships.
 
 use crate::fs::{FileSystem, OsFiles};
+use heardof_net::Deadline;
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::mpsc::{Sender, channel};
 use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// Work for a [`Worker`].
 pub(crate) type Task = Box<dyn FnOnce() + Send>;
@@ -148,10 +149,11 @@ impl System for Os {
         heardof_net::unix_time()
     }
 
-    #[expect(clippy::disallowed_methods, reason = "this is the driver's clock")]
     fn monotonic_time(&self) -> u64 {
-        static START: LazyLock<Instant> = LazyLock::new(Instant::now);
-        START.elapsed().as_millis() as u64
+        // The driver offers its monotonic clock as deadlines.
+        const SPAN: Duration = Duration::from_secs(50 * 365 * 24 * 60 * 60);
+        static END: LazyLock<Deadline> = LazyLock::new(|| Deadline::after(SPAN));
+        SPAN.saturating_sub(END.remaining().unwrap_or_default()).as_millis() as u64
     }
 
     fn random(&self) -> u64 {

@@ -25,10 +25,6 @@ use std::net::SocketAddr;
 use std::num::NonZeroU64;
 use std::sync::Arc;
 
-/// The version of the protocol between replicas that this release speaks. Charters exist since 2,
-/// and commands with tag 2 since 3. Earlier releases report nothing.
-pub(crate) const PROTOCOL: u32 = 3;
-
 /// What a heartbeat begins with, before the number of its format.
 const MARK: &str = "heartbeat ";
 
@@ -163,7 +159,7 @@ pub(crate) struct Heartbeat {
 pub(crate) struct Epoch {
     pub(crate) number: u64,
     pub(crate) members: usize,
-    /// The [`PROTOCOL`] of the sender.
+    /// The [protocol](crate::cluster::PROTOCOL) of the sender.
     pub(crate) protocol: u32,
 }
 

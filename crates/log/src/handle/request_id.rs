@@ -87,7 +87,7 @@ pub(crate) struct Attempt {
     pub(crate) digest: CommandDigest,
 }
 
-/// The first [protocol](crate::progress::PROTOCOL) with tag 2.
+/// The first [protocol](crate::cluster::PROTOCOL) with tag 2.
 pub(crate) const TAG_2_PROTOCOL: u32 = 3;
 
 impl<'a> Tag<'a> {

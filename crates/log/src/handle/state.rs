@@ -73,7 +73,8 @@ impl<A: Serialize + DeserializeOwned> Answers<A> {
     /// the log.
     pub const KEPT: Answers<A> = Answers::kept_for(Duration::from_secs(600));
 
-    /// Like [`KEPT`](Answers::KEPT), for this time. A later retry is executed as a new command.
+    /// Like [`KEPT`](Answers::KEPT), for this time. A retry that is submitted later is executed as
+    /// a new command.
     pub const fn kept_for(lifetime: Duration) -> Answers<A> {
         let encode = |answer: &A| {
             let mut bytes = vec![];
