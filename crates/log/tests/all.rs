@@ -10,6 +10,7 @@ mod limits;
 mod local;
 mod members;
 mod monitoring;
+mod on_disk;
 mod operations;
 mod requests;
 mod sharing;

@@ -40,6 +40,9 @@ pub(super) struct CatchUp {
     learns: bool,
     /// The state that this replica takes.
     fetch: Option<Fetch>,
+    /// How many transfers have failed while so many slots were applied.
+    failures: u32,
+    failed_at: u64,
     /// What has come of a snapshot from a replica of the version before.
     old: OldParts,
 }
@@ -55,8 +58,6 @@ struct Fetch {
     silent_at: u64,
     /// How often it did.
     silences: usize,
-    /// How many transfers have failed.
-    failures: u32,
 }
 
 /// How far a [`Fetch`] has come.
@@ -98,6 +99,8 @@ impl CatchUp {
             is_due: has_others,
             learns: false,
             fetch: None,
+            failures: 0,
+            failed_at: 0,
             old: OldParts::default(),
         }
     }
@@ -241,10 +244,16 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let event = Event::warn("waits_for_state").with("from", self.name(fetch.source));
         self.events.emit(&event.with("why", why));
 
-        let pause = ASK_AGAIN << fetch.failures.min(MAX_DOUBLINGS);
+        let CatchUp { failures, failed_at, .. } = &mut self.catch_up;
+        if *failed_at != self.replica.applied() {
+            *failed_at = self.replica.applied();
+            *failures = 0;
+        }
+        let pause = ASK_AGAIN << MAX_DOUBLINGS.min(*failures);
+        *failures += 1;
+
         let failed = std::mem::replace(&mut fetch.coming, Coming::Paused(self.now + pause));
         self.env.free(Some(failed));
-        fetch.failures += 1;
         fetch.source = self.after(fetch.source);
         self.catch_up.fetch = Some(fetch);
     }
@@ -260,14 +269,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             return None;
         }
         self.replica.hold(true);
-        let new = Fetch {
-            source,
-            coming: Coming::Nothing,
-            ask_at: None,
-            silent_at: 0,
-            silences: 0,
-            failures: 0,
-        };
+        let new =
+            Fetch { source, coming: Coming::Nothing, ask_at: None, silent_at: 0, silences: 0 };
         let fetch = self.catch_up.fetch.get_or_insert(new);
         (fetch.ask_at, fetch.silent_at) = (None, self.now + SILENT);
         Some((fetch, self.peers.directory.name(&self.members.list[source])))

@@ -197,3 +197,30 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         streams.push(stream);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Replica;
+    use crate::machine::Plain;
+    use heardof_core::Pid;
+
+    #[test]
+    fn a_frozen_state_is_freed_when_it_is_unused_or_its_receiver_stalls() {
+        let env = Environment::os();
+        let replica = Replica::new(Pid::new(0), 3, 1, Plain::default());
+        for (is_requested, lifetime) in [(false, KEPT), (true, STALL_TIMEOUT)] {
+            let source = StateSource::new(&replica, 17);
+            let stream = Stream { source, is_shared: false, senders: vec![], used_at: 0 };
+            let mut streams = Streams { streams: vec![stream], ..Streams::default() };
+            if is_requested {
+                assert!(streams.goes_on(&env, 5, 17, &(0..1), 0));
+            }
+
+            streams.close_idle(&env, lifetime);
+            assert!(!streams.is_empty());
+            assert_eq!(streams.close_idle(&env, lifetime + 1), is_requested);
+            assert!(streams.is_empty());
+        }
+    }
+}

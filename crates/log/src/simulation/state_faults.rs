@@ -90,6 +90,19 @@ impl World {
         self.restart_hosts(hosts);
     }
 
+    /// The same at all members. Waits until none of them needs the state of another one.
+    fn truncate_all_logs(&mut self) {
+        let members = self.members();
+        self.truncate_logs(&members);
+        self.make_whole();
+
+        let applied = |world: &World, host: &usize| world.hosts[*host].view().applied;
+        let furthest = members.iter().map(|host| applied(self, host)).max();
+        self.recover("a member does not catch up", |world| {
+            members.iter().map(|host| applied(world, host)).min() > furthest
+        });
+    }
+
     fn add_learner(&mut self) -> usize {
         let host = self.add_host(true);
         self.hosts[host].is_learner = true;
@@ -144,8 +157,7 @@ impl World {
         use StorageStep::{Contents, Receive, Snapshot};
         let step = self.random.pick(&[Snapshot, Snapshot, Receive, Contents]);
         let mut hosts = self.members();
-        self.truncate_logs(&hosts);
-        self.make_whole();
+        self.truncate_all_logs();
 
         let healthy = (step == Snapshot && self.random.one_in(2)).then(|| self.random.pick(&hosts));
         let learner = self.add_learner();
@@ -206,8 +218,7 @@ impl World {
     /// A learner hangs while it receives the state, and another one asks for it.
     fn stall_receiver(&mut self) {
         let members = self.members();
-        self.truncate_logs(&members);
-        self.make_whole();
+        self.truncate_all_logs();
         self.clear_defects();
         let views = |world: &World| -> u64 {
             members.iter().map(|host| world.defects(*host).written_views).sum()
