@@ -4,6 +4,7 @@ mod commands;
 mod earlier;
 mod generate;
 mod random;
+mod rollbacks;
 mod storage;
 
 use crate::database::Rusqlite;

@@ -81,6 +81,8 @@ pub struct Committed {
     pub(crate) life: u64,
     /// The length of the commands since.
     pub(crate) open_bytes: usize,
+    /// The storage asks for a commit before the next slot.
+    pub(crate) is_batch_full: bool,
 }
 
 /// The replicated state. All replicas execute the same commands in the same order, so the state

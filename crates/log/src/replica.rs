@@ -317,6 +317,7 @@ impl<S: StateMachine> Replica<S> {
             && let Some(batch) = self.decisions.next(self.applied)
         {
             self.apply(&batch);
+            self.pause_if_batch_is_full();
         }
     }
 

@@ -168,6 +168,10 @@ impl<T: Tables> DiskState for Sqlite<T> {
         self.layout
     }
 
+    fn is_batch_full(&self) -> bool {
+        self.connection.session.is_batch_full()
+    }
+
     fn receive(&self) -> Result<Incoming, StorageError> {
         Ok(Incoming(NamedTempFile::new_in(self.directory.path())?))
     }

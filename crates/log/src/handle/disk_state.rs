@@ -130,6 +130,12 @@ pub trait DiskState: Sized + Send + 'static {
     fn layout(&self) -> u64 {
         0
     }
+
+    /// Whether the open batch should be committed before the next slot is applied.
+    #[doc(hidden)]
+    fn is_batch_full(&self) -> bool {
+        false
+    }
 }
 
 /// What the log stores with a batch.

@@ -105,7 +105,7 @@ fn read_records(
     let (mut head, committed) = match position {
         Some(Position { version, slot, life, replica, machine }) => {
             check_version(version)?;
-            (machine, Committed { slot, life, head: replica.into_vec(), open_bytes: 0 })
+            (machine, Committed { slot, life, head: replica.into_vec(), ..Committed::default() })
         }
         None if clients.is_empty() => Default::default(),
         None => return Err(StateFault::Record(HEAD.into())),
@@ -188,8 +188,12 @@ impl<D: DiskState> Executor for Stored<D> {
         })?;
         self.committed.open_bytes += bytes.len();
         self.version = self.version.max(entry.version);
-        let answer = call(StorageStep::Apply, || self.state.0.apply(command, &entry))
-            .map_err(Failure::Fault)?;
+        let apply = || {
+            let answer = self.state.0.apply(command, &entry)?;
+            self.committed.is_batch_full = self.state.is_batch_full();
+            Ok(answer)
+        };
+        let answer = call(StorageStep::Apply, apply).map_err(Failure::Fault)?;
 
         if let (Some(sum), Some(keeping)) = (&mut self.digests.answers, D::ANSWERS.0)
             && !injected(Bug::AnswersUncompared)

@@ -2,7 +2,8 @@
 //! of the log.
 //!
 //! A state in memory is frozen before that slot. A state on disk can be frozen only at a commit,
-//! which needs the journal. So the replica pauses after that slot until the end of the turn.
+//! which needs the journal. So the replica pauses after that slot until the end of the turn. It
+//! does the same after a slot that has filled the batch of the state.
 
 use super::Replica;
 use crate::machine::StateMachine;
@@ -30,9 +31,15 @@ enum Pause {
     #[default]
     None,
     /// This slot waits for the commit of those before it.
-    Before(u64),
+    Before(u64, Reason),
     /// The decisions that have waited are to be applied.
     Over,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Reason {
+    Comparison,
+    FullBatch,
 }
 
 impl<S: StateMachine> Replica<S> {
@@ -53,7 +60,7 @@ impl<S: StateMachine> Replica<S> {
         if begins(self.checkpoints.period) {
             match self.machine.storage_digests() {
                 Some(digests) if digests.has_contents => {
-                    self.checkpoints.pause = Pause::Before(slot + 1)
+                    self.checkpoints.pause = Pause::Before(slot + 1, Reason::Comparison)
                 }
                 Some(_) => {}
                 None => self.freeze_for_digest(slot),
@@ -95,15 +102,23 @@ impl<S: StateMachine> Replica<S> {
     /// Whether own storage has to be committed before the next slot is applied.
     #[inline]
     pub(super) fn awaits_commit(&self) -> bool {
-        self.checkpoints.pause == Pause::Before(self.applied)
+        matches!(self.checkpoints.pause, Pause::Before(slot, _) if slot == self.applied)
+    }
+
+    #[inline]
+    pub(super) fn pause_if_batch_is_full(&mut self) {
+        let is_full = self.machine.own_storage().is_some_and(|storage| storage.is_batch_full);
+        if is_full && !self.awaits_commit() {
+            self.checkpoints.pause = Pause::Before(self.applied, Reason::FullBatch);
+        }
     }
 
     /// Freezes own storage, if the replica has paused for that. Returns whether it has paused. A
     /// full disk prevents the commit, and this comparison is then skipped.
     #[inline]
     pub(crate) fn end_pause(&mut self) -> bool {
-        let Pause::Before(slot) = self.checkpoints.pause else { return false };
-        if self.snapshot_slot() == slot && !self.has_failed() {
+        let Pause::Before(slot, reason) = self.checkpoints.pause else { return false };
+        if reason == Reason::Comparison && self.snapshot_slot() == slot && !self.has_failed() {
             self.freeze_for_digest(slot);
         }
         self.checkpoints.pause = Pause::Over;

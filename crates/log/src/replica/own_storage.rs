@@ -149,7 +149,7 @@ impl<S: StateMachine> Replica<S> {
                 slot: self.applied,
                 life: self.life(),
                 head: self.head(),
-                open_bytes: 0,
+                ..Committed::default()
             });
             self.check_storage();
         }

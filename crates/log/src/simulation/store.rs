@@ -151,6 +151,12 @@ impl DiskState for Store {
         self.mount.content().map_or(0, |content| content.defects.layout)
     }
 
+    fn is_batch_full(&self) -> bool {
+        // As in SQLite, this depends on where the batch of this replica has begun.
+        let hash = self.ledger.answer(0).hash.wrapping_add(self.committed.ledger.answer(0).hash);
+        hash.is_multiple_of(17)
+    }
+
     fn receive(&self) -> Result<Incoming, StorageError> {
         pass(&self.mount, StorageStep::Receive)?;
         Ok(Incoming { mount: self.mount.clone(), bytes: vec![] })

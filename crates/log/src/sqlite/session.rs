@@ -15,7 +15,7 @@ use super::functions;
 use super::guard::{Effects, Guard, Mode};
 use crate::Commit;
 use std::any::Any;
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::hash::{BuildHasher, RandomState};
 use std::path::Path;
 use std::sync::Arc;
@@ -42,6 +42,10 @@ const IS_NEW: &str = "
 /// A reader may hold the write lock for a moment. Nothing may wait for the gate.
 const BEGIN: &str = "PRAGMA busy_timeout = 5000; BEGIN IMMEDIATE; PRAGMA busy_timeout = 0";
 
+/// Each rollback repeats the whole batch, so a batch ends once it has repeated so many commands.
+/// They take about as long as a commit.
+const MAX_REPETITIONS: usize = 256;
+
 const MAX_ROWID: &str =
     "the largest rowid is not allowed, because SQLite chooses the next ones at random";
 
@@ -60,6 +64,8 @@ pub(super) struct Session {
     is_upgraded: bool,
     /// The accepted commands of the open batch.
     batch: Vec<Command>,
+    /// How many executions of them were repetitions.
+    repetitions: Cell<usize>,
     /// After an error of the storage, nothing is read or committed.
     failure: RefCell<Option<SqlError>>,
 }
@@ -98,6 +104,7 @@ impl Session {
             tag,
             is_upgraded,
             batch: vec![],
+            repetitions: Cell::new(0),
             failure: RefCell::default(),
         })
     }
@@ -164,7 +171,12 @@ impl Session {
         })?;
 
         self.batch.clear();
+        self.repetitions.set(0);
         Ok(())
+    }
+
+    pub(super) fn is_batch_full(&self) -> bool {
+        self.repetitions.get() >= MAX_REPETITIONS
     }
 
     pub(super) fn index(&self) -> SqlResult<u64> {
@@ -220,6 +232,7 @@ impl Session {
         self.guard.status().is_rolled_back = false;
         self.reset_counters()?;
 
+        self.repetitions.update(|count| count + self.batch.len());
         for command in &self.batch {
             if let Outcome::Rejected(error) | Outcome::Ambiguous(error) = self.attempt(command)? {
                 let message = format!("an accepted command cannot be repeated: {}", error.message);
