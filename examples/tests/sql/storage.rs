@@ -88,3 +88,34 @@ fn every_change_shows_in_the_contents() {
         assert!(seen.insert(contents(&database).unwrap()), "{change}");
     }
 }
+
+#[test]
+fn an_index_that_differs_from_its_table_is_damage() {
+    let (directory, mut database) = open();
+    apply(&mut database, "CREATE INDEX i ON t0 (upper(b)) | UPDATE t0 SET b = 'needle'").unwrap();
+    commit(&mut database).unwrap();
+    drop(database);
+
+    let path = directory.path().join("state.0");
+    let mut file = std::fs::read(&path).unwrap();
+    let at = file.windows(6).position(|bytes| bytes == b"NEEDLE").unwrap();
+    file[at] = b'M';
+    std::fs::write(&path, file).unwrap();
+
+    let database = Database::open(directory.path()).unwrap();
+    assert!(contents(&database).unwrap_err().is::<Damaged>());
+}
+
+#[test]
+fn an_outdated_full_text_index_is_no_damage() {
+    let (_directory, mut database) = open();
+    let create = "CREATE VIRTUAL TABLE f USING fts4 (b, content=t0) | CREATE TABLE \"1\" (a)";
+    for script in [create, "ALTER TABLE t0 RENAME TO renamed"] {
+        apply(&mut database, script).unwrap();
+        commit(&mut database).unwrap();
+
+        let (_other, mut copy) = open();
+        install(&mut copy, &bytes(database.snapshot().unwrap()).unwrap()).unwrap();
+        assert_eq!(contents(&copy).unwrap(), contents(&database).unwrap());
+    }
+}

@@ -1,7 +1,8 @@
 //! What replicas compare: the schema, and every row with its rowid. The bytes do not depend on the
 //! layout of pages or on the batches. For example, the integer 7 is `1 │ length 8 │ 7`.
 
-use super::binding::{Access, Handle, Open, SqlResult, Value};
+use super::binding::{Access, Handle, Open, SqlError, SqlResult, Value};
+use super::error::CORRUPT;
 use super::guard::{LOG_TABLES, STATISTICS, STORED_PRAGMAS, is_among};
 use crate::StorageError;
 use heardof_core::value::digest_bytes;
@@ -61,6 +62,27 @@ pub(super) fn write(db: &dyn Handle, out: &mut dyn Write) -> Result<(), StorageE
             Ok(row.iter().try_for_each(|value| encode(value, out))?)
         })?;
         out.write_all(&[u8::MAX])?;
+    }
+
+    // Equal rows imply equal answers only if the indexes agree with the rows.
+    Ok(check_integrity(db)?)
+}
+
+/// Checks all stored tables with their indexes, and with `sqlite_schema` the free pages.
+///
+/// Virtual tables are left out, but not their shadow tables: valid SQL can make a full-text index
+/// differ from its content table, on all replicas alike.
+pub(super) fn check_integrity(db: &dyn Handle) -> SqlResult {
+    // A constraint on `CURRENT_TIMESTAMP` need not hold any more.
+    db.script("PRAGMA ignore_check_constraints = ON")?;
+
+    let tables = db.rows("PRAGMA main.table_list", &[])?;
+    for table in tables.iter().filter(|table| !is_among(&table[2].text(), &["view", "virtual"])) {
+        let check = format!("PRAGMA main.integrity_check({})", quote(&table[1].text()));
+        match &*db.value(&check, &[])?.text() {
+            "ok" => {}
+            finding => return Err(SqlError::new(CORRUPT, finding.replace('\n', " "))),
+        }
     }
     Ok(())
 }

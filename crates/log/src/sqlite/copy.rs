@@ -2,7 +2,8 @@
 //! byte is sent, and again before it is installed.
 
 use super::binding::{Access, Handle, Open, SqlError, SqlResult};
-use super::error::{CORRUPT, FULL};
+use super::contents::check_integrity;
+use super::error::FULL;
 use crate::DiskSnapshot;
 use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
@@ -30,14 +31,10 @@ pub(super) fn snapshot(open: Open, reader: Box<dyn Handle>, directory: PathBuf) 
 pub(super) fn verify(open: Open, path: &Path) -> SqlResult {
     // A read-only connection would leave its write-ahead log behind.
     let db = open(path, Access::Write)?;
-    // A constraint on `CURRENT_TIMESTAMP` need not hold any more.
-    db.script("PRAGMA ignore_check_constraints = ON")?;
+    check_integrity(&*db)?;
 
-    match &*db.value("PRAGMA integrity_check(1)", &[])?.text() {
-        // An empty file passes that check.
-        "ok" => db.script("SELECT 1 FROM log_index, log_records"),
-        finding => Err(SqlError::new(CORRUPT, finding.replace('\n', " "))),
-    }
+    // An empty file passes that check.
+    db.script("SELECT 1 FROM log_index, log_records")
 }
 
 fn copy(reader: &dyn Handle, directory: &Path) -> SqlResult<NamedTempFile> {
