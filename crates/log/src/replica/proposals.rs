@@ -91,6 +91,14 @@ impl<S: StateMachine> Replica<S> {
             && self.leader_of(slot) == self.me
             && self.may_vote_in(slot)
             && self.voting.may_lead(slot)
+            && (self.may_set_time(slot) || self.proposals.open.is_empty())
+    }
+
+    /// Until the log has a time, each leader goes by its own wall clock. If two set it at once, the
+    /// clock of the log would jump by their difference, and request ids would expire early.
+    #[inline]
+    fn may_set_time(&self, slot: u64) -> bool {
+        self.clock.log > 0 || (self.applied..slot).all(|earlier| self.leader_of(earlier) == self.me)
     }
 
     /// The batch for this slot: the charter, a change of the replicas, the next leader, or
@@ -103,6 +111,11 @@ impl<S: StateMachine> Replica<S> {
         if let Some(members) = self.membership.proposed.take() {
             // If the slot decides something else, the change has to be asked for again.
             return Batch::change(incarnation, number, &members);
+        }
+        if !self.may_set_time(slot) {
+            // Its decision leaves a gap, for which the slots of the earlier leader are opened.
+            self.proposals.open.push_back(Proposal { slot, number, bytes: 0 });
+            return Batch::new(incarnation, number, None, 0, &[]);
         }
         if let Some(successor) = self.leadership.successor.take() {
             // It leads a window later, so a window of slots has to be decided.
