@@ -149,6 +149,11 @@ impl StateMachine for BoxedMachine<'_> {
     }
 
     #[inline]
+    fn has_voided(&self) -> bool {
+        self.0.has_voided()
+    }
+
+    #[inline]
     fn storage_digests(&self) -> Option<StorageDigests> {
         self.0.storage_digests()
     }

@@ -34,6 +34,8 @@ heardof_core::bugs! {
     UndecodableSkipped "undecodable-skipped",
     /// A panic is reported to the caller without being recorded in the log.
     PanicUnrecorded "panic-unrecorded",
+    /// A replica without data is sent a log in which a command is void.
+    VoidReplayed "void-replayed",
     /// Replicas of different clusters work together.
     IdentityUnchecked "identity-unchecked",
     /// A replica with an empty data directory creates a cluster without waiting for calls of an

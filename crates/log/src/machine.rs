@@ -199,6 +199,11 @@ pub trait StateMachine {
         let digest = self.digest()?;
         Some(Box::new(move || Ok(Digest::new(None, digest()))))
     }
+    /// Whether it has applied an entry that voids an earlier command.
+    #[doc(hidden)]
+    fn has_voided(&self) -> bool {
+        false
+    }
     /// `Some` for a [`DiskState`](crate::DiskState).
     #[doc(hidden)]
     fn storage_digests(&self) -> Option<StorageDigests> {

@@ -11,6 +11,7 @@
 //!   protocol 3 EPOCH MEMBERS                        the epoch of the sender, and how many of the replicas are members
 //!   cluster ID FOUNDER..  or  founders FOUNDER..    its credentials
 //!   history SLOT HASH                               of its log before that slot
+//!   conflict SLOT                                   the sender stops, because two logs differ before that slot
 //!   time NANOSECONDS                                when the question was sent; the answer repeats it
 //! ```
 //!
@@ -151,6 +152,8 @@ pub(crate) struct Heartbeat {
     pub(crate) credentials: Credentials,
     /// Slots, and the hash of the log before each.
     pub(crate) histories: Vec<(u64, NonZeroU64)>,
+    /// The slot before which the sender has found two logs.
+    pub(crate) conflict: Option<u64>,
     pub(crate) time: Option<u64>,
 }
 
@@ -236,6 +239,7 @@ impl Heartbeat {
                 ["founders", ref founders @ ..] => {
                     beat.credentials = Credentials::Founded(Founders::parse(founders)?)
                 }
+                ["conflict", slot, ..] => beat.conflict = Some(slot.parse().ok()?),
                 ["history", slot, hash, ..] => {
                     beat.histories.push((slot.parse().ok()?, hash.parse().ok()?))
                 }
@@ -291,6 +295,7 @@ impl fmt::Display for Heartbeat {
             Credentials::Chartered(charter) => writeln!(f, "{charter}")?,
         }
         self.histories.iter().try_for_each(|(slot, hash)| writeln!(f, "history {slot} {hash}"))?;
+        self.conflict.iter().try_for_each(|slot| writeln!(f, "conflict {slot}"))?;
         self.time.iter().try_for_each(|time| writeln!(f, "time {time}"))
     }
 }

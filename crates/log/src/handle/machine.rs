@@ -46,6 +46,7 @@ pub(crate) struct Machine<S: Replicated> {
     /// The time from which that clock has moved last.
     previous_time: u64,
     previewed: Previewed,
+    has_voided: bool,
     fault: FaultCell,
     warnings: Warnings,
 }
@@ -74,6 +75,7 @@ impl<S: Replicated> Machine<S> {
             has_clock_moved: false,
             previous_time: 0,
             previewed: Previewed::default(),
+            has_voided: false,
             fault,
             warnings: Warnings::new(events),
         };
@@ -289,6 +291,7 @@ impl<S: Replicated> Machine<S> {
             }
         }
         panics.settle(id, self.head.time);
+        self.has_voided |= verdict == Verdict::Void;
         self.previewed.remove(id);
         Ok(())
     }
@@ -348,6 +351,10 @@ impl<S: Replicated> StateMachine for Machine<S> {
 
     fn program_version(&self) -> u32 {
         S::Executor::VERSION.into()
+    }
+
+    fn has_voided(&self) -> bool {
+        self.has_voided
     }
 
     fn storage_digests(&self) -> Option<StorageDigests> {

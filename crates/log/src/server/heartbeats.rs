@@ -179,6 +179,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             histories: slots
                 .filter_map(|slot| Some((slot, replica.history_before(slot)?)))
                 .collect(),
+            conflict: None,
             time: None,
         }
     }

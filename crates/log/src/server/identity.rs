@@ -175,12 +175,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let differs = |(slot, theirs): &&(u64, _)| {
             self.replica.history_before(*slot).is_some_and(|own| own != *theirs)
         };
-        if let Some((slot, _)) =
-            beat.histories.iter().find(differs).filter(|_| !injected(Bug::ConflictIgnored))
-        {
+        let conflict = beat.histories.iter().find(differs).map(|(slot, _)| *slot).or(beat.conflict);
+        if let Some(slot) = conflict.filter(|_| !injected(Bug::ConflictIgnored)) {
             self.events.emit(&Event::warn("conflict").with("slot", slot));
-            self.replica.fail(ReplicaError::Conflict { slot: *slot });
-            self.peers.identity.conflict = Some((*slot, self.now + CONFLICT_PERIOD));
+            self.replica.fail(ReplicaError::Conflict { slot });
+            self.peers.identity.conflict = Some((slot, self.now + CONFLICT_PERIOD));
         }
         true
     }
@@ -189,8 +188,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.peers.identity.conflict.is_some_and(|(_, until)| self.now < until)
     }
 
-    /// Shows the others the hash that differs, so that the replicas with the other history stop,
-    /// too.
+    /// Tells the others, so that they stop too. A replica that is behind cannot compare the hash,
+    /// but one of an earlier release heeds only that.
     pub(super) fn report_conflict(&mut self, clients: &mut impl Network) {
         let Some((slot, _)) =
             self.peers.identity.conflict.filter(|_| self.now >= self.peers.ask_at)
@@ -198,7 +197,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             return;
         };
         self.peers.ask_at = self.now + REPEAT_CONFLICT;
-        let text = self.heartbeat(Some(slot)).to_string();
+        let text = Heartbeat { conflict: Some(slot), ..self.heartbeat(Some(slot)) }.to_string();
         self.ask(self.others(), clients, kind::MEMBERS, &[&[0; 8], text.as_bytes()]);
     }
 

@@ -14,6 +14,7 @@ use super::{Protocol, Server};
 use crate::disk::Disk;
 use crate::events::Event;
 use crate::frozen::Shared;
+use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::network::Network;
 use crate::replica::{CommitTimer, WINDOW};
@@ -68,7 +69,12 @@ impl Outgoing {
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// A replica asks for the log from this slot on. `body` is the rest of its question.
     pub(super) fn serve_log(&mut self, to: ClientId, slot: u64, body: &[u8]) {
-        if slot < self.replica.applied() && self.replica.log_from(slot).is_none() {
+        // A repaired program would execute a void command, and cannot always undo it. It would then
+        // stop at the same slot each time it starts without data.
+        let is_unreplayable =
+            slot == 0 && self.replica.machine().has_voided() && !injected(Bug::VoidReplayed);
+        if is_unreplayable || slot < self.replica.applied() && self.replica.log_from(slot).is_none()
+        {
             let resumed = body.last_chunk().copied().map(u64::from_le_bytes);
             return if body.is_empty() { self.offer(to) } else { self.offer_stream(to, resumed) };
         }

@@ -183,8 +183,16 @@ impl World {
 
     /// Returns whether the state could not be copied.
     fn copy_or_fail(&mut self, host: usize, action: Action) -> bool {
-        let call = self.call(host, action);
-        match self.finish(call, PATIENCE).0 {
+        let mut attempts = (0..3).map(|_| {
+            let call = self.call(host, action.clone());
+            self.finish(call, PATIENCE).0
+        });
+
+        // A job that has met a full disk may end after that fault.
+        match attempts
+            .find(|answer| !matches!(answer, Some(Err(OperationError::DiskFull))))
+            .flatten()
+        {
             Some(Ok(_)) => false,
             Some(Err(OperationError::CopyFailed(_))) => true,
             answer => panic!("a copy at host {host} ends with {answer:?}:\n{}", self.describe()),

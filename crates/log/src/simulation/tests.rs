@@ -85,6 +85,15 @@ fn a_run_depends_on_its_seed_alone() {
     (0..6).for_each(|seed| assert_eq!(run(seed, false), run(seed, false), "seed {seed}"));
 }
 
+/// After a restart, a store knows the hash of its log at no earlier slot.
+#[test]
+#[ignore = "slow"]
+fn two_histories_also_stop_a_store_that_is_behind() {
+    let shape =
+        Shape { replicas: 3, has_disks: true, is_typed: true, has_store: true, size_divisor: 256 };
+    (0..12).for_each(|seed| World::new(seed, shape).roll_back());
+}
+
 /// A cluster in which all members vote.
 fn cluster(seed: u64, replicas: usize, has_disks: bool) -> World {
     let mut world = World::new(
