@@ -97,10 +97,10 @@ fn an_index_that_differs_from_its_table_is_damage() {
     drop(database);
 
     let path = directory.path().join("state.0");
-    let mut file = std::fs::read(&path).unwrap();
+    let mut file = fs::read(&path).unwrap();
     let at = file.windows(6).position(|bytes| bytes == b"NEEDLE").unwrap();
     file[at] = b'M';
-    std::fs::write(&path, file).unwrap();
+    fs::write(&path, file).unwrap();
 
     let database = Database::open(directory.path()).unwrap();
     assert!(contents(&database).unwrap_err().is::<Damaged>());
