@@ -3,9 +3,11 @@
 mod explore;
 pub mod parse;
 mod runs;
+mod rustc;
 
 pub use explore::{Explore, Exports};
 pub use runs::{Bench, Certificates, Cluster, FaultyMember, Replay, Run};
+pub use rustc::Rustc;
 
 use clap::{Args as Arguments, Parser, Subcommand};
 use std::ops::RangeInclusive;
@@ -207,6 +209,9 @@ pub struct Check {
     /// Runs the command again whenever one of the files changes
     #[arg(long)]
     pub watch: bool,
+    /// Compiles a file with rustc first, runs its functions, and compares them with what was read
+    #[arg(long)]
+    pub rustc: bool,
     /// Prints one JSON object
     #[arg(long)]
     pub json: bool,
@@ -224,7 +229,8 @@ pub struct Check {
                         packages; if it is missing, pip fetches it.\n\nExit codes: 0 every \
                         requirement is proved; 1 a condition is refuted (the counterexample is \
                         explained) or vacuous; 2 usage or environment; 3 a requirement is \
-                        unknown or not covered, or there is nothing to prove")]
+                        unknown or not covered, there is nothing to prove, or rustc contradicts \
+                        the reading of a file")]
 pub struct Prove {
     /// The algorithms: names, which `heardof list --wrong` shows, files, `FILE:NAME` for one of
     /// several in a file, or `-` for standard input
@@ -293,6 +299,9 @@ pub struct Prove {
     /// Runs the command again whenever one of the files changes
     #[arg(long)]
     pub watch: bool,
+    /// Whether a file is compared with its compiled code
+    #[command(flatten)]
+    pub rustc: Rustc,
     /// Prints one JSON object
     #[arg(long)]
     pub json: bool,
@@ -353,6 +362,7 @@ pub struct Solve {
                         shares\nnothing with the prover, and a solver confirms it.\n\nExit \
                         codes: 0 all accepted; 1 a certificate is rejected, and the reason is \
                         shown; 2 usage or environment; 3 see --complete")]
+#[command(mut_arg("rustc", |flag| flag.requires("complete")))]
 pub struct Certify {
     /// Exits with 3 unless the certificates prove every requirement, and with 1 if a proof is
     /// vacuous
@@ -367,6 +377,9 @@ pub struct Certify {
     /// The source files of the proved algorithms, unless they are built into this program
     #[arg(value_name = "FILE")]
     pub algorithms: Vec<String>,
+    /// Whether a file is compared with its compiled code
+    #[command(flatten)]
+    pub rustc: Rustc,
     /// Prints one JSON object
     #[arg(long)]
     pub json: bool,

@@ -4,16 +4,17 @@
 use crate::args;
 use crate::check::threads;
 use crate::prove::certificates::{LIMIT, candidates, file_names, with_inferred, with_steps};
-use crate::prove::cross_check;
+use crate::prove::cross_check::{self, Objection};
 use crate::prove::judgement::withhold_unfounded;
 use crate::prove::output::{self, NO_CLAIM};
 use crate::registry::{Entry, Registry};
+use crate::rustc::{self, Confirmation};
 use crate::show::{json, now};
 use crate::{Failure, Verdict, derived};
 use heardof_certify::{SolverProgram, check_condition};
 use heardof_prove::certificate;
 use heardof_prove::condition::{Condition, Problem};
-use heardof_prove::crosscheck::{Disagreement, Report};
+use heardof_prove::crosscheck::Report;
 use heardof_prove::lower::{Lowering, lower_within};
 use heardof_prove::prove::Settings;
 use heardof_prove::requirement::{Outcome, Requirement, Status};
@@ -65,23 +66,15 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
         .collect();
     let restriction = fixed.first().map(Entry::restriction).unwrap_or_default();
     let Checked { proved, rejected } = check_files(&texts, &algorithms, &program);
+    let solver = Some(Choice::At(program.clone()));
+    let rustc =
+        rustc::Request { registry, flags: args.rustc, solver, timeout: Duration::from_secs(LIMIT) };
     let mut coverage = vec![];
     for algorithm in &algorithms {
         let vacuous = if args.complete { algorithm.vacuous(&program)? } else { vec![] };
-        let compare = || {
-            cross_check::of_entry(
-                registry,
-                algorithm.entry,
-                &algorithm.lowering,
-                Duration::from_secs(LIMIT),
-            )
-        };
-        let mut covered = Coverage {
-            cross_check: args.complete.then(compare),
-            ..algorithm.coverage(&proved, &rejected, vacuous)
-        };
-        if let Some(Ok(report)) = &covered.cross_check {
-            withhold_unfounded(&mut covered.requirements, algorithm.entry, report);
+        let mut covered = algorithm.coverage(&proved, &rejected, vacuous);
+        if args.complete {
+            covered.compare(algorithm, &rustc)?;
         }
         coverage.push(covered);
     }
@@ -100,11 +93,11 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
         println!("{}", json(verdict, seconds, fields));
         return Ok(verdict);
     }
-    for Demanded { entry, .. } in &algorithms {
+    for (Demanded { entry, .. }, covered) in algorithms.iter().zip(&coverage) {
         println!(
             "{}",
             if entry.file.is_some() {
-                entry.heading()
+                covered.confirmation.heading(entry)
             } else {
                 format!("{} (built into this program)", entry.name)
             }
@@ -129,10 +122,11 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
     };
     let refused =
         if args.complete && verdict != Verdict::Holds { "; the proof is NOT COMPLETE" } else { "" };
+    let confirmed = Confirmation::summary_of(coverage.iter().map(|one| &one.confirmation));
     let (total, accepted) = (texts.len(), texts.len() - rejected.len());
     println!(
-        "{total} certificates: {accepted} accepted{restriction}, {} rejected{lacking}{refused} \
-         ({seconds:.2} s)",
+        "{total} certificates: {accepted} accepted{restriction}, {} rejected{lacking}{refused}\
+         {confirmed} ({seconds:.2} s)",
         rejected.len()
     );
     Ok(verdict)
@@ -256,6 +250,7 @@ impl Demanded<'_> {
             requirements: judged,
             has_claim: requirements.has_claim(),
             cross_check: None,
+            confirmation: Confirmation::default(),
         }
     }
 }
@@ -269,14 +264,32 @@ struct Coverage<'a> {
     requirements: Vec<(&'a Requirement, Status)>,
     has_claim: bool,
     /// Only with `--complete`.
-    cross_check: Option<Result<Report, Box<Disagreement>>>,
+    cross_check: Option<Result<Report, Objection>>,
+    confirmation: Confirmation,
 }
 
 impl Coverage<'_> {
+    /// Compares the formulas with the evaluator, and the evaluator with the compiled file.
+    fn compare(
+        &mut self,
+        Demanded { entry, lowering, .. }: &Demanded<'_>,
+        rustc: &rustc::Request<'_>,
+    ) -> Result<(), Failure> {
+        let compared = cross_check::of_entry(rustc.registry, entry, lowering, rustc.timeout);
+        if let Ok(report) = self.cross_check.insert(compared) {
+            withhold_unfounded(&mut self.requirements, entry, report);
+        }
+
+        self.confirmation = rustc.confirm(entry, self.verdict())?;
+        self.confirmation.withhold(&mut self.requirements);
+        Ok(())
+    }
+
     /// The verdict of `--complete`.
     fn verdict(&self) -> Verdict {
         let Some(Ok(compared)) = &self.cross_check else { return Verdict::Undecided };
         let complete = compared.confirms_a_step()
+            && self.confirmation.verdict() == Verdict::Holds
             && self.has_claim
             && self.missing.is_empty()
             && self.requirements.iter().all(|(_, status)| status.is_settled());
@@ -311,20 +324,21 @@ impl Coverage<'_> {
             Some(Ok(report)) => {
                 cross_check::lines(report).iter().for_each(|line| println!("{name}: {line}"))
             }
-            Some(Err(disagreement)) => println!("{name}: {}", cross_check::defect(disagreement)),
+            Some(Err(objection)) => println!("{name}: {}", objection.text()),
             None => {}
         }
+        self.confirmation.text().lines().for_each(|line| println!("{name}: {line}"));
     }
 
     fn json(&self) -> Value {
         let requirements = output::requirements(&self.requirements);
         let compared = self.cross_check.as_ref().map(|result| match result {
             Ok(report) => cross_check::report_json(report),
-            Err(disagreement) => cross_check::disagreement_json(disagreement),
+            Err(objection) => objection.json(),
         });
         json!({
             "algorithm": self.name, "requirements": requirements, "vacuous": self.vacuous, "nothing_to_prove": !self.has_claim,
-            "cross_check": compared,
+            "cross_check": compared, "rustc": self.confirmation.json(),
         })
     }
 }

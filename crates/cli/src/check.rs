@@ -255,12 +255,19 @@ pub fn check(
         }
         let scheduled = entry.scheduled()?;
         let entry = scheduled.as_ref().unwrap_or(entry);
-        let (one, figures) = if args.induction {
+        let confirmation = crate::rustc::before_check(registry, entry, args)?;
+        let (one, mut figures) = if confirmation.verdict() != Verdict::Holds {
+            (
+                Verdict::Undecided,
+                json!({ "algorithm": entry.name, "verdict": Verdict::Undecided.word() }),
+            )
+        } else if args.induction {
             check_induction(entry, args, &mut page)?
         } else {
             check_one(entry, args, unbounded, &mut page)?
         };
         verdict = verdict.and(one);
+        figures["rustc"] = confirmation.json();
         results.push(figures);
     }
     args.pictures.write(&page, args.json)?;

@@ -4,7 +4,7 @@
 //! Example: `heardof new guestbook` copies `crates/cli/template` to `guestbook`. The workspace
 //! compiles and tests the same files as the program `starter` of `examples`.
 
-mod libraries;
+pub(crate) mod libraries;
 
 pub use libraries::embed_sources;
 

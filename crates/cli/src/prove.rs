@@ -16,9 +16,10 @@ use crate::check::threads;
 use crate::registry::{Entry, Registry};
 use crate::show::{json, now, spinner};
 use crate::ways::Known;
-use crate::{Failure, Verdict, derived};
+use crate::{Failure, Verdict, derived, rustc};
+use cross_check::Objection;
 use heardof_prove::condition::Problem;
-use heardof_prove::crosscheck::{Disagreement, Report};
+use heardof_prove::crosscheck::Report;
 use heardof_prove::explain;
 use heardof_prove::lower::{Lowering, lower_machine};
 use heardof_prove::minimal::minimise;
@@ -61,6 +62,8 @@ pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure
     };
     let Ok(compared) =
         heardof_parallel::map(settings.threads, entries.iter().zip(&lowerings), || Ok(()), compare);
+    let solver = Some(settings.solver.clone());
+    let rustc = rustc::Request { registry, flags: args.rustc, solver, timeout: args.timeout };
     let mut found =
         Found { verdict: Verdict::Holds, results: vec![], page: ProofPage::default(), known };
     let (mut problems, mut algorithms) = (vec![], vec![]);
@@ -73,6 +76,7 @@ pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure
                 ways.extend(inferred.iter().flat_map(Inferred::ways));
                 problems.push(Problem { ways, ..problem });
                 algorithms.push(Checked {
+                    rustc: &rustc,
                     entry,
                     requirements,
                     cross_check,
@@ -80,10 +84,10 @@ pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure
                 });
             }
             // Wrong formulas get neither verdicts nor certificates.
-            Err(disagreement) => {
+            Err(objection) => {
                 found.verdict = found.verdict.and(Verdict::Undecided);
-                found.page.defect(&entry.name, &disagreement);
-                found.results.push(report_defect(entry, &problem, &disagreement, args));
+                found.page.defect(&entry.name, &objection);
+                found.results.push(report_defect(entry, &problem, &objection, args));
             }
         }
     }
@@ -188,23 +192,24 @@ fn lowering(entry: &Entry, args: &args::Prove) -> Result<Lowering, Failure> {
 
 /// An algorithm whose formulas have passed the cross-check.
 struct Checked<'a> {
+    rustc: &'a rustc::Request<'a>,
     entry: &'a Entry,
     requirements: Requirements,
     cross_check: Report,
     inferred: Option<&'a Inferred>,
 }
 
-/// Prints a disagreement of the cross-check, and returns the algorithm's object for `--json`.
+/// Prints an objection of the cross-check, and returns the algorithm's object for `--json`.
 fn report_defect(
     entry: &Entry,
     problem: &Problem,
-    disagreement: &Disagreement,
+    objection: &Objection,
     args: &args::Prove,
 ) -> Value {
     if !args.json {
-        println!("{}\n{}\n", entry.heading(), cross_check::defect(disagreement));
+        println!("{}\n{}\n", entry.heading(), objection.text());
     }
-    output::defect(&entry.name, problem, disagreement)
+    output::defect(&entry.name, problem, objection)
 }
 
 /// What came of all algorithms so far.
@@ -250,7 +255,7 @@ fn prove_these(
 
 /// What became of one algorithm, whose proofs have been searched for `since` then.
 fn report(
-    Checked { entry, requirements, cross_check, inferred }: &Checked<'_>,
+    Checked { rustc, entry, requirements, cross_check, inferred }: &Checked<'_>,
     args: &args::Prove,
     problem: &Problem,
     mut proofs: Vec<Proof>,
@@ -282,10 +287,15 @@ fn report(
     judgement.verdict = inferred
         .iter()
         .fold(judgement.verdict, |verdict, inferred| verdict.and(inferred.verdict()));
+
+    let confirmation = rustc.confirm(entry, judgement.verdict)?;
+    confirmation.withhold(&mut judgement.requirements);
+    judgement.verdict = judgement.verdict.and(confirmation.verdict());
+
     let seconds = (since.elapsed() + inferred.map(|inferred| inferred.time).unwrap_or_default())
         .as_secs_f64();
     if !args.json {
-        println!("{}", entry.heading());
+        println!("{}", confirmation.heading(entry));
         inferred.iter().for_each(|inferred| inferred.print_functions());
         // Inferred functions have many conditions, and the table of requirements has their
         // verdicts.
@@ -308,7 +318,8 @@ fn report(
             .filter(|_| judgement.verdict != Verdict::Holds)
             .for_each(|inferred| inferred.print_failure(entry));
         let with = inferred.map(Inferred::summary).unwrap_or_default();
-        println!("{}{with} ({seconds:.2} s)\n", output::summary(entry, problem, &judgement));
+        let summary = output::summary(entry, problem, &judgement) + &with + &confirmation.summary();
+        println!("{}{summary} ({seconds:.2} s)\n", confirmation.text());
     }
     if args.explain || args.html.is_some() {
         let explanations = explain::explain(&proofs, settings).map_err(failed)?;
@@ -327,6 +338,7 @@ fn report(
     found.verdict = found.verdict.and(judgement.verdict);
     let mut result = output::result(entry, problem, &judgement, seconds);
     inferred.iter().for_each(|inferred| inferred.add_json(&mut result, entry, &judgement));
+    result["rustc"] = confirmation.json();
     found.results.push(result);
     Ok(())
 }

@@ -126,10 +126,13 @@ impl Entry {
 
     /// Its name above what is found out about it.
     pub fn heading(&self) -> String {
-        let file = self
-            .file
-            .as_ref()
-            .map_or(String::new(), |file| format!(" ({}: read, not compiled)", file.file));
+        self.heading_as("read, not compiled")
+    }
+
+    /// The same with what was done to its file.
+    pub(crate) fn heading_as(&self, done: &str) -> String {
+        let file =
+            self.file.as_ref().map_or(String::new(), |file| format!(" ({}: {done})", file.file));
         format!("{}{file}{}", self.name, self.restriction())
     }
 

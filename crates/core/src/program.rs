@@ -43,9 +43,11 @@ pub use value::AnyValue;
 use crate::ir::sorts::SortError;
 use crate::ir::{Algorithm, Speaks};
 use crate::process::{Faults, Progress, provided};
+use crate::semantics::Stuck;
 use crate::typed::{Effects, Typed};
 use crate::value::digest_bytes;
 use crate::{Mailbox, Outbox, Phase, Pid};
+use branches::Marks;
 use code::Routine;
 use format::Format;
 use resolve::{Binding, Param, Resolver};
@@ -95,13 +97,14 @@ impl Program {
     }
 
     pub(crate) fn of_typed(typed: Arc<Typed>) -> Program {
-        Program::with_marks(typed, branches::Marks::new())
+        Program::with_marks(typed, &Marks::new(), None)
     }
 
-    /// The same with `marks` compiled into `send` and `update`.
-    fn with_marks(typed: Arc<Typed>, marks: branches::Marks) -> Program {
+    /// The same with `marks` compiled into `send` and `update`, or with `everywhere` compiled into
+    /// all functions.
+    fn with_marks(typed: Arc<Typed>, marks: &Marks, everywhere: Option<&Marks>) -> Program {
         let algorithm = &typed.source;
-        let (mut resolver, coordinator) = Resolver::new(&typed);
+        let (mut resolver, coordinator) = Resolver::marking(&typed, everywhere);
         let (process, context, mailbox) = (
             Param::Known(Binding::Process),
             Param::Known(Binding::Context),
@@ -114,9 +117,9 @@ impl Program {
         let mut rounds = vec![];
         for round in &typed.rounds {
             rounds.push(RoundProgram {
-                send: resolver.marked(&marks, &round.send, &[process.clone(), context.clone()]),
+                send: resolver.marked(marks, &round.send, &[process.clone(), context.clone()]),
                 update: resolver.marked(
-                    &marks,
+                    marks,
                     &round.update,
                     &[Param::Value, mailbox.clone(), context.clone()],
                 ),
@@ -164,6 +167,12 @@ impl Program {
     #[doc(hidden)]
     pub fn typed(&self) -> &Typed {
         &self.typed
+    }
+
+    /// Whether a step is stuck at a limit that compiled code does not have. **No stable API.**
+    #[doc(hidden)]
+    pub fn is_limit(stuck: &Stuck) -> bool {
+        matches!(stuck, Stuck::Sort(why) if why == step::TOO_LONG || why == step::TOO_MANY_INSTANCES)
     }
 
     fn init_of(&self, input: AnyValue, ctx: &Surroundings) -> Step<AnyValue> {

@@ -12,6 +12,7 @@
 #[cfg(test)]
 extern crate self as heardof_model;
 
+mod arguments;
 pub mod canonical;
 #[doc(hidden)]
 pub mod collections;
@@ -25,6 +26,8 @@ pub mod heard_of;
 pub mod ir;
 pub mod mailbox;
 mod map;
+#[doc(hidden)]
+pub mod native;
 mod parse;
 mod pid;
 pub mod process;
@@ -40,6 +43,7 @@ pub mod value;
 #[doc(hidden)]
 pub mod word;
 
+pub use arguments::{Moment, Subject};
 pub use context::Context;
 pub use datum::{Bounds, Datum, Sort};
 pub use heard_of::HeardOf;

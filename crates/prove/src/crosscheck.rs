@@ -38,6 +38,12 @@ mod window;
 mod witness;
 
 pub use report::{Disagreement, Mismatch, Obstacle, Report, Tally};
+// For the comparison with compiled code. No stable API.
+#[doc(hidden)]
+pub use {
+    plan::{literals, nesting},
+    sample::Sampler,
+};
 
 use crate::clock::Stopwatch;
 use crate::lower::Lowering;
@@ -46,7 +52,6 @@ use evaluate::Evaluator;
 use heardof_core::Machine;
 use plan::Plan;
 use run::Run;
-use sample::Sampler;
 use std::time::Duration;
 use window::Universe;
 

@@ -38,6 +38,8 @@ mod members;
 mod names;
 mod paths;
 mod plain;
+#[doc(hidden)]
+pub mod snapshot;
 mod spelling;
 mod texts;
 mod types;
@@ -87,8 +89,11 @@ const STACK: usize = 256 << 20;
 /// # Errors
 /// If `load` cannot read the file itself. Everything else is among [`Reading::errors`].
 pub fn read(path: &Path, load: Load<'_>, problems: &str) -> io::Result<Reading> {
+    with_stack(|| world::World::read(path, load, problems, &algorithm::all))
+}
+
+fn with_stack<T: Send>(work: impl FnOnce() -> io::Result<T> + Send) -> io::Result<T> {
     std::thread::scope(|scope| {
-        let work = || world::World::read(path, load, problems, algorithm::all);
         let thread = std::thread::Builder::new().stack_size(STACK).spawn_scoped(scope, work)?;
         thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     })

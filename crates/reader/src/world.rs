@@ -178,7 +178,7 @@ impl<'l> World<'l> {
         path: &Path,
         load: Load<'l>,
         problems: &str,
-        algorithms: fn(&World<'_>, usize) -> Vec<Read>,
+        algorithms: &dyn Fn(&World<'_>, usize) -> Vec<Read>,
     ) -> io::Result<Reading> {
         let world = World {
             load,

@@ -72,7 +72,12 @@ pub fn default_memory_limit() -> Option<u64> {
 
 /// The resident memory of this process, where the operating system reports it through `/proc`.
 pub fn resident_bytes() -> Option<u64> {
-    number_after("/proc/self/status", "VmRSS:").map(|kilobytes| kilobytes * 1024)
+    resident_bytes_of("self")
+}
+
+/// The same for the process with this id.
+pub fn resident_bytes_of(process: impl std::fmt::Display) -> Option<u64> {
+    number_after(&format!("/proc/{process}/status"), "VmRSS:").map(|kilobytes| kilobytes * 1024)
 }
 
 /// The number after `label` at the start of a line of the file; `None` for a word such as

@@ -3,12 +3,12 @@
 //! For example, the program `heardof` contains their sources, and writes them to `vendor/heardof`.
 
 use crate::Failure;
-use std::fs;
 use std::path::Path;
 use std::sync::OnceLock;
+use std::{fs, io};
 
 /// The relative path and the content of a file of the new crate.
-pub(super) type File = (String, Vec<u8>);
+pub(crate) type File = (String, Vec<u8>);
 type Sources = &'static [(&'static str, &'static [u8])];
 
 /// Stands for the root of the sources in the template's manifest.
@@ -30,7 +30,7 @@ pub fn embed_sources(sources: Sources) {
     EMBEDDED.get_or_init(|| sources);
 }
 
-pub(super) enum Libraries {
+pub(crate) enum Libraries {
     Vendored(Sources),
     /// An absolute path.
     Directory(String),
@@ -39,7 +39,7 @@ pub(super) enum Libraries {
 
 impl Libraries {
     /// The `given` directory, else the embedded sources, else what this program was built from.
-    pub(super) fn find(given: Option<&Path>) -> Result<Libraries, Failure> {
+    pub(crate) fn find(given: Option<&Path>) -> Result<Libraries, Failure> {
         if let Some(root) = given {
             return directory(root, "");
         }
@@ -72,6 +72,28 @@ impl Libraries {
                 text.replace(&format!("path = \"{ROOT}/{directory}\""), version)
             }),
         }
+    }
+
+    /// The file at `path` in the source, or the files in that directory, in a fixed order.
+    pub(crate) fn below(&self, path: &str) -> io::Result<Vec<File>> {
+        let origin = match self {
+            Libraries::Directory(root) => Path::new(root).join(path),
+            Libraries::Registry => return Ok(vec![]),
+            Libraries::Vendored(sources) => {
+                let found = sources.iter().filter(|(file, _)| Path::new(file).starts_with(path));
+                return Ok(found.map(|&(file, content)| (file.into(), content.into())).collect());
+            }
+        };
+        if !origin.is_dir() {
+            return Ok(vec![(path.into(), fs::read(origin)?)]);
+        }
+
+        let mut files = vec![];
+        for entry in fs::read_dir(origin)? {
+            files.extend(self.below(&format!("{path}/{}", entry?.file_name().display()))?);
+        }
+        files.sort();
+        Ok(files)
     }
 
     /// The files that the new crate needs besides those of the template.

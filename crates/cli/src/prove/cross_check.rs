@@ -1,11 +1,15 @@
 //! Runs the cross-check of an algorithm's formulas, and reports it as text and as JSON.
 
+use crate::deadline::detach;
 use crate::registry::{Entry, Registry};
 use heardof_core::{Interpreted, Machine};
 use heardof_prove::crosscheck::{Disagreement, Obstacle, Options, Report, cross_check};
 use heardof_prove::lower::Lowering;
 use serde_json::{Value, json};
 use std::time::Duration;
+
+/// How long the last call of the evaluator may outlast the timeout.
+const GRACE: Duration = Duration::from_secs(3);
 
 /// Compares the formulas of `lowering` with `machine`.
 pub fn run(
@@ -23,11 +27,46 @@ pub fn of_entry(
     entry: &Entry,
     lowering: &Lowering,
     timeout: Duration,
-) -> Result<Report, Box<Disagreement>> {
-    if registry.wraps() {
-        return run(&Interpreted::of(&*entry.machine), lowering, timeout);
+) -> Result<Report, Objection> {
+    if entry.is_compiled && !registry.wraps() {
+        return run(&*entry.machine, lowering, timeout).map_err(Objection::Disagreement);
     }
-    run(&*entry.machine, lowering, timeout)
+
+    // The cross-check reads the clock only between two calls of the evaluator.
+    let machine = Interpreted::of(&*entry.machine);
+    let lowering = lowering.clone();
+    let worker = detach(move || run(&machine, &lowering, timeout));
+    match worker.recv_timeout(timeout.saturating_add(GRACE)) {
+        Ok(result) => result.map_err(Objection::Disagreement),
+        Err(_) => Err(Objection::NoResult),
+    }
+}
+
+/// Why no verdict can rest on the formulas.
+pub enum Objection {
+    Disagreement(Box<Disagreement>),
+    /// A call of the evaluator has not returned. Every later use of it could hang as well.
+    NoResult,
+}
+
+impl Objection {
+    pub fn text(&self) -> String {
+        match self {
+            Objection::Disagreement(disagreement) => defect(disagreement),
+            Objection::NoResult => "cross-check: a function of the algorithm gave no result in \
+                                    time, so the algorithm is NOT PROVED\nhelp: raise --timeout, or \
+                                    look for a large collection or a long loop"
+                .into(),
+        }
+    }
+
+    /// The field `cross_check` of `--json`.
+    pub fn json(&self) -> Value {
+        match self {
+            Objection::Disagreement(disagreement) => disagreement_json(disagreement),
+            Objection::NoResult => json!({ "timed_out": true, "disagreement": null }),
+        }
+    }
 }
 
 /// How much was compared, then a line for each reason why formulas were not.

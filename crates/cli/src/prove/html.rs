@@ -71,8 +71,8 @@ impl ProofPage {
     }
 
     /// Adds an algorithm whose formulas have failed the cross-check.
-    pub fn defect(&mut self, name: &str, disagreement: &heardof_prove::crosscheck::Disagreement) {
-        let (name, text) = (escaped(name), escaped(&super::cross_check::defect(disagreement)));
+    pub fn defect(&mut self, name: &str, objection: &super::cross_check::Objection) {
+        let (name, text) = (escaped(name), escaped(&objection.text()));
         self.add(format_args!("<h2>{name}</h2>\n<pre>{text}</pre>\n"));
     }
 

@@ -61,10 +61,10 @@ pub fn of(
         return Ok(None);
     }
     // The proof with inferred functions runs on the interpreter, so compiled code is compared with
-    // the formulas here.
+    // the formulas here. A file may have a function that would keep the search from ending.
     let lowering = lower_within(algorithm, args.timeout);
     if !lowering.requirements.has_claim()
-        || entry.is_compiled
+        || (entry.is_compiled || entry.file.is_some())
             && cross_check::of_entry(registry, entry, &lowering, args.timeout).is_err()
     {
         return Ok(None);

@@ -1,6 +1,6 @@
 //! The verdicts on one algorithm as text and as JSON.
 
-use super::cross_check;
+use super::cross_check::{self, Objection};
 use super::judgement::{Judged, Judgement};
 use super::second::{self, Opinion};
 use crate::Verdict;
@@ -9,7 +9,6 @@ use crate::registry::Entry;
 use crate::show::table;
 use heardof_core::ir::SpecKind;
 use heardof_prove::condition::Problem;
-use heardof_prove::crosscheck::Disagreement;
 use heardof_prove::requirement::{Requirement, Status};
 use serde_json::{Value, json};
 
@@ -133,11 +132,11 @@ pub fn result(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>, secon
 
 /// The same object for an algorithm whose formulas have failed the cross-check. No condition was
 /// attempted.
-pub fn defect(name: &str, problem: &Problem, disagreement: &Disagreement) -> Value {
+pub fn defect(name: &str, problem: &Problem, objection: &Objection) -> Value {
     json!({
         "algorithm": name, "verdict": Verdict::Undecided.word(), "seconds": 0.0, "conditions": [],
         "assumed": problem.assumed, "uncovered": problem.uncovered, "requirements": [], "nothing_to_prove": false,
-        "cross_check": cross_check::disagreement_json(disagreement),
+        "cross_check": objection.json(), "rustc": null,
     })
 }
 

@@ -2,17 +2,16 @@
 
 use crate::datum::Datum;
 use crate::describe::{DescribeError, Described, describe, outline};
-use crate::heard_of::{HeardOf, HeardOfData};
 use crate::ir::Algorithm;
 use crate::ir::sorts::SortError;
 use crate::mailbox::{Mailbox, Outbox};
 use crate::process::{Faults, Process, Progress, Round, RoundVisitor, Rounds};
-use crate::semantics::{Compiled, Machine, Moment, Stuck, Subject, caught};
-use crate::spec::{Spec, SpecFn, Specified};
-use crate::system::System;
+use crate::semantics::{Compiled, Machine, Moment, Stuck, Subject};
+use crate::spec::{Spec, Specified};
 use crate::typed::Typed;
-use crate::value::{Value, digest};
-use crate::{Context, Phase, Pid};
+use crate::value::digest;
+use crate::{Phase, Pid};
+use heardof_model::native::{self, typed};
 use std::sync::{Arc, OnceLock};
 
 /// The compiled algorithm `P`.
@@ -34,69 +33,6 @@ impl<P: Specified> Native<P> {
     /// The same without the text: it runs, and nothing else is known of it.
     pub fn without_text() -> Self {
         Native { algorithm: outline::<P>(), specs: P::specs(), typed: OnceLock::new() }
-    }
-}
-
-pub(crate) fn typed<T: Value>(datum: &Datum) -> Result<T, Stuck> {
-    T::from_datum(datum).ok_or_else(|| Stuck::Sort(format!("{datum} is not a {}", T::sort())))
-}
-
-pub(crate) fn context<P: Process>(
-    at: &Moment<'_>,
-) -> Result<Context<P::Parameters, P::Request>, Stuck> {
-    let request = at.request.map(typed::<P::Request>).transpose()?;
-    let context =
-        Context::new(at.id, at.n, at.round, at.phase, at.coordinator, typed(at.parameters)?);
-    let faults = caught(|| P::faults(context.parameters()))?;
-    Ok(context.with_faults(faults).with_coin(at.coin).with_request(request))
-}
-
-/// No tool explores the choices of any function but `update`. Only a `#[native]` function gets this
-/// far with one.
-pub(crate) fn without_choice<T, Q, C>(result: T, context: &Context<Q, C>) -> Result<T, Stuck> {
-    if context.has_chosen() {
-        Err(Stuck::Sort("only `update` may call `choose_from`".into()))
-    } else {
-        Ok(result)
-    }
-}
-
-struct Sending<'a, P: Process>(&'a P, &'a Context<P::Parameters, P::Request>);
-impl<P: Process> RoundVisitor<P> for Sending<'_, P> {
-    type Output = Outbox<Datum>;
-    fn visit<R: Round<P>>(self, _: &mut Mailbox<R::Message>) -> Outbox<Datum> {
-        R::send(self.0, self.1).map(R::Message::to_datum)
-    }
-}
-
-fn typed_mailbox<M: Value>(mailbox: &Mailbox<Datum>) -> Result<Mailbox<M>, Stuck> {
-    let messages =
-        mailbox.iter().map(|(q, m)| Ok((q, typed::<M>(m)?))).collect::<Result<Vec<_>, Stuck>>()?;
-    let typed: Mailbox<M> = messages.into_iter().collect();
-    Ok(match mailbox.tape() {
-        Some(tape) => typed.with_ties(tape.clone()),
-        None => typed,
-    })
-}
-
-struct Updating<'a, P: Process>(
-    &'a mut P,
-    &'a Mailbox<Datum>,
-    &'a Context<P::Parameters, P::Request>,
-);
-impl<P: Process> RoundVisitor<P> for Updating<'_, P> {
-    type Output = Result<(), Stuck>;
-    fn visit<R: Round<P>>(self, _: &mut Mailbox<R::Message>) -> Self::Output {
-        R::update(self.0, &typed_mailbox(self.1)?, self.2);
-        Ok(())
-    }
-}
-
-struct Asking<'a, P: Process>(&'a P, &'a Mailbox<Datum>, &'a Context<P::Parameters, P::Request>);
-impl<P: Process> RoundVisitor<P> for Asking<'_, P> {
-    type Output = Result<Progress, Stuck>;
-    fn visit<R: Round<P>>(self, _: &mut Mailbox<R::Message>) -> Self::Output {
-        Ok(R::ready(self.0, &typed_mailbox(self.1)?, self.2))
     }
 }
 
@@ -125,29 +61,19 @@ impl<P: Process> Machine for Native<P> {
         &self.algorithm
     }
     fn init(&self, input: &Datum, at: &Moment<'_>) -> Result<Datum, Stuck> {
-        let (input, context) = (typed(input)?, context::<P>(at)?);
-        let state = caught(|| P::init(input, &context))?;
-        at.drew.set(at.drew.get() || context.drew_coin());
-        without_choice(state.to_datum(), &context)
+        native::init::<P>(input, at)
     }
     fn halted(&self, state: &Datum) -> Result<bool, Stuck> {
-        let state: P = typed(state)?;
-        caught(|| state.halted())
+        native::halted::<P>(state)
     }
     fn coordinator(&self, phase: Phase, n: usize, parameters: &Datum) -> Result<Pid, Stuck> {
-        let parameters = typed(parameters)?;
-        caught(|| P::coordinator(phase, n, &parameters))
+        native::coordinator::<P>(phase, n, parameters)
     }
     fn faults(&self, parameters: &Datum) -> Result<Faults, Stuck> {
-        let parameters = typed(parameters)?;
-        caught(|| P::faults(&parameters))
+        native::faults::<P>(parameters)
     }
     fn send(&self, k: usize, state: &Datum, at: &Moment<'_>) -> Result<Outbox<Datum>, Stuck> {
-        let (state, context) = (typed::<P>(state)?, context::<P>(at)?);
-        let outbox =
-            caught(|| P::Rounds::visit(k, &mut Default::default(), Sending(&state, &context)))?;
-        at.drew.set(at.drew.get() || context.drew_coin());
-        without_choice(outbox, &context)
+        native::send::<P>(k, state, at)
     }
     fn update(
         &self,
@@ -156,13 +82,7 @@ impl<P: Process> Machine for Native<P> {
         mailbox: &Mailbox<Datum>,
         at: &Moment<'_>,
     ) -> Result<Datum, Stuck> {
-        let (mut state, context) =
-            (typed::<P>(state)?, context::<P>(at)?.with_choices(mailbox.tape().cloned()));
-        caught(|| {
-            P::Rounds::visit(k, &mut Default::default(), Updating(&mut state, mailbox, &context))
-        })??;
-        at.drew.set(at.drew.get() || context.drew_coin());
-        Ok(state.to_datum())
+        native::update::<P>(k, state, mailbox, at)
     }
     fn ready(
         &self,
@@ -171,44 +91,9 @@ impl<P: Process> Machine for Native<P> {
         mailbox: &Mailbox<Datum>,
         at: &Moment<'_>,
     ) -> Result<Progress, Stuck> {
-        let (state, context) = (typed::<P>(state)?, context::<P>(at)?);
-        let progress = caught(|| {
-            P::Rounds::visit(k, &mut Default::default(), Asking(&state, mailbox, &context))
-        })??;
-        without_choice(progress, &context)
+        native::ready::<P>(k, state, mailbox, at)
     }
     fn holds(&self, spec: usize, of: Subject<'_>) -> Result<bool, Stuck> {
-        let system = |data| {
-            System::<P>::from_data(data)
-                .ok_or_else(|| Stuck::Sort("a system of another algorithm".into()))
-        };
-        let heard = |data: &HeardOfData| {
-            HeardOf::<P>::from_data(data.clone())
-                .ok_or_else(|| Stuck::Sort("heard-of sets of another algorithm".into()))
-        };
-        match (&self.specs[spec].run, of) {
-            (SpecFn::State(f), Subject::State(s)) => system(s).and_then(|s| caught(|| f(&s))),
-            (SpecFn::Step(f), Subject::Step(old, new)) => {
-                let (old, new) = (system(old)?, system(new)?);
-                caught(|| f(&old, &new))
-            }
-            (SpecFn::Heard(f), Subject::Heard(ho)) => heard(ho).and_then(|ho| caught(|| f(&ho))),
-            (SpecFn::StateHeard(f), Subject::StateHeard(s, ho)) => {
-                let (s, ho) = (system(s)?, heard(ho)?);
-                caught(|| f(&s, &ho))
-            }
-            (SpecFn::HeardTwice(f), Subject::HeardTwice(before, now)) => {
-                let (before, now) = (heard(before)?, heard(now)?);
-                caught(|| f(&before, &now))
-            }
-            (SpecFn::Size(f), Subject::Size(n, parameters)) => {
-                let parameters = typed(parameters)?;
-                caught(|| f(n, &parameters))
-            }
-            (_, of) => Err(Stuck::Sort(format!(
-                "`{}` cannot be evaluated on {of:?}",
-                self.specs[spec].name
-            ))),
-        }
+        native::holds(&self.specs[spec], of)
     }
 }

@@ -16,9 +16,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Whether a branch was taken. All threads share it.
 #[derive(Clone, Default, Debug)]
-pub(super) struct Mark(Arc<AtomicBool>);
+pub struct Mark(Arc<AtomicBool>);
 
 impl Mark {
+    /// Whether it was set since the last call.
+    pub fn take(&self) -> bool {
+        self.0.swap(false, Ordering::Relaxed)
+    }
     #[inline]
     pub(super) fn set(&self) {
         // A store in every call would make the threads contend for the cache line.
@@ -33,7 +37,7 @@ impl Mark {
 }
 
 /// The mark of each branch, by the address of its expression in the typed program.
-pub(super) type Marks = BTreeMap<*const Expr, Mark>;
+pub type Marks = BTreeMap<*const Expr, Mark>;
 
 /// One of the ways through an `if` or a `match`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -87,7 +91,13 @@ impl Program {
     pub fn recording_typed(typed: Arc<Typed>) -> (Program, Branches) {
         let mut branches = Branches::default();
         let marks = branches.collect(&typed);
-        (Program::with_marks(typed, marks), branches)
+        (Program::with_marks(typed, &marks, None), branches)
+    }
+
+    /// A program that sets these marks in all of its functions. **No stable API.**
+    #[doc(hidden)]
+    pub fn marking(typed: Arc<Typed>, marks: &Marks) -> Program {
+        Program::with_marks(typed, &Marks::new(), Some(marks))
     }
 }
 
@@ -242,7 +252,8 @@ fn ways(e: &Expr) -> Vec<(Way, &Expr)> {
     }
 }
 
-fn only_panics(e: &Expr) -> bool {
+/// Whether `e` begins with `panic!` or one of its relatives.
+pub fn only_panics(e: &Expr) -> bool {
     match &e.node {
         Node::Block(statements) => statements.first().is_some_and(only_panics),
         _ => e.call_of(PanicOp::Reached).is_some(),

@@ -58,11 +58,7 @@ const MAX_SEQUENCE_LEN: usize = 1 << 20;
 
 /// `len`, if a sequence may be so long.
 pub(super) fn sequence_len(len: usize) -> Step<usize> {
-    if len <= MAX_SEQUENCE_LEN {
-        Ok(len)
-    } else {
-        wrong("a `Vec` has more than 2^20 elements; keep it shorter")
-    }
+    if len <= MAX_SEQUENCE_LEN { Ok(len) } else { wrong(super::step::TOO_LONG) }
 }
 
 /// The union of two sets.

@@ -113,6 +113,11 @@ impl<'a> Resolver<'a> {
     /// A resolver, and the code of `coordinator`. That comes first, so its helpers have the same
     /// indices in every resolver.
     pub(super) fn new(typed: &'a Typed) -> (Self, Option<Routine>) {
+        Resolver::marking(typed, None)
+    }
+
+    /// The same, with `marks` compiled into every function.
+    pub(super) fn marking(typed: &'a Typed, marks: Option<&'a Marks>) -> (Self, Option<Routine>) {
         let (next, most, total, instances) = Default::default();
         let mut this = Resolver {
             typed,
@@ -122,7 +127,7 @@ impl<'a> Resolver<'a> {
             most,
             total,
             instances,
-            marks: None,
+            marks,
             helpers: vec![],
         };
         let params = [Param::Value, Param::Value, Param::Known(Binding::Parameters)];

@@ -163,11 +163,7 @@ impl<'a> Frame<'a> {
     #[inline]
     fn count_instance(&mut self) -> Step<()> {
         self.instances += 1;
-        if self.instances > MAX_INSTANCES {
-            wrong("no value after 2^24 closures and helpers; nest fewer of them")
-        } else {
-            Ok(())
-        }
+        if self.instances > MAX_INSTANCES { wrong(super::step::TOO_MANY_INSTANCES) } else { Ok(()) }
     }
 
     /// The first variable, as the function has left it.

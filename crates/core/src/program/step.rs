@@ -27,6 +27,11 @@ pub(super) type Surroundings = Context<TextParameters, TextRequest>;
 /// Boxed, because most steps are not stuck and every result has room for it.
 pub(super) type Step<T> = Result<T, Box<Stuck>>;
 
+/// The messages of the evaluator's own limits.
+pub(super) const TOO_LONG: &str = "a `Vec` has more than 2^20 elements; keep it shorter";
+pub(super) const TOO_MANY_INSTANCES: &str =
+    "no value after 2^24 closures and helpers; nest fewer of them";
+
 #[cold]
 pub(super) fn wrong<T>(what: impl Into<String>) -> Step<T> {
     Err(Box::new(Stuck::Sort(what.into())))

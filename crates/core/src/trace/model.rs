@@ -8,7 +8,6 @@ use super::NO_DIGEST;
 use super::choices::{recorded_choice, recorded_update};
 use crate::datum::Datum;
 use crate::heard_of::{HeardOf, HeardOfData};
-use crate::machine::native::{context, typed, without_choice};
 use crate::machine::{Compiled, Moment, Stuck, Subject};
 use crate::mailbox::Tape;
 use crate::process::{Process, Round, RoundVisitor, Rounds};
@@ -17,6 +16,7 @@ use crate::spec::{Spec, Specified};
 use crate::system::{System, SystemData};
 use crate::value::{Value, digest_bytes};
 use crate::{Mailbox, Outbox, Pid, Set};
+use heardof_model::native::{context, typed, without_choice};
 
 /// Runs `init` for each process, with its input.
 pub(super) type Start =

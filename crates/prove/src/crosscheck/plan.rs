@@ -77,6 +77,7 @@ impl<'a> Plan<'a> {
         let has = |test: &dyn Fn(&Expr) -> bool| {
             program.into_iter().flat_map(bodies).any(|body| body.any(test))
         };
+        let depth = program.map_or(0, |program| nesting(program, &Vec::from_iter(bodies(program))));
         let mut plan = Plan {
             algorithm,
             terms,
@@ -93,8 +94,7 @@ impl<'a> Plan<'a> {
                 .any(|meaning| matches!(meaning, Meaning::Rotation { has_ring: true, .. }))
                 || has(&|e| e.call_of(NewOp::Pid).is_some()),
             has_collections: has(&is_collection) || record.meanings.values().any(is_in_collection),
-            max_processes: MAX_ITERATIONS.powf(1.0 / program.map_or(0, nesting).max(1) as f64)
-                as usize,
+            max_processes: MAX_ITERATIONS.powf(1.0 / depth.max(1) as f64) as usize,
         };
         for fact in record.facts.iter().filter(|fact| !record.meanings.contains_key(&fact.about)) {
             let definition =
@@ -306,7 +306,8 @@ fn is_in_collection(meaning: &Meaning) -> bool {
     matches!(meaning, Meaning::Part { path, .. } if path.iter().any(Selector::enters_collection))
 }
 
-fn literals(program: &Typed) -> Vec<u64> {
+/// The numbers in the source, in order.
+pub fn literals(program: &Typed) -> Vec<u64> {
     let mut found = BTreeSet::new();
     for body in bodies(program) {
         body.walk(&mut |e| found.extend(if let Node::Nat(k) = e.node { Some(k) } else { None }));
@@ -316,7 +317,7 @@ fn literals(program: &Typed) -> Vec<u64> {
 
 /// How deeply closures and loops are nested, through calls. Each level may iterate over the
 /// processes.
-fn nesting(program: &Typed) -> usize {
+pub fn nesting(program: &Typed, bodies: &[&Expr]) -> usize {
     fn of(program: &Typed, e: &Expr, helpers: &mut BTreeMap<usize, usize>) -> usize {
         let inner =
             e.children().into_iter().map(|child| of(program, child, helpers)).max().unwrap_or(0);
@@ -338,5 +339,5 @@ fn nesting(program: &Typed) -> usize {
         }
     }
     let mut helpers = BTreeMap::new();
-    bodies(program).map(|body| of(program, body, &mut helpers)).max().unwrap_or(0)
+    bodies.iter().map(|body| of(program, body, &mut helpers)).max().unwrap_or(0)
 }

@@ -10,10 +10,13 @@ use std::sync::Arc;
 
 /// Larger literals are not used as values of 64 bits, whose overflow the prover assumes away.
 const MAX_LITERAL: u64 = 1 << 16;
+/// Larger literals are not used as the sizes of collections.
+const MAX_LENGTH: u64 = 70;
 
-pub(super) struct Sampler<'a> {
+#[doc(hidden)]
+pub struct Sampler<'a> {
     state: u64,
-    pub(super) n: usize,
+    pub n: usize,
     literals: &'a [u64],
     /// How many small values a word takes.
     values: usize,
@@ -21,13 +24,15 @@ pub(super) struct Sampler<'a> {
     none: usize,
     /// The percentage of numbers that are near a literal or at the end of a word.
     special: usize,
+    /// See [`Sampler::extreme`].
+    is_extreme: bool,
     /// Phases in states are at most one beyond this one.
-    pub(super) phase: usize,
+    pub phase: usize,
 }
 
 impl<'a> Sampler<'a> {
     /// The sampler of one execution with `n` processes.
-    pub(super) fn new(seed: u64, run: u64, n: usize, literals: &'a [u64]) -> Sampler<'a> {
+    pub fn new(seed: u64, run: u64, n: usize, literals: &'a [u64]) -> Sampler<'a> {
         let mut sampler = Sampler {
             state: Coin::scramble(seed) ^ run << 32,
             n,
@@ -35,6 +40,7 @@ impl<'a> Sampler<'a> {
             values: 0,
             none: 0,
             special: 0,
+            is_extreme: false,
             phase: 0,
         };
         sampler.values = *sampler.one_of(&[1, 2, 2, 3, 3, 4]);
@@ -43,34 +49,43 @@ impl<'a> Sampler<'a> {
         sampler
     }
 
-    pub(super) fn bits(&mut self) -> u64 {
+    /// Draws only small numbers.
+    pub fn small(self) -> Self {
+        Sampler { special: 0, ..self }
+    }
+    /// Also draws the ends of 64-bit words, all literals, and collections as long as a literal.
+    pub fn extreme(self) -> Self {
+        Sampler { special: 25, is_extreme: true, ..self }
+    }
+
+    pub fn bits(&mut self) -> u64 {
         self.state = self.state.wrapping_add(1);
         Coin::scramble(self.state)
     }
     /// One of `0..bound`, which must not be empty.
-    pub(super) fn below(&mut self, bound: usize) -> usize {
+    pub fn below(&mut self, bound: usize) -> usize {
         (self.bits() % bound as u64) as usize
     }
-    pub(super) fn percent(&mut self, share: usize) -> bool {
+    pub fn percent(&mut self, share: usize) -> bool {
         self.below(100) < share
     }
-    pub(super) fn one_of<'l, T>(&mut self, list: &'l [T]) -> &'l T {
+    pub fn one_of<'l, T>(&mut self, list: &'l [T]) -> &'l T {
         &list[self.below(list.len())]
     }
 
     /// A set that contains each process with a probability of `share` percent.
-    pub(super) fn processes(&mut self, share: usize) -> Set<Pid> {
+    pub fn processes(&mut self, share: usize) -> Set<Pid> {
         Pid::all(self.n).filter(|_| self.percent(share)).collect()
     }
 
     /// A literal of the algorithm or a neighbour of one, at most `limit`.
-    pub(super) fn near_literal(&mut self, limit: u64) -> Option<u64> {
+    pub fn near_literal(&mut self, limit: u64) -> Option<u64> {
         let usable = &self.literals[..self.literals.partition_point(|literal| *literal < limit)];
         (!usable.is_empty())
-            .then(|| (*self.one_of(usable) + self.below(3) as u64).saturating_sub(1))
+            .then(|| self.one_of(usable).saturating_add(self.below(3) as u64).saturating_sub(1))
     }
 
-    pub(super) fn value(&mut self, sort: &Sort) -> Datum {
+    pub fn value(&mut self, sort: &Sort) -> Datum {
         match sort {
             Sort::Unit => Datum::Unit,
             Sort::Bool => Datum::Bool(self.percent(50)),
@@ -84,15 +99,15 @@ impl<'a> Sampler<'a> {
             Sort::Option(_) if self.percent(self.none) => Datum::NONE,
             Sort::Option(content) => Datum::some(self.value(content)),
             Sort::Set(element) => {
-                let draws = self.below(if **element == Sort::Pid { 2 * self.n + 1 } else { 4 });
+                let draws = self.length(if **element == Sort::Pid { 2 * self.n + 1 } else { 4 });
                 Datum::set((0..draws).map(|_| self.value(element)))
             }
             Sort::Map(_, entry) if sort.as_sequence().is_some() => {
-                let len = sort.array_len().unwrap_or_else(|| self.below(4));
+                let len = sort.array_len().unwrap_or_else(|| self.length(4));
                 Datum::sequence((0..len).map(|_| self.value(entry)).collect())
             }
             Sort::Map(key, value) => Datum::map(
-                (0..self.below(4)).map(|_| (self.value(key), self.value(value))).collect(),
+                (0..self.length(4)).map(|_| (self.value(key), self.value(value))).collect(),
             ),
             Sort::Struct(name, fields) => Datum::Struct(name, names(fields), self.fields(fields)),
             Sort::Enum(_, variants) if variants.is_empty() => Datum::Unit,
@@ -104,6 +119,17 @@ impl<'a> Sampler<'a> {
         }
     }
 
+    /// The size of a collection, usually below `bound`.
+    fn length(&mut self, bound: usize) -> usize {
+        if self.is_extreme
+            && self.percent(10)
+            && let Some(length) = self.near_literal(MAX_LENGTH)
+        {
+            return length as usize;
+        }
+        self.below(bound)
+    }
+
     fn fields(&mut self, fields: &[(&'static str, Sort)]) -> Arc<Vec<Datum>> {
         Arc::new(fields.iter().map(|(_, sort)| self.value(sort)).collect())
     }
@@ -112,11 +138,17 @@ impl<'a> Sampler<'a> {
         let Some(range) = sort.range() else { return Datum::Nat(0) };
         let (least, most) = (*range.start(), *range.end());
         let is_narrow = most <= i128::from(u32::MAX);
+        let limit = match is_narrow {
+            true => u64::from(u32::MAX),
+            false if self.is_extreme => u64::MAX,
+            false => MAX_LITERAL,
+        };
         let number = match self.percent(self.special) {
+            true if self.is_extreme && self.percent(50) => {
+                *self.one_of(&[least, most, most - 1, most / 2 + 1, -1, -3])
+            }
             true if is_narrow && self.percent(50) => *self.one_of(&[least, most - 1, most, most]),
-            true if let Some(k) =
-                self.near_literal(if is_narrow { u64::from(u32::MAX) } else { MAX_LITERAL }) =>
-            {
+            true if let Some(k) = self.near_literal(limit) => {
                 if least < 0 && self.percent(30) {
                     -i128::from(k)
                 } else {
@@ -135,7 +167,7 @@ impl<'a> Sampler<'a> {
     }
 
     /// A value in which one field of a struct is drawn again. Any other value is replaced.
-    pub(super) fn mutated(&mut self, sort: &Sort, value: &Datum) -> Datum {
+    pub fn mutated(&mut self, sort: &Sort, value: &Datum) -> Datum {
         match (sort, value) {
             (Sort::Struct(_, fields), Datum::Struct(name, names, values)) if !fields.is_empty() => {
                 let (mut values, field) = (values.to_vec(), self.below(fields.len()));

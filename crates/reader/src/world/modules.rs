@@ -268,7 +268,7 @@ impl World<'_> {
     }
 
     /// Whether `parent` has a `mod` item for the file of `module`.
-    fn declares(&self, parent: usize, module: usize) -> bool {
+    pub fn declares(&self, parent: usize, module: usize) -> bool {
         let Some(path) = self.path(self.module(module).file) else { return false };
         let stem = if path.ends_with("mod.rs") {
             path.parent().and_then(Path::file_name)
@@ -312,7 +312,8 @@ impl World<'_> {
         std::iter::once(module).chain(inner).collect()
     }
 
-    fn path(&self, file: usize) -> Option<PathBuf> {
+    /// The path of a file, if so many were read.
+    pub fn path(&self, file: usize) -> Option<PathBuf> {
         self.files.borrow().get(file).map(|f| f.path.clone())
     }
 }

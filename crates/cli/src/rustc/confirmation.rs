@@ -1,0 +1,199 @@
+//! What the comparison with the compiled file means for a verdict, as text and as JSON.
+//!
+//! For example, the last line of a proof ends with `; rustc confirmed the reading`.
+
+use super::error::Error;
+use super::program::Program;
+use crate::Verdict;
+use crate::registry::Entry;
+use heardof_check::scope::counted;
+use heardof_compare::{Branch, Mismatch, Obstacle, Report};
+use heardof_prove::requirement::{Requirement, Status};
+use serde_json::{Value, json};
+
+/// How many branches that never ran are printed. JSON has all.
+const MAX_LISTED: usize = 12;
+
+#[derive(Default)]
+pub struct Confirmation {
+    pub(super) outcome: Outcome,
+    pub(super) is_demanded: bool,
+}
+
+#[derive(Default)]
+pub(super) enum Outcome {
+    /// The algorithm is built into this program, or the command makes no comparison.
+    #[default]
+    NoFile,
+    Skipped,
+    /// There is no success to confirm.
+    NotNeeded,
+    Agreed(Agreement),
+    Failed(Error),
+}
+
+/// No call has differed.
+pub(super) struct Agreement {
+    pub(super) version: String,
+    pub(super) report: Report,
+    pub(super) program: Program,
+}
+
+impl Confirmation {
+    /// The best verdict that remains possible.
+    pub fn verdict(&self) -> Verdict {
+        // No proof rests on native code, because it has no formula.
+        let is_harmless =
+            |(_, why): &(String, Obstacle)| *why == Obstacle::Native && !self.is_demanded;
+        let stands = match &self.outcome {
+            Outcome::NoFile | Outcome::Skipped | Outcome::NotNeeded => true,
+            Outcome::Agreed(agreement) => agreement.report.not_compared.iter().all(is_harmless),
+            Outcome::Failed(error) => error.is_unavailable(),
+        };
+        if stands { Verdict::Holds } else { Verdict::Undecided }
+    }
+
+    /// Turns "proved" into "unknown" if the reading is in doubt.
+    pub fn withhold(&self, requirements: &mut [(&Requirement, Status)]) {
+        for (_, status) in requirements {
+            if *status == Status::Proved && self.verdict() != Verdict::Holds {
+                *status = Status::Unknown("rustc did not confirm the reading".into());
+            }
+        }
+    }
+
+    /// The first line of a report.
+    pub fn heading(&self, entry: &Entry) -> String {
+        match self.outcome {
+            Outcome::Agreed(_) | Outcome::Failed(Error::Comparison(_)) => {
+                entry.heading_as("read and compiled")
+            }
+            _ => entry.heading(),
+        }
+    }
+
+    /// What the last line of a report ends with.
+    pub fn summary(&self) -> String {
+        Confirmation::summary_of([self])
+    }
+
+    /// The same for several algorithms.
+    pub fn summary_of<'a>(all: impl IntoIterator<Item = &'a Confirmation>) -> String {
+        let mut never_ran = None;
+        for confirmation in all {
+            match &confirmation.outcome {
+                Outcome::NoFile => {}
+                Outcome::NotNeeded => return String::new(),
+                Outcome::Agreed(Agreement { report, .. }) if report.not_compared.is_empty() => {
+                    *never_ran.get_or_insert(0) += report.never_ran.len();
+                }
+                _ => return "; rustc did NOT confirm the reading".into(),
+            }
+        }
+
+        let except = match never_ran {
+            None => return String::new(),
+            Some(0) => String::new(),
+            Some(1) => ", except for 1 branch that never ran".into(),
+            Some(count) => format!(", except for {count} branches that never ran"),
+        };
+        format!("; rustc confirmed the reading{except}")
+    }
+
+    /// The lines above the last, each with its line feed.
+    pub fn text(&self) -> String {
+        match &self.outcome {
+            Outcome::NoFile | Outcome::NotNeeded => String::new(),
+            Outcome::Skipped => "rustc: skipped (--no-rustc)\n".into(),
+            Outcome::Agreed(agreement) => agreement.lines().join("\n") + "\n",
+            Outcome::Failed(_) if let Some(mismatch) = self.mismatch() => format!(
+                "DEFECT OF HEARDOF: {mismatch}\nHeardof has misread the file, so its verdicts do \
+                 not apply. Write this code in another way, and please report it.\n"
+            ),
+            Outcome::Failed(error) => format!("rustc: {error}\n"),
+        }
+    }
+
+    /// The field `rustc` of `--json`.
+    pub fn json(&self) -> Value {
+        let error = match &self.outcome {
+            Outcome::NoFile => return Value::Null,
+            Outcome::Skipped => return json!({ "status": "skipped" }),
+            Outcome::NotNeeded => return json!({ "status": "not_run" }),
+            Outcome::Agreed(agreement) => return agreement.json(),
+            Outcome::Failed(error) => error,
+        };
+
+        let mismatch = self.mismatch().map(|Mismatch { subject, arguments, compiled, evaluated, .. }| {
+            json!({ "subject": subject, "arguments": arguments, "compiled": compiled, "evaluated": evaluated })
+        });
+        let status = match error {
+            _ if mismatch.is_some() => "mismatch",
+            _ if error.is_unavailable() => "unavailable",
+            Error::Rejected(_) => "rejected",
+            _ => "incomplete",
+        };
+        json!({ "status": status, "reason": error.to_string(), "mismatch": mismatch })
+    }
+
+    fn mismatch(&self) -> Option<&Mismatch> {
+        match &self.outcome {
+            Outcome::Failed(Error::Comparison(heardof_compare::Error::Mismatch(found))) => {
+                Some(found)
+            }
+            _ => None,
+        }
+    }
+}
+
+impl Agreement {
+    fn lines(&self) -> Vec<String> {
+        let Report { functions, calls, branches, ran, never_ran, not_compared, .. } = &self.report;
+        let mut lines = vec![format!(
+            "rustc: {} of {} agree with the compiled file; {ran} of {branches} branches ran",
+            counted(*calls, "call"),
+            counted(*functions, "function")
+        )];
+
+        for Branch { function, at, way, .. } in never_ran.iter().take(MAX_LISTED) {
+            lines.push(format!("never ran: {way} at {}:{}, in `{function}`", at.line, at.column));
+        }
+        if never_ran.len() > MAX_LISTED {
+            lines.push(format!(
+                "never ran: {} more; --json lists all",
+                never_ran.len() - MAX_LISTED
+            ));
+        }
+        lines.extend(
+            not_compared.iter().map(|(name, why)| format!("not compared: `{name}`: {why}")),
+        );
+        if !self.program.left_out.is_empty() {
+            let places = self.program.left_out.join(", ");
+            lines.push(format!(
+                "not compiled (beside the algorithm, and in need of other crates): {places}"
+            ));
+        }
+        lines
+    }
+
+    fn json(&self) -> Value {
+        let Agreement { version, report, program } = self;
+        let branch = |Branch { function, at, way, .. }: &Branch| json!({ "function": function, "line": at.line, "column": at.column, "branch": way.to_string() });
+        let function =
+            |(name, why): &(String, Obstacle)| json!({ "function": name, "why": why.to_string() });
+        json!({
+            "status": if report.not_compared.is_empty() { "confirmed" } else { "incomplete" },
+            "version": version,
+            "cached": program.was_cached,
+            "functions": report.functions,
+            "calls": report.calls,
+            "skipped_calls": report.skipped,
+            "branches": report.branches,
+            "branches_run": report.ran,
+            "branches_by_solver": report.solved,
+            "never_ran": report.never_ran.iter().map(branch).collect::<Value>(),
+            "not_compared": report.not_compared.iter().map(function).collect::<Value>(),
+            "left_out": program.left_out,
+        })
+    }
+}
