@@ -81,6 +81,7 @@ const AT_HOME: [(&str, &[&str], &str); 7] = [
             "crates/certify/src/script.rs",
             "testing/campaign/src/compiled/rustc.rs",
             "testing/canaries/src/axioms.rs",
+            "testing/canaries/src/readings.rs",
             "testing/canaries/src/tools.rs",
             "testing/test-support/",
         ],

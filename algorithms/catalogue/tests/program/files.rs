@@ -18,11 +18,17 @@ pub fn folder(name: &str) -> PathBuf {
     folder
 }
 
+/// The words of a command, which then compiles no file. `rustc.rs` tests that comparison.
+pub fn without_rustc(line: &str) -> impl Iterator<Item = &str> {
+    let compiles = line.starts_with("prove") || line.starts_with("certify");
+    line.split_whitespace().chain(compiles.then_some("--no-rustc"))
+}
+
 /// The exit code, and what was printed, of `heardof LINE` in this folder with this on standard
 /// input.
 pub fn run(folder: &Path, line: &str, input: &str) -> (Option<i32>, String) {
     let mut command = Command::new(PROGRAM);
-    command.args(line.split_whitespace()).current_dir(folder);
+    command.args(without_rustc(line)).current_dir(folder);
     let mut child = command
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())

@@ -32,7 +32,7 @@ impl Directory {
     }
     fn expect(&self, line: &str, code: i32, texts: &[&str]) {
         let output = Command::new(env!("CARGO_BIN_EXE_heardof"))
-            .args(line.split(' '))
+            .args(crate::files::without_rustc(line))
             .current_dir(&self.0)
             .output()
             .expect("it starts");

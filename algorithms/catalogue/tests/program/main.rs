@@ -17,6 +17,7 @@ mod new;
 mod prover_verdicts;
 mod releases;
 mod restarts;
+mod rustc;
 mod simulated;
 mod simulated_services;
 mod smoke;

@@ -95,7 +95,7 @@ impl Project {
     /// The exit code and the output of `heardof LINE`.
     fn run(&self, line: &str) -> (Option<i32>, String) {
         let output = Command::new(env!("CARGO_BIN_EXE_heardof"))
-            .args(line.split(' '))
+            .args(crate::files::without_rustc(line))
             .current_dir(&self.0)
             .output()
             .expect("it starts");

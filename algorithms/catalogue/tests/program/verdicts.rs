@@ -29,7 +29,8 @@ fn assert_verdicts(command: &str) {
         };
         let mut program = Command::new(env!("CARGO_BIN_EXE_heardof"));
         let output = program
-            .arg(command)
+            // The comparison would hide a misreading behind the exit code 3.
+            .args(crate::files::without_rustc(command))
             .arg(&file)
             .args(flags.split_whitespace())
             .output()
