@@ -22,6 +22,16 @@ pub fn terminates<P: Specified>() -> bool {
     !Spec::<P>::of(&|kind| *kind == SpecKind::Termination).is_empty()
 }
 
+/// Whether the algorithm's own specification says anything about liveness. If not, it does not
+/// claim the termination of the problems that it lists.
+fn claims_termination<P: Specified>() -> bool {
+    P::specs().iter().any(|spec| match spec.kind {
+        SpecKind::Liveness { .. } | SpecKind::Progress { .. } => true,
+        SpecKind::Termination => spec.problem.is_none(),
+        _ => false,
+    })
+}
+
 /// Whether it decides once, and its termination property requires every process to set its outputs.
 /// Without a text, any termination property does.
 pub fn promises_outputs<P: Specified>(text: Option<&Typed>) -> bool {
@@ -50,6 +60,11 @@ pub fn obliged<P: Specified>(
     }
     if !terminates::<P>() {
         return Err("the algorithm has no termination property".into());
+    }
+    if !claims_termination::<P>() {
+        return Err(
+            "the specification has no `#[liveness]` predicate, so it claims only safety".into()
+        );
     }
     if !promises_outputs {
         return Err(

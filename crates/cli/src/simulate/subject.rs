@@ -17,6 +17,9 @@ use heardof_sim::{Coverage, Plan, Tally};
 use serde_json::{Value, json};
 use std::fmt;
 
+/// Runs are evidence only if at least one in so many process-rounds was within the assumptions.
+const MAX_ROUNDS_PER_JUDGED: u64 = 100;
+
 /// An algorithm under simulation.
 pub struct Subject<'a> {
     pub entry: &'a Entry,
@@ -83,6 +86,11 @@ pub enum Untested {
     NoClaim,
     /// Every run violated one of these assumptions before any property was required.
     Discarded(Vec<&'static str>),
+    /// Only `judged` of `all` process-rounds were within the assumptions.
+    MostlyDiscarded {
+        judged: u64,
+        all: u64,
+    },
     NoRequest,
 }
 
@@ -101,6 +109,13 @@ impl fmt::Display for Untested {
                     names.join("`, `")
                 )
             }
+            Untested::MostlyDiscarded { judged, all } => write!(
+                f,
+                "only {} of {} process-rounds were within the assumptions; allow fewer faults with \
+                 --faults",
+                grouped((*judged).into()),
+                grouped((*all).into())
+            ),
             Untested::NoRequest => f.write_str(
                 "the algorithm never read a request, so its handling of requests was not tested",
             ),
@@ -174,6 +189,14 @@ impl<'a> Subject<'a> {
             _ if tally.process_rounds == 0 => Some(Untested::NoRound),
             Some(coverage) if coverage.judged_rounds == 0 => {
                 Some(Untested::Discarded(coverage.violated.keys().copied().collect()))
+            }
+            Some(coverage)
+                if coverage.judged_rounds < tally.process_rounds / MAX_ROUNDS_PER_JUDGED =>
+            {
+                Some(Untested::MostlyDiscarded {
+                    judged: coverage.judged_rounds,
+                    all: tally.process_rounds,
+                })
             }
             _ if !self.has_properties && !judged_termination => Some(Untested::NoClaim),
             Some(coverage) if self.reads_requests && coverage.requests_read == 0 => {
