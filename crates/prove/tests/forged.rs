@@ -48,7 +48,8 @@ impl Node {}
 const BYZANTINE: &str = "Faults::Byzantine { at_most: 1 }";
 
 /// A sign for each condition on a sum, a product or a difference: `+` is proved, `-` is refuted by
-/// numbers on which the program overflows.
+/// numbers on which the program overflows. `!` is a refuted length or count, which is not executed.
+/// `?` is not proved, and has no small counterexample.
 fn verdicts(faults: &str, kept: &str, update: &str) -> String {
     let update = update.replace("RECEIVE", "if let Some(m) = mailbox.from(ctx.coordinator())");
     let machine = Interpreted::new(read_source(
@@ -60,7 +61,9 @@ fn verdicts(faults: &str, kept: &str, update: &str) -> String {
     cross_check(&lowering, &machine, &Options::default().runs(6))
         .unwrap_or_else(|disagreement| panic!("{update}: {disagreement}"));
     problem.conditions.retain(|condition| {
-        [":add@", ":mul@", ":sub@"].iter().any(|what| condition.name.contains(what))
+        [":add@", ":mul@", ":sub@", ":length@", ":count@"]
+            .iter()
+            .any(|what| condition.name.contains(what))
     });
     let settings =
         Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(10), threads: 1 };
@@ -70,8 +73,10 @@ fn verdicts(faults: &str, kept: &str, update: &str) -> String {
             Verdict::Proved(_) => "+".into(),
             Verdict::Refuted(model) => match replay(&problem, &machine, condition, model) {
                 Replay::Same => "-".into(),
+                Replay::Not(why) if why.contains("forged size") => "!".into(),
                 other => format!("{other:?} in {}", model.show(&problem.terms)),
             },
+            Verdict::Unknown(why) if why.contains("there is a model") => "?".into(),
             Verdict::Unknown(why) => why.clone(),
         });
     signs.collect()
@@ -128,4 +133,23 @@ fn other_numbers_have_no_range_conditions() {
         ["(usize, usize)", "RECEIVE { p.kept = (m.0, p.kept.1 + 1); }", ""],
     ]);
     assert_verdicts("Faults::Benign", &[["u64", "RECEIVE { p.kept = *m + 1; }", ""]]);
+}
+
+#[test]
+#[ignore = "slow"]
+#[rustfmt::skip]
+fn forged_sizes_need_a_bound() {
+    assert_verdicts(BYZANTINE, &[
+        ["usize", "RECEIVE { p.own = vec![true; *m / 2].len(); }", "!"],
+        ["usize", "RECEIVE { if *m <= p.own + ctx.n() { p.own = vec![true; *m].len(); } }", "+"],
+        ["usize", "RECEIVE { let v: Vec<u8> = Vec::with_capacity(*m); p.own = v.len(); }", "!"],
+        ["usize", "RECEIVE { let v: Vec<u8> = Vec::with_capacity((*m).min(9)); p.own = v.len(); }", "+"],
+        ["usize", "RECEIVE { let v: Vec<usize> = (0..*m).collect(); p.own = v.len(); }", "!"],
+        ["usize", "RECEIVE { let v: Vec<usize> = (0..*m).take(30).collect(); p.own = v.len(); }", "+"],
+        ["usize", "RECEIVE { let mut v = vec![true]; for _ in 0..*m { v.push(false); } p.own = v.len(); }", "?"],
+        ["usize", "RECEIVE { let mut v = vec![true]; for _ in 0..(*m).min(99) { v.push(false); } p.own = v.len(); }", "+"],
+        ["usize", "RECEIVE { p.own = (0..=*m).count(); }", "!"],
+        ["usize", "RECEIVE { p.own = (0..*m).count(); }", "+"],
+        ["Vec<u64>", "RECEIVE { p.own = vec![true; m.len()].len(); }", ""],
+    ]);
 }

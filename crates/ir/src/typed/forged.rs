@@ -11,11 +11,14 @@
 
 use super::{
     Bound, Builtin, Constructor, ConsumerOp, Effects, Expr, Function, FunctionOp, MailboxOp, NewOp,
-    Node, Parameter, Pattern, PhaseOp, SourceOp, Ty, Type, Typed, WordOp,
+    Node, Parameter, Pattern, PhaseOp, SourceOp, Ty, Type, Typed, VecOp, WordOp,
 };
 use heardof_model::Sort;
 use heardof_model::ir::Op;
 use std::collections::{BTreeMap, BTreeSet};
+
+/// The temporary variable that takes the argument of `Vec::with_capacity`.
+pub(super) const CAPACITY: &str = "capacity";
 
 /// The numbers of one sort in the messages of one round, by its index.
 type Origins = BTreeSet<(usize, Sort)>;
@@ -31,6 +34,8 @@ pub struct ForgedNumbers {
     calculated: Origins,
     /// The origins that may decide the length of a range or of a new `Vec`.
     lengths: Origins,
+    /// The addresses of the expressions whose length, capacity or count may be forged.
+    sizes: BTreeSet<usize>,
 }
 
 /// The origins of a value: of all of it, and in addition of each field. An option or a collection
@@ -70,7 +75,12 @@ impl ForgedNumbers {
 
     /// Whether any function, also of the specification, calculates with a forged number.
     pub fn has_calculations(&self) -> bool {
-        !self.calculations.is_empty()
+        !self.calculations.is_empty() || !self.sizes.is_empty()
+    }
+
+    /// Whether a forged number may decide how many elements `e` allocates or counts.
+    pub fn decides_size(&self, e: &Expr) -> bool {
+        self.sizes.contains(&std::ptr::from_ref(e).addr())
     }
 
     /// If `e` calculates with a forged number: whether its first and its last operand may be
@@ -93,6 +103,14 @@ impl ForgedNumbers {
             .filter(|(of, _)| *of == round)
             .map(|(_, sort)| sort.clone())
             .collect()
+    }
+}
+
+impl Expr {
+    /// The argument, if this statement is what `Vec::with_capacity` does with it.
+    pub fn reserved_capacity(&self) -> Option<&Expr> {
+        let Node::Let(Pattern::Bind(variable), capacity) = &self.node else { return None };
+        (variable.name.strip_prefix('$') == Some(CAPACITY)).then_some(capacity)
     }
 }
 
@@ -282,7 +300,11 @@ impl Analysis<'_> {
                 self.eval_all(statements, variables).pop().unwrap_or_default()
             }
             Node::Let(pattern, value) | Node::LetCond(pattern, value) => {
-                bind(pattern, &self.eval(value, variables), variables);
+                let value = self.eval(value, variables);
+                if e.reserved_capacity().is_some() {
+                    self.size(e, value.all());
+                }
+                bind(pattern, &value, variables);
                 Taint::default()
             }
             Node::Set(place, value) => {
@@ -332,6 +354,14 @@ impl Analysis<'_> {
             self.found.calculated.extend(origins.iter().cloned());
         }
         Taint::flat(origins)
+    }
+
+    /// Notes that these origins decide how many elements `e` allocates or counts.
+    fn size(&mut self, e: &Expr, origins: Origins) {
+        if !origins.is_empty() {
+            self.found.sizes.insert(std::ptr::from_ref(e).addr());
+            self.found.lengths.extend(origins);
+        }
     }
 
     /// An operation of the table. Most are generic, so their signature tells where their arguments
@@ -419,10 +449,25 @@ impl Analysis<'_> {
                 None
             }
             Builtin::New(NewOp::Repeat) => {
-                self.found.lengths.extend(operands[1].all());
+                self.size(e, operands[1].all());
                 None
             }
-            Builtin::Consumer(ConsumerOp::Count) => Some(Taint::flat(self.repeats.clone())),
+            Builtin::Consumer(
+                op
+                @ (ConsumerOp::Count | ConsumerOp::ToVec | ConsumerOp::ToSet | ConsumerOp::ToMap),
+            ) => {
+                let is_range = |e: &Expr| {
+                    e.call_of(SourceOp::Range).or(e.call_of(SourceOp::RangeInclusive)).is_some()
+                };
+                if e.any(&is_range) {
+                    self.size(e, self.repeats.clone());
+                }
+                (op == ConsumerOp::Count).then(|| Taint::flat(self.repeats.clone()))
+            }
+            Builtin::Vec(VecOp::Concat) => {
+                self.size(e, self.repeats.clone());
+                None
+            }
             _ if op.signature().result == Type::Ref(&Type::State) => Some(self.found.state.clone()),
             _ => None,
         }

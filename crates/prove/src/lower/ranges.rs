@@ -34,6 +34,9 @@ pub(crate) const LARGE_VALUE: i64 = 1 << 47;
 pub(crate) const LEAST_LARGE: i64 = 1 << 34;
 /// `large` times this factor is 2^63.
 const SIGNED_FACTOR: i64 = 1 << 16;
+/// A forged length must be below `large` times this factor, which is 2^50. That leaves room for
+/// sums of trusted numbers, and elements of 8 KiB do not overflow the capacity of a `Vec`.
+const LENGTH_FACTOR: i64 = 8;
 
 impl Ranges {
     pub(super) fn new(algorithm: &Typed, words_matter: bool, terms: &mut Terms) -> Ranges {
@@ -138,6 +141,30 @@ fn fields<'s>(
 }
 
 impl Eval<'_, '_> {
+    /// Demands that the `length` or capacity that `e` allocates is bounded, if it may be forged.
+    pub(super) fn demand_length(&mut self, e: &Expr, length: Term) {
+        self.demand_size("length", e, length, LENGTH_FACTOR);
+    }
+
+    /// Demands that the `count` of the items of `e` is a `usize`, if it may be forged.
+    pub(super) fn demand_count(&mut self, e: &Expr, count: Term) {
+        self.demand_size("count", e, count, 2 * SIGNED_FACTOR);
+    }
+
+    fn demand_size(&mut self, what: &'static str, e: &Expr, size: Term, factor: i64) {
+        let ranges = &self.world.ranges;
+        let Some(large) = ranges.large.filter(|_| ranges.forged.decides_size(e)) else { return };
+        let is_correct = self.me.and_then(|me| self.world.correct(me.id));
+
+        let terms = self.terms();
+        let large = terms.constant(large);
+        let limit = terms.times(factor, large);
+        let assumed = terms.and(is_correct);
+        let inside = terms.lt(size, limit);
+        let side = terms.implies(assumed, inside);
+        self.demand(what, e.at, side);
+    }
+
     /// Demands that the `result` of `e`, which has a type of 64 bits, is in range if one of the
     /// `operands` may be forged.
     pub(super) fn demand_in_wide_range(

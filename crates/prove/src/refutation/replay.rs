@@ -57,6 +57,12 @@ pub fn replay_within(
     model: &Model,
     timeout: Duration,
 ) -> Replay {
+    if [":length@", ":count@"].iter().any(|what| condition.name.contains(what)) {
+        return Replay::Not(
+            "the forged size is too large to execute; compare it with a bound first".into(),
+        );
+    }
+
     // A round that changes nothing, or nothing else, has one of the two.
     let rounds: BTreeSet<String> =
         condition.hypotheses.iter().filter_map(|h| h.origin().round()).map(String::from).collect();

@@ -3,6 +3,7 @@
 use super::Expanded;
 use super::build::{Site, parts};
 use super::iterators::item;
+use crate::typed::forged::CAPACITY;
 use crate::typed::{
     Expr, FunctionOp, NewOp, Node, OptionOp, PanicOp, StdBool, StdFunction, StdInteger, StdOption,
     StdValue, Ty, ValueOp,
@@ -51,7 +52,10 @@ impl Site<'_> {
             | StdFunction::BTreeSetNew
             | StdFunction::BTreeMapNew
             | StdFunction::BTreeMapFrom => {
-                operands.into_iter().for_each(|capacity| self.run(capacity));
+                for capacity in operands {
+                    let (pattern, _) = self.fresh(CAPACITY, &Ty::Nat);
+                    self.run(self.node(Node::Let(pattern, Box::new(capacity)), Ty::Unit));
+                }
                 self.empty(ty).ok_or_else(|| format!("`{ty}` has no empty value"))?
             }
         })

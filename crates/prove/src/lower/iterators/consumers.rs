@@ -44,16 +44,24 @@ impl<'a> Eval<'_, 'a> {
         if !matches!(op, ConsumerOp::All | ConsumerOp::Any | ConsumerOp::Next) {
             self.settle_all(&mut stream, true);
         }
+        if op != ConsumerOp::Count && self.world.ranges.forged.decides_size(e) {
+            // The span bounds the items that a filter leaves, which may have no count.
+            for segment in &stream {
+                let length = match segment.span {
+                    Some(span) => minus(self.terms(), span.last, span.after),
+                    None => self.length(at, segment)?,
+                };
+                self.demand_length(e, length);
+            }
+        }
         match op {
             ConsumerOp::All | ConsumerOp::Any => {
                 self.all_or_any(op == ConsumerOp::All, stream, &args[1]).map(Value::Scalar)
             }
             ConsumerOp::Count => {
-                let lengths = stream
-                    .iter()
-                    .map(|segment| self.length(at, segment))
-                    .collect::<Lowered<Vec<_>>>()?;
-                Ok(Value::Scalar(sum(self.terms(), lengths)))
+                let count = self.item_count(at, &stream)?;
+                self.demand_count(e, count);
+                Ok(Value::Scalar(count))
             }
             ConsumerOp::Next => {
                 let (mut alive, always) = (self.terms().bool(true), self.terms().bool(true));
@@ -89,6 +97,12 @@ impl<'a> Eval<'_, 'a> {
             ConsumerOp::ToVec => self.sequence_of(at, &stream).map(Value::Sequence),
             ConsumerOp::ToSet | ConsumerOp::ToMap => self.collected(e, &stream),
         }
+    }
+
+    fn item_count(&mut self, at: Pos, stream: &Stream) -> Lowered<Term> {
+        let lengths =
+            stream.iter().map(|segment| self.length(at, segment)).collect::<Lowered<Vec<_>>>()?;
+        Ok(sum(self.terms(), lengths))
     }
 
     /// Demands the obligations up to the first item that satisfies `stops`, if `alive`. Returns
