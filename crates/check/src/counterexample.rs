@@ -307,8 +307,8 @@ impl Stepper<'_> {
                 s.draws[p.index()].contains(*draw) && choice.coin.is_none_or(|c| c == draw.coin)
             })
             .collect();
-        let (mailboxes, local) =
-            (self.mailboxes(p.index(), &s, choice.mask, choice.safe), self.now(row[p.index()]));
+        let local = self.now(row[p.index()]);
+        let mailboxes = self.mailboxes(p.index(), &s, local, choice.mask, choice.safe);
         let mailbox = mailboxes.iter().find(|mailbox| {
             draws.iter().any(|draw| self.runs(p, &s, local, mailbox, *draw).is_err())
         })?;
@@ -406,7 +406,7 @@ impl Stepper<'_> {
             next[p] = act.proc;
             kernel &= act.mask;
             heard[p] = set_of(act.mask);
-            let mailboxes = self.mailboxes(p, s, act.mask, act.safe);
+            let mailboxes = self.mailboxes(p, s, self.now(row[p]), act.mask, act.safe);
             let fits =
                 |draw: &Draw| act.coin.is_none_or(|c| c == draw.coin) && s.draws[p].contains(*draw);
             let ways = mailboxes

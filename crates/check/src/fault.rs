@@ -10,7 +10,8 @@
 //! that are not enumerated (strings, maps) leave only the latter. An altered message differs from
 //! what was sent, and one may be made up where nothing was sent. Where a process calculates with a
 //! received number, each of these messages is also forged with the ends of that number's type
-//! (`extremes`). A message with signatures is forged only if they are valid (`signed`).
+//! (`extremes`). A message with signatures is forged only if they are valid (`signed`). Each
+//! receiver also gets variants with numbers and lengths that matter to it (`step/tailored.rs`).
 //!
 //! Worked example: A(T, E, 1) with three processes that send 0, 0 and 1. A process that hears all
 //! three has the mailbox {0, 0, 1} as sent, and {1, 0, 1}, {0, 1, 1}, {0, 0, 0} with one message

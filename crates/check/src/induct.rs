@@ -13,6 +13,7 @@
 
 mod search;
 
+use crate::cuts::{Cuts, Largest};
 use crate::fault::faults;
 use crate::inputs::{Inputs, values_of, within_limit};
 use crate::limits::{Cause, Incomplete, Signals};
@@ -95,13 +96,13 @@ pub fn assess_induction(
     let options = Options { phases: Some(options.phases.unwrap_or(3)), ..options.clone() };
     let (mut report, mut coverage, mut incomplete) =
         (InductionReport::default(), Coverage::default(), None);
-    let mut any_inputs = false;
+    let mut with_inputs = BTreeSet::new();
     for n in options.n.clone().unwrap_or(2..=4) {
         let mut sum = InductionFigures { n, ..Default::default() };
         let result = tasks(machine, &facts, &options, n, monitor.signals).and_then(|tasks| {
             let (results, error) = run(machine, &text, &facts, &tasks, options.threads, monitor);
             for Searched { figures, violations, examined, has_inputs } in results {
-                any_inputs |= has_inputs;
+                with_inputs.extend(has_inputs.then_some(n));
                 sum.states += figures.states;
                 sum.successors = sum.successors.saturating_add(figures.successors);
                 sum.assignments = sum.assignments.saturating_add(figures.assignments);
@@ -142,11 +143,8 @@ pub fn assess_induction(
                 .into(),
         );
     }
-    report.notes.extend(
-        report.figures.last().and_then(|last| options.lengths_note(a, &facts, last.n, true)),
-    );
     coverage.doubt_all(a, |_| incomplete.is_some(), Reason::Incomplete);
-    coverage.doubt_all(a, |_| !any_inputs && incomplete.is_none(), Reason::NoInputs);
+    coverage.doubt_all(a, |_| with_inputs.is_empty() && incomplete.is_none(), Reason::NoInputs);
     let runs_end = incomplete.is_none() && crate::runs_end(machine).is_some();
     coverage.doubt_all(a, |_| runs_end, Reason::RunsEnd);
     // Each function is inductive relative to all invariants, so one violation undermines the
@@ -157,13 +155,33 @@ pub fn assess_induction(
     let requirements = coverage.requirements(a, violated, |kind| {
         (is_liveness(kind) || *kind == SpecKind::Helper).then_some(Reason::Induction)
     });
+    let (checked, without_runs): (Vec<_>, Vec<_>) =
+        report.figures.iter().map(|f| f.n).partition(|n| with_inputs.contains(n));
+    let (scope, cuts) = covered(machine, &facts, &options, &checked)?;
+    Ok(Assessment { report, requirements, incomplete, scope, cuts: Cuts { without_runs, ..cuts } })
+}
+
+/// The bounds of an induction that has finished these sizes.
+fn covered(
+    machine: &dyn Machine,
+    facts: &Facts,
+    options: &Options,
+    sizes: &[usize],
+) -> Result<(Vec<Scope>, Cuts), CheckError> {
+    let a = machine.algorithm();
+    let Some(&n) = sizes.last() else { return Ok((vec![], Cuts::default())) };
+    let all = parameters(machine, facts, options, n)?;
+    let largest = Largest {
+        bounds: options.bounds(n, options.phases(a, n)),
+        parameters: all.iter().map(heardof_core::ir::schedule::given).collect(),
+        has_forgeries: a.faults.is_some(),
+        has_states: true,
+    };
+
     let phases = options.phases.filter(|_| facts.uses_round);
-    let scope = report
-        .figures
-        .iter()
-        .map(|f| Scope { n: f.n, values: options.values.count(f.n), phases, all_parameters: true })
-        .collect();
-    Ok(Assessment { report, requirements, incomplete, scope })
+    let scope = |&n| Scope { n, values: options.values.count(n), phases, all_parameters: true };
+    let cuts = Cuts { domains: largest.cuts(a, facts, options), ..Cuts::default() };
+    Ok((sizes.iter().map(scope).collect(), cuts))
 }
 
 /// The results of the tasks that were finished, and the error that ended the others.

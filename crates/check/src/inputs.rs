@@ -26,8 +26,16 @@ impl Inputs {
         apart: u64,
         byzantine: u64,
     ) -> Result<Inputs, CheckError> {
-        let values = values_of("inputs", sort, bounds)?;
-        let n = bounds.n;
+        Inputs::of(values_of("inputs", sort, bounds)?, bounds.n, apart, byzantine)
+    }
+
+    /// The same for `n` processes with these values, of which there is at least one.
+    pub(crate) fn of(
+        values: Vec<Datum>,
+        n: usize,
+        apart: u64,
+        byzantine: u64,
+    ) -> Result<Inputs, CheckError> {
         let following = (0..n).fold(0u64, |mask, p| mask | 1 << p) & !byzantine;
         let free = following & !apart;
         let named = (values.len() as u128).saturating_pow((following & apart).count_ones());

@@ -7,6 +7,7 @@
 //! * [`run::onward`]: a search that starts in a given state
 //! * [`requirement`]: the result for each marked function; [`scope`]: the bounds of that result;
 //!   [`limits`]: time, memory and the size of enumerations
+//! * `domain`: the values that are tried; [`cuts`]: the domains that were not covered completely
 //! * `text`, `formula`, `predicate`, `quorums`: static analysis of symmetry, formulas, predicates
 //!   and thresholds
 //! * `step`, `joint`: one round of the whole system, as a product of the distinct outcomes of its
@@ -22,6 +23,8 @@
 
 pub mod coordinators;
 pub mod counterexample;
+pub mod cuts;
+mod domain;
 mod ending;
 mod error;
 mod explore;
@@ -62,6 +65,7 @@ pub use induct::{InductionFigures, InductionReport, assess_induction, induction}
 pub use limits::{Interrupt, Limit};
 pub use options::{CheckError, Options, Values};
 pub use requirement::{Assessment, Requirement, Status};
+pub use run::good_phases::unreached_good_phases;
 pub use run::search::{Search, Searched, search};
 pub use run::{
     Figures, Monitor, Progress, Report, Violation, assess, check, check_reporting, check_until,

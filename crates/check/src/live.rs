@@ -16,7 +16,7 @@
 //! all estimates equal, another decides.
 
 pub(crate) mod cycle;
-mod halted;
+pub(crate) mod halted;
 mod lasting;
 
 use crate::explore::{Explored, Halt};

@@ -2,6 +2,7 @@
 
 pub use crate::error::CheckError;
 
+use crate::domain::{self, Widened};
 use crate::fault::possible;
 use crate::hash::FastMap;
 use crate::inputs::Inputs;
@@ -11,6 +12,7 @@ use heardof_core::datum::Bounds;
 use heardof_core::ir::{Algorithm, SpecKind, schedule};
 use heardof_core::machine::{Machine, Stuck, Subject};
 use heardof_core::{Datum, Phase, Pid, Sort};
+use std::collections::btree_map::{BTreeMap, Entry};
 use std::ops::RangeInclusive;
 
 /// The largest n that is enumerated: heard-of sets are bit masks, and 2^12 of them a process are
@@ -50,7 +52,7 @@ pub struct Options {
     /// and up to the first n with room for a fault that is not benign; of these, those that the
     /// constraint on parameters admits and that are not too large.
     pub n: Option<RangeInclusive<usize>>,
-    /// Values of inputs.
+    /// Values of inputs. A size at which no inputs satisfy `#[initial]` gets more.
     pub values: Values,
     /// Phases, where the text tells them apart; `None`: 2, and n + 1 where a phase is one round.
     pub phases: Option<usize>,
@@ -170,33 +172,6 @@ impl Options {
     pub(crate) fn bounds(&self, n: usize, phases: usize) -> Bounds {
         Bounds { n, values: self.values.count(n), phases, nat: n }
     }
-    /// The note on the length of the `Vec`s that are enumerated with `n` processes, if there are
-    /// any. Induction also enumerates states.
-    pub(crate) fn lengths_note(
-        &self,
-        a: &Algorithm,
-        facts: &Facts,
-        n: usize,
-        with_states: bool,
-    ) -> Option<String> {
-        let is_forged = a.faults.is_some() && a.rounds.iter().any(|round| round.message.has_vec());
-        let roles = [
-            ("states", with_states && a.state.has_vec()),
-            ("inputs", a.input.has_vec()),
-            ("requests", facts.asks && a.request.has_vec()),
-            ("parameters", open_fields(schedule::given_sort(a), &self.parameters).has_vec()),
-            ("forged messages", is_forged),
-        ];
-        let roles: Vec<&str> =
-            roles.into_iter().filter_map(|(role, has_vec)| has_vec.then_some(role)).collect();
-        let length = self.bounds(n, 1).length();
-        (!roles.is_empty()).then(|| {
-            format!(
-                "a `Vec` in {} has a length of at most {length} (as --values, up to 3)",
-                roles.join(", ")
-            )
-        })
-    }
     /// The phases to explore with n processes.
     pub fn phases(&self, a: &Algorithm, n: usize) -> usize {
         self.phases.unwrap_or(if a.rounds.len() == 1 { n + 1 } else { 2 })
@@ -231,24 +206,9 @@ pub fn parameters(
         }
     }
     let bounds = options.bounds(n, phases);
-    let mut all = parameter_values(given, &bounds, &options.parameters)?;
-    all.iter_mut()
-        .filter(|_| schedule::is_scheduled(a))
-        .for_each(|d| *d = schedule::with_schedule(d, &[]));
     let mut kept = vec![];
     let mut classes: FastMap<(Vec<usize>, Datum), ()> = FastMap::default();
-    for d in all {
-        let mut admissible = true;
-        for (k, spec) in a.specs.iter().enumerate().filter(|(_, s)| s.kind == SpecKind::Resilience)
-        {
-            let holds = machine
-                .holds(k, Subject::Size(n, &d))
-                .map_err(|why| CheckError::Stuck { function: spec.name.clone(), why })?;
-            admissible &= holds;
-        }
-        if !admissible {
-            continue;
-        }
+    for d in candidates(machine, facts, &options.parameters, &bounds)? {
         let class = class(machine, facts, &d, n, phases)
             .map_err(|why| CheckError::Stuck { function: "coordinator".into(), why })?;
         if classes.insert(class, ()).is_none() {
@@ -256,6 +216,79 @@ pub fn parameters(
         }
     }
     if kept.is_empty() { Err(CheckError::NoParameters { n }) } else { Ok(kept) }
+}
+
+/// The admissible parameters of the first tier that has some: numbers up to n, then every `Vec` of
+/// length n, then the constants of the algorithm. With [`Widened::Parameters`]: those of all later
+/// tiers.
+fn candidates(
+    machine: &dyn Machine,
+    facts: &Facts,
+    fixed: &[(String, Datum)],
+    bounds: &Bounds,
+) -> Result<Vec<Datum>, CheckError> {
+    use domain::parameters::{of_length_n, up_to_n, with_constants};
+
+    let a = machine.algorithm();
+    let open = &open_fields(schedule::given_sort(a), fixed);
+    let within_bounds = limits::values("parameters", open, bounds, MAX_VALUES)?;
+    let admitted = |candidate: &Datum| {
+        let Some(mut d) = with_fields(candidate.clone(), fixed) else { return Ok(None) };
+        if schedule::is_scheduled(a) {
+            d = schedule::with_schedule(&d, &[]);
+        }
+        match is_admissible(machine, &d, bounds.n) {
+            // A constraint such as `n - f > f` does not admit the large values for which it panics.
+            Err(_) if within_bounds.binary_search(candidate).is_err() => Ok(None),
+            result => result.map(|is_admissible| is_admissible.then_some(d)),
+        }
+    };
+
+    let mut verdicts: BTreeMap<Datum, bool> = BTreeMap::new();
+    let mut wider = vec![];
+    for tier in 0..3 {
+        let has_base = verdicts.values().any(|is_admissible| *is_admissible);
+        let candidates = match tier {
+            0 => up_to_n(open, &facts.constants, bounds).unwrap_or_else(|| within_bounds.clone()),
+            1 => of_length_n(open, &facts.constants, bounds),
+            _ => {
+                let mut tried: Vec<Datum> = verdicts.keys().rev().cloned().collect();
+                tried.sort_by_cached_key(|candidate| verdicts[candidate]);
+                with_constants(&tried, open, &facts.constants, bounds)
+            }
+        };
+
+        let mut found = vec![];
+        for candidate in candidates {
+            if let Entry::Vacant(verdict) = verdicts.entry(candidate) {
+                let parameters = admitted(verdict.key())?;
+                verdict.insert(parameters.is_some());
+                found.extend(parameters);
+            }
+        }
+
+        if has_base {
+            wider.extend(found);
+        } else if !found.is_empty() && facts.widened != Widened::Parameters {
+            return Ok(found);
+        }
+    }
+    Ok(wider)
+}
+
+fn is_admissible(machine: &dyn Machine, parameters: &Datum, n: usize) -> Result<bool, CheckError> {
+    let specs = machine.algorithm().specs.iter().enumerate();
+    let mut admissible = true;
+    for (k, spec) in specs.filter(|(_, spec)| spec.kind == SpecKind::Resilience) {
+        admissible &= machine
+            .holds(k, Subject::Size(n, parameters))
+            .map_err(|why| CheckError::Stuck { function: spec.name.clone(), why })?;
+    }
+    Ok(admissible)
+}
+
+fn with_fields(parameters: Datum, fixed: &[(String, Datum)]) -> Option<Datum> {
+    fixed.iter().try_fold(parameters, |d, (name, value)| d.with_field(name, value.clone()))
 }
 
 /// Every value of the parameters within `bounds` that has the `fixed` fields. A fixed value may lie
@@ -266,17 +299,15 @@ pub fn parameter_values(
     fixed: &[(String, Datum)],
 ) -> Result<Vec<Datum>, CheckError> {
     let open = open_fields(sort, fixed);
-    let with_fixed =
-        |d: Datum| fixed.iter().try_fold(d, |d, (name, value)| d.with_field(name, value.clone()));
     Ok(limits::values("parameters", &open, bounds, MAX_VALUES)?
         .into_iter()
-        .filter_map(with_fixed)
+        .filter_map(|d| with_fields(d, fixed))
         .collect())
 }
 
 /// The sort with `()` for each fixed field. Such a field is not enumerated, so it may have any
 /// sort.
-fn open_fields(sort: &Sort, fixed: &[(String, Datum)]) -> Sort {
+pub(crate) fn open_fields(sort: &Sort, fixed: &[(String, Datum)]) -> Sort {
     let mut open = sort.clone();
     if let Sort::Struct(_, fields) = &mut open {
         fields
@@ -322,7 +353,10 @@ fn class(
 /// What the application may ask a process for; nothing where no process looks at that.
 pub fn requests(a: &Algorithm, facts: &Facts, bounds: &Bounds) -> Result<Vec<Datum>, CheckError> {
     if facts.asks {
-        limits::values("requests", &a.request, bounds, MOST_REQUESTS)
+        let within_bounds = limits::values("requests", &a.request, bounds, MOST_REQUESTS)?;
+        let mut all = facts.widen(within_bounds, &a.request, bounds);
+        all.truncate(MOST_REQUESTS);
+        Ok(all)
     } else {
         Ok(vec![])
     }

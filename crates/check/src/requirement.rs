@@ -8,6 +8,7 @@
 //! undecided.
 
 use crate::counterexample::Counterexample;
+use crate::cuts::Cuts;
 use crate::limits::Incomplete;
 use crate::options::CheckError;
 use crate::scope::Scope;
@@ -28,6 +29,8 @@ pub struct Assessment<R> {
     pub incomplete: Option<Incomplete>,
     /// The bounds within which the check was exhaustive, by size.
     pub scope: Vec<Scope>,
+    /// What was left out within these bounds.
+    pub cuts: Cuts,
 }
 
 impl<R> Assessment<R> {
@@ -44,13 +47,15 @@ impl<R> Assessment<R> {
             && self.requirements.iter().all(acceptable)
     }
 
-    /// One note for each function that is unknown or not covered, unless it was skipped on request.
+    /// For callers that get only the report: one note for each function that is unknown or not
+    /// covered, unless it was skipped on request, and one for the cut domains.
     pub(crate) fn undecided(&self) -> Vec<String> {
         let note = |requirement: &Requirement| {
             let reason = requirement.status.reason().filter(|reason| !reason.is_requested())?;
             Some(format!("{}: {} ({reason})", requirement.status.word(), requirement.name))
         };
-        self.requirements.iter().filter_map(note).collect()
+        let cuts = (!self.cuts.domains.is_empty()).then(|| self.cuts.describe(&self.scope));
+        self.requirements.iter().filter_map(note).chain(cuts).collect()
     }
 
     /// The report alone, for callers that expect an error if a requested size is too large.
@@ -166,6 +171,8 @@ pub enum Reason {
     /// The `eventually_always` predicates admit a phase and then none, so they may exclude every
     /// infinite run.
     GoodPhasesEnd,
+    /// No size that was tried has a run that satisfies the assumptions.
+    NoRuns,
 }
 
 impl Reason {
@@ -192,6 +199,9 @@ impl fmt::Display for Reason {
             }
             Reason::NeverEvaluated => "it applies to no explored state or step",
             Reason::NoInputs => "no inputs satisfy the `#[initial]` constraints",
+            Reason::NoRuns => {
+                "no run within the bounds satisfies the assumptions; change -n or --values"
+            }
             Reason::OtherViolation => "a violation ended the search",
             Reason::Invariants => "the induction has a violation",
             Reason::Incomplete => "a limit ended the search",

@@ -3,7 +3,9 @@
 mod assemble;
 mod batch;
 pub(crate) mod cases;
+mod covered;
 mod glance;
+pub(crate) mod good_phases;
 mod lasso;
 pub mod onward;
 mod period;
@@ -14,16 +16,17 @@ mod termination;
 mod witness;
 
 use crate::counterexample::Counterexample;
+use crate::cuts::Probe;
+use crate::domain::{self, Widened};
 use crate::explore::{Budget, Halt};
 use crate::fault::drawn_from;
 use crate::joint::Numbered;
 use crate::limits::{Cause, Incomplete, Interrupt, Limit, MAX_SUCCESSORS, Signals};
 use crate::live::Phases;
-use crate::options::{CheckError, Options};
+use crate::options::{CheckError, Options, Values};
 use crate::predicate::{Rule, Unsupported, of_round};
 use crate::quorums::tightest;
 use crate::requirement::{Assessment, Reason, is_liveness};
-use crate::scope::Scope;
 use crate::text::Facts;
 use assemble::assemble;
 use batch::{Batch, Outcome};
@@ -31,7 +34,7 @@ use cases::{admissible, cases};
 use glance::glance;
 use heardof_core::ir::{Algorithm, EVENTUALLY_ALWAYS, SpecKind};
 use heardof_core::machine::{Interpreted, Machine};
-use heardof_core::{Datum, Pid, Set};
+use heardof_core::{Datum, Pid, Set, Sort};
 use std::sync::atomic::AtomicBool;
 
 /// The figures of one size and one value of the parameters.
@@ -152,12 +155,27 @@ impl<'a> Monitor<'a> {
 /// What the text says, with renaming switched off where that is asked for.
 pub(crate) fn facts(machine: &dyn Machine, options: &Options) -> Facts {
     let mut facts = Facts::of_program(machine.typed_program());
+    if options.parameters.iter().any(|(name, value)| is_large(machine.algorithm(), name, value)) {
+        let why = "whether a large parameter overflows may depend on the order of process ids";
+        facts.asymmetric.get_or_insert(why.into());
+    }
     if !options.reduce {
         facts.asymmetric = Some("reduction is switched off".into());
         facts.split = false;
         facts.shares_results = false;
     }
     facts
+}
+
+/// Whether the value of a parameter has a `usize` that the analysis of panics must not take for
+/// small.
+fn is_large(a: &Algorithm, name: &str, value: &Datum) -> bool {
+    let Sort::Struct(_, fields) = heardof_core::ir::schedule::given_sort(a) else { return false };
+    let mut found = false;
+    for (_, sort) in fields.iter().filter(|(field, _)| *field == name) {
+        value.occurrences(sort, &Sort::Nat, &mut |k| found |= *k > Datum::Nat(u16::MAX.into()));
+    }
+    found
 }
 
 /// The rules of each round: any phase, and a good phase for `stage`.
@@ -288,6 +306,7 @@ pub fn assess(
             ));
         }
     }
+    search::probes::after_check(batch, monitor, &mut sweep);
     let mut assessment = assessment(batch, sweep);
     assessment.scope.retain(|scope| Some(scope.n) != cut_short);
     Ok(assessment)
@@ -304,8 +323,15 @@ fn default_sizes(
 /// The report and the result for each marked function.
 fn assessment(batch: Batch<'_>, sweep: Sweep) -> Assessment<Report> {
     let (a, options) = (batch.machine.algorithm(), batch.options);
-    let Sweep { rows, violations, left_out, incomplete, forged, notes, ended_early } = sweep;
-    let (mut report, mut coverage) = assemble(batch, &rows, violations, forged);
+    let Sweep { rows, violations, left_out, incomplete, forged, notes, ended_early, probes } =
+        sweep;
+    let is_finished = |n: usize| {
+        left_out.iter().all(|row| row.n != n)
+            && incomplete.as_ref().is_none_or(|stopped| stopped.n != n)
+    };
+    let (scope, cuts) = covered::covered(batch, &rows, &is_finished, forged.is_some(), probes);
+    let is_empty = || search::probes::excludes_all_runs(batch, &rows);
+    let (mut report, mut coverage) = assemble(batch, &rows, violations, forged, &is_empty);
     report.notes.extend(notes);
     report.notes.extend(
         left_out.chunk_by(|one, next| one.n == next.n).map(|those| those[0].note(those.len() - 1)),
@@ -340,21 +366,7 @@ fn assessment(batch: Batch<'_>, sweep: Sweep) -> Assessment<Report> {
     };
     let mut requirements = coverage.requirements(a, violated, skipped);
     report.notes.extend(batch.add_witnesses(&rows, &mut requirements));
-    let scope = report.figures.chunk_by(|one, next| one.n == next.n).map(|rows| {
-        let Figures { n, rounds, .. } = rows[0];
-        let is_finished = left_out.iter().all(|row| row.n != n)
-            && incomplete.as_ref().is_none_or(|stopped| stopped.n != n);
-        let all_parameters =
-            is_finished || *heardof_core::ir::schedule::given_sort(a) == heardof_core::Sort::Unit;
-        Scope {
-            n,
-            values: options.values.count(n),
-            phases: rounds.map(|rounds| rounds / a.rounds.len()),
-            all_parameters,
-        }
-    });
-    let scope = scope.collect();
-    Assessment { report, requirements, incomplete, scope }
+    Assessment { report, requirements, incomplete, scope, cuts }
 }
 
 /// What is violated within few rounds at the one size above `looked_at` at which the thresholds of
@@ -392,6 +404,7 @@ struct Sweep {
     notes: Vec<String>,
     /// A violation ended a row before it was complete.
     ended_early: bool,
+    probes: Vec<Probe>,
 }
 
 /// A row that was not finished, and whose absence does not end the check.
@@ -491,8 +504,40 @@ impl Sweep {
         if nothing { Err(CheckError::NoParameters { n: *sizes.end() }) } else { Ok(()) }
     }
 
-    /// Explores one row. Returns the cause if it could not be finished.
+    /// Explores one row, with more values if no inputs satisfy `#[initial]`: unique identifiers
+    /// need n of them. Returns the cause if it could not be finished.
     fn row(
+        &mut self,
+        batch: Batch<'_>,
+        monitor: Monitor<'_>,
+        n: usize,
+        parameters: &Datum,
+        asked: bool,
+    ) -> Result<Option<Cause>, CheckError> {
+        let input = &batch.machine.algorithm().input;
+        let given = batch.options.values.count(n);
+        let more_values = crate::step::distinct(vec![given.saturating_add(1), n, n + 1])
+            .into_iter()
+            .filter(|values| *values > given && domain::depends_on_values(input))
+            .map(|values| (values, batch.facts.widened));
+        let constants =
+            batch.facts.constants.can_vary(input).then_some((given, Widened::Constants));
+
+        let mut cause = self.row_within_bounds(batch, monitor, n, parameters, asked)?;
+        for (values, widened) in more_values.chain(constants) {
+            if cause.is_some() || self.rows.pop_if(|row| row.figures.configurations == 0).is_none()
+            {
+                break;
+            }
+            let options = &Options { values: Values::Fixed(values), ..batch.options.clone() };
+            let facts = &batch.facts.with_widened(widened);
+            let wider = Batch { options, facts, ..batch };
+            cause = self.row_within_bounds(wider, monitor, n, parameters, asked)?;
+        }
+        Ok(cause)
+    }
+
+    fn row_within_bounds(
         &mut self,
         batch: Batch<'_>,
         monitor: Monitor<'_>,

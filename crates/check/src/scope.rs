@@ -13,17 +13,22 @@ pub struct Scope {
     pub values: usize,
     /// The phases from the start of a run; `None`: runs of any length.
     pub phases: Option<usize>,
-    /// Whether every admissible value of the parameters was finished.
+    /// Whether every admissible value of the parameters within the
+    /// [`Cuts`](crate::cuts::Cuts) was finished.
     pub all_parameters: bool,
 }
 
 /// The sizes, values and phases of `scopes`, which are sorted by size; `None` if there is none.
 pub fn describe(scopes: &[Scope]) -> Option<String> {
     let (first, last) = (scopes.first()?, scopes.last()?);
-    let values = if first.values == last.values {
-        counted(first.values, "value")
-    } else {
+    let fewest = scopes.iter().map(|scope| scope.values).min()?;
+    let most = scopes.iter().map(|scope| scope.values).max()?;
+    let values = if fewest == most {
+        counted(most, "value")
+    } else if scopes.iter().all(|scope| scope.values == scope.n) {
         "n values".into()
+    } else {
+        format!("{fewest} to {most} values")
     };
     let groups: Vec<&[Scope]> = scopes
         .chunk_by(|a, b| (a.phases, a.all_parameters) == (b.phases, b.all_parameters))
@@ -45,11 +50,16 @@ pub fn describe(scopes: &[Scope]) -> Option<String> {
 
 /// `1..3, 5`
 fn sizes(scopes: &[Scope]) -> String {
-    let range = |run: &[Scope]| match run {
-        [first, .., last] => format!("{}..{}", first.n, last.n),
-        _ => run[0].n.to_string(),
+    ranges(scopes.iter().map(|scope| scope.n as i128)).join(", ")
+}
+
+/// `1..3` and `5`, for ascending numbers.
+pub(crate) fn ranges(numbers: impl Iterator<Item = i128>) -> Vec<String> {
+    let range = |run: &[i128]| match run {
+        [first, .., last] => format!("{first}..{last}"),
+        _ => run[0].to_string(),
     };
-    scopes.chunk_by(|a, b| a.n + 1 == b.n).map(range).collect::<Vec<_>>().join(", ")
+    numbers.collect::<Vec<_>>().chunk_by(|a, b| a + 1 == *b).map(range).collect()
 }
 
 /// `1 phase`, `2 phases`

@@ -22,6 +22,7 @@ mod ready;
 mod shapes;
 mod signed;
 mod situation;
+mod tailored;
 
 pub use draw::{Draw, Draws};
 pub use outcomes::{Choice, Outcomes, STUCK, distinct, going_on};
@@ -93,9 +94,7 @@ pub struct Stepper<'m> {
     pub locals: Interner<Datum>,
     /// Messages.
     pub messages: Interner<Datum>,
-    /// Forged messages as numbers + 1, for each round of the phase; empty until they are first
-    /// asked for.
-    pub forgeries: Vec<Vec<u32>>,
+    forgeries: forged::Forgeries,
     procs: Interner<(u32, u32)>,
     halted: Vec<Option<bool>>,
     situations: Situations,
@@ -125,7 +124,7 @@ impl<'m> Stepper<'m> {
             signals: Signals::default(),
             locals: Interner::default(),
             messages: Interner::default(),
-            forgeries: vec![],
+            forgeries: forged::Forgeries::new(&set),
             procs: Interner::default(),
             halted: vec![],
             situations: Situations::new(set.n + 2, SignedForgeries::new(&set)),

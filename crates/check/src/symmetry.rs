@@ -8,7 +8,7 @@
 //! `for (_, m) in mailbox { p.x = p.x.max(*m); }` keep the symmetry. `mailbox.values().last()` and
 //! `mailbox.any(|log| log[0] == 1)` do not.
 
-use crate::partial::may_panic;
+use crate::partial::{may_overflow, may_panic};
 use heardof_core::ir::{Op, SpecKind};
 use heardof_core::typed::{
     AdapterOp, Bound, Builtin, ConsumerOp, Effects, Expr, Function, HeardOfOp, Loop, MailboxOp,
@@ -16,13 +16,14 @@ use heardof_core::typed::{
 };
 use std::collections::BTreeSet;
 
-/// Why `roots`, or the functions that they call, tell processes apart.
-pub(crate) fn broken_by(typed: &Typed, roots: &[&Function]) -> Option<String> {
+/// Why `roots`, or the functions that they call, tell processes apart. With `overflows`, sums and
+/// products in `usize` may panic.
+pub(crate) fn broken_by(typed: &Typed, roots: &[&Function], overflows: bool) -> Option<String> {
     let mut reason = None;
     for body in typed.reachable(roots.iter().copied()) {
         body.walk(&mut |e| reason = reason.take().or_else(|| distinguishes(typed, e)));
     }
-    let mut search = Search { typed, visited: BTreeSet::new() };
+    let mut search = Search { typed, overflows, visited: BTreeSet::new() };
     let mut stops_early = |function: &&Function| {
         let spec = typed
             .specs
@@ -196,6 +197,7 @@ fn updated<'e>(place: &Expr, value: &'e Expr) -> Option<(Update, &'e Expr)> {
 /// Looks for a quantifier over processes that may stop before an item for which it would panic.
 struct Search<'a> {
     typed: &'a Typed,
+    overflows: bool,
     visited: BTreeSet<(usize, Option<bool>)>,
 }
 
@@ -249,12 +251,16 @@ impl Search<'_> {
         match op {
             Builtin::Mailbox(_) => true,
             Builtin::Set(_) => self.typed.may_hold_pid(&receiver.ty),
-            _ => op.effects().contains(Effects::QUANTIFIES) || self.typed.follows_pids(receiver),
+            // The values of a system are visited in the order of the processes that hold them.
+            _ => {
+                op.effects().intersects(Effects::QUANTIFIES | Effects::OCCURRING_VALUES)
+                    || self.typed.follows_pids(receiver)
+            }
         }
     }
 
-    /// Whether a closure in `quantifier` has a partial operation, or arithmetic on its items that
-    /// may fail.
+    /// Whether a closure in `quantifier` has a partial operation, or arithmetic that may fail for
+    /// only some items: it reads the item, or is not always evaluated.
     fn may_panic_for_an_item(&self, quantifier: &Expr) -> bool {
         let mut bound = vec![];
         quantifier.walk(&mut |e| match &e.node {
@@ -266,7 +272,10 @@ impl Search<'_> {
             Node::For(repeated) => bound.extend(repeated.pattern.variables()),
             _ => {}
         });
-        let fails = |e: &Expr| matches!(e.node, Node::Op(..)) && may_panic(e);
+        let fails = |e: &Expr| match e.node {
+            Node::Op(..) => may_panic(e) || self.overflows && may_overflow(e),
+            _ => e.call_of(MailboxOp::MeanRanked).is_some(),
+        };
         let calculates = |e: &Expr| match e.node {
             Node::Call(callee, _) => self
                 .typed
@@ -276,8 +285,11 @@ impl Search<'_> {
                 .is_ok_and(|body| self.typed.reaches(body, &fails)),
             _ => fails(e),
         };
-        let fails_for_some =
-            |e: &Expr| calculates(e) && bound.iter().any(|variable| e.mentions(variable));
+        let fails_for_some = |e: &Expr| {
+            let is_failing =
+                calculates(e) || conditional_parts(e).into_iter().any(|part| part.any(&calculates));
+            is_failing && bound.iter().any(|variable| e.mentions(variable))
+        };
         quantifier.any(&|e| {
             e.closure().is_some()
                 && (self.typed.reaches(e, &Expr::is_partial) || e.any(&fails_for_some))
@@ -285,9 +297,23 @@ impl Search<'_> {
     }
 }
 
+/// The children of `e` that an evaluation of `e` may skip.
+fn conditional_parts(e: &Expr) -> Vec<&Expr> {
+    let children = e.children().into_iter();
+    match e.node {
+        Node::Op(Op::And | Op::Or, ..) | Node::If(..) | Node::Match(..) | Node::For(_) => {
+            children.skip(1).collect()
+        }
+        // An adapter is lazy, so its consumer decides whether its closure is evaluated.
+        _ => children
+            .filter(|child| child.closure().is_some() || child.ty.as_iterator().is_some())
+            .collect(),
+    }
+}
+
 /// For an operation that stops at the first item that decides: the result of its closure with which
 /// it goes on.
-pub(crate) fn quantifier(op: Builtin) -> Option<bool> {
+fn quantifier(op: Builtin) -> Option<bool> {
     use Builtin::{Consumer, HeardOf, Mailbox, Set, System};
     match op {
         System(

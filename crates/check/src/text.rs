@@ -9,19 +9,19 @@
 //! A `#[native]` function has no IR and may read anything: then rounds are distinguished and no
 //! process is renamed.
 
+use crate::domain::{Constants, Widened, with_constants};
 use crate::injected_bug::{Bug, injected};
 use crate::inline::inlined;
-use crate::partial::may_panic;
+use crate::partial::{has_large_numbers, may_overflow, may_panic};
 use crate::symmetry;
 use heardof_core::ir::sorts::SortError;
 use heardof_core::ir::{Algorithm, Boundary, Op, SpecKind};
 use heardof_core::machine::Stuck;
 use heardof_core::typed::forged::ForgedNumbers;
 use heardof_core::typed::{
-    Builtin, ConsumerOp, ContextOp, Effects, Expr, Function, MailboxOp, Node, Pattern, SystemOp,
-    Typed, Variable,
+    Builtin, ConsumerOp, Effects, Expr, Function, Node, Pattern, SystemOp, Typed, Variable,
 };
-use heardof_core::{Datum, Machine, Phase, Pid, Sort};
+use heardof_core::{Bounds, Datum, Machine, Phase, Pid, Sort};
 use std::sync::Arc;
 
 /// The facts.
@@ -58,6 +58,15 @@ pub struct Facts {
     /// For each round of the phase: the sorts of received numbers that a process calculates with.
     /// Their extreme values are forged.
     extreme_sorts: Vec<Vec<Sort>>,
+    /// For each field of the state: whether the neighbours of its numbers are forged. They are not
+    /// if the field stores forged numbers and no bound on the phases would end its growth.
+    pub(crate) forges_neighbours: Vec<bool>,
+    /// Some forged messages are tailored to their receiver.
+    pub(crate) tailors: bool,
+    /// A process reads the round or the phase.
+    pub(crate) reads_time: bool,
+    pub(crate) constants: Arc<Constants>,
+    pub(crate) widened: Widened,
 }
 
 /// The functions that runs evaluate, but for `coordinator`. A native `halted`, `faults` or
@@ -102,7 +111,9 @@ impl Facts {
             |f| if is_spec(f) { Effects::OWN_ID | Effects::REQUEST } else { Effects::PAST_KERNEL };
         let effects: Effects =
             roots(&typed).map(|f| f.effects().without(out_of_reach(f))).collect();
-        let mut facts = Facts::with(effects, asymmetric(&typed));
+        let forged = ForgedNumbers::of(&typed);
+        let overflows = forged.has_calculations() || has_large_numbers(&typed);
+        let mut facts = Facts::with(effects, asymmetric(&typed, overflows));
         let rotates =
             |f: &Function| f.body.as_ref().map_or(true, |body| body.mentions(&f.params[0]));
         // A counter or a `Vec` in the state may grow in every round, and then there is no end of
@@ -123,9 +134,16 @@ impl Facts {
         facts.lacks_schedule = typed.has_arbitrary_coordinator();
         facts.leader_at_boundary = leader_at_boundary(&typed);
         facts.names_parameters = names_parameters(&typed);
-        let forged = ForgedNumbers::of(&typed);
         facts.extreme_sorts = (0..typed.rounds.len()).map(|k| forged.extreme_sorts(k)).collect();
-        facts.asymmetric = facts.asymmetric.or_else(|| overflows_in_order(&typed, &forged));
+        facts.forges_neighbours = (0..a.fields.len())
+            .map(|field| facts.uses_round || !forged.state().part(field).is_forged())
+            .collect();
+        facts.reads_time = typed
+            .round_functions()
+            .any(|f| f.effects().intersects(Effects::ROUND | Effects::PHASE));
+        facts.constants = Arc::new(Constants::of(&typed));
+        facts.tailors = a.faults.is_some()
+            && a.rounds.iter().any(|round| facts.constants.can_vary(&round.message));
         for (k, round) in typed.rounds.iter().enumerate() {
             let ready =
                 round.ready.iter().filter(|ready| !ready.effects().contains(Effects::NATIVE));
@@ -157,6 +175,24 @@ impl Facts {
             asks: effects.contains(Effects::REQUEST),
             ready_may_panic: 0,
             extreme_sorts: vec![],
+            forges_neighbours: vec![],
+            tailors: false,
+            reads_time: false,
+            constants: Arc::default(),
+            widened: Widened::Nothing,
+        }
+    }
+
+    /// The same facts for a check that goes beyond its bounds in one domain.
+    pub(crate) fn with_widened(&self, widened: Widened) -> Facts {
+        Facts { widened, ..self.clone() }
+    }
+
+    /// The values of inputs or requests, given those within the bounds.
+    pub(crate) fn widen(&self, values: Vec<Datum>, sort: &Sort, bounds: &Bounds) -> Vec<Datum> {
+        match self.widened {
+            Widened::Constants => with_constants(values, sort, &self.constants, bounds),
+            Widened::Nothing | Widened::Parameters => values,
         }
     }
 
@@ -220,27 +256,6 @@ pub fn named(d: &Datum, f: &mut dyn FnMut(Pid)) {
     }
 }
 
-/// Whether the node is a sum or a product of anything but a few small literals, sizes and
-/// parameters.
-fn may_overflow(e: &Expr) -> bool {
-    fn is_small(e: &Expr, nodes: &mut usize) -> bool {
-        *nodes += 1;
-        match &e.node {
-            Node::Nat(literal) => *literal < 1 << 8,
-            Node::Op(Op::Add | Op::Mul, a, b) => is_small(a, nodes) && is_small(b, nodes),
-            Node::Field(of, _) => of.node.own_effects() == Effects::PARAMETERS,
-            Node::Builtin(op, _) => matches!(
-                op,
-                Builtin::Context(ContextOp::N)
-                    | Builtin::Mailbox(MailboxOp::Len | MailboxOp::Count)
-            ),
-            _ => false,
-        }
-    }
-    let mut nodes = 0;
-    matches!(e.node, Node::Op(Op::Add | Op::Mul, ..)) && !(is_small(e, &mut nodes) && nodes < 12)
-}
-
 /// Whether a process may count without a practical bound: it calculates in 32 bits or more.
 fn counts_in_wide_integers(typed: &Typed) -> bool {
     let calculates = |e: &Expr| {
@@ -255,21 +270,6 @@ fn counts_in_wide_integers(typed: &Typed) -> bool {
         |e: &Expr| calculates(e) && typed.sort(&e.ty).is_some_and(|sort| sort.any(&is_wide));
     let steps = typed.rounds.iter().flat_map(|round| [&round.send, &round.update]);
     typed.reachable(steps.chain([&typed.init])).into_iter().any(|body| body.any(&grows))
-}
-
-/// `any` and `all` stop at the first message that decides, so whether they reach a forged number
-/// depends on the id of its sender.
-fn overflows_in_order(typed: &Typed, forged: &ForgedNumbers) -> Option<String> {
-    let overflows = |e: &Expr| {
-        matches!(e.node, Node::Op(Op::Add | Op::Mul, ..)) && forged.operands(e).is_some()
-    };
-    let stops_early = |e: &Expr| {
-        matches!(e.node, Node::Builtin(op, _) if symmetry::quantifier(op).is_some())
-            && typed.reaches(e, &overflows)
-    };
-    let depends =
-        typed.reachable(typed.round_functions()).into_iter().any(|body| body.any(&stops_early));
-    depends.then(|| "whether a forged number overflows depends on the order of process ids".into())
 }
 
 fn leader_at_boundary(typed: &Typed) -> bool {
@@ -291,7 +291,7 @@ fn leader_at_boundary(typed: &Typed) -> bool {
         .any(|spec| due(&spec.kind) && spec.function.effects().contains(Effects::COORDINATOR))
 }
 
-fn asymmetric(typed: &Typed) -> Option<String> {
+fn asymmetric(typed: &Typed, overflows: bool) -> Option<String> {
     if let Some(root) = roots(typed).find(|f| f.effects().contains(Effects::NATIVE)) {
         let round = typed
             .rounds
@@ -316,7 +316,7 @@ fn asymmetric(typed: &Typed) -> Option<String> {
     if let Some((what, _)) = sorts.into_iter().find(|(_, s)| holds_pid(s)) {
         return Some(format!("process ids occur in the {what}"));
     }
-    symmetry::broken_by(typed, &roots(typed).collect::<Vec<_>>())
+    symmetry::broken_by(typed, &roots(typed).collect::<Vec<_>>(), overflows)
 }
 
 /// Whether the algorithm reads a parameter that holds a process id: `parameters()` other than by a

@@ -3,6 +3,7 @@
 mod brute_force;
 mod collections;
 mod corrupted;
+mod domains;
 mod forged;
 mod limits;
 mod modelling;

@@ -238,10 +238,8 @@ fn sequences_are_inputs_up_to_a_stated_length() {
             &claim("s.forall(|i| s[i].x != 2)"),
         );
         let report = checked(&Program::new(&algorithm).expect("its types fit"), true);
-        let noted = report
-            .notes
-            .iter()
-            .any(|note| note.starts_with("a `Vec` in inputs has a length of at most 2"));
+        let noted =
+            report.notes.iter().any(|note| note.contains("limited to: inputs (lengths 0..2)"));
         assert_eq!((report.violations.len(), noted), (violated, is_noted), "{input}");
     }
 }

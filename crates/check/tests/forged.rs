@@ -153,7 +153,8 @@ fn extreme_numbers_are_forged_where_a_process_calculates() {
     }
     let report = Case { message: "u8", update: "p.seen = mailbox.max().map(|m| m + 1);", claim: "true", ..BASE }.check(2, 1);
     assert!(report.violations[0].explanation.ends_with("after it received the forged 255 from p0"), "{:?}", report.violations);
-    assert!(Case { message: "u8", update: "p.seen = mailbox.max().cloned();", claim: "s[i].seen != Some(255)", ..BASE }.check(2, 1).holds());
+    // Without a calculation, 255 is forged because the claim names it.
+    assert!(!Case { message: "u8", update: "p.seen = mailbox.max().cloned();", claim: "s[i].seen != Some(255)", ..BASE }.check(2, 1).holds());
 }
 
 #[test]

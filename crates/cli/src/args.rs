@@ -162,8 +162,9 @@ pub struct Check {
     #[arg(short, value_parser = parse::range, value_name = "SIZES")]
     pub n: Option<RangeInclusive<usize>>,
     /// How many values an input can have: a number, or `n` for as many as there are processes
-    #[arg(long, value_parser = parse::values, default_value = "2", value_name = "NUMBER|n")]
-    pub values: Values,
+    /// [default: 2, and a search then tries more]
+    #[arg(long, value_parser = parse::values, value_name = "NUMBER|n")]
+    pub values: Option<Values>,
     /// How many phases to explore if the algorithm depends on the phase number; otherwise all
     /// phases are explored [default: as many as the search reaches; with -n or --all 2, or n + 1
     /// where a phase is one round; 3 with --induction]

@@ -112,8 +112,9 @@ fn options(entry: &Entry, args: &args::Check) -> Result<Options, Failure> {
     Ok(Options {
         n: args.n.clone(),
         values: match args.values {
-            args::Values::Fixed(k) => Values::Fixed(k),
-            args::Values::N => Values::N,
+            None => Options::default().values,
+            Some(args::Values::Fixed(k)) => Values::Fixed(k),
+            Some(args::Values::N) => Values::N,
         },
         phases: args.phases,
         parameters: parameters(&*entry.machine, &args.parameters)?,
@@ -198,9 +199,9 @@ fn command(name: &str, args: &args::Check, n: usize, origin: Origin) -> String {
         None
     };
     match args.values {
-        args::Values::Fixed(2) => {}
-        args::Values::Fixed(k) => words.push(format!("--values {k}")),
-        args::Values::N => words.push("--values n".into()),
+        None => {}
+        Some(args::Values::Fixed(k)) => words.push(format!("--values {k}")),
+        Some(args::Values::N) => words.push("--values n".into()),
     }
     words.extend(phases.map(|p| format!("--phases {p}")));
     words.extend(args.parameters.iter().map(|p| format!("--param {}", quoted(p))));

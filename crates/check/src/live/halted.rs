@@ -122,7 +122,7 @@ fn comes(
 }
 
 /// The rows one phase after `row`.
-pub(super) fn after_phase(
+pub(crate) fn after_phase(
     stepper: &mut Stepper<'_>,
     rules: &[Numbered],
     explored: &Explored,

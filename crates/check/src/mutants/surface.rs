@@ -152,6 +152,9 @@ impl Printer<'_> {
             ("$get-slice" | "$get-slice-from", [of, ends @ ..]) => {
                 format!("{}.get({})", self.at(of, 7), range(ends))
             }
+            ("$get-slice-inclusive", [of, start, last]) => {
+                format!("{}.get({}..={})", self.at(of, 7), self.at(start, 6), self.at(last, 6))
+            }
             ("$drain" | "$drain-from", [of, ends @ ..]) => {
                 format!("{}.drain({})", self.at(of, 7), range(ends))
             }

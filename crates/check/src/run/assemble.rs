@@ -10,13 +10,16 @@ use heardof_core::Set;
 use heardof_core::ir::{Algorithm, SpecKind};
 
 /// The report and its coverage, from one outcome for each row. `found` are the violations of all
-/// rows, and `forged` is the note on forged messages.
+/// rows, and `forged` is the note on forged messages. If no row has a run, `is_empty` tells whether
+/// the specification is to blame, and not the bounds.
 pub(super) fn assemble(
-    Batch { machine, text, facts, options, .. }: Batch<'_>,
+    batch: Batch<'_>,
     rows: &[Outcome],
     found: Vec<Violation>,
     forged: Option<String>,
+    is_empty: &dyn Fn() -> bool,
 ) -> (Report, Coverage) {
+    let Batch { machine, text, facts, options, .. } = batch;
     let a = machine.algorithm();
     // A predicate that depends on the round or the state may admit a good phase after the explored
     // ones.
@@ -49,7 +52,7 @@ pub(super) fn assemble(
             |_| row.runs_end && never_admitted(a, row).is_none(),
             Reason::RunsEnd,
         );
-        let Some(admitted) = &row.good_stages else { continue };
+        let Some(admitted) = row.good_stages.as_ref().filter(|_| row.has_runs()) else { continue };
         if is_excluded {
             let Figures { n, parameters, .. } = &row.figures;
             report.notes.push(format!(
@@ -72,7 +75,9 @@ pub(super) fn assemble(
         }
     }
     report.violations.extend(found);
-    if unsaid.len() < report.figures.len() {
+    let has_runs = unsaid.len() < rows.len() || rows.is_empty();
+    if has_runs || report.violations.is_empty() && !is_empty() {
+        coverage.doubt_all(a, |_| !has_runs, Reason::NoRuns);
         report.notes.extend(unsaid.iter().map(|(size, _, why)| format!("n = {}: {why}", size.n)));
     } else if let Some((size, names, why)) = unsaid.into_iter().next() {
         coverage.doubt_all(a, |_| true, Reason::OtherViolation);
@@ -100,9 +105,6 @@ pub(super) fn assemble(
             .push("every sequence of coordinators was tried for the explored phases".into());
     }
     report.notes.extend(forged);
-    report.notes.extend(
-        report.figures.last().and_then(|last| options.lengths_note(a, facts, last.n, false)),
-    );
     if report.figures.iter().any(|f| f.blocked > 0) {
         report.notes.push(
             "some processes terminate only because finished ones pass on their decision: too few \

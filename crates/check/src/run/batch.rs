@@ -8,6 +8,7 @@ use super::cases::{Case, Size};
 use super::shown::{panicking, show_found, show_init};
 use super::sighting::Sightings;
 use super::{Figures, Progress, Violation, phases, smallest_of_each, too_large};
+use crate::domain::Widened;
 use crate::explore::{Broken, Budget, Halt, Reach, explore};
 use crate::judge::Judge;
 use crate::limits::Signals;
@@ -16,9 +17,9 @@ use crate::options::{CheckError, Options};
 use crate::requirement::{Coverage, Reason, is_liveness};
 use crate::step::{Setting, Stepper};
 use crate::text::Facts;
-use heardof_core::Datum;
 use heardof_core::ir::Algorithm;
 use heardof_core::machine::{Interpreted, Machine};
+use heardof_core::{Bounds, Datum};
 use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -47,6 +48,9 @@ pub(super) struct Batch<'a> {
 #[derive(Clone)]
 pub(super) struct Outcome {
     pub(super) figures: Figures,
+    /// The values that were tried.
+    pub(super) bounds: Bounds,
+    pub(super) widened: Widened,
     /// The stages whose good phase some state admits; `None` if liveness was not checked.
     pub(super) good_stages: Option<BTreeSet<usize>>,
     /// The rounds of the phase that are due in some state, as a mask.
@@ -71,7 +75,7 @@ pub(super) struct Worker<'a> {
 }
 
 impl Outcome {
-    fn empty(size: &Size, rounds: Option<usize>) -> Outcome {
+    fn empty(size: &Size, widened: Widened, rounds: Option<usize>) -> Outcome {
         let figures = Figures {
             n: size.n,
             parameters: heardof_core::ir::schedule::given(&size.parameters).clone(),
@@ -89,6 +93,8 @@ impl Outcome {
         let coverage = Coverage::default();
         Outcome {
             figures,
+            bounds: size.bounds.clone(),
+            widened,
             good_stages: None,
             due: 0,
             admitted: 0,
@@ -98,6 +104,11 @@ impl Outcome {
             sightings: Sightings::default(),
             unfoldable: false,
         }
+    }
+
+    /// Whether some inputs satisfy `#[initial]`, and the predicates admit every round that is due.
+    pub(super) fn has_runs(&self) -> bool {
+        self.figures.configurations > 0 && self.due & !self.admitted == 0
     }
 
     /// The outcome of an exploration that a panic has ended.
@@ -223,6 +234,7 @@ impl<'a> Batch<'a> {
     fn empty(&self, size: &Size) -> Outcome {
         Outcome::empty(
             size,
+            self.facts.widened,
             self.facts.uses_round.then_some(size.phases * self.machine.algorithm().rounds.len()),
         )
     }

@@ -5,8 +5,9 @@
 //! process, of seven and six input vectors.
 
 use crate::coordinators::schedules;
+use crate::domain::Widened;
 use crate::fault::{Fault, faults};
-use crate::inputs::{Inputs, within_limit};
+use crate::inputs::{Inputs, values_of, within_limit};
 use crate::options::{CheckError, Options, parameters, requests};
 use crate::text::Facts;
 use heardof_core::{Bounds, Datum, Machine};
@@ -38,9 +39,23 @@ pub(crate) fn admissible(
     n: usize,
 ) -> Result<Vec<Datum>, CheckError> {
     match parameters(machine, facts, options, n) {
-        Err(CheckError::NoParameters { .. }) if options.n.is_none() => Ok(vec![]),
+        Err(CheckError::NoParameters { .. })
+            if options.n.is_none() || facts.widened == Widened::Parameters =>
+        {
+            Ok(vec![])
+        }
         other => other,
     }
+}
+
+/// The values that each input takes.
+pub(crate) fn input_values(
+    machine: &dyn Machine,
+    facts: &Facts,
+    bounds: &Bounds,
+) -> Result<Vec<Datum>, CheckError> {
+    let sort = &machine.algorithm().input;
+    Ok(facts.widen(values_of("inputs", sort, bounds)?, sort, bounds))
 }
 
 /// The processes that must not be renamed at the start, as a mask.
@@ -92,8 +107,8 @@ pub(crate) fn cases(
     for parameters in &schedules(a, facts, n, parameters, phases)? {
         let apart = apart(machine, facts, n, parameters, phases)?;
         for size in systems(machine, facts, options, n, parameters)? {
-            let inputs =
-                Inputs::new(&a.input, &options.bounds(n, phases), apart, size.fault.byzantine)?;
+            let values = input_values(machine, facts, &size.bounds)?;
+            let inputs = Inputs::of(values, n, apart, size.fault.byzantine)?;
             total = within_limit((total + inputs.len()) as u128, n)?;
             cases.push(Case { size, inputs });
         }

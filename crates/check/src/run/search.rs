@@ -9,6 +9,7 @@
 
 mod ladder;
 mod level;
+pub(super) mod probes;
 mod schedule;
 mod walks;
 
@@ -43,6 +44,9 @@ pub struct Search<'a> {
     on_event: &'a dyn Fn(Event),
     /// Run only exhaustive levels, of at most so many phases.
     max_phases: Option<usize>,
+    has_fixed_values: bool,
+    /// No size has to be finished.
+    is_probe: bool,
 }
 
 impl std::fmt::Debug for Search<'_> {
@@ -57,7 +61,19 @@ impl<'a> Search<'a> {
     pub fn new(budget: Duration) -> Self {
         let work = (budget.as_nanos() * u128::from(PER_SECOND) / 1_000_000_000)
             .min(u128::from(u64::MAX >> 8)) as u64;
-        Search { work, on_event: &|_| {}, max_phases: None }
+        Search {
+            work,
+            on_event: &|_| {},
+            max_phases: None,
+            has_fixed_values: false,
+            is_probe: false,
+        }
+    }
+    /// Keeps to [`Options::values`]. By default, a search that finds nothing goes on with more
+    /// values and with the constants of the algorithm, for a tenth of its budget.
+    #[must_use]
+    pub fn with_fixed_values(self) -> Self {
+        Search { has_fixed_values: true, ..self }
     }
     /// Calls `on_event` as the search proceeds.
     #[must_use]
@@ -173,19 +189,18 @@ pub fn search(
     let options = &Options { hurry: false, ..options.clone() };
     let batch =
         Batch::new(machine, &text, &facts, options, Signals { late: None, ..monitor.signals });
-    let (tracks, origin) = (tracks(batch, search)?, Origin::Bounds { phases: None });
-    let mut schedule = Schedule {
-        batch,
-        monitor,
-        search,
-        tracks,
-        random: Random::new(0),
-        violations: vec![],
-        origin,
-    };
-    let end = schedule.run(&|schedule| {
+    let mut schedule = new_schedule(batch, monitor, probes::main_search(batch, search))?;
+    let mut end = schedule.run(&|schedule| {
         !combined(schedule, &|track| track.is_default).report.violations.is_empty()
     })?;
+
+    let is_open = matches!(end, End::Fixpoint | End::Budget) && search.max_phases.is_none();
+    let (probes, probed) =
+        if is_open { probes::after_search(&mut schedule, end, search.work) } else { (vec![], 0) };
+    end = schedule.is_over().filter(|_| is_open).unwrap_or(end);
+    let mut assessment = conclusion(&schedule, end);
+    assessment.cuts.probes = probes;
+
     let walks = schedule
         .tracks
         .iter()
@@ -193,11 +208,11 @@ pub fn search(
         .filter(|walked| walked.runs > 0)
         .collect();
     Ok(Searched {
-        assessment: conclusion(&schedule, end),
+        assessment,
         walks,
         origin: schedule.origin,
         end,
-        spent: duration(schedule.spent()),
+        spent: duration(schedule.spent() + probed),
     })
 }
 
@@ -221,11 +236,12 @@ pub fn add_complete_part(
         if facts(machine, options).uses_round { options.phases(a, n) - 1 } else { MAX_PHASES };
     let options = Options { n: Some(n..=n), phases: None, liveness: false, ..options.clone() };
     let shallower = Search { max_phases: Some(max_phases), ..Search::new(DEFAULT_BUDGET) };
-    let Assessment { report, scope, requirements, .. } =
+    let Assessment { report, scope, requirements, cuts, .. } =
         search(machine, &options, shallower, monitor)?.assessment;
     if !scope.is_empty() {
         stopped.scope.retain(|scope| scope.n != n);
         stopped.scope.extend(scope);
+        stopped.cuts.domains = cuts.domains;
         stopped.report.figures.extend(report.figures);
     }
     for (requirement, shallow) in stopped.requirements.iter_mut().zip(requirements) {
@@ -239,6 +255,22 @@ pub fn add_complete_part(
     stopped.report.violations =
         smallest_of_each(stopped.report.violations.drain(..).chain(report.violations).collect());
     Ok(())
+}
+
+fn new_schedule<'a>(
+    batch: Batch<'a>,
+    monitor: Monitor<'a>,
+    search: Search<'a>,
+) -> Result<Schedule<'a>, CheckError> {
+    Ok(Schedule {
+        batch,
+        monitor,
+        search,
+        tracks: tracks(batch, search)?,
+        random: Random::new(0),
+        violations: vec![],
+        origin: Origin::Bounds { phases: None },
+    })
 }
 
 fn duration(work: u64) -> Duration {

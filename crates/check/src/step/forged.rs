@@ -1,8 +1,22 @@
 //! What a process may hear where messages are forged.
 
-use super::{Situation, Stepper, subsets};
+use super::tailored::Tailored;
+use super::{Setting, Situation, Stepper, subsets};
 use crate::fault::{Heard, extremes};
 use heardof_core::Datum;
+
+/// The forged messages of one stepper, as message numbers + 1.
+pub(super) struct Forgeries {
+    /// For each round of the phase; empty until they are first asked for.
+    enumerated: Vec<Vec<u32>>,
+    pub(super) tailored: Tailored,
+}
+
+impl Forgeries {
+    pub(super) fn new(set: &Setting<'_>) -> Forgeries {
+        Forgeries { enumerated: vec![], tailored: Tailored::new(set) }
+    }
+}
 
 impl Stepper<'_> {
     /// The processes that may be heard: those that have not halted, and those that follow no text.
@@ -26,7 +40,14 @@ impl Stepper<'_> {
     /// What `p` may find in its mailbox when it hears `mask`, of it `safe` as sent: one mailbox,
     /// or, where messages are forged, one for each way to do so. None where something is forged and
     /// nothing differs from what was sent.
-    pub fn mailboxes(&mut self, p: usize, s: &Situation, mask: u64, safe: u64) -> Vec<Vec<Heard>> {
+    pub fn mailboxes(
+        &mut self,
+        p: usize,
+        s: &Situation,
+        local: u32,
+        mask: u64,
+        safe: u64,
+    ) -> Vec<Vec<Heard>> {
         let incoming = s.incoming[p].clone();
         let mut all: Vec<Vec<Heard>> = vec![Vec::with_capacity(self.set.n)];
         for q in (0..self.set.n).filter(|q| mask >> q & 1 == 1) {
@@ -36,7 +57,7 @@ impl Stepper<'_> {
                     .for_each(|mailbox| mailbox.push((q, incoming[q])));
                 continue;
             }
-            let forged = self.forged(s, &incoming, incoming[q]);
+            let forged = self.forged(p, s, local, incoming[q]);
             let with =
                 |mailbox: &Vec<Heard>, m: &u32| mailbox.iter().copied().chain([(q, *m)]).collect();
             let going_on = |_: &&Vec<Heard>| !self.signals.stopped();
@@ -49,18 +70,19 @@ impl Stepper<'_> {
         all
     }
 
-    /// The numbers of the messages that may be heard instead of `sent`.
-    fn forged(&mut self, s: &Situation, incoming: &[u32], sent: u32) -> Vec<u32> {
+    /// The numbers of the messages that `p` may hear in the state `local` instead of `sent`.
+    fn forged(&mut self, p: usize, s: &Situation, local: u32, sent: u32) -> Vec<u32> {
+        let incoming = &*s.incoming[p];
         let k = s.round % self.rounds;
-        if self.forgeries.is_empty() {
+        if self.forgeries.enumerated.is_empty() {
             let messages = &mut self.messages;
             let number = |values: &Vec<Datum>| {
                 values.iter().map(|m| messages.number(m.clone()) + 1).collect()
             };
-            self.forgeries = self.set.fault.forgeries.iter().map(number).collect();
+            self.forgeries.enumerated = self.set.fault.forgeries.iter().map(number).collect();
         }
         let mut all = s.signed_forgeries.map_or_else(
-            || self.forgeries[k].clone(),
+            || self.forgeries.enumerated[k].clone(),
             |list| self.situations.signed.lists.value(list).to_vec(),
         );
         for m in incoming {
@@ -68,6 +90,7 @@ impl Stepper<'_> {
                 all.push(*m);
             }
         }
+        self.add_tailored(p, s, local, &mut all);
         let sorts = self.set.facts.extreme_sorts(k);
         if !sorts.is_empty() && s.signed_forgeries.is_none() {
             // Messages with a map or a string are in no enumeration. Another number would
@@ -90,7 +113,7 @@ impl Stepper<'_> {
 
     /// How many pairs of HO(p) and SHO(p) there are for a process in a situation, if nothing
     /// restricts them.
-    pub fn unrestricted_pairs(&mut self, p: usize, s: &Situation) -> u128 {
+    pub fn unrestricted_pairs(&mut self, p: usize, s: &Situation, local: u32) -> u128 {
         let fault = self.set.fault;
         let incoming = s.incoming[p].clone();
         // For each number of altered messages.
@@ -98,8 +121,7 @@ impl Stepper<'_> {
         pairs[0] = 1;
         let speaking = self.speaking(s);
         for q in (0..self.set.n).filter(|q| speaking >> q & 1 == 1) {
-            let forgeable =
-                !fault.is_benign() && !self.forged(s, &incoming, incoming[q]).is_empty();
+            let forgeable = !fault.is_benign() && !self.forged(p, s, local, incoming[q]).is_empty();
             let byzantine = fault.byzantine >> q & 1 == 1;
             for k in (0..pairs.len()).rev() {
                 let altered = if k > 0 && forgeable && !byzantine { pairs[k - 1] } else { 0 };

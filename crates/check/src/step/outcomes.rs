@@ -78,7 +78,7 @@ impl Stepper<'_> {
         apart: u64,
     ) -> Result<Option<Rc<Vec<u32>>>, Stuck> {
         self.signals.poll()?;
-        let mailboxes = self.mailboxes(p.index(), s, mask, safe);
+        let mailboxes = self.mailboxes(p.index(), s, local, mask, safe);
         if let [mailbox] = mailboxes.as_slice() {
             return Ok(Some(self.update(p, s, local, mailbox, coin, apart)?.locals));
         }
@@ -233,7 +233,10 @@ impl Stepper<'_> {
             return Ok(self.distinct_outcomes.value(*found).clone());
         }
         let (locals, assignments) = if rule.is_trivial() {
-            (self.unrestricted(p, s, self.now(proc))?, self.unrestricted_pairs(p.index(), s))
+            (
+                self.unrestricted(p, s, self.now(proc))?,
+                self.unrestricted_pairs(p.index(), s, self.now(proc)),
+            )
         } else {
             let choices = self.choices(p, s, proc, rule, rule_number, view)?;
             going_on(&choices)?;

@@ -52,7 +52,7 @@ impl Stepper<'_> {
             let present = (mask | 1 << p.index()).count_ones() as usize;
             for safe in self.safes(mask) {
                 self.signals.poll()?;
-                for mailbox in self.mailboxes(p.index(), s, mask, safe) {
+                for mailbox in self.mailboxes(p.index(), s, local, mask, safe) {
                     for draw in &possible {
                         if self.needed(p, s, local, &mailbox, *draw)? > present {
                             hearings.push((mask, safe, draw.coin));

@@ -43,6 +43,11 @@ pub const BASE: Sketch<'static> = Sketch {
 
 impl Sketch<'_> {
     pub fn machine(&self) -> Interpreted {
+        self.edited(&|source| source)
+    }
+
+    /// The machine of the source after `edit`.
+    pub fn edited(&self, edit: &dyn Fn(String) -> String) -> Interpreted {
         let Sketch { fields: (fields, initial), input, process, send, update, ready, specs } = self;
         let ready = match *ready {
             "" => String::new(),
@@ -70,6 +75,7 @@ impl Sketch<'_> {
             #[spec] impl P {{ {} }}",
             specs.join("\n")
         );
+        let source = edit(source);
         let load = |_: &Path| Ok(source.clone().into_bytes());
         let mut reading = heardof_reader::read(Path::new("sketch.rs"), &load, PROBLEMS)
             .expect("the source is in memory");

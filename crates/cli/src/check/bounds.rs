@@ -4,8 +4,9 @@
 
 use super::search::walks_text;
 use crate::Verdict;
+use heardof_check::cuts::{Cut, Cuts, Probe};
 use heardof_check::run::search::Origin;
-use heardof_check::scope::{Scope, counted, describe};
+use heardof_check::scope::{Scope, counted};
 use heardof_check::{Assessment, InductionReport, Report, Searched};
 use serde_json::{Value, json};
 
@@ -45,8 +46,8 @@ pub fn summary(
         .and_then(walks_text)
         .map_or(String::new(), |walks| format!("; not exhaustive: {walks}"));
     match beyond {
-        Some(beyond) => format!("{said}{beyond}; before that, {}", checked(&assessment.scope)),
-        None => format!("{said}, {}{walks}", checked(&assessment.scope)),
+        Some(beyond) => format!("{said}{beyond}; before that, {}", checked(verdict, assessment)),
+        None => format!("{said}, {}{walks}", checked(verdict, assessment)),
     }
 }
 
@@ -56,15 +57,23 @@ pub fn induction_summary(verdict: Verdict, assessment: &Assessment<InductionRepo
         Verdict::Violated => "NOT INDUCTIVE",
         Verdict::Undecided => "UNDECIDED",
     };
-    format!(
-        "{said}, {}{}",
-        checked(&assessment.scope),
-        if assessment.scope.is_empty() { "" } else { ", with counters up to n" }
-    )
+    format!("{said}, {}", checked(verdict, assessment))
 }
 
-fn checked(scope: &[Scope]) -> String {
-    describe(scope).map_or("no size was finished".into(), |bounds| format!("checked for {bounds}"))
+/// A violation is one whatever was cut.
+fn checked<R>(verdict: Verdict, assessment: &Assessment<R>) -> String {
+    let cuts = if verdict == Verdict::Violated { &Cuts::default() } else { &assessment.cuts };
+    cuts.describe(&assessment.scope)
+}
+
+pub fn cuts_json(Cuts { domains, without_runs, probes, .. }: &Cuts) -> Value {
+    let cut = |cut: &Cut| json!({ "domain": cut.domain.to_string(), "tried": cut.tried });
+    let probe = |probe: &Probe| json!({ "with": probe.beyond.to_string(), "bounds": to_json(&probe.scope) });
+    json!({
+        "domains": domains.iter().map(cut).collect::<Value>(),
+        "sizes_without_runs": without_runs,
+        "probes": probes.iter().map(probe).collect::<Value>(),
+    })
 }
 
 /// One entry for each size. The phases are `null` for runs of any length.

@@ -65,8 +65,8 @@ pub fn text<R>(assessment: &Assessment<R>) -> String {
     out
 }
 
-/// Adds the fields `requirements`, `bounds`, `exhaustive` and `stopped` to the result of an
-/// algorithm.
+/// Adds the fields `requirements`, `bounds`, `cuts`, `exhaustive` and `stopped` to the result of
+/// an algorithm.
 pub fn add_json<R>(result: &mut Value, entry: &Entry, assessment: &Assessment<R>) {
     let one = |requirement: &Requirement| {
         let Requirement { name, kind, status, .. } = requirement;
@@ -84,6 +84,7 @@ pub fn add_json<R>(result: &mut Value, entry: &Entry, assessment: &Assessment<R>
     };
     result["requirements"] = assessment.requirements.iter().map(one).collect();
     result["bounds"] = super::bounds::to_json(&assessment.scope);
+    result["cuts"] = super::bounds::cuts_json(&assessment.cuts);
     let is_unbounded =
         assessment.scope.iter().all(|scope| scope.phases.is_none() && scope.all_parameters);
     result["exhaustive"] =

@@ -54,6 +54,7 @@ pub fn run(
     // The budget leaves a margin, so that usually the work ends the search and not the clock.
     let search = Search::new(args.time_limit.map_or(DEFAULT_BUDGET, |limit| limit / 4 * 3))
         .on_event(&on_event);
+    let search = if args.values.is_some() { search.with_fixed_values() } else { search };
     let limits = Limits { time: args.time_limit.or(Some(DEFAULT_DEADLINE)), ..super::limits(args) };
     limits.enforce(|interrupt| {
         heardof_check::search(

@@ -8,6 +8,7 @@ use crate::registry::Entry;
 use crate::show::spinner;
 use crate::{Failure, Verdict, args};
 use heardof_check::requirement::Reason;
+use heardof_core::ir::SpecKind;
 use heardof_prove::condition::Problem;
 use heardof_prove::crosscheck::Report;
 use heardof_prove::prove::{self, Proof, Settings};
@@ -113,8 +114,8 @@ fn consistency(
     Ok(proofs.iter().map(of).collect())
 }
 
-/// Turns "proved" into "unknown" if valid conditions are no evidence: no step was cross-checked, or
-/// the assumptions end every run.
+/// Turns "proved" into "unknown" if valid conditions are no evidence: no step was cross-checked,
+/// the assumptions end every run, or no run reaches the good phases.
 pub fn withhold_unfounded(
     requirements: &mut [(&Requirement, Status)],
     entry: &Entry,
@@ -135,6 +136,17 @@ pub fn withhold_unfounded(
     };
     if let Some(reason) = reason {
         proved.for_each(|status| *status = Status::Unknown(reason.clone()));
+    }
+
+    let mut live = requirements
+        .iter_mut()
+        .filter(|(of, _)| matches!(of.kind, SpecKind::Progress { .. } | SpecKind::Termination))
+        .filter(|(_, status)| *status == Status::Proved)
+        .peekable();
+    if live.peek().is_some()
+        && let Some(reason) = heardof_check::unreached_good_phases(&*entry.machine)
+    {
+        live.for_each(|(_, status)| *status = Status::Unknown(reason.clone()));
     }
 }
 

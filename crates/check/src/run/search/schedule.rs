@@ -114,7 +114,7 @@ impl Schedule<'_> {
         }
     }
 
-    fn is_over(&self) -> Option<End> {
+    pub(super) fn is_over(&self) -> Option<End> {
         if self.violations.is_empty() {
             self.batch.signals.limit().map(End::Limit)
         } else {
@@ -133,7 +133,7 @@ impl Schedule<'_> {
     /// Whether the caller named this size, and its base level is neither finished nor impossible.
     fn is_required(&self, track: &Track) -> bool {
         let is_named = self.batch.options.n.is_some() && self.search.max_phases.is_none();
-        is_named && !track.ladder.has_base() && track.too_large.is_none()
+        is_named && !self.search.is_probe && !track.ladder.has_base() && track.too_large.is_none()
     }
 
     /// The work for a probe of `plan`, if the level is so expensive that it might never get its
@@ -265,13 +265,13 @@ impl Schedule<'_> {
         let is_first = !track.ladder.has_base();
         track.ladder.finish(depth, cost);
         let states = sweep.rows.iter().map(|row| row.figures.states).sum();
+        let values =
+            sweep.rows.iter().filter(|row| row.has_runs()).map(|row| row.bounds.values).min();
         track.best = Some(sweep);
         let phases = if let Depth::Phases(phases) = depth { Some(phases) } else { None };
-        let scope =
-            Scope { n, values: self.batch.options.values.count(n), phases, all_parameters: true };
-        if self.violations.is_empty() {
+        if let Some(values) = values.filter(|_| self.violations.is_empty()) {
             (self.search.on_event)(Event::Finished {
-                scope,
+                scope: Scope { n, values, phases, all_parameters: true },
                 states,
                 spent: super::duration(self.spent()),
             });

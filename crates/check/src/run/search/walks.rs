@@ -5,12 +5,11 @@
 //! three phases.
 
 use crate::explore::Halt;
-use crate::inputs::values_of;
 use crate::limits::Signals;
 use crate::options::{CheckError, Options};
 use crate::quorums::boundaries;
 use crate::run::batch::{Batch, Worker};
-use crate::run::cases::{Size, admissible, systems};
+use crate::run::cases::{Size, admissible, input_values, systems};
 use crate::run::shown::show_found;
 use crate::run::{Violation, too_large};
 use crate::walk::{Random, Walker, inputs};
@@ -45,7 +44,7 @@ pub(super) fn episode(
         Batch { machine, signals: Signals { meter: Some(&meter), ..batch.signals }, ..batch },
     );
     let Some(size) = system(metered, n, phases, random)? else { return Ok(None) };
-    let values = match values_of("inputs", &a.input, &batch.options.bounds(n, size.phases)) {
+    let values = match input_values(batch.machine, batch.facts, &size.bounds) {
         Err(CheckError::TooLarge { .. }) => return Ok(None),
         other => other?,
     };

@@ -1,0 +1,175 @@
+//! Looks for violations beyond the values and parameters that a verdict covers.
+//!
+//! A probe has a budget of its own. It can find a violation, and never establishes anything, so one
+//! that is too large or has no result only ends early.
+//!
+//! Example: with `limit <= 10` as the constraint, a check of n = 3 covers the limits 0 to 3, and
+//! probes 4, 7, 9 and 10.
+
+use super::ladder::Depth;
+use super::level::level;
+use super::schedule::Schedule;
+use super::{End, MAX_ADDED_N, Origin, Search, gathered, new_schedule};
+use crate::cuts::{Beyond, Probe};
+use crate::domain::{self, Widened};
+use crate::options::{Options, Values, open_fields};
+use crate::run::batch::{Batch, Outcome};
+use crate::run::covered::covered;
+use crate::run::{Monitor, Sweep};
+use crate::work::PER_SECOND;
+use heardof_core::Sort;
+use heardof_core::ir::schedule::given_sort;
+
+/// The probes of a search get this part of its budget in addition.
+const BUDGET_PART: u64 = 10;
+
+/// The most values that a search deepens to.
+const MAX_PROBED_VALUES: usize = 5;
+
+/// The least work for the probe of one size after a check with given bounds.
+const MIN_WORK_PER_SIZE: u64 = PER_SECOND / 10;
+
+/// Its further work for each successor that the check of this size has generated.
+const WORK_PER_SUCCESSOR: u64 = 50;
+
+/// The work for finding out whether one size has a run.
+const WORK_FOR_A_RUN: u64 = PER_SECOND / 50;
+
+/// Probes the parameters of the sizes that a check has finished, for the same phases. A caller that
+/// limits the work or judges mutants gets no probe.
+pub(in crate::run) fn after_check(batch: Batch<'_>, monitor: Monitor<'_>, sweep: &mut Sweep) {
+    let Batch { machine, options, .. } = batch;
+    let is_wanted = !options.goals_only && options.limit_asked.is_none();
+    let is_open = sweep.violations.is_empty() && sweep.incomplete.is_none();
+    if !(is_wanted && is_open && has_cut_parameters(batch)) {
+        return;
+    }
+
+    let facts = &batch.facts.with_widened(Widened::Parameters);
+    let batch = Batch { facts, ..batch };
+    let mut finished = vec![];
+    for rows in sweep.rows.chunk_by(|one, next| one.figures.n == next.figures.n) {
+        let n = rows[0].figures.n;
+        let phases = options.phases(machine.algorithm(), n);
+        let depth = if facts.uses_round { Depth::Phases(phases) } else { Depth::Fixpoint };
+        let generated: u64 = rows.iter().map(|row| row.figures.generated).sum();
+        let cap = MIN_WORK_PER_SIZE + WORK_PER_SUCCESSOR * generated;
+
+        let Ok(level) = level(batch, monitor, n, depth, Some(cap)) else { break };
+        sweep.violations = level.sweep.violations;
+        if level.cause.is_some() || !sweep.violations.is_empty() {
+            break;
+        }
+        finished.extend(level.sweep.rows);
+    }
+    sweep.probes.extend(probe(batch, Beyond::Parameters, &finished));
+}
+
+/// The search for a verdict. If messages are tailored, it leaves time for [`Beyond::Depth`].
+pub(super) fn main_search<'a>(batch: Batch<'_>, search: Search<'a>) -> Search<'a> {
+    Search { work: if batch.facts.tailors { search.work / 2 } else { search.work }, ..search }
+}
+
+/// Repeats a search that has ended without a violation: with larger parameters, with constants, and
+/// with more and more values. `work` is the caller's budget. Returns the probes and their work.
+/// Violations are added to `main`.
+pub(super) fn after_search(main: &mut Schedule<'_>, end: End, work: u64) -> (Vec<Probe>, u64) {
+    let mut pending = kinds(main);
+    let budget = work / BUDGET_PART;
+    let mut spent = 0;
+    let mut probes = vec![];
+
+    while let Some(beyond) = pending.pop().filter(|_| spent < budget) {
+        spent += repeat(main, beyond, (budget - spent) / (pending.len() as u64 + 1), &mut probes);
+        if let (Beyond::Values(count @ ..MAX_PROBED_VALUES), []) = (beyond, &pending[..]) {
+            pending.push(Beyond::Values(count + 1));
+        }
+    }
+
+    // Tailored messages make a step many times dearer, and many deep bugs need none.
+    if main.batch.facts.tailors && end == End::Budget {
+        spent += repeat(main, Beyond::Depth, work, &mut probes);
+    }
+    (probes, spent)
+}
+
+/// Runs one probe unless the search is over, and returns its work.
+fn repeat(main: &mut Schedule<'_>, beyond: Beyond, work: u64, probes: &mut Vec<Probe>) -> u64 {
+    if main.is_over().is_some() {
+        return 0;
+    }
+
+    let mut facts = main.batch.facts.clone();
+    let mut options = main.batch.options.clone();
+    match beyond {
+        Beyond::Parameters => facts.widened = Widened::Parameters,
+        Beyond::Constants => facts.widened = Widened::Constants,
+        Beyond::Values(count) => options.values = Values::Fixed(count),
+        Beyond::Depth => facts.tailors = false,
+    }
+    let batch = Batch { facts: &facts, options: &options, ..main.batch };
+    let search = Search { work, on_event: &|_| {}, is_probe: true, ..main.search };
+
+    let Ok(mut schedule) = new_schedule(batch, main.monitor, search) else { return 0 };
+    // After an error, the finished levels and their violations are still valid.
+    _ = schedule.run(&|_| false);
+    if !schedule.violations.is_empty() {
+        main.violations.clone_from(&schedule.violations);
+        main.origin = if schedule.origin == Origin::Walk { Origin::Walk } else { Origin::Search };
+    } else {
+        probes.extend(probe(batch, beyond, &gathered(&schedule, &|_| true).rows));
+    }
+    schedule.spent()
+}
+
+/// The probes that apply to a search, the last one first.
+fn kinds(main: &Schedule<'_>) -> Vec<Beyond> {
+    let Batch { machine, facts, options, .. } = main.batch;
+    let a = machine.algorithm();
+    let given = Sort::Tuple(
+        [&a.input].into_iter().chain(facts.asks.then_some(&a.request)).cloned().collect(),
+    );
+    let forged = a.rounds.iter().map(|round| &round.message).filter(|_| a.faults.is_some());
+    let open = open_fields(given_sort(a), &options.parameters);
+
+    let mut kinds = vec![];
+    if let (Values::Fixed(count @ ..MAX_PROBED_VALUES), false) =
+        (options.values, main.search.has_fixed_values)
+    {
+        if forged.chain([&given, &open]).any(domain::depends_on_values) {
+            kinds.extend([count + 2, count + 1].map(Beyond::Values));
+        }
+        if !facts.constants.pool(&given, &options.bounds(1, 1)).is_empty() {
+            kinds.push(Beyond::Constants);
+        }
+    }
+    kinds.extend(has_cut_parameters(main.batch).then_some(Beyond::Parameters));
+    kinds
+}
+
+fn has_cut_parameters(Batch { machine, facts, options, .. }: Batch<'_>) -> bool {
+    facts.constants.can_vary(&open_fields(given_sort(machine.algorithm()), &options.parameters))
+}
+
+/// The record of a probe that has finished these rows, if any of them has runs.
+fn probe(batch: Batch<'_>, beyond: Beyond, rows: &[Outcome]) -> Option<Probe> {
+    let (scope, _) = covered(batch, rows, &|_| true, false, vec![]);
+    (!scope.is_empty()).then_some(Probe { beyond, scope })
+}
+
+/// Whether the assumptions are to blame that none of `rows` has a run: no inputs were left out that
+/// might satisfy them, and no other small size has a run either.
+pub(in crate::run) fn excludes_all_runs(batch: Batch<'_>, rows: &[Outcome]) -> bool {
+    let lacks_inputs = rows.iter().any(|row| row.figures.configurations == 0);
+    let options = &Options { n: None, liveness: false, ..batch.options.clone() };
+    let has_runs = |n| {
+        let batch = Batch { options, ..batch };
+        level(batch, Monitor::default(), n, Depth::Phases(1), Some(WORK_FOR_A_RUN))
+            .is_ok_and(|level| level.sweep.rows.iter().any(Outcome::has_runs))
+    };
+
+    let mut others = (1..=MAX_ADDED_N).filter(|n| rows.iter().all(|row| row.figures.n != *n));
+    let may_lack_values = lacks_inputs && domain::is_cut(&batch.machine.algorithm().input);
+    // A mutant that loses the runs of the original is killed.
+    options.goals_only || !(may_lack_values || others.any(has_runs))
+}
