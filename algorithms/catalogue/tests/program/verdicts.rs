@@ -14,8 +14,8 @@ fn sources(directory: &Path) -> Vec<PathBuf> {
     entries.flat_map(|path| if path.is_dir() { sources(&path) } else { vec![path] }).collect()
 }
 
-/// Runs the files that expect `command`, and fails with those that end otherwise.
-fn assert_verdicts(command: &str) {
+/// Runs the `least` or more files that expect `command`, and fails with those that end otherwise.
+fn assert_verdicts(command: &str, least: usize) {
     let (mut tried, mut wrong) = (0, vec![]);
     for file in sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testdata/verdicts")) {
         let source = fs::read_to_string(&file).expect("it is text");
@@ -52,7 +52,7 @@ fn assert_verdicts(command: &str) {
         tried += 1;
     }
     assert!(
-        tried >= 10 && wrong.is_empty(),
+        tried >= least && wrong.is_empty(),
         "{} of {tried} are wrong:\n{}",
         wrong.len(),
         wrong.join("\n")
@@ -62,7 +62,7 @@ fn assert_verdicts(command: &str) {
 #[test]
 #[ignore = "slow"]
 fn check_gives_the_expected_verdicts() {
-    assert_verdicts("check");
+    assert_verdicts("check", 10);
 }
 
 #[test]
@@ -71,5 +71,11 @@ fn prove_gives_the_expected_verdicts() {
     if let Err(error) = heardof_prove::solver::locate(&heardof_prove::solver::Choice::Z3) {
         return not_tested(error);
     }
-    assert_verdicts("prove");
+    assert_verdicts("prove", 10);
+}
+
+#[test]
+#[ignore = "slow"]
+fn simulate_gives_the_expected_verdicts() {
+    assert_verdicts("simulate", 2);
 }
