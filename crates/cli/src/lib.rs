@@ -25,6 +25,7 @@ mod list;
 mod mutants;
 mod new;
 mod pictures;
+mod procfs;
 mod prove;
 mod refuted;
 pub mod registry;

@@ -12,8 +12,8 @@ mod toolchain;
 
 pub use confirmation::Confirmation;
 
-use crate::check::watchdog::resident_bytes_of;
 use crate::deadline::{Deadline, POLL_INTERVAL, detach};
+use crate::procfs::resident_bytes_of;
 use crate::registry::{Entry, Registry};
 use crate::show::spinner;
 use crate::{Failure, Verdict, args, source};
@@ -40,9 +40,9 @@ const MIN_TIMEOUT: Duration = Duration::from_secs(3);
 /// The timeout of a check without a time limit.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(60);
 /// See [`Options::samples`].
-const SAMPLES: usize = 120;
-/// The solver's work for all branches that sampling misses.
-const SOLVER_BUDGET: Duration = Duration::from_secs(1);
+const SAMPLES: usize = 168;
+/// The solver's work for all branches that sampling misses, unless the timeout is short.
+const SOLVER_BUDGET: Duration = Duration::from_secs(4);
 /// The most resident memory of the compiled file. The evaluator shares values that it copies.
 const MAX_RESIDENT_BYTES: u64 = 1 << 30;
 
@@ -65,8 +65,8 @@ impl Request<'_> {
         let is_demanded = self.flags.rustc;
         let outcome = match &entry.file {
             None => Outcome::NoFile,
-            Some(_) if self.flags.no_rustc => Outcome::Skipped,
             Some(_) if verdict != Verdict::Holds && !is_demanded => Outcome::NotNeeded,
+            Some(_) if self.flags.no_rustc => Outcome::Skipped,
             Some(place) => {
                 let bar = spinner(false);
                 let result = self.compare(entry, source::parts(&place.word).0, &bar);
@@ -103,7 +103,7 @@ impl Request<'_> {
         let program = program::get(&toolchain, &library, snapshot, deadline)?;
 
         bar.set_message(format!("{}: comparing the compiled file with the evaluator", entry.name));
-        let solver = self.solver.clone().map(|choice| (choice, SOLVER_BUDGET));
+        let solver = self.solver.clone().map(|choice| (choice, SOLVER_BUDGET.min(timeout / 4)));
         let options = Options { samples: SAMPLES, panics: Panics::Any, solver };
         let report = supervise(&program, index, typed, options, deadline)?;
         Ok(Agreement { version: toolchain.release().into(), report, program })

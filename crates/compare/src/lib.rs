@@ -40,14 +40,14 @@ const PHASES: usize = 3;
 const MAX_LARGE_SIZES: usize = 6;
 /// A branch that ran less often gets variants of a scene that reached it. One run shows little: a
 /// solver leaves most values at zero.
-const MIN_RUNS: usize = 12;
+const MIN_RUNS: usize = 48;
 /// The most variants for one branch.
-const MAX_VARIANTS: usize = 40;
+const MAX_VARIANTS: usize = 120;
 
 /// How much to compare.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// The number of random scenes, and about that of the scenes in runs.
+    /// The number of random scenes. Runs add about half as many.
     pub samples: usize,
     /// When two panics agree.
     pub panics: Panics,
@@ -70,7 +70,7 @@ pub fn compare(
         literals: &literals(typed),
         seed: 0,
     };
-    comparison.runs(options.samples.div_ceil(PHASES * typed.rounds.len()))?;
+    comparison.runs(options.samples.div_ceil(2 * PHASES * typed.rounds.len()))?;
     comparison.samples(options.samples)?;
     comparison.variants()?;
     comparison.large_systems()?;
@@ -116,8 +116,9 @@ impl<'a> Comparison<'a, '_> {
     /// Arbitrary states, because an inductive proof also reasons about unreachable ones.
     fn samples(&mut self, count: usize) -> Result<(), Error> {
         let rounds = self.typed.rounds.len();
-        for numbers in [Numbers::Small, Numbers::Usual, Numbers::Extreme] {
-            for k in 0..(count / 3).max(SIZES.len() * rounds) {
+        // Each end of a word is a small share of the extreme numbers.
+        for numbers in [Numbers::Small, Numbers::Usual, Numbers::Extreme, Numbers::Extreme] {
+            for k in 0..(count / 4).max(SIZES.len() * rounds) {
                 let n = SIZES[k / rounds % SIZES.len()];
                 let scene = self.generator(n, numbers).scene(k % rounds);
                 self.twins.compare(&scene, numbers, None)?;
@@ -145,14 +146,19 @@ impl<'a> Comparison<'a, '_> {
 
     /// Varies the scenes that have reached rare branches, which also finds the branches in those.
     fn variants(&mut self) -> Result<(), Error> {
-        while let Some(found) = self.twins.next_discovery() {
+        while let Some(mut found) = self.twins.next_discovery() {
             for _ in 0..MAX_VARIANTS {
-                if self.twins.runs(found.branch) >= MIN_RUNS || found.scene.n() > scenes::MAX_ACTORS
-                {
+                let runs = self.twins.runs(found.branch);
+                if runs >= MIN_RUNS || found.scene.n() > scenes::MAX_ACTORS {
                     break;
                 }
                 let scene = self.generator(found.scene.n(), Numbers::Usual).varied(&found.scene);
                 self.twins.compare(&scene, Numbers::Usual, Some(found.function))?;
+
+                // Changes accumulate, so every value that the condition leaves free is soon random.
+                if self.twins.runs(found.branch) > runs {
+                    found.scene = scene;
+                }
             }
         }
         Ok(())

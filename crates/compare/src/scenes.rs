@@ -128,6 +128,14 @@ impl<'a> Generator<'a> {
         let mut scene = scene.clone();
         self.sampler.phase = scene.phase.number();
 
+        let mut parameters = scene.parameters().clone();
+        self.vary(&algorithm.parameters, &mut parameters);
+        for (system, sets) in scene.systems.iter_mut().zip(&mut scene.heard) {
+            system.parameters = parameters.clone();
+            sets.parameters = parameters.clone();
+            sets.coins.iter_mut().for_each(|coin| *coin ^= self.sampler.percent(VARIED_PERCENT));
+        }
+
         for state in scene.systems.iter_mut().flat_map(|system| &mut system.now) {
             self.vary(&algorithm.state, state);
         }

@@ -25,13 +25,26 @@ use std::time::Duration;
 const FIRST_LINE: u32 = 1 << 24;
 /// The work for one question.
 const QUESTION_BUDGET: Duration = Duration::from_millis(300);
-/// The numbers of processes. Every branch is tried with the first range before any with the second.
-const SIZES: [Sizes; 2] = [Sizes { from: 1, to: 3 }, Sizes { from: 4, to: 7 }];
+/// Every branch is tried in one pass before any in the next.
+const PASSES: [(Sizes, Aim); 3] = [
+    (Sizes { from: 1, to: 3 }, Aim::Reach),
+    (Sizes { from: 1, to: 3 }, Aim::Return),
+    (Sizes { from: 4, to: 7 }, Aim::Reach),
+];
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Aim {
+    /// The branch is reached.
+    Reach,
+    /// Nothing else in its function panics either. Models of that are harder to find.
+    Return,
+}
 
 pub(crate) struct Question {
     pub(crate) branch: usize,
     condition: usize,
     sizes: Sizes,
+    aim: Aim,
 }
 
 pub(crate) struct Search<'a> {
@@ -74,9 +87,9 @@ impl<'a> Search<'a> {
         ranked.sort_unstable();
 
         let mut questions = vec![];
-        for sizes in SIZES {
+        for (sizes, aim) in PASSES {
             for &(_, branch, condition) in &ranked {
-                questions.push(Question { branch, condition, sizes: sizes.clone() });
+                questions.push(Question { branch, condition, sizes: sizes.clone(), aim });
             }
         }
         questions
@@ -97,7 +110,7 @@ impl<'a> Search<'a> {
             self.solver.take().map_or_else(|| Solver::start(self.choice, &options), Ok)?;
         let meter = solver.effort().meter();
         let mut condition = self.problem.conditions[question.condition].clone();
-        let formulas = self.formulas(&condition);
+        let formulas = self.formulas(&condition, question.aim);
         let searched = limit::within(prove::limits(budget, Duration::ZERO), || {
             let universes = &mut (0..usize::MAX);
             finite::resume(
@@ -127,11 +140,12 @@ impl<'a> Search<'a> {
         Ok(model.and_then(|model| witness(&self.problem, evaluator, &condition, &model).ok()))
     }
 
-    /// The branch is reached, and nothing else in its function panics. The specification is not
-    /// assumed: any state will do, and a misread invariant must not hide a branch.
-    fn formulas(&mut self, condition: &Condition) -> Vec<Term> {
+    /// The specification is not assumed: any state will do, and a misread invariant must not hide a
+    /// branch.
+    fn formulas(&mut self, condition: &Condition, aim: Aim) -> Vec<Term> {
         let is_obligation = |other: &&Condition| {
-            branch(other).is_none()
+            aim == Aim::Return
+                && branch(other).is_none()
                 && other.name.split(':').next() == condition.name.split(':').next()
         };
         let obligations: Vec<&Condition> =
@@ -146,8 +160,8 @@ impl<'a> Search<'a> {
                 formulas.insert(hypothesis.formula);
             }
         }
-        formulas.insert(self.problem.terms.not(condition.goal));
-        formulas.into_iter().collect()
+        // The search expects the negated goal last.
+        formulas.into_iter().chain([self.problem.terms.not(condition.goal)]).collect()
     }
 }
 

@@ -44,6 +44,7 @@ chapters! {
     Retries = "../../../docs/book/src/retries.md";
     Run = "../../../docs/book/src/run.md";
     RustSubset = "../../../docs/book/src/rust-subset.md";
+    Rustc = "../../../docs/book/src/rustc.md";
     Scenarios = "../../../docs/book/src/scenarios.md";
     Service = "../../../docs/book/src/service.md";
     Signatures = "../../../docs/book/src/signatures.md";

@@ -4,9 +4,9 @@
 //! Example: under `ulimit -v 4194304` the default memory limit is 1 GB, so a check stops before an
 //! allocation fails.
 
+use crate::procfs::{number_after, resident_bytes_of};
 use crate::show::now;
 use heardof_check::{Interrupt, Limit};
-use std::fs::read_to_string;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
@@ -73,22 +73,4 @@ pub fn default_memory_limit() -> Option<u64> {
 /// The resident memory of this process, where the operating system reports it through `/proc`.
 pub fn resident_bytes() -> Option<u64> {
     resident_bytes_of("self")
-}
-
-/// The same for the process with this id.
-pub fn resident_bytes_of(process: impl std::fmt::Display) -> Option<u64> {
-    number_after(&format!("/proc/{process}/status"), "VmRSS:").map(|kilobytes| kilobytes * 1024)
-}
-
-/// The number after `label` at the start of a line of the file; `None` for a word such as
-/// `unlimited`.
-fn number_after(path: &str, label: &str) -> Option<u64> {
-    read_to_string(path)
-        .ok()?
-        .lines()
-        .find_map(|line| line.strip_prefix(label))?
-        .split_whitespace()
-        .next()?
-        .parse()
-        .ok()
 }

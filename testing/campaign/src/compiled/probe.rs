@@ -4,7 +4,7 @@ use super::{Disagreement, Outcome};
 use heardof_compare::{Counterpart, Options, Panics};
 use heardof_core::Machine;
 
-const OPTIONS: Options = Options { samples: 21, panics: Panics::SameKind, solver: None };
+const OPTIONS: Options = Options { samples: 56, panics: Panics::SameKind, solver: None };
 
 /// Compares the compiled code with the evaluator, up to the first difference.
 pub fn compare(native: &dyn Machine, evaluator: &dyn Machine) -> Outcome {
