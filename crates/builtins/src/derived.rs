@@ -62,6 +62,7 @@ table! {
         Element "$element" (Arg(Usize)) -> A, [], [];
         SliceFrom "$slice-from" (Arg(Usize)) -> Seq(&A), [], [];
         GetSlice "$get-slice" (Arg(Usize), Arg(Usize)) -> Opt(&Seq(&A)), [], [];
+        GetSliceInclusive "$get-slice-inclusive" (Arg(Usize), Arg(Usize)) -> Opt(&Seq(&A)), [], [];
         GetSliceFrom "$get-slice-from" (Arg(Usize)) -> Opt(&Seq(&A)), [], [];
         Drain "$drain" (Arg(Usize), Arg(Usize)) -> Iter(&A), [], [ASSIGNS];
         DrainFrom "$drain-from" (Arg(Usize)) -> Iter(&A), [], [ASSIGNS];
@@ -130,6 +131,16 @@ table! {
         Iter "iter" () -> Iter(&Pair(&Pid, &Ref(&A))), [], [];
         Values "values" () -> Iter(&Ref(&A)), [], [];
         Filter "filter" (Closure(&[Ref(&A)], Bool)) -> Mailbox(&A), [], [];
+    }
+
+    /// A method of `System`.
+    System(StdSystem) on Some(Ref(&System)) => {
+        Correct "correct" () -> Set(&Pid), [], [];
+    }
+
+    /// A method of `HeardOf`.
+    HeardOf(StdHeardOf) on Some(Ref(&HeardOf)) => {
+        Crashes "crashes" (Arg(Usize)) -> Bool, [], [];
     }
 
     /// A method of `Set`.

@@ -19,6 +19,7 @@ mod rows;
 
 mod derived;
 mod effects;
+mod injected_bug;
 mod signature;
 mod table;
 

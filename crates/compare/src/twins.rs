@@ -50,6 +50,8 @@ struct Tally {
     panics: usize,
     native: usize,
     excesses: usize,
+    /// The calls whose result Rust does not specify.
+    unspecified: usize,
 }
 
 pub(crate) struct Twins<'a, 'c> {
@@ -166,6 +168,7 @@ impl<'a, 'c> Twins<'a, 'c> {
         for outcome in evaluated.ties.iter().chain([&evaluated.outcome]) {
             match outcome {
                 Err(Stuck::Native(_)) => tally.native += 1,
+                Err(stuck) if stuck.is_unspecified() => tally.unspecified += 1,
                 Err(stuck) if Program::is_limit(stuck) => tally.excesses += 1,
                 _ => continue,
             }
@@ -231,7 +234,7 @@ impl<'a, 'c> Twins<'a, 'c> {
         for (function, tally) in self.functions.iter().zip(&self.tallies) {
             report.calls += tally.compared;
             report.panics += tally.panics;
-            report.skipped += tally.native + tally.excesses;
+            report.skipped += tally.native + tally.excesses + tally.unspecified;
             match tally {
                 Tally { native: 1.., .. } => {
                     report.not_compared.push((function.name.clone(), Obstacle::Native))

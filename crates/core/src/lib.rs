@@ -20,7 +20,6 @@
 //!
 //! CBS09: B. Charron-Bost, A. Schiper: The Heard-Of model. Distributed Computing 22(1), 2009.
 
-mod injected_bug;
 pub mod ir;
 pub mod lockstep;
 pub mod machine;
@@ -28,6 +27,7 @@ pub mod program;
 mod semantics;
 pub mod trace;
 
+pub use heardof_builtins::bugs;
 pub use heardof_ir::describe::{self, Described, describe};
 #[doc(hidden)]
 pub use heardof_ir::typed;

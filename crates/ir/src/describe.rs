@@ -6,7 +6,7 @@ mod names;
 mod pool;
 mod references;
 
-use crate::sorts::SortError;
+use crate::sorts::{SortError, dropped};
 use heardof_model::datum::Sort;
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::text::TextError;
@@ -322,10 +322,17 @@ fn resolved(
     declarations: &Declarations,
 ) -> Result<Algorithm, DescribeError> {
     let hidden = members::take_hidden(&mut algorithm);
+    let complete = dropped::take_complete(&mut algorithm);
     pool::no_cycles(&algorithm.functions, &pool::by_name)?;
     names::check(&algorithm)?;
     imported::qualify(&mut algorithm)?;
     members::spell_out_sequences(&mut algorithm)?;
+    if let Some(mut complete) = complete {
+        // A name that stays unqualified makes the complete bodies untypable, which is allowed.
+        let _ = imported::qualify(&mut complete);
+        dropped::ascribe_literals(&mut algorithm, &complete, declarations)
+            .map_err(DescribeError::Sort)?;
+    }
     members::keep_called(&mut algorithm, offered)?;
     let resolution = crate::sorts::resolve(&algorithm).map_err(DescribeError::Sort)?;
     pool::no_cycles(&algorithm.functions, &|e| members::called(&resolution, e))?;

@@ -6,6 +6,10 @@
 
 pub mod describe;
 pub mod explain;
+#[cfg(not(feature = "canaries"))]
+mod injected_bug;
+#[cfg(feature = "canaries")]
+pub mod injected_bug;
 pub mod lifetime;
 #[doc(hidden)]
 pub mod schedule;

@@ -12,6 +12,7 @@
 
 mod collections;
 mod data;
+pub(crate) mod dropped;
 mod exhaustive;
 pub(crate) mod fragment;
 mod instances;
@@ -112,6 +113,7 @@ pub(crate) fn infer_lowered(
 ) -> Result<(), SortError> {
     let inference = solve(algorithm)?;
     inference.check_own_operations(algorithm, declarations)?;
+    inference.check_generic_defaults(algorithm)?;
     let resolution = inference.finish();
     overridden::check_changed_places(algorithm, &resolution)?;
     instances::check(algorithm, &resolution, declarations)?;

@@ -284,3 +284,50 @@ pub trait Election: Process {
     /// Everybody knows who leads.
     standard!(termination(leader));
 }
+
+/// Consensus among the correct processes of a synchronous system with the `#[safety]` predicate
+/// `ho.crashes(f)`. Unlike [`Consensus`], it demands nothing of a process that has crashed.
+#[problem]
+pub trait CrashConsensus: Process {
+    /// What is proposed and decided.
+    type Value: Value;
+    /// What this process proposes, as long as it is in its first state.
+    fn proposal(&self) -> &Self::Value;
+    /// What it decided.
+    fn decision(&self) -> Option<&Self::Value>;
+
+    /// No two correct processes decide differently.
+    #[property]
+    fn agreement(s: &System<Self>) -> bool {
+        s.correct().all(|i| {
+            s.correct().all(|j| {
+                implies(
+                    s[*i].decision().is_some() && s[*j].decision().is_some(),
+                    s[*i].decision() == s[*j].decision(),
+                )
+            })
+        })
+    }
+    /// What a correct process decides was proposed.
+    #[property]
+    fn validity(s: &System<Self>) -> bool {
+        s.correct().all(|i| {
+            implies(
+                s[*i].decision().is_some(),
+                s.exists(|j| s[*i].decision() == Some(s.initially(j).proposal())),
+            )
+        })
+    }
+    /// A correct process never changes its decision.
+    #[property]
+    fn irrevocability(old: &System<Self>, new: &System<Self>) -> bool {
+        new.correct().all(|i| {
+            implies(old[*i].decision().is_some(), new[*i].decision() == old[*i].decision())
+        })
+    }
+    /// Every correct process decides.
+    #[termination]
+    fn termination(s: &System<Self>) -> bool {
+        s.correct().all(|i| s[*i].decision().is_some())
+    }
+}

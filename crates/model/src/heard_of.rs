@@ -150,6 +150,13 @@ impl<P: Process> HeardOf<P> {
     pub fn kernel_before(&self) -> &Set<Pid> {
         &self.data.kernel_before
     }
+    /// The `#[safety]` predicate of a synchronous system in which at most `at_most` processes
+    /// crash. In the round of its crash a process reaches only some processes, and afterwards none.
+    /// No other message is lost.
+    pub fn crashes(&self, at_most: usize) -> bool {
+        self.kernel().len() + at_most >= self.n()
+            && self.forall(|p| self.of(p).is_subset(self.kernel_before()))
+    }
     /// Whether every process hears the same set: a space-uniform round.
     pub fn uniform(&self) -> bool {
         self.data.uniform()

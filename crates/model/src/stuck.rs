@@ -22,6 +22,23 @@ pub enum Stuck {
     Sort(String),
 }
 
+const UNSPECIFIED: &str = "Rust does not specify ";
+
+impl Stuck {
+    /// The result depends on `what` the standard library leaves open. It is a [`Stuck::Sort`], from
+    /// which no tool derives a verdict.
+    #[doc(hidden)]
+    pub fn unspecified(what: &str) -> Stuck {
+        Stuck::Sort(format!("{UNSPECIFIED}{what}"))
+    }
+
+    /// Whether compiled code may or may not panic here.
+    #[doc(hidden)]
+    pub fn is_unspecified(&self) -> bool {
+        matches!(self, Stuck::Sort(what) if what.starts_with(UNSPECIFIED))
+    }
+}
+
 impl fmt::Display for Stuck {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -31,6 +48,7 @@ impl fmt::Display for Stuck {
             Stuck::NoArm => f.write_str("no arm of a match fits"),
             Stuck::Panic(what) => write!(f, "a panic: {what}"),
             Stuck::Native(reason) => write!(f, "native code cannot be interpreted: {reason}"),
+            Stuck::Sort(what) if self.is_unspecified() => f.write_str(what),
             Stuck::Sort(what) => write!(f, "a value of the wrong sort: {what}"),
         }
     }

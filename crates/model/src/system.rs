@@ -147,6 +147,13 @@ impl<P: Process> System<P> {
     pub fn kernel(&self) -> &Set<Pid> {
         &self.kernel
     }
+    /// The processes that are not Byzantine and, under [`HeardOf::crashes`], have not crashed so
+    /// far. A crashed process still takes steps, but no process hears it.
+    ///
+    /// [`HeardOf::crashes`]: crate::heard_of::HeardOf::crashes
+    pub fn correct(&self) -> Set<Pid> {
+        self.set(|p| self.kernel.contains(&p))
+    }
     fn following(&self) -> impl Iterator<Item = Pid> {
         Pid::all(self.n()).filter(|p| !self.byzantine.contains(p))
     }

@@ -104,8 +104,18 @@ pub fn check(world: &World<'_>, module: usize, mentions: &Mentions) {
         let is_defined = |m: usize| {
             world.module(m).items.plain.macros.iter().any(|(own, _)| own.unraw() == name)
         };
+        // Macros are not resolved, so a renaming in any module counts.
+        let is_renamed = |m: usize| {
+            world.module(m).items.imports.iter().any(|import| {
+                import.name.as_ref().is_some_and(|new| new.unraw() == name)
+                    && import.path.last().is_some_and(|old| old.unraw() != name)
+            })
+        };
+        let first = world.find(module, &path.segments[0].ident.unraw().to_string(), Space::Type);
+        let is_qualified =
+            path.segments.len() > 1 && matches!(first, None | Some(Found::Standard(_)));
         if world.resolve(module, path, Space::Attribute).is_some()
-            || path.segments.len() == 1 && (0..world.len()).any(is_defined)
+            || !is_qualified && (0..world.len()).any(|m| is_defined(m) || is_renamed(m))
         {
             world.report(
                 module,

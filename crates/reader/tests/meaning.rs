@@ -1,8 +1,9 @@
 //! What a file says has rustc's meaning, or is an error at its place. Each case is a small
 //! algorithm with some items beside it.
 
-use heardof_core::ir::Algorithm;
 use heardof_core::ir::text::print_function;
+use heardof_core::ir::{Algorithm, Op};
+use heardof_core::typed::{Node, Typed};
 use heardof_reader::{Reading, read};
 use std::io;
 use std::path::Path;
@@ -90,6 +91,29 @@ fn assert_none(failures: impl IntoIterator<Item = Option<String>>) {
 /// Items, the body of `update`, the place of the error, and a part of its message.
 #[rustfmt::skip]
 const REFUSED: &[(&str, &str, &str, &str)] = &[
+    // Macros and their messages.
+    ("", "assert!({ #[cfg(test)] { p.bad = true; } true });", "[cfg", "attribute"),
+    ("", "let v = vec![(#[cfg(test)] 1, 2)];", "[cfg", "attribute"),
+    ("use std::assert_ne as assert_eq;", "assert_eq!(1, 1);", "assert_eq!", "may not be the macro"),
+    ("mod core { pub use std::assert_ne as assert_eq; }", "core::assert_eq!(1, 1);", "core::", "may not be the macro"),
+    ("", "panic!(\"{}\", { return; 1 });", "{ return", "the message of a panic"),
+    ("", "debug_assert!({ return; true });", "{ return", "a debug assertion"),
+    ("fn show(k: u8) -> u8 { k }", "let a = 0; assert!(p.bad, \"{}\", show(a)); p.bad = a - 1 > 0;", "- 1", "the message of a panic"),
+    ("", "let a = 0; assert!(p.bad, \"{:a$}\", 1); p.bad = a - 1 > 0;", "- 1", "the message of a panic"),
+    // Types that only a bound decides.
+    ("#[pure] fn f<T: Into<u8>>(_x: T) {}", "let a = 0; f(a); p.bad = a - 1 > 0;", "- 1", "the bound"),
+    ("#[pure] fn f<T: Default>(t: &mut T) -> T { std::mem::take(t) }", "let mut a = ([true], 1u8); f(&mut a);", "std::mem", "an array"),
+    // References to references.
+    ("", "let (mut a, mut b) = (&mut p.bad, &mut p.w.a); std::mem::swap(&mut a, &mut b);", "&mut a", "to a mutable reference"),
+    ("", "std::mem::swap(&mut &mut p.bad, &mut &mut p.w.a);", "&mut &mut", "to a mutable reference"),
+    ("", "let mut a = &mut p.bad; let b = &mut a;", "&mut a", "to a mutable reference"),
+    ("#[pure] fn f<T>(a: &mut T, b: &mut T) { std::mem::swap(a, b) }", "let (mut a, mut b) = (&mut p.bad, &mut p.w.a); f(&mut a, &mut b);", "&mut a", "to a mutable reference"),
+    ("", "let mut v = vec![1]; let mut r = v.as_mut_slice(); r = Default::default();", "r = D", "redirected"),
+    // Operands that change what Rust reads after them.
+    ("", "p.bad |= { let r = &mut p.bad; *r = true; false };", "= true", "reads afterwards"),
+    ("", "p.w.a |= { let W { a } = &mut p.w; *a = true; false };", "= true", "reads afterwards"),
+    ("", "let mut a = [[false]]; p.bad = a[0][{ a[0][0] = true; 0 }];", "= true", "reads afterwards"),
+    ("", "let mut a = false; p.bad = match a { _ if { a = true; false } => false, b => b };", "= true", "reads afterwards"),
     // Imports and visibility.
     ("YES_NO use yes::*; use no::*;", "p.bad = f();", "f()", "`f` is ambiguous"),
     ("YES_NO use yes::f; use no::f;", "", "f;", "`f` appears twice"),
@@ -561,4 +585,48 @@ fn huge_input_is_refused() {
         (text("", &format!("p.bad = {}true;", "*&".repeat(1_000))), "nested more than 200 deep"),
     ];
     assert_none(table.iter().map(|(text, message)| not_refused(&[("a.rs", text)], "", message)));
+}
+
+#[test]
+fn dropped_code_decides_the_types_of_integers() {
+    for (rest, expected) in [
+        ("return; let b: u8 = a;", "u8"),
+        ("unreachable!(); let b = a + 1u16;", "u16"),
+        ("for _ in 0..2 { continue; let b: u8 = a; }", "u8"),
+        ("let b = if p.bad { a } else { return; 1u8 };", "u8"),
+        ("let b = if p.bad { a } else if p.w.a { 1u8 } else { return };", "u8"),
+        ("let b = 'b: { break 'b a; 1u8 };", "u8"),
+        ("let b = match 1 { _ => a, 1..=2 => 1u8 };", "u8"),
+        ("let unused = |k: u32| k + a;", "u32"),
+        ("assert!(p.bad, \"{}\", [true][a]);", "usize"),
+        ("assert_eq!(1, 1, \"{k}\", k = a + 1u8);", "u8"),
+        ("let b = u8::from(a) + u8::from(p.bad);", "u8"),
+        ("let b = i64::from(a);", "i32"),
+        ("assert!(p.bad, \"{a} {} {}\", a + 1, format!(\"{:?}\", p.k));", "i32"),
+        ("if p.bad { return; } p.bad = true;", "i32"),
+    ] {
+        let source = text("", &format!("let a = 0; p.bad = a - 1 > 0; {rest}"));
+        let typed = Typed::new(&algorithm(&[("a.rs", &source)])).expect(rest);
+
+        let mut types = vec![];
+        typed.rounds[0].update.body.as_ref().expect(rest).walk(&mut |e| {
+            types.extend(matches!(e.node, Node::Op(Op::Sub, ..)).then(|| e.ty.to_string()));
+        });
+        assert_eq!(types, [expected], "{rest}");
+    }
+}
+
+#[test]
+fn spellings_of_one_program_have_one_fingerprint() {
+    const ITEMS: &str = "#[pure] fn set(x: &mut bool) { *x = true; }";
+    for bodies in [
+        ["let a = 0; assert!(a < 1, \"{}\", [true][a]);", "let a = 0; assert!(a < 1);"],
+        ["p.bad = [true].get(..=1).is_some();", "p.bad = [true].get(..1 + 1).is_some();"],
+        ["let f = |k: u8| k + 1; p.bad = 1 < 2;", "p.bad = 1 < 2;"],
+        ["let mut r = &mut p.bad; set(&mut r);", "let r = &mut p.bad; set(r);"],
+    ] {
+        let [with, without] =
+            bodies.map(|body| algorithm(&[("a.rs", &text(ITEMS, body))]).fingerprint());
+        assert_eq!(with, without, "{bodies:?}");
+    }
 }

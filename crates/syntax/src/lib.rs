@@ -32,6 +32,10 @@
 #![forbid(unsafe_code)]
 
 pub mod errors;
+#[cfg(not(feature = "canaries"))]
+mod injected_bug;
+#[cfg(feature = "canaries")]
+pub mod injected_bug;
 pub mod items;
 pub mod lower;
 pub mod mentions;

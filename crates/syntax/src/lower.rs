@@ -34,6 +34,7 @@
 //! | `pattern`, `guard` | patterns and their guards |
 //! | `scope`, `place`, `borrow`, `iteration` | variables, places and mutable references |
 //! | `flow`, `text`, `tree`, `exits`, `hygiene` | loops and exits, and the passes over the text that restructure them |
+//! | `dropped`, `order` | what assembly needs to infer the types of dropped code, and to check the order of evaluation |
 //! | [`types`], `names`, `paths`, [`builtins`], `reject` | written types, what a name stands for, and the words for what is outside |
 
 mod assign;
@@ -43,6 +44,7 @@ pub mod builtins;
 mod call;
 mod choice;
 mod closure;
+mod dropped;
 mod exits;
 mod expr;
 mod flow;
@@ -52,6 +54,7 @@ mod iteration;
 mod macros;
 mod method;
 pub(crate) mod names;
+mod order;
 mod paths;
 mod pattern;
 mod place;
@@ -188,6 +191,8 @@ pub(crate) fn member(
         .chain(sig.generics.type_params())
         .map(|p| p.ident.unraw().to_string())
         .collect();
+    lower.has_unknown_bounds =
+        [outer.generics, &sig.generics].into_iter().any(types::has_unknown_bound);
     let params = lower.parameters(sig);
     let text = match native {
         Some(reason) => {
@@ -241,6 +246,10 @@ struct Lower<'a> {
     calls: Vec<String>,
     /// The type parameters of the function and of its `impl`.
     type_parameters: Vec<String>,
+    /// Whether one of them has a bound that may decide a type or provide a default.
+    has_unknown_bounds: bool,
+    /// The code that the IR leaves out, by the number of its anchor.
+    dropped: Vec<Option<String>>,
     /// How many expressions enclose the current one.
     depth: usize,
     /// Whether an expression was skipped at [`MAX_RECURSION`].
@@ -265,6 +274,8 @@ impl<'a> Lower<'a> {
             builtins: vec![],
             calls: vec![],
             type_parameters: vec![],
+            has_unknown_bounds: false,
+            dropped: vec![],
             depth: 0,
             is_too_deep: false,
         }

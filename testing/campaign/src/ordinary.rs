@@ -14,7 +14,7 @@ const GRAMMAR: &str = include_str!("ordinary/grammar.txt");
 type Field = (&'static str, &'static str, &'static str, &'static str);
 
 /// The fields besides `a` and `seen`.
-const FIELDS: [Field; 11] = [
+const FIELDS: [Field; 12] = [
     ("v", "Vec<usize>", "vec![]", "p.v.truncate(2);"),
     ("o", "Option<usize>", "Default::default()", ""),
     ("r", "[u8; 2]", "[0, 1]", ""),
@@ -26,10 +26,21 @@ const FIELDS: [Field; 11] = [
     ("t", "BTreeSet<usize>", "Default::default()", "p.t.retain(|x| *x < 3);"),
     ("b", "BTreeMap<usize, usize>", "Default::default()", "p.b.retain(|x, y| *x < 2 && *y < 3);"),
     ("k", "Role", "Default::default()", ""),
+    (
+        "n",
+        "Nest",
+        "Nest::Open { log: vec![1], queue: vec![0, 2] }",
+        "if let Nest::Open { log, queue } = &mut p.n { log.truncate(2); queue.truncate(2); }",
+    ),
 ];
 
 /// The items that a source has if it contains the text before them.
-const ITEMS: [(&str, &str); 9] = [
+const ITEMS: [(&str, &str); 11] = [
+    (
+        "Nest",
+        "#[derive(Data)]\npub enum Nest { Closed, Open { log: Vec<usize>, queue: Vec<usize> } }",
+    ),
+    ("turn(", "#[pure]\nfn turn(x: &mut usize) -> usize {\n*x = (*x % 3 + 1) % 3;\n*x\n}"),
     ("BTree", "use std::collections::{BTreeMap, BTreeSet};"),
     ("LIMIT", "#[pure]\nconst LIMIT: usize = 1 + 1;"),
     (
@@ -156,6 +167,9 @@ pub fn every_production() -> String {
         let code = filled(dice, code, &scope, 1);
         let _ = match kind {
             "do" => writeln!(update, "{code}"),
+            "sibling" => {
+                writeln!(update, "if let Nest::Open {{ log, queue }} = &mut p.n {{ {code} }}")
+            }
             "iter" | "exact" => writeln!(update, "let _ = {code}.count();"),
             _ => writeln!(update, "let _ = &{code};"),
         };
@@ -164,8 +178,12 @@ pub fn every_production() -> String {
         fields: FIELDS.into(),
         sends_logs: false,
         update,
-        claims: ["0", "true", "true"].map(String::from),
+        claims: ["0", "true", "s.correct().contains(&i)"].map(String::from),
     })
+    .replace(
+        "#[invariant]",
+        "#[safety]\npub fn crashes(ho: &HeardOf<Self>) -> bool { ho.crashes(1) }\n#[invariant]",
+    )
 }
 
 fn written(

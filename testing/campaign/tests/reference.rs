@@ -36,8 +36,8 @@ const SECTIONS: [(&str, &[Owner], &[DerivedOwner]); 17] = [
     ("Every ordered value or semilattice `A`", &[Owner::Value], &[DerivedOwner::Value]),
     ("`Pid`", &[Owner::Pid], &[]),
     ("`Phase`", &[Owner::Phase], &[]),
-    ("`System`, in specifications", &[Owner::System], &[]),
-    ("`HeardOf`, in communication predicates", &[Owner::HeardOf], &[]),
+    ("`System`, in specifications", &[Owner::System], &[DerivedOwner::System]),
+    ("`HeardOf`, in communication predicates", &[Owner::HeardOf], &[DerivedOwner::HeardOf]),
 ];
 
 /// The type in Rust, with these names for `A`, `B` and `C`.

@@ -7,7 +7,9 @@
 
 use super::{DescribeError, names};
 use crate::sorts::resolution::Resolution;
-use heardof_model::ir::ascription::{Ascription, has_opaque_parameter};
+use heardof_model::ir::ascription::{
+    Ascription, has_mark, has_opaque_parameter, has_parameter_mark,
+};
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Pos};
 
 /// Refuses the first call that passes a mutable reference to a parameter whose written type is not
@@ -16,26 +18,16 @@ pub fn check(algorithm: &Algorithm, resolution: &Resolution<'_>) -> Result<(), D
     for function in algorithm.all_functions() {
         let Ok(body) = &function.body else { continue };
         let mut first = None;
-        body.walk(&mut |e| first = first.or_else(|| escape(algorithm, resolution, e)));
-        if let Some((helper, at)) = first {
-            let help =
-                "write `&*` before the argument, or declare the parameter as `&T` or `&mut T`";
-            return Err(names::error_at(
-                &function.name,
-                at,
-                format!("`{helper}` would receive a mutable reference to the state; {help}"),
-            ));
+        body.walk(&mut |e| first = first.take().or_else(|| escape(algorithm, resolution, e)));
+        if let Some((message, at)) = first {
+            return Err(names::error_at(&function.name, at, message));
         }
     }
     Ok(())
 }
 
-/// The helper and the place of the argument, if `e` is such a call.
-fn escape<'a>(
-    algorithm: &'a Algorithm,
-    resolution: &Resolution<'_>,
-    e: &Expr,
-) -> Option<(&'a str, Pos)> {
+/// The error and the place of the argument, if `e` is such a call.
+fn escape(algorithm: &Algorithm, resolution: &Resolution<'_>, e: &Expr) -> Option<(String, Pos)> {
     let (first, arguments) = match &e.node {
         ExprNode::Call(_, arguments) => (0, arguments),
         ExprNode::Method(_, _, arguments) => (1, arguments),
@@ -45,8 +37,18 @@ fn escape<'a>(
     let helper = algorithm.functions.iter().find(|helper| helper.name == name)?;
     arguments.iter().zip(first..).find_map(|(argument, position)| {
         let at = mutable_reference(argument)?;
-        has_opaque_parameter(helper.body.as_ref().ok()?, position)
-            .then_some((helper.name.as_str(), at))
+        let body = helper.body.as_ref().ok()?;
+        let received = if has_opaque_parameter(body, position) {
+            "the state; write `&*` before the argument, or declare the parameter as `&T` or \
+             `&mut T`"
+        } else if has_mark(argument, ".nested")
+            && has_parameter_mark(body, position, ".opaque-pointee")
+        {
+            "a mutable reference; delete `&mut` before the argument"
+        } else {
+            return None;
+        };
+        Some((format!("`{name}` would receive a mutable reference to {received}"), at))
     })
 }
 

@@ -2,10 +2,15 @@
 
 use super::pending::Use;
 use super::{Arg, Demand, Inference, Inferred, SortError, Ty};
+use crate::injected_bug::{Bug, injected};
 use heardof_model::Sort;
-use heardof_model::ir::Expr;
+use heardof_model::ir::ascription::has_mark;
 use heardof_model::ir::reserved::LoopSyntax;
+use heardof_model::ir::{Algorithm, Expr};
 use std::cell::RefCell;
+
+const ARRAY_DEFAULT: &str =
+    "this default may be that of an array or of a `Vec`; write the value: `[x; N]` or `Vec::new()`";
 
 /// The type of the items of a `for` loop over a value of this type.
 pub(crate) fn item_of(ty: &Ty) -> Option<Ty> {
@@ -104,26 +109,53 @@ impl<'a> Inference<'a> {
     /// Arrays have the type of a `Vec`, but another default value.
     pub(super) fn check_defaults(&self) -> Inferred<()> {
         let mut defaults = self.demands.iter().filter(|demand| demand.is == Demand::Default);
-        let Some(demand) =
-            defaults.find(|demand| self.may_have_array(&self.solver.settled(&demand.of)))
-        else {
+        let Some(demand) = defaults.find(|demand| {
+            self.may_have_array(&self.solver.settled(&demand.of), &self.array_elements)
+        }) else {
             return Ok(());
         };
-        let message = "this default may be that of an array or of a `Vec`; write the value: `[x; \
-                       N]` or `Vec::new()`"
-            .to_string();
-        Err(SortError { function: demand.function.clone(), at: demand.at, message })
+        Err(SortError {
+            function: demand.function.clone(),
+            at: demand.at,
+            message: ARRAY_DEFAULT.into(),
+        })
     }
 
-    fn may_have_array(&self, ty: &Ty) -> bool {
+    /// Refuses the default of a type parameter that a caller may instantiate with the type of an
+    /// array literal.
+    pub(super) fn check_generic_defaults(&self, algorithm: &Algorithm) -> Inferred<()> {
+        let mut elements = vec![];
+        let mut defaults = vec![];
+        for function in algorithm.all_functions() {
+            let Ok(body) = &function.body else { continue };
+            body.walk(&mut |e| {
+                let ty = || self.resolution.ty(e).map(|ty| self.solver.settled(ty));
+                if has_mark(e, ".array") {
+                    elements.extend(ty().as_ref().and_then(Ty::as_sequence).cloned());
+                } else if has_mark(e, ".generic-default") && !injected(Bug::GenericDefaultEmpty) {
+                    defaults.extend(ty().map(|ty| (ty, &function.name, e.at)));
+                }
+            });
+        }
+
+        match defaults.into_iter().find(|(ty, ..)| self.may_have_array(ty, &elements)) {
+            Some((_, function, at)) => {
+                Err(SortError { function: function.clone(), at, message: ARRAY_DEFAULT.into() })
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Whether the default of `ty` may contain an array of one of these types of `elements`.
+    fn may_have_array(&self, ty: &Ty, elements: &[Ty]) -> bool {
         let may_be = |element: &Ty, other: &Ty| {
             other.has_unknowns() || element.has_unknowns() || other == element
         };
         match ty {
             _ if let Some(element) = ty.as_sequence() => {
-                self.array_elements.iter().any(|other| may_be(element, &self.solver.settled(other)))
+                elements.iter().any(|other| may_be(element, &self.solver.settled(other)))
             }
-            Ty::Tuple(items) => items.iter().any(|item| self.may_have_array(item)),
+            Ty::Tuple(items) => items.iter().any(|item| self.may_have_array(item, elements)),
             _ => false,
         }
     }

@@ -26,7 +26,7 @@ impl Inference<'_> {
     }
 
     /// The written name that alone could decide the integer type `ty`.
-    fn alias_of(&self, ty: &Ty) -> Option<&str> {
+    pub(super) fn alias_of(&self, ty: &Ty) -> Option<&str> {
         let (_, name) = self
             .opaque
             .iter()

@@ -5,7 +5,7 @@ use super::resolution::Resolution;
 use super::{Inference, Inferred, SortError, Ty};
 use heardof_model::datum::Sort;
 use heardof_model::declarations::Declarations;
-use heardof_model::ir::ascription::{Erased, is_changeable};
+use heardof_model::ir::ascription::{Erased, has_mark, is_changeable};
 use heardof_model::ir::{Algorithm, Expr, ExprNode};
 
 /// Refuses a call that changes an operand which the source has not marked as a place that may
@@ -18,6 +18,15 @@ pub(super) fn check_changed_places(
     for function in algorithm.all_functions() {
         let Ok(body) = &function.body else { continue };
         body.walk(&mut |e| {
+            if resolution.changed(e).into_iter().any(|place| has_mark(place, ".read-later")) {
+                let message = "this changes a value that the enclosing index, assignment or \
+                               `match` reads afterwards; make the change in a statement before it";
+                errors.push(SortError {
+                    function: function.name.clone(),
+                    at: e.at,
+                    message: message.into(),
+                });
+            }
             if let ExprNode::Call(name, _) | ExprNode::Method(name, ..) = &e.node
                 && resolution.builtin(e).is_none()
                 && resolution.changed(e).into_iter().any(|place| !is_changeable(place))

@@ -12,6 +12,8 @@ pub(super) enum Use<'a> {
     /// With the type of the index.
     Index(Ty),
     Not,
+    /// The value is the argument of `u8::from`.
+    ToByte,
     /// The result is the type of the items.
     Iteration,
     /// The value is the result of `collect`, and the result of the use is the type of the items.
@@ -51,6 +53,8 @@ impl<'a> Inference<'a> {
             Use::Method(e, name, args) => self.method(e, name, receiver, &args),
             Use::Index(index) => self.element(receiver, &index),
             Use::Not => self.negation(receiver),
+            Use::ToByte if *receiver == Ty::Bool => Ok(Ty::Unit),
+            Use::ToByte => self.unify(receiver, &Ty::Word("u8")).map(|()| Ty::Unit),
             Use::Iteration => self.item(receiver),
             Use::Collection => self.collected(receiver),
         }
@@ -72,7 +76,7 @@ impl<'a> Inference<'a> {
             Use::Collection => "the result of `collect` has no known type; write it, as in \
                                 `collect::<Vec<_>>()`"
                 .to_string(),
-            Use::Index(_) | Use::Not | Use::Iteration => {
+            Use::Index(_) | Use::Not | Use::ToByte | Use::Iteration => {
                 "the type of this value is not known; write it on the variable".to_string()
             }
         };
@@ -132,7 +136,7 @@ impl<'a> Inference<'a> {
                     || Derived::find(DerivedOwner::Value, name).is_some()
             }
             Use::Field(_) => false,
-            Use::Index(_) | Use::Not | Use::Iteration | Use::Collection => true,
+            Use::Index(_) | Use::Not | Use::ToByte | Use::Iteration | Use::Collection => true,
         };
         matches!(receiver, Ty::Var(_))
             && self.solver.name(receiver).is_none()

@@ -1,5 +1,6 @@
 //! Types as users write them on closure parameters, `let` statements and helpers.
 
+use super::pending::Use;
 use super::{Inference, Inferred, Ty};
 use heardof_model::ir::Expr;
 use heardof_model::ir::ascription::Ascription;
@@ -18,6 +19,12 @@ pub(super) enum Generics {
 
 impl<'a> Inference<'a> {
     pub(super) fn ascribed(&mut self, ascription: Ascription<'_>, inner: &'a Expr) -> Inferred<Ty> {
+        if ascription.written == "u8 or bool" {
+            let ty = self.expr(inner)?;
+            self.used(&ty, Use::ToByte)?;
+            return Ok(ty);
+        }
+
         let written = self.written(ascription.written, Generics::Unknown)?;
         if let Some(name) = ascription.variable {
             self.unify(&self.ascribed_variable(name)?, &written)?;

@@ -8,6 +8,7 @@
 //! that the user wrote.
 
 mod build;
+mod crashes;
 mod iterators;
 mod keyed;
 mod places;
@@ -18,7 +19,7 @@ mod stored;
 pub(super) use build::Builder;
 
 use super::{Builtin, Callee, Derived, Effects, Expr, Node, PanicOp, Pattern, Ty, WordOp};
-use super::{StdBTreeMap, StdFunction, StdMap, StdOption, StdVec};
+use super::{StdBTreeMap, StdFunction, StdHeardOf, StdMap, StdOption, StdSystem, StdVec};
 use build::{Site, is_plain};
 
 /// An expansion, or the reason why there is none.
@@ -51,6 +52,10 @@ impl Site<'_> {
                 .with_operands(op, operands, |site, operands| Ok(site.of_integer(own, operands)))?,
             Derived::Value(own) => {
                 self.with_operands(op, operands, |site, operands| Ok(site.of_value(own, operands)))?
+            }
+            Derived::System(StdSystem::Correct) => self.correct(operands.remove(0)),
+            Derived::HeardOf(StdHeardOf::Crashes) => {
+                self.crashes(operands.remove(0), operands.remove(0))
             }
             Derived::Mailbox(own) => self.of_mailbox(own, operands)?,
             Derived::Set(own) => {

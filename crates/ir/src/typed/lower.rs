@@ -2,7 +2,10 @@
 
 use super::expand::{Builder, Expanded};
 use super::tree::{Arm, Callee, Constructor, Expr, Lambda, Loop, Member, Node, Pattern, Variable};
-use super::{Derived, Function, Owner, Resolution, Round, Spec, StdFunction, StdOption, Ty, Typed};
+use super::{
+    Derived, Function, Owner, Resolution, Round, Spec, StdFunction, StdHeardOf, StdOption,
+    StdSystem, Ty, Typed,
+};
 use crate::sorts::resolution::{self, Binder};
 use crate::sorts::{SortError, callable};
 use heardof_model::Sort;
@@ -261,6 +264,18 @@ impl<'a> Lowering<'a> {
     /// variables and their fields.
     fn expanded(&mut self, e: &'a ir::Expr, plain: Expr) -> Lowered<Expr> {
         let expanded: Expanded = match (self.resolution.derived(e), plain.node) {
+            // No process hears a halted one, so claims about the correct ones would leave it out.
+            (
+                Some(
+                    op @ (Derived::System(StdSystem::Correct)
+                    | Derived::HeardOf(StdHeardOf::Crashes)),
+                ),
+                _,
+            ) if self.source.halted.is_some() => Err(format!(
+                "`{}` cannot tell a halted process from a crashed one; delete `halted`, and \
+                     let a process that has finished send `silent()`",
+                op.name()
+            )),
             (Some(op), Node::Tuple(mut operands)) => {
                 if matches!(
                     op,

@@ -15,6 +15,13 @@
 //! | `(ascribe ".&mut-part" e)` | `in .&mut-part` | the operand `e` is a mutable reference, which the call must not change |
 //! | `(ascribe ".;" e)` | `in .;` | `e;`, whose type is `()` |
 //! | `(ascribe-variable 0 ".opaque" e)` | `0 in .opaque` | the written type of the first parameter may be a mutable reference |
+//! | `(ascribe-variable 0 ".opaque-pointee" e)` | `0 in .opaque-pointee` | the first parameter may point to a mutable reference |
+//! | `(ascribe ".nested" e)` | `in .nested` | the operand `e` is a mutable reference to a mutable reference |
+//! | `(ascribe ".read-later" e)` | `in .read-later` | the place `e` must not change here: the IR has read it, and Rust has not |
+//! | `(ascribe ".array" e)` | `in .array` | `e` is an array literal |
+//! | `(ascribe ".generic-default" e)` | `in .generic-default` | `e` may be the default of a type parameter |
+//! | `(ascribe ".complete" (tuple e f))` | `in .complete` | the body `e`; `f` is the same with the code that `e` leaves out |
+//! | `(ascribe ".literal-1" e)` | `in .literal-1` | `e` is the first literal of both bodies |
 
 use super::{Algorithm, Expr, ExprNode, Pos};
 
@@ -89,14 +96,24 @@ fn around(e: &Expr) -> impl Iterator<Item = (Ascription<'_>, Pos)> {
 
 /// Whether a call may change this operand.
 pub fn is_changeable(operand: &Expr) -> bool {
-    around(operand).any(|(mark, _)| mark.written == ".&mut")
+    has_mark(operand, ".&mut")
+}
+
+/// Whether this mark is among the ascriptions around `e`.
+pub fn has_mark(e: &Expr, written: &str) -> bool {
+    around(e).any(|(mark, _)| mark.written == written)
 }
 
 /// Whether the helper with this body could receive a mutable reference at `position` without
 /// coercing it to a shared one.
 pub fn has_opaque_parameter(body: &Expr, position: usize) -> bool {
+    has_parameter_mark(body, position, ".opaque")
+}
+
+/// Whether the helper with this body has this mark on the parameter at `position`.
+pub fn has_parameter_mark(body: &Expr, position: usize, written: &str) -> bool {
     around(body).any(|(mark, _)| {
-        mark.written == ".opaque" && mark.variable.and_then(|k| k.parse().ok()) == Some(position)
+        mark.written == written && mark.variable.and_then(|k| k.parse().ok()) == Some(position)
     })
 }
 

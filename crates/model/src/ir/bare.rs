@@ -1,7 +1,7 @@
 //! When two texts are the same.
 
 use super::encoding::canonical;
-use super::{Algorithm, Function, Pos, ascription};
+use super::{Algorithm, Expr, ExprNode, Function, Op, Pos, ascription};
 use crate::value::digest_bytes;
 
 impl Algorithm {
@@ -35,7 +35,11 @@ impl Algorithm {
     /// is claimed of the algorithm is not in it, for a cluster goes on when there is one more
     /// invariant.
     pub fn fingerprint(&self) -> u64 {
-        let running = Algorithm { specs: vec![], problems: vec![], ..self.bare() };
+        let mut running = Algorithm { specs: vec![], problems: vec![], ..self.bare() };
+        for body in running.all_functions_mut().filter_map(|f| f.body.as_mut().ok()) {
+            body.walk_mut(&mut make_end_exclusive);
+        }
+
         // Written types are left out, because stored recordings and running clusters know the
         // fingerprint without them.
         digest_bytes(canonical(&ascription::erased(&running).unwrap_or(running)).as_bytes())
@@ -45,6 +49,18 @@ impl Algorithm {
     /// of all that have the same.
     pub fn digest(&self) -> u64 {
         digest_bytes(canonical(&self.bare()).as_bytes())
+    }
+}
+
+/// Stored fingerprints know `v.get(a..=b)` as `v.get(a..b + 1)`.
+fn make_end_exclusive(e: &mut Expr) {
+    if let ExprNode::Method(name, _, bounds) = &mut e.node
+        && name == "$get-slice-inclusive"
+        && let Some(last) = bounds.pop()
+    {
+        let one = Expr::new(ExprNode::Nat(1));
+        *name = "$get-slice".into();
+        bounds.push(Expr::new(ExprNode::Op(Op::Add, Box::new(last), Box::new(one))));
     }
 }
 

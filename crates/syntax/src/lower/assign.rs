@@ -3,11 +3,12 @@
 //! Example: `v[k + 1] += x` is `{ let key = k + 1; v[key] = v[key] + x }`.
 
 use super::expr::{operation, strip};
+use super::order::before_reading;
 use super::place::Used;
-use super::text::{CHANGEABLE, Step, UNCHANGEABLE, has_exit, preceded, unit};
+use super::text::{Step, UNCHANGEABLE, has_effects, has_exit, preceded, unit};
 use super::tree::Tree;
 use super::types::has_name;
-use super::{Item, Lower, Variable};
+use super::{HOLE, Item, Lower, Variable};
 use crate::sexp::{list, plain, quoted};
 use proc_macro2::Span;
 use quote::ToTokens;
@@ -50,6 +51,17 @@ impl Lower<'_> {
     }
 
     fn store(&mut self, target: &Expr, at: Span, value: String, is_constant: bool) -> String {
+        if let Some(name) = self.mutable_reference(target).filter(|_| value != HOLE) {
+            let help = format!(
+                "write `*{name} = ..` to change what it points to, or bind a new reference with `let`"
+            );
+            return self.refuse(
+                target,
+                format!("the reference `{name}` cannot be redirected"),
+                help,
+            );
+        }
+
         let mut steps = vec![];
         let place = self.place(target, Used::Once, &mut steps);
         if let Some((variable, Variable::Place, _)) = self.root(self.origin(target)) {
@@ -73,7 +85,8 @@ impl Lower<'_> {
         let place = self.place(&e.left, Used::Repeatedly, &mut steps);
         let is_ordered = self.is_constant(&e.right)
             || steps.is_empty() && self.leaves_alone(&e.right, &mut value, &place);
-        let value = if is_ordered { value } else { self.first(value, &mut steps) };
+        let value =
+            if is_ordered { before_reading(&place, value) } else { self.first(value, &mut steps) };
         preceded(
             at,
             &steps,
@@ -139,9 +152,4 @@ fn is_same(a: &Tree, b: &Tree) -> bool {
 /// Whether a place is a variable or its fields, so that nothing in it is evaluated.
 fn is_fixed(place: &str) -> bool {
     !place.contains("(index@") && !place.contains("(method@")
-}
-
-/// Whether evaluating the text may change a variable or leave the function.
-fn has_effects(text: &str) -> bool {
-    has_exit(text) || text.contains("(set@") || text.contains(&quoted(CHANGEABLE))
 }

@@ -83,7 +83,7 @@ impl Lower<'_> {
         };
         let otherwise = init.diverge.as_ref().map(|(_, block)| self.diverging(block));
         self.suspect(|lower| match (&local.pat, strip(&init.expr)) {
-            (Pat::Ident(name), Expr::Closure(closure)) if name.subpat.is_none() => lower.store_closure(name, closure, &mut steps),
+            (Pat::Ident(name), Expr::Closure(closure)) if name.subpat.is_none() && otherwise.is_none() => lower.store_closure(name, closure, &mut steps),
             (pat, e) => {
                 let coerces = matches!(pat, Pat::Type(typed) if matches!(&*typed.ty, Type::Reference(ty) if ty.mutability.is_none()));
                 let (value, shape) = if coerces { (lower.read(e), Shape::Value) } else { lower.subject(&init.expr, &[pat], &mut steps) };

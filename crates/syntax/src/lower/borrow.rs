@@ -38,6 +38,13 @@ impl Lower<'_> {
                     unknown,
                 )
             }
+            e if let Some(inner) = self.inner_reference(e)
+                && !patterns.is_empty()
+                && patterns.iter().all(|pattern| dereferences(pattern)) =>
+            {
+                let place = self.place(inner, Used::Repeatedly, steps);
+                (place.clone(), Shape::reference(place))
+            }
             e if self.holds_mutable_reference(e) => self.with_references(e, steps),
             e if patterns.iter().any(|pattern| has_ref_mut(pattern)) => {
                 let place = self.place(e, Used::Repeatedly, steps);
@@ -122,6 +129,15 @@ impl Lower<'_> {
             }
         };
         (option, Shape::reference(list("index", at, [place, key])))
+    }
+}
+
+/// Whether the pattern looks through the references around the matched value, and binds none.
+fn dereferences(pattern: &Pat) -> bool {
+    match pattern {
+        Pat::Ident(name) => name.ident.to_string().starts_with(char::is_uppercase),
+        Pat::Or(alternatives) => alternatives.cases.iter().all(dereferences),
+        other => !matches!(other, Pat::Paren(_) | Pat::Reference(_) | Pat::Type(_)),
     }
 }
 

@@ -4,8 +4,9 @@
 //! `match x { 1..=3 => a, _ => b }` is `if 1 <= x && x <= 3 { a } else { b }`.
 
 use super::Lower;
+use super::order::before_reading;
 use super::scope::Shape;
-use super::text::{Step, call, choice, conjunction, has_exit, op, preceded, unit};
+use super::text::{Step, call, choice, conjunction, has_exit, op, preceded, sequence, unit};
 use crate::sexp::{list, plain};
 use proc_macro2::Span;
 use syn::{Arm, BinOp, Expr, ExprBinary, ExprIf, ExprMatch, Pat};
@@ -70,8 +71,15 @@ impl Lower<'_> {
             at,
             &mut steps,
         );
-        let cases: Vec<Case> =
+        let mut cases: Vec<Case> =
             e.arms.iter().map(|arm| self.scoped(|lower| lower.case(arm, &shape))).collect();
+        // Rust matches a place itself, so a later binding sees what a guard has changed.
+        if self.root(self.origin(&e.expr)).is_some() {
+            for case in &mut cases {
+                case.guard = case.guard.take().map(|guard| before_reading(&value, guard));
+            }
+        }
+
         if cases.iter().all(|case| case.is_plain) {
             let arms = cases.into_iter().map(|case| {
                 plain("arm", [case.pattern].into_iter().chain(case.guard).chain([case.body]))
@@ -84,7 +92,7 @@ impl Lower<'_> {
             let tests: Vec<Step> =
                 matches.into_iter().chain(case.steps).chain(case.guard.map(Step::Test)).collect();
             if tests.is_empty() {
-                case.body
+                sequence(at, vec![self.anchor(otherwise), case.body])
             } else {
                 choice(at, &conjunction(at, &tests), &case.body, &otherwise)
             }

@@ -9,7 +9,7 @@ use super::flow::{StoredClosure, StoredParameter};
 use super::hygiene::untagged;
 use super::names::segments;
 use super::scope::{Borrowed, Shape};
-use super::text::{Step, preceded};
+use super::text::{Step, call, preceded};
 use super::tree::may_change;
 use super::types::{CLOSURE_PARAMETER, ascribed, has_name, names_a_type};
 use super::{HOLE, Lower, Variable, builtins};
@@ -234,6 +234,7 @@ impl Lower<'_> {
             let is_typed = matches!(&e.output, ReturnType::Type(_, ty) if is_complete(ty));
             StoredClosure {
                 parameters,
+                anchor: lower.dropped.len(),
                 body: if is_typed { body } else { ascribed(UNTYPED, e.span(), body) },
                 is_mutable,
                 is_stale: false,
@@ -243,6 +244,18 @@ impl Lower<'_> {
             lower.capture(e, &[], steps);
             if is_mutable { translate(lower) } else { lower.frozen(translate) }
         });
+        let at = e.span();
+        let never = call(at, "$panic", &[]);
+        let mut uncalled: Vec<Step> = closure
+            .parameters
+            .iter()
+            .map(|parameter| {
+                Step::Bind(parameter.pattern.clone(), ascribed(&parameter.ty, at, never.clone()))
+            })
+            .collect();
+        uncalled.push(Step::Run(closure.body.clone()));
+        steps.push(Step::Run(self.anchor(preceded(at, &uncalled, never))));
+
         let name = self.variable_name(&name.ident);
         let variable = self.fresh(&name);
         self.flow.closures.insert(variable.clone(), closure);
@@ -294,6 +307,7 @@ impl Lower<'_> {
                 "declare the closure after the assignment, or pass the variable as an argument",
             );
         }
+        self.dropped[closure.anchor] = None;
         let was_within_limit = self.flow.inlined <= MAX_INLINED_BYTES;
         self.flow.inlined += closure.body.len();
         if self.flow.inlined > MAX_INLINED_BYTES {

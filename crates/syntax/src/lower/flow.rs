@@ -6,7 +6,8 @@
 use super::exits::Exits;
 use super::text::{ARRAY, Step, lambda, none, some_pattern, unit};
 use super::tree::Tree;
-use super::{HOLE, Lower, hygiene};
+use super::types::has_name;
+use super::{HOLE, Lower, dropped, hygiene, order};
 use crate::sexp::{list, plain, quoted};
 use proc_macro2::Span;
 use quote::ToTokens;
@@ -16,7 +17,7 @@ use syn::{
 };
 
 /// What the translation of a body remembers besides the variables in scope.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Flow {
     /// The last id of a variable or label.
     pub id: usize,
@@ -38,6 +39,8 @@ pub(super) struct Flow {
 pub(super) struct StoredClosure {
     pub parameters: Vec<StoredParameter>,
     pub body: String,
+    /// The number of the anchor that stands for the closure until it is called.
+    pub anchor: usize,
     /// Whether it is declared with `mut`, and so may change the variables around it.
     pub is_mutable: bool,
     /// Whether a variable that it reads has been assigned to since. It may have moved the old
@@ -56,6 +59,7 @@ pub(super) struct StoredParameter {
 }
 
 /// What an exit can leave, with the labels of its scopes.
+#[derive(Clone)]
 enum Target {
     /// A function or a closure.
     Body(String),
@@ -70,7 +74,7 @@ enum Target {
 impl Lower<'_> {
     /// The body of a function.
     pub(super) fn function_body(&mut self, sig: &Signature, body: &Block) -> String {
-        self.finished(|lower| {
+        self.finished(sig, |lower| {
             lower.returning(|lower| {
                 lower.flow.outbox = lower.body_label().filter(|_| returns_outbox(sig));
                 lower.block(body)
@@ -79,7 +83,7 @@ impl Lower<'_> {
     }
 
     /// The text that `f` writes, in the forms and with the names of the IR.
-    pub(super) fn finished(&mut self, f: impl FnOnce(&mut Self) -> String) -> String {
+    fn finished(&mut self, sig: &Signature, f: impl FnOnce(&mut Self) -> String) -> String {
         let count = self.errors.len();
         let text = f(self);
         let tree = Tree::parse(&text);
@@ -89,8 +93,16 @@ impl Lower<'_> {
             return HOLE.to_string();
         };
         hygiene::resolve_aliases(&mut tree, &self.flow.aliases);
+        order::mark_changes(&mut tree);
+        let complete = self.complete_body(&mut tree);
+        dropped::remove_anchors(&mut tree);
         hygiene::resolve_deferred(&mut tree, &self.flow.deferred);
+        mark_arrays(
+            &mut tree,
+            self.has_unknown_bounds || has_name(sig.to_token_stream(), &["impl"]),
+        );
         drop_array_types(&mut tree);
+
         let mut exits = Exits {
             id: self.flow.id,
             outbox: self.flow.outbox.take(),
@@ -99,7 +111,7 @@ impl Lower<'_> {
         };
         exits.eliminate(&mut tree);
         self.is_too_deep |= exits.is_too_deep;
-        hygiene::without_tags(&tree)
+        dropped::joined(&tree.at, hygiene::without_tags(&tree), complete)
     }
 
     /// The body of a function or a closure, which `f` writes.
@@ -242,11 +254,28 @@ impl Lower<'_> {
     }
 }
 
+/// Marks the array literals and, if the signature `hides_types`, the defaults. Assembly refuses a
+/// marked default that may be that of another function's array.
+fn mark_arrays(body: &mut Tree, hides_types: bool) {
+    let array = quoted(ARRAY);
+    body.rewrite(&mut |node| {
+        if node.is("ascribe", &array) {
+            // An array that leaves as `impl Trait` can reach the default of any function.
+            node.parts[0].mark = Some(if hides_types { ARRAY } else { ".array" }.into());
+        } else if hides_types && is_default(node) {
+            node.mark = Some(".generic-default".into());
+        }
+    });
+}
+
+fn is_default(node: &Tree) -> bool {
+    node.is("call", "$default") || node.is("method", "unwrap_or_default")
+}
+
 /// Removes the types of the array literals that no default can replace: all in a body without one,
 /// and those that are only iterated.
 fn drop_array_types(body: &mut Tree) {
-    let has_default =
-        body.any(&|node| node.is("call", "$default") || node.is("method", "unwrap_or_default"));
+    let has_default = body.any(&is_default);
     let array = quoted(ARRAY);
     body.rewrite(&mut |node| {
         let iterates =

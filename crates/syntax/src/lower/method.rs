@@ -8,7 +8,7 @@ use super::call::Arguments;
 use super::expr::strip;
 use super::names::{camel, segments};
 use super::place::{Used, is_text};
-use super::text::{Step, UNCHANGEABLE, changeable, has_exit, method, preceded};
+use super::text::{NESTED, Step, UNCHANGEABLE, changeable, has_exit, method, preceded};
 use super::tree::may_change;
 use super::types::{arguments, ascribed, erased};
 use super::{HOLE, Lower, Sibling, Variable, builtins, reject};
@@ -76,7 +76,14 @@ impl Lower<'_> {
             Some((_, _, k)) => self.may_change(k),
             None => self.borrows(origin),
         };
-        (if is_changeable { self.place(e, Used::Once, steps) } else { self.read(e) }, is_changeable)
+        (
+            if is_changeable {
+                self.place(self.coerced(e), Used::Once, steps)
+            } else {
+                self.read(e)
+            },
+            is_changeable,
+        )
     }
 
     /// `collect::<T>()` and `sum::<T>()` have the type `T`.
@@ -168,7 +175,12 @@ impl Lower<'_> {
             }
             _ if self.borrows(e) => {
                 let mut steps = vec![];
-                let place = self.place(e, Used::Once, &mut steps);
+                let place = self.place(self.coerced(e), Used::Once, &mut steps);
+                let place = if self.inner_reference(e).is_some() {
+                    ascribed(NESTED, e.span(), place)
+                } else {
+                    place
+                };
                 if !steps.is_empty() {
                     self.errors.add(
                         e,

@@ -11,6 +11,7 @@ use super::text::{
 };
 use super::types::erased;
 use super::{HOLE, Lower, Variable, reject};
+use crate::injected_bug::{Bug, injected};
 use crate::sexp::list;
 use syn::spanned::Spanned;
 use syn::{Expr, ExprMethodCall, Lit, UnOp};
@@ -57,6 +58,19 @@ impl Lower<'_> {
     /// Whether `e` is a mutable reference, new or in a variable.
     pub(super) fn is_mutable_reference(&self, e: &Expr) -> bool {
         self.borrows(e) || self.mutable_reference(e).is_some()
+    }
+
+    /// The mutable reference `r`, if `e` is `&mut r`. Through `e`, code could make `r` point to
+    /// another place.
+    pub(super) fn inner_reference<'e>(&self, e: &'e Expr) -> Option<&'e Expr> {
+        let Expr::Reference(outer) = strip(e) else { return None };
+        (outer.mutability.is_some() && self.is_mutable_reference(&outer.expr))
+            .then_some(&outer.expr)
+    }
+
+    /// `e` where Rust dereferences `&mut r` to `r`.
+    pub(super) fn coerced<'e>(&self, e: &'e Expr) -> &'e Expr {
+        self.inner_reference(e).unwrap_or(e)
     }
 
     /// The name that `e` is, if it is that of a mutable reference.
@@ -114,6 +128,12 @@ impl Lower<'_> {
                     reject::place("what this reference points to cannot be changed");
                 self.refuse(e, message, help)
             }
+            e if self.inner_reference(e).is_some() && !injected(Bug::SwapThroughReferences) => self
+                .refuse(
+                    e,
+                    "a mutable reference to a mutable reference is outside the subset here",
+                    "delete `&mut` to change the value; a reference cannot be redirected",
+                ),
             Expr::Reference(reference) if reference.mutability.is_some() => {
                 self.place(&reference.expr, used, steps)
             }

@@ -198,7 +198,11 @@ pub fn callee(name: &Name) -> Words {
 
 /// A call of another algorithm's round.
 pub fn composition() -> Words {
-    words("composition of rounds is not in the subset yet", "mark the round `#[native(\"..\")]`")
+    words(
+        "composition of rounds is not in the subset yet",
+        "move the shared code into a `#[pure] impl` of the inner state, and call its methods from \
+         both algorithms",
+    )
 }
 
 /// `+` for `+=`; `None` for an operator that assigns nothing.

@@ -11,7 +11,7 @@ use super::tree::Tree;
 use super::types::erased;
 use crate::sexp::list;
 use syn::spanned::Spanned;
-use syn::{Expr, ExprCall, ExprMethodCall, ExprRange};
+use syn::{Expr, ExprCall, ExprMethodCall, ExprRange, RangeLimits};
 
 impl Lower<'_> {
     /// The call, if it is one of `std::mem` or `std::iter`.
@@ -48,7 +48,8 @@ impl Lower<'_> {
     fn exchange(&mut self, e: &ExprCall, name: &str) -> String {
         let (at, mut steps) = (e.func.span(), vec![]);
         let place = self.place(&e.args[0], Used::Repeatedly, &mut steps);
-        let other = (name == "swap").then(|| self.place(&e.args[1], Used::Repeatedly, &mut steps));
+        let other = (name == "swap")
+            .then(|| self.place(self.coerced(&e.args[1]), Used::Repeatedly, &mut steps));
         let old = self.held("old", place.clone(), &mut steps);
         let new = match (&other, e.args.get(1)) {
             (Some(other), _) => other.clone(),
@@ -71,6 +72,15 @@ impl Lower<'_> {
             ("append", Some(other)) if self.is_mutable_reference(other) => self.append(e, other),
             ("get", Some(Expr::Range(range))) => {
                 let sequence = self.read(&e.receiver);
+                // `get(..=usize::MAX)` is `None`, so the end must not be incremented first.
+                if let (RangeLimits::Closed(_), Some(last)) = (&range.limits, &range.end) {
+                    let start = range.start.as_ref().map_or("0".into(), |start| self.value(start));
+                    return Some(method(
+                        at,
+                        "$get-slice-inclusive",
+                        &[&sequence, &start, &self.value(last)],
+                    ));
+                }
                 self.ranged(at, ["$get-slice", "$get-slice-from"], &sequence, range)
             }
             ("drain", Some(Expr::Range(range))) => {
@@ -111,7 +121,7 @@ impl Lower<'_> {
                 self.value(&temporary.expr)
             }
             _ => {
-                let source = self.place(other, Used::Repeatedly, &mut steps);
+                let source = self.place(self.coerced(other), Used::Repeatedly, &mut steps);
                 let moved = self.held("moved", source.clone(), &mut steps);
                 steps.push(Step::Run(method(at, "clear", &[&changeable(at, &source)])));
                 moved

@@ -4,6 +4,7 @@
 
 use super::Lower;
 use super::expr::strip;
+use super::order::before_reading;
 use super::text::{call, method, op, preceded};
 use super::tree::may_change;
 use crate::sexp::list;
@@ -19,11 +20,12 @@ impl Lower<'_> {
         }
         let (mut key, mut steps) = (self.read(&e.index), vec![]);
         // Rust reads an array after its index, which may change it.
-        if self.root(self.origin(&e.expr)).is_some()
-            && !base.contains("(index@")
-            && may_change(&key, &base)
-        {
-            key = self.held("key", key, &mut steps);
+        if self.root(self.origin(&e.expr)).is_some() {
+            key = if !base.contains("(index@") && may_change(&key, &base) {
+                self.held("key", key, &mut steps)
+            } else {
+                before_reading(&base, key)
+            };
         }
         preceded(at, &steps, list("index", at, [base, key]))
     }

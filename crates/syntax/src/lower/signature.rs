@@ -10,6 +10,7 @@
 
 use super::{Item, Lower, Sibling, Variable, types};
 use crate::sexp::{list, quoted};
+use quote::ToTokens;
 use std::borrow::Cow;
 use syn::{
     Block, FnArg, Ident, Pat, PatType, Receiver, ReceiverKind, ReturnType, Signature, Type,
@@ -18,6 +19,9 @@ use syn::{
 
 const IMPURE: &str =
     "move it into a `#[pure] fn` or a `#[pure] impl` of the type, or return the new value";
+
+/// A type that a trait bound may decide. It is no name, so that nothing resolves it.
+const BOUNDED: &str = "the bound of a type parameter";
 
 /// The type without parentheses.
 fn bare(ty: &Type) -> &Type {
@@ -114,17 +118,17 @@ impl Lower<'_> {
         }
         for (k, input) in sig.inputs.iter().enumerate().filter(|_| self.rules.item == Item::Helper)
         {
-            if matches!(input, FnArg::Typed(typed) if !is_mutable_reference(&typed.ty) && types::may_be_mutable_reference(&typed.ty))
-            {
-                text = list(
-                    "ascribe-variable",
-                    at,
-                    [k.to_string(), quoted(types::OPAQUE_PARAMETER), text],
-                );
+            let FnArg::Typed(typed) = input else { continue };
+            let bounded = self.is_bounded(&typed.ty).then_some(BOUNDED);
+            for mark in self.opacity(&typed.ty).into_iter().chain(bounded) {
+                text = list("ascribe-variable", at, [k.to_string(), quoted(mark), text]);
             }
         }
         if let ReturnType::Type(_, ty) = &sig.output {
             text = self.ascribe(ty, at, text);
+            if self.is_bounded(ty) {
+                text = types::ascribed(BOUNDED, at, text);
+            }
         }
         for (k, (name, input)) in names.iter().zip(&sig.inputs).enumerate().rev() {
             let FnArg::Typed(typed) = input else { continue };
@@ -132,6 +136,31 @@ impl Lower<'_> {
             text = self.ascribe_variable(&variable, &typed.ty, at, text);
         }
         text
+    }
+
+    /// The mark of a parameter through which a mutable reference could become a value.
+    fn opacity(&self, ty: &Type) -> Option<&'static str> {
+        match bare(ty) {
+            Type::Reference(reference) if reference.mutability.is_some() => {
+                let is_concrete = match bare(&reference.elem) {
+                    Type::Path(pointee) => {
+                        pointee.qself.is_none()
+                            && !self
+                                .type_parameters
+                                .contains(&self.name(&pointee.path.segments[0].ident))
+                    }
+                    other => matches!(other, Type::Slice(_) | Type::Array(_) | Type::Tuple(_)),
+                };
+                (!is_concrete).then_some(types::OPAQUE_POINTEE)
+            }
+            _ => types::may_be_mutable_reference(ty).then_some(types::OPAQUE_PARAMETER),
+        }
+    }
+
+    /// Whether a bound that inference does not know may decide a part of this type.
+    fn is_bounded(&self, ty: &Type) -> bool {
+        let parameters: Vec<&str> = self.type_parameters.iter().map(String::as_str).collect();
+        self.has_unknown_bounds && types::has_name(ty.to_token_stream(), &parameters)
     }
 
     /// The body behind a `let` for each parameter that is a pattern.

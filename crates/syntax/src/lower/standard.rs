@@ -8,7 +8,7 @@
 //! | `u8::MAX` | `(ascribe "u8" 255)` |
 
 use super::names::{Standard, segments};
-use super::types::{ANY, INTEGERS, ascribed};
+use super::types::{ANY, BYTE_OR_BOOL, INTEGERS, ascribed};
 use super::{HOLE, Lower, builtins};
 use crate::sexp::list;
 use proc_macro2::Span;
@@ -50,7 +50,13 @@ impl Lower<'_> {
                 return ascribed(&self.defaulted(path), at, list("call", at, ["$default"]));
             }
             (Standard::OfInteger(integer, name), [from]) if name == "from" => {
-                ascribed(&integer, at, list("method", at, ["$cast".to_string(), self.value(from)]))
+                // Only `u8` converts from a single integer type, which rustc therefore infers.
+                let from = ascribed(
+                    if integer == "u8" { BYTE_OR_BOOL } else { ANY },
+                    at,
+                    self.value(from),
+                );
+                ascribed(&integer, at, list("method", at, ["$cast".to_string(), from]))
             }
             (Standard::OfInteger(integer, name), [receiver, rest @ ..])
                 if builtins::method(&name).is_some() =>

@@ -51,6 +51,10 @@ fn body_of(text: &str, name: &str, params: &str) -> String {
 
 /// The text without the marks of erased operations.
 fn without_erased(text: &str) -> String {
+    if text.starts_with("(ascribe \".complete\"") {
+        let bodies = tree::Tree::parse(text).expect("it is shallow");
+        return without_erased(&bodies.parts[0].parts[0].to_string());
+    }
     let Some((before, mark)) = text.split_once("(ascribe \".") else { return text.to_string() };
     let (_, rest) = mark.split_once(' ').expect("a mark has a receiver");
     let mut depth = 0;

@@ -9,6 +9,8 @@ use proc_macro2::Span;
 pub const CHANGEABLE: &str = ".&mut";
 /// Marks an argument that is a mutable reference, but that the call must not change.
 pub const UNCHANGEABLE: &str = ".&mut-part";
+/// Marks an argument that is a mutable reference to a mutable reference.
+pub const NESTED: &str = ".nested";
 /// The type of an array literal. Inference needs it only to refuse a default, which would be an
 /// empty sequence.
 pub const ARRAY: &str = "[_; _]";
@@ -107,4 +109,9 @@ pub fn changeable(at: Span, place: &str) -> String {
 /// Whether the text has a `return`, `?`, `break` or `continue`.
 pub fn has_exit(text: &str) -> bool {
     text.contains("(exit@")
+}
+
+/// Whether evaluating the text may change a variable or leave the function.
+pub fn has_effects(text: &str) -> bool {
+    has_exit(text) || text.contains("(set@") || text.contains(&quoted(CHANGEABLE))
 }

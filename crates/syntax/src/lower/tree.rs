@@ -7,6 +7,9 @@
 //! | `(scope L e)` | the value of `e`, or that of an exit to `L` in it |
 //! | `(exit L e)` | leaves the scope `L` with the value `e` |
 //! | `(loop L source (lam (pattern) body))` | a `for` loop whose body is the scope `L` |
+//!
+//! [`dropped`](super::dropped) and [`order`](super::order) each have one more, which they remove
+//! before that.
 
 use super::text::CHANGEABLE;
 use crate::sexp;
@@ -29,6 +32,9 @@ pub struct Tree {
     pub word: String,
     /// The expressions and arms, as the text orders them.
     pub parts: Vec<Tree>,
+    /// A note for assembly, printed as an ascription. The passes do not see it, so it cannot change
+    /// the structure of their result, which is part of the fingerprint.
+    pub mark: Option<String>,
 }
 
 impl Tree {
@@ -42,7 +48,13 @@ impl Tree {
     }
 
     pub fn new(head: &str, at: &str, word: &str, parts: Vec<Tree>) -> Tree {
-        Tree { head: head.to_string(), at: at.to_string(), word: word.to_string(), parts }
+        Tree {
+            head: head.to_string(),
+            at: at.to_string(),
+            word: word.to_string(),
+            parts,
+            mark: None,
+        }
     }
 
     pub fn some(at: &str, value: Tree) -> Tree {
@@ -131,7 +143,16 @@ pub fn may_change(text: &str, place: &str) -> bool {
 
 impl fmt::Display for Tree {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Tree { head, at, word, parts } = self;
+        let Some(mark) = &self.mark else { return self.write_unmarked(f) };
+        write!(f, "(ascribe{} {} ", self.at, sexp::quoted(mark))?;
+        self.write_unmarked(f)?;
+        f.write_str(")")
+    }
+}
+
+impl Tree {
+    fn write_unmarked(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Tree { head, at, word, parts, .. } = self;
         match head.as_str() {
             ATOM => return f.write_str(word),
             FIELD_VALUE => return write!(f, "({word} {})", parts[0]),

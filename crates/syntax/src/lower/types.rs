@@ -39,6 +39,10 @@ pub const UNRESOLVED: char = '?';
 pub const CLOSURE_PARAMETER: &str = "closure-";
 /// Marks a parameter that would keep a mutable reference mutable: see [`may_be_mutable_reference`].
 pub(super) const OPAQUE_PARAMETER: &str = ".opaque";
+/// Marks a `&mut` parameter that may point to a mutable reference.
+pub(super) const OPAQUE_POINTEE: &str = ".opaque-pointee";
+/// The type of the argument of `u8::from`.
+pub(super) const BYTE_OR_BOOL: &str = "u8 or bool";
 /// A type that says nothing about integers.
 pub const ANY: &str = "_";
 
@@ -93,6 +97,38 @@ pub(super) fn may_be_mutable_reference(ty: &Type) -> bool {
         Type::Path(ty) => single(&ty.path).is_none_or(|name| !INTEGERS.contains(&name.as_str())),
         _ => true,
     }
+}
+
+/// Whether a type parameter has a bound other than the common ones. `T: Into<u8>` decides the type
+/// of a literal, and `T: Default` creates values.
+pub(super) fn has_unknown_bound(generics: &syn::Generics) -> bool {
+    const COMMON: [&str; 13] = [
+        "Value",
+        "JoinSemilattice",
+        "Clone",
+        "Copy",
+        "Debug",
+        "Eq",
+        "Hash",
+        "Ord",
+        "PartialEq",
+        "PartialOrd",
+        "Send",
+        "Sized",
+        "Sync",
+    ];
+    struct Finder(bool);
+    impl<'ast> Visit<'ast> for Finder {
+        fn visit_trait_bound(&mut self, bound: &'ast syn::TraitBound) {
+            self.0 |= !bound.path.segments.last().is_some_and(|last| {
+                last.arguments.is_none() && COMMON.iter().any(|name| last.ident == name)
+            });
+        }
+    }
+
+    let mut finder = Finder(false);
+    finder.visit_generics(generics);
+    finder.0
 }
 
 /// Whether one of these names occurs in the tokens.

@@ -107,9 +107,9 @@ fn positions(op: Operation) -> &'static [(usize, &'static str)] {
             &[(0, "start"), (1, "end")]
         }
         Operation::Primitive(Builtin::Vec(VecOp::Slice))
-        | Operation::Derived(Derived::Vec(StdVec::GetSlice | StdVec::Drain)) => {
-            &[(1, "start"), (2, "end")]
-        }
+        | Operation::Derived(Derived::Vec(
+            StdVec::GetSlice | StdVec::GetSliceInclusive | StdVec::Drain,
+        )) => &[(1, "start"), (2, "end")],
         Operation::Derived(Derived::Vec(
             StdVec::SliceFrom | StdVec::GetSliceFrom | StdVec::DrainFrom | StdVec::SplitOff,
         )) => &[(1, "start")],

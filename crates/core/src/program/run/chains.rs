@@ -44,7 +44,12 @@ enum Cursor<'a> {
     TakeWhile(Box<Cursor<'a>>, &'a Filter),
     /// The test is gone once it has failed.
     SkipWhile(Box<Cursor<'a>>, Option<&'a Filter>),
-    Zip(Box<[Cursor<'a>; 2]>),
+    /// If both sides know their length, Rust may or may not ask the first for an item that the
+    /// second has no partner for.
+    Zip {
+        both: Box<[Cursor<'a>; 2]>,
+        may_stop_early: bool,
+    },
     Chain(Box<[Cursor<'a>; 2]>),
     FlatMap {
         outer: Box<Cursor<'a>>,
@@ -80,12 +85,23 @@ impl<'a> Cursor<'a> {
             Cursor::Skip { inner, next, later } => {
                 inner.len().saturating_sub(*next).div_ceil(later + 1)
             }
-            Cursor::Zip(both) => both[0].len().min(both[1].len()),
+            Cursor::Zip { both, .. } => both[0].len().min(both[1].len()),
             Cursor::Chain(both) => both[0].len().saturating_add(both[1].len()),
             Cursor::FlatMap { .. } => u64::MAX.into(),
             Cursor::Exhausted => 0,
         }
     }
+}
+
+/// The error for a failure in an item of `zip` that has no partner.
+fn in_surplus_item(why: Stuck) -> Stuck {
+    if matches!(why, Stuck::Native(_) | Stuck::Sort(_)) {
+        return why;
+    }
+    Stuck::unspecified(&format!(
+        "whether `zip` evaluates an item beyond the end of its second iterator, and that item \
+         fails ({why}); write `map` after `zip`"
+    ))
 }
 
 fn pair(a: AnyValue, b: AnyValue) -> AnyValue {
@@ -245,10 +261,8 @@ impl<'a> Frame<'a> {
             Adapter::Enumerate => {
                 // Forward, the source alone decides where the items end.
                 let remaining = 0..if is_forward { u64::MAX.into() } else { len as i128 };
-                Cursor::Zip(Box::new([
-                    Cursor::Numbers { remaining, is_signed: false, direction },
-                    inner,
-                ]))
+                let numbers = Cursor::Numbers { remaining, is_signed: false, direction };
+                Cursor::Zip { both: Box::new([numbers, inner]), may_stop_early: false }
             }
             Adapter::Take(count) | Adapter::Skip(count) => {
                 let count = u128::from(self.count(count)?);
@@ -270,13 +284,14 @@ impl<'a> Frame<'a> {
                 }
             }
             Adapter::Zip(other) => {
+                let may_stop_early = source.is_exact() && other.is_exact();
                 let other = self.open(other, direction)?;
                 let common = len.min(other.len());
                 let aligned = |side: Cursor<'a>| {
                     let surplus = if is_forward { 0 } else { side.len() - common };
                     side.skip(surplus)
                 };
-                Cursor::Zip(Box::new([inner, other].map(aligned)))
+                Cursor::Zip { both: Box::new([inner, other].map(aligned)), may_stop_early }
             }
             Adapter::Chain(other) => {
                 let other = self.open(other, direction)?;
@@ -362,7 +377,13 @@ impl<'a> Frame<'a> {
                     break Some(item);
                 }
             },
-            Cursor::Zip(both) => Some(pair(next!(&mut both[0]), next!(&mut both[1]))),
+            Cursor::Zip { both, may_stop_early } => match self.next(&mut both[0]) {
+                Ok(Some(first)) => Some(pair(first, next!(&mut both[1]))),
+                Err(why) if *may_stop_early && both[1].len() == 0 => {
+                    return Err(Box::new(in_surplus_item(*why)));
+                }
+                end => end?,
+            },
             Cursor::Chain(both) => match self.next(&mut both[0])? {
                 Some(item) => Some(item),
                 None => {

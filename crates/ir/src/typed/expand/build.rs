@@ -309,8 +309,8 @@ fn learn(declared: &Type, ty: &Ty, generics: &mut Generics) {
     }
 }
 
-/// The type that `declared` stands for. Expansions call no operation of a context, a system or
-/// heard-of sets.
+/// The type that `declared` stands for. Expansions call no operation that returns a state, the
+/// parameters or a request.
 fn instance(declared: &Type, generics: &Generics) -> Ty {
     let known = |k: usize| generics[k].clone().unwrap_or(Ty::Unit);
     crate::sorts::instance(declared, &[known(0), known(1), known(2)], &|_| Ty::Unit)

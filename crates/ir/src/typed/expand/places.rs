@@ -3,8 +3,9 @@
 
 use super::Expanded;
 use super::build::{Site, is_plain};
+use crate::injected_bug::{Bug, injected};
 use crate::typed::{
-    Arm, Builtin, Constructor, Expr, MapOp, Member, Node, PanicOp, Pattern, Ty, VecOp,
+    Arm, Builtin, Constructor, Effects, Expr, MapOp, Member, Node, PanicOp, Pattern, Ty, VecOp,
 };
 use heardof_model::Sort;
 use heardof_model::ir::Pos;
@@ -141,6 +142,11 @@ impl Site<'_> {
         let Some(step) = Step::of(&place).filter(|_| !is_plain(&place)) else {
             return self.node(Node::Set(Box::new(place), Box::new(value)), Ty::Unit);
         };
+        // The whole around the place is read and written back. The value may change another part
+        // of that whole, so it is evaluated first.
+        let assigns = value.effects().contains(Effects::ASSIGNS) && !injected(Bug::WriteBackFirst);
+        let value = if assigns { self.bind(value) } else { value };
+
         let base = step.base().clone();
         match (step, &place.node) {
             (Step::Field(_), Node::Field(_, member)) => {

@@ -65,6 +65,14 @@ impl Site<'_> {
                     (self.op(ordered, Op::And, inside), self.call(VecOp::Slice, [v(), arg(1), to]));
                 self.some_if(exists, slice)
             }
+            StdVec::GetSliceInclusive => {
+                let to = self.op_number(arg(2), Op::Add, 1);
+                let inside = self.op(arg(2), Op::Lt, len);
+                let ordered = self.op(arg(1), Op::Le, to.clone());
+                let exists = self.op(inside, Op::And, ordered);
+                let slice = self.call(VecOp::Slice, [v(), arg(1), to]);
+                self.some_if(exists, slice)
+            }
             StdVec::Pop => {
                 let one = self.usize(1);
                 let shorter = self.call(IntegerOp::SaturatingSub, [len, one]);

@@ -1,0 +1,129 @@
+//! Gives literals the types that rustc infers from code which the IR leaves out.
+//!
+//! A function that loses code arrives with a second, complete body, and with numbers on the
+//! literals of both. Only the running body stays in the algorithm.
+//!
+//! Worked example: the running body of `let a = 0; p.x = a - 1 > 0; return; let b: u8 = a;` leaves
+//! `0` an `i32`. In the complete body it is a `u8`, so it becomes `(ascribe "u8" 0)`.
+
+use super::{Inference, Inferred, instances};
+use crate::injected_bug::{Bug, injected};
+use heardof_model::declarations::Declarations;
+use heardof_model::ir::ascription::{Ascription, Erased};
+use heardof_model::ir::{Algorithm, Expr, ExprNode, Function};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The type of a literal for which the complete body gives no answer. Inference refuses arithmetic
+/// in it.
+const UNKNOWN: &str = "unreachable code or the message of a panic";
+
+/// The index of a function, and the number of a literal in it.
+type Literal = (usize, usize);
+
+#[derive(Clone, Copy)]
+enum Body {
+    Running,
+    Complete,
+}
+
+/// The function without its complete body.
+pub(super) fn running(function: &Function) -> Function {
+    let mut function = function.clone();
+    select(&mut function, Body::Running);
+    function
+}
+
+/// Leaves the running bodies in `algorithm`. Returns a copy with the complete ones, if it has any.
+pub(crate) fn take_complete(algorithm: &mut Algorithm) -> Option<Algorithm> {
+    let mut bodies = algorithm.all_functions().filter_map(|function| function.body.as_ref().ok());
+    let mut complete =
+        bodies.any(|body| body.any(&|e| both_bodies(e).is_some())).then(|| algorithm.clone())?;
+    drop(bodies);
+
+    algorithm.all_functions_mut().for_each(|function| select(function, Body::Running));
+    complete.all_functions_mut().for_each(|function| select(function, Body::Complete));
+    Some(complete)
+}
+
+/// Writes the type that it has in `complete` on each literal that `algorithm` leaves open.
+pub(crate) fn ascribe_literals(
+    algorithm: &mut Algorithm,
+    complete: &Algorithm,
+    declarations: &Declarations,
+) -> Inferred<()> {
+    let running = unify_all(algorithm)?;
+    let is_open = |e| running.resolution.ty(e).is_some_and(|ty| running.solver.is_integer(ty));
+    let open: BTreeSet<Literal> =
+        literals(algorithm).into_iter().filter(|(_, e)| is_open(e)).map(|(id, _)| id).collect();
+    if open.is_empty() || injected(Bug::DroppedCodeUntyped) {
+        return Ok(());
+    }
+
+    // Dropped code need not be typable: it may use types and methods that the tools do not know.
+    let types = literal_types(complete, declarations).unwrap_or_default();
+    for (index, function) in algorithm.all_functions_mut().enumerate() {
+        let Ok(body) = &mut function.body else { continue };
+        body.walk_mut(&mut |e| {
+            let Some((number, inner)) = numbered(e) else { return };
+            let written = types.get(&(index, number)).map_or(UNKNOWN, String::as_str);
+            if open.contains(&(index, number)) && written != "i32" {
+                e.node = Ascription { variable: None, written }.around(inner.clone());
+            }
+        });
+    }
+    Ok(())
+}
+
+/// Inference up to the point where it would choose types for the integers that are still open.
+fn unify_all(algorithm: &Algorithm) -> Inferred<Inference<'_>> {
+    let mut inference = Inference::new(algorithm);
+    inference.all(algorithm)?;
+    inference.settle()?;
+    Ok(inference)
+}
+
+/// The type of each numbered literal, or the unknown name that hides it.
+fn literal_types(
+    complete: &Algorithm,
+    declarations: &Declarations,
+) -> Inferred<BTreeMap<Literal, String>> {
+    let inference = unify_all(complete)?;
+    inference.resolution.types.values().try_for_each(|ty| inference.check_size(ty))?;
+    let written = |(id, e)| {
+        let ty = inference.resolution.ty(e)?;
+        let hidden = inference.alias_of(ty).map(str::to_string);
+        Some((id, hidden.unwrap_or_else(|| inference.solver.settled(ty).to_string())))
+    };
+    let types = literals(complete).into_iter().filter_map(written).collect();
+
+    instances::check(complete, &inference.finish(), declarations)?;
+    Ok(types)
+}
+
+fn literals(algorithm: &Algorithm) -> Vec<(Literal, &Expr)> {
+    let mut found = vec![];
+    for (index, function) in algorithm.all_functions().enumerate() {
+        let Ok(body) = &function.body else { continue };
+        body.walk(&mut |e| found.extend(numbered(e).map(|(number, _)| ((index, number), e))));
+    }
+    found
+}
+
+fn numbered(e: &Expr) -> Option<(usize, &Expr)> {
+    let (mark, literal) = Erased::of(&e.node)?;
+    Some((mark.operation.strip_prefix("literal-")?.parse().ok()?, literal))
+}
+
+fn both_bodies(e: &Expr) -> Option<&[Expr; 2]> {
+    let (_, pair) = Erased::of(&e.node).filter(|(mark, _)| mark.operation == "complete")?;
+    if let ExprNode::Tuple(bodies) = &pair.node { bodies.as_array() } else { None }
+}
+
+fn select(function: &mut Function, wanted: Body) {
+    let Ok(body) = &mut function.body else { return };
+    body.walk_mut(&mut |e| {
+        if let Some(bodies) = both_bodies(e) {
+            *e = bodies[wanted as usize].clone();
+        }
+    });
+}
