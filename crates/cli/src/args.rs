@@ -225,10 +225,12 @@ pub struct Check {
                         heardof prove paxos.rs --write\n  heardof prove last_voting --param \
                         shortcut=false\n  heardof prove one_third_rule --only agreement \
                         --explain --html proofs.html\n\nA condition is proved for every n, \
-                        refuted by a counterexample to induction with few processes, or unknown. \
+                        refuted by a run, not proved (it has only a counterexample to \
+                        induction), or unknown. \
                         The solver z3 (4.8.12 or newer) is taken from the PATH or from Python's \
                         packages; if it is missing, pip fetches it.\n\nExit codes: 0 every \
-                        requirement is proved; 1 a condition is refuted (the counterexample is \
+                        requirement is proved; 1 a condition is refuted or not proved \
+                        (the counterexample is \
                         explained) or vacuous; 2 usage or environment; 3 a requirement is \
                         unknown or not covered, there is nothing to prove, or rustc contradicts \
                         the reading of a file")]

@@ -7,6 +7,7 @@ use crate::prove::certificates::{LIMIT, candidates, file_names, with_inferred, w
 use crate::prove::cross_check::{self, Objection};
 use crate::prove::judgement::withhold_unfounded;
 use crate::prove::output::{self, NO_CLAIM};
+use crate::prove::unbounded::Unbounded;
 use crate::registry::{Entry, Registry};
 use crate::rustc::{self, Confirmation};
 use crate::show::{json, now};
@@ -250,6 +251,7 @@ impl Demanded<'_> {
             requirements: judged,
             has_claim: requirements.has_claim(),
             cross_check: None,
+            unbounded: Unbounded::default(),
             confirmation: Confirmation::default(),
         }
     }
@@ -266,6 +268,7 @@ struct Coverage<'a> {
     /// Only with `--complete`.
     cross_check: Option<Result<Report, Objection>>,
     confirmation: Confirmation,
+    unbounded: Unbounded,
 }
 
 impl Coverage<'_> {
@@ -280,6 +283,7 @@ impl Coverage<'_> {
             withhold_unfounded(&mut self.requirements, entry, report);
         }
 
+        self.unbounded = Unbounded::of(&entry.program());
         self.confirmation = rustc.confirm(entry, self.verdict())?;
         self.confirmation.withhold(&mut self.requirements);
         Ok(())
@@ -320,6 +324,7 @@ impl Coverage<'_> {
         if !self.has_claim {
             println!("{name}: NOTHING TO PROVE: {NO_CLAIM}");
         }
+        self.unbounded.text().into_iter().for_each(|line| println!("{name}: {line}"));
         match &self.cross_check {
             Some(Ok(report)) => {
                 cross_check::lines(report).iter().for_each(|line| println!("{name}: {line}"))
@@ -337,7 +342,8 @@ impl Coverage<'_> {
             Err(objection) => objection.json(),
         });
         json!({
-            "algorithm": self.name, "requirements": requirements, "vacuous": self.vacuous, "nothing_to_prove": !self.has_claim,
+            "algorithm": self.name, "requirements": requirements, "vacuous": self.vacuous, "unbounded_numbers": self.unbounded.json(),
+            "nothing_to_prove": !self.has_claim,
             "cross_check": compared, "rustc": self.confirmation.json(),
         })
     }

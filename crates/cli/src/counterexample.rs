@@ -37,7 +37,36 @@ impl<'a> Printer<'a> {
     pub fn violation(&self, v: &Violation, command: &str) {
         println!("\n{} `{}`: {}", v.kind.to_uppercase(), v.property, v.explanation);
         self.run(&v.property, &v.run, v.loop_start());
+        self.crash_note(v).into_iter().for_each(|note| println!("  note: {note}"));
         println!("reproduce: {command}");
+    }
+
+    /// Names the processes that crash in the run, if the violated claim does not exempt them.
+    fn crash_note(&self, v: &Violation) -> Option<String> {
+        let typed = self.entry.program();
+        let claim = typed.specs.iter().find(|spec| spec.name == v.property)?;
+        if !matches!(v.kind, "property" | "liveness")
+            || !crate::warnings::models_crashes(&typed)
+            || typed.halted.is_some()
+            || !v.run.byzantine.is_empty()
+            || claim.function.effects().contains(Effects::PAST_KERNEL)
+        {
+            return None;
+        }
+
+        let is_missed = |p: &Pid| {
+            v.run.rounds.iter().flat_map(|round| &round.heard).any(|heard| !heard.contains(p))
+        };
+        let crashed: Vec<String> =
+            Pid::all(v.run.n).filter(is_missed).map(|p| p.to_string()).collect();
+        (!crashed.is_empty()).then(|| {
+            format!(
+                "{} crashed. A crashed process still takes steps, and `{}` includes it. To exempt \
+             it, quantify over `s.correct()`, as the problem `CrashConsensus` does",
+                crashed.join(", "),
+                v.property
+            )
+        })
     }
 
     /// Prints the run of each `#[sometimes]` function that was reached, and ends the list of runs.

@@ -8,6 +8,7 @@ mod infer;
 pub(crate) mod judgement;
 pub mod output;
 mod second;
+pub(crate) mod unbounded;
 mod words;
 mod write;
 
@@ -280,7 +281,14 @@ fn report(
         )?;
     }
     let mut judgement = judge(
-        Attempted { entry, problem, requirements, cross_check, proofs: &proofs },
+        Attempted {
+            entry,
+            problem,
+            requirements,
+            cross_check,
+            proofs: &proofs,
+            known_runs: inferred.map_or(&[], Inferred::runs),
+        },
         args,
         settings,
     )?;
@@ -296,6 +304,7 @@ fn report(
         .as_secs_f64();
     if !args.json {
         println!("{}", confirmation.heading(entry));
+        judgement.runs.iter().for_each(|runs| runs.print(entry));
         inferred.iter().for_each(|inferred| inferred.print_functions());
         // Inferred functions have many conditions, and the table of requirements has their
         // verdicts.
@@ -316,7 +325,7 @@ fn report(
         inferred
             .iter()
             .filter(|_| judgement.verdict != Verdict::Holds)
-            .for_each(|inferred| inferred.print_failure(entry));
+            .for_each(|inferred| inferred.print_failure());
         let with = inferred.map(Inferred::summary).unwrap_or_default();
         let summary = output::summary(entry, problem, &judgement) + &with + &confirmation.summary();
         println!("{}{summary} ({seconds:.2} s)\n", confirmation.text());

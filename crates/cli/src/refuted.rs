@@ -4,8 +4,10 @@
 //!
 //! A counterexample to induction is a state that satisfies the invariants; whether a run reaches
 //! it, the prover does not know. The checker knows for small n, and its answer distinguishes a
-//! wrong algorithm from an invariant that is too weak.
+//! wrong algorithm from an invariant that is too weak. Only a claim that a run violates is called
+//! refuted in the text; the others are not proved.
 
+use crate::check::for_proof::Violations;
 use crate::check::watchdog::{Limits, default_memory_limit};
 use crate::registry::Entry;
 use crate::show::{program, table};
@@ -16,6 +18,7 @@ use heardof_check::{
     Interrupt, Monitor, Options, Search, Violation, assess, least_room_monitored, search,
 };
 use heardof_core::Sort;
+use heardof_core::ir::{ExprNode, SpecKind};
 use heardof_core::machine::Machine;
 use heardof_prove::condition::{Condition, ConditionKind, Problem};
 use heardof_prove::effort::SLACK;
@@ -38,32 +41,35 @@ pub struct Refuted {
     is_overflow: bool,
     /// What runs show; none where the counterexample is a first state already.
     runs: Option<Runs>,
+    /// Whether a run violates the claim of the condition.
+    has_run: bool,
     advice: String,
 }
 
 /// What the checker found.
 #[derive(Clone, Default)]
 struct Runs {
+    /// The command that checks the algorithm, without bounds.
+    command: String,
     /// Up to how many processes.
     upto: usize,
     /// The bounds within which it was exhaustive.
     scope: Vec<Scope>,
-    /// What found the violations, if they are beyond these bounds.
-    beyond: Option<Origin>,
-    /// The kind, the name and the smallest n of what is violated.
-    violated: Vec<(&'static str, String, usize)>,
+    /// A run for each violated claim, with the command that shows it.
+    violated: Vec<(Violation, String)>,
     /// Why it did not look, or not further.
     obstacle: Option<String>,
 }
 
-/// Explains every refuted condition. `timeout` limits each explanation, each replay, and the runs
-/// of the checker.
+/// Explains every refuted condition, and returns the violating runs, including the `known` ones.
+/// `timeout` limits each explanation, each replay, and the runs of the checker.
 pub fn refuted(
     entry: &Entry,
     problem: &Problem,
     proofs: &[Proof],
+    known: &[(Violation, String)],
     timeout: Duration,
-) -> Vec<Refuted> {
+) -> (Vec<Refuted>, Option<Violations>) {
     let pairs = || {
         problem.conditions.iter().zip(proofs).filter_map(|(condition, proof)| {
             match &proof.verdict {
@@ -78,11 +84,22 @@ pub fn refuted(
     let live = later.iter().any(|(c, _)| c.kind == ConditionKind::Liveness);
     let limits =
         Limits { time: Some(timeout.saturating_mul(SLACK)), memory: default_memory_limit() };
-    let runs = largest
-        .map(|largest| limits.enforce(|interrupt| runs(&*entry.machine, largest, live, interrupt)));
-    pairs()
-        .map(|(condition, model)| one(entry, problem, condition, model, runs.as_ref(), timeout))
-        .collect()
+    let command = format!("{} check {}", program(), entry.argument());
+    let start = Runs { violated: known.to_vec(), command, ..Runs::default() };
+    let runs = match largest {
+        Some(largest) => {
+            limits.enforce(|interrupt| runs(start, &*entry.machine, largest, live, interrupt))
+        }
+        None => start,
+    };
+
+    let undefined: Vec<&Condition> =
+        later.iter().map(|(c, _)| *c).filter(|c| c.kind == ConditionKind::Defined).collect();
+    let explained = |(condition, model)| Refuted {
+        has_run: runs.refute(condition, &undefined),
+        ..one(entry, problem, condition, model, Some(&runs), timeout)
+    };
+    (pairs().map(explained).collect(), Violations::new(entry, runs.real().cloned().collect()))
 }
 
 fn one(
@@ -102,7 +119,8 @@ fn one(
         doc: algorithm.spec(&about).map_or(String::new(), |spec| spec.doc.replace('\n', " ")),
         replay: refutation::replay_within(problem, &*entry.machine, condition, model, timeout),
         is_overflow: refutation::is_forged_overflow(problem, condition, model),
-        advice: advice(entry, condition, &about, &explanation, runs.as_ref()),
+        has_run: false,
+        advice: advice(entry, problem, condition, &about, &explanation, runs.as_ref()),
         about,
         explanation,
         runs,
@@ -131,12 +149,19 @@ const MOST_WITH_COLLECTIONS: u64 = 50_000;
 const MOST_STATES: u64 = 200_000;
 /// The most processes.
 const MOST_PROCESSES: usize = 7;
+const DEFAULT_PHASES: Origin = Origin::Bounds { phases: None };
 /// The budget for a search beyond the default phases.
 const SEARCH_BUDGET: Duration = Duration::from_millis(500);
 
 /// Runs with more and more processes, then with more phases.
-fn runs(machine: &dyn Machine, largest: usize, liveness: bool, interrupt: &Interrupt) -> Runs {
-    let (mut runs, monitor) = (Runs::default(), Monitor::default().interrupted_by(interrupt));
+fn runs(
+    mut runs: Runs,
+    machine: &dyn Machine,
+    largest: usize,
+    liveness: bool,
+    interrupt: &Interrupt,
+) -> Runs {
+    let monitor = Monitor::default().interrupted_by(interrupt);
     let has_collections = has_collections(machine);
     let most = if has_collections { MOST_WITH_COLLECTIONS } else { MOST };
     for n in 1..=MOST_PROCESSES {
@@ -156,7 +181,7 @@ fn runs(machine: &dyn Machine, largest: usize, liveness: bool, interrupt: &Inter
                 break;
             }
         };
-        runs.add(report.violations, n);
+        runs.add(report.violations, DEFAULT_PHASES);
         if incomplete.is_some() || report.figures.is_empty() {
             let by_limit = incomplete
                 .filter(|incomplete| incomplete.cause != Cause::Budget)
@@ -174,10 +199,9 @@ fn runs(machine: &dyn Machine, largest: usize, liveness: bool, interrupt: &Inter
     }
     if runs.violated.is_empty()
         && runs.upto < largest
-        && let Some((n, found)) = least_room_monitored(machine, runs.upto, monitor)
+        && let Some((_, found)) = least_room_monitored(machine, runs.upto, monitor)
     {
-        runs.beyond = Some(Origin::Bounds { phases: None });
-        runs.add(found, n);
+        runs.add(found, DEFAULT_PHASES);
     }
     if runs.violated.is_empty() && runs.scope.iter().any(|scope| scope.phases.is_some()) {
         match search(
@@ -186,13 +210,7 @@ fn runs(machine: &dyn Machine, largest: usize, liveness: bool, interrupt: &Inter
             Search::new(SEARCH_BUDGET),
             monitor,
         ) {
-            Ok(searched) => {
-                for violation in searched.assessment.report.violations {
-                    let n = violation.run.n;
-                    runs.beyond = Some(searched.origin);
-                    runs.add(vec![violation], n);
-                }
-            }
+            Ok(searched) => runs.add(searched.assessment.report.violations, searched.origin),
             Err(error) => runs.obstacle = Some(error.to_string()),
         }
     }
@@ -209,32 +227,57 @@ fn has_collections(machine: &dyn Machine) -> bool {
 }
 
 impl Runs {
-    /// Notes what runs of n processes violate, each claim once: with the smallest n.
-    fn add(&mut self, violations: Vec<Violation>, n: usize) {
+    /// Notes what runs violate, each claim once.
+    fn add(&mut self, violations: Vec<Violation>, origin: Origin) {
         for violation in violations {
-            if !self
-                .violated
-                .iter()
-                .any(|(kind, name, _)| *kind == violation.kind && *name == violation.property)
+            if self
+                .find(|kind, name| kind == violation.kind && name == violation.property)
+                .is_none()
             {
-                self.violated.push((violation.kind, violation.property, n));
+                let command = format!("{}{}", self.command, bounds(origin, violation.run.n));
+                self.violated.push((violation, command));
             }
         }
     }
-    /// The smallest n at which one of these is violated.
-    fn find(&self, wanted: impl Fn(&str, &str) -> bool) -> Option<(&str, usize)> {
+    /// The first of these that is violated: its name, and the command that shows the run.
+    fn find(&self, wanted: impl Fn(&str, &str) -> bool) -> Option<(&str, &str)> {
         self.violated
             .iter()
-            .find(|(kind, name, _)| wanted(kind, name))
-            .map(|(_, name, n)| (name.as_str(), *n))
+            .find(|(violation, _)| wanted(violation.kind, &violation.property))
+            .map(|(violation, command)| (violation.property.as_str(), command.as_str()))
+    }
+    /// The violations, without the assumptions that nothing satisfies.
+    fn real(&self) -> impl Iterator<Item = &(Violation, String)> {
+        self.violated.iter().filter(|(violation, _)| violation.kind != "vacuous")
+    }
+    /// Whether a run violates the claim of `condition`. `undefined` are the conditions of all
+    /// operations that may fail.
+    fn refute(&self, condition: &Condition, undefined: &[&Condition]) -> bool {
+        let about = about(&condition.name);
+        let shows = |violation: &Violation| match (condition.kind, violation.kind) {
+            (ConditionKind::Defined, "stuck") => match violation.explanation.split_once("(line ") {
+                Some((_, place)) => place.split(',').next() == about.rsplit('@').next(),
+                // An overflow has no line.
+                None => undefined.len() == 1,
+            },
+            (_, "stuck") => false,
+            (ConditionKind::Liveness, "liveness") if about == "ready" => {
+                violation.explanation.contains("`ready` blocks")
+            }
+            _ => violation.property == about,
+        };
+        // An initial state is a run.
+        condition.kind == ConditionKind::Initial
+            || self.real().any(|(violation, _)| shows(violation))
     }
     fn text(&self) -> String {
         let obstacle = self.obstacle.as_ref().map_or(String::new(), |why| format!(" ({why})"));
-        let one = |(kind, name, n): &(&str, String, usize)| match self.beyond {
-            Some(_) => format!("the {kind} `{name}` with n = {n}"),
-            None => format!("the {kind} `{name}` from n = {n} on"),
+        // A smaller system may fail in a longer run.
+        let one = |(Violation { kind, property, run, .. }, _): &(Violation, String)| match *kind {
+            "stuck" => format!("an operation with n = {}", run.n),
+            _ => format!("the {kind} `{property}` with n = {}", run.n),
         };
-        let violated: Vec<String> = self.violated.iter().map(one).collect();
+        let violated: Vec<String> = self.real().map(one).collect();
         match describe(&self.scope) {
             _ if !violated.is_empty() => format!("runs break {}{obstacle}", violated.join(", ")),
             Some(bounds) => {
@@ -243,27 +286,27 @@ impl Runs {
             None => self.obstacle.clone().unwrap_or_else(|| "not checked".into()),
         }
     }
-    /// The arguments with which `check` shows a violation with `n` processes.
-    fn bounds(&self, n: usize) -> String {
-        match self.beyond {
-            None | Some(Origin::Bounds { phases: None }) => format!(" -n {n}"),
-            Some(Origin::Bounds { phases: Some(phases) }) => format!(" -n {n} --phases {phases}"),
-            Some(_) => String::new(),
-        }
+}
+
+/// The arguments with which `check` shows a violation with `n` processes.
+fn bounds(origin: Origin, n: usize) -> String {
+    match origin {
+        Origin::Bounds { phases: None } => format!(" -n {n}"),
+        Origin::Bounds { phases: Some(phases) } => format!(" -n {n} --phases {phases}"),
+        _ => String::new(),
     }
 }
 
 /// What to do about it.
 fn advice(
     entry: &Entry,
+    problem: &Problem,
     condition: &Condition,
     about: &str,
     explanation: &Explanation,
     runs: Option<&Runs>,
 ) -> String {
-    let bounds = |n: usize| runs.map_or(String::new(), |runs| runs.bounds(n));
-    let command =
-        |n: usize| format!("`{} check {}{}` shows the run", program(), entry.argument(), bounds(n));
+    let command = |check: &str| format!("`{check}` shows the run");
     let found = |wanted: &dyn Fn(&str, &str) -> bool| runs.and_then(|runs| runs.find(wanted));
     if condition.kind == ConditionKind::Initial {
         return format!(
@@ -272,7 +315,7 @@ fn advice(
         );
     }
     let itself = found(&|kind, name| kind == "property" && name == about);
-    if let Some((name, n)) =
+    if let Some((name, check)) =
         itself.or_else(|| found(&|kind, _| kind == "property" || kind == "stuck"))
     {
         let what = if name == "stuck" {
@@ -282,23 +325,23 @@ fn advice(
         };
         return format!(
             "the algorithm or its specification is wrong: no invariant helps when a run {what}; {}",
-            command(n)
+            command(check)
         );
     }
-    if let Some((_, n)) = found(&|kind, name| kind == "invariant" && name == about) {
+    if let Some((_, check)) = found(&|kind, name| kind == "invariant" && name == about) {
         return format!(
             "`{about}` is not true of the algorithm: weaken it to what all runs satisfy, or \
              repair the algorithm; {}",
-            command(n)
+            command(check)
         );
     }
     if condition.kind == ConditionKind::Liveness
-        && let Some((name, n)) = found(&|kind, _| kind == "liveness" || kind == "vacuous")
+        && let Some((name, check)) = found(&|kind, _| kind == "liveness" || kind == "vacuous")
     {
         return format!(
             "good phases do not lead to `{name}` in all runs: change the stage, the predicate or \
              the algorithm; {}",
-            command(n)
+            command(check)
         );
     }
     if condition.kind == ConditionKind::Liveness
@@ -309,7 +352,54 @@ fn advice(
                 promise more in the `#[liveness]` predicate"
             .into();
     }
+    if condition.kind == ConditionKind::Defined && about.contains(":pid@") {
+        return "`Pid::new` needs a number below n: test the number first, bound it by an \
+                invariant, or write `successor(ctx.n())` for the next process of a ring"
+            .into();
+    }
+    if let Some(round) = untranslated_round(entry, problem) {
+        return format!(
+            "the round `{round}` has no formula, so no invariant can be proved: rewrite the place \
+             that is listed as not covered, or rely on `check`"
+        );
+    }
+    strengthening(entry, condition, about, explanation, runs)
+}
+
+/// A round that the prover cannot translate.
+fn untranslated_round<'a>(entry: &'a Entry, problem: &Problem) -> Option<&'a str> {
+    let mut rounds = entry.machine.algorithm().rounds.iter().map(|round| round.name.as_str());
+    rounds.find(|round| {
+        problem.uncovered.iter().any(|gap| gap.starts_with(&format!("defined/{round}: ")))
+    })
+}
+
+/// An `#[initial]` function that restricts one of these fields.
+fn initial_assumption<'a>(entry: &'a Entry, fields: &[String]) -> Option<&'a str> {
+    let is_field =
+        |node: &ExprNode| matches!(node, ExprNode::Field(_, name) if fields.contains(name));
+    let restricting = entry.machine.algorithm().specs.iter().find(|spec| {
+        spec.kind == SpecKind::Initial
+            && spec.function.body.as_ref().is_ok_and(|body| body.any(&|e| is_field(&e.node)))
+    });
+    restricting.map(|spec| spec.name.as_str())
+}
+
+/// The advice where no run shows a mistake.
+fn strengthening(
+    entry: &Entry,
+    condition: &Condition,
+    about: &str,
+    explanation: &Explanation,
+    runs: Option<&Runs>,
+) -> String {
     let mut stronger = stronger(explanation);
+    if let Some(name) = initial_assumption(entry, &explanation.unmentioned) {
+        stronger += &format!(
+            ". `{name}` is assumed of the initial states only: if it stays true, state it as an \
+             invariant too"
+        );
+    }
     if has_collections(&*entry.machine)
         && runs.is_some_and(|runs| runs.scope.iter().any(|scope| scope.phases.is_some()))
     {
@@ -385,8 +475,14 @@ fn stronger(explanation: &Explanation) -> String {
 impl Refuted {
     /// For people.
     pub fn text(&self) -> String {
-        let mut lines =
-            vec![format!("{} is refuted: its hypotheses hold here, its goal does not", self.name)];
+        let verdict = if self.has_run { "refuted" } else { "not proved" };
+        let mut lines = vec![format!(
+            "{} is {verdict}: its hypotheses hold here, its goal does not",
+            self.name
+        )];
+        if !self.has_run {
+            lines.push("  no run is known to reach this state, so the claim may be true".into());
+        }
         let (plain, tables): (Vec<_>, Vec<_>) =
             self.explanation.constants.iter().partition(|(_, value)| !value.contains("else "));
         lines.push(format!(
@@ -441,14 +537,19 @@ impl Refuted {
             Replay::Not(why) => json!({ "same": null, "why": why }),
         };
         let runs = self.runs.as_ref().map(|runs| {
-            let violated: Vec<Value> = runs.violated.iter().map(|(kind, name, n)| json!({ "kind": kind, "name": name, "n": n })).collect();
+            let violated: Vec<Value> = runs.violated.iter().map(|(v, _)| json!({ "kind": v.kind, "name": v.property, "n": v.run.n })).collect();
             json!({ "n": runs.upto, "bounds": crate::check::bounds::to_json(&runs.scope), "violated": violated, "obstacle": runs.obstacle })
         });
         json!({
             "about": self.about, "constants": Value::Object(constants.collect()), "processes": rows.iter().map(row).collect::<Vec<_>>(),
             "broken": self.explanation.broken.as_ref().map_or_else(|why| json!({ "unknown": why }), broken_json), "replay": replay,
             "checked": runs, "unmentioned": self.explanation.unmentioned, "unrelated": self.explanation.unrelated, "advice": self.advice,
+            "has_run": self.has_run,
         })
+    }
+    /// Whether a run violates the claim of the condition.
+    pub fn has_run(&self) -> bool {
+        self.has_run
     }
     /// The condition's name.
     pub fn name(&self) -> &str {
@@ -485,10 +586,10 @@ mod tests {
         let found =
             heardof_check::check(&outlasts(), &options, &|_| ()).expect("a report").violations;
         let mut runs = Runs::default();
-        runs.add(found.clone(), 1);
-        runs.add(found, 2);
+        runs.add(found.clone(), DEFAULT_PHASES);
+        runs.add(found, DEFAULT_PHASES);
         assert_eq!(
-            runs.violated.iter().map(|(_, name, n)| (name.as_str(), *n)).collect::<Vec<_>>(),
+            runs.violated.iter().map(|(v, _)| (v.property.as_str(), v.run.n)).collect::<Vec<_>>(),
             [("stays", 1)]
         );
     }
@@ -497,9 +598,9 @@ mod tests {
     /// each.
     #[test]
     fn a_size_that_takes_long_is_given_up() {
-        let runs = runs(&outlasts(), 1, false, &Interrupt::new());
+        let runs = runs(Runs::default(), &outlasts(), 1, false, &Interrupt::new());
         assert_eq!((runs.upto, runs.obstacle.as_deref()), (2, Some("n = 3 takes too long")));
-        assert_eq!(runs.find(|_, name| name == "stays"), Some(("stays", 1)));
+        assert_eq!(runs.find(|_, name| name == "stays"), Some(("stays", " -n 1")));
     }
 
     #[test]
@@ -507,7 +608,7 @@ mod tests {
         let interrupt = Interrupt::new();
         interrupt.raise(heardof_check::Limit::Memory);
         assert_eq!(
-            runs(&outlasts(), 3, false, &interrupt).text(),
+            runs(Runs::default(), &outlasts(), 3, false, &interrupt).text(),
             "the memory limit was reached at n = 1"
         );
     }

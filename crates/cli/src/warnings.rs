@@ -4,10 +4,13 @@
 //! Example: `if p.seen { p.x = 1; }`, where `seen` is `#[ghost]`, gives "the ghost field `seen`
 //! influences the field `x` in Exchange".
 
+mod no_effect;
+mod recipients;
+
 use crate::args::Command;
 use crate::registry::{Entry, Registry};
-use heardof_core::ir::Pos;
-use heardof_core::typed::ghost;
+use heardof_core::ir::{Pos, SpecKind};
+use heardof_core::typed::{Derived, Effects, Resolution, StdSystem, Typed, ghost};
 
 /// Prints the warnings for the algorithms of `command` on standard error. The command itself
 /// reports unknown names and type errors.
@@ -20,24 +23,73 @@ pub fn print(registry: &Registry, command: &Command) {
     };
     let entries =
         if all { registry.right().collect() } else { registry.named(names).unwrap_or_default() };
-    entries.into_iter().for_each(print_ghost_leaks);
+    for entry in entries {
+        let typed = entry.program();
+        let mut warnings = ghost_leaks(&typed);
+        if let Ok(resolution) = Resolution::of(&typed.source) {
+            warnings.extend(no_effect::statements(&typed.source, &resolution));
+            warnings.extend(correct_without_crashes(&typed, &resolution));
+        }
+        warnings.extend(recipients::missing(entry));
+
+        // The translation may copy a statement.
+        warnings.sort();
+        warnings.dedup();
+        warnings.iter().for_each(|warning| warning.print(entry));
+    }
 }
 
-fn print_ghost_leaks(entry: &Entry) {
-    let algorithm = entry.machine.algorithm();
-    if !algorithm.fields.iter().any(|field| field.ghost) {
-        return;
-    }
-    for leak in ghost::leaks(&entry.program()) {
-        eprintln!("warning: {}: {leak}", entry.name);
+/// Whether a `#[safety]` predicate depends on who was missed in earlier rounds.
+pub fn models_crashes(typed: &Typed) -> bool {
+    let predicates = typed.specs.iter().filter(|spec| spec.kind == SpecKind::Safety);
+    typed.visibly_has(predicates.map(|spec| &spec.function), Effects::PAST_KERNEL)
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Warning {
+    at: Pos,
+    message: String,
+    help: &'static str,
+}
+
+impl Warning {
+    fn print(&self, entry: &Entry) {
+        eprintln!("warning: {}: {}", entry.name, self.message);
         match &entry.file {
-            _ if leak.at == Pos::default() => {}
-            Some(place) => eprintln!("  --> {}:{}:{}", place.file, leak.at.line, leak.at.column),
-            None => eprintln!("  --> {}", leak.at),
+            _ if self.at == Pos::default() => {}
+            Some(place) => eprintln!("  --> {}:{}:{}", place.file, self.at.line, self.at.column),
+            None => eprintln!("  --> {}", self.at),
         }
-        eprintln!(
-            "  help: a ghost field is for the specification only; remove `#[ghost]`, or do not \
-             read the field here"
-        );
+        eprintln!("  help: {}", self.help);
     }
+}
+
+fn ghost_leaks(typed: &Typed) -> Vec<Warning> {
+    if !typed.source.fields.iter().any(|field| field.ghost) {
+        return vec![];
+    }
+    let help = "a ghost field is for the specification only; remove `#[ghost]`, or do not read \
+                the field here";
+    ghost::leaks(typed)
+        .into_iter()
+        .map(|leak| Warning { at: leak.at, message: leak.to_string(), help })
+        .collect()
+}
+
+/// Without a bound on the crashes, a claim about the correct processes may be about none.
+fn correct_without_crashes(typed: &Typed, resolution: &Resolution<'_>) -> Option<Warning> {
+    let correct = Some(Derived::System(StdSystem::Correct));
+    let user = typed.source.all_functions().find(|function| {
+        function.body.as_ref().is_ok_and(|body| body.any(&|e| resolution.derived(e) == correct))
+    })?;
+
+    (!models_crashes(typed)).then(|| Warning {
+        at: Pos::default(),
+        message: format!(
+            "`{}` is about the correct processes, but any process whose message is lost counts as \
+             crashed",
+            user.name
+        ),
+        help: "add a `#[safety]` predicate that returns `ho.crashes(f)`",
+    })
 }

@@ -59,7 +59,7 @@ pub struct Shortcuts {
 }
 
 /// Why a condition is unknown that [`Shortcuts::stop_at_refutation`] has cut short.
-const ABANDONED: &str = "given up early, because another condition is refuted";
+const ABANDONED: &str = "given up early, because another condition has a counterexample";
 
 /// The verdict on one condition.
 #[derive(Clone, Debug)]

@@ -64,7 +64,7 @@ fn replace(old: &'static str, new: &'static str) -> impl Fn(String) -> String {
 fn algorithms_without_invariants_are_proved_and_certified() {
     for algorithm in ["one_vote", "sequencer", "stable_minimum"] {
         let Some(directory) = Directory::new("proved", algorithm, |text| text) else { return };
-        directory.expect("prove a.rs --no-infer", 1, &["REFUTED"]);
+        directory.expect("prove a.rs --no-infer", 1, &["NOT PROVED"]);
         directory.expect(
             "prove a.rs --budget 10m --certificates proofs",
             0,
@@ -143,6 +143,6 @@ fn a_search_without_time_shows_the_counterexample_to_induction() {
     directory.expect(
         "prove a.rs --budget 1ms",
         1,
-        &["is refuted", "no invariants were inferred for `one_leader` in time"],
+        &["is not proved", "no invariants were inferred for `one_leader` in time"],
     );
 }

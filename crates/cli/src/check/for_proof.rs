@@ -32,14 +32,7 @@ impl Violations {
         threads: usize,
         bar: &ProgressBar,
     ) -> Option<Violations> {
-        let Command::Check(defaults) =
-            Args::try_parse_from(["heardof", "check", "--no-liveness", "--json", "-"])
-                .ok()?
-                .command
-        else {
-            return None;
-        };
-        let args = args::Check { time_limit: Some(time), threads: Some(threads), ..defaults };
+        let args = args::Check { time_limit: Some(time), threads: Some(threads), ..defaults()? };
         let scheduled = entry.scheduled().ok().filter(|_| entry.missing_text().is_none())?;
         let explored = scheduled.as_ref().unwrap_or(entry);
         let searched = search::run(
@@ -59,11 +52,31 @@ impl Violations {
         (!found.is_empty()).then_some(Violations { scheduled, args, found })
     }
 
+    /// Violations that another search has found, each with its command. `None` if there is none.
+    pub fn new(entry: &Entry, found: Vec<(Violation, String)>) -> Option<Violations> {
+        found.first()?;
+        Some(Violations { scheduled: entry.scheduled().ok()?, args: defaults()?, found })
+    }
+
+    /// Each violation, with the command that shows it again.
+    pub fn found(&self) -> &[(Violation, String)] {
+        &self.found
+    }
+
     pub fn print(&self, entry: &Entry) {
+        if self.found.iter().any(|(violation, _)| matches!(violation.kind, "property" | "stuck")) {
+            println!(
+                "the algorithm is wrong, so no invariant can help; the checker has found a run:"
+            );
+        } else {
+            println!("the checker has found a run that violates the specification:");
+        }
+
         let printer = Printer::new(self.scheduled.as_ref().unwrap_or(entry), &self.args);
         self.found
             .iter()
             .for_each(|(violation, reproduce)| printer.violation(violation, reproduce));
+        println!();
     }
     pub fn json(&self, entry: &Entry) -> Value {
         self.found
@@ -73,4 +86,9 @@ impl Violations {
             })
             .collect()
     }
+}
+
+fn defaults() -> Option<args::Check> {
+    let parsed = Args::try_parse_from(["heardof", "check", "--no-liveness", "--json", "-"]).ok()?;
+    if let Command::Check(defaults) = parsed.command { Some(defaults) } else { None }
 }

@@ -3,7 +3,7 @@
 
 use super::explain_proof::{BY_QUANTIFIERS, CONTRADICTION, FOLLOW, SUPPOSE};
 use super::judgement::{Judged, Judgement};
-use super::output::{NO_CLAIM, status_text};
+use super::output::{NO_CLAIM, verdict_text};
 use heardof_explorer::page::{document, escaped};
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::explain::Explanation;
@@ -51,8 +51,14 @@ impl ProofPage {
     /// Adds the verdicts on the requirements of the last algorithm.
     pub fn requirements(&mut self, judgement: &Judgement<'_>) {
         self.add(format_args!("<h3>Requirements</h3>\n<ul>\n"));
+        if let Some(assumption) = judgement.unbounded.text() {
+            self.add(format_args!("<li>{}</li>\n", escaped(&assumption)));
+        }
         for (requirement, status) in &judgement.requirements {
-            let (name, verdict) = (escaped(&requirement.name), escaped(&status_text(status)));
+            let (name, verdict) = (
+                escaped(&requirement.name),
+                escaped(&verdict_text(judgement, requirement, status)),
+            );
             self.add(format_args!(
                 "<li>{} <code>{name}</code>: {verdict}</li>\n",
                 requirement.mark()
@@ -83,11 +89,12 @@ impl ProofPage {
         judged: &Judged<'_>,
         explanations: &[Explanation],
     ) {
-        let verdict = judged.word.to_lowercase();
+        let verdict = judged.shown_word().to_lowercase();
+        let class = if judged.lacks_run() { "unknown" } else { &verdict };
         // What was not proved is what the reader looks for.
         let open = if judged.is_proved() { "" } else { " open" };
         self.add(format_args!(
-            "<details{open}><summary><code>{}</code> <b class={verdict}>{verdict}</b> <span \
+            "<details{open}><summary><code>{}</code> <b class={class}>{verdict}</b> <span \
              class=why>{:.2} s, {}</span></summary>\n",
             escaped(&condition.name),
             judged.proof.time.as_secs_f64(),

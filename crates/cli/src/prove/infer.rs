@@ -125,6 +125,10 @@ impl Inferred {
             joined(&self.found.functions)
         }
     }
+    /// The runs that the checker has found, each with its command.
+    pub fn runs(&self) -> &[(heardof_check::Violation, String)] {
+        self.violations.as_ref().map_or(&[], Violations::found)
+    }
     /// The best verdict that the checker leaves possible.
     pub fn verdict(&self) -> Verdict {
         Verdict::of(self.violations.is_none())
@@ -164,13 +168,9 @@ impl Inferred {
     }
 
     /// Says why the inference has not completed the proof.
-    pub fn print_failure(&self, entry: &Entry) {
-        if let Some(violations) = &self.violations {
-            println!(
-                "the algorithm is wrong, so no invariant can help; the checker has found a run:"
-            );
-            violations.print(entry);
-            return println!();
+    pub fn print_failure(&self) {
+        if self.violations.is_some() {
+            return;
         }
         let list = |names: &[String]| {
             names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")

@@ -2,11 +2,14 @@
 //! [`judge`].
 
 use super::second::{self, Opinion};
+use super::unbounded::Unbounded;
 use super::words::{means, word};
+use crate::check::for_proof::Violations;
 use crate::refuted::{self, Refuted};
 use crate::registry::Entry;
 use crate::show::spinner;
 use crate::{Failure, Verdict, args};
+use heardof_check::Violation;
 use heardof_check::requirement::Reason;
 use heardof_core::ir::SpecKind;
 use heardof_prove::condition::Problem;
@@ -27,6 +30,8 @@ pub struct Attempted<'a> {
     pub cross_check: &'a Report,
     /// In the order of the conditions.
     pub proofs: &'a [Proof],
+    /// The violations that the checker has already found, each with its command.
+    pub known_runs: &'a [(Violation, String)],
 }
 
 /// The verdicts on one algorithm.
@@ -35,6 +40,10 @@ pub struct Judgement<'a> {
     pub conditions: Vec<Judged<'a>>,
     /// Every marked function, in the order of the specification.
     pub requirements: Vec<(&'a Requirement, Status)>,
+    /// The runs that violate the specification.
+    pub runs: Option<Violations>,
+    /// The calculations that are assumed not to overflow.
+    pub unbounded: Unbounded,
     /// Whether the specification states anything about the algorithm's runs.
     pub has_claim: bool,
     pub cross_check: &'a Report,
@@ -47,7 +56,7 @@ pub fn judge<'a>(
     args: &args::Prove,
     settings: &Settings,
 ) -> Result<Judgement<'a>, Failure> {
-    let Attempted { entry, problem, requirements, cross_check, proofs } = attempted;
+    let Attempted { entry, problem, requirements, cross_check, proofs, known_runs } = attempted;
     let consistency = consistency(problem, proofs, settings)?;
     let mut conditions: Vec<Judged<'_>> = proofs
         .iter()
@@ -60,7 +69,8 @@ pub fn judge<'a>(
             .zip(opinions(attempted, args, settings)?)
             .for_each(|(judged, opinion)| judged.add_opinion(opinion));
     }
-    for refuted in refuted::refuted(entry, problem, proofs, settings.timeout) {
+    let (failed, runs) = refuted::refuted(entry, problem, proofs, known_runs, settings.timeout);
+    for refuted in failed {
         if let Some(judged) =
             conditions.iter_mut().find(|judged| judged.proof.name == refuted.name())
         {
@@ -82,7 +92,8 @@ pub fn judge<'a>(
         .fold(if complete { Verdict::Holds } else { Verdict::Undecided }, |all, judged| {
             all.and(judged.verdict)
         });
-    Ok(Judgement { conditions, requirements, has_claim, cross_check, verdict })
+    let unbounded = Unbounded::of(&entry.program());
+    Ok(Judgement { conditions, requirements, runs, unbounded, has_claim, cross_check, verdict })
 }
 
 /// What is known of the hypotheses of each condition. Those of a refuted or abandoned one are not
@@ -226,10 +237,19 @@ impl<'a> Judged<'a> {
             && !self.is_vacuous()
             && self.word != UNCONFIRMED
     }
+    /// Whether it has a counterexample, but no run is known that violates its claim.
+    pub fn lacks_run(&self) -> bool {
+        self.refuted.as_ref().is_some_and(|refuted| !refuted.has_run())
+    }
+    /// The verdict for people. [`Judged::word`] is that for programs.
+    pub fn shown_word(&self) -> &'static str {
+        if self.lacks_run() { NOT_PROVED } else { self.word }
+    }
     pub fn is_vacuous(&self) -> bool {
         self.word == VACUOUS
     }
 }
 
+pub const NOT_PROVED: &str = "NOT PROVED";
 const VACUOUS: &str = "VACUOUS";
 const UNCONFIRMED: &str = "UNCONFIRMED";

@@ -1,7 +1,7 @@
 //! The verdicts on one algorithm as text and as JSON.
 
 use super::cross_check::{self, Objection};
-use super::judgement::{Judged, Judgement};
+use super::judgement::{Judged, Judgement, NOT_PROVED};
 use super::second::{self, Opinion};
 use crate::Verdict;
 use crate::derived::fixed_json;
@@ -27,7 +27,7 @@ pub fn print_conditions<'a>(
     for j in others {
         rows.push(vec![
             j.proof.name.clone(),
-            j.word.into(),
+            j.shown_word().into(),
             format!("{:.2}", j.proof.time.as_secs_f64()),
             j.means.clone(),
         ]);
@@ -57,7 +57,11 @@ pub fn print_requirements(judgement: &Judgement<'_>) {
     }
     let mut rows = vec![["requirement", "mark", "verdict"].map(String::from).to_vec()];
     for (requirement, status) in &judgement.requirements {
-        rows.push(vec![requirement.name.clone(), requirement.mark().into(), status_text(status)]);
+        rows.push(vec![
+            requirement.name.clone(),
+            requirement.mark().into(),
+            verdict_text(judgement, requirement, status),
+        ]);
     }
     print!("\n{}", table(&rows));
     if judgement.requirements.iter().any(|(_, status)| *status == Status::NotClaimed) {
@@ -74,6 +78,28 @@ pub fn print_requirements(judgement: &Judgement<'_>) {
             "note: the specification has no property and no termination; the verdict is only \
              about the requirements above"
         );
+    }
+}
+
+/// The verdict on a requirement. It is `REFUTED` only if a run violates it.
+pub fn verdict_text(
+    judgement: &Judgement<'_>,
+    requirement: &Requirement,
+    status: &Status,
+) -> String {
+    let mut runs = judgement.runs.iter().flat_map(|runs| runs.found());
+    let run = runs.find(|(violation, _)| violation.property == requirement.name);
+    let refuted = judgement.conditions.iter().find(|j| {
+        j.refuted.is_some() && !j.lacks_run() && requirement.conditions.contains(&j.proof.name)
+    });
+
+    match (status, refuted, run) {
+        (Status::Refuted(_), Some(judged), _) => format!("REFUTED: {}", judged.proof.name),
+        (_, _, Some((violation, _))) if !status.is_settled() => {
+            format!("REFUTED: a run with n = {} violates it", violation.run.n)
+        }
+        (Status::Refuted(condition), ..) => format!("{NOT_PROVED}: {condition}"),
+        _ => status_text(status),
     }
 }
 
@@ -94,11 +120,16 @@ pub fn summary(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>) -> S
     } else {
         let (proved, refuted, unknown) =
             (count(Verdict::Holds), count(Verdict::Violated) - vacuous, count(Verdict::Undecided));
+        let failed = match judged.iter().filter(|j| j.lacks_run()).count() {
+            0 => format!("{refuted} refuted"),
+            all if all == refuted => format!("{all} not proved"),
+            some => format!("{} refuted, {some} not proved", refuted - some),
+        };
         let vacuous = if vacuous > 0 { format!("{vacuous} vacuous, ") } else { String::new() };
         let is_unfounded = proved > 0 && proved == judged.len() && problem.uncovered.is_empty();
         let unfounded = if is_unfounded { "; the algorithm is NOT PROVED" } else { "" };
         format!(
-            "{proved} proved, {refuted} refuted, {vacuous}{unknown} unknown, {} not \
+            "{proved} proved, {failed}, {vacuous}{unknown} unknown, {} not \
              covered{unfounded}",
             problem.uncovered.len()
         )
@@ -114,7 +145,9 @@ pub fn summary(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>) -> S
     let compared = if judged.is_empty() {
         String::new()
     } else {
-        cross_check::lines(judgement.cross_check).join("\n") + "\n"
+        let lines =
+            judgement.unbounded.text().into_iter().chain(cross_check::lines(judgement.cross_check));
+        lines.map(|line| line + "\n").collect()
     };
     format!("{compared}{no_claim}{} conditions: {said}{second}", judged.len())
 }
@@ -126,6 +159,8 @@ pub fn result(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>, secon
         "conditions": judgement.conditions.iter().map(condition).collect::<Vec<_>>(),
         "assumed": problem.assumed, "uncovered": problem.uncovered,
         "requirements": requirements(&judgement.requirements), "nothing_to_prove": !judgement.has_claim,
+        "unbounded_numbers": judgement.unbounded.json(),
+        "runs": judgement.runs.as_ref().map_or(json!([]), |runs| runs.json(entry)),
         "cross_check": cross_check::report_json(judgement.cross_check),
     })
 }

@@ -465,7 +465,8 @@ impl<'a> Eval<'_, 'a> {
         let Some(k) = self.literal(divisor).filter(|k| *k > 0) else {
             return trouble(
                 at,
-                "division by a number that is not a positive literal is not linear",
+                "division by a number that is not a positive literal is not linear; divide by a \
+                 `#[pure] const`, or wrap around with `if x + 1 < k { x + 1 } else { 0 }`",
             );
         };
         // The divisor may be constant only under a premise.

@@ -1,0 +1,111 @@
+//! The calculations for which a proof assumes that 64-bit numbers are unbounded.
+//!
+//! Example: `p.term + 1` is one. `2 * mailbox.len()` is not, because no system has enough processes
+//! for it to overflow.
+
+use heardof_core::ir::Op;
+use heardof_core::typed::{
+    Builtin, ConsumerOp, ContextOp, Expr, HeardOfOp, MailboxOp, Node, PidOp, SetOp, SystemOp, Ty,
+    Typed, WordOp,
+};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+/// How many places the text names.
+const MAX_SHOWN: usize = 6;
+/// More processes than any system has.
+const MAX_PROCESSES: i64 = 1 << 32;
+
+/// The line and the function of each such calculation. The line is 0 in a problem of the library.
+#[derive(Default)]
+pub struct Unbounded(BTreeSet<(u32, String)>);
+
+impl Unbounded {
+    pub fn of(typed: &Typed) -> Unbounded {
+        let mut places = BTreeSet::new();
+        for function in typed.all_functions() {
+            let Ok(body) = &function.body else { continue };
+            body.walk(&mut |e| {
+                if may_exceed_64_bits(e) {
+                    places.insert((e.at.line, function.name.clone()));
+                }
+            });
+        }
+        Unbounded(places)
+    }
+
+    /// The line of the report, if the assumption is used.
+    pub fn text(&self) -> Option<String> {
+        let place = |(line, function): &(u32, String)| match line {
+            0 => format!("`{function}`"),
+            line => format!("`{function}` (line {line})"),
+        };
+        let mut places: Vec<String> = self.0.iter().take(MAX_SHOWN).map(place).collect();
+        if self.0.len() > MAX_SHOWN {
+            places.push(format!("and {} more", self.0.len() - MAX_SHOWN));
+        }
+
+        (!places.is_empty()).then(|| {
+            format!(
+                "assumed: 64-bit numbers are unbounded and do not overflow, in {}",
+                places.join(", ")
+            )
+        })
+    }
+
+    pub fn json(&self) -> Value {
+        self.0
+            .iter()
+            .map(|(line, function)| json!({ "function": function, "line": line }))
+            .collect()
+    }
+}
+
+fn may_exceed_64_bits(e: &Expr) -> bool {
+    use WordOp::{
+        Cast, CheckedAdd, CheckedMul, CheckedSub, Pow, SaturatingAdd, SaturatingMul, ShiftLeft,
+    };
+    let is_wide = |e: &Expr| matches!(e.ty, Ty::Nat | Ty::Word("u64" | "i64"));
+    let is_signed = |e: &Expr| e.ty == Ty::Word("i64");
+    let grows = match &e.node {
+        Node::Op(Op::Add | Op::Mul, ..) | Node::Builtin(Builtin::Consumer(ConsumerOp::Sum), _) => {
+            is_wide(e)
+        }
+        Node::Op(Op::Sub, ..) => is_signed(e),
+        Node::Builtin(Builtin::Word(op), operands) => match op {
+            CheckedAdd | CheckedMul | Pow | SaturatingAdd | SaturatingMul | ShiftLeft => {
+                is_wide(&operands[0])
+            }
+            CheckedSub => is_signed(&operands[0]),
+            Cast => is_signed(e) && is_wide(&operands[0]),
+            _ => false,
+        },
+        _ => false,
+    };
+    grows && magnitude(e).is_none()
+}
+
+/// A bound on the absolute value of a number that is made of literals and counts of processes.
+fn magnitude(e: &Expr) -> Option<i64> {
+    match &e.node {
+        Node::Nat(literal) => i64::try_from(*literal).ok(),
+        Node::Op(Op::Add | Op::Sub, a, b) => magnitude(a)?.checked_add(magnitude(b)?),
+        Node::Op(Op::Mul, a, b) => magnitude(a)?.checked_mul(magnitude(b)?),
+        Node::Op(Op::Div, bound, _) | Node::Op(Op::Rem, _, bound) => magnitude(bound),
+        Node::Builtin(op, operands) => match op {
+            Builtin::Word(WordOp::Cast) => {
+                magnitude(&operands[0]).filter(|_| operands[0].ty == Ty::Nat)
+            }
+            Builtin::Set(SetOp::Len) if operands[0].ty == Ty::Set(Box::new(Ty::Pid)) => {
+                Some(MAX_PROCESSES)
+            }
+            Builtin::Context(ContextOp::N)
+            | Builtin::Mailbox(MailboxOp::Len | MailboxOp::Count)
+            | Builtin::System(SystemOp::N | SystemOp::Count)
+            | Builtin::HeardOf(HeardOfOp::N | HeardOfOp::Count | HeardOfOp::MinLen)
+            | Builtin::Pid(PidOp::Index) => Some(MAX_PROCESSES),
+            _ => None,
+        },
+        _ => None,
+    }
+}
