@@ -46,7 +46,7 @@ impl<'a> Printer<'a> {
         let typed = self.entry.program();
         let claim = typed.specs.iter().find(|spec| spec.name == v.property)?;
         if !matches!(v.kind, "property" | "liveness")
-            || !crate::warnings::models_crashes(&typed)
+            || !typed.models_crashes()
             || typed.halted.is_some()
             || !v.run.byzantine.is_empty()
             || claim.function.effects().contains(Effects::PAST_KERNEL)

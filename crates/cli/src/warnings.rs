@@ -9,8 +9,8 @@ mod recipients;
 
 use crate::args::Command;
 use crate::registry::{Entry, Registry};
-use heardof_core::ir::{Pos, SpecKind};
-use heardof_core::typed::{Derived, Effects, Resolution, StdSystem, Typed, ghost};
+use heardof_core::ir::Pos;
+use heardof_core::typed::{Derived, Resolution, StdSystem, Typed, ghost};
 
 /// Prints the warnings for the algorithms of `command` on standard error. The command itself
 /// reports unknown names and type errors.
@@ -37,12 +37,6 @@ pub fn print(registry: &Registry, command: &Command) {
         warnings.dedup();
         warnings.iter().for_each(|warning| warning.print(entry));
     }
-}
-
-/// Whether a `#[safety]` predicate depends on who was missed in earlier rounds.
-pub fn models_crashes(typed: &Typed) -> bool {
-    let predicates = typed.specs.iter().filter(|spec| spec.kind == SpecKind::Safety);
-    typed.visibly_has(predicates.map(|spec| &spec.function), Effects::PAST_KERNEL)
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -83,7 +77,7 @@ fn correct_without_crashes(typed: &Typed, resolution: &Resolution<'_>) -> Option
         function.body.as_ref().is_ok_and(|body| body.any(&|e| resolution.derived(e) == correct))
     })?;
 
-    (!models_crashes(typed)).then(|| Warning {
+    (!typed.models_crashes()).then(|| Warning {
         at: Pos::default(),
         message: format!(
             "`{}` is about the correct processes, but any process whose message is lost counts as \

@@ -6,7 +6,7 @@ mod names;
 mod pool;
 mod references;
 
-use crate::sorts::{SortError, dropped};
+use crate::sorts::{SortError, bodies, dropped};
 use heardof_model::datum::Sort;
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::text::TextError;
@@ -322,7 +322,7 @@ fn resolved(
     declarations: &Declarations,
 ) -> Result<Algorithm, DescribeError> {
     let hidden = members::take_hidden(&mut algorithm);
-    let complete = dropped::take_complete(&mut algorithm);
+    let complete = bodies::take_complete(&mut algorithm);
     pool::no_cycles(&algorithm.functions, &pool::by_name)?;
     names::check(&algorithm)?;
     imported::qualify(&mut algorithm)?;

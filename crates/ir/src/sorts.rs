@@ -10,6 +10,7 @@
 //! same. That sort is what `exists_value` ranges over, so it is written into the closure
 //! ([`Lambda::sorts`](heardof_model::ir::Lambda::sorts)).
 
+pub(crate) mod bodies;
 mod collections;
 mod data;
 pub(crate) mod dropped;

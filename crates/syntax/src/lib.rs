@@ -32,6 +32,7 @@
 #![forbid(unsafe_code)]
 
 pub mod errors;
+mod inert;
 #[cfg(not(feature = "canaries"))]
 mod injected_bug;
 #[cfg(feature = "canaries")]

@@ -10,7 +10,7 @@ use super::{Inference, Inferred, instances};
 use crate::injected_bug::{Bug, injected};
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::ascription::{Ascription, Erased};
-use heardof_model::ir::{Algorithm, Expr, ExprNode, Function};
+use heardof_model::ir::{Algorithm, Expr};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The type of a literal for which the complete body gives no answer. Inference refuses arithmetic
@@ -19,31 +19,6 @@ const UNKNOWN: &str = "unreachable code or the message of a panic";
 
 /// The index of a function, and the number of a literal in it.
 type Literal = (usize, usize);
-
-#[derive(Clone, Copy)]
-enum Body {
-    Running,
-    Complete,
-}
-
-/// The function without its complete body.
-pub(super) fn running(function: &Function) -> Function {
-    let mut function = function.clone();
-    select(&mut function, Body::Running);
-    function
-}
-
-/// Leaves the running bodies in `algorithm`. Returns a copy with the complete ones, if it has any.
-pub(crate) fn take_complete(algorithm: &mut Algorithm) -> Option<Algorithm> {
-    let mut bodies = algorithm.all_functions().filter_map(|function| function.body.as_ref().ok());
-    let mut complete =
-        bodies.any(|body| body.any(&|e| both_bodies(e).is_some())).then(|| algorithm.clone())?;
-    drop(bodies);
-
-    algorithm.all_functions_mut().for_each(|function| select(function, Body::Running));
-    complete.all_functions_mut().for_each(|function| select(function, Body::Complete));
-    Some(complete)
-}
 
 /// Writes the type that it has in `complete` on each literal that `algorithm` leaves open.
 pub(crate) fn ascribe_literals(
@@ -112,18 +87,4 @@ fn literals(algorithm: &Algorithm) -> Vec<(Literal, &Expr)> {
 fn numbered(e: &Expr) -> Option<(usize, &Expr)> {
     let (mark, literal) = Erased::of(&e.node)?;
     Some((mark.operation.strip_prefix("literal-")?.parse().ok()?, literal))
-}
-
-fn both_bodies(e: &Expr) -> Option<&[Expr; 2]> {
-    let (_, pair) = Erased::of(&e.node).filter(|(mark, _)| mark.operation == "complete")?;
-    if let ExprNode::Tuple(bodies) = &pair.node { bodies.as_array() } else { None }
-}
-
-fn select(function: &mut Function, wanted: Body) {
-    let Ok(body) = &mut function.body else { return };
-    body.walk_mut(&mut |e| {
-        if let Some(bodies) = both_bodies(e) {
-            *e = bodies[wanted as usize].clone();
-        }
-    });
 }

@@ -76,7 +76,7 @@ pub fn check(
     result: Ty,
     written: &Written,
 ) -> Vec<SortError> {
-    let function = &super::dropped::running(function);
+    let function = &super::bodies::running(function);
     let mut structs = BTreeMap::new();
     let around = [&written.state, &written.parameters, &written.request];
     around.into_iter().chain(&written.types).for_each(|sort| collect(sort, &mut structs));

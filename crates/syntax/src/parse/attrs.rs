@@ -3,6 +3,8 @@
 //! `#[native("why")]` below (or, moved there by the macro `native`, above) another attribute takes
 //! an item or one of its functions out of the subset: its text is `(native send (p ctx) "why")`.
 
+pub use crate::inert::is_inert;
+
 use crate::errors::Errors;
 use crate::lower::builtins::nearest;
 use proc_macro2::{Ident, TokenStream};
@@ -90,29 +92,6 @@ fn missing_reason(tokens: &impl quote::ToTokens) -> syn::Error {
 /// Whether this is `cfg` or `cfg_attr`.
 pub fn is_conditional(attr: &Attribute) -> bool {
     attr.path().get_ident().is_some_and(|name| name.unraw() == "cfg" || name.unraw() == "cfg_attr")
-}
-
-/// Whether the attribute cannot change what an item means: documentation, lints, and hints for the
-/// compiler and its tools.
-pub fn is_inert(attr: &Attribute) -> bool {
-    const BUILT_IN: [&str; 12] = [
-        "doc",
-        "allow",
-        "warn",
-        "deny",
-        "forbid",
-        "expect",
-        "inline",
-        "must_use",
-        "deprecated",
-        "cold",
-        "track_caller",
-        "automatically_derived",
-    ];
-    const TOOLS: [&str; 4] = ["rustfmt", "clippy", "diagnostic", "rust_analyzer"];
-    let segments = &attr.path().segments;
-    let known: &[&str] = if segments.len() == 1 { &BUILT_IN } else { &TOOLS };
-    segments.first().is_some_and(|first| known.iter().any(|name| first.ident == name))
 }
 
 /// Whether the attribute ends with the name of a mark.
