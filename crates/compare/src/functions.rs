@@ -23,10 +23,10 @@ pub(crate) struct Function<'a> {
 
 #[derive(Clone, Copy)]
 enum Kind {
-    OfSystem(Call),
-    OfProcess(fn(usize) -> Call),
+    System(Call),
+    Process(fn(usize) -> Call),
     /// Of the round at this position.
-    OfRound(usize, fn(usize) -> Call),
+    Round(usize, fn(usize) -> Call),
 }
 
 impl<'a> Function<'a> {
@@ -40,23 +40,23 @@ impl<'a> Function<'a> {
             all.push(Function { name: name.into(), body, kind, max_processes });
         };
 
-        add("faults", typed.faults.as_ref(), Kind::OfSystem(Call::Faults));
-        add("coordinator", typed.coordinator.as_ref(), Kind::OfSystem(Call::Coordinator));
-        add("init", Some(&typed.init), Kind::OfProcess(Call::Init));
-        add("halted", typed.halted.as_ref(), Kind::OfProcess(Call::Halted));
+        add("faults", typed.faults.as_ref(), Kind::System(Call::Faults));
+        add("coordinator", typed.coordinator.as_ref(), Kind::System(Call::Coordinator));
+        add("init", Some(&typed.init), Kind::Process(Call::Init));
+        add("halted", typed.halted.as_ref(), Kind::Process(Call::Halted));
         for (k, typed::Round { name, send, ready, update, .. }) in typed.rounds.iter().enumerate() {
-            add(&format!("{name}::send"), Some(send), Kind::OfRound(k, Call::Send));
-            add(&format!("{name}::ready"), ready.as_ref(), Kind::OfRound(k, Call::Ready));
-            add(&format!("{name}::update"), Some(update), Kind::OfRound(k, Call::Update));
+            add(&format!("{name}::send"), Some(send), Kind::Round(k, Call::Send));
+            add(&format!("{name}::ready"), ready.as_ref(), Kind::Round(k, Call::Ready));
+            add(&format!("{name}::update"), Some(update), Kind::Round(k, Call::Update));
         }
         for (k, spec) in typed.specs.iter().enumerate() {
-            add(&spec.name, Some(&spec.function), Kind::OfSystem(Call::Spec(k)));
+            add(&spec.name, Some(&spec.function), Kind::System(Call::Spec(k)));
         }
         all
     }
 
     pub(crate) fn is_spec(&self) -> bool {
-        matches!(self.kind, Kind::OfSystem(Call::Spec(_)))
+        matches!(self.kind, Kind::System(Call::Spec(_)))
     }
 
     pub(crate) fn is_affordable(&self, n: usize) -> bool {
@@ -66,9 +66,9 @@ impl<'a> Function<'a> {
     pub(crate) fn calls(&self, scene: &Scene) -> Vec<Call> {
         match self.kind {
             _ if !self.is_affordable(scene.n()) => vec![],
-            Kind::OfSystem(call) => vec![call],
-            Kind::OfRound(position, _) if position != scene.position => vec![],
-            Kind::OfProcess(call) | Kind::OfRound(_, call) => {
+            Kind::System(call) => vec![call],
+            Kind::Round(position, _) if position != scene.position => vec![],
+            Kind::Process(call) | Kind::Round(_, call) => {
                 (0..scene.actors.len()).map(call).collect()
             }
         }
