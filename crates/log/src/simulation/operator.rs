@@ -424,9 +424,9 @@ impl World {
     pub(super) fn roll_back(&mut self) {
         self.count("data directories rolled back");
         let write = |world: &mut World, host: usize| {
-            // A replica stores that a slot is decided only with a later vote, so a few slots are
-            // needed.
-            let slots = world.hosts[host].view().applied + 10 + world.random.below(100);
+            // A replica stores that a slot is decided only with a later vote, and an election
+            // decides a window of slots at once. So the writes go on for more than a window.
+            let slots = world.hosts[host].view().applied + WINDOW + 10 + world.random.below(100);
             world.load = Some(5 * MS);
             assert!(
                 world.run_until(RECOVERY_TIME, |world| world.hosts[host].view().applied > slots),
@@ -452,8 +452,9 @@ impl World {
         let has_stopped = |world: &World| {
             world.hosts.iter().all(|host| matches!(host.error, Some(ReplicaError::Conflict { .. })))
         };
+        // An idle replica may first have to catch up, and each stays to report the conflict.
         assert!(
-            self.run_until(20 * TIMEOUT, has_stopped),
+            self.run_until(30 * TIMEOUT, has_stopped),
             "two histories go unnoticed:\n{}",
             self.describe()
         );
