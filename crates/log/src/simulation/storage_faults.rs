@@ -178,6 +178,13 @@ impl World {
             self.run_until(30_000 * MS, |world| world.hosts[host].view().applied > applied + 4),
             "host {host} does not apply"
         );
+
+        // Only the store shows that the copy is old, and it commits late after a full disk.
+        let stored = |world: &World| lock(&world.hosts[host].volume).store.last();
+        let before = stored(self);
+        let has_committed = |world: &World| stored(world) != before;
+        assert!(self.run_until(30_000 * MS, has_committed), "host {host} does not commit");
+
         self.load = None;
         self.run_for(10 * TIMEOUT);
         self.load = load;

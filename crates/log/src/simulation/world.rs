@@ -484,19 +484,27 @@ impl World {
             self.run_until(PATIENCE, |world| world.handle(host).is_some()),
             "host {host} does not open"
         );
-        let read = self.handle(host).expect("it has just opened").read_ledger();
-        let ledger = self
-            .wait_for(host, read, PATIENCE)
-            .and_then(Result::ok)
-            .unwrap_or_else(|| panic!("host {host} answers no read"));
-        self.enter(host);
-        let subscriber = &mut self.hosts[host].clients.subscriber;
-        subscriber.take_entries(&mut self.oracle.borrow_mut());
-        assert!(
-            subscriber.count().is_none_or(|count| count as usize == ledger.executed.len()),
-            "a subscriber of host {host} lacks entries"
-        );
-        ledger
+
+        // A cancelled command may be applied just after a read. The next read must have it.
+        let mut delivered = 0;
+        loop {
+            let read = self.handle(host).expect("it has just opened").read_ledger();
+            let ledger = self
+                .wait_for(host, read, PATIENCE)
+                .and_then(Result::ok)
+                .unwrap_or_else(|| panic!("host {host} answers no read"));
+            let executed = ledger.executed.len();
+            assert!(executed >= delivered, "a read at host {host} lacks delivered entries");
+
+            self.enter(host);
+            let subscriber = &mut self.hosts[host].clients.subscriber;
+            subscriber.take_entries(&mut self.oracle.borrow_mut());
+            delivered = subscriber.count().map_or(executed, |count| count as usize);
+            assert!(delivered >= executed, "a subscriber of host {host} lacks entries");
+            if delivered == executed {
+                return ledger;
+            }
+        }
     }
 
     /// Proposes a poisoned command at a host, and waits for the answer. Returns whether that says
