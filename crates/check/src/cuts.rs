@@ -89,11 +89,16 @@ impl Cuts {
     /// The bounds of a verdict on one line: `scope`, the cut domains, the sizes without runs and
     /// the probes.
     pub fn describe(&self, scope: &[Scope]) -> String {
-        let mut parts = vec![match describe(scope) {
+        self.after(match describe(scope) {
             Some(bounds) => format!("checked for {bounds}"),
             None if self.without_runs.is_empty() => "no size was finished".into(),
             None => "no size was checked".into(),
-        }];
+        })
+    }
+
+    /// `bounds`, followed by the cut domains, the sizes without runs and the probes.
+    pub fn after(&self, bounds: String) -> String {
+        let mut parts = vec![bounds];
         let mut add = |label: &str, items: Vec<String>| {
             parts.extend((!items.is_empty()).then(|| format!("{label}{}", items.join(", "))));
         };

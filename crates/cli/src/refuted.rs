@@ -11,6 +11,7 @@ use crate::check::for_proof::Violations;
 use crate::check::watchdog::{Limits, default_memory_limit};
 use crate::registry::Entry;
 use crate::show::{program, table};
+use heardof_check::cuts::Cuts;
 use heardof_check::limits::Cause;
 use heardof_check::run::search::Origin;
 use heardof_check::scope::{Scope, describe};
@@ -55,6 +56,8 @@ struct Runs {
     upto: usize,
     /// The bounds within which it was exhaustive.
     scope: Vec<Scope>,
+    /// What it left out within them.
+    cuts: Cuts,
     /// A run for each violated claim, with the command that shows it.
     violated: Vec<(Violation, String)>,
     /// Why it did not look, or not further.
@@ -172,8 +175,10 @@ fn runs(
             limit_asked: Some(most),
             ..Options::default()
         };
-        let (report, incomplete, scope) = match assess(machine, &options, monitor) {
-            Ok(assessment) => (assessment.report, assessment.incomplete, assessment.scope),
+        let (report, incomplete, scope, cuts) = match assess(machine, &options, monitor) {
+            Ok(assessment) => {
+                (assessment.report, assessment.incomplete, assessment.scope, assessment.cuts)
+            }
             // With so few processes the specification demands nothing.
             Err(heardof_check::CheckError::NoParameters { .. }) => continue,
             Err(error) => {
@@ -190,6 +195,10 @@ fn runs(
             break;
         }
         runs.upto = n;
+        if !scope.is_empty() {
+            runs.cuts.domains = cuts.domains;
+        }
+        runs.cuts.without_runs.extend(cuts.without_runs);
         runs.scope.extend(scope);
         let generated: u64 = report.figures.iter().map(|f| f.generated).sum();
         let is_known_wrong = has_collections && runs.find(|kind, _| kind == "property").is_some();
@@ -281,6 +290,7 @@ impl Runs {
         match describe(&self.scope) {
             _ if !violated.is_empty() => format!("runs break {}{obstacle}", violated.join(", ")),
             Some(bounds) => {
+                let bounds = self.cuts.after(bounds);
                 format!("no run breaks a property or an invariant for {bounds}{obstacle}")
             }
             None => self.obstacle.clone().unwrap_or_else(|| "not checked".into()),

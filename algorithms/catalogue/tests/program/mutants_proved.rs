@@ -14,7 +14,7 @@ const CASES: [(&str, i32, &[&str]); 3] = [
         0,
         &[
             "Votes.update/compare#1: == to >= survives proved",
-            "Votes.update/compare#1: == to <= 1,2,3 unanimity (safety) refuted: \
+            "Votes.update/compare#1: == to <= 1,2,3 unanimity (safety) not proved: \
              inductive/Votes/only_unanimous (n = 1)",
             "3 killed, 2 survive, 0 undecided",
         ],

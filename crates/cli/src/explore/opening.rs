@@ -243,7 +243,7 @@ impl Opening<'_> {
         )
         .map_err(failed)?;
         let mut obstacle = format!(
-            "none of {} conditions is refuted; `{} prove` reports each",
+            "none of {} conditions has one; `{} prove` reports each",
             proofs.len(),
             program()
         );
@@ -257,10 +257,10 @@ impl Opening<'_> {
                 Ok(run) => {
                     return Ok(self.counterexample(
                         run,
-                        format!("A counterexample to induction: `{name}` is refuted."),
+                        format!("A counterexample to induction: `{name}` is not proved."),
                     ));
                 }
-                Err(why) => obstacle = format!("{name} is refuted, but {why}"),
+                Err(why) => obstacle = format!("{name} has one, but {why}"),
             }
         }
         Err(Failure::usage(format!(

@@ -22,7 +22,7 @@ fn by_check(row: &Row) -> String {
 fn by_prover(proved: &Proved) -> String {
     match proved {
         Proved::InFull => "proved".into(),
-        Proved::Refuted { condition, n } => format!("refuted: {condition} (n = {n})"),
+        Proved::Refuted { condition, n } => format!("not proved: {condition} (n = {n})"),
         Proved::Unknown { what } => format!("unknown: {what}"),
         Proved::Defect(disagreement) => {
             format!("unknown: the cross-check rejects `{}`", disagreement.formula)
@@ -60,7 +60,7 @@ pub fn print(results: &Results<'_>) {
             prover.original.0, prover.original.1
         );
         sums.push(format!(
-            "prover: {proved} proved, {refuted} refuted, {unknown} unknown; {original} proved \
+            "prover: {proved} proved, {refuted} not proved, {unknown} unknown; {original} proved \
              ({:.2} s)",
             prover.seconds
         ));
