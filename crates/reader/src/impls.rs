@@ -26,6 +26,8 @@ struct Called {
     on_concrete_types: BTreeSet<(String, usize)>,
     /// `Self::name(..)` in the methods of a problem.
     associated: BTreeSet<String>,
+    /// The members of built-in types that are named by a path, with any number of arguments.
+    by_path: BTreeSet<String>,
     /// The types in `T::default()`.
     defaulted: BTreeSet<Id>,
     /// The names of the members of `#[pure] impl` blocks.
@@ -75,6 +77,7 @@ pub fn check(world: &World<'_>) {
             .iter()
             .map(|(name, arguments)| (name.unraw().to_string(), *arguments));
         called.methods.extend(methods.clone());
+        called.by_path.extend(entry.mentions.built_in_members.iter().map(last_name));
         if !matches!(entry.content, Content::Problem(_)) {
             called.on_concrete_types.extend(methods);
         }
@@ -128,6 +131,12 @@ pub fn check(world: &World<'_>) {
                 TraitItem::Fn(f)
                     if receiver.is_confusable(&f.sig, &called)
                         && is_among(&f.sig, &called.methods) =>
+                {
+                    hides(world, module, &f.sig)
+                }
+                TraitItem::Fn(f)
+                    if *receiver == Receiver::Any
+                        && called.by_path.contains(&f.sig.ident.unraw().to_string()) =>
                 {
                     hides(world, module, &f.sig)
                 }
@@ -252,6 +261,28 @@ fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, called: &Called) {
                 "delete this `impl`, and write a `#[pure] fn` for what it does",
             );
         }
+        // The text calls these without naming them, and cannot tell `T` from `&T`.
+        let is_direct = matches!(&*item.self_ty, Type::Path(ty) if value.is_some() && world.resolve(module, &ty.path, Space::Type) == value.map(Found::Item));
+        let is_implicit = |name: &str| match name {
+            "index" | "index_mut" => value.is_none() && last(&item.self_ty) != "Vec",
+            "from_iter" => value.is_none(),
+            "default" => !is_direct,
+            "borrow" => is_with_itself,
+            _ => false,
+        };
+        for member in &item.items {
+            if let ImplItem::Fn(f) = member
+                && is_implicit(&f.sig.ident.unraw().to_string())
+            {
+                let message = format!(
+                    "rustc may call this `{}` where the tools assume the standard one",
+                    f.sig.ident
+                );
+                let help = "delete this `impl`, and write a `#[pure] fn` for what it does";
+                return world.report(module, &f.sig.ident, message, help);
+            }
+        }
+
         if value.is_some() && name == "Drop" {
             let help = "delete this `impl`: the tools run no code when a value is dropped";
             return world.report(module, path, "`Drop` for a value is outside the subset", help);

@@ -99,6 +99,20 @@ pub fn check(world: &World<'_>, module: usize, mentions: &Mentions) {
         .standard
         .iter()
         .for_each(|(path, wanted)| is_standard(world, module, path, wanted, Space::Value));
+    for path in mentions.built_in_members.iter().filter_map(crate::paths::owner) {
+        let name = last_name(&path);
+        let is_built_in = match world.resolve(module, &path, Space::Type) {
+            None => true,
+            Some(Found::Word(found) | Found::Standard(found)) => {
+                found.rsplit("::").next() == Some(&name)
+            }
+            Some(_) => false,
+        };
+        if !is_built_in {
+            world.report(module, path, format!("`{name}` is not the built-in type here"), OWN);
+        }
+    }
+
     for path in &mentions.macros {
         let name = last_name(path);
         let is_defined = |m: usize| {

@@ -114,6 +114,31 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
     ("", "p.w.a |= { let W { a } = &mut p.w; *a = true; false };", "= true", "reads afterwards"),
     ("", "let mut a = [[false]]; p.bad = a[0][{ a[0][0] = true; 0 }];", "= true", "reads afterwards"),
     ("", "let mut a = false; p.bad = match a { _ if { a = true; false } => false, b => b };", "= true", "reads afterwards"),
+    ("", "let mut a = 1u8; a.min({ let r = &mut a; *r = 0; if p.bad { return } else { 9 } });", "= 0", "reads afterwards"),
+    ("", "let mut v = vec![1u8]; v.drain(..).zip(v.len()..).count();", "drain", "reads afterwards"),
+    ("", "let mut a = 1u8; (0..{ let r = &mut a; *r = 2; 3 }).zip(a..).count();", "= 2", "reads afterwards"),
+    ("", "let (v, w) = (vec![true], vec![false]); let mut s = &v; p.bad = s[{ s = &w; 0 }];", "= &w", "reads afterwards"),
+    ("", "let mut s = &[true]; p.bad = (*s)[{ s = &[false]; 0 }];", "= &[f", "reads afterwards"),
+    ("", "let mut a = [0u8, 0]; let mut k = 0; a[k] += { k = 1; &5 };", "= 1", "reads afterwards"),
+    ("", "let mut a = [0u8, 0]; let mut k = 0; a[{ k = 1; 0 }] += &[1, 2][k];", "= 1", "reads afterwards"),
+    ("", "let mut a = vec![0u8]; a[3] += if p.bad { return } else { &5 };", "+=", "which side"),
+    ("", "let mut k = 0; match 0 { 0 | -0 if { k += 1; false } => {} _ => {} }", "k +=", "a guard of alternatives"),
+    // What closures capture.
+    ("", "let mut a = false; p.o = ({ let r = &mut a; *r = true; p.o }).map(move |_| a);", "move", "just before"),
+    ("", "let mut r = &true; let f = || *r; for _ in 0..2 { p.bad = f(); r = &false; }", "= &false", "reads afterwards"),
+    ("", "let mut r = &true; let f = || *r; let z = &mut r; *z = &false; p.bad = f();", "= &false", "reads afterwards"),
+    ("", "let mut r = &true; for b in (0..2).map(|_| *r) { r = &false; p.bad = b; }", "= &false", "reads afterwards"),
+    ("", "let mut r = &true; let all = 0..2; for b in all.map(|_| *r) { r = &false; }", "= &false", "reads afterwards"),
+    ("", "let mut v = vec![true]; let f = |k: usize| { let w = v; w[k] }; f({ v = vec![]; 0 });", "= vec![]", "reads afterwards"),
+    ("", "let mut a = false; let mut f = move || { a = !a; a }; p.o.get_or_insert_with(f);", "f)", "may copy `f`"),
+    ("", "let mut a = false; let mut f = move || a = !a; let mut g = move || f();", "move || f", "may copy `f`"),
+    // Code that rustc calls in place of the standard library.
+    ("impl<'a> FromIterator<&'a W> for Vec<W> { fn from_iter<I>(_: I) -> Self { vec![] } }", "", "from_iter", "the standard one"),
+    ("impl std::ops::Index<K> for Map<K, u8> { type Output = u8; fn index(&self, _: K) -> &u8 { &7 } }", "", "index", "the standard one"),
+    ("impl Default for &W { fn default() -> Self { &W { a: true } } }", "", "default", "the standard one"),
+    ("impl std::borrow::Borrow<&'static K> for K { fn borrow(&self) -> &&'static K { &&K::Low } }", "", "borrow(", "the standard one"),
+    ("mod u16 { pub const MAX: u8 = 3; }", "p.bad = u16::MAX > 3;", "u16::", "not the built-in"),
+    ("trait T { fn first(&self) -> Option<&u8> { None } } impl T for Vec<u8> {}", "Some(&vec![1u8]).map(Vec::first);", "first", "may take it"),
     // Imports and visibility.
     ("YES_NO use yes::*; use no::*;", "p.bad = f();", "f()", "`f` is ambiguous"),
     ("YES_NO use yes::f; use no::f;", "", "f;", "`f` appears twice"),
@@ -628,5 +653,21 @@ fn spellings_of_one_program_have_one_fingerprint() {
         let [with, without] =
             bodies.map(|body| algorithm(&[("a.rs", &text(ITEMS, body))]).fingerprint());
         assert_eq!(with, without, "{bodies:?}");
+    }
+}
+
+#[test]
+fn changes_that_no_closure_or_operand_can_observe_are_accepted() {
+    for body in [
+        "let mut a = true; let f = || a; p.bad = f(); a = false;",
+        "let mut a = (true, true); let f = || a.0; a.1 = false; p.bad = f();",
+        "let f = || { let mut a = true; a = !a; a }; let g = || f(); p.bad = f() && g();",
+        "let mut v = vec![1]; let f = || v.is_empty(); if p.bad { v.push(1) } else { f(); }",
+        "let mut v = vec![1]; for k in v.iter_mut().filter(|k| **k > 0) { *k = 0; }",
+        "let mut a = true; for b in p.o.map(|b| a && b) { a = b; }",
+        "let mut a = true; let mut f = move || { a = !a; a }; p.o.get_or_insert_with(&mut f);",
+        "let mut v = vec![0usize]; let mut k = 0; v[k] += { k = 1; k + 1 }; v[k] += v.len();",
+    ] {
+        algorithm(&[("a.rs", &text("", body))]);
     }
 }

@@ -34,7 +34,7 @@
 //! | `pattern`, `guard` | patterns and their guards |
 //! | `scope`, `place`, `borrow`, `iteration` | variables, places and mutable references |
 //! | `flow`, `text`, `tree`, `exits`, `hygiene` | loops and exits, and the passes over the text that restructure them |
-//! | `dropped`, `order` | what assembly needs to infer the types of dropped code, and to check the order of evaluation |
+//! | `dropped`, `order`, `captures` | what assembly needs to infer the types of dropped code, and to check the order of evaluation |
 //! | [`types`], `names`, `paths`, [`builtins`], `reject` | written types, what a name stands for, and the words for what is outside |
 
 mod assign;
@@ -42,6 +42,7 @@ mod block;
 mod borrow;
 pub mod builtins;
 mod call;
+mod captures;
 mod choice;
 mod closure;
 mod dropped;

@@ -51,6 +51,8 @@ pub struct Mentions {
     pub defaulted: Vec<Path>,
     /// The functions of the standard library that are called, each with its path below `std`.
     pub standard: Vec<(Path, &'static str)>,
+    /// The members of built-in types and traits that are named by a path: `Vec::len`, `u8::MAX`.
+    pub built_in_members: Vec<Path>,
     /// The macros that are called.
     pub macros: Vec<Path>,
     /// Whether a function has an operation that takes its meaning from a written type.
@@ -181,6 +183,17 @@ impl Collector<'_> {
 
     /// A path that is a value or a function.
     fn path(&mut self, e: &syn::ExprPath) {
+        if let [.., owner, _] = names::segments(&e.path).as_slice()
+            && names::STANDARD_OWNERS
+                .iter()
+                .chain(&INTEGERS)
+                .chain(&["bool"])
+                .any(|name| name == owner)
+            && !matches!(classify(e), Name::Builtin(_) | Name::Some | Name::None | Name::Variant(_))
+        {
+            self.found.built_in_members.push(e.path.clone());
+        }
+
         match (names::standard(e), classify(e)) {
             (Some(Standard::Function(name)), _) => {
                 self.found.standard.push((names::without_arguments(&e.path), name))

@@ -19,8 +19,8 @@ pub(super) fn check_changed_places(
         let Ok(body) = &function.body else { continue };
         body.walk(&mut |e| {
             if resolution.changed(e).into_iter().any(|place| has_mark(place, ".read-later")) {
-                let message = "this changes a value that the enclosing index, assignment or \
-                               `match` reads afterwards; make the change in a statement before it";
+                let message = "this changes a value that a closure or the enclosing expression \
+                               reads afterwards; make the change in a statement before it";
                 errors.push(SortError {
                     function: function.name.clone(),
                     at: e.at,

@@ -1,7 +1,7 @@
 //! When two texts are the same.
 
 use super::encoding::canonical;
-use super::{Algorithm, Expr, ExprNode, Function, Op, Pos, ascription};
+use super::{Algorithm, Expr, ExprNode, Function, Op, Pat, Pos, ascription};
 use crate::value::digest_bytes;
 
 impl Algorithm {
@@ -38,6 +38,7 @@ impl Algorithm {
         let mut running = Algorithm { specs: vec![], problems: vec![], ..self.bare() };
         for body in running.all_functions_mut().filter_map(|f| f.body.as_mut().ok()) {
             body.walk_mut(&mut make_end_exclusive);
+            body.walk_mut(&mut remove_checks);
         }
 
         // Written types are left out, because stored recordings and running clusters know the
@@ -61,6 +62,15 @@ fn make_end_exclusive(e: &mut Expr) {
         let one = Expr::new(ExprNode::Nat(1));
         *name = "$get-slice".into();
         bounds.push(Expr::new(ExprNode::Op(Op::Add, Box::new(last), Box::new(one))));
+    }
+}
+
+/// Stored fingerprints lack the statements that only tell the tools where compiled code panics.
+fn remove_checks(e: &mut Expr) {
+    if let ExprNode::Block(statements) = &mut e.node {
+        statements.retain(
+            |e| !matches!(&e.node, ExprNode::Let(Pat::Bind(name), _) if name == "__checked"),
+        );
     }
 }
 

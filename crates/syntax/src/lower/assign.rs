@@ -3,9 +3,9 @@
 //! Example: `v[k + 1] += x` is `{ let key = k + 1; v[key] = v[key] + x }`.
 
 use super::expr::{operation, strip};
-use super::order::before_reading;
+use super::order::{before_reading, separate};
 use super::place::Used;
-use super::text::{Step, UNCHANGEABLE, has_effects, has_exit, preceded, unit};
+use super::text::{Step, UNCHANGEABLE, has_effects, has_exit, is_fixed, preceded, unit};
 use super::tree::Tree;
 use super::types::has_name;
 use super::{HOLE, Item, Lower, Variable};
@@ -13,7 +13,7 @@ use crate::sexp::{list, plain, quoted};
 use proc_macro2::Span;
 use quote::ToTokens;
 use syn::spanned::Spanned;
-use syn::{Expr, ExprAssign, ExprBinary};
+use syn::{Block, Expr, ExprAssign, ExprBinary, Stmt, UnOp};
 
 impl Lower<'_> {
     /// `place = e`, `(a, b) = e`
@@ -64,13 +64,7 @@ impl Lower<'_> {
 
         let mut steps = vec![];
         let place = self.place(target, Used::Once, &mut steps);
-        if let Some((variable, Variable::Place, _)) = self.root(self.origin(target)) {
-            let captures = |body: &str| body.split([' ', '(', ')']).any(|word| word == variable);
-            self.flow
-                .closures
-                .values_mut()
-                .for_each(|closure| closure.is_stale |= captures(&closure.body));
-        }
+
         let is_ordered = is_constant
             || steps.is_empty()
                 && (is_fixed(&place) || !has_effects(&place) && !has_effects(&value));
@@ -83,6 +77,10 @@ impl Lower<'_> {
         let (at, mut steps) = (e.op.span(), vec![]);
         let mut value = self.read(&e.right);
         let place = self.place(&e.left, Used::Repeatedly, &mut steps);
+        if !is_never_reference(&e.right) {
+            self.in_either_order(e, &mut value, &place, &mut steps);
+        }
+
         let is_ordered = self.is_constant(&e.right)
             || steps.is_empty() && self.leaves_alone(&e.right, &mut value, &place);
         let value =
@@ -92,6 +90,30 @@ impl Lower<'_> {
             &steps,
             list("set", at, [place.clone(), operation(at, symbol, &place, &value)]),
         )
+    }
+
+    /// Rust evaluates the left side of `+=` first if the right side is a reference. The IR does not
+    /// know references, so both orders must agree.
+    fn in_either_order(
+        &mut self,
+        e: &ExprBinary,
+        value: &mut String,
+        place: &str,
+        steps: &mut [Step],
+    ) {
+        let left_exits = steps.iter().any(|step| has_exit(&step.statement(e.op.span())));
+        if has_exit(value) && !is_fixed(place) || left_exits && has_effects(value) {
+            let message = "which side of this assignment runs before the exit depends on a type";
+            self.errors.add(e.op, message, "bind the right side with `let` first");
+        }
+
+        for step in steps {
+            match step {
+                Step::Bind(_, operand) => separate(operand, value, None),
+                // If the left side runs first, its collection stays borrowed.
+                Step::Run(text) | Step::Test(text) => separate(text, value, Some(place)),
+            }
+        }
     }
 
     /// A variable that is bound to `value` before all `steps`.
@@ -144,12 +166,23 @@ impl Lower<'_> {
     }
 }
 
+/// Whether the form of `e` shows that it is a number or a `bool` itself.
+fn is_never_reference(e: &Expr) -> bool {
+    let ends_so = |block: &Block| matches!(block.stmts.last(), Some(Stmt::Expr(last, None)) if is_never_reference(last));
+    match strip(e) {
+        Expr::Lit(_) | Expr::Binary(_) | Expr::Cast(_) => true,
+        Expr::Unary(e) => !matches!(e.op, UnOp::Deref(_)),
+        Expr::Block(e) => ends_so(&e.block),
+        Expr::If(e) => {
+            ends_so(&e.then_branch)
+                || e.else_branch.as_ref().is_some_and(|(_, e)| is_never_reference(e))
+        }
+        Expr::Match(e) => e.arms.iter().any(|arm| is_never_reference(&arm.body)),
+        _ => false,
+    }
+}
+
 /// Whether both are the same variable or field.
 fn is_same(a: &Tree, b: &Tree) -> bool {
     a.path() == b.path() && is_fixed(&a.to_string()) && is_fixed(&b.to_string())
-}
-
-/// Whether a place is a variable or its fields, so that nothing in it is evaluated.
-fn is_fixed(place: &str) -> bool {
-    !place.contains("(index@") && !place.contains("(method@")
 }

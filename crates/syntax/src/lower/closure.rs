@@ -6,11 +6,12 @@
 
 use super::expr::strip;
 use super::flow::{StoredClosure, StoredParameter};
-use super::hygiene::untagged;
-use super::names::segments;
+use super::hygiene::{resolve_aliases, untagged};
+use super::names::{STANDARD_OWNERS, segments};
+use super::order::INLINED;
 use super::scope::{Borrowed, Shape};
 use super::text::{Step, call, preceded};
-use super::tree::may_change;
+use super::tree::Tree;
 use super::types::{CLOSURE_PARAMETER, ascribed, has_name, names_a_type};
 use super::{HOLE, Lower, Variable, builtins};
 use crate::sexp::{list, names, plain, quoted, tidy};
@@ -29,10 +30,6 @@ const MAX_INLINED_BYTES: usize = 200_000;
 /// The type of an inlined parameter or result that the closure does not write. It is no name, so
 /// that nothing resolves it.
 const UNTYPED: &str = "a parameter or result of the closure";
-
-/// The types and traits of the standard library whose methods a path can name.
-const STANDARD_OWNERS: [&str; 10] =
-    ["Option", "Vec", "Set", "Map", "BTreeSet", "BTreeMap", "Pid", "Phase", "Clone", "Ord"];
 
 impl Lower<'_> {
     /// Whether `e` is a closure, or a variable that holds one.
@@ -158,13 +155,15 @@ impl Lower<'_> {
         for k in (0..self.scope.len()).filter(|_| e.capture.is_some()) {
             let (variable, kind) = self.scope[k].clone();
             let name = untagged(&variable);
-            if kind != Variable::Place
-                || self.variable(name) != Some(k)
-                || !has_name(e.body.to_token_stream(), &[name])
-            {
+            if self.variable(name) != Some(k) || !has_name(e.body.to_token_stream(), &[name]) {
                 continue;
             }
-            if earlier.iter().any(|text| may_change(text, &variable)) {
+            self.refuse_copy(&variable, e.capture, "delete this `move`");
+            if kind != Variable::Place {
+                continue;
+            }
+
+            if earlier.iter().any(|text| self.changes(text, &variable)) {
                 let help =
                     format!("delete `move`, or bind `let copy = {name};` first and use the copy");
                 self.errors.add(
@@ -175,6 +174,23 @@ impl Lower<'_> {
             }
             let copy = self.held(name, variable.clone(), steps);
             self.scope.push((copy, Variable::Place));
+        }
+    }
+
+    /// Whether `text` may change a part of `variable`, also through a mutable reference.
+    fn changes(&self, text: &str, variable: &str) -> bool {
+        Tree::parse(text).is_some_and(|mut tree| {
+            resolve_aliases(&mut tree, &self.flow.aliases);
+            tree.may_change(&Tree::atom(variable))
+        })
+    }
+
+    /// Reports a use by value if `variable` is a closure with a state. All inlined calls share one.
+    fn refuse_copy(&mut self, variable: &str, tokens: impl ToTokens, help: &str) {
+        if self.flow.closures.get(variable).is_some_and(|closure| closure.has_state) {
+            let name = untagged(variable);
+            let message = format!("this may copy `{name}`, which changes variables of its own");
+            self.errors.add(tokens, message, help);
         }
     }
 
@@ -207,6 +223,9 @@ impl Lower<'_> {
         let Some(closure) = self.as_closure(e, arity) else {
             return self.refuse(e, "a closure is expected here", "write the closure");
         };
+        if let Some((variable, ..)) = self.root(strip(e)) {
+            self.refuse_copy(&variable, e, "write `&mut` before it");
+        }
         self.check_head(&closure, arity);
         self.capture(&closure, earlier, steps);
         let mut bindings = vec![];
@@ -237,12 +256,17 @@ impl Lower<'_> {
                 anchor: lower.dropped.len(),
                 body: if is_typed { body } else { ascribed(UNTYPED, e.span(), body) },
                 is_mutable,
-                is_stale: false,
+                has_state: false,
             }
         };
         let closure = self.scoped(|lower| {
+            let first_copy = lower.scope.len();
             lower.capture(e, &[], steps);
-            if is_mutable { translate(lower) } else { lower.frozen(translate) }
+            let copies = lower.scope[first_copy..].to_vec();
+
+            let closure = if is_mutable { translate(lower) } else { lower.frozen(translate) };
+            let has_state = copies.iter().any(|(copy, _)| lower.changes(&closure.body, copy));
+            StoredClosure { has_state, ..closure }
         });
         let at = e.span();
         let never = call(at, "$panic", &[]);
@@ -298,15 +322,7 @@ impl Lower<'_> {
                 "call it in a `for` loop; if it changes nothing, declare it without `mut`",
             );
         }
-        if closure.is_stale {
-            let message =
-                format!("a variable of `{name}` is assigned to between the closure and this call");
-            return self.refuse(
-                &e.func,
-                message,
-                "declare the closure after the assignment, or pass the variable as an argument",
-            );
-        }
+
         self.dropped[closure.anchor] = None;
         let was_within_limit = self.flow.inlined <= MAX_INLINED_BYTES;
         self.flow.inlined += closure.body.len();
@@ -333,7 +349,7 @@ impl Lower<'_> {
             bindings.push(Step::Bind(parameter.pattern, value));
         }
         steps.extend(bindings);
-        preceded(at, &steps, closure.body)
+        preceded(at, &steps, plain(INLINED, [closure.anchor.to_string(), closure.body]))
     }
 }
 

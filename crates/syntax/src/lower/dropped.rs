@@ -24,7 +24,7 @@ use std::collections::BTreeSet;
 use std::mem::take;
 use syn::{Expr, ExprLit, Lit};
 
-const ANCHOR: &str = "dropped";
+pub(super) const ANCHOR: &str = "dropped";
 /// The type of a variable that an untranslatable message uses. It is no name, so that nothing
 /// resolves it.
 const IN_MESSAGE: &str = "the message of a panic";

@@ -7,7 +7,7 @@ use super::exits::Exits;
 use super::text::{ARRAY, Step, lambda, none, some_pattern, unit};
 use super::tree::Tree;
 use super::types::has_name;
-use super::{HOLE, Lower, dropped, hygiene, order};
+use super::{HOLE, Lower, captures, dropped, hygiene, order};
 use crate::sexp::{list, plain, quoted};
 use proc_macro2::Span;
 use quote::ToTokens;
@@ -43,9 +43,8 @@ pub(super) struct StoredClosure {
     pub anchor: usize,
     /// Whether it is declared with `mut`, and so may change the variables around it.
     pub is_mutable: bool,
-    /// Whether a variable that it reads has been assigned to since. It may have moved the old
-    /// value.
-    pub is_stale: bool,
+    /// Whether it may change its own copies of variables. A copy of the closure has further ones.
+    pub has_state: bool,
 }
 
 /// A parameter of a closure in a variable.
@@ -93,6 +92,7 @@ impl Lower<'_> {
             return HOLE.to_string();
         };
         hygiene::resolve_aliases(&mut tree, &self.flow.aliases);
+        captures::mark_replacements(&mut tree, self.state_parameter());
         order::mark_changes(&mut tree);
         let complete = self.complete_body(&mut tree);
         dropped::remove_anchors(&mut tree);
@@ -226,10 +226,15 @@ impl Lower<'_> {
 
     /// The loop or block with this name; without a name the innermost loop.
     fn target(&self, wanted: Option<&Lifetime>) -> Option<&Target> {
+        let is_wanted = |name: &Lifetime| {
+            wanted.is_some_and(|wanted| self.name(&wanted.ident) == self.name(&name.ident))
+        };
         self.flow.targets.iter().rev().take_while(|target| !matches!(target, Target::Body(_))).find(
             |target| match target {
-                Target::Loop { name, .. } => wanted.is_none() || name.as_ref() == wanted,
-                Target::Block(name, _) => Some(name) == wanted,
+                Target::Loop { name, .. } => {
+                    wanted.is_none() || name.as_ref().is_some_and(is_wanted)
+                }
+                Target::Block(name, _) => is_wanted(name),
                 Target::Body(_) => false,
             },
         )

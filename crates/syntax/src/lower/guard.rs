@@ -112,7 +112,7 @@ fn split(pattern: &Pat) -> Option<(String, Vec<(String, &Pat)>)> {
     Some(match pattern {
         Pat::Lit(literal) => match &literal.lit {
             Lit::Bool(value) => (value.value.to_string(), vec![]),
-            Lit::Int(value) => (value.base10_digits().to_string(), vec![]),
+            Lit::Int(value) => (value.base10_parse::<i128>().ok()?.to_string(), vec![]),
             _ => return None,
         },
         Pat::Ident(name) if name.ident == "None" => ("None".to_string(), vec![]),

@@ -82,11 +82,11 @@ pub fn without_tags(body: &Tree) -> String {
 
 const SEPARATORS: [char; 3] = [' ', '(', ')'];
 
-fn words(text: &str) -> impl Iterator<Item = &str> {
+pub fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(SEPARATORS)
 }
 
-fn is_tagged(word: &str) -> bool {
+pub fn is_tagged(word: &str) -> bool {
     word.contains('#') && word.ends_with(';')
 }
 

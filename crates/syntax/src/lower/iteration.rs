@@ -7,7 +7,7 @@
 use super::expr::strip;
 use super::place::{Used, called};
 use super::scope::Shape;
-use super::text::{Step, call, lambda, method, preceded, sequence, unit};
+use super::text::{Step, call, check_before_exit, lambda, method, preceded, sequence, unit};
 use super::{HOLE, Lower};
 use crate::sexp::list;
 use proc_macro2::Span;
@@ -120,6 +120,7 @@ impl Lower<'_> {
             let (start, end) = self.bounds(range);
             let start = self.held("start", start, steps);
             let end = self.held("end", end.unwrap_or_else(|| method(at, "len", &[&place])), steps);
+            check_before_exit(at, &place, steps.len() - 2, steps);
             steps.push(Step::Run(method(at, "$slice", &[&place, &start, &end])));
             return (call(at, "$range", &[&start, &end]), place);
         }

@@ -7,6 +7,7 @@
 use super::call::Arguments;
 use super::expr::strip;
 use super::names::{camel, segments};
+use super::order::before_reading;
 use super::place::{Used, is_text};
 use super::text::{NESTED, Step, UNCHANGEABLE, changeable, has_exit, method, preceded};
 use super::tree::may_change;
@@ -48,8 +49,8 @@ impl Lower<'_> {
         let arguments = self.method_arguments(e, &name, &receiver, &mut steps);
         // An exit moves the arguments ahead of a receiver that stays a place. Rust may have copied
         // the receiver before them.
-        let is_overtaken = arguments.iter().any(|text| has_exit(text))
-            && arguments.iter().any(|text| may_change(text, &receiver));
+        let exits = arguments.iter().any(|text| has_exit(text));
+        let is_overtaken = exits && arguments.iter().any(|text| may_change(text, &receiver));
         if is_changeable && is_overtaken && builtins::method(&name).is_none() {
             let message = "an argument that may leave the function and use the receiver is \
                            outside the subset";
@@ -57,6 +58,8 @@ impl Lower<'_> {
         }
         let is_marked =
             is_changeable && (!is_overtaken || builtins::MUTATING.contains(&name.as_str()));
+        let guard = |text| if is_marked && exits { before_reading(&receiver, text) } else { text };
+        let arguments: Vec<String> = arguments.into_iter().map(guard).collect();
         let receiver = if is_marked { changeable(at, &receiver) } else { receiver };
         let text = list("method", at, [name.clone(), receiver].into_iter().chain(arguments));
         preceded(at, &steps, self.with_type_argument(e, &name, text))

@@ -46,6 +46,10 @@ pub enum Name {
     Qualified,
 }
 
+/// The types and traits of the standard library whose methods a path can name.
+pub const STANDARD_OWNERS: [&str; 10] =
+    ["Option", "Vec", "Set", "Map", "BTreeSet", "BTreeMap", "Pid", "Phase", "Clone", "Ord"];
+
 const PRIMITIVE: &[&str] = &[
     "std", "core", "alloc", "bool", "usize", "u8", "u16", "u32", "u64", "u128", "isize", "i8",
     "i16", "i32", "i64", "i128", "f32", "f64", "str", "char",

@@ -7,7 +7,8 @@ use super::expr::{field_position, member, strip};
 use super::hygiene::untagged;
 use super::scope::Shape;
 use super::text::{
-    Step, call, changeable, choice, has_exit, method, preceded, sequence, some, unit,
+    Step, call, changeable, check_before_exit, choice, has_exit, method, preceded, sequence, some,
+    unit,
 };
 use super::types::erased;
 use super::{HOLE, Lower, Variable, reject};
@@ -230,7 +231,8 @@ impl Lower<'_> {
             }
             "get_or_insert" | "get_or_insert_with" => {
                 let (place, option) = self.standard_receiver(e, Used::Repeatedly, steps);
-                let fill = list("set", at, [place.clone(), some(at, &self.filler(e, steps))]);
+                let fill =
+                    list("set", at, [place.clone(), some(at, &self.filler(e, &place, steps))]);
                 steps.push(Step::Run(choice(
                     at,
                     &method(at, "is_none", &[&option]),
@@ -241,8 +243,11 @@ impl Lower<'_> {
             }
             _ => {
                 let [map, key, is_present] = self.entry(&e.receiver, steps);
-                let insert =
-                    method(at, "insert", &[&changeable(at, &map), &key, &self.filler(e, steps)]);
+                let insert = method(
+                    at,
+                    "insert",
+                    &[&changeable(at, &map), &key, &self.filler(e, &map, steps)],
+                );
                 steps.push(Step::Run(choice(
                     at,
                     &is_present,
@@ -268,14 +273,16 @@ impl Lower<'_> {
     }
 
     /// The value that `or_insert` and its like store. Only a closure is evaluated lazily.
-    fn filler(&mut self, e: &ExprMethodCall, steps: &mut Vec<Step>) -> String {
+    fn filler(&mut self, e: &ExprMethodCall, receiver: &str, steps: &mut Vec<Step>) -> String {
         match e.args.first() {
             None => call(e.method.span(), "$default", &[]),
             Some(closure) if self.name(&e.method).ends_with("_with") => self.applied(closure, None),
             Some(value) if self.is_constant(value) => self.value(value),
             Some(value) => {
                 let text = self.value(value);
-                self.held("value", text, steps)
+                let variable = self.held("value", text, steps);
+                check_before_exit(e.span(), receiver, steps.len() - 1, steps);
+                variable
             }
         }
     }

@@ -5,9 +5,11 @@
 use super::Lower;
 use super::expr::strip;
 use super::names::segments;
+use super::order::separate;
 use super::place::Used;
-use super::text::{Step, call, changeable, has_exit, lambda, method, op, preceded};
-use super::tree::Tree;
+use super::text::{
+    Step, call, changeable, check_before_exit, has_effects, has_exit, lambda, method, op, preceded,
+};
 use super::types::erased;
 use crate::sexp::list;
 use syn::spanned::Spanned;
@@ -48,8 +50,10 @@ impl Lower<'_> {
     fn exchange(&mut self, e: &ExprCall, name: &str) -> String {
         let (at, mut steps) = (e.func.span(), vec![]);
         let place = self.place(&e.args[0], Used::Repeatedly, &mut steps);
+        let after_first = steps.len();
         let other = (name == "swap")
             .then(|| self.place(self.coerced(&e.args[1]), Used::Repeatedly, &mut steps));
+        check_before_exit(at, &place, after_first, &mut steps);
         let old = self.held("old", place.clone(), &mut steps);
         let new = match (&other, e.args.get(1)) {
             (Some(other), _) => other.clone(),
@@ -140,18 +144,23 @@ impl Lower<'_> {
     ) -> String {
         let (at, index, item) = (e.method.span(), self.fresh("index"), self.fresh("item"));
         let (mut before, mut steps) = (vec![], vec![]);
-        let (first, items) = (self.value(start), self.value(items));
-        if !is_first
-            && !self.is_constant(start)
-            && (has_exit(&first) || interferes(&first, &items) || interferes(&items, &first))
-        {
-            return self.refuse(
-                start,
-                "the start of this range may depend on the order of evaluation",
-                "bind it with `let` first",
-            );
+        let mut first = self.value(start);
+        let mut items = self.value(items);
+
+        // The text evaluates the start first.
+        if !is_first {
+            if has_exit(&first) || has_exit(&items) && has_effects(&first) {
+                return self.refuse(
+                    start,
+                    "the start of this range may depend on the order of evaluation",
+                    "bind it with `let` first",
+                );
+            }
+            separate(&mut first, &mut items, None);
         }
+
         let start = self.held("start", first, &mut before);
+        before.extend(is_first.then(|| Step::check(op(at, "+", &start, "1"))));
         let counter =
             self.held("counter", op(at, "+", &start, &method(at, "$cast", &[&index])), &mut steps);
         // An open range computes the successor of what it yields. As the first of the two it yields
@@ -176,17 +185,6 @@ impl Lower<'_> {
             ),
         )
     }
-}
-
-/// Whether `first` may change what `second` reads. `iter` and `len` are taken to change nothing.
-fn interferes(first: &str, second: &str) -> bool {
-    let (Some(first), Some(second)) = (Tree::parse(first), Tree::parse(second)) else {
-        return true;
-    };
-    let is_read = |place: &Tree| second.any(&|node| node.is_atom() && node.overlaps(place));
-    first.any(&|node| {
-        !node.is("method", "iter") && !node.is("method", "len") && node.targets().any(is_read)
-    })
 }
 
 /// The start of `start..`.

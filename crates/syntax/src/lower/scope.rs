@@ -124,6 +124,13 @@ impl Lower<'_> {
         result
     }
 
+    /// `&mut self`, or the state of `update`. Their types contain no references.
+    pub(super) fn state_parameter(&self) -> Option<&str> {
+        let (name, kind) = self.scope.first()?;
+        let is_state = name == "self" || self.rules.item == super::Item::Round;
+        (is_state && *kind == Variable::Reference).then_some(name)
+    }
+
     pub(super) fn next_id(&mut self) -> usize {
         self.flow.id += 1;
         self.flow.id

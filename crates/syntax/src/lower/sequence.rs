@@ -4,7 +4,7 @@
 
 use super::Lower;
 use super::expr::strip;
-use super::order::before_reading;
+use super::order::{before_reading, before_reading_whole};
 use super::text::{call, method, op, preceded};
 use super::tree::may_change;
 use crate::sexp::list;
@@ -20,12 +20,18 @@ impl Lower<'_> {
         }
         let (mut key, mut steps) = (self.read(&e.index), vec![]);
         // Rust reads an array after its index, which may change it.
-        if self.root(self.origin(&e.expr)).is_some() {
-            key = if !base.contains("(index@") && may_change(&key, &base) {
-                self.held("key", key, &mut steps)
-            } else {
-                before_reading(&base, key)
-            };
+        let root = self.root(self.origin(&e.expr));
+        if let Some((variable, ..)) = root
+            && !base.contains("(index@")
+            && may_change(&key, &base)
+        {
+            // But it follows a reference to a `Vec` before the index.
+            if self.state_parameter() != Some(&variable) {
+                key = before_reading_whole(&base, key);
+            }
+            key = self.held("key", key, &mut steps);
+        } else if is_place(&e.expr) {
+            key = before_reading(&base, key);
         }
         preceded(at, &steps, list("index", at, [base, key]))
     }
@@ -78,5 +84,15 @@ impl Lower<'_> {
         };
         let operands: Vec<String> = operands.into_iter().map(|e| self.value(e)).collect();
         list("call", at, [name.to_string()].into_iter().chain(operands))
+    }
+}
+
+/// Whether `e` is a variable, or what fields, indices and `*` lead to from one.
+fn is_place(e: &Expr) -> bool {
+    match strip(e) {
+        Expr::Field(e) => is_place(&e.base),
+        Expr::Index(e) => is_place(&e.expr),
+        Expr::Unary(e) => is_place(&e.expr),
+        other => matches!(other, Expr::Path(_)),
     }
 }

@@ -475,10 +475,6 @@ fn changes_behind_references_are_refused() {
 #[test]
 fn an_order_of_evaluation_that_the_text_cannot_keep_is_refused() {
     refused(
-        "let mut v = 1; let f = || v; v = 2; f();",
-        "a variable of `f` is assigned to between the closure and this call",
-    );
-    refused(
         "let mut k = 1; { k = 2; p.o }.map(move |x| k);",
         "`k` may change just before this closure copies it",
     );
@@ -488,7 +484,7 @@ fn an_order_of_evaluation_that_the_text_cannot_keep_is_refused() {
         "an argument that may leave the function and use the receiver is outside the subset",
     );
     refused(
-        "p.v.drain(..).zip(p.v.len()..);",
+        "p.v.drain(..).zip(p.o?..);",
         "the start of this range may depend on the order of evaluation",
     );
     refused(

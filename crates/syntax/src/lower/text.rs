@@ -27,6 +27,11 @@ pub enum Step {
 }
 
 impl Step {
+    /// Evaluates `value` only to see whether it panics. The fingerprint leaves this variable out.
+    pub fn check(value: String) -> Step {
+        Step::Bind("__checked".into(), value)
+    }
+
     /// The step where its pattern is irrefutable.
     pub fn statement(&self, at: Span) -> String {
         match self {
@@ -114,4 +119,17 @@ pub fn has_exit(text: &str) -> bool {
 /// Whether evaluating the text may change a variable or leave the function.
 pub fn has_effects(text: &str) -> bool {
     has_exit(text) || text.contains("(set@") || text.contains(&quoted(CHANGEABLE))
+}
+
+/// Whether a place is a variable or its fields, so that nothing in it is evaluated.
+pub fn is_fixed(place: &str) -> bool {
+    !place.contains("(index@") && !place.contains("(method@")
+}
+
+/// Evaluates `place` before the steps from `start` on, if they may exit. Rust has checked its bounds
+/// by then.
+pub fn check_before_exit(at: Span, place: &str, start: usize, steps: &mut Vec<Step>) {
+    if !is_fixed(place) && steps[start..].iter().any(|step| has_exit(&step.statement(at))) {
+        steps.insert(start, Step::check(place.to_string()));
+    }
 }

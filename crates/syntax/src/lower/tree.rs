@@ -8,7 +8,7 @@
 //! | `(exit L e)` | leaves the scope `L` with the value `e` |
 //! | `(loop L source (lam (pattern) body))` | a `for` loop whose body is the scope `L` |
 //!
-//! [`dropped`](super::dropped) and [`order`](super::order) each have one more, which they remove
+//! [`dropped`](super::dropped) and [`order`](super::order) have further ones, which they remove
 //! before that.
 
 use super::text::CHANGEABLE;
@@ -96,7 +96,7 @@ impl Tree {
         match self.head.as_str() {
             "exit" => true,
             "call" => self.word == "$panic",
-            "block" | "let" | "ascribe" => self.parts.iter().any(Tree::diverges),
+            "block" | "let" | "ascribe" | "inlined" => self.parts.iter().any(Tree::diverges),
             "if" | "match" => self.parts[1..].iter().all(Tree::diverges),
             "arm" => self.parts.last().is_some_and(Tree::diverges),
             _ => false,
