@@ -19,7 +19,12 @@ const MAX_SUCCESSORS: u64 = 20_000;
 /// configuration. This is a search in small systems within a fixed budget, so `None` does not show
 /// that runs go on.
 pub fn runs_end(machine: &dyn Machine) -> Option<usize> {
-    let changing = Effects::STATE | Effects::OCCURRING_VALUES | Effects::ROUND | Effects::PHASE;
+    let changing = Effects::STATE
+        | Effects::OCCURRING_VALUES
+        | Effects::ROUND
+        | Effects::PHASE
+        | Effects::COORDINATOR
+        | Effects::PAST_KERNEL;
     let changes_in_a_run =
         |spec: &Spec| spec.kind == SpecKind::Safety && spec.function.effects().intersects(changing);
     if !machine.typed_program().is_ok_and(|typed| typed.specs.iter().any(changes_in_a_run)) {

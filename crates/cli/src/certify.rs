@@ -196,12 +196,7 @@ impl Demanded<'_> {
     /// The conditions whose hypotheses contradict each other. Their certificates are valid and show
     /// nothing.
     fn vacuous(&self, program: &Path) -> Result<Vec<&str>, Failure> {
-        let settings = Settings {
-            solver: Choice::At(program.into()),
-            seed: 0,
-            timeout: Duration::from_secs(LIMIT),
-            threads: 1,
-        };
+        let settings = settings(Choice::At(program.into()));
         let problem = &self.lowering.problem;
         let found =
             vacuity::consistency(problem, &settings).map_err(|e| Failure::usage(e.to_string()))?;
@@ -257,6 +252,11 @@ impl Demanded<'_> {
     }
 }
 
+/// The settings for the search for contradictory hypotheses.
+fn settings(solver: Choice) -> Settings {
+    Settings { solver, seed: 0, timeout: Duration::from_secs(LIMIT), threads: 1 }
+}
+
 /// How far the certificates prove one algorithm.
 struct Coverage<'a> {
     name: &'a str,
@@ -280,7 +280,9 @@ impl Coverage<'_> {
     ) -> Result<(), Failure> {
         let compared = cross_check::of_entry(rustc.registry, entry, lowering, rustc.timeout);
         if let Ok(report) = self.cross_check.insert(compared) {
-            withhold_unfounded(&mut self.requirements, entry, report);
+            let solver = rustc.solver.clone().unwrap_or(Choice::Z3);
+
+            withhold_unfounded(&mut self.requirements, entry, report, &settings(solver))?;
         }
 
         self.unbounded = Unbounded::of(&entry.program());

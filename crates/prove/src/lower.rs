@@ -83,6 +83,7 @@ mod coverage;
 mod duties;
 mod eval;
 mod faults;
+mod first_round;
 mod halted;
 mod iterators;
 mod lattice;
@@ -203,11 +204,25 @@ fn assemble(typed: &Typed, limits: Limits) -> Result<((Problem, Coverage), Recor
     Ok((assembly.finish(), record))
 }
 
+/// The assumptions on the first round of a run. `None` if the algorithm has no formulas.
+pub(crate) fn first_round(typed: &Typed) -> Option<Problem> {
+    let lower = || {
+        let mut assembly = start(typed);
+        assembly.world.faults = faults::of(&mut assembly.world).ok()?;
+        assembly.first_round();
+        Some(assembly.finish().0)
+    };
+    limit::within(LIMITS, lower).ok()?
+}
+
+fn start(typed: &Typed) -> Assembly<'_> {
+    Assembly::new(World::new(typed, lattice::lattices(&typed.source), words::matter(typed)))
+}
+
 /// Runs all passes.
 fn with_conditions(typed: &Typed, limits: Limits) -> Result<Assembly<'_>, String> {
-    let start =
-        || Assembly::new(World::new(typed, lattice::lattices(&typed.source), words::matter(typed)));
-    let mut assembly = limit::within(limits, start).map_err(|exceeded| exceeded.to_string())?;
+    let mut assembly =
+        limit::within(limits, || start(typed)).map_err(|exceeded| exceeded.to_string())?;
     let mut completed = 0;
     let finished = limit::within(limits, || {
         match faults::of(&mut assembly.world) {

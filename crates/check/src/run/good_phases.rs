@@ -1,7 +1,7 @@
 //! Looks for a run with the good phases that a proof of termination assumes.
 //!
-//! A solver shows that the predicates of a good phase can hold in some state. If they read the
-//! state, no run may ever get there, and the proof says nothing.
+//! A solver shows that the predicates of a good phase can hold in some state. No run may ever get
+//! there, and then the proof says nothing.
 //!
 //! Example: `s.forall(|i| s[i].ready)` is satisfiable, but no phase is good if nothing sets `ready`.
 
@@ -37,35 +37,52 @@ const WORK_PER_ATTEMPT: u64 = PER_SECOND / 4;
 /// The most values of an input that are enumerated.
 const MAX_INPUT_VALUES: usize = 64;
 
-/// Why a proof of termination may be empty: the predicates read the state, and a search of small
-/// systems found no run with the good phase of each stage, in order. `None` if it found one, or if
-/// the predicates read no state.
+/// What a search for good phases has found.
+enum Found {
+    Run,
+    /// No run, although some search was complete.
+    Nothing,
+    TooLarge,
+}
+
+/// Why a proof of termination may be empty: a search of small systems found no run with the good
+/// phase of each stage, in order. `None` if it found one, or if the solver's model suffices.
 pub fn unreached_good_phases(machine: &dyn Machine) -> Option<String> {
     let of_state =
         Effects::STATE | Effects::INITIAL_STATE | Effects::OCCURRING_VALUES | Effects::PAST_KERNEL;
     let is_good = |spec: &Spec| matches!(spec.kind, SpecKind::Liveness { .. });
-    let reads_state = |spec: &Spec| {
+    let reads = |spec: &Spec, effects| {
         (is_good(spec) || spec.kind == SpecKind::Safety)
-            && spec.function.effects().intersects(of_state)
+            && spec.function.effects().intersects(effects)
     };
     let typed = machine.typed_program().ok()?;
-    if !(typed.specs.iter().any(is_good) && typed.specs.iter().any(reads_state)) {
+    let needs_run = typed.specs.iter().any(|spec| reads(spec, of_state));
+
+    // In a model all processes may have halted or be faulty, any one may be the coordinator, and
+    // `#[initial]` may exclude its size.
+    let restricts =
+        |spec: &Spec| spec.kind == SpecKind::Initial || reads(spec, Effects::COORDINATOR);
+    let is_doubtful =
+        typed.halted.is_some() || typed.faults.is_some() || typed.specs.iter().any(restricts);
+    if !(typed.specs.iter().any(is_good) && (needs_run || is_doubtful)) {
         return None;
     }
 
     let found = scheduled_machine(machine).and_then(|scheduled| match &scheduled {
-        Some(scheduled) => has_good_run(scheduled),
-        None => has_good_run(machine),
+        Some(scheduled) => find_good_run(scheduled),
+        None => find_good_run(machine),
     });
     let why = "no run was found that reaches the good phases";
     match found {
-        Ok(true) => None,
-        Ok(false) => Some(format!("{why}; check the predicates that read the state")),
+        Ok(Found::Run) => None,
+        Ok(Found::TooLarge) | Err(_) if !needs_run => None,
+        Ok(_) if needs_run => Some(format!("{why}; check the predicates that read the state")),
+        Ok(_) => Some(format!("{why}; check the `#[liveness]` predicates")),
         Err(error) => Some(format!("{why}: {error}")),
     }
 }
 
-fn has_good_run(machine: &dyn Machine) -> Result<bool, CheckError> {
+fn find_good_run(machine: &dyn Machine) -> Result<Found, CheckError> {
     let text = &Interpreted::of(machine);
     let defaults = &Options::default();
     let mut facts = facts(machine, defaults);
@@ -79,6 +96,7 @@ fn has_good_run(machine: &dyn Machine) -> Result<bool, CheckError> {
     let mut sizes: Vec<usize> = (2..=MAX_N).filter(has_parameters).take(MAX_SIZES).collect();
     sizes.extend(sizes.is_empty().then_some(1));
 
+    let mut found = Found::TooLarge;
     for (n, rank) in sizes.into_iter().zip(1..) {
         for widened in [Widened::Nothing, Widened::Constants, Widened::Parameters] {
             let facts = &facts.with_widened(widened);
@@ -90,15 +108,15 @@ fn has_good_run(machine: &dyn Machine) -> Result<bool, CheckError> {
                 let metered = &Metered::new(machine, text, n, meter);
                 let signals = Signals { meter: Some(meter), ..Signals::default() };
                 match attempt(Batch::new(metered, text, facts, options, signals), n, phases) {
-                    Ok(true) => return Ok(true),
-                    Ok(false) if !meter.is_exceeded() => {}
+                    Ok(true) => return Ok(Found::Run),
+                    Ok(false) if !meter.is_exceeded() => found = Found::Nothing,
                     Ok(false) | Err(CheckError::TooLarge { .. }) => break,
                     Err(error) => return Err(error),
                 }
             }
         }
     }
-    Ok(false)
+    Ok(found)
 }
 
 /// Searches the runs of `n` processes in which no message is forged.

@@ -81,7 +81,7 @@ pub fn judge<'a>(
         conditions.iter().map(|judged| (judged.proof.name.as_str(), judged.outcome())).collect();
     let has_claim = requirements.has_claim();
     let mut requirements = requirements.judge(&|name| outcomes.get(name).copied());
-    withhold_unfounded(&mut requirements, entry, cross_check);
+    withhold_unfounded(&mut requirements, entry, cross_check, settings)?;
     // With `--only` the verdict is about the selected conditions.
     let established =
         args.only.is_some() || requirements.iter().all(|(_, status)| status.is_settled());
@@ -131,7 +131,11 @@ pub fn withhold_unfounded(
     requirements: &mut [(&Requirement, Status)],
     entry: &Entry,
     cross_check: &Report,
-) {
+    settings: &Settings,
+) -> Result<(), Failure> {
+    let has_no_run = || {
+        vacuity::has_no_run(&*entry.machine, settings).map_err(|e| Failure::usage(e.to_string()))
+    };
     let mut proved = requirements
         .iter_mut()
         .map(|(_, status)| status)
@@ -141,6 +145,9 @@ pub fn withhold_unfounded(
         None => None,
         Some(_) if !cross_check.confirms_a_step() => {
             Some("no step of the algorithm was cross-checked".to_string())
+        }
+        Some(_) if has_no_run()? => {
+            Some("the assumptions admit no first round with a correct process".to_string())
         }
         Some(_) => heardof_check::runs_end(&*entry.machine)
             .map(|n| format!("with n = {n}, {}", Reason::RunsEnd)),
@@ -159,6 +166,7 @@ pub fn withhold_unfounded(
     {
         live.for_each(|(_, status)| *status = Status::Unknown(reason.clone()));
     }
+    Ok(())
 }
 
 fn opinions(

@@ -10,8 +10,8 @@
 //! not. So `p.best + 1` is reported, in whichever function it stands.
 
 use super::{
-    Bound, Builtin, Constructor, ConsumerOp, Effects, Expr, Function, FunctionOp, MailboxOp, NewOp,
-    Node, Parameter, Pattern, PhaseOp, SourceOp, Ty, Type, Typed, VecOp, WordOp,
+    AdapterOp, Bound, Builtin, Constructor, ConsumerOp, Effects, Expr, Function, FunctionOp,
+    MailboxOp, NewOp, Node, Parameter, Pattern, PhaseOp, SourceOp, Ty, Type, Typed, VecOp, WordOp,
 };
 use heardof_model::Sort;
 use heardof_model::ir::Op;
@@ -447,6 +447,12 @@ impl Analysis<'_> {
                 self.repeats.extend(all());
                 self.found.lengths.extend(all());
                 None
+            }
+            // The position of an item can be as large as the length of its range.
+            Builtin::Adapter(AdapterOp::Enumerate) => {
+                self.size(e, self.repeats.clone());
+                let position = Taint::flat(self.repeats.clone());
+                Some(Taint::record([(0, position), (1, operands[0].clone())]))
             }
             Builtin::New(NewOp::Repeat) => {
                 self.size(e, operands[1].all());

@@ -11,7 +11,8 @@
 //! the `#[safety]` predicates, if correct running processes hear each other.
 //!
 //! A good phase begins only after the phase before it has ended. Where the conditions above rely on
-//! progress inside the phase, `liveness/ROUND/any_phase` demands the same without it.
+//! progress inside the phase, or on the time, coins or states of a good one,
+//! `liveness/ROUND/any_phase` demands the same without that.
 
 use super::conditions::{Assembly, When};
 use super::eval::Eval;
@@ -23,6 +24,7 @@ use crate::origin::Origin;
 use crate::requirement::Subject;
 use crate::term::{Sort, Term};
 use heardof_core::ir::SpecKind;
+use heardof_core::typed::Effects;
 
 impl Assembly<'_> {
     /// The conditions `liveness/STAGE/ROUND/ready`.
@@ -40,9 +42,13 @@ impl Assembly<'_> {
             if leaves.as_ref().is_ok_and(|leaves| is_true(&self.world.terms, *leaves)) {
                 continue;
             }
+            let may_wait_elsewhere =
+                leaves.as_ref().is_ok_and(|leaves| self.depends_on_good_moment(k, *leaves));
             let goal = leaves.and_then(|leaves| self.unless_finished(leaves));
             let delivered = enforces.then(|| self.all_delivered());
-            if k > 0 && stages.iter().all(|&stage| !self.waypoints(stage, k).is_empty()) {
+            if may_wait_elsewhere
+                || k > 0 && stages.iter().all(|&stage| !self.waypoints(stage, k).is_empty())
+            {
                 let mut draft = self.before(k);
                 let goal = self.all_delivered().and_then(|delivered| {
                     draft.assume(Origin::Other("correct processes hear each other"), delivered);
@@ -92,6 +98,35 @@ impl Assembly<'_> {
                 );
             }
         }
+    }
+
+    /// Whether both the good rounds at position `k` and the formula `leaves` depend on more than
+    /// who is heard. Waiting for further messages cannot make up for the rest.
+    fn depends_on_good_moment(&mut self, k: usize, leaves: Term) -> bool {
+        let moment = Effects::ROUND
+            | Effects::PHASE
+            | Effects::COORDINATOR
+            | Effects::COIN
+            | Effects::STATE
+            | Effects::INITIAL_STATE
+            | Effects::OCCURRING_VALUES
+            | Effects::PAST_KERNEL;
+        let mut predicates = self.good_stages().into_iter().flat_map(|stage| self.good(stage, k));
+        if !predicates.any(|spec| self.algorithm.specs[spec].function.effects().intersects(moment))
+        {
+            return false;
+        }
+
+        let Ok(delivered) = self.all_delivered() else { return true };
+        let mut of_network = vec![delivered, self.world.terms.n()];
+        self.world.parameter_values().map(&mut |term| {
+            of_network.push(term);
+            term
+        });
+
+        let terms = &self.world.terms;
+        let known = terms.occurring(&of_network);
+        terms.occurring(&[leaves]).iter().any(|symbol| !known.contains(symbol))
     }
 
     /// `goal`, or the algorithm has terminated, or a halted process forwards its outputs.

@@ -150,7 +150,7 @@ impl<'a> Assembly<'a> {
         }
     }
     /// What is known of first states.
-    fn starting(&mut self) -> Draft {
+    pub(super) fn starting(&mut self) -> Draft {
         let mut draft = self.draft(0);
         match self.first_states() {
             Ok(formula) => draft.assume(Origin::InitialStates, formula),

@@ -39,7 +39,14 @@ impl<'a> Eval<'_, 'a> {
                 Ok(self.source(*op, args)?.into_iter().collect())
             }
             Node::Builtin(Builtin::Adapter(op), args) => {
-                self.nested(e.at, |eval| eval.adapter(e.at, *op, args))
+                let stream = self.nested(e.at, |eval| eval.adapter(e.at, *op, args))?;
+
+                // `enumerate` counts its items in a `usize`.
+                if self.world.ranges.forged.decides_size(e) {
+                    let count = self.item_count(e.at, &stream)?;
+                    self.demand_count(e, count);
+                }
+                Ok(stream)
             }
             Node::Block(items) if let Some((last, statements)) = items.split_last() => {
                 self.scoped(|eval| {

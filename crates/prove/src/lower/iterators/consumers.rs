@@ -99,7 +99,7 @@ impl<'a> Eval<'_, 'a> {
         }
     }
 
-    fn item_count(&mut self, at: Pos, stream: &Stream) -> Lowered<Term> {
+    pub(super) fn item_count(&mut self, at: Pos, stream: &Stream) -> Lowered<Term> {
         let lengths =
             stream.iter().map(|segment| self.length(at, segment)).collect::<Lowered<Vec<_>>>()?;
         Ok(sum(self.terms(), lengths))
