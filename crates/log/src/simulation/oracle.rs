@@ -143,8 +143,12 @@ impl Oracle {
         if self.is_suspended || from == replica.applied() {
             return;
         }
+
+        // A restored history begins at a huge slot, and a defective log may claim all before it.
+        const MAX_SLOTS_OF_RUN: usize = 1 << 20;
         let first = (from..replica.applied())
             .rev()
+            .take(MAX_SLOTS_OF_RUN)
             .find(|slot| replica.log_from(*slot).is_none())
             .map_or(from, |missing| missing + 1);
         if first > from && from > 0 {
