@@ -101,7 +101,7 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
     ("fn show(k: u8) -> u8 { k }", "let a = 0; assert!(p.bad, \"{}\", show(a)); p.bad = a - 1 > 0;", "- 1", "the message of a panic"),
     ("", "let a = 0; assert!(p.bad, \"{:a$}\", 1); p.bad = a - 1 > 0;", "- 1", "the message of a panic"),
     // Types that only a bound decides.
-    ("#[pure] fn f<T: Into<u8>>(_x: T) {}", "let a = 0; f(a); p.bad = a - 1 > 0;", "- 1", "the bound"),
+    ("#[pure] fn f<T: PartialEq<u8>>(_x: T) {}", "let a = 0; f(a); p.bad = a - 1 > 0;", "- 1", "the bound"),
     ("#[pure] fn f<T: Default>(t: &mut T) -> T { std::mem::take(t) }", "let mut a = ([true], 1u8); f(&mut a);", "std::mem", "an array"),
     // References to references.
     ("", "let (mut a, mut b) = (&mut p.bad, &mut p.w.a); std::mem::swap(&mut a, &mut b);", "&mut a", "to a mutable reference"),
