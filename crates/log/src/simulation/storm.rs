@@ -242,6 +242,17 @@ impl World {
         }
     }
 
+    /// A cluster grows from one replica, which then loses its data. A storm rarely does all that.
+    fn lose_founder(&mut self) {
+        self.make_whole();
+        (0..2).for_each(|_| self.join());
+        self.check();
+
+        self.load = Some(20 * MS);
+        self.lose_data(0);
+        self.check();
+    }
+
     fn storm(&mut self) {
         // The replicas start in any order, and some crash before all are up.
         let mut order = self.members();
@@ -327,6 +338,8 @@ pub fn run(seed: u64, is_traced: bool) -> Coverage {
         random.pick(&scenarios)(&mut world)
     } else if let Some(script) = typed_script {
         script(&mut world)
+    } else if shape.replicas == 1 && shape.has_disks && random.one_in(30) {
+        world.lose_founder()
     } else {
         world.storm()
     }
