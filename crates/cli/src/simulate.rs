@@ -2,6 +2,7 @@
 
 mod drawn;
 pub mod lies;
+mod progress;
 mod sizes;
 mod subject;
 
@@ -17,10 +18,10 @@ use heardof_core::process::Faults;
 use heardof_core::{Bounds, MAX_PROCESSES};
 use heardof_node::faulty::Lie;
 use heardof_sim::campaign::{MAX_CHOICES, open_parameters};
-use heardof_sim::{Failure as Wrong, FaultKind, Judged, Plan, Swarm, Tally, What};
+use heardof_sim::{Condition, Failure as Wrong, FaultKind, Judged, Plan, Swarm, Tally, What};
 use serde_json::{Value, json};
 use sizes::OfSize;
-use subject::{Runs, Subject};
+use subject::{Allowed, Runs, Subject};
 
 pub fn simulate(registry: &Registry, args: &args::Simulate) -> Result<Verdict, Failure> {
     let start = now();
@@ -40,7 +41,7 @@ pub fn simulate(registry: &Registry, args: &args::Simulate) -> Result<Verdict, F
     let (mut verdict, mut results, mut total, mut count) = (Verdict::Holds, vec![], 0, 0);
     let mut album = Album::new(&args.pictures);
     for (k, entry) in entries.iter().enumerate() {
-        let (begun, subject) = (now(), Subject::new(entry, args.rounds, &faults(args)?.1)?);
+        let (begun, subject) = (now(), Subject::new(entry, args.rounds, &faults(args)?)?);
         let bar = spinner(args.json);
         // What time there is, is there for all.
         let limit = args
@@ -155,28 +156,31 @@ fn swarm(args: &args::Simulate) -> Result<Swarm, Failure> {
         }
         swarm.sizes = sizes.parts.iter().cloned().flatten().collect();
     }
-    Ok(Swarm { allowed: faults(args)?.0, ..swarm })
+    Ok(Swarm { allowed: faults(args)?.faults, ..swarm })
 }
 
-/// The faults and the lies that `--faults` allows.
-fn faults(args: &args::Simulate) -> Result<(Vec<FaultKind>, Vec<Lie>), Failure> {
-    let names: Vec<&str> = match args.faults.as_deref() {
-        None => return Ok((FaultKind::ALL.to_vec(), Lie::ALL.to_vec())),
-        Some("none") => vec![],
-        Some(names) => names.split(',').collect(),
-    };
+/// What `--faults` allows.
+fn faults(args: &args::Simulate) -> Result<Allowed, Failure> {
     let all: Vec<&str> = FaultKind::ALL
         .iter()
         .map(|kind| kind.name())
         .chain(Lie::ALL.iter().map(|lie| lie.name()))
+        .chain(Condition::ALL.iter().map(|condition| condition.name()))
         .collect();
+    let names: Vec<&str> = match args.faults.as_deref() {
+        None => all.clone(),
+        Some("none") => vec![],
+        Some(names) => names.split(',').collect(),
+    };
     if let Some(name) = names.iter().find(|name| !all.contains(name)) {
         return Err(Failure::usage(format!("--faults: `{name}` is none of {}", all.join(", "))));
     }
-    Ok((
-        names.iter().copied().filter_map(FaultKind::named).collect(),
-        names.into_iter().filter_map(Lie::named).collect(),
-    ))
+
+    Ok(Allowed {
+        faults: names.iter().copied().filter_map(FaultKind::named).collect(),
+        lies: names.iter().copied().filter_map(Lie::named).collect(),
+        conditions: names.into_iter().filter_map(Condition::named).collect(),
+    })
 }
 
 /// Where synchrony is assumed no process runs ahead of the clock. Without `-n`, most runs are large
@@ -226,7 +230,7 @@ fn one(
     let (mut verdict, mut results, start) = (Verdict::Holds, vec![], now());
     let mut album = Album::new(&args.pictures);
     for entry in entries {
-        let (begun, subject) = (now(), Subject::new(entry, args.rounds, &faults(args)?.1)?);
+        let (begun, subject) = (now(), Subject::new(entry, args.rounds, &faults(args)?)?);
         let swarm = of_entry(swarm, entry, args);
         if args.all && args.pictures.any() {
             let swarm = Swarm { allowed: vec![], ..swarm.clone() };
@@ -236,7 +240,7 @@ fn one(
                 threads: 1,
                 going: &|_| true,
             };
-            let subject = Subject::new(entry, args.rounds, &[])?;
+            let subject = Subject::new(entry, args.rounds, &Allowed::default())?;
             let judged = subject.typed().simulate_one(seed, &campaign)?;
             album.one(&subject, &campaign, &judged, &|seed| {
                 format!("{} simulate {} --seed {seed} --faults none", program(), entry.argument())
@@ -287,6 +291,7 @@ fn one(
             println!("the run violates the assumed `{name}`: {since}only the replay is checked")
         });
         subject.print_requests(&runs);
+        subject.print_progress(&runs);
         if let Some(why) = &judged.excused {
             println!("{} decisions missing but excused: {why}", judged.outcome.undecided.len());
         }
@@ -365,6 +370,7 @@ fn print(subject: &Subject<'_>, runs: &Runs, swarm: &Swarm, seconds: f64, thread
     subject.print_bound(tally);
     subject.print_requests(runs);
     runs.print_assumptions();
+    subject.print_progress(runs);
     subject.print_left_to_check();
     let failed: Vec<String> = tally
         .failed

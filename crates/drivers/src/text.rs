@@ -20,7 +20,7 @@ use heardof_net::{
 };
 use heardof_node::InstanceId;
 use heardof_node::faulty::Lie;
-use heardof_sim::{Coverage, Judged, Liars, Plan, Tally, What};
+use heardof_sim::{Condition, Coverage, Judged, Liars, Plan, Tally, What};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, LazyLock};
@@ -243,6 +243,10 @@ impl Typed for Lazy {
     }
     fn with_parameters(&self, fixed: &[(String, Datum)]) -> Option<Box<dyn Typed>> {
         Some(Box::new(Lazy(self.0.clone(), Fixed { parameters: fixed.to_vec(), ..self.1.clone() })))
+    }
+    fn with_progress(&self, conditions: &[Condition]) -> Option<Box<dyn Typed>> {
+        let conditions = Some(conditions.to_vec());
+        Some(Box::new(Lazy(self.0.clone(), Fixed { conditions, ..self.1.clone() })))
     }
     fn with_rounds(&self, rounds: usize) -> Option<Box<dyn Typed>> {
         Some(Box::new(Lazy(self.0.clone(), Fixed { rounds, ..self.1.clone() })))

@@ -8,7 +8,7 @@ use crate::coverage::Coverage;
 use crate::faults::{FaultKind, Fired};
 use crate::oracle::{Bound, Findings, Oracle};
 use crate::plan::{Plan, Swarm};
-use crate::run::{Outcome, run_with};
+use crate::run::{Defect, Outcome, run_with};
 use heardof_core::process::Faults;
 use heardof_core::program::InForce;
 use heardof_core::spec::Specified;
@@ -33,8 +33,8 @@ pub enum What {
     Property,
     /// A node has raised an alarm.
     Alarm,
-    /// A survivor that has to decide has not, a termination property is missed, or the rounds of a
-    /// long-lived algorithm stop.
+    /// A survivor that has to decide has not, a termination property is missed, the rounds of a
+    /// long-lived algorithm stop, or a log makes no progress.
     Undecided,
     /// A process recovered data that it never wrote, refused an undamaged log, or lost a state that
     /// it had reported.
@@ -85,13 +85,30 @@ fn judged_with_coverage<P: Specified>(
     oracle: &Oracle<P>,
 ) -> (Judged, Coverage) {
     let task = choices.task(&plan);
-    let (outcome, coverage) = run_with(&plan, &task, &choices.setup(&plan), oracle);
+    let setup = choices.setup(&plan);
+    let (mut outcome, mut coverage) = run_with(&plan, &task, &setup, oracle);
+    let progress = choices.progress.as_ref();
+    let defect = progress
+        .and_then(|test| test.judge(&plan, &task, &setup, oracle, (&mut outcome, &mut coverage)));
+
     let goal = match (&choices.long_lived, choices.promises_outputs) {
         (Some(_), _) => Goal::Serve,
         (None, true) => Goal::Decide,
         (None, false) => Goal::Terminate,
     };
-    let judged = judge(plan, outcome, goal, P::faults(&task.parameters));
+    let mut judged = judge(plan, outcome, goal, P::faults(&task.parameters));
+    if let Some(defect) = defect {
+        let instance = judged.plan.slots;
+        let (what, says) = match defect {
+            Defect::Stall(member, says) => {
+                judged.outcome.undecided.push((member, instance));
+                (What::Undecided, says)
+            }
+            Defect::Unrequested(says) => (What::Property, says),
+        };
+        judged.failures.push(Failure { what, says: format!("instance {instance}: {says}") });
+    }
+
     let violated = judged.outside.iter().map(|name| (*name, 1)).collect();
     (judged, Coverage { violated, ..coverage })
 }

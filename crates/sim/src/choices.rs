@@ -5,12 +5,13 @@
 
 use crate::adversary::Liars;
 use crate::chance::Chance;
+use crate::conditions::Condition;
 use crate::faults::{FaultKind, FaultPlan};
 use crate::injected_bug::{Bug, injected};
 use crate::liveness::promises_outputs;
 use crate::plan::{Plan, Swarm};
 use crate::requests;
-use crate::run::{Setup, Task};
+use crate::run::{ProgressTest, Setup, Task};
 use crate::task::is_true;
 use crate::told::first;
 use heardof_core::process::{Faults, Process, State};
@@ -38,6 +39,7 @@ pub struct Choices<P: Specified> {
     pub(crate) requests: BTreeMap<usize, Vec<P::Request>>,
     /// The lies that runs may have.
     lies: Vec<Lie>,
+    pub(crate) progress: Option<ProgressTest>,
 }
 
 /// How often inputs are drawn anew that an instance must not begin with.
@@ -155,6 +157,7 @@ impl<P: Specified> Choices<P> {
             rounds: DEFAULT_ROUNDS,
             requests,
             lies: lies.to_vec(),
+            progress: None,
         }
     }
     /// Forwards outputs to stragglers only if the algorithm's properties state that outputs are
@@ -170,6 +173,15 @@ impl<P: Specified> Choices<P> {
     #[must_use]
     pub fn with_rounds(self, rounds: usize) -> Choices<P> {
         Choices { rounds, ..self }
+    }
+
+    /// Gives each run of a long-lived algorithm one more instance, which tests its progress under
+    /// one of these conditions, or under none. If an output is a `Vec` with the requests, every
+    /// request at a connected member must commit, and every such member must catch up.
+    #[must_use]
+    pub fn with_progress(self, conditions: &[Condition]) -> Choices<P> {
+        let progress = Typed::of::<P>().and_then(|typed| ProgressTest::of(&typed, conditions));
+        Choices { progress, ..self }
     }
 
     /// The plan of a seed. A run with lies has fewer other faults: most of these would excuse the

@@ -14,6 +14,8 @@
 //! * `service`, `durability`: the same for a long-lived algorithm, and the check that a restart
 //!   keeps what was reported;
 //! * `requests`: what applications ask of the algorithm;
+//! * `conditions`, `log_output`, `workload`, `lock_step`: what lasts after the faults, and the
+//!   progress that the clients of a log expect then;
 //! * `agenda`: the queue of future events;
 //! * `run`: a period with faults, then a fault-free one in which the survivors have to decide if
 //!   they can;
@@ -32,6 +34,7 @@ pub mod campaign;
 mod chance;
 mod choices;
 mod clock;
+mod conditions;
 mod coverage;
 mod disk;
 mod durability;
@@ -43,6 +46,8 @@ pub mod injected_bug;
 mod injected_bug;
 mod keys;
 mod liveness;
+mod lock_step;
+mod log_output;
 mod machine;
 mod network;
 pub mod oracle;
@@ -53,14 +58,18 @@ mod service;
 mod task;
 mod told;
 mod traces;
+mod workload;
 
 pub use adversary::Liars;
 pub use campaign::{
     Choices, Failure, Judged, Tally, What, campaign, campaign_with_coverage, judged, shrink,
 };
 pub use chance::Chance;
-pub use coverage::Coverage;
+pub use conditions::Condition;
+pub use coverage::{Coverage, EarlyReady, Finding, ProgressCoverage};
 pub use faults::{FaultKind, FaultPlan};
+#[doc(hidden)]
+pub use log_output::LogOutput;
 pub use plan::{Plan, Swarm};
 pub use traces::{traces, traces_with_forgeries};
 

@@ -5,6 +5,7 @@
 //! same heard-of sets, and many instances would find no more bugs than a few.
 
 use crate::chance::Chance;
+use crate::conditions::Lasting;
 use crate::faults::{FaultKind, FaultPlan, Fired, MS, RandomFaults, Window};
 use heardof_node::wire::{self, Section};
 
@@ -34,6 +35,8 @@ impl Arrival {
 /// The network between n processes.
 #[derive(Debug)]
 pub struct Network {
+    /// What remains when it is healed.
+    pub(crate) lasting: Lasting,
     n: usize,
     random: RandomFaults,
     windows: Vec<Window>,
@@ -55,6 +58,7 @@ impl Network {
         timeout: u64,
     ) -> Network {
         Network {
+            lasting: Lasting::default(),
             n,
             random: RandomFaults::of(seed, 0, weather),
             windows: of_links(windows),
@@ -86,13 +90,14 @@ impl Network {
         fired: &mut Fired,
         mut arrives: impl FnMut(Arrival, &[u8]),
     ) {
+        let Some(delay) = self.lasting.delay(from, to) else { return };
         if let Some(window) = self.windows.iter().find(|window| window.cuts(now, from, to)) {
             return fired.count(window.kind);
         }
         if self.random.share(FaultKind::Loss) > 0 && !self.loses(frame, fired) {
             return;
         }
-        let mut at = now + self.latency.between(MS / 10, MS);
+        let mut at = now + delay + self.latency.between(MS / 10, MS);
         if self.random.fires(FaultKind::Reorder, fired) {
             at += self.random.chance(FaultKind::Reorder).below(self.timeout.max(5 * MS));
         }

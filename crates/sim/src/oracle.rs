@@ -11,6 +11,7 @@ mod bound;
 mod choices;
 mod faulty;
 mod forged;
+mod good_phases;
 mod model;
 mod step;
 

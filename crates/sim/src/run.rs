@@ -5,10 +5,13 @@
 //! they can. A long-lived algorithm takes the course in `long_lived`.
 
 mod long_lived;
+mod progress;
 mod schedule;
 mod stall;
 
 pub use crate::task::Task;
+pub use progress::MAX_PROGRESS_MEMBERS;
+pub(crate) use progress::{Defect, ProgressTest};
 
 use crate::adversary::{Adversary, Liars};
 use crate::agenda::Agenda;
@@ -548,7 +551,7 @@ impl<'a> World<'a> {
             return self.crash(p, back);
         }
         if self.machines[p].disk.as_mut().is_some_and(|disk| disk.begin()) {
-            let at = self.now + self.latency(p);
+            let at = self.now + self.latency(p) + self.network.lasting.sync_delay(p);
             self.agenda.put(at, p, Event::Written(self.machines[p].crashes));
         }
         self.send(p, crash.and_then(|crash| crash.frames).unwrap_or(u64::MAX));

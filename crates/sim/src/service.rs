@@ -10,11 +10,14 @@ use crate::faulty;
 use crate::machine::{Member, config, node};
 use crate::plan::Plan;
 use crate::requests::Requests;
+use crate::workload::Client;
+use heardof_core::process::Rounds;
 use heardof_core::value::digest;
-use heardof_core::{Pid, Process};
+use heardof_core::{Pid, Process, Value};
 use heardof_node::storage::Entry;
 use heardof_node::{
-    App, Attempt, Config, Hosted, InstanceId, Join, LongLived, Offer, RecoverError, Status,
+    App, Attempt, Config, Hosted, InstanceId, Join, LongLived, NoApp, Node, Offer, RecoverError,
+    Status,
 };
 use std::ops::Range;
 
@@ -26,8 +29,38 @@ struct Service<'a, P: Process> {
     input: &'a P::Input,
     parameters: &'a P::Parameters,
     settings: LongLived,
-    attempt: Attempt,
-    requests: Requests<'a, P::Request>,
+    source: Source<'a, P::Request>,
+}
+
+/// Where the requests of a process come from.
+pub enum Source<'a, R> {
+    /// Bursts of random requests, whatever becomes of them.
+    Random(Requests<'a, R>, Attempt),
+    /// The client of a log, and the serial number of the request that the node got last.
+    Client(&'a Client<'a>, Option<u64>),
+}
+
+impl<'a, R: Clone> Source<'a, R> {
+    pub fn random(plan: &Plan, k: usize, pool: &'a [R], attempt: Attempt) -> Self {
+        Source::Random(Requests::new(plan, k, pool, plan.burst), attempt)
+    }
+
+    pub fn client(client: &'a Client<'a>) -> Self {
+        Source::Client(client, None)
+    }
+}
+
+/// The correct process `k`.
+pub fn member<'a, P: Process>(
+    plan: &Plan,
+    k: usize,
+    input: &'a P::Input,
+    parameters: &'a P::Parameters,
+    settings: LongLived,
+    source: Source<'a, P::Request>,
+) -> Box<dyn Member + 'a> {
+    let node = node::<P>(config(plan, k, 0), Some(settings));
+    Box::new(Hosted { node, app: Service { input, parameters, settings, source } })
 }
 
 /// The processes of one instance, with these inputs. In one instance of three the nodes do not rest
@@ -57,19 +90,58 @@ pub fn members<'a, P: Process>(
             member.propose(0, INSTANCE);
             return Box::new(member);
         }
-        let node = node::<P>(config(plan, k, 0), Some(settings));
-        Box::new(Hosted {
-            node,
-            app: Service {
-                input,
-                parameters,
-                settings,
-                attempt,
-                requests: Requests::new(plan, k, pool, plan.burst),
-            },
-        })
+        member::<P>(plan, k, input, parameters, settings, Source::random(plan, k, pool, attempt))
     };
     inputs.iter().enumerate().map(member).collect()
+}
+
+fn offer_randomly<P: Process>(
+    node: &mut Node<P>,
+    now: u64,
+    requests: &mut Requests<'_, P::Request>,
+    attempt: Attempt,
+) {
+    // An offer that waits is mostly left alone, and sometimes replaced or withdrawn, as after a
+    // deadline.
+    let waits = node.offer() == Offer::Waiting;
+    if waits && !requests.rarely() {
+        return;
+    }
+
+    let request = requests.poll();
+    if waits || request.is_some() {
+        node.handle_offer(now, request, attempt, &mut NoApp);
+    }
+}
+
+/// Shows the client the durable log, and offers its request as a runtime does: again after each
+/// phase that has read it, until it is in the log.
+fn serve_client<P: Process>(
+    node: &mut Node<P>,
+    now: u64,
+    client: &Client<'_>,
+    offered: &mut Option<u64>,
+) {
+    let is_whole = node.is_durable() && node.status(INSTANCE) != Some(Status::Stopped);
+    let Some(state) = node.state(INSTANCE).filter(|_| is_whole) else { return };
+    client.observe(&|field, skip| state.heardof_output(field, skip));
+
+    let (serial, request) = client.request().unzip();
+    let phase = |round: u64| round / P::Rounds::len() as u64;
+    let is_due = match node.offer() {
+        Offer::Waiting => serial != *offered,
+        Offer::Read { round } => {
+            serial.is_some() && node.round(INSTANCE).map(phase) > Some(phase(round))
+        }
+        _ => serial.is_some(),
+    };
+
+    if is_due {
+        let attempt = if serial > *offered { Attempt::First } else { Attempt::Retry };
+        *offered = serial;
+        let request = request.as_ref().and_then(P::Request::from_datum);
+        node.handle_offer(now, request, attempt, &mut NoApp);
+    }
 }
 
 impl<P: Process> Member for Hosted<P, Service<'_, P>> {
@@ -84,16 +156,10 @@ impl<P: Process> Member for Hosted<P, Service<'_, P>> {
         self.node.handle_start(now, &mut self.app);
     }
     fn request(&mut self, now: u64) {
-        let Hosted { node, app } = self;
-        // An offer that waits is mostly left alone, and sometimes replaced or withdrawn, as after a
-        // deadline.
-        let waits = node.offer() == Offer::Waiting;
-        if waits && !app.requests.rarely() {
-            return;
-        }
-        let request = app.requests.poll();
-        if waits || request.is_some() {
-            node.handle_offer(now, request, app.attempt, app);
+        let node = &mut self.node;
+        match &mut self.app.source {
+            Source::Random(requests, attempt) => offer_randomly(node, now, requests, *attempt),
+            Source::Client(client, offered) => serve_client(node, now, client, offered),
         }
     }
     fn propose(&mut self, _: u64, _: Range<InstanceId>) {}

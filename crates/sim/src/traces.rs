@@ -2,7 +2,7 @@
 
 use crate::campaign::Choices;
 use crate::machine::FINGERPRINT;
-use crate::oracle::Recording;
+use crate::oracle::{Forged, Recording};
 use crate::plan::Plan;
 use crate::run::recordings_with;
 use heardof_core::Pid;
@@ -29,8 +29,15 @@ pub fn traces_with_forgeries<P: Specified>(
     instance: usize,
 ) -> (Vec<Trace>, Vec<bool>, Forgeries) {
     let (task, setup) = (choices.task(plan), choices.setup(plan));
-    let (recorded, alive, forged) = recordings_with(plan, &task, &setup, instance);
-    let inputs = &task.inputs[instance];
+    let progress = choices.progress.as_ref().filter(|_| instance == task.inputs.len());
+    let (inputs, (recorded, alive, forged)) =
+        match progress.and_then(|test| test.run(plan, &task, &setup)) {
+            Some(trial) => {
+                (&task.inputs[0], (trial.recordings, trial.outcome.alive, Forged::default()))
+            }
+            None => (&task.inputs[instance], recordings_with(plan, &task, &setup, instance)),
+        };
+
     let headers = Pid::all(plan.n).map(|p| {
         Header::of::<P>(FINGERPRINT, "simulated", p, plan.n, &task.parameters, &inputs[p.index()])
     });

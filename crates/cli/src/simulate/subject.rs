@@ -4,7 +4,7 @@
 //! Example: if Raft never reads a request, its log stays empty. No run fails then, but the verdict
 //! is `UNDECIDED`.
 
-use super::lies;
+use super::{lies, progress};
 use crate::registry::Entry;
 use crate::show::grouped;
 use crate::typed::{Campaign, Typed};
@@ -13,12 +13,21 @@ use heardof_core::ir::SpecKind;
 use heardof_core::ir::lifetime::Lifetime;
 use heardof_node::faulty::Lie;
 use heardof_sim::campaign::DEFAULT_ROUNDS;
-use heardof_sim::{Coverage, Plan, Tally};
+use heardof_sim::run::MAX_PROGRESS_MEMBERS;
+use heardof_sim::{Condition, Coverage, FaultKind, LogOutput, Plan, Tally};
 use serde_json::{Value, json};
 use std::fmt;
 
 /// Runs are evidence only if at least one in so many process-rounds was within the assumptions.
 const MAX_ROUNDS_PER_JUDGED: u64 = 100;
+
+/// What runs may inject.
+#[derive(Default)]
+pub struct Allowed {
+    pub faults: Vec<FaultKind>,
+    pub lies: Vec<Lie>,
+    pub conditions: Vec<Condition>,
+}
 
 /// An algorithm under simulation.
 pub struct Subject<'a> {
@@ -28,7 +37,7 @@ pub struct Subject<'a> {
     rounds: usize,
     /// The lies that its runs may have.
     pub lies: Vec<Lie>,
-    /// The algorithm with the length that `--rounds` gives, and the lies that `--faults` allows.
+    /// The algorithm with the length that `--rounds` gives, and what `--faults` allows.
     adjusted: Option<Box<dyn Typed>>,
     reads_requests: bool,
     /// Whether it has a property, or else an invariant, which then takes its place.
@@ -127,15 +136,21 @@ impl<'a> Subject<'a> {
     pub fn new(
         entry: &'a Entry,
         rounds: Option<u32>,
-        allowed: &[Lie],
+        allowed: &Allowed,
     ) -> Result<Subject<'a>, Failure> {
         let rounds = rounds.map(|rounds| rounds as usize);
         let refused =
             || Failure::usage(format!("{} cannot be simulated with --rounds", entry.name));
         let with_rounds =
             rounds.map(|rounds| entry.typed.with_rounds(rounds).ok_or_else(refused)).transpose()?;
-        let adjusted =
-            with_rounds.as_deref().unwrap_or(&*entry.typed).with_lies(allowed).or(with_rounds);
+        let adjusted = with_rounds
+            .as_deref()
+            .unwrap_or(&*entry.typed)
+            .with_lies(&allowed.lies)
+            .or(with_rounds);
+        let typed = adjusted.as_deref().unwrap_or(&*entry.typed);
+        let adjusted = typed.with_progress(&allowed.conditions).or(adjusted);
+
         let a = entry.machine.algorithm();
         let (lifetime, has) = (entry.program().lifetime(), |wanted: &dyn Fn(&SpecKind) -> bool| {
             a.specs.iter().any(|spec| wanted(&spec.kind))
@@ -151,7 +166,7 @@ impl<'a> Subject<'a> {
             entry,
             lifetime,
             rounds: rounds.unwrap_or(DEFAULT_ROUNDS),
-            lies: lies::of_model(entry, allowed),
+            lies: lies::of_model(entry, &allowed.lies),
             adjusted,
             reads_requests: entry.program().reads_requests(),
             has_properties: has(&|kind| {
@@ -281,6 +296,18 @@ impl<'a> Subject<'a> {
         }
     }
 
+    pub fn print_progress(&self, runs: &Runs) {
+        let Some(Coverage { progress, .. }) = &runs.coverage else { return };
+        progress::print(progress);
+
+        if progress.runs.is_empty() && LogOutput::of(&self.entry.program()).is_some() {
+            println!(
+                "progress was not tested: it needs a run within the assumptions, with a connected \
+                 quorum and at most {MAX_PROGRESS_MEMBERS} processes"
+            );
+        }
+    }
+
     /// Adds the coverage, and why nothing was tested, to a JSON object.
     pub fn add_json(&self, mut result: Value, runs: &Runs) -> Value {
         let coverage = runs.coverage.as_ref();
@@ -294,6 +321,7 @@ impl<'a> Subject<'a> {
             .collect();
         result["faulty_runs"] = json!(coverage.map(|coverage| coverage.faulty_runs));
         result["forged_delivered"] = json!(coverage.map(|coverage| coverage.forged_delivered));
+        result["progress"] = json!(coverage.map(|coverage| progress::json(&coverage.progress)));
         result["untested"] = json!(self.untested(runs).map(|why| why.to_string()));
         result["left_to_check"] = json!(self.left_to_check);
         result

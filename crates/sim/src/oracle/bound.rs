@@ -121,7 +121,7 @@ impl<P: Specified> Oracle<P> {
 
 impl<P: Specified> Run<'_, P> {
     /// Predicates range over all processes, so absent ones need a heard-of set too.
-    fn hears_in_absence(&mut self) {
+    pub(super) fn hears_in_absence(&mut self) {
         let [Some(heard), _] = &mut self.heard else { return };
         let data = heard.data_mut();
         let Some(here) = data.active.iter().next().copied() else { return };

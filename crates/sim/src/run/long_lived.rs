@@ -108,7 +108,7 @@ fn with_loss_only(plan: Plan) -> Plan {
 
 impl Outcome {
     /// Adds the outcome of an instance that ran on nodes of its own.
-    fn append(&mut self, instance: InstanceId, other: Outcome) {
+    pub(super) fn append(&mut self, instance: InstanceId, other: Outcome) {
         if instance == 0 {
             self.alive = other.alive;
         }
@@ -130,7 +130,7 @@ impl Outcome {
 
 impl World<'_> {
     /// Runs under faults until a process has executed `rounds` rounds.
-    fn serve(&mut self, rounds: usize) {
+    pub(super) fn serve(&mut self, rounds: usize) {
         let (mut period, mut stalled) = (0, 0);
         while stalled < STALLED_PERIODS && !self.is_over(rounds) {
             let before = self.furthest();
@@ -181,13 +181,13 @@ impl World<'_> {
     }
 
     /// The most rounds that any process has recorded.
-    fn furthest(&self) -> usize {
+    pub(super) fn furthest(&self) -> usize {
         self.machines.iter().map(|machine| machine.recordings[0].rounds.len()).max().unwrap_or(0)
     }
 
     /// Whether a process has executed `rounds` rounds, recording has stopped, or no process runs or
     /// will restart.
-    fn is_over(&self, rounds: usize) -> bool {
+    pub(super) fn is_over(&self, rounds: usize) -> bool {
         let goes_on =
             self.machines.iter().any(|machine| machine.life == Life::Down || machine.is_running());
         self.furthest() >= rounds || self.outcome.forgot.is_some() || !goes_on
