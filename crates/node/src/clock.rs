@@ -8,7 +8,7 @@
 //! two processes that take turns being a round ahead may produce a late message only once in many
 //! rounds. Loss and crashes produce none, and longer rounds would not help against them. Most
 //! instances are too short to adapt, so each starts with the time-out that earlier ones needed
-//! ([`Pace`]).
+//! ([`Pace`]). A long-lived instance also measures its [round trips](crate::links).
 //!
 //! Late messages do not reveal every race, so the minimum time-out of an undecided instance also
 //! grows with its round number: [`patience`]. Dwork, Lynch and Stockmeyer (Consensus in the
@@ -91,6 +91,12 @@ impl RoundClock {
         } else {
             self.timeout = (self.timeout - self.timeout / 32).max(base);
         }
+        self.start(now, by_deadline);
+    }
+
+    /// Starts a round with the same time-out. A skipped round says nothing about the network.
+    #[inline(always)]
+    pub(crate) fn start(&mut self, now: u64, by_deadline: bool) {
         self.hurried = self.hurried << 1 | u64::from(by_deadline);
         self.deadline = now.saturating_add(self.timeout);
         (self.ask_at, self.asked, self.follow_at) = (self.deadline, 0, NEVER);
@@ -130,9 +136,9 @@ impl RoundClock {
         now >= self.deadline
     }
 
-    /// Moves the deadline to at least one time-out and `extra` after `now`.
-    pub(crate) fn postpone(&mut self, now: u64, extra: u64) {
-        self.deadline = self.deadline.max(now.saturating_add(self.timeout).saturating_add(extra));
+    /// Moves the deadline to at least `timeout` after `now`.
+    pub(crate) fn postpone(&mut self, now: u64, timeout: u64) {
+        self.deadline = self.deadline.max(now.saturating_add(timeout));
         self.ask_at = self.ask_at.max(self.deadline);
     }
 

@@ -12,6 +12,9 @@ use std::collections::BTreeMap;
 /// The approximate overhead of a stored message, in bytes.
 const AROUND: usize = 64;
 
+/// [`EARLY_PER_SENDER`] for a long-lived instance.
+const BACKLOG: usize = 1 << 14;
+
 /// The memory that each sender's early messages take in all instances of a node.
 #[derive(Debug)]
 pub(crate) struct Kept {
@@ -20,6 +23,8 @@ pub(crate) struct Kept {
     share: usize,
     /// The limit of one sender in one instance.
     per_instance: usize,
+    /// The same in messages.
+    messages: usize,
 }
 
 impl Kept {
@@ -29,12 +34,18 @@ impl Kept {
             of: vec![0; n],
             share: (EARLY_BYTES / n).max(EARLY_BYTES_PER_SENDER),
             per_instance: EARLY_BYTES_PER_SENDER,
+            messages: EARLY_PER_SENDER,
         }
     }
 
     /// Raises the limits so that a message of this length fits.
     pub(crate) fn allow(&mut self, bytes: usize) {
         (self.share, self.per_instance) = (self.share.max(bytes + AROUND), bytes);
+    }
+
+    /// Keeps the messages of the many phases that overtake a large message.
+    pub(crate) fn allow_backlog(&mut self) {
+        self.messages = BACKLOG;
     }
 
     /// In bytes, of all senders.
@@ -63,9 +74,10 @@ impl Early {
             payload.to_vec()
         });
         let mut dropped = 0;
-        while share.len() > EARLY_PER_SENDER
+        while share.len() > kept.messages
             || kept.of[from.index()] > kept.share
-            || share.values().map(Vec::len).sum::<usize>() > kept.per_instance
+            || kept.of[from.index()] > kept.per_instance
+                && share.values().map(Vec::len).sum::<usize>() > kept.per_instance
         {
             // Stop when this instance has nothing left to drop: messages of other instances are
             // never evicted.

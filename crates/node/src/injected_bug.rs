@@ -87,6 +87,14 @@ heardof_core::bugs! {
     IdUnchecked "id-unchecked",
     /// A forged value that makes `update` panic stops the instance.
     ForgedValueStops "forged-value-stops",
+    /// A long-lived instance ignores round trips, and its time-out shrinks in skipped rounds.
+    RoundTripIgnored "round-trip-ignored",
+    /// No frame is relayed around a link that is down.
+    NeverRelays "never-relays",
+    /// A reply leaves although the rounds before it are deferred.
+    SyncSkipped "sync-skipped",
+    /// Frames leave while the entries of the journal are being written.
+    BarrierIgnored "barrier-ignored",
 }
 
 /// The sender under which a message of `from` enters the mailbox.

@@ -15,8 +15,12 @@
 //!
 //! A checkpoint begins a new generation, whose entries overwrite those of the earlier ones key by
 //! key.
+//!
+//! A message leaves only when all steps before it are durable. Other steps may be *deferred*, and
+//! then share a later sync. `docs/reasons/node.md` shows why a crash may lose them.
 
 use crate::InstanceId;
+use crate::injected_bug::{Bug, injected};
 use crate::limits::{JOURNAL_GROWTH, SHORTEST_JOURNAL};
 use crate::output::Output;
 use heardof_core::value::Value;
@@ -28,8 +32,28 @@ pub(crate) const ENTERED: u8 = 2;
 /// Ends the messages of a round. No process has this number.
 pub(crate) const NO_MORE_SENDERS: u16 = u16::MAX;
 
+/// Deferred steps of this many bytes are written although nothing depends on them.
+const MAX_DEFERRED_BYTES: usize = 1 << 20;
+
+/// An entry that was emitted but not confirmed.
+#[derive(Debug)]
+struct Unconfirmed {
+    /// Its position among the entries of this incarnation, from 1.
+    serial: u64,
+    key: InstanceId,
+    round: u64,
+    length: usize,
+}
+
 #[derive(Debug, Default)]
 pub(crate) struct Journal {
+    /// Steps are emitted only when they are required.
+    defers: bool,
+    /// A message or an output depends on the steps that were not emitted yet.
+    is_required: bool,
+    /// How many entries were emitted, and how many of them the staged frames depend on.
+    emitted: u64,
+    barrier: u64,
     /// The number of the last checkpoint; 0 before the first.
     pub(crate) generation: u64,
     /// The last key of this generation.
@@ -43,14 +67,49 @@ pub(crate) struct Journal {
     complete: usize,
     /// Where the count of its last step is, if that step is `QUIET`.
     quiet: Option<usize>,
-    /// The keys, rounds and lengths of the entries that were emitted but not confirmed.
-    unconfirmed: Vec<(InstanceId, u64, usize)>,
+    unconfirmed: Vec<Unconfirmed>,
     /// The bytes since the last checkpoint, and the size of the state when it was last encoded.
     pub(crate) length: usize,
     pub(crate) state_size: usize,
 }
 
 impl Journal {
+    pub(crate) fn new(defers: bool) -> Journal {
+        Journal { defers, ..Journal::default() }
+    }
+
+    /// Makes the next [`seal`](Journal::seal) emit all steps until then.
+    pub(crate) fn require(&mut self) {
+        self.is_required = true;
+    }
+
+    /// Whether steps are held back until something requires them.
+    pub(crate) fn has_deferred_steps(&self) -> bool {
+        self.complete > 0 && !self.has_due_steps()
+    }
+
+    pub(crate) fn is_syncing(&self) -> bool {
+        !self.unconfirmed.is_empty()
+    }
+
+    fn has_due_steps(&self) -> bool {
+        self.complete > 0
+            && (self.is_required || !self.defers || self.complete >= MAX_DEFERRED_BYTES)
+    }
+
+    /// Sets the barrier behind all entries on which the queued frames depend. Returns false if one
+    /// of these entries is still to be emitted.
+    pub(crate) fn set_barrier(&mut self) -> bool {
+        self.barrier = self.emitted;
+        self.checkpoint.is_none() && !self.has_due_steps()
+    }
+
+    /// Whether the entries before the barrier are durable.
+    pub(crate) fn has_passed_barrier(&self) -> bool {
+        self.unconfirmed.first().is_none_or(|oldest| oldest.serial > self.barrier)
+            || injected(Bug::BarrierIgnored)
+    }
+
     pub(crate) fn is_durable(&self) -> bool {
         self.complete == 0 && self.checkpoint.is_none() && self.unconfirmed.is_empty()
     }
@@ -112,6 +171,10 @@ impl Journal {
             let unconfirmed = std::mem::take(&mut self.unconfirmed);
             let (generation, state_size) = (self.generation + 1, self.state_size);
             *self = Journal {
+                defers: self.defers,
+                is_required: self.is_required,
+                emitted: self.emitted,
+                barrier: self.barrier,
                 generation,
                 state_size,
                 unconfirmed,
@@ -125,22 +188,33 @@ impl Journal {
     pub(crate) fn seal(&mut self) -> Option<(InstanceId, Output)> {
         let (key, (round, bytes)) = match self.checkpoint.take() {
             Some(checkpoint) => (0, checkpoint),
-            None if self.complete == 0 => return None,
             None => {
+                let is_due = self.has_due_steps();
+                self.is_required = false;
+                if !is_due {
+                    return None;
+                }
+
                 self.entry.truncate(std::mem::take(&mut self.complete));
                 self.quiet = None;
                 self.last_key += 1;
                 (self.last_key, (self.first_round, std::mem::take(&mut self.entry)))
             }
         };
-        self.unconfirmed.push((key, round, bytes.len()));
+        self.emitted += 1;
+        self.unconfirmed.push(Unconfirmed {
+            serial: self.emitted,
+            key,
+            round,
+            length: bytes.len(),
+        });
         Some((key, Output::Persist { round, bytes }))
     }
 
     /// Returns the length of that entry, if it was waiting.
     pub(crate) fn confirm(&mut self, key: InstanceId, round: u64) -> Option<usize> {
         let position =
-            self.unconfirmed.iter().position(|entry| (entry.0, entry.1) == (key, round))?;
-        Some(self.unconfirmed.remove(position).2)
+            self.unconfirmed.iter().position(|entry| (entry.key, entry.round) == (key, round))?;
+        Some(self.unconfirmed.remove(position).length)
     }
 }

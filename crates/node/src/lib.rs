@@ -65,6 +65,7 @@ mod instance;
 mod journal;
 mod large;
 pub mod limits;
+mod links;
 mod long_lived;
 mod monitor;
 mod node;

@@ -12,6 +12,7 @@ pub struct LongLived {
     pub(crate) shortcuts: Shortcuts,
     pub(crate) rests: bool,
     pub(crate) checks_amnesia: bool,
+    pub(crate) defers_syncs: bool,
 }
 
 /// How rounds may end before their deadline although `ready` waits.
@@ -19,7 +20,7 @@ pub struct LongLived {
 pub(crate) enum Shortcuts {
     /// Not at all: the algorithm relies on large heard-of sets.
     None,
-    /// When only suspected processes are missing.
+    /// When only suspected or slow processes are missing.
     Rounds,
     /// Also whole phases whose coordinator is suspected or has no request.
     Phases,
@@ -48,13 +49,20 @@ impl LongLived {
     }
 
     fn with(shortcuts: Shortcuts) -> LongLived {
-        LongLived { shortcuts, rests: true, checks_amnesia: false }
+        LongLived { shortcuts, rests: true, checks_amnesia: false, defers_syncs: false }
     }
 
     /// Begins each phase at once, also without a request.
     #[must_use]
     pub fn without_rest(self) -> LongLived {
         LongLived { rests: false, ..self }
+    }
+
+    /// Persists rounds only when a message depends on them, or when the driver
+    /// [asks](crate::Node::request_sync) because it has something to report.
+    #[must_use]
+    pub fn with_deferred_syncs(self) -> LongLived {
+        LongLived { defers_syncs: true, ..self }
     }
 
     /// See [`Node::check_amnesia`](crate::Node::check_amnesia).

@@ -3,6 +3,7 @@
 mod extended;
 mod query;
 mod recover;
+mod routes;
 mod settings;
 
 use crate::InstanceId;
@@ -368,11 +369,16 @@ impl<P: Process> Node<P> {
             self.shared.outputs.is_empty(),
             "persist before send: drain `poll_output` before calling `poll_transmit`"
         );
-        if !self.is_durable() {
-            return None;
-        }
-        let Some(to) = self.shared.send_queues.next_frame(frame) else {
-            if self.shared.send_queues.lingers() && self.linger_until == u64::MAX {
+        let next = if self.shared.pacing.is_some() {
+            self.next_routed_frame(frame)
+        } else {
+            self.shared.send_queues.next_frame(frame)
+        };
+        let Some(to) = next else {
+            if self.shared.send_queues.lingers()
+                && self.linger_until == u64::MAX
+                && !self.is_syncing()
+            {
                 self.linger_until = self.now + self.shared.config.linger;
             }
             return None;

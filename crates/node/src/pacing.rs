@@ -5,9 +5,21 @@
 //! Paxos proposer picks its next ballot. A process *claims* its next phase when it has a request,
 //! and the others then do not skip that phase.
 
+mod opener;
+mod stragglers;
+mod stream;
+mod waiting;
+
+pub(crate) use stream::Stream;
+pub(crate) use waiting::{OpenRound, Wait};
+
 use crate::limits::{LONGEST_REST, SHORTEST_REST_DIVISOR};
+use crate::links::Links;
 use crate::long_lived::{Attempt, LongLived, Offer, Shortcuts};
 use heardof_core::Pid;
+use opener::Opener;
+use stragglers::Stragglers;
+use waiting::Course;
 
 /// How the instance spends a phase.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -58,8 +70,8 @@ pub(crate) struct Pacing {
     trust: Vec<Trust>,
     /// For each process, the first round of the phase that it has claimed.
     claims: Vec<Option<u64>>,
-    /// The highest round that a peer is known to have entered.
-    entered: Option<u64>,
+    /// For each peer, the highest round that it is known to have entered.
+    entered: Vec<Option<u64>>,
     pub(crate) pass: Pass,
     /// The phases that were run since the last new request.
     idle_phases: u32,
@@ -70,35 +82,53 @@ pub(crate) struct Pacing {
     turns: usize,
     /// When the pause ends.
     wake_at: u64,
-    probe_at: u64,
     pub(crate) offer: Offer,
     attempt: Attempt,
+    /// Until then the leader may still commit the request that was read.
+    retry_at: u64,
     /// The request came right after the phase of the one before, so another one will probably
     /// follow.
     is_streak: bool,
     reads: Reads,
+    pub(crate) links: Links,
+    stragglers: Stragglers,
+    pub(crate) stream: Option<Stream>,
+    /// Of the current phase, and of the one before.
+    course: Course,
+    last_course: Course,
 }
 
 impl Pacing {
-    pub(crate) fn new(settings: LongLived, me: Pid, n: usize, round_timeout: u64) -> Pacing {
+    pub(crate) fn new(
+        settings: LongLived,
+        me: Pid,
+        n: usize,
+        round_timeout: u64,
+        stream: Option<Stream>,
+    ) -> Pacing {
         Pacing {
             settings,
             me,
             round_timeout,
             trust: vec![Trust::Alive; n],
             claims: vec![None; n],
-            entered: None,
+            entered: vec![None; n],
             // A recovered instance may begin in the middle of a phase.
             pass: Pass::Lead,
             idle_phases: 0,
             skipped: 0,
             turns: 0,
             wake_at: 0,
-            probe_at: 0,
             offer: Offer::Empty,
             attempt: Attempt::First,
+            retry_at: 0,
             is_streak: false,
             reads: Reads::Unknown,
+            links: Links::new(me, n, round_timeout),
+            stragglers: Stragglers::new(n, round_timeout),
+            stream,
+            course: Course::default(),
+            last_course: Course::default(),
         }
     }
 
@@ -112,10 +142,12 @@ impl Pacing {
             self.wake_at = now.saturating_add(self.pause());
         }
         let has_request = self.offer == Offer::Waiting;
-        let hurries = has_request && (self.idle_phases as usize) < 2 * self.trust.len();
+        let hurries = has_request && (self.idle_phases as usize) < 2 * self.trust.len()
+            || self.last_course.drives > 0;
+        let has_begun = self.entered.iter().any(|round| *round >= Some(next.first_round));
         self.pass = if next.is_over && self.has_shortcuts() {
             Pass::Skip
-        } else if next.is_over || self.entered >= Some(next.first_round) {
+        } else if next.is_over || has_begun {
             Pass::Join
         } else if self.settings.rests && !hurries && now < self.rests_until(next.allowance) {
             Pass::Rest
@@ -128,12 +160,27 @@ impl Pacing {
         if matches!(self.pass, Pass::Lead | Pass::Join) {
             self.idle_phases = self.idle_phases.saturating_add(1);
             (self.skipped, self.turns) = (0, self.turns.saturating_sub(1));
+            self.begin_course(now);
+        }
+    }
+
+    /// Begins the pause again, because the application has only now seen the last phase.
+    pub(crate) fn restart_pause(&mut self, now: u64) {
+        if self.pass == Pass::Rest {
+            self.wake_at = self.wake_at.max(now.saturating_add(self.pause()));
         }
     }
 
     /// When the rest ends.
     pub(crate) fn rests_until(&self, allowance: u64) -> u64 {
-        self.wake_at.saturating_add(if self.offer == Offer::Waiting { 0 } else { allowance })
+        if self.offer == Offer::Waiting {
+            return self.wake_at;
+        }
+
+        // The opener ends a phase last. An idle phase must not get ahead of its next request.
+        let follows = matches!(self.last_course.opener, Opener::Peer(_));
+        let deference = if follows { self.links.timeout() } else { 0 };
+        self.wake_at.saturating_add(allowance).saturating_add(deference)
     }
 
     fn pause(&self) -> u64 {
@@ -180,7 +227,8 @@ impl Pacing {
 
     /// Notes a frame of `q`.
     pub(crate) fn heard(&mut self, q: Pid) {
-        self.trust[q.index()] = Trust::Alive;
+        let is_useless = self.has_shortcuts() && self.links.is_deaf(q);
+        self.trust[q.index()] = if is_useless { Trust::Suspected } else { Trust::Alive };
     }
 
     /// Notes that `q` was missing at a deadline.
@@ -190,17 +238,12 @@ impl Pacing {
         *trust = if *trust == Trust::Alive { Trust::Probed } else { Trust::Suspected };
     }
 
-    /// Whether it is time to probe the suspected processes again.
-    pub(crate) fn probes(&mut self, now: u64) -> bool {
-        let is_due = now >= self.probe_at && self.trust.contains(&Trust::Suspected);
-        if is_due {
-            self.probe_at = now.saturating_add(self.round_timeout);
-        }
-        is_due
+    pub(crate) fn peer_entered(&mut self, q: Pid, round: u64) {
+        self.entered[q.index()] = self.entered[q.index()].max(Some(round));
     }
 
-    pub(crate) fn peer_entered(&mut self, round: u64) {
-        self.entered = self.entered.max(Some(round));
+    pub(crate) fn has_entered(&self, q: Pid, round: u64) -> bool {
+        self.entered[q.index()] >= Some(round)
     }
 
     pub(crate) fn claim(&mut self, q: Pid, first_round: u64) {
@@ -241,8 +284,13 @@ impl Pacing {
         }
     }
 
+    pub(crate) fn is_retry_due(&self, now: u64) -> bool {
+        matches!(self.offer, Offer::Read { .. }) && !self.course.has_read && now >= self.retry_at
+    }
+
     /// Notes that the algorithm has read a request in a phase with this coordinator.
     pub(crate) fn request_read(&mut self, coordinator: Pid) {
+        self.course.has_read = true;
         self.reads = if coordinator == self.me && self.reads != Reads::Anywhere {
             Reads::AsCoordinator
         } else {

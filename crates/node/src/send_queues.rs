@@ -16,13 +16,14 @@ use crate::large::{self, Outgoing, WINDOW};
 use crate::limits::{
     MAX_FRAME, MAX_LANE_BYTES, MAX_LARGE_MESSAGE, MAX_MESSAGE, MAX_MESSAGES_PER_FRAME, MAX_ROOM,
 };
-use crate::signal::Signal;
+use crate::signal::{ENVELOPE, Signal};
 use crate::wire::{self, CHECKSUM, HEADER, SECTION_HEADER, SectionKind};
 use heardof_core::Pid;
+use std::collections::VecDeque;
 use std::sync::Arc;
 
-/// How long the sections of a frame may be together, in bytes.
-const ROOM: usize = MAX_FRAME - HEADER - CHECKSUM;
+/// How long the sections of a frame may be together, in bytes. The rest is for relaying it.
+const ROOM: usize = MAX_FRAME - HEADER - CHECKSUM - ENVELOPE;
 
 /// The length in bytes of a payload that does not fit into a frame.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -228,6 +229,9 @@ pub(crate) struct SendQueues {
     sealed: bool,
     /// `None` unless large messages are allowed.
     outgoing: Option<Outgoing>,
+    /// Sections that each leave in a frame of their own, and the sum of their lengths.
+    express: VecDeque<(Pid, Vec<u8>)>,
+    express_bytes: usize,
 }
 
 impl SendQueues {
@@ -247,6 +251,8 @@ impl SendQueues {
             parts: (0, 0),
             sealed: false,
             outgoing,
+            express: VecDeque::new(),
+            express_bytes: 0,
         }
     }
 
@@ -400,15 +406,51 @@ impl SendQueues {
         self.filling.mark(to);
     }
 
+    /// Queues a signal that waits for no disk and takes no relay. Returns false if too many are
+    /// queued, or `to` is no peer.
+    pub(crate) fn express(&mut self, to: Pid, signal: Signal<'_>) -> bool {
+        let fits = self.express_bytes < MAX_LANE_BYTES && to != self.me && to.index() < self.n;
+        if fits {
+            let section = signal.section();
+            self.express_bytes += section.len();
+            self.express.push_back((to, section));
+        }
+        fits
+    }
+
+    pub(crate) fn next_express(&mut self) -> Option<(Pid, Vec<u8>)> {
+        self.express.pop_front().inspect(|(_, section)| self.express_bytes -= section.len())
+    }
+
+    pub(crate) fn has_staged(&self) -> bool {
+        !self.leaving.is_empty()
+    }
+
+    /// Separates the queued messages from all later ones. Returns false if none is due. Call it
+    /// only when no frame is staged.
+    #[inline(always)]
+    pub(crate) fn stage(&mut self) -> bool {
+        if self.filling.is_empty() || !self.urgent {
+            return false;
+        }
+        self.urgent = false;
+        std::mem::swap(&mut self.filling, &mut self.leaving);
+        (self.destination, self.parts, self.sealed) = (0, (0, 0), false);
+        true
+    }
+
+    /// Like `next_frame`, but stages no further messages.
+    pub(crate) fn next_staged_frame(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
+        let urgent = std::mem::take(&mut self.urgent);
+        let to = self.next_frame(frame);
+        self.urgent = urgent;
+        to
+    }
+
     /// Writes the next frame into `frame`, and returns its destination.
     pub(crate) fn next_frame(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
-        if self.leaving.is_empty() {
-            if self.filling.is_empty() || !self.urgent {
-                return None;
-            }
-            self.urgent = false;
-            std::mem::swap(&mut self.filling, &mut self.leaving);
-            (self.destination, self.parts, self.sealed) = (0, (0, 0), false);
+        if !self.has_staged() && !self.stage() {
+            return None;
         }
         loop {
             let to = if self.leaving.shared.is_empty() {

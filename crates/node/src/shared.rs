@@ -4,12 +4,14 @@ use crate::InstanceId;
 use crate::clock::Pace;
 use crate::early::Kept;
 use crate::evidence::Signing;
+use crate::injected_bug::{Bug, injected};
 use crate::journal::Journal;
 use crate::large::Incoming;
 use crate::limits::ROUNDS_TO_SHARE;
+use crate::links::Links;
 use crate::pacing::Pacing;
 use crate::send_queues::SendQueues;
-use crate::signal::Signal;
+use crate::signal::{LinkReport, Signal};
 use crate::wire::{Header, SectionKind};
 use crate::{Config, Counters, Output, validation};
 use heardof_core::context::Coin;
@@ -174,6 +176,60 @@ impl Shared {
         let sent =
             self.send_queues.send(to, SectionKind::Here, instance, round, |out| signal.encode(out));
         self.counters.lane_full += u64::from(sent != Ok(true));
+    }
+
+    /// `None` unless the node is long-lived.
+    pub(crate) fn links(&mut self) -> Option<&mut Links> {
+        self.pacing.as_mut().map(|pacing| &mut pacing.links)
+    }
+
+    /// Queues a ping or a pong. It takes the direct link even if that is down.
+    pub(crate) fn report_links(
+        &mut self,
+        to: Pid,
+        pinged_at: u64,
+        kind: fn(LinkReport<'_>) -> Signal<'_>,
+    ) {
+        let Some(links) = self.links() else { return };
+
+        let reaches = &links.reaches();
+        let longest_round_trip = links.longest_round_trip();
+        let signal = kind(LinkReport { pinged_at, longest_round_trip, reaches });
+        if links.is_down(to) {
+            self.counters.lane_full += u64::from(!self.send_queues.express(to, signal));
+        } else {
+            self.signal(to, 0, 0, signal);
+        }
+    }
+
+    /// Notes to how many peers a round of a long-lived instance is about to send a message.
+    pub(crate) fn note_receivers(&mut self, receivers: usize) {
+        self.pacing.iter_mut().for_each(|pacing| pacing.sends_to(receivers));
+        if receivers > usize::from(injected(Bug::SyncSkipped)) {
+            self.require_sync();
+        }
+    }
+
+    /// Holds back the frames of this event until the journal is durable.
+    pub(crate) fn require_sync(&mut self) {
+        self.journal.iter_mut().for_each(|journal| journal.require());
+    }
+
+    /// The next frame that depends only on durable steps. It does not wait for later ones, so a
+    /// process whose disk is always busy still sends.
+    pub(crate) fn next_durable_frame(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
+        let queues = &mut self.send_queues;
+        let Some(journal) = &mut self.journal else { return queues.next_frame(frame) };
+
+        loop {
+            let has_frames = queues.has_staged() || journal.set_barrier() && queues.stage();
+            if !has_frames || !journal.has_passed_barrier() {
+                return None;
+            }
+            if let Some(to) = queues.next_staged_frame(frame) {
+                return Some(to);
+            }
+        }
     }
 
     /// Whether the node uses signals. Every feature that needs them also allows large messages.

@@ -6,14 +6,21 @@
 //! fragment  4 | kind u8 | total u32 | offset u32 | bytes
 //! more      5 | offset u32
 //! busy      9 | bytes u32
+//! ping     20 | pinged at u64 | longest round trip u64 | a bit for each process that is reached
+//! pong     21 | the same, with the time of the ping
+//! relay    22 | receiver u16 | frame
+//! relayed  23 | sender u16 | frame
 //! others    their number alone
 //! ```
 
-use crate::wire::SectionKind;
+use crate::wire::{Section, SectionKind, put_section};
+use heardof_core::Pid;
 use heardof_core::value::{Value, decode_all};
 
 /// The length of a fragment without its bytes.
 pub(crate) const FRAGMENT_HEADER: usize = 1 + 1 + 4 + 4;
+/// How many bytes a frame may grow when it is relayed.
+pub(crate) const ENVELOPE: usize = 128;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Signal<'a> {
@@ -40,6 +47,29 @@ pub(crate) enum Signal<'a> {
     Busy {
         bytes: u32,
     },
+    /// The sender measures the [link](crate::links), and asks for a `Pong`.
+    Ping(LinkReport<'a>),
+    Pong(LinkReport<'a>),
+    /// The sender cannot reach `to`, and asks the receiver to pass this frame on.
+    Relay {
+        to: Pid,
+        frame: &'a [u8],
+    },
+    /// The sender passes on a frame of `from`.
+    Relayed {
+        from: Pid,
+        frame: &'a [u8],
+    },
+}
+
+/// The content of a ping or pong. Times are nanoseconds.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct LinkReport<'a> {
+    /// On the clock of the process that has sent the ping.
+    pub(crate) pinged_at: u64,
+    pub(crate) longest_round_trip: u64,
+    /// One bit for each process: whether the sender's link to it works.
+    pub(crate) reaches: &'a [u8],
 }
 
 /// A part of the payload of a section that does not fit into a frame.
@@ -67,7 +97,31 @@ impl<'a> Signal<'a> {
             Signal::NeverHeard => out.push(7),
             Signal::HeardBefore => out.push(8),
             Signal::Busy { bytes } => (9_u8, bytes).encode(out),
+            Signal::Ping(report) | Signal::Pong(report) => {
+                out.push(if matches!(self, Signal::Ping(_)) { 20 } else { 21 });
+                (report.pinged_at, report.longest_round_trip).encode(out);
+                out.extend_from_slice(report.reaches);
+            }
+            Signal::Relay { to: peer, frame } | Signal::Relayed { from: peer, frame } => {
+                out.push(if matches!(self, Signal::Relay { .. }) { 22 } else { 23 });
+                peer.encode(out);
+                out.extend_from_slice(frame);
+            }
         }
+    }
+
+    /// The signal as an encoded section that refers to no round.
+    pub(crate) fn section(self) -> Vec<u8> {
+        let mut payload = vec![];
+        self.encode(&mut payload);
+
+        let mut bytes = vec![];
+        let kind = SectionKind::Here;
+        put_section(
+            &mut bytes,
+            &Section { kind, instance: 0, count: 1, round: 0, payload: &payload },
+        );
+        bytes
     }
 
     pub(crate) fn decode(payload: &'a [u8]) -> Option<Signal<'a>> {
@@ -86,6 +140,21 @@ impl<'a> Signal<'a> {
             [7] => Signal::NeverHeard,
             [8] => Signal::HeardBefore,
             [9, ..] => Signal::Busy { bytes: decode_all(&payload[1..]).ok()? },
+            [tag @ (20 | 21), ..] => {
+                let mut reaches = &payload[1..];
+                let (pinged_at, longest_round_trip) = Value::decode(&mut reaches).ok()?;
+                let report = LinkReport { pinged_at, longest_round_trip, reaches };
+                if tag == 20 { Signal::Ping(report) } else { Signal::Pong(report) }
+            }
+            [tag @ (22 | 23), ..] => {
+                let mut frame = &payload[1..];
+                let peer = Pid::decode(&mut frame).ok()?;
+                if tag == 22 {
+                    Signal::Relay { to: peer, frame }
+                } else {
+                    Signal::Relayed { from: peer, frame }
+                }
+            }
             _ => return None,
         })
     }

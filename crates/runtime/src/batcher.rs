@@ -20,9 +20,11 @@ const REPEATED_AT_ONCE: usize = 64 << 10;
 
 pub(crate) struct Batcher {
     origin: u64,
-    /// The commands that are not in the stream yet, and the number of the first.
+    /// The commands that are not in the durable stream yet, and the number of the first.
     queue: VecDeque<(Vec<u8>, Ticket<u64>)>,
     first: u64,
+    /// The commands below this number are in the stream, though perhaps not durably.
+    streamed: u64,
     /// The commands below this number were in a batch, so they may be executed. Later ones have no
     /// fixed number yet.
     offered: u64,
@@ -44,6 +46,7 @@ impl Batcher {
             origin,
             queue,
             first: 0,
+            streamed: 0,
             offered: 0,
             read: 0,
             is_in_doubt: false,
@@ -61,11 +64,15 @@ impl Batcher {
         self.queue.is_empty()
     }
 
+    fn unstreamed(&self) -> impl ExactSizeIterator<Item = &(Vec<u8>, Ticket<u64>)> + Clone {
+        self.queue.iter().skip((self.streamed - self.first) as usize)
+    }
+
     /// The oldest commands as a batch.
     pub(crate) fn batch(&mut self) -> Option<(RawBatch, Attempt)> {
-        if self.is_in_doubt && self.first < self.read {
+        if self.is_in_doubt && self.streamed < self.read {
             return Some((
-                RawBatch::new(self.origin, self.first, std::iter::empty()),
+                RawBatch::new(self.origin, self.streamed, std::iter::empty()),
                 Attempt::Retry,
             ));
         }
@@ -75,17 +82,17 @@ impl Batcher {
             bytes += size_of::<u32>() + command.len();
             before < MAX_BATCH
         };
-        let count = self.queue.iter().take_while(has_room).count();
+        let count = self.unstreamed().take_while(has_room).count();
         if count == 0 {
             return None;
         }
         let batch = RawBatch::new(
             self.origin,
-            self.first,
-            self.queue.range(..count).map(|(command, _)| &command[..]),
+            self.streamed,
+            self.unstreamed().take(count).map(|(command, _)| &command[..]),
         );
         self.offered = self.offered.max(batch.end);
-        Some((batch, if self.first < self.read { Attempt::Retry } else { Attempt::First }))
+        Some((batch, if self.streamed < self.read { Attempt::Retry } else { Attempt::First }))
     }
 
     /// Whether a batch that waits to be read should be replaced. It grows by a quarter at least, so
@@ -93,21 +100,29 @@ impl Batcher {
     pub(crate) fn outdates(&self, batch: &RawBatch) -> bool {
         let count = (batch.end - batch.first) as usize;
         let is_full = batch.bytes().len() >= MAX_BATCH;
-        batch.first < self.first
-            || (!self.is_in_doubt && !is_full && self.queue.len() > count + count / 4)
+        batch.first < self.streamed
+            || (!self.is_in_doubt && !is_full && self.unstreamed().len() > count + count / 4)
     }
 
     pub(crate) fn was_read(&mut self, batch: &RawBatch) {
         self.read = self.read.max(batch.end);
-        self.is_in_doubt |= self.first < batch.end && batch.bytes().len() > REPEATED_AT_ONCE;
+        self.is_in_doubt |= self.streamed < batch.end && batch.bytes().len() > REPEATED_AT_ONCE;
     }
 
-    /// Takes the next batches of the stream, publishes their new commands, and then answers those
-    /// of this process.
+    /// Notes the next batch of the stream, before it is durable. The next batch of this process can
+    /// then share that sync. It leaves no gap, because no peer hears of it before the sync.
+    pub(crate) fn note_streamed(&mut self, batch: &RawBatch) {
+        if batch.origin == self.origin {
+            self.is_in_doubt = false;
+            self.streamed = self.streamed.max(batch.end);
+        }
+    }
+
+    /// Takes the batches that were noted and are durable now, publishes their new commands, and
+    /// then answers those of this process.
     pub(crate) fn commit(&mut self, batches: Vec<RawBatch>) -> Result<(), Error> {
         let mut runs = vec![];
         for batch in batches {
-            self.is_in_doubt &= batch.origin != self.origin;
             let next = self.next.entry(batch.origin).or_default();
             if batch.first > *next {
                 let why = "the stream lacks commands that another process has seen in it: the \
@@ -191,8 +206,10 @@ mod tests {
         let mut large = with_command(REPEATED_AT_ONCE);
         let [lost, _, empty] = [(); 3].map(|()| attempt(&mut large));
         assert_eq!((lost.end, empty.end), (1, 0));
+        large.note_streamed(&empty);
         large.commit(vec![empty]).unwrap();
         assert_eq!(attempt(&mut large), lost);
+        large.note_streamed(&lost);
         large.commit(vec![lost.clone(), lost]).unwrap();
         assert_eq!((large.count, large.batch()), (1, None));
     }

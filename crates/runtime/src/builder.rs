@@ -122,7 +122,7 @@ impl<P: Described> Builder<P> {
             &input,
         );
         let mut extensions = Extensions::default();
-        extensions.long_lived = Some(LongLived::of(&algorithm));
+        extensions.long_lived = Some(LongLived::of(&algorithm).with_deferred_syncs());
         extensions.recording = self.recording.clone().map(|file| (file, header));
         let driver = long_lived::Driver::new(parameters, input, random_number());
         let feed = driver.batcher.feed.clone();

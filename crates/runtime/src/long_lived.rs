@@ -7,7 +7,6 @@ use crate::batcher::Batcher;
 use crate::inbox::{Ticket, timed_out};
 use crate::payload::Content;
 use crate::service::Work;
-use heardof_core::process::Rounds;
 use heardof_core::{Pid, Process};
 use heardof_log::Error;
 use heardof_log::shared::panic_message;
@@ -80,8 +79,10 @@ pub(crate) struct Driver<P: Process> {
     watches: Vec<Box<dyn Watch<P>>>,
     /// The round whose state all watches have seen.
     watched: Option<u64>,
-    /// How many elements of the stream were reported.
-    reported: usize,
+    /// How many elements of the stream were scanned.
+    scanned: usize,
+    /// Their batches, until they are durable.
+    unreported: Vec<RawBatch>,
 }
 
 impl<P: Process> Driver<P> {
@@ -96,44 +97,60 @@ impl<P: Process> Driver<P> {
             slot,
             watches: vec![],
             watched: None,
-            reported: 0,
+            scanned: 0,
+            unreported: vec![],
         }
+    }
+
+    /// Takes the new batches of the stream, and frees the slot if its batch is among them.
+    fn scan(&mut self, state: &P) -> Result<(), Error> {
+        let Some(stream) = state.heardof_stream() else { return Ok(()) };
+        let length = stream.length();
+        let before = std::mem::replace(&mut self.scanned, length);
+        if length < before {
+            return Err(Error::Failed(format!(
+                "the output has shrunk from {before} to {length} elements, but a stream may only \
+                 grow"
+            )));
+        }
+
+        let known = self.unreported.len();
+        for index in before..length {
+            stream.visit_element(index, &mut |part| {
+                self.unreported.extend(part.downcast_ref::<RawBatch>().cloned())
+            });
+        }
+        for batch in &self.unreported[known..] {
+            self.batcher.note_streamed(batch);
+            if matches!(&self.slot, Slot::Batch(own) if own.origin == batch.origin && own.end <= batch.end)
+            {
+                self.slot = Slot::Free;
+            }
+        }
+        Ok(())
     }
 
     /// Reports a durable state.
     fn report(&mut self, state: &P) -> Result<(), Error> {
-        if let Some(stream) = state.heardof_stream() {
-            if stream.length() < self.reported {
-                let (now, before) = (stream.length(), self.reported);
-                return Err(Error::Failed(format!(
-                    "the output has shrunk from {before} to {now} elements, but a stream may only \
-                     grow"
-                )));
-            }
-            let mut batches = vec![];
-            for index in std::mem::replace(&mut self.reported, stream.length())..stream.length() {
-                stream.visit_element(index, &mut |part| {
-                    batches.extend(part.downcast_ref::<RawBatch>().cloned())
-                });
-            }
-            self.batcher.commit(batches)?;
-        }
+        self.batcher.commit(std::mem::take(&mut self.unreported))?;
         self.watches.retain_mut(|watch| watch.look(state));
         Ok(())
     }
 
+    /// Whether a caller waits for the current state to be durable.
+    fn needs_sync(&self, node: &Node<P>) -> bool {
+        !self.unreported.is_empty()
+            || !self.watches.is_empty()
+            || matches!((&self.slot, node.offer()), (Slot::Request(_), Offer::Read { .. }))
+    }
+
     /// Frees the slot if its request has had its chance.
-    fn settle_slot(&mut self, node: &Node<P>) {
-        let phase = |round: u64| round / P::Rounds::len() as u64;
-        let has_ended =
-            |read| node.round(INSTANCE).is_some_and(|current| phase(current) > phase(read));
+    fn settle_slot(&mut self, node: &Node<P>, now: u64) {
         match (&mut self.slot, node.offer()) {
-            (Slot::Request(ticket), Offer::Read { .. }) => ticket.answer(Ok(())),
-            // A batch may reach the stream until the end of its phase. Only then is it offered
-            // again.
-            (Slot::Batch(batch), Offer::Read { round }) if has_ended(round) => {
-                self.batcher.was_read(batch)
+            (Slot::Request(ticket), Offer::Read { .. }) if node.is_durable() => {
+                ticket.answer(Ok(()))
             }
+            (Slot::Batch(batch), _) if node.is_retry_due(now) => self.batcher.was_read(batch),
             (Slot::Batch(batch), Offer::Waiting) if self.batcher.outdates(batch) => {}
             _ => return,
         }
@@ -222,16 +239,22 @@ impl<P: Process> Work<P> for Driver<P> {
 
     fn advance(&mut self, node: &mut Node<P>, now: u64) -> Result<bool, Error> {
         // The state of a stopped instance may be half updated. Its alarm ends the process.
-        let is_whole = node.is_durable() && node.status(INSTANCE) != Some(Status::Stopped);
+        let is_whole = node.status(INSTANCE) != Some(Status::Stopped);
         let Some(state) = node.state(INSTANCE).filter(|_| is_whole) else { return Ok(false) };
-        if std::mem::replace(&mut self.watched, node.round(INSTANCE)) != self.watched {
+        self.scan(state)?;
+        if node.is_durable()
+            && std::mem::replace(&mut self.watched, node.round(INSTANCE)) != self.watched
+        {
             self.report(state)?;
         }
-        self.settle_slot(node);
-        if node.status(INSTANCE) == Some(Status::Retired) {
+        self.settle_slot(node, now);
+        if node.is_durable() && node.status(INSTANCE) == Some(Status::Retired) {
             self.abort_requests(&Error::Refused("the algorithm has halted".into()));
         }
-        Ok(matches!(self.slot, Slot::Free) && self.offer(node, now))
+
+        let has_offered = matches!(self.slot, Slot::Free) && self.offer(node, now);
+        let syncs = self.needs_sync(node) && node.request_sync();
+        Ok(has_offered || syncs)
     }
 
     fn sent(&mut self, node: &mut Node<P>, now: u64) -> bool {

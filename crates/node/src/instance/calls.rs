@@ -85,7 +85,8 @@ pub(crate) struct Enter<'a, P: Process> {
 pub(crate) enum Asks {
     /// None: the normal case.
     Nobody,
-    /// The processes not heard in the previous round, which ended at its deadline.
+    /// The processes not heard in the previous round, which ended at its deadline. A long-lived
+    /// instance also puts others into that list.
     Unheard,
     /// All: a round of the previous phase ended before enough processes were heard, or a
     /// coordinator begins an instance.
@@ -188,6 +189,11 @@ impl<P: Process> Enter<'_, P> {
     #[cold]
     #[inline(never)]
     fn ask<M: Clone>(&mut self, outbox: &Outbox<M>) {
+        if self.shared.pacing.is_some() {
+            let receivers = self.shared.others().filter(|q| outbox.message_to(*q).is_some());
+            self.shared.note_receivers(receivers.count());
+        }
+
         let mut unheard = std::mem::take(&mut self.shared.unheard);
         if self.asks == Asks::Everybody {
             unheard.clear();

@@ -2,11 +2,11 @@
 //! the application's request until the algorithm reads it. For example, Raft's p1 keeps a request
 //! through the terms of p2 and p0.
 
-use super::calls::{Asks, Miss, Why};
+use super::calls::{Asks, Miss, Pools, Why};
 use super::life::Awaits;
 use super::{Instance, Turn};
 use crate::long_lived::{Attempt, Offer, Shortcuts};
-use crate::pacing::{NextPhase, Pacing, Pass};
+use crate::pacing::{NextPhase, OpenRound, Pacing, Pass, Wait};
 use crate::shared::{Doing, Shared};
 use crate::signal::Signal;
 use crate::wire::{Section, SectionKind};
@@ -35,6 +35,13 @@ fn pacing(shared: &mut Shared) -> &mut Pacing {
     shared.pacing.as_mut().expect("only a long-lived instance is paced")
 }
 
+/// Asks at most one peer. [`Asks::Nobody`] would not tell the journal that the round sends.
+fn only(shared: &mut Shared, peer: Option<Pid>) -> Asks {
+    shared.unheard.clear();
+    shared.unheard.extend(peer);
+    Asks::Unheard
+}
+
 impl<P: Process> Instance<P> {
     pub(super) fn requests(&mut self) -> &mut Requests<P> {
         &mut self.extra.get_or_insert_default().offered
@@ -42,6 +49,10 @@ impl<P: Process> Instance<P> {
 
     pub(crate) fn rests(&self) -> bool {
         self.life.awaits() == Some(Awaits::Work)
+    }
+
+    pub(crate) fn is_benign(&self) -> bool {
+        self.faulty == 0
     }
 
     pub(crate) fn rounds_behind(&self) -> u64 {
@@ -87,9 +98,9 @@ impl<P: Process> Instance<P> {
                 return None;
             }
             Pass::Skip => return Some(Asks::Muted),
-            Pass::Lead if self.k == 0 => Asks::Everybody,
+            Pass::Lead | Pass::Join if self.k == 0 => self.wakes(turn.shared, by_deadline),
             Pass::Lead | Pass::Join if by_deadline => Asks::Unheard,
-            Pass::Lead | Pass::Join => Asks::Nobody,
+            Pass::Lead | Pass::Join => only(turn.shared, None),
         };
         let requests = self.requests();
         requests.is_in_context = true;
@@ -98,22 +109,52 @@ impl<P: Process> Instance<P> {
         self.claim(turn);
         turn.shared.config.linger =
             if self.ctx.is_coordinator() { pacing(turn.shared).linger(self.round) } else { 0 };
-        if self.k == 0 && pacing(turn.shared).probes(turn.now) {
-            for q in turn.shared.others() {
-                if pacing(turn.shared).suspects(q) {
-                    turn.shared.signal(q, self.id, self.round, Signal::Probe);
-                }
-            }
-        }
+        self.ping(turn);
         Some(asks)
     }
 
-    /// Starts the time-out of the round, now that its messages can leave. A coordinator may wait
-    /// for stragglers until its deadline, so the others wait longer for its next message.
+    /// Whom the first round of a phase wakes. A follower wakes only its leader: its frame could
+    /// overtake those of the leader, and make another follower skip their rounds.
+    fn wakes(&self, shared: &mut Shared, by_deadline: bool) -> Asks {
+        let paced = pacing(shared);
+        match paced.leader() {
+            Some(leader) if leader == self.ctx.id() => Asks::Everybody,
+            Some(leader) if !by_deadline => {
+                let may_rest = !paced.has_entered(leader, self.round);
+                only(shared, may_rest.then_some(leader))
+            }
+            _ if paced.pass == Pass::Lead => Asks::Everybody,
+            _ if by_deadline => Asks::Unheard,
+            _ => only(shared, None),
+        }
+    }
+
+    /// Measures the links and probes the suspected peers, if that is due.
+    fn ping(&self, turn: &mut Turn<'_, P>) {
+        // A liar could claim any round trip, and assumed synchrony needs equal time-outs.
+        let is_synchronous =
+            turn.shared.assumes_synchrony() && !pacing(turn.shared).has_shortcuts();
+        if !self.is_benign() || is_synchronous || !pacing(turn.shared).links.begin_pings(turn.now) {
+            return;
+        }
+
+        for q in turn.shared.others() {
+            turn.shared.report_links(q, turn.now, |own| Signal::Ping(own));
+            if pacing(turn.shared).suspects(q) {
+                turn.shared.signal(q, self.id, self.round, Signal::Probe);
+            }
+        }
+    }
+
+    /// Starts the time-out of the round, now that its messages can leave. A leader may wait for
+    /// stragglers until its deadline, so the others wait longer for its next message.
     pub(crate) fn start_clock(&mut self, turn: &mut Turn<'_, P>) {
-        let is_led = pacing(turn.shared).settings.shortcuts == Shortcuts::Phases
-            && !self.ctx.is_coordinator();
-        self.clock.postpone(turn.now, if is_led { self.clock.timeout() / 2 } else { 0 });
+        let paced = pacing(turn.shared);
+        paced.restart_pause(turn.now);
+
+        let timeout = self.clock.timeout().max(paced.links.timeout());
+        let extra = if paced.is_led(self.ctx.coordinator()) { timeout / 2 } else { 0 };
+        self.clock.postpone(turn.now, timeout.saturating_add(extra));
     }
 
     /// Tells the others not to skip the next phase of this process, if its request has to wait for
@@ -136,24 +177,46 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// Whether the round ends although `ready` waits and its deadline has not passed.
-    pub(super) fn shortcut(&mut self, turn: &mut Turn<'_, P>) -> Option<Why> {
-        let paced = turn.shared.pacing.as_ref()?;
+    /// How long the round waits while `ready` does.
+    pub(super) fn wait(&mut self, turn: &mut Turn<'_, P>, is_transferring: bool) -> Wait {
+        if !turn.shared.pacing.as_ref().is_some_and(|paced| paced.has_shortcuts()) {
+            return Wait::Usual;
+        }
+
+        let (paced, unheard) = self.unheard(turn.shared, turn.pools);
         if paced.pass == Pass::Skip || paced.gives_up_on(self.ctx.coordinator()) {
-            return Some(Why::CatchUp);
+            return Wait::Abandoned;
         }
-        if !paced.has_suspects() {
-            return None;
-        }
-        P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, Miss(turn.shared));
-        let paced = turn.shared.pacing.as_ref()?;
-        turn.shared.unheard.iter().all(|q| paced.suspects(*q)).then_some(Why::Enough)
+        let open = OpenRound {
+            round: self.round,
+            phase: self.ctx.phase().number(),
+            unheard,
+            behind: self.rounds_behind(),
+            is_transferring,
+        };
+        paced.wait(turn.now, &open)
+    }
+
+    /// Before `update`, which empties the mailbox: notes who has spoken.
+    pub(super) fn note_senders(&mut self, turn: &mut Turn<'_, P>, why: Why) {
+        let (paced, unheard) = self.unheard(turn.shared, turn.pools);
+        paced.end_round(turn.now, unheard, why == Why::Enough);
+    }
+
+    /// The pacing, and the peers that the round has not heard, in ascending order.
+    fn unheard<'a>(
+        &mut self,
+        shared: &'a mut Shared,
+        pools: &mut Pools<P>,
+    ) -> (&'a mut Pacing, &'a [Pid]) {
+        P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, pools, Miss(shared));
+        (shared.pacing.as_mut().expect("only a long-lived instance is paced"), &shared.unheard)
     }
 
     /// After `update`: settles the request, and probes the processes that were missing at the
     /// deadline.
     #[inline(never)]
-    pub(super) fn account(&mut self, shared: &mut Shared, why: Why) {
+    pub(super) fn account(&mut self, now: u64, shared: &mut Shared, why: Why) {
         let is_current = std::mem::take(&mut self.requests().is_in_context);
         if self.ctx.consumed_request().is_some() {
             pacing(shared).request_read(self.ctx.coordinator());
@@ -167,6 +230,12 @@ impl<P: Process> Instance<P> {
                 pacing(shared).missed(q);
                 shared.signal(q, self.id, self.round, Signal::Probe);
             }
+        }
+
+        if usize::from(self.k) + 1 == P::Rounds::len() {
+            let paced = pacing(shared);
+            let growth = paced.stream.as_mut().map_or(0, |stream| stream.growth(&self.state));
+            paced.end_phase(now, self.ctx.coordinator(), growth);
         }
     }
 
@@ -188,6 +257,7 @@ impl<P: Process> Instance<P> {
             self.wake(turn);
         } else if self.life.is_in_round() && pacing(turn.shared).pass != Pass::Skip {
             self.claim(turn);
+            self.review(turn);
         }
     }
 
@@ -198,24 +268,34 @@ impl<P: Process> Instance<P> {
     }
 
     /// After a frame: the instance may have a reason to wake, or may have heard all processes that
-    /// it does not suspect.
+    /// it waits for.
     pub(crate) fn review(&mut self, turn: &mut Turn<'_, P>) {
         if self.rests() {
             self.wake(turn);
         } else if self.life.is_in_round()
-            && (pacing(turn.shared).has_suspects() || self.lead > self.round)
+            && (pacing(turn.shared).has_shortcuts() || self.lead > self.round)
         {
             let asked = self.ask(turn);
             self.run(turn, Some(asked));
         }
     }
 
+    /// Whether `from` is ahead only because it hears nothing. Following it would cut every round
+    /// short.
+    pub(crate) fn ignores(&self, shared: &mut Shared, from: Pid, round: u64) -> bool {
+        round > self.round && pacing(shared).has_shortcuts() && pacing(shared).links.is_deaf(from)
+    }
+
     /// Notes a section of the rounds, before it is handled.
     pub(crate) fn observe(&self, shared: &mut Shared, from: Pid, section: &Section<'_>) {
+        if section.kind == SectionKind::Pull {
+            // The answer may be a message that a skipped round has not sent.
+            shared.require_sync();
+        }
         if section.kind == SectionKind::Decision || !self.is_within_reach(shared, section.round) {
             return;
         }
-        pacing(shared).peer_entered(section.round);
+        pacing(shared).peer_entered(from, section.round);
         // A resting instance sends nothing else from which the peer could learn that it is behind.
         // Late messages of the last phase are normal, but a `Pull` shows that its sender still
         // waits.
@@ -233,7 +313,7 @@ impl<P: Process> Instance<P> {
         round: u64,
         signal: Signal<'_>,
     ) {
-        if self.is_within_reach(turn.shared, round) {
+        if self.is_within_reach(turn.shared, round) && !self.ignores(turn.shared, from, round) {
             self.note(turn, from, round);
         }
         // While it catches up, the others need not wait for it.

@@ -20,6 +20,7 @@ use crate::clock::patience;
 use crate::injected_bug::{Bug, injected};
 use crate::limits::{ROUNDS_OF_ITS_OWN, ROUNDS_PER_EVENT};
 use crate::output::{Alarm, Output};
+use crate::pacing::Wait;
 use crate::send_queues::TooLarge;
 use crate::shared::Doing;
 use heardof_core::Phase;
@@ -94,9 +95,15 @@ impl<P: Process> Instance<P> {
         if incoming.is_moving(self.id, self.round, now) {
             return None;
         }
-        let expired = self.clock.expired_for(incoming.allowance(now), now)
-            && !turn.shared.send_queues.is_transferring(self.id, now);
-        self.shortcut(turn).or_else(|| self.why_stop_waiting(turn, expired))
+        let is_transferring = turn.shared.send_queues.is_transferring(self.id, now);
+        let expired = self.clock.expired_for(incoming.allowance(now), now) && !is_transferring;
+        match self.wait(turn, is_transferring) {
+            Wait::Over => Some(Why::Enough),
+            Wait::Abandoned => Some(Why::CatchUp),
+            Wait::Usual => self.why_stop_waiting(turn, expired),
+            Wait::Replies => expired.then_some(Why::Deadline),
+            Wait::Stragglers => self.clock.expired(now).then_some(Why::Deadline),
+        }
     }
 
     #[inline(always)]
@@ -154,9 +161,10 @@ impl<P: Process> Instance<P> {
     #[inline(never)]
     fn leave_paced(&mut self, turn: &mut Turn<'_, P>, why: Why) -> Option<Asked> {
         self.journal_round(turn);
+        self.note_senders(turn, why);
         self.update(turn, why)?;
         self.journal_update(turn.shared);
-        self.account(turn.shared, why);
+        self.account(turn.now, turn.shared, why);
         self.skip_to(self.round + 1);
         self.checkpoint(turn.shared);
         self.resume_paced(turn, why == Why::Deadline)
@@ -258,6 +266,10 @@ impl<P: Process> Instance<P> {
         // Persist before send: a parked instance must not send.
         assert!(self.life.is_in_round(), "an instance enters a round when its state is durable");
         if turn.shared.run(Doing::Halted, || self.state.halted()) {
+            if PACED {
+                // Stragglers are told that it has halted.
+                turn.shared.require_sync();
+            }
             if turn.shared.config.tell {
                 turn.shared.emit(self.id, Output::Halted { round: self.round });
             }
@@ -277,7 +289,11 @@ impl<P: Process> Instance<P> {
         // not raise the time-out.
         let patience =
             if turn.shared.config.retire_when_decided { patience(self.round) } else { 1 };
-        self.clock.enter(&turn.shared.config.timing, turn.now, by_deadline, patience);
+        if PACED && paced == Some(Asks::Muted) && !injected(Bug::RoundTripIgnored) {
+            self.clock.start(turn.now, by_deadline);
+        } else {
+            self.clock.enter(&turn.shared.config.timing, turn.now, by_deadline, patience);
+        }
         if self.has_pacemaker() {
             self.start_pacemaker(turn);
         }

@@ -9,7 +9,7 @@ use crate::large::{Incoming, Received, WINDOW};
 use crate::limits::MAX_LARGE_MESSAGE;
 use crate::long_lived::{Attempt, LongLived, Offer};
 use crate::output::Output;
-use crate::pacing::Pacing;
+use crate::pacing::{Pacing, Stream};
 use crate::signal::{Fragment, Signal};
 use crate::wire::{Section, SectionKind, Sections};
 use crate::{Config, InstanceId, StartError};
@@ -30,10 +30,11 @@ impl<P: Process> Node<P> {
     /// - Between phases it rests, unless it has a [request](Node::handle_offer), a peer has begun
     ///   the phase, or its pause ends.
     /// - It does not wait for processes that are silent, and skips their phases, where the
-    ///   algorithm allows that.
+    ///   algorithm allows that. While requests wait, a slow process gets a small share of the time.
+    /// - Its time-outs follow the round trips, and it relays frames around a link that is down.
     /// - With [`Config::park`] it keeps a journal. [`Output::Persist`] then has a key in the place
     ///   of the instance, and no frame leaves until [`handle_durable`](Node::handle_durable) has
-    ///   confirmed all keys.
+    ///   confirmed the keys before it.
     /// - Its messages may be [large](Node::allow_large_messages).
     pub fn long_lived(config: Config, settings: LongLived) -> Result<Self, StartError> {
         let (me, n, round_timeout, is_durable) =
@@ -47,8 +48,10 @@ impl<P: Process> Node<P> {
             ..config
         };
         let mut node = Node::new(config)?;
-        node.shared.pacing = Some(Box::new(Pacing::new(settings, me, n, round_timeout)));
-        node.shared.journal = is_durable.then(Box::<Journal>::default);
+        node.shared.pacing =
+            Some(Box::new(Pacing::new(settings, me, n, round_timeout, Stream::of::<P>())));
+        node.shared.journal = is_durable.then(|| Box::new(Journal::new(settings.defers_syncs)));
+        node.shared.early.allow_backlog();
         node.allow_large_messages();
         if settings.checks_amnesia {
             node.check_amnesia();
@@ -156,6 +159,23 @@ impl<P: Process> Node<P> {
         self.shared.journal.as_ref().is_none_or(|journal| journal.is_durable())
     }
 
+    /// Lets [`poll_output`](Node::poll_output) emit the [deferred](LongLived::with_deferred_syncs)
+    /// rounds, so that the state becomes [durable](Node::is_durable). Returns whether there were any.
+    pub fn request_sync(&mut self) -> bool {
+        let has_deferred =
+            self.shared.journal.as_ref().is_some_and(|journal| journal.has_deferred_steps());
+        if has_deferred {
+            self.shared.require_sync();
+        }
+        has_deferred
+    }
+
+    /// Whether a request that was [read](Offer::Read) has had its chance, so that it is worth
+    /// offering again. That takes the rest of its phase, and longer while a leader stays in office.
+    pub fn is_retry_due(&self, now: u64) -> bool {
+        self.shared.pacing.as_ref().is_some_and(|pacing| pacing.is_retry_due(now))
+    }
+
     /// Whether a long-lived instance is between two phases, with nothing to do.
     pub fn rests(&self) -> bool {
         self.long_lived_place().is_some_and(|place| self.instances.get(place).rests())
@@ -186,7 +206,7 @@ impl<P: Process> Node<P> {
         true
     }
 
-    fn long_lived_place(&self) -> Option<u32> {
+    pub(super) fn long_lived_place(&self) -> Option<u32> {
         self.shared.pacing.as_ref()?;
         self.place_of(LONG_LIVED).filter(|place| self.instances.get(*place).is_live())
     }
@@ -300,6 +320,7 @@ impl<P: Process> Node<P> {
             None => self.round_section(now, from, section, app),
             Some(Signal::Fragment(fragment)) => self.fragment(now, from, section, fragment, app),
             Some(Signal::More { offset }) => {
+                self.shared.links().into_iter().for_each(|links| links.note_transfer(from));
                 // The receiver may need long for the message after its last window.
                 self.shared
                     .incoming
@@ -332,6 +353,12 @@ impl<P: Process> Node<P> {
                     });
                 }
             }
+            Some(
+                signal @ (Signal::Ping(_)
+                | Signal::Pong(_)
+                | Signal::Relay { .. }
+                | Signal::Relayed { .. }),
+            ) => self.link_signal(now, from, signal, app),
             Some(Signal::Introduce | Signal::NeverHeard | Signal::HeardBefore) => {}
         }
     }
@@ -340,7 +367,11 @@ impl<P: Process> Node<P> {
     fn round_section(&mut self, now: u64, from: Pid, section: &Section<'_>, app: &mut dyn App<P>) {
         self.admission.iter_mut().for_each(|admission| admission.heard[from.index()] = true);
         if let Some(place) = self.long_lived_place().filter(|_| section.instance == LONG_LIVED) {
-            self.instances.get(place).observe(&mut self.shared, from, section);
+            let instance = self.instances.get(place);
+            if instance.ignores(&mut self.shared, from, section.round) {
+                return;
+            }
+            instance.observe(&mut self.shared, from, section);
         }
         self.section(now, from, section.instance, section, app);
     }

@@ -1,0 +1,189 @@
+//! What a long-lived node knows about its links: their round trips, which of them are down, and
+//! which peer can relay around such a link. For example, if p1 answers no ping of p0 but those of
+//! p2, then p0 sends its frames for p1 through p2.
+//!
+//! A ping and its pong wait for the disks as messages do, so a round trip includes the syncs. Both
+//! carry the longest round trip of their sender. All processes thus use about the same time-out,
+//! and none gives up on a leader that waits for a distant follower.
+
+use crate::injected_bug::{Bug, injected};
+use crate::limits::MAX_BACK_OFF;
+use crate::signal::LinkReport;
+use heardof_core::Pid;
+
+/// The shortest interval between two pings, in configured time-outs.
+const PING_INTERVAL: u64 = 2;
+/// A link is down after this many configured time-outs without an answer,
+const OUTAGE: u64 = 20;
+/// if at least this many pings were sent meanwhile.
+const UNANSWERED_PINGS: u32 = 3;
+
+#[derive(Clone, Debug, Default)]
+struct Link {
+    /// The last two round trips. `None` until the peer answers, which earlier releases never do.
+    round_trips: Option<[u64; 2]>,
+    /// The pings since the last answer, and the time of the first of them.
+    unanswered: u32,
+    unanswered_since: u64,
+    is_down: bool,
+    /// When the last ping of the peer arrived, unless that is long ago.
+    pinged_at: Option<u64>,
+    /// The last report of the peer.
+    longest_round_trip: u64,
+    reaches: Vec<u8>,
+}
+
+impl Link {
+    /// `None` unless the link works in both directions.
+    fn round_trip(&self) -> Option<u64> {
+        self.round_trips.filter(|_| !self.is_down).map(|[last, before]| last.max(before))
+    }
+
+    fn leads_to(&self, q: Pid) -> bool {
+        self.round_trip().is_some()
+            && self.reaches.get(q.index() / 8).is_some_and(|bits| bits >> (q.index() % 8) & 1 == 1)
+    }
+}
+
+#[derive(Debug)]
+pub(crate) struct Links {
+    me: Pid,
+    /// By process.
+    links: Vec<Link>,
+    round_timeout: u64,
+    ping_at: u64,
+    /// The longest round trip between any two connected processes.
+    diameter: u64,
+    /// The node is handling a relayed frame.
+    pub(crate) is_unwrapping: bool,
+}
+
+impl Links {
+    pub(crate) fn new(me: Pid, n: usize, round_timeout: u64) -> Links {
+        Links {
+            me,
+            links: vec![Link::default(); n],
+            round_timeout,
+            ping_at: 0,
+            diameter: 0,
+            is_unwrapping: false,
+        }
+    }
+
+    /// The longest round trip in the cluster, in nanoseconds.
+    pub(crate) fn diameter(&self) -> u64 {
+        self.diameter
+    }
+
+    /// The shortest time-out that suits the round trips.
+    pub(crate) fn timeout(&self) -> u64 {
+        let longest = self.round_timeout.saturating_mul(MAX_BACK_OFF);
+        self.diameter.saturating_mul(2).clamp(self.round_timeout, longest)
+    }
+
+    /// Whether all peers are to be pinged now. If so, counts these pings.
+    pub(crate) fn begin_pings(&mut self, now: u64) -> bool {
+        if now < self.ping_at {
+            return false;
+        }
+        self.ping_at = now.saturating_add(self.round_timeout.saturating_mul(PING_INTERVAL));
+
+        let outage = self.round_timeout.saturating_mul(OUTAGE).max(self.timeout());
+        for q in Pid::all(self.links.len()).filter(|q| *q != self.me) {
+            let link = &mut self.links[q.index()];
+            if link.unanswered == 0 {
+                link.unanswered_since = now;
+            }
+            link.is_down |= link.unanswered >= UNANSWERED_PINGS
+                && now.saturating_sub(link.unanswered_since) >= outage;
+            link.unanswered = link.unanswered.saturating_add(1);
+            link.pinged_at.take_if(|at| now.saturating_sub(*at) / 2 > outage);
+        }
+        self.measure();
+        true
+    }
+
+    pub(crate) fn handle_ping(&mut self, now: u64, from: Pid, report: LinkReport<'_>) {
+        self.links[from.index()].pinged_at = Some(now);
+        self.learn(from, report);
+    }
+
+    pub(crate) fn handle_pong(&mut self, now: u64, from: Pid, report: LinkReport<'_>) {
+        // The clock of an earlier incarnation had another origin.
+        let Some(round_trip) = now.checked_sub(report.pinged_at) else { return };
+
+        let link = &mut self.links[from.index()];
+        link.round_trips = Some([round_trip, link.round_trips.map_or(0, |[last, _]| last)]);
+        link.is_down = false;
+        link.unanswered = 0;
+        self.learn(from, report);
+    }
+
+    /// Notes that `q` receives a large message, behind which the pings may be queued.
+    pub(crate) fn note_transfer(&mut self, q: Pid) {
+        self.links[q.index()].unanswered = 0;
+    }
+
+    fn learn(&mut self, from: Pid, report: LinkReport<'_>) {
+        let link = &mut self.links[from.index()];
+        link.longest_round_trip = report.longest_round_trip;
+        report.reaches.clone_into(&mut link.reaches);
+        self.measure();
+    }
+
+    fn measure(&mut self) {
+        if injected(Bug::RoundTripIgnored) {
+            return;
+        }
+        let connected = self.links.iter().filter(|link| link.round_trip().is_some());
+        let own = Pid::all(self.links.len()).filter_map(|q| self.round_trip(q));
+        self.diameter = connected.map(|link| link.longest_round_trip).chain(own).max().unwrap_or(0);
+    }
+
+    /// The round trip to `q`; through a relay, an upper bound.
+    fn round_trip(&self, q: Pid) -> Option<u64> {
+        self.links[q.index()].round_trip().or_else(|| {
+            let relay = &self.links[self.relay_for(q)?.index()];
+            Some(relay.round_trip()?.saturating_add(relay.longest_round_trip))
+        })
+    }
+
+    /// The longest round trip over a direct link. It includes no report of a peer, so that reports
+    /// cannot raise each other.
+    pub(crate) fn longest_round_trip(&self) -> u64 {
+        self.links.iter().filter_map(Link::round_trip).max().unwrap_or(0)
+    }
+
+    /// One bit for each process: whether the link to it works.
+    pub(crate) fn reaches(&self) -> Vec<u8> {
+        let push = |bits: u8, link: &Link| bits << 1 | u8::from(link.round_trip().is_some());
+        self.links.chunks(8).map(|links| links.iter().rev().fold(0, push)).collect()
+    }
+
+    pub(crate) fn is_down(&self, q: Pid) -> bool {
+        self.links[q.index()].is_down
+    }
+
+    /// The peer through which the frames for `q` travel. It is the first suitable one, because a
+    /// change of the route reorders frames.
+    pub(crate) fn relay_for(&self, q: Pid) -> Option<Pid> {
+        if !self.is_down(q) || injected(Bug::NeverRelays) {
+            return None;
+        }
+        self.links.iter().position(|link| link.leads_to(q)).map(Pid::new)
+    }
+
+    /// Whether `q` sends, but receives nothing from this process on any route.
+    pub(crate) fn is_deaf(&self, q: Pid) -> bool {
+        self.is_down(q) && self.links[q.index()].pinged_at.is_some() && self.relay_for(q).is_none()
+    }
+
+    /// Whether a majority answers in less than half the time that `q` needs.
+    pub(crate) fn is_distant(&self, q: Pid) -> bool {
+        let Some(round_trip) = self.round_trip(q) else { return false };
+
+        let limit = round_trip.saturating_sub(self.round_timeout / 4) / 2;
+        let near = self.links.iter().filter_map(Link::round_trip).filter(|other| *other < limit);
+        2 * (near.count() + 1) > self.links.len()
+    }
+}

@@ -1,0 +1,78 @@
+//! How the frames of a long-lived node travel: they wait for the journal, and go around a
+//! [link](crate::links) that is down. For example, p0 puts a frame for p1 into a `Relay` signal for
+//! p2, which passes it on as `Relayed`.
+//!
+//! A relay could forge the sender, so nothing is relayed if processes may lie.
+
+use super::Node;
+use crate::app::App;
+use crate::signal::Signal;
+use crate::wire;
+use heardof_core::Pid;
+use heardof_core::process::Process;
+
+impl<P: Process> Node<P> {
+    /// [`poll_transmit`](Node::poll_transmit) for a long-lived node.
+    #[inline(never)]
+    pub(super) fn next_routed_frame(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
+        if let Some((to, section)) = self.shared.send_queues.next_express() {
+            *frame = wire::frame(&self.header, &section);
+            return Some(to);
+        }
+
+        let to = self.shared.next_durable_frame(frame)?;
+        Some(self.route(to, frame))
+    }
+
+    /// Returns the peer that gets a frame for `to`, and wraps the frame if that peer is a relay.
+    pub(super) fn route(&mut self, to: Pid, frame: &mut Vec<u8>) -> Pid {
+        let Some(relay) = self.shared.links().and_then(|links| links.relay_for(to)) else {
+            return to;
+        };
+        *frame = wire::frame(&self.header, &Signal::Relay { to, frame }.section());
+        relay
+    }
+
+    pub(super) fn is_syncing(&self) -> bool {
+        self.shared.journal.as_ref().is_some_and(|journal| journal.is_syncing())
+    }
+
+    /// Handles a `Ping`, `Pong`, `Relay` or `Relayed`.
+    pub(super) fn link_signal(
+        &mut self,
+        now: u64,
+        sender: Pid,
+        signal: Signal<'_>,
+        app: &mut dyn App<P>,
+    ) {
+        let is_benign =
+            self.long_lived_place().is_some_and(|place| self.instances.get(place).is_benign());
+        // These signals concern a direct link. Ignoring relayed ones also bounds the recursion.
+        let Some(links) = self.shared.links().filter(|links| is_benign && !links.is_unwrapping)
+        else {
+            return;
+        };
+
+        match signal {
+            Signal::Ping(report) => {
+                links.handle_ping(now, sender, report);
+                if links.is_down(sender) {
+                    self.shared.report_links(sender, now, |own| Signal::Ping(own));
+                }
+                self.shared.report_links(sender, report.pinged_at, |own| Signal::Pong(own));
+            }
+            Signal::Pong(report) => links.handle_pong(now, sender, report),
+            Signal::Relay { to, frame } => {
+                let relayed = Signal::Relayed { from: sender, frame };
+                let is_sent = self.shared.send_queues.express(to, relayed);
+                self.shared.counters.lane_full += u64::from(!is_sent);
+            }
+            Signal::Relayed { from, frame } => {
+                links.is_unwrapping = true;
+                self.handle_frame(now, from, frame, app);
+                self.shared.links().into_iter().for_each(|links| links.is_unwrapping = false);
+            }
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! How long a leader waits for the peers that answer after a majority.
+//!
+//! A late message is lost. A leader that never waited would thus never hear its slowest follower,
+//! and one that always waited would run at that follower's speed. So each peer has a share of the
+//! time. For example, after a wait of 100 ms for p2, a busy leader *excuses* p2 for 1.1 s.
+
+use heardof_core::Pid;
+
+/// A busy leader waits for one peer at most the time divided by this.
+const SHARE_DIVISOR: u64 = 12;
+/// A wait is long if it exceeds the configured time-out divided by this.
+const LONG_WAIT_DIVISOR: u64 = 8;
+/// A slow peer is excused for this many phases after it was heard, however much time has passed.
+/// Idle phases hear it, so sporadic requests never wait for it.
+const PHASES_BETWEEN_TURNS: u32 = 8;
+
+/// Which peers have only their share of the time.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Rationed {
+    All,
+    /// Those that have caused a long wait twice in a row.
+    Slow,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Account {
+    /// When its past waits are within its share again.
+    repaid_at: u64,
+    /// Its wait in this phase.
+    waited: u64,
+    /// A round of this phase has ended without it.
+    was_missed: bool,
+    /// Its long waits in a row.
+    long_waits: u32,
+    /// The phases since it was heard.
+    missed_phases: u32,
+    /// This holds for a whole phase, because a peer may have to be heard in several rounds.
+    is_excused: bool,
+}
+
+#[derive(Debug)]
+pub(crate) struct Stragglers {
+    /// By process.
+    accounts: Vec<Account>,
+    long_wait: u64,
+    phase_began_at: u64,
+    /// The peers that the round waits for although it has a majority, and since when.
+    awaited: Vec<Pid>,
+    awaited_since: u64,
+}
+
+impl Stragglers {
+    pub(crate) fn new(n: usize, round_timeout: u64) -> Stragglers {
+        Stragglers {
+            accounts: vec![Account::default(); n],
+            long_wait: round_timeout / LONG_WAIT_DIVISOR,
+            phase_began_at: 0,
+            awaited: vec![],
+            awaited_since: 0,
+        }
+    }
+
+    pub(crate) fn begin_phase(&mut self, now: u64, rationed: Rationed) {
+        self.phase_began_at = now;
+        for account in &mut self.accounts {
+            let is_slow = account.long_waits >= 2;
+            let is_in_debt = account.repaid_at > now.saturating_add(self.long_wait);
+            account.is_excused = if is_slow {
+                is_in_debt || account.missed_phases < PHASES_BETWEEN_TURNS
+            } else {
+                is_in_debt && rationed == Rationed::All
+            };
+            account.waited = 0;
+            account.was_missed = false;
+        }
+    }
+
+    pub(crate) fn is_excused(&self, q: Pid) -> bool {
+        self.accounts[q.index()].is_excused
+    }
+
+    /// From now on the round waits for these peers.
+    pub(crate) fn wait_for(&mut self, now: u64, peers: &[Pid]) {
+        for q in self.awaited.drain(..) {
+            self.accounts[q.index()].waited += now.saturating_sub(self.awaited_since);
+        }
+        self.awaited.extend_from_slice(peers);
+        self.awaited_since = now;
+    }
+
+    pub(crate) fn end_round(&mut self, now: u64, unheard: &[Pid]) {
+        for q in self.awaited.iter().filter(|q| unheard.contains(q)) {
+            self.accounts[q.index()].was_missed = true;
+        }
+        self.wait_for(now, &[]);
+    }
+
+    /// Charges the waits of a phase that this process has led.
+    pub(crate) fn end_phase(&mut self, now: u64) {
+        // Differences that are small beside the round trip are jitter.
+        let long_wait = self.long_wait.max(now.saturating_sub(self.phase_began_at) / 6);
+        for account in &mut self.accounts {
+            // A wait for an excused peer has delayed no request. Charging it could postpone the
+            // next turn of that peer for ever.
+            if !account.is_excused {
+                let pause = account.waited.saturating_mul(SHARE_DIVISOR - 1);
+                account.repaid_at = account.repaid_at.max(now).saturating_add(pause);
+            }
+
+            if account.waited > long_wait {
+                account.long_waits = account.long_waits.saturating_add(1);
+            } else if !account.was_missed {
+                account.long_waits = 0;
+            }
+            account.missed_phases =
+                if account.was_missed { account.missed_phases.saturating_add(1) } else { 0 };
+        }
+    }
+}

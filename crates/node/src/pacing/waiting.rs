@@ -1,0 +1,225 @@
+//! Whom a round of a long-lived instance waits for while `ready` returns `Deadline`, and what the
+//! instance learns from a phase. For example, a busy leader with a majority of replies leaves its
+//! round without a slow follower.
+
+use super::opener::{Audience, Opener};
+use super::stragglers::Rationed;
+use super::{Pacing, Pass};
+use crate::limits::SHORTEST_REST_DIVISOR;
+use crate::long_lived::{Attempt, Offer, Shortcuts};
+use heardof_core::Pid;
+
+/// The further phases that a forwarded request needs: the leader replicates it in one, and
+/// announces the commit in the next.
+const PHASES_AFTER_FORWARDING: u32 = 2;
+/// Under one leader, a request is repeated after this many time-outs. The slowest follower has had
+/// its turn by then.
+const RETRY_TIMEOUTS: u64 = 16;
+/// A leader waits for all peers after this many phases that it cut short without any output.
+const FRUITLESS_PHASES: u32 = 4;
+/// Without a leader, all processes wait for distant peers in the first [`PATIENT_PHASES`] of this
+/// many phases. The algorithm may need more than a majority.
+const PATIENCE_PERIOD: usize = 64;
+const PATIENT_PHASES: usize = 4;
+
+/// What has happened in a phase.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Course {
+    pub(super) opener: Opener,
+    /// That of the current round.
+    audience: Audience,
+    /// The algorithm has read a request.
+    pub(super) has_read: bool,
+    /// It began without a request, after a complete phase that this process has led.
+    is_heartbeat: bool,
+    is_abandoned: bool,
+    /// A round has ended without an excused peer.
+    has_excused: bool,
+    /// How many phases in a row before it excused a peer and gave no output.
+    fruitless: u32,
+    /// How many phases after it this process begins without a rest.
+    pub(super) drives: u32,
+}
+
+/// A round whose `ready` waits.
+pub(crate) struct OpenRound<'a> {
+    pub(crate) round: u64,
+    pub(crate) phase: usize,
+    pub(crate) unheard: &'a [Pid],
+    /// By how many rounds a peer is ahead.
+    pub(crate) behind: u64,
+    /// A peer is receiving a large message.
+    pub(crate) is_transferring: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Wait {
+    /// No missing peer is worth waiting for.
+    Over,
+    /// The round gives way to a later phase.
+    Abandoned,
+    /// Until the deadline, or until a peer is ahead.
+    Usual,
+    /// Until the deadline: peers are ahead because they have answered, and other answers are under
+    /// way.
+    Replies,
+    /// The same, but a request waits and a majority has answered, so nothing extends the deadline.
+    Stragglers,
+}
+
+impl Pacing {
+    pub(super) fn begin_course(&mut self, now: u64) {
+        let leads = self.leader() == Some(self.me);
+        self.course.is_heartbeat =
+            leads && self.offer != Offer::Waiting && !self.last_course.is_abandoned;
+
+        // Only the stream shows whether it does harm to leave out a healthy peer.
+        let rationed = if leads && self.stream.is_some() { Rationed::All } else { Rationed::Slow };
+        self.stragglers.begin_phase(now, rationed);
+    }
+
+    /// The process that has opened the last phase, unless coordinators take turns.
+    pub(crate) fn leader(&self) -> Option<Pid> {
+        match self.last_course.opener {
+            _ if self.settings.shortcuts != Shortcuts::Rounds => None,
+            Opener::Me => Some(self.me),
+            Opener::Peer(leader) => Some(leader),
+            Opener::Undecided | Opener::Nobody => None,
+        }
+    }
+
+    /// Whether the next message is expected from a process that may wait for others first.
+    pub(crate) fn is_led(&self, coordinator: Pid) -> bool {
+        match self.settings.shortcuts {
+            Shortcuts::Phases => coordinator != self.me,
+            Shortcuts::Rounds | Shortcuts::None => self.leader().is_some_and(|q| q != self.me),
+        }
+    }
+
+    /// Notes to how many peers the current round sends a message.
+    pub(crate) fn sends_to(&mut self, receivers: usize) {
+        self.course.audience = Audience::of(receivers, self.trust.len());
+    }
+
+    /// Decides how long a round waits. Call it whenever its mailbox has changed.
+    pub(crate) fn wait(&mut self, now: u64, open: &OpenRound<'_>) -> Wait {
+        if self.has_suspects() && open.unheard.iter().all(|q| self.suspects(*q)) {
+            return Wait::Over;
+        }
+
+        let leads = self.course.opener == Opener::Me;
+        if leads && self.abandons_heartbeat() {
+            self.course.is_abandoned = true;
+            return Wait::Abandoned;
+        }
+
+        let has_majority = 2 * open.unheard.len() < self.trust.len();
+        if leads && has_majority {
+            self.stragglers.wait_for(now, open.unheard);
+        }
+
+        let is_hurried = has_majority && self.is_hurried(open);
+        if is_hurried && open.unheard.iter().all(|q| self.suspects(*q) || self.excuses(*q, open)) {
+            self.course.has_excused = true;
+            return Wait::Over;
+        }
+
+        // Over long links, the messages of one round arrive further apart than the grace period.
+        let exchanges = self.course.audience == Audience::Many
+            && open.behind <= 1
+            && self.links.timeout() > self.round_timeout;
+        let may_answer = |q: &Pid| !self.suspects(*q) && !self.has_entered(*q, open.round + 1);
+        if !(leads || exchanges) || !open.unheard.iter().any(may_answer) {
+            Wait::Usual
+        } else if leads && is_hurried {
+            Wait::Stragglers
+        } else {
+            Wait::Replies
+        }
+    }
+
+    /// Whether a new request would wait noticeably for the replies to an idle phase.
+    fn abandons_heartbeat(&self) -> bool {
+        self.course.is_heartbeat
+            && !self.course.has_read
+            && self.offer == Offer::Waiting
+            && self.attempt == Attempt::First
+            && self.links.diameter() > self.round_timeout / SHORTEST_REST_DIVISOR
+    }
+
+    /// Whether a request waits for this round, and nothing suggests that it needs more peers than a
+    /// majority.
+    fn is_hurried(&self, open: &OpenRound<'_>) -> bool {
+        let has_request = self.course.has_read || self.offer == Offer::Waiting;
+        let is_urgent = if has_request { self.attempt == Attempt::First } else { open.behind > 0 };
+        is_urgent && self.course.fruitless < FRUITLESS_PHASES
+    }
+
+    fn excuses(&self, q: Pid, open: &OpenRound<'_>) -> bool {
+        if self.course.opener == Opener::Me {
+            self.stragglers.is_excused(q) || open.is_transferring
+        } else {
+            open.phase % PATIENCE_PERIOD >= PATIENT_PHASES && self.links.is_distant(q)
+        }
+    }
+
+    /// `was_ready`: the round has ended neither at its deadline nor to catch up.
+    pub(crate) fn end_round(&mut self, now: u64, unheard: &[Pid], was_ready: bool) {
+        self.stragglers.end_round(now, unheard);
+
+        let audience = std::mem::take(&mut self.course.audience);
+        if self.course.opener == Opener::Undecided {
+            let is_sender = |q: &Pid| *q != self.me && unheard.binary_search(q).is_err();
+            let senders = Pid::all(self.trust.len()).filter(is_sender);
+            self.course.opener = Opener::after(audience, senders, was_ready);
+        }
+    }
+
+    /// `growth`: how many elements the phase has added to the stream.
+    pub(crate) fn end_phase(&mut self, now: u64, coordinator: Pid, growth: usize) {
+        let earlier_leader = self.leader();
+        let course = std::mem::take(&mut self.course);
+        let earlier = std::mem::replace(&mut self.last_course, course);
+        if course.opener == Opener::Me && !course.is_abandoned {
+            self.stragglers.end_phase(now);
+        }
+
+        // A leader that keeps its role needs the phases of all coordinators.
+        let bypasses_coordinator = match course.opener {
+            _ if coordinator == self.me => false,
+            Opener::Me => self.trust.len() > 2,
+            Opener::Peer(opener) => opener != coordinator,
+            Opener::Undecided | Opener::Nobody => false,
+        };
+        if bypasses_coordinator && course.opener == earlier.opener && self.has_shortcuts() {
+            self.settings.shortcuts = Shortcuts::Rounds;
+        }
+
+        if self.leader().is_none() || self.leader() != earlier_leader {
+            self.retry_at = 0;
+        } else if course.has_read {
+            self.retry_at = now.saturating_add(self.links.timeout().saturating_mul(RETRY_TIMEOUTS));
+        }
+
+        match self.leader() {
+            // The next phase announces the commit.
+            Some(leader) if leader == self.me && growth > 0 => self.idle_phases = 1,
+            Some(leader) if leader == self.me => self.count_fruitless(&course),
+            Some(_) if course.has_read => self.last_course.drives = PHASES_AFTER_FORWARDING,
+            // More than one request of each process: it catches up.
+            Some(_) if growth > self.trust.len() => self.last_course.drives = 1,
+            Some(_) => self.last_course.drives = earlier.drives.saturating_sub(1),
+            // An election takes several phases.
+            None if earlier_leader.is_some() && self.pass != Pass::Skip => self.idle_phases = 1,
+            None => {}
+        }
+    }
+
+    /// The first majority of replies may be the wrong one, for example with a follower that lags.
+    fn count_fruitless(&mut self, course: &Course) {
+        if course.has_excused && self.stream.is_some() {
+            self.course.fruitless =
+                if course.has_read { FRUITLESS_PHASES } else { course.fruitless + 1 };
+        }
+    }
+}
