@@ -94,6 +94,7 @@ const ALGORITHMS: &[Text] = &[
         "the prover does not model neighbours; checked for n = 1..9 from every first generation",
     ),
     text!("raft"),
+    text!("stable_log"),
     text!("multi_paxos"),
     text!("abd"),
     text!("or_set"),

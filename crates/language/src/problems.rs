@@ -331,3 +331,39 @@ pub trait CrashConsensus: Process {
         s.correct().all(|i| s[*i].decision().is_some())
     }
 }
+
+/// A replicated log: all processes commit the same requests in the same order. It never terminates,
+/// so an algorithm states its own `#[progress]`.
+///
+/// Source: F. Schneider: Implementing fault-tolerant services using the state machine approach. ACM
+/// Computing Surveys 22(4), 1990.
+#[problem]
+pub trait ReplicatedLog: Process {
+    /// An element of the log: a request, possibly with more data, such as a term.
+    type Entry: Value;
+    /// The entries that this process has passed to its application: its first `#[output]` of type
+    /// `Vec`.
+    fn committed(&self) -> &[Self::Entry];
+    /// Whether this process has read the request of `entry`. Record the results of `ctx.request()`,
+    /// and nothing else, in a `#[ghost]` field.
+    fn has_requested(&self, entry: &Self::Entry) -> bool;
+
+    /// Of any two committed sequences, one is a prefix of the other.
+    #[property]
+    fn prefix_agreement(s: &System<Self>) -> bool {
+        s.forall_pairs(|i, j| {
+            s[i].committed().starts_with(s[j].committed())
+                || s[j].committed().starts_with(s[i].committed())
+        })
+    }
+    /// No process loses or changes a committed entry.
+    #[property]
+    fn append_only(old: &System<Self>, new: &System<Self>) -> bool {
+        new.forall(|i| new[i].committed().starts_with(old[i].committed()))
+    }
+    /// Every committed entry was requested.
+    #[property]
+    fn validity(s: &System<Self>) -> bool {
+        s.forall(|i| s[i].committed().iter().all(|entry| s.exists(|j| s[j].has_requested(entry))))
+    }
+}
