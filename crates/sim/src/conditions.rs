@@ -5,6 +5,7 @@
 
 use crate::chance::Chance;
 use crate::faults::MS;
+use heardof_core::process::Faults;
 use std::fmt;
 
 /// The longest round trip of a link, in nanoseconds.
@@ -13,6 +14,11 @@ const LONGEST_ROUND_TRIP: u64 = 400 * MS;
 /// A healthy link is at most this many times as fast as a slow one. The cost of a run grows with
 /// this ratio, because healthy members run rounds while a slow message travels.
 const MAX_SPEED_RATIO: u64 = 40;
+
+/// A member may have to wait this long for its turn while the others are busy, and this many round
+/// trips more.
+const STARVATION_TIME: u64 = 3000 * MS;
+const STARVATION_ROUND_TRIPS: u64 = 50;
 
 /// A condition that remains when the faults of a run end.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -83,9 +89,18 @@ impl fmt::Display for Condition {
     }
 }
 
-/// The links and disks of one run. The default adds no delay and loses nothing.
+/// How many of `n` members a log needs for progress. **No stable API.**
+pub fn quorum(faults: Faults, n: usize) -> usize {
+    match faults {
+        Faults::Byzantine { at_most: f @ 1.. } => n.saturating_sub(f),
+        _ => n / 2 + 1,
+    }
+}
+
+/// The links and disks of one run; times are in nanoseconds. The default adds no delay and loses
+/// nothing. **No stable API.**
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Lasting {
+pub struct Lasting {
     pub(crate) condition: Option<Condition>,
     /// The affected member, and the other end of the affected link.
     pair: [usize; 2],
@@ -100,8 +115,16 @@ impl Lasting {
     pub(crate) fn draw(seed: u64, n: usize, allowed: &[Condition]) -> Lasting {
         let mut chance = Chance::of(seed, 9300);
         let drawn = allowed.get(chance.below(allowed.len() as u64 + 1) as usize);
-        let condition = drawn.copied().filter(|_| n > 1);
+        Lasting::with(drawn.copied(), n, chance)
+    }
 
+    /// The condition, at members and with delays that follow from the seed.
+    pub fn of(condition: Condition, seed: u64, n: usize) -> Lasting {
+        Lasting::with(Some(condition), n, Chance::of(seed, 9300))
+    }
+
+    fn with(condition: Option<Condition>, n: usize, mut chance: Chance) -> Lasting {
+        let condition = condition.filter(|_| n > 1);
         let member = chance.below(n as u64) as usize;
         let peer = (member + 1 + chance.below(n as u64 - 1) as usize) % n;
         let latency = *chance.of_these(&[MS, 3 * MS, 10 * MS]);
@@ -124,7 +147,7 @@ impl Lasting {
     }
 
     /// How long a frame travels; `None` if it is lost.
-    pub(crate) fn delay(&self, from: usize, to: usize) -> Option<u64> {
+    pub fn delay(&self, from: usize, to: usize) -> Option<u64> {
         let member = self.pair[0];
         let is_link = self.pair == [from, to] || self.pair == [to, from];
         match self.condition {
@@ -142,14 +165,19 @@ impl Lasting {
     }
 
     /// How much longer than usual a sync of `p` takes.
-    pub(crate) fn sync_delay(&self, p: usize) -> u64 {
+    pub fn sync_delay(&self, p: usize) -> u64 {
         let is_slow = self.condition == Some(Condition::SlowSyncs) && p == self.pair[0];
         if is_slow { self.slow } else { 0 }
     }
 
     /// A bound on the duration of a request and its reply.
-    pub(crate) fn round_trip(&self) -> u64 {
+    pub fn round_trip(&self) -> u64 {
         2 * self.slow.max(self.latency)
+    }
+
+    /// How long a member may wait for a commit while the others are busy.
+    pub fn starvation_time(&self) -> u64 {
+        STARVATION_TIME + STARVATION_ROUND_TRIPS * self.round_trip()
     }
 
     /// Whether every message arrives well within the default time-out.
@@ -158,7 +186,7 @@ impl Lasting {
     }
 
     /// The live members that exchange messages with `quorum` live members, themselves included.
-    pub(crate) fn connected(&self, alive: &[bool], quorum: usize) -> Vec<usize> {
+    pub fn connected(&self, alive: &[bool], quorum: usize) -> Vec<usize> {
         let live = || (0..alive.len()).filter(|p| alive[*p]);
         let are_linked = |p, q| self.delay(p, q).is_some() && self.delay(q, p).is_some();
         live().filter(|p| live().filter(|q| are_linked(*p, *q)).count() >= quorum).collect()

@@ -66,6 +66,8 @@ pub use campaign::{
 };
 pub use chance::Chance;
 pub use conditions::Condition;
+#[doc(hidden)]
+pub use conditions::{Lasting, quorum};
 pub use coverage::{Coverage, EarlyReady, Finding, ProgressCoverage};
 pub use faults::{FaultKind, FaultPlan};
 #[doc(hidden)]

@@ -37,12 +37,12 @@ impl<P: Process> LockStep<P> {
         for (p, client) in workload.clients.iter().enumerate() {
             self.choice.coins[p] = self.coins.permille(500);
             self.choice.requests[p] =
-                client.request().and_then(|(_, request)| P::Request::from_datum(&request));
+                client.request(&[]).and_then(|(_, request)| P::Request::from_datum(&request));
         }
 
         self.system = step(&self.system, &self.choice);
         for (client, state) in workload.clients.iter().zip(self.system.states()) {
-            client.observe(&|field, skip| state.heardof_output(field, skip));
+            client.report(&client.unreported(&|field, skip| state.heardof_output(field, skip)));
         }
     }
 }

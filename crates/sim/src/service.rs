@@ -11,7 +11,6 @@ use crate::machine::{Member, config, node};
 use crate::plan::Plan;
 use crate::requests::Requests;
 use crate::workload::Client;
-use heardof_core::process::Rounds;
 use heardof_core::value::digest;
 use heardof_core::{Pid, Process, Value};
 use heardof_node::storage::Entry;
@@ -50,6 +49,15 @@ impl<'a, R: Clone> Source<'a, R> {
     }
 }
 
+/// In three instances of four the nodes defer syncs, as those of a runtime do.
+pub fn with_random_syncs(settings: LongLived, plan: &Plan) -> LongLived {
+    if Chance::of(plan.seed, 9104).below(4) == 0 {
+        settings
+    } else {
+        settings.with_deferred_syncs()
+    }
+}
+
 /// The correct process `k`.
 pub fn member<'a, P: Process>(
     plan: &Plan,
@@ -77,6 +85,7 @@ pub fn members<'a, P: Process>(
     let settings = if chance.below(3) == 0 { settings.without_rest() } else { settings };
     // A node skips fewer phases for a retried request.
     let attempt = *chance.of_these(&[Attempt::First, Attempt::Retry]);
+    let settings = with_random_syncs(settings, plan);
     let member = |(k, input)| -> Box<dyn Member + 'a> {
         if liars.members.contains(&Pid::new(k)) {
             let inputs = std::slice::from_ref(inputs);
@@ -101,6 +110,10 @@ fn offer_randomly<P: Process>(
     requests: &mut Requests<'_, P::Request>,
     attempt: Attempt,
 ) {
+    if !node.is_durable() && requests.rarely() {
+        node.request_sync();
+    }
+
     // An offer that waits is mostly left alone, and sometimes replaced or withdrawn, as after a
     // deadline.
     let waits = node.offer() == Offer::Waiting;
@@ -114,25 +127,25 @@ fn offer_randomly<P: Process>(
     }
 }
 
-/// Shows the client the durable log, and offers its request as a runtime does: again after each
-/// phase that has read it, until it is in the log.
+/// Shows the client the durable log, and offers its request as a runtime does: again whenever
+/// a retry is due, until it is in the log.
 fn serve_client<P: Process>(
     node: &mut Node<P>,
     now: u64,
     client: &Client<'_>,
     offered: &mut Option<u64>,
 ) {
-    let is_whole = node.is_durable() && node.status(INSTANCE) != Some(Status::Stopped);
+    let is_whole = node.status(INSTANCE) != Some(Status::Stopped);
     let Some(state) = node.state(INSTANCE).filter(|_| is_whole) else { return };
-    client.observe(&|field, skip| state.heardof_output(field, skip));
+    let mut unreported = client.unreported(&|field, skip| state.heardof_output(field, skip));
+    if node.is_durable() {
+        client.report(&std::mem::take(&mut unreported));
+    }
 
-    let (serial, request) = client.request().unzip();
-    let phase = |round: u64| round / P::Rounds::len() as u64;
+    let (serial, request) = client.request(&unreported).unzip();
     let is_due = match node.offer() {
         Offer::Waiting => serial != *offered,
-        Offer::Read { round } => {
-            serial.is_some() && node.round(INSTANCE).map(phase) > Some(phase(round))
-        }
+        Offer::Read { .. } => serial.is_some() && (serial != *offered || node.is_retry_due(now)),
         _ => serial.is_some(),
     };
 
@@ -141,6 +154,9 @@ fn serve_client<P: Process>(
         *offered = serial;
         let request = request.as_ref().and_then(P::Request::from_datum);
         node.handle_offer(now, request, attempt, &mut NoApp);
+    }
+    if !unreported.is_empty() {
+        node.request_sync();
     }
 }
 

@@ -14,7 +14,7 @@ use std::fmt;
 /// How many requests of each writer must commit under load, one after the other.
 const REQUESTS_PER_WRITER: usize = 3;
 
-/// The client of one member. It has at most one request in flight, and outlives restarts.
+/// The client of one member. It waits for one request at a time, and outlives restarts.
 #[derive(Debug)]
 pub(crate) struct Client<'a> {
     log: &'a LogOutput,
@@ -34,10 +34,14 @@ pub(crate) struct Client<'a> {
 }
 
 impl Client<'_> {
-    /// Reads the member's new entries; `output` returns a field without its first elements.
-    pub(crate) fn observe(&self, output: &dyn Fn(&str, usize) -> Option<Datum>) {
+    /// The member's new entries; `output` returns a field without its first elements.
+    pub(crate) fn unreported(&self, output: &dyn Fn(&str, usize) -> Option<Datum>) -> Vec<Datum> {
         let suffix = output(self.log.field, self.length.get());
-        let entries = suffix.as_ref().and_then(Datum::as_sequence).unwrap_or_default();
+        suffix.as_ref().and_then(Datum::as_sequence).unwrap_or_default().to_vec()
+    }
+
+    /// Takes new entries that are durable.
+    pub(crate) fn report(&self, entries: &[Datum]) {
         self.length.set(self.length.get() + entries.len());
 
         let requests = self.log.requests_in(entries);
@@ -47,15 +51,29 @@ impl Client<'_> {
         self.delivered.borrow_mut().extend(requests);
     }
 
-    /// The request in flight, with its serial number.
-    pub(crate) fn request(&self) -> Option<(u64, Datum)> {
+    /// The request to offer, with its serial number. If the pending one is among the `unreported`
+    /// entries, a busy client already offers the next, which then shares their sync.
+    pub(crate) fn request(&self, unreported: &[Datum]) -> Option<(u64, Datum)> {
         let serial = self.committed.get();
         let mut pending = self.pending.borrow_mut();
         if pending.is_none() && (self.is_busy.get() || self.is_behind_schedule()) {
-            *pending = self.log.request(self.member, self.n, serial);
-            self.submitted.borrow_mut().extend(pending.clone());
+            *pending = self.submit(serial);
         }
-        pending.clone().map(|request| (serial, request))
+
+        let request = pending.as_ref()?;
+        if !self.log.requests_in(unreported).contains(request) {
+            Some((serial, request.clone()))
+        } else if self.is_busy.get() {
+            Some((serial + 1, self.submit(serial + 1)?))
+        } else {
+            None
+        }
+    }
+
+    fn submit(&self, serial: u64) -> Option<Datum> {
+        let request = self.log.request(self.member, self.n, serial)?;
+        self.submitted.borrow_mut().insert(request.clone());
+        Some(request)
     }
 
     fn is_behind_schedule(&self) -> bool {

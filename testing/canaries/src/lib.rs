@@ -13,14 +13,14 @@ pub mod texts;
 pub mod wrong_axioms;
 
 use heardof_algorithms::{
-    LastVoting, OneThirdRule, PbftNormal, PhaseKing, UniformVoting, newcomer, published,
+    LastVoting, OneThirdRule, PbftNormal, PhaseKing, Raft, UniformVoting, newcomer, published,
 };
 use heardof_core::Set;
 use heardof_core::describe::Described;
 use heardof_core::trace::algorithm_name;
 use heardof_node::faulty::Lie;
 use heardof_node::injected_bug::{Bug, inject};
-use heardof_sim::{Choices, FaultKind, Swarm, Tally, What, campaign};
+use heardof_sim::{Choices, Condition, FaultKind, Swarm, Tally, What, campaign};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use texts::{EarlyCommit, Successors, Tosses, UniformVotingKeepsVote};
@@ -46,7 +46,8 @@ impl Algorithm {
 }
 
 fn simulate<P: Described>(mut swarm: Swarm, seeds: Range<u64>, threads: usize) -> Tally {
-    let choices = Choices::<P>::with_lies(&swarm.sizes, VALUES, &[], Lie::ALL);
+    let choices =
+        Choices::<P>::with_lies(&swarm.sizes, VALUES, &[], Lie::ALL).with_progress(Condition::ALL);
     swarm.sizes.retain(|n| choices.of_size.get(n).is_some());
     campaign(&swarm, &choices, seeds, threads, &|_| true)
 }
@@ -104,6 +105,10 @@ impl Canary {
     }
     fn phase_king() -> Canary {
         Canary { is_synchronous: true, ..Canary::tolerant::<PhaseKing<u64>>(5) }
+    }
+    /// A long-lived algorithm, whose last instance tests progress.
+    fn raft() -> Canary {
+        Canary { slots: 1, ..Canary::nothing::<Raft<u64>>() }
     }
     fn injected(bug: Bug) -> Canary {
         let right = shows(bug);
@@ -169,6 +174,9 @@ fn shows(bug: Bug) -> Canary {
         Bug::HelperNeverPulls | Bug::OneDecisionRetires => Canary::tolerant::<EarlyCommit>(4),
         Bug::ValueUnlimited => Canary::tolerant::<PbftNormal<Set<u64>>>(4),
         Bug::IdUnchecked | Bug::ForgedValueStops => Canary::tolerant::<Successors>(4),
+        Bug::RoundTripIgnored | Bug::NeverRelays | Bug::SyncSkipped | Bug::BarrierIgnored => {
+            Canary::raft()
+        }
         _ => Canary::nothing::<LastVoting<u64>>(),
     }
 }
@@ -203,6 +211,7 @@ pub fn right() -> Vec<Canary> {
         Canary::nothing::<LastVoting<u64>>(),
         Canary::nothing::<UniformVoting<u64>>(),
         Canary::nothing::<Tosses>(),
+        Canary::raft(),
         Canary::phase_king(),
         Canary::tolerant::<PbftNormal<u64>>(4),
         Canary::tolerant::<EarlyCommit>(4),

@@ -7,7 +7,7 @@
 
 use super::{Event, Outcome, Setup, World};
 use crate::chance::Chance;
-use crate::conditions::{Condition, Lasting};
+use crate::conditions::{Condition, Lasting, quorum};
 use crate::coverage::{Coverage, Finding};
 use crate::durability::Durability;
 use crate::faults::{FaultKind, MS};
@@ -38,10 +38,8 @@ const STALL_TIME_PER_MEMBER: u64 = 20_000 * MS;
 const STALL_EVENTS_PER_LINK: u64 = 20_000;
 
 /// A client starves if the log has grown by this many entries for each member while it waited, and
-/// [`STARVATION_TIME`] and [`STARVATION_ROUND_TRIPS`] have passed.
+/// the [starvation time](Lasting::starvation_time) has passed.
 const STARVATION_ENTRIES_PER_MEMBER: usize = 40;
-const STARVATION_TIME: u64 = 3000 * MS;
-const STARVATION_ROUND_TRIPS: u64 = 50;
 
 /// An algorithm without a log runs this many phases for each member after the faults.
 const PHASES_PER_MEMBER: usize = 4;
@@ -183,7 +181,7 @@ impl ProgressTest {
         let draw = || self.log.as_ref().map(|log| Workload::draw(plan.seed, plan.n, log));
         let workload = draw();
 
-        let settings = setup.long_lived?;
+        let settings = service::with_random_syncs(setup.long_lived?, plan);
         let member = |(k, input): (usize, _)| {
             let source = match &workload {
                 Some(Workload { clients, .. }) => Source::client(&clients[k]),
@@ -195,10 +193,7 @@ impl ProgressTest {
         world.reach_condition(lasting, if has_faults { phase } else { 0 });
         let calm_from = world.furthest() + 1;
 
-        let quorum = match faults {
-            Faults::Byzantine { at_most: f @ 1.. } => plan.n.saturating_sub(f),
-            _ => plan.n / 2 + 1,
-        };
+        let quorum = quorum(faults, plan.n);
         let is_by_design = |alive: &[bool]| {
             let mut model = LockStep::<P>::new(&inputs[0], parameters, &lasting);
             (0..plan.n).filter(|p| !alive[*p]).for_each(|p| model.kill(p));
@@ -317,8 +312,7 @@ impl Cluster for Nodes<'_, '_> {
         let begun = world.now;
         let length = workload.longest();
 
-        let round_trip = world.network.lasting.round_trip();
-        let starves_at = begun + STARVATION_TIME + STARVATION_ROUND_TRIPS * round_trip;
+        let starves_at = begun + world.network.lasting.starvation_time();
         let starves = |now| {
             now >= starves_at && workload.longest() >= length + STARVATION_ENTRIES_PER_MEMBER * n
         };
