@@ -11,7 +11,7 @@ use heardof_core::ir::Algorithm;
 use heardof_core::trace::Record;
 use heardof_core::typed::Typed;
 use heardof_net::{Application, Event, Report, Waker};
-use heardof_node::Output;
+use heardof_node::{Notice, Output};
 use lines::Line;
 use serde_json::{Value, json};
 use std::fmt::Write as _;
@@ -111,6 +111,10 @@ impl Application for Terminal<'_> {
     fn report(&mut self, report: Report<'_>) {
         match report {
             Report::Event(event) => self.event(event),
+            Report::Notice(notice) if self.is_json => {
+                self.print(&json!({ "event": notice.name(), "why": notice.to_string() }))
+            }
+            Report::Notice(notice) => eprintln!("{notice}"),
             Report::Read { round } if self.is_json => {
                 self.print(&json!({ "event": "read", "line": self.offered, "round": round }))
             }
@@ -198,8 +202,8 @@ pub fn print_event(event: &Event<'_>, as_json: bool) {
             )
         }
         Event::DiskFull => {
-            eprintln!("the disk is full: this process sends nothing until space is available")
+            eprintln!("{}", Notice::DiskFull)
         }
-        Event::DiskHasRoom => eprintln!("the disk has free space again"),
+        Event::DiskHasRoom => eprintln!("{}", Notice::DiskHasRoom),
     }
 }

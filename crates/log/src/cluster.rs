@@ -7,6 +7,7 @@
 mod fork;
 
 pub(crate) use fork::{Fork, SKIPPED_SLOTS};
+pub(crate) use heardof_node::lineage::Founders;
 
 use crate::environment::System;
 use crate::injected_bug::{Bug, injected};
@@ -34,41 +35,13 @@ impl fmt::Display for ClusterId {
     }
 }
 
-/// The numbers by which the replicas that began a log knew each other. Two such lists of one log
-/// share a number: of any two founders, at least one has heard the other in the life in which that
-/// one began. Empty if a replica has not begun the log.
-///
-/// The list in a charter may end with a digest of the first configuration. Releases that do not know
-/// the digest take it for one more founder.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Founders(pub(crate) Vec<u64>);
-
-impl Founders {
-    fn exclude(&self, other: &Founders) -> bool {
-        !self.0.is_empty() && !other.0.is_empty() && !self.overlap(other)
-    }
-
-    pub(crate) fn overlap(&self, other: &Founders) -> bool {
-        self.0.iter().any(|founder| other.0.contains(founder))
-    }
-
-    pub(crate) fn parse(words: &[&str]) -> Option<Founders> {
-        words.iter().map(|word| word.parse().ok()).collect::<Option<_>>().map(Founders)
-    }
-}
-
-/// Each number with a space before it.
-impl fmt::Display for Founders {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.iter().try_for_each(|founder| write!(f, " {founder}"))
-    }
-}
-
 /// The log entry that gives a cluster its identity: `cluster ID FOUNDER..`. It also says that all
 /// members speak at least [`PROTOCOL`] 2.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Charter {
     pub(crate) id: ClusterId,
+    /// They may end with a digest of the first configuration. Releases that do not know the digest
+    /// take it for one more founder.
     pub(crate) founders: Founders,
 }
 
@@ -110,7 +83,7 @@ pub(crate) enum Credentials {
     /// Its release knows no charters.
     #[default]
     EarlierRelease,
-    /// It does not know a charter yet.
+    /// It does not know a charter yet. The list is empty if it has not begun the log.
     Founded(Founders),
     Chartered(Charter),
 }

@@ -46,6 +46,14 @@ impl Address {
         }
     }
 
+    /// The socket address, with `0.0.0.0` in the place of a host name.
+    pub(crate) fn unresolved(&self) -> SocketAddr {
+        match self.host {
+            Host::Ip(address) => address,
+            Host::Name(_, port) => ([0; 4], port).into(),
+        }
+    }
+
     /// The name of the service, if the port is shared.
     pub fn service(&self) -> Option<&str> {
         self.service.as_deref()
@@ -145,6 +153,12 @@ enum LookUp {
 }
 
 impl Endpoint {
+    pub(crate) fn at(address: &Address) -> Endpoint {
+        let endpoint = Endpoint::default();
+        endpoint.set(address);
+        endpoint
+    }
+
     fn target(&self) -> MutexGuard<'_, Target> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -152,6 +166,11 @@ impl Endpoint {
     /// The address, if it is known.
     pub fn address(&self) -> Option<Address> {
         self.target().address.clone()
+    }
+
+    /// The first result of the last successful look-up of its host name.
+    pub(crate) fn resolved(&self) -> Option<SocketAddr> {
+        self.target().resolved.first().copied()
     }
 
     /// New connections go to this address.
@@ -208,9 +227,7 @@ impl Endpoint {
 
 impl From<SocketAddr> for Endpoint {
     fn from(address: SocketAddr) -> Endpoint {
-        let endpoint = Endpoint::default();
-        endpoint.set(&address.into());
-        endpoint
+        Endpoint::at(&address.into())
     }
 }
 

@@ -15,10 +15,10 @@
 //!
 //! [[process]]
 //! id = 0
-//! address = "127.0.0.1:7000"
+//! address = "127.0.0.1:7000"         # or a host name: "db1.example:7000"
 //! ```
 
-use crate::{Endpoint, NetError};
+use crate::{Address, Endpoint, NetError};
 use heardof_core::ir::typed::Typed;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::value::Value;
@@ -113,10 +113,10 @@ pub struct Cluster {
     pub recovery: Option<Recovery>,
     /// The share of incoming frames that is thrown away, for tests.
     pub loss: f64,
-    /// Where the processes are, by id.
+    /// Where the processes are, by id. A host name appears here as `0.0.0.0`, and in `endpoints`.
     pub addresses: Vec<SocketAddr>,
     /// The addresses to use instead, by id, if processes have host names, share ports or may move.
-    /// Not for UDP.
+    /// UDP looks names up only at the start, and shares no ports.
     pub endpoints: Vec<Endpoint>,
     parameters: BTreeMap<String, toml::Value>,
 }
@@ -229,6 +229,9 @@ impl Cluster {
                 ));
             }
         };
+        let recovery = recovery(parsed.recovery.as_ref())?;
+        let addresses = addresses(&parsed.process)?;
+        let has_names = addresses.iter().any(|address| address.plain().is_none());
         let folder = Path::new(file).parent().unwrap_or(Path::new(""));
         Ok(Cluster {
             file: file.to_string(),
@@ -239,10 +242,10 @@ impl Cluster {
             holders: vec![],
             round_timeout,
             assume: parsed.assume,
-            recovery: Some(recovery(parsed.recovery.as_ref())?),
+            recovery: Some(recovery),
             loss,
-            addresses: addresses(&parsed.process)?,
-            endpoints: vec![],
+            addresses: addresses.iter().map(Address::unresolved).collect(),
+            endpoints: addresses.iter().filter(|_| has_names).map(Endpoint::at).collect(),
             parameters: parsed.parameters,
         })
     }
@@ -257,6 +260,18 @@ impl Cluster {
             .get(process.index())
             .cloned()
             .unwrap_or_else(|| self.addresses[process.index()].into())
+    }
+
+    /// The addresses with their host names looked up, which may block.
+    pub(crate) fn resolve(&self) -> Result<Vec<SocketAddr>, NetError> {
+        let resolve = |q: Pid| match self.endpoint(q).address() {
+            Some(name) if self.addresses[q.index()].ip().is_unspecified() => name
+                .resolve()
+                .map(|found| found[0])
+                .map_err(|error| self.problem(format!("cannot find the host of {q}: {error}"))),
+            _ => Ok(self.addresses[q.index()]),
+        };
+        Pid::all(self.n()).map(resolve).collect()
     }
 
     /// The process with this id, if the file has it.
@@ -393,7 +408,7 @@ fn recovery(text: Option<&Spanned<String>>) -> Result<Recovery, Problem> {
 }
 
 /// The addresses by id: every id of 0..n once.
-fn addresses(entries: &[ProcessEntry]) -> Result<Vec<SocketAddr>, Problem> {
+fn addresses(entries: &[ProcessEntry]) -> Result<Vec<Address>, Problem> {
     let n = entries.len();
     if n == 0 || n > MAX_PROCESSES {
         return Err((
@@ -401,7 +416,7 @@ fn addresses(entries: &[ProcessEntry]) -> Result<Vec<SocketAddr>, Problem> {
             format!("expected 1 to {MAX_PROCESSES} entries [[process]], found {n}"),
         ));
     }
-    let mut by_id: BTreeMap<usize, SocketAddr> = BTreeMap::new();
+    let mut by_id: BTreeMap<usize, Address> = BTreeMap::new();
     for ProcessEntry { id, address } in entries {
         let number = usize::try_from(*id.get_ref()).ok().filter(|k| *k < n);
         let number = number.ok_or_else(|| {
@@ -414,8 +429,8 @@ fn addresses(entries: &[ProcessEntry]) -> Result<Vec<SocketAddr>, Problem> {
                 ),
             )
         })?;
-        let parsed = address.get_ref().parse::<SocketAddr>();
-        let parsed = parsed.map_err(|_| {
+        let parsed = address.get_ref().parse::<Address>().ok();
+        let parsed = parsed.filter(|parsed| parsed.service().is_none()).ok_or_else(|| {
             wrong(
                 address,
                 format!(

@@ -11,17 +11,20 @@
 //! is no space for that, the old file stays in use. A journal that has only gained keys has nothing
 //! to drop, and is left alone.
 
+mod edition;
 mod mark;
+
+pub(crate) use edition::Edition;
 
 use crate::lock::owner_only;
 use crate::{FileLock, NetError};
 use heardof_core::Pid;
 use heardof_node::InstanceId;
-use heardof_node::storage::{self, Entry, Log, Owner, Refusal};
+use heardof_node::storage::{self, Entry, Log, NODE_KEY, Owner, Refusal};
 use mark::Mark;
 use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions};
-use std::io::{self, ErrorKind, Write};
+use std::io::{self, ErrorKind, Read, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -98,7 +101,7 @@ enum Keys {
 
 impl Keys {
     fn of(entries: &BTreeMap<InstanceId, Entry>) -> Keys {
-        Keys::Distinct(entries.keys().next_back().copied())
+        Keys::Distinct(entries.range(..NODE_KEY).next_back().map(|(key, _)| *key))
     }
 }
 
@@ -188,6 +191,22 @@ impl Disk {
         disk.raise_mark();
         Ok(Opened { disk, entries: found.entries })
     }
+
+    /// Whether the folder has a log with the header of `owner`.
+    pub(crate) fn belongs_to(folder: &Path, owner: &Owner) -> bool {
+        let mut header = [0; storage::HEADER];
+        let read = File::open(folder.join(format!("{}.log", owner.process)))
+            .and_then(|mut file| file.read_exact(&mut header));
+        read.is_ok() && storage::create(owner).0 == header
+    }
+
+    /// Removes a log without entries.
+    pub(crate) fn remove_empty(mut self) -> Result<(), NetError> {
+        assert_eq!(self.length, storage::HEADER as u64, "a log that is removed has no entries");
+        let fail = failed(self.process, &self.path);
+        self.mark.iter_mut().try_for_each(Mark::clear).map_err(&fail)?;
+        std::fs::remove_file(&self.path).map_err(fail)
+    }
 }
 
 /// Creates a directory and its missing ancestors, and calls `sync` with the parent of each. Without
@@ -268,6 +287,8 @@ impl Disk {
     pub(crate) fn put(&mut self, instance: InstanceId, entry: &Entry, waits: Option<u64>) {
         self.log.put(instance, entry);
         self.keys = match self.keys {
+            // That record is small, and changes only a few times.
+            keys if instance == NODE_KEY => keys,
             Keys::Distinct(highest) if highest < Some(instance) => Keys::Distinct(Some(instance)),
             _ => Keys::Replaced,
         };

@@ -9,6 +9,7 @@ pub use long_lived::{Application, Report, Session, Summary, run_long_lived};
 
 use crate::host::{Host, Identity, TraceFile, nanos};
 use crate::{Cluster, NetError, Refused, TransportKind, random_seed};
+use heardof_core::ir::typed::Typed;
 use heardof_core::process::Process;
 use heardof_core::spec::Specified;
 use heardof_core::trace::{Header, Record, RoundRecord};
@@ -197,7 +198,8 @@ pub fn run<P: Specified>(
     options: &Options,
     on_news: &mut dyn FnMut(&Event<'_>),
 ) -> Result<Outcome, NetError> {
-    let identity = Identity::of::<P>(cluster, me, options.fingerprint)?;
+    let typed = options.storage.as_ref().and_then(|_| Typed::of::<P>());
+    let identity = Identity::of::<P>(cluster, me, options.fingerprint)?.with_text(typed.as_ref());
     let (host, entries) =
         Host::open(cluster, &identity, options.storage.as_deref(), own_seed(options, me))?;
     run_on::<P>((host, entries), cluster, me, input, options, on_news)
@@ -228,7 +230,12 @@ fn config(cluster: &Cluster, me: Pid, options: &Options, host: &Host) -> Config 
 /// The error of a process that has heard no peer in time.
 fn alone(cluster: &Cluster, me: Pid, waited: Duration) -> NetError {
     let others = Pid::all(cluster.n()).filter(|q| *q != me);
-    NetError::Alone { waited, peers: others.map(|q| (q, cluster.addresses[q.index()])).collect() }
+    match cluster.resolve() {
+        Ok(addresses) => {
+            NetError::Alone { waited, peers: others.map(|q| (q, addresses[q.index()])).collect() }
+        }
+        Err(unknown_host) => unknown_host,
+    }
 }
 
 /// Passes a recorded round to the monitor, and reports the assumed predicates that it violates.

@@ -12,17 +12,18 @@
 use crate::clients::Clients;
 use crate::clock::now;
 use crate::cluster::AUTHENTIC_LINKS;
-use crate::disk::{Disk, Opened, Truncation};
+use crate::disk::{Disk, Edition, Opened, Truncation};
 use crate::refused::Losses;
 use crate::refused::{Greeting, Origin, Refusals, Refused};
 use crate::tls::{Certificates, Tls};
 use crate::transport::Transport;
 use crate::{Address, Cluster, NetError, Scheduler, TransportKind};
 use heardof_core::Pid;
+use heardof_core::ir::typed::Typed;
 use heardof_core::process::{Faults, Process};
 use heardof_core::trace::{Header, algorithm_name, has_messages};
 use heardof_core::value::{Value, digest_bytes};
-use heardof_node::storage::{Entry, Owner};
+use heardof_node::storage::{Entry, Owner, Refusal};
 use heardof_node::{Engine, InstanceId, Output, wire};
 use mio::Events;
 use std::collections::BTreeMap;
@@ -152,6 +153,9 @@ pub(crate) struct Identity {
     /// How many of its peers may lie.
     pub(crate) liars: usize,
     pub(crate) certificates: Certificates,
+    /// The [digest](crate::behaviour) by which a log accepts other texts of the algorithm.
+    pub(crate) behaviour: Option<u64>,
+    parameters: String,
 }
 
 impl Identity {
@@ -188,7 +192,65 @@ impl Identity {
             greeting,
             liars,
             certificates: Certificates::default(),
+            behaviour: None,
+            parameters,
         })
+    }
+
+    /// Accepts harmless edits of this text, unless the fingerprint stands for something else.
+    pub(crate) fn with_text(self, typed: Option<&Typed>) -> Identity {
+        let typed = typed.filter(|typed| typed.source.fingerprint() == self.greeting.fingerprint);
+        Identity { behaviour: typed.map(crate::behaviour), ..self }
+    }
+
+    fn owner(&self) -> Owner {
+        let wire::Header { cluster, fingerprint, sender } = self.header;
+        Owner { cluster, fingerprint, process: sender }
+    }
+
+    /// Opens the log. After a harmless edit, this identity takes the fingerprint of the log.
+    fn open_disk(
+        &mut self,
+        cluster: &Cluster,
+        folder: &Path,
+        truncation: Truncation,
+    ) -> Result<Opened, NetError> {
+        let Some(behaviour) = self.behaviour else {
+            return Disk::open(folder, &self.owner(), truncation);
+        };
+        let me = self.header.sender;
+        let fingerprint = self.greeting.fingerprint;
+        let own = Edition { first: fingerprint, last: fingerprint, behaviour };
+        let stored = Edition::read(folder, me)?;
+
+        let mut earlier = self.clone();
+        if let Some(Edition { first, .. }) = stored.filter(|stored| stored.admits(&own)) {
+            earlier.header = header(cluster, me, first, &self.parameters);
+            earlier.greeting.fingerprint = first;
+        }
+        if earlier.header != self.header && Disk::belongs_to(folder, &earlier.owner()) {
+            let opened = Disk::open(folder, &earlier.owner(), truncation)?;
+            if !opened.entries.is_empty() {
+                *self = earlier;
+                Edition { first: self.greeting.fingerprint, ..own }.store(folder, me)?;
+                return Ok(opened);
+            }
+            // The process has never taken part, perhaps because its peers refused that fingerprint.
+            opened.disk.remove_empty()?;
+        }
+
+        let opened =
+            Disk::open(folder, &self.owner(), truncation).map_err(|error| match error {
+                NetError::Refused { path, refusal: Refusal::Foreign { what: "algorithm" } } => {
+                    let what = Edition::explain(stored.as_ref(), &own);
+                    NetError::Refused { path, refusal: Refusal::Foreign { what } }
+                }
+                error => error,
+            })?;
+        if stored != Some(own) {
+            own.store(folder, me)?;
+        }
+        Ok(opened)
     }
 }
 
@@ -243,27 +305,25 @@ impl Host {
         truncation: Truncation,
     ) -> Result<(Host, Option<BTreeMap<InstanceId, Entry>>), NetError> {
         cluster.admits(storage)?;
-        let Identity { header, greeting, .. } = identity;
-        let owner = Owner {
-            cluster: header.cluster,
-            fingerprint: header.fingerprint,
-            process: header.sender,
-        };
+        let mut identity = identity.clone();
         let (disk, entries) = storage
-            .map(|folder| Disk::open(folder, &owner, truncation))
+            .map(|folder| identity.open_disk(cluster, folder, truncation))
             .transpose()?
             .map(|Opened { disk, entries }| (disk, entries))
             .unzip();
+        let owner = identity.owner();
+        let Identity { header, greeting, .. } = &identity;
         let loss = Loss::new(cluster.loss, !seed);
         let hello = wire::hello(header, &greeting.bytes());
         let transport = Transport::open(cluster, header.sender, &hello, &identity.certificates)?;
-        let refusals = Refusals::new(*header, greeting.clone(), &cluster.addresses);
+        let refusals = Refusals::new(*header, greeting.clone(), &cluster.addresses)
+            .with_endpoints(&cluster.endpoints);
         Ok((
             Host {
                 transport,
                 refusals,
                 hello,
-                identity: identity.clone(),
+                identity,
                 disk,
                 owner,
                 trace: None,

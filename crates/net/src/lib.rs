@@ -13,6 +13,7 @@
 
 mod address;
 mod ask;
+mod behaviour;
 mod certificates;
 pub mod clients;
 mod clock;
@@ -40,6 +41,8 @@ mod udp;
 
 pub use address::{Address, Endpoint};
 pub use ask::{Access, ask, ask_at, ask_for_stream};
+#[doc(hidden)]
+pub use behaviour::behaviour;
 pub use certificates::{issue_certificates, make_certificates};
 pub use clients::{ClientId, Clients, FromClient, Waker};
 pub use clock::{Deadline, unix_time};

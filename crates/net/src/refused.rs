@@ -8,6 +8,7 @@
 //! Each peer is reported once per reason, for a limited number of reasons, so invalid traffic
 //! cannot flood the log.
 
+use crate::Endpoint;
 use crate::clock::now;
 use heardof_core::Pid;
 use heardof_core::process::Process;
@@ -155,7 +156,7 @@ impl fmt::Display for Refused {
 pub(crate) struct Greeting {
     cluster: String,
     algorithm: String,
-    fingerprint: u64,
+    pub(crate) fingerprint: u64,
     n: usize,
     parameters: String,
 }
@@ -248,6 +249,7 @@ pub(crate) struct Refusals {
     header: Header,
     greeting: Greeting,
     addresses: Vec<SocketAddr>,
+    endpoints: Vec<Endpoint>,
     peers: Vec<Peer>,
     told: Vec<Refused>,
     news: VecDeque<Refused>,
@@ -262,11 +264,17 @@ impl Refusals {
             header,
             greeting,
             addresses: addresses.to_vec(),
+            endpoints: vec![],
             peers,
             told: vec![],
             news: VecDeque::new(),
             greet: vec![],
         }
+    }
+
+    /// Reports the peers that have host names at the addresses of these names.
+    pub(crate) fn with_endpoints(self, endpoints: &[Endpoint]) -> Refusals {
+        Refusals { endpoints: endpoints.to_vec(), ..self }
     }
 
     /// The next refusal to report.
@@ -346,7 +354,10 @@ impl Refusals {
     }
 
     fn refuse(&mut self, peer: Pid, why: Why) {
-        self.tell(Refused { peer: Some(peer), address: self.addresses[peer.index()], why });
+        let listed = self.addresses[peer.index()];
+        let named = self.endpoints.get(peer.index()).filter(|_| listed.ip().is_unspecified());
+        let address = named.and_then(Endpoint::resolved).unwrap_or(listed);
+        self.tell(Refused { peer: Some(peer), address, why });
     }
 }
 

@@ -95,6 +95,11 @@ pub struct Extensions {
     /// With a clone of these, the service can [reload](Certificates::reload) the certificates of
     /// its node.
     pub certificates: Certificates,
+    /// See [`Node::guard`]. The service has to report the notices, and to end after an exclusion.
+    pub is_guarded: bool,
+    /// A digest of what the algorithm computes. Storage that was last used with the same digest is
+    /// accepted whatever its fingerprint, which the node then keeps.
+    pub behaviour: Option<u64>,
 }
 
 /// How a node is set up, besides what the cluster file says.
@@ -209,6 +214,9 @@ pub async fn serve_on<P: Process>(
             // Others wait for what has waited for the disk.
             host.settle(&mut hosted, &mut listen)?;
         }
+        if host.disk.is_some() {
+            hosted.node.set_disk_full(host.is_disk_full());
+        }
         alarms.drain(..).for_each(|(instance, alarm)| hosted.app.alarm(instance, &alarm));
         while let Some(refused) = host.refused() {
             hosted.app.refused(&refused);
@@ -246,6 +254,7 @@ fn open<P: Process>(
     let mut identity = Identity::of::<P>(cluster, me, options.fingerprint)?;
     let extensions = service.extensions();
     identity.certificates = extensions.certificates;
+    identity.behaviour = extensions.behaviour;
     let timing = Timing {
         round_timeout: nanos(cluster.round_timeout),
         grace: nanos(options.grace.unwrap_or(cluster.round_timeout / 4)),
@@ -268,8 +277,8 @@ fn open<P: Process>(
         votes: options.votes,
         max_instances: options.max_instances,
         max_finished: options.max_finished,
-        greeting: identity.greeting.bytes(),
-        ..Config::new(&cluster.name, identity.header.fingerprint, me, cluster.n())
+        greeting: host.identity.greeting.bytes(),
+        ..Config::new(&cluster.name, host.identity.header.fingerprint, me, cluster.n())
     };
     let node = match extensions.long_lived {
         Some(settings) => Node::long_lived(config, settings),
@@ -280,6 +289,9 @@ fn open<P: Process>(
     node.expect_liars(identity.liars);
     if extensions.checks_amnesia {
         node.check_amnesia();
+    }
+    if extensions.is_guarded {
+        node.guard(crate::random_seed());
     }
     for (instance, entry) in entries.into_iter().flatten() {
         node.recover(instance, &entry, service).map_err(NetError::Recover)?;

@@ -45,7 +45,9 @@ impl Transport {
         let registry = poll.registry().try_clone().map_err(NetError::Network)?;
         let link = match cluster.transport {
             TransportKind::Udp => {
-                Link::Udp(Udp::open(&cluster.addresses, me, &registry).map_err(listen)?)
+                let addresses = cluster.resolve()?;
+                let listen = |error| NetError::Listen { me, address: addresses[me.index()], error };
+                Link::Udp(Udp::open(&addresses, me, &registry).map_err(listen)?)
             }
             TransportKind::Tcp | TransportKind::Tls => {
                 let tls = (cluster.transport == TransportKind::Tls)

@@ -17,7 +17,8 @@ pub(crate) struct Admission {
     witnesses: Set<Pid>,
     /// How many peers may lie.
     pub(crate) faulty: usize,
-    /// For each process, whether this one may have heard it in a round.
+    /// For each process, whether this one may have heard it in a round. A guarded node asks its
+    /// roster instead, which survives a restart.
     pub(crate) heard: Vec<bool>,
 }
 

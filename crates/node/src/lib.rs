@@ -55,6 +55,7 @@ mod early;
 mod evidence;
 pub mod faulty;
 mod gather;
+mod guard;
 mod hosted;
 mod index;
 #[cfg(not(feature = "canaries"))]
@@ -65,6 +66,8 @@ mod instance;
 mod journal;
 mod large;
 pub mod limits;
+#[doc(hidden)]
+pub mod lineage;
 mod links;
 mod long_lived;
 mod monitor;
@@ -87,6 +90,9 @@ pub use app::{App, Join, NoApp};
 pub use config::{Config, ProposeError, RecoverError, StartError, Timing};
 pub use counters::Counters;
 pub use evidence::{Evidence, EvidenceError, Keys, Signature, statement_sort};
+#[doc(hidden)]
+pub use guard::agreed_stream;
+pub use guard::{Exclusion, Health, Notice};
 pub use hosted::{Engine, Hosted};
 pub use instance::Status;
 pub use long_lived::{Attempt, LongLived, Offer};

@@ -97,3 +97,9 @@ pub(crate) const ALWAYS_DIGESTED: usize = 4096;
 
 /// How many bytes of such a state are digested per round, on average.
 pub(crate) const DIGESTED_PER_ROUND: usize = 256;
+
+/// How often a [guarded](crate::Node::guard) node sends a heartbeat to each peer, in nanoseconds.
+pub const HEARTBEAT_INTERVAL: u64 = 250_000_000;
+
+/// After this many intervals without a heartbeat, a peer counts as unresponsive.
+pub const MISSED_HEARTBEATS: u32 = 8;

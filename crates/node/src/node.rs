@@ -1,6 +1,7 @@
 //! The node of one process: frames in, frames out, many instances.
 
 mod extended;
+mod guarded;
 mod query;
 mod recover;
 mod routes;
@@ -13,6 +14,7 @@ use crate::archive::Archive;
 use crate::decision::Decision;
 use crate::evidence::Signing;
 use crate::gather::Gathering;
+use crate::guard::Guard;
 use crate::index::Index;
 use crate::injected_bug::{Bug, injected};
 use crate::instance::calls::{self, Pools};
@@ -84,6 +86,7 @@ pub struct Node<P: Process> {
     opening: Opening,
     gathering: Gathering,
     admission: Option<Box<Admission>>,
+    guard: Option<Box<Guard>>,
     /// The deadline for sending lingering messages.
     linger_until: u64,
     now: u64,
@@ -140,6 +143,7 @@ impl<P: Process> Node<P> {
             opening: Opening::new(header),
             gathering: Gathering::new(config.me, config.n),
             admission: None,
+            guard: None,
             shared: Shared::new(config, header).with_signing(Signing::of::<P>()),
             linger_until: u64::MAX,
             now: 0,
@@ -276,6 +280,7 @@ impl<P: Process> Node<P> {
         self.begin(now);
         if self.shared.is_extended() {
             self.expire_transfers();
+            self.tick_guard();
         }
         if now >= self.linger_until {
             self.hurry();
@@ -324,6 +329,9 @@ impl<P: Process> Node<P> {
         app: &mut dyn App<P>,
     ) -> bool {
         self.begin(now);
+        if self.confirm_roster(instance) {
+            return true;
+        }
         if self.shared.journal.is_some() {
             return self.confirm_journal(now, instance, round, app);
         }
@@ -369,8 +377,8 @@ impl<P: Process> Node<P> {
             self.shared.outputs.is_empty(),
             "persist before send: drain `poll_output` before calling `poll_transmit`"
         );
-        let next = if self.shared.pacing.is_some() {
-            self.next_routed_frame(frame)
+        let next = if self.shared.is_extended() {
+            self.next_guarded_frame(frame)
         } else {
             self.shared.send_queues.next_frame(frame)
         };
@@ -394,6 +402,7 @@ impl<P: Process> Node<P> {
         let at =
             if self.gathering.lasts() { self.gathering.next(self.now) } else { self.wheel.next() };
         let at = at.min(self.linger_until);
+        let at = self.guard.as_ref().map_or(at, |guard| at.min(guard.tick_at));
         (at != u64::MAX).then_some(at)
     }
 
@@ -429,6 +438,7 @@ impl<P: Process> Node<P> {
             self.shared.config.timing.gather == 0,
             self.shared.assumes_synchrony(),
         ) {
+            self.store_roster();
             let mut waiting = std::mem::take(&mut self.waiting).into_iter();
             self.guarded(now, app, |node, app| {
                 waiting.next().is_some_and(|place| node.start(now, place, app))

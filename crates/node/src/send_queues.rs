@@ -24,6 +24,8 @@ use std::sync::Arc;
 
 /// How long the sections of a frame may be together, in bytes. The rest is for relaying it.
 const ROOM: usize = MAX_FRAME - HEADER - CHECKSUM - ENVELOPE;
+/// How many messages a frame may have besides the stamp of a [guard](crate::guard).
+const MESSAGES: usize = MAX_MESSAGES_PER_FRAME - 1;
 
 /// The length in bytes of a payload that does not fit into a frame.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -110,7 +112,7 @@ impl Lane {
             && (open.round, open.kind) == (round, kind)
             && at - open.at == SECTION_HEADER + length
             && open.count < u16::MAX
-            && self.messages < MAX_MESSAGES_PER_FRAME
+            && self.messages < MESSAGES
             && (injected(Bug::SectionsMerged)
                 || self.bytes[open.at + SECTION_HEADER..at] == self.bytes[at + SECTION_HEADER..])
         {
@@ -130,7 +132,7 @@ impl Lane {
         if end > MAX_LANE_BYTES {
             return false;
         }
-        if end - self.start > ROOM || self.messages == MAX_MESSAGES_PER_FRAME {
+        if end - self.start > ROOM || self.messages == MESSAGES {
             self.cuts.push(Part { end: at, messages: self.messages });
             (self.start, self.messages) = (at, 0);
         }
@@ -499,7 +501,7 @@ impl SendQueues {
     fn fill(&mut self, to: Pid, frame: &mut Vec<u8>) -> bool {
         let is_direct = self.leaving.is_direct[to.index()];
         let own = is_direct.then(|| &self.leaving.own[to.index()]);
-        let (mut room, mut messages) = (ROOM, MAX_MESSAGES_PER_FRAME);
+        let (mut room, mut messages) = (ROOM, MESSAGES);
         let from = self.parts;
         frame.clear();
         frame.extend_from_slice(&self.prefix);

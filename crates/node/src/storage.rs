@@ -39,6 +39,10 @@ const AROUND: usize = 4 + 4 + 8 + 4;
 /// The overhead of an entry, in bytes.
 const ENTRY: usize = 1 + 8 + 8 + 4;
 
+/// The key of the record about the process itself, if its node [checks for lost
+/// state](crate::Node::check_amnesia) or is [guarded](crate::Node::guard).
+pub const NODE_KEY: u64 = u64::MAX;
+
 /// The owner of a log. A process refuses a log with another owner.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Owner {

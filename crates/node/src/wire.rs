@@ -126,7 +126,13 @@ impl<'a> Iterator for Sections<'a> {
     }
 }
 
-impl Sections<'_> {
+impl<'a> Sections<'a> {
+    /// All sections but the last, and the last.
+    pub(crate) fn split_last(&self) -> Option<(Sections<'a>, Section<'a>)> {
+        let last = self.clone().last()?;
+        Some((Sections(&self.0[..self.0.len() - SECTION_HEADER - last.payload.len()]), last))
+    }
+
     /// Whether there are no sections, so that the frame is a hello.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
@@ -272,6 +278,18 @@ pub(crate) fn prefix(header: &Header) -> Vec<u8> {
 pub(crate) fn seal(out: &mut Vec<u8>) {
     let sum = crc32(out);
     out.extend_from_slice(&sum.to_le_bytes());
+}
+
+/// Adds a section to a sealed frame. The checksum continues, so the cost is that of the section.
+pub(crate) fn append_section(frame: &mut Vec<u8>, section: &Section<'_>) {
+    let sum = *frame.last_chunk().expect("a sealed frame ends with its checksum");
+    let end = frame.len() - CHECKSUM;
+    frame.truncate(end);
+    put_section(frame, section);
+
+    let mut sum = crc32fast::Hasher::new_with_initial(u32::from_le_bytes(sum));
+    sum.update(&frame[end..]);
+    frame.extend_from_slice(&sum.finalize().to_le_bytes());
 }
 
 /// The frame of these encoded sections.

@@ -4,6 +4,7 @@ mod byzantine;
 #[path = "../examples/hostile/campaign.rs"]
 mod campaign;
 mod cluster;
+mod guard;
 mod hostile;
 #[path = "support/many.rs"]
 mod interleaved;

@@ -13,9 +13,9 @@ use std::sync::Arc;
 /// A batch is closed when it has this many bytes.
 pub const MAX_BATCH: usize = 1 << 20;
 
-/// A batch of more bytes is not repeated blindly. It may be in a log already and only lack a
-/// commit, and copies would slow down the cluster further. Empty batches are offered instead, until
-/// one is in the stream.
+/// Batches are repeated blindly until they have this many bytes together. They may be in a log
+/// already and only lack a commit, and copies would fill the disk and slow down the cluster further.
+/// Empty batches are offered instead, until one is in the stream.
 const REPEATED_AT_ONCE: usize = 64 << 10;
 
 pub(crate) struct Batcher {
@@ -30,8 +30,10 @@ pub(crate) struct Batcher {
     offered: u64,
     /// The commands below this number were in a batch that the algorithm has read.
     read: u64,
-    /// A large batch was read, and the stream has had no batch of this process since.
-    is_in_doubt: bool,
+    /// The bytes that the algorithm has read since the stream last had a batch of this process.
+    uncommitted: usize,
+    /// An empty batch that has to reach the stream, and whether the algorithm has read it.
+    barrier: Option<(RawBatch, Attempt)>,
     /// For each origin, the number of its next new command in the stream.
     next: BTreeMap<u64, u64>,
     /// The number of commands in the stream.
@@ -49,7 +51,8 @@ impl Batcher {
             streamed: 0,
             offered: 0,
             read: 0,
-            is_in_doubt: false,
+            uncommitted: 0,
+            barrier: None,
             next,
             count: 0,
             feed,
@@ -68,9 +71,28 @@ impl Batcher {
         self.queue.iter().skip((self.streamed - self.first) as usize)
     }
 
-    /// The oldest commands as a batch.
+    /// Commits an empty batch, as a new Raft leader commits a no-op. Every command that any process
+    /// has acknowledged until now precedes it in the stream. `origin` must be new, so that no earlier
+    /// batch is taken for it.
+    pub(crate) fn raise_barrier(&mut self, origin: u64) {
+        self.barrier = Some((RawBatch::new(origin, 0, std::iter::empty()), Attempt::First));
+    }
+
+    pub(crate) fn drop_barrier(&mut self) {
+        self.barrier = None;
+    }
+
+    fn is_barrier(&self, batch: &RawBatch) -> bool {
+        self.barrier.as_ref().is_some_and(|(barrier, _)| barrier.origin == batch.origin)
+    }
+
+    fn is_in_doubt(&self) -> bool {
+        self.uncommitted > REPEATED_AT_ONCE
+    }
+
+    /// The oldest commands as a batch, or else the barrier.
     pub(crate) fn batch(&mut self) -> Option<(RawBatch, Attempt)> {
-        if self.is_in_doubt && self.streamed < self.read {
+        if self.is_in_doubt() && self.streamed < self.read {
             return Some((
                 RawBatch::new(self.origin, self.streamed, std::iter::empty()),
                 Attempt::Retry,
@@ -84,7 +106,7 @@ impl Batcher {
         };
         let count = self.unstreamed().take_while(has_room).count();
         if count == 0 {
-            return None;
+            return self.barrier.clone();
         }
         let batch = RawBatch::new(
             self.origin,
@@ -98,23 +120,33 @@ impl Batcher {
     /// Whether a batch that waits to be read should be replaced. It grows by a quarter at least, so
     /// that copying stays linear.
     pub(crate) fn outdates(&self, batch: &RawBatch) -> bool {
+        if batch.origin != self.origin {
+            return !self.is_barrier(batch) || self.unstreamed().next().is_some();
+        }
+
         let count = (batch.end - batch.first) as usize;
         let is_full = batch.bytes().len() >= MAX_BATCH;
         batch.first < self.streamed
-            || (!self.is_in_doubt && !is_full && self.unstreamed().len() > count + count / 4)
+            || (!self.is_in_doubt() && !is_full && self.unstreamed().len() > count + count / 4)
     }
 
     pub(crate) fn was_read(&mut self, batch: &RawBatch) {
         self.read = self.read.max(batch.end);
-        self.is_in_doubt |= self.streamed < batch.end && batch.bytes().len() > REPEATED_AT_ONCE;
+        if self.is_barrier(batch) {
+            self.barrier = Some((batch.clone(), Attempt::Retry));
+        } else if self.streamed < batch.end {
+            self.uncommitted += batch.bytes().len();
+        }
     }
 
     /// Notes the next batch of the stream, before it is durable. The next batch of this process can
     /// then share that sync. It leaves no gap, because no peer hears of it before the sync.
     pub(crate) fn note_streamed(&mut self, batch: &RawBatch) {
         if batch.origin == self.origin {
-            self.is_in_doubt = false;
+            self.uncommitted = 0;
             self.streamed = self.streamed.max(batch.end);
+        } else if self.is_barrier(batch) {
+            self.drop_barrier();
         }
     }
 
@@ -173,6 +205,7 @@ impl Batcher {
 
     /// Answers all commands: no further one will be committed here.
     pub(crate) fn abort(&mut self, error: &Error) {
+        self.drop_barrier();
         for (number, (_, mut ticket)) in (self.first..).zip(self.queue.drain(..)) {
             ticket.answer(Err(if number < self.offered { Error::Unknown } else { error.clone() }));
         }
@@ -212,6 +245,28 @@ mod tests {
         large.note_streamed(&lost);
         large.commit(vec![lost.clone(), lost]).unwrap();
         assert_eq!((large.count, large.batch()), (1, None));
+    }
+
+    #[test]
+    fn the_copies_of_a_waiting_command_are_bounded() {
+        let mut batcher = with_command(REPEATED_AT_ONCE / 4);
+        assert_eq!((0..100).map(|_| attempt(&mut batcher).end).sum::<u64>(), 4);
+    }
+
+    #[test]
+    fn a_barrier_is_offered_until_it_is_committed_itself() {
+        let mut batcher = with_command(10);
+        let earlier = attempt(&mut batcher);
+        batcher.raise_barrier(8);
+        batcher.note_streamed(&earlier);
+        batcher.commit(vec![earlier]).unwrap();
+
+        let barrier = attempt(&mut batcher);
+        assert_eq!(batcher.batch(), Some((barrier.clone(), Attempt::Retry)));
+        batcher.note_streamed(&barrier);
+        batcher.commit(vec![barrier.clone()]).unwrap();
+        assert!(batcher.outdates(&barrier));
+        assert_eq!((batcher.count, batcher.batch()), (1, None));
     }
 
     #[test]

@@ -8,14 +8,14 @@ use crate::inbox::Inbox;
 use crate::service::{Work, Worker};
 use crate::{instances, long_lived};
 use heardof_core::describe::{Described, describe};
-use heardof_core::ir::Algorithm;
 use heardof_core::ir::transfer::passes_on;
+use heardof_core::ir::typed::Typed;
 use heardof_core::trace::Header;
 use heardof_core::value::digest_bytes;
 use heardof_core::{Pid, Process};
 use heardof_log::shared::{channel, known, panic_message, random_number, thread};
 use heardof_log::{Error, MAX_QUEUED, Pending};
-use heardof_net::{Cluster, Extensions, ServeOptions, TransportKind, serve};
+use heardof_net::{Cluster, Extensions, ServeOptions, TransportKind, behaviour, serve};
 use heardof_node::LongLived;
 use std::fmt::Display;
 use std::marker::PhantomData;
@@ -64,10 +64,11 @@ impl<P: Described> Runtime<P> {
 
 /// The settings after they were checked against the algorithm.
 struct Checked<P: Process> {
-    algorithm: Algorithm,
+    typed: Typed,
     me: Pid,
     parameters: P::Parameters,
     options: ServeOptions,
+    extensions: Extensions,
 }
 
 fn failed(why: impl Display) -> Error {
@@ -109,22 +110,22 @@ impl<P: Described> Builder<P> {
     /// [`Error::Failed`] with the cause, such as an address in use, the directory of another
     /// process, or a lost state.
     pub fn start(self, input: P::Input) -> Pending<Runtime<P>> {
-        let Checked { algorithm, me, parameters, options } = match self.check("long-lived") {
-            Ok(checked) => checked,
-            Err(error) => return known(Err(error)),
-        };
+        let Checked { typed, me, parameters, options, mut extensions } =
+            match self.check("long-lived") {
+                Ok(checked) => checked,
+                Err(error) => return known(Err(error)),
+            };
         let header = Header::of::<P>(
-            algorithm.fingerprint(),
+            typed.source.fingerprint(),
             &self.cluster.name,
             me,
             self.cluster.n(),
             &parameters,
             &input,
         );
-        let mut extensions = Extensions::default();
-        extensions.long_lived = Some(LongLived::of(&algorithm).with_deferred_syncs());
+        extensions.long_lived = Some(LongLived::of_typed(&typed).with_deferred_syncs());
         extensions.recording = self.recording.clone().map(|file| (file, header));
-        let driver = long_lived::Driver::new(parameters, input, random_number());
+        let driver = long_lived::Driver::new(typed, parameters, input, random_number());
         let feed = driver.batcher.feed.clone();
         self.spawn(me, options, extensions, driver, feed)
     }
@@ -141,15 +142,16 @@ impl<P: Described> Builder<P> {
         self,
         join: impl FnMut(u64) -> Option<P::Input> + Send + 'static,
     ) -> Pending<Runtime<P, Instances>> {
-        let Checked { algorithm, me, parameters, options } = match self.check("instances") {
+        let Checked { typed, me, parameters, options, mut extensions } = match self
+            .check("instances")
+        {
             Ok(_) if self.recording.is_some() => {
                 return known(Err(failed("`record` needs a long-lived algorithm: call `start`")));
             }
             Ok(checked) => checked,
             Err(error) => return known(Err(error)),
         };
-        let mut extensions = Extensions::default();
-        extensions.withholds_outputs = !passes_on(&algorithm);
+        extensions.withholds_outputs = !passes_on(&typed.source);
         self.spawn(
             me,
             options,
@@ -172,17 +174,24 @@ impl<P: Described> Builder<P> {
         }
         let assumed = cluster.accepts(&algorithm, self.storage.is_some()).map_err(failed)?;
         // Processes and directories of the two modes refuse each other.
-        let mut options = ServeOptions::new(digest_bytes(
-            format!("{:016x} runtime 1 {mode}", algorithm.fingerprint()).as_bytes(),
-        ));
+        let in_mode =
+            |digest: u64| digest_bytes(format!("{digest:016x} runtime 1 {mode}").as_bytes());
+        let mut options = ServeOptions::new(in_mode(algorithm.fingerprint()));
         (options.storage, options.seed) = (self.storage.clone(), random_number());
         // If synchrony is assumed, no process runs ahead of the clock.
         options.grace = (!assumed.is_empty()).then_some(cluster.round_timeout);
+
+        let typed = Typed::new(&algorithm).map_err(failed)?;
+        let mut extensions = Extensions::default();
+        extensions.checks_amnesia = true;
+        extensions.is_guarded = true;
+        extensions.behaviour = self.storage.is_some().then(|| in_mode(behaviour(&typed)));
         Ok(Checked {
             me: cluster.process(self.id).map_err(failed)?,
             parameters: cluster.parameters().map_err(failed)?,
-            algorithm,
+            typed,
             options,
+            extensions,
         })
     }
 
@@ -190,7 +199,7 @@ impl<P: Described> Builder<P> {
         self,
         me: Pid,
         options: ServeOptions,
-        mut extensions: Extensions,
+        extensions: Extensions,
         work: W,
         feed: Arc<Feed>,
     ) -> Pending<Runtime<P, M>>
@@ -201,7 +210,6 @@ impl<P: Described> Builder<P> {
         let Builder { cluster, queue_limit, on_event, .. } = self;
         let inbox = Arc::new(Inbox::new(queue_limit));
         let runtime = Runtime::new(inbox.clone(), feed, DEFAULT_TIMEOUT);
-        extensions.checks_amnesia = true;
         let (sender, pending) = channel();
         let mut worker = Worker::new(work, inbox, extensions, on_event);
         worker.starter = Some(Box::new((sender, runtime)));

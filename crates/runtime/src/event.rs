@@ -2,8 +2,8 @@
 
 use heardof_core::Pid;
 use heardof_net::Refused;
-use heardof_node::Alarm;
 use heardof_node::limits::{HISTORY_ROUNDS, MAX_LARGE_MESSAGE};
+use heardof_node::{Alarm, Notice};
 use std::fmt;
 
 /// An event for the operator.
@@ -27,6 +27,8 @@ pub enum Event {
         /// Why.
         alarm: Alarm,
     },
+    /// Its [health](crate::Runtime::health) has changed, or a peer has the wrong data.
+    Notice(Notice),
 }
 
 impl fmt::Display for Event {
@@ -40,6 +42,7 @@ impl fmt::Display for Event {
                     peers.join(", ")
                 )
             }
+            Event::Notice(notice) => write!(f, "{notice}"),
             Event::Refused(refused) => write!(f, "{refused}"),
             Event::MessageDropped(bytes) => {
                 write!(

@@ -10,7 +10,8 @@ use crate::payload;
 use heardof_core::Process;
 use heardof_core::value::{Value, encoded};
 use heardof_log::Pending;
-use heardof_log::shared::known;
+use heardof_log::shared::{known, lock};
+use heardof_node::Health;
 use serde::{Serialize, de::DeserializeOwned};
 use std::sync::Arc;
 use std::time::Duration;
@@ -95,6 +96,12 @@ impl<P: Process, M: Mode> Runtime<P, M> {
     /// the cluster awaits this before each request.
     pub fn ready(&self) -> Pending<()> {
         self.owner.inbox.ready()
+    }
+
+    /// The cluster as this process sees it, for a readiness probe. It answers at once, also on a
+    /// full disk. A process that has ended is not ready.
+    pub fn health(&self) -> Health {
+        lock(&self.owner.inbox.health).clone()
     }
 
     /// Ends the process, for all handles. Open requests get two seconds to complete. Completes when

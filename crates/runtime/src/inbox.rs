@@ -4,6 +4,7 @@
 use heardof_log::shared::{Sender, Waiters, channel, known, lock};
 use heardof_log::{Error, Pending};
 use heardof_net::Waker;
+use heardof_node::Health;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -16,6 +17,8 @@ pub struct Inbox<J> {
     /// The bytes of all jobs that have no answer yet.
     queued: Arc<AtomicUsize>,
     limit: usize,
+    /// As the process has last published it.
+    pub(crate) health: Mutex<Health>,
 }
 
 struct State<J> {
@@ -91,7 +94,7 @@ impl<J> Inbox<J> {
             hungry: Waiters::default(),
             mourners: Waiters::default(),
         };
-        Inbox { state: Mutex::new(state), queued: Arc::default(), limit }
+        Inbox { state: Mutex::new(state), queued: Arc::default(), limit, health: Mutex::default() }
     }
 
     /// Queues a job of `bytes`. The process learns of it at the next [`wake`](Inbox::wake).
@@ -181,6 +184,7 @@ impl<J> Inbox<J> {
 
     /// The process has ended. `refuse` gets the jobs that it never took.
     pub(crate) fn end(&self, error: &Error, refuse: impl FnOnce(Vec<J>)) {
+        *lock(&self.health) = Health::default();
         let ended = State {
             jobs: vec![],
             waker: None,

@@ -45,5 +45,6 @@ pub use event::Event;
 pub use handle::{Instances, LongLived, Mode, Runtime};
 pub use heardof_log::{Error, MAX_PROPOSAL, MAX_QUEUED, Pending};
 pub use heardof_net::{Cluster, TransportKind};
+pub use heardof_node::{Health, Notice};
 pub use outputs::Outputs;
 pub use payload::Payload;

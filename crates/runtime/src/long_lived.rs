@@ -2,15 +2,17 @@
 //! reports its durable states. For example, `submit` becomes a batch in the node's slot, and is
 //! answered when the stream has that batch.
 
-use crate::batch::RawBatch;
+use crate::batch::{Batch, RawBatch};
 use crate::batcher::Batcher;
 use crate::inbox::{Ticket, timed_out};
 use crate::payload::Content;
 use crate::service::Work;
+use heardof_core::ir::typed::Typed;
+use heardof_core::value::{Value, decode_all, encoded};
 use heardof_core::{Pid, Process};
 use heardof_log::Error;
-use heardof_log::shared::panic_message;
-use heardof_node::{Alarm, App, Attempt, InstanceId, Join, NoApp, Node, Offer, Status};
+use heardof_log::shared::{panic_message, random_number};
+use heardof_node::{Alarm, App, Attempt, InstanceId, Join, NoApp, Node, Notice, Offer, Status};
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -26,6 +28,20 @@ pub enum Job<P: Process> {
 }
 
 pub struct Wrap<P: Process>(pub(crate) fn(RawBatch) -> P::Request);
+
+impl<P: Process> Wrap<P> {
+    /// The conversion for a process that has not submitted a command, and so has no type for them.
+    /// `None` unless the requests are batches.
+    fn by_encoding() -> Option<Wrap<P>> {
+        let request: P::Request = decode_all(&encoded(&Batch::<()>::default())).ok()?;
+        let mut is_batch = false;
+        request.visit(&mut |part| is_batch |= part.is::<RawBatch>());
+
+        is_batch.then_some(Wrap(|batch| {
+            decode_all(&encoded(&Batch::<()>::of(batch))).expect("the requests are batches")
+        }))
+    }
+}
 
 /// A caller that waits for a state.
 pub trait Watch<P>: Send {
@@ -70,8 +86,8 @@ enum Slot {
 }
 
 pub(crate) struct Driver<P: Process> {
-    /// The parameters and the input, until the instance starts.
-    initial: Option<(P::Parameters, P::Input)>,
+    /// The program, the parameters and the input, until the instance starts.
+    initial: Option<(Typed, P::Parameters, P::Input)>,
     requests: VecDeque<(P::Request, Ticket<()>)>,
     pub(crate) batcher: Batcher,
     wrap: Option<Wrap<P>>,
@@ -83,22 +99,29 @@ pub(crate) struct Driver<P: Process> {
     scanned: usize,
     /// Their batches, until they are durable.
     unreported: Vec<RawBatch>,
+    has_majority: bool,
 }
 
 impl<P: Process> Driver<P> {
-    pub(crate) fn new(parameters: P::Parameters, input: P::Input, origin: u64) -> Driver<P> {
+    pub(crate) fn new(
+        typed: Typed,
+        parameters: P::Parameters,
+        input: P::Input,
+        origin: u64,
+    ) -> Driver<P> {
         let (initial, batcher, slot) =
-            (Some((parameters, input)), Batcher::new(origin), Slot::Free);
+            (Some((typed, parameters, input)), Batcher::new(origin), Slot::Free);
         Driver {
             initial,
             requests: VecDeque::new(),
             batcher,
-            wrap: None,
+            wrap: Wrap::by_encoding(),
             slot,
             watches: vec![],
             watched: None,
             scanned: 0,
             unreported: vec![],
+            has_majority: true,
         }
     }
 
@@ -131,9 +154,17 @@ impl<P: Process> Driver<P> {
     }
 
     /// Reports a durable state.
-    fn report(&mut self, state: &P) -> Result<(), Error> {
+    fn report(&mut self, node: &mut Node<P>) -> Result<(), Error> {
+        if self.wrap.is_some() {
+            self.unreported.iter().for_each(|batch| node.extend_history(batch.origin, batch.end));
+        } else {
+            node.extend_history_from_stream();
+        }
+
         self.batcher.commit(std::mem::take(&mut self.unreported))?;
-        self.watches.retain_mut(|watch| watch.look(state));
+        if let Some(state) = node.state(INSTANCE) {
+            self.watches.retain_mut(|watch| watch.look(state));
+        }
         Ok(())
     }
 
@@ -203,11 +234,21 @@ impl<P: Process> Work<P> for Driver<P> {
     type Job = Job<P>;
 
     fn begin(&mut self, node: &mut Node<P>) -> Result<(), Error> {
-        let Some((parameters, input)) =
-            self.initial.take().filter(|_| node.status(INSTANCE).is_none())
-        else {
-            return Ok(());
-        };
+        let Some((typed, parameters, input)) = self.initial.take() else { return Ok(()) };
+        node.guard_stream(&typed);
+        if !typed
+            .source
+            .fields
+            .iter()
+            .any(|field| field.output && field.sort.as_sequence().is_some())
+        {
+            self.wrap = None;
+        }
+        if node.status(INSTANCE).is_some() {
+            // The first heartbeat has to show the recovered history.
+            node.state(INSTANCE).map_or(Ok(()), |state| self.scan(state))?;
+            return self.report(node);
+        }
         node.handle_propose(0, INSTANCE, parameters, input, &mut NoApp)
             .map_err(|error| Error::Failed(error.to_string()))
     }
@@ -245,7 +286,7 @@ impl<P: Process> Work<P> for Driver<P> {
         if node.is_durable()
             && std::mem::replace(&mut self.watched, node.round(INSTANCE)) != self.watched
         {
-            self.report(state)?;
+            self.report(node)?;
         }
         self.settle_slot(node, now);
         if node.is_durable() && node.status(INSTANCE) == Some(Status::Retired) {
@@ -264,6 +305,22 @@ impl<P: Process> Work<P> for Driver<P> {
         node.handle_offer(now, Some(wrap(batch.clone())), *attempt, &mut NoApp);
         self.slot = Slot::Batch(batch.clone());
         true
+    }
+
+    /// An unresponsive peer may have acknowledged a command that only it knows to be committed.
+    fn notice(&mut self, notice: &Notice) {
+        match notice {
+            Notice::NoMajority(_) => self.has_majority = false,
+            Notice::MajorityRestored => self.has_majority = true,
+            Notice::Unresponsive(_) => {}
+            _ => return,
+        }
+
+        if self.has_majority {
+            self.batcher.raise_barrier(random_number());
+        } else {
+            self.batcher.drop_barrier();
+        }
     }
 
     fn expire(&mut self, now: u64) {
@@ -285,7 +342,9 @@ impl<P: Process> Work<P> for Driver<P> {
     }
 
     fn is_busy(&self) -> bool {
-        !matches!(self.slot, Slot::Free) || !self.requests.is_empty() || !self.batcher.is_empty()
+        matches!(self.slot, Slot::Request(_))
+            || !self.requests.is_empty()
+            || !self.batcher.is_empty()
     }
 
     fn alarm(&mut self, _: InstanceId, alarm: &Alarm) -> Result<(), Error> {

@@ -6,10 +6,10 @@ use crate::event::Event;
 use crate::inbox::Inbox;
 use heardof_core::{Pid, Process};
 use heardof_log::Error;
-use heardof_log::shared::Sender;
+use heardof_log::shared::{Sender, lock};
 use heardof_net::{Clients, Extensions, NetError, Refused, Service, Waker};
 use heardof_node::limits::{HISTORY_ROUNDS, MAX_LARGE_MESSAGE};
-use heardof_node::{Alarm, App, InstanceId, Join, Node};
+use heardof_node::{Alarm, App, InstanceId, Join, Node, Notice};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -37,6 +37,7 @@ pub(crate) trait Work<P: Process>: App<P> {
     fn sent(&mut self, _node: &mut Node<P>, _now: u64) -> bool {
         false
     }
+    fn notice(&mut self, _notice: &Notice) {}
     fn expire(&mut self, now: u64);
     /// Whether requests are open that can still complete.
     fn is_busy(&self) -> bool;
@@ -113,6 +114,10 @@ impl<W, J> Worker<W, J> {
         })
     }
 
+    fn publish_health<P: Process>(&self, node: &Node<P>) {
+        *lock(&self.inbox.health) = node.health().unwrap_or_default();
+    }
+
     /// Reports what keeps the process from making progress.
     fn report<P: Process>(&mut self, node: &mut Node<P>, now: u64) {
         if let Some(bytes) = node.poll_dropped_message() {
@@ -130,14 +135,8 @@ impl<W, J> Worker<W, J> {
 
     /// Follows the admission of a process without durable state.
     fn admit<P: Process>(&mut self, node: &Node<P>, now: u64) -> Result<(), Error> {
-        if let Some(witness) = node.amnesia_witness() {
-            return Err(Error::Failed(format!(
-                "this process has lost its state: {witness} has heard it before, so it could \
-                 contradict its earlier votes. Start it with its storage directory; without that, \
-                 it must stay down"
-            )));
-        }
         if node.unconfirmed_peers().is_empty() {
+            self.publish_health(node);
             self.starter.take().into_iter().for_each(|starter| starter.complete(Ok(())));
         } else if self.starter.as_ref().is_some_and(|starter| starter.has_given_up()) {
             return Err(Error::Closed);
@@ -176,6 +175,15 @@ impl<P: Process, W: Work<P>> Service<P> for Worker<W, W::Job> {
         if !self.inbox.take(&mut self.jobs, self.waker.as_ref()) {
             self.closes_at.get_or_insert(now + CLOSING_TIME);
         }
+        while let Some(notice) = node.poll_notice() {
+            self.publish_health(node);
+            self.work.notice(&notice);
+            (self.on_event)(&Event::Notice(notice));
+        }
+        if let Some(exclusion) = node.exclusion() {
+            self.failure.get_or_insert(Error::Failed(exclusion.to_string()));
+        }
+
         self.jobs.drain(..).for_each(|job| self.work.accept(job, node, now));
         if self.failure.is_none() {
             let advanced = self.work.advance(node, now);
@@ -190,6 +198,7 @@ impl<P: Process, W: Work<P>> Service<P> for Worker<W, W::Job> {
         if now >= self.expires_at {
             self.expires_at = now + DEADLINE_TICK.as_nanos() as u64;
             self.work.expire(now);
+            self.publish_health(node);
         }
         self.failure.is_none() && self.closes_at.is_none_or(|at| now < at && self.work.is_busy())
     }

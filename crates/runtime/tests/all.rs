@@ -4,4 +4,5 @@ mod byzantine;
 mod instances;
 mod log;
 mod requests;
+mod safeguards;
 mod support;

@@ -8,6 +8,7 @@ use super::Replica;
 use crate::batch::{Batch, Record};
 use crate::error::{MachineStep, ReplicaError};
 use crate::machine::StateMachine;
+use heardof_node::lineage::extend_history;
 use std::num::NonZeroU64;
 
 /// A hash of all slots since the charter of the cluster; `None` before that.
@@ -22,15 +23,10 @@ pub(super) struct Integrity {
 }
 
 impl Integrity {
-    /// Origin and number identify a batch, so its commands need not be hashed.
     #[inline]
     pub(super) fn extend(&mut self, batch: &Batch) {
-        let mix = |hash: u64, word: u64| {
-            (hash ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(29)
-        };
         if let Some(hash) = &mut self.history {
-            *hash = NonZeroU64::new(mix(mix(hash.get(), batch.origin()), batch.number()))
-                .unwrap_or(NonZeroU64::MAX);
+            *hash = extend_history(*hash, batch.origin(), batch.number());
         }
     }
 }

@@ -16,11 +16,13 @@ use crate::disk::Truncation;
 use crate::host::{Host, Identity, TraceFile};
 use crate::{Cluster, NetError, Waker};
 use heardof_core::ir::SpecKind;
+use heardof_core::ir::typed::Typed;
 use heardof_core::spec::{Spec, Specified};
 use heardof_core::trace::{Header, Record};
 use heardof_core::{Datum, Pid, Value};
+use heardof_node::storage::NODE_KEY;
 use heardof_node::{
-    Alarm, Attempt, Config, Engine, Hosted, LongLived, Monitor, Node, Offer, Output, Status,
+    Alarm, Attempt, Config, Engine, Hosted, LongLived, Monitor, Node, Notice, Offer, Output, Status,
 };
 use std::time::Duration;
 
@@ -65,6 +67,8 @@ pub trait Application {
 pub enum Report<'a> {
     /// Its first round, its recovery, an alarm, or an event of its network or disk.
     Event(&'a Event<'a>),
+    /// A change in the health of the cluster, or a peer with the wrong data.
+    Notice(&'a Notice),
     /// The algorithm has read the last request.
     Read {
         /// In this round.
@@ -108,7 +112,8 @@ pub struct Summary {
 /// stops.
 ///
 /// # Errors
-/// Those of the environment, as for [`run`](super::run).
+/// Those of the environment, as for [`run`](super::run), and an
+/// [exclusion](heardof_node::Exclusion) of the process.
 pub fn run_long_lived<P: Specified>(
     cluster: &Cluster,
     me: Pid,
@@ -117,7 +122,8 @@ pub fn run_long_lived<P: Specified>(
     application: &mut dyn Application,
 ) -> Result<Summary, NetError> {
     let options = &session.options;
-    let identity = Identity::of::<P>(cluster, me, options.fingerprint)?;
+    let typed = Typed::of::<P>();
+    let identity = Identity::of::<P>(cluster, me, options.fingerprint)?.with_text(typed.as_ref());
     let (mut host, entries) = Host::open_with(
         cluster,
         &identity,
@@ -139,26 +145,29 @@ pub fn run_long_lived<P: Specified>(
         app: Single(None),
     };
     hosted.node.expect_liars(identity.liars);
+    hosted.node.guard(crate::random_seed());
+    typed.inspect(|typed| hosted.node.guard_stream(typed));
     crate::keys::equip(&mut hosted.node, cluster, me)?;
     let header =
         Header::of::<P>(options.fingerprint, &cluster.name, me, cluster.n(), &parameters, &input);
+    let is_restart = entries.keys().any(|key| *key != NODE_KEY);
     host.trace = match &options.trace {
         None => None,
-        Some(path) if entries.is_empty() => {
+        Some(path) if !is_restart => {
             Some(TraceFile::create_long_lived(path, &header, P::faults(&parameters))?)
         }
         Some(path) => Some(TraceFile::append(path)?),
     };
-    if entries.is_empty() {
+    if !is_restart {
         hosted
             .node
             .handle_propose(0, INSTANCE, parameters, input, &mut hosted.app)
             .map_err(NetError::Propose)?;
     }
-    let is_restart = !entries.is_empty();
     for (key, entry) in entries {
         hosted.node.recover(key, &entry, &mut hosted.app).map_err(NetError::Recover)?;
     }
+    hosted.node.extend_history_from_stream();
     let outputs = Outputs::new(hosted.node.state(INSTANCE).filter(|_| !is_restart));
     let outcome = Outcome::new(hosted.node.round(INSTANCE).filter(|_| is_restart));
     application.begin(host.clients(cluster, me, None)?.waker().map_err(NetError::Network)?);
@@ -201,6 +210,16 @@ impl<P: Specified> Driver<'_, P> {
         self.hosted.handle_start(0);
         loop {
             self.settle()?;
+            if let Some(exclusion) = self.hosted.node.exclusion() {
+                self.application.flush();
+                return Err(match &options.storage {
+                    Some(path) => NetError::File {
+                        path: path.clone(),
+                        error: std::io::Error::other(exclusion),
+                    },
+                    None => cluster.problem(exclusion.to_string()),
+                });
+            }
             let now = self.host.elapsed();
             if cluster.n() > 1 && now >= options.wait && !self.hosted.node.heard_anybody() {
                 return Err(alone(cluster, me, options.wait));
@@ -248,6 +267,13 @@ impl<P: Specified> Driver<'_, P> {
             _ => {}
         })?;
         report_host(host, outcome, waits_for_room, on_news);
+        hosted.node.set_disk_full(host.is_disk_full());
+        while let Some(notice) = hosted.node.poll_notice() {
+            // `report_host` has reported the disk.
+            if !matches!(notice, Notice::DiskFull | Notice::DiskHasRoom) {
+                application.report(Report::Notice(&notice));
+            }
+        }
         if self.compared != Some(self.rounds()) {
             self.report_outputs();
         }
@@ -272,6 +298,7 @@ impl<P: Specified> Driver<'_, P> {
                 });
             },
         );
+        self.hosted.node.extend_history_from_stream();
     }
 
     /// Reports a request that was read. Returns whether there was one.

@@ -11,6 +11,7 @@ use crate::long_lived::{Attempt, LongLived, Offer};
 use crate::output::Output;
 use crate::pacing::{Pacing, Stream};
 use crate::signal::{Fragment, Signal};
+use crate::storage::NODE_KEY;
 use crate::wire::{Section, SectionKind, Sections};
 use crate::{Config, InstanceId, StartError};
 use heardof_core::Pid;
@@ -19,8 +20,6 @@ use heardof_core::process::Process;
 
 /// The instance of a long-lived node.
 pub(super) const LONG_LIVED: InstanceId = 0;
-/// The key of the record that marks a log as that of an admitted process.
-pub(super) const ADMITTED: InstanceId = InstanceId::MAX;
 
 impl<P: Process> Node<P> {
     /// A node for one instance, number 0, that never retires. Start it with
@@ -102,6 +101,7 @@ impl<P: Process> Node<P> {
     pub fn expect_liars(&mut self, faulty: usize) {
         self.gathering.faulty = faulty;
         self.admission.iter_mut().for_each(|admission| admission.faulty = faulty);
+        self.guard.iter_mut().for_each(|guard| guard.faulty = faulty);
     }
 
     /// The peers whose confirmation this process [waits for](Node::check_amnesia).
@@ -240,6 +240,7 @@ impl<P: Process> Node<P> {
         sections: Sections<'_>,
         app: &mut dyn App<P>,
     ) {
+        let Some(sections) = self.screen(from, sections) else { return };
         self.shared.pacing.iter_mut().for_each(|pacing| pacing.heard(from));
         if sections.is_empty() && !self.gathering.lasts() {
             self.shared.send(from, SectionKind::Here, 0, 0, &[]);
@@ -287,20 +288,22 @@ impl<P: Process> Node<P> {
     fn admission_signal(&mut self, from: Pid, nonce: u64, signal: Signal<'_>) {
         let Some(admission) = &mut self.admission else { return };
         if signal == Signal::Introduce {
-            let answer = if admission.heard[from.index()] {
-                Signal::HeardBefore
-            } else {
-                Signal::NeverHeard
+            let has_heard = match &self.guard {
+                Some(guard) => guard.may_have_heard(from),
+                None => admission.heard[from.index()],
             };
+            let answer = if has_heard { Signal::HeardBefore } else { Signal::NeverHeard };
             return self.shared.signal(from, 0, nonce, answer);
         }
         if nonce != admission.nonce || !admission.missing.contains(&from) {
             return;
         }
         admission.answer(from, signal == Signal::HeardBefore);
-        // A journal begins with a checkpoint. Other logs stay empty until the first instance.
-        if admission.is_granted() && self.shared.config.park {
-            self.shared.emit(ADMITTED, Output::Over { bytes: vec![] });
+        if admission.is_granted() && self.guard.is_some() {
+            self.store_roster();
+        } else if admission.is_granted() && self.shared.config.park {
+            // A journal begins with a checkpoint. Other logs stay empty until the first instance.
+            self.shared.emit(NODE_KEY, Output::Over { bytes: vec![] });
         }
     }
 
@@ -366,6 +369,8 @@ impl<P: Process> Node<P> {
     /// Passes a whole section to its instance.
     fn round_section(&mut self, now: u64, from: Pid, section: &Section<'_>, app: &mut dyn App<P>) {
         self.admission.iter_mut().for_each(|admission| admission.heard[from.index()] = true);
+        self.guard.iter_mut().for_each(|guard| guard.heard_in_round(from));
+        self.store_roster();
         if let Some(place) = self.long_lived_place().filter(|_| section.instance == LONG_LIVED) {
             let instance = self.instances.get(place);
             if instance.ignores(&mut self.shared, from, section.round) {

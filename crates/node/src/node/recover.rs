@@ -1,6 +1,6 @@
 //! Recovery of instances after a crash.
 
-use super::extended::{ADMITTED, LONG_LIVED};
+use super::extended::LONG_LIVED;
 use super::{InstanceId, Node, Start};
 use crate::app::App;
 use crate::injected_bug::{Bug, injected};
@@ -8,7 +8,7 @@ use crate::instance::{Ended, INCONSISTENT, Initial, Instance, Remembered, Status
 use crate::journal::MAGIC;
 use crate::limits::MAX_ROUND;
 use crate::output::{Alarm, Output};
-use crate::storage::Entry;
+use crate::storage::{Entry, NODE_KEY};
 use crate::{ProposeError, RecoverError};
 use heardof_core::process::Process;
 use heardof_core::trace::Record;
@@ -36,11 +36,10 @@ impl<P: Process> Node<P> {
         entry: &Entry,
         app: &mut dyn App<P>,
     ) -> Result<(), RecoverError> {
-        if let Some(admission) = &mut self.admission {
-            admission.recovered();
-            if instance == ADMITTED {
-                return Ok(());
-            }
+        self.admission.iter_mut().for_each(|admission| admission.recovered());
+        self.recover_guard(instance, entry)?;
+        if instance == NODE_KEY && (self.admission.is_some() || self.guard.is_some()) {
+            return Ok(());
         }
         if self.shared.pacing.is_some() {
             self.recover_journal(instance, entry, app)

@@ -12,24 +12,26 @@ use heardof_core::Pid;
 use heardof_core::process::Process;
 
 impl<P: Process> Node<P> {
-    /// [`poll_transmit`](Node::poll_transmit) for a long-lived node.
-    #[inline(never)]
+    /// [`poll_transmit`](Node::poll_transmit) for a node with signals.
     pub(super) fn next_routed_frame(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
         if let Some((to, section)) = self.shared.send_queues.next_express() {
             *frame = wire::frame(&self.header, &section);
+            self.stamp(frame);
             return Some(to);
         }
 
         let to = self.shared.next_durable_frame(frame)?;
+        self.stamp(frame);
         Some(self.route(to, frame))
     }
 
     /// Returns the peer that gets a frame for `to`, and wraps the frame if that peer is a relay.
-    pub(super) fn route(&mut self, to: Pid, frame: &mut Vec<u8>) -> Pid {
+    fn route(&mut self, to: Pid, frame: &mut Vec<u8>) -> Pid {
         let Some(relay) = self.shared.links().and_then(|links| links.relay_for(to)) else {
             return to;
         };
         *frame = wire::frame(&self.header, &Signal::Relay { to, frame }.section());
+        self.stamp(frame);
         relay
     }
 

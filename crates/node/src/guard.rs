@@ -1,0 +1,376 @@
+//! Keeps the frames of processes with the wrong data away from the rounds, and watches the health
+//! of the cluster. For example, p2 starts with the directory of an earlier cluster: p0 and p1 drop
+//! its frames and go on, and p2 stops.
+//!
+//! | a [heartbeat] shows | then |
+//! |---|---|
+//! | another cluster in its [roster] | both refuse each other; a process that a majority refuses stops |
+//! | that a process has had another life | that process stops |
+//! | another [history] | as for another cluster; and a process is suspended until a majority confirms its history |
+//!
+//! The guard only drops frames, which the model allows.
+
+mod heartbeat;
+mod history;
+mod peer;
+mod report;
+mod roster;
+
+pub use history::agreed_stream;
+pub use report::{Exclusion, Health, Notice};
+
+use crate::limits::{HEARTBEAT_INTERVAL, MISSED_HEARTBEATS};
+use crate::lineage::is_outvoted;
+use crate::wire::{self, Header, Sections};
+use heardof_core::Pid;
+use heardof_core::value::DecodeError;
+use heartbeat::Heartbeat;
+use history::History;
+use peer::{Incarnation, Peer, Verdict};
+use roster::{Life, Mismatch, Roster};
+use std::collections::{BTreeSet, VecDeque};
+
+/// Whether the life of this process would survive a crash.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Enrolment {
+    /// The process has not begun its rounds, so no peer has recorded its life.
+    Provisional,
+    /// The first roster is on its way to the disk. No frame of the rounds may leave.
+    Storing,
+    Stored,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+enum Standing {
+    Active,
+    Suspended,
+    Excluded(Exclusion),
+}
+
+#[derive(Debug)]
+pub(crate) struct Guard {
+    me: Pid,
+    /// How many peers may lie.
+    pub(crate) faulty: usize,
+    incarnation: u64,
+    roster: Roster,
+    /// The roster has changed since it was last taken.
+    is_changed: bool,
+    pub(crate) enrolment: Enrolment,
+    pub(crate) history: History,
+    /// The output whose elements make the history, unless the driver reports the entries.
+    pub(crate) stream: Option<&'static str>,
+    /// By process. The entry of this one is unused.
+    peers: Vec<Peer>,
+    /// The peers to which a heartbeat is due.
+    due: BTreeSet<Pid>,
+    pub(crate) tick_at: u64,
+    /// The heartbeat intervals since the process was admitted.
+    ticks: u32,
+    standing: Standing,
+    is_disk_full: bool,
+    is_reported_without_majority: bool,
+    pub(crate) notices: VecDeque<Notice>,
+}
+
+impl Guard {
+    /// `random` is the incarnation, and also the life unless a roster is recovered.
+    pub(crate) fn new(me: Pid, n: usize, faulty: usize, random: u64) -> Guard {
+        Guard {
+            me,
+            faulty,
+            incarnation: random,
+            roster: Roster::new(me, n, random),
+            is_changed: true,
+            enrolment: Enrolment::Provisional,
+            history: History::new(),
+            stream: None,
+            peers: Pid::all(n).map(|_| Peer::new()).collect(),
+            due: BTreeSet::new(),
+            tick_at: 0,
+            ticks: 0,
+            standing: Standing::Active,
+            is_disk_full: false,
+            is_reported_without_majority: false,
+            notices: VecDeque::new(),
+        }
+    }
+
+    fn others(&self) -> impl Iterator<Item = Pid> + use<> {
+        let me = self.me;
+        Pid::all(self.peers.len()).filter(move |q| *q != me)
+    }
+
+    fn those(&self, test: &dyn Fn(&Peer) -> bool) -> Vec<Pid> {
+        self.others().filter(|q| test(&self.peers[q.index()])).collect()
+    }
+
+    fn notify(&mut self, notice: Notice) {
+        self.notices.push_back(notice);
+    }
+
+    pub(crate) fn recover_roster(&mut self, mut bytes: &[u8]) -> Result<(), DecodeError> {
+        self.roster = Roster::decode(self.me, self.peers.len(), &mut bytes)?;
+        self.is_changed = false;
+        self.enrolment = Enrolment::Stored;
+        Ok(())
+    }
+
+    /// Notes any other record. Without a roster it is that of an earlier release, which may have
+    /// heard every peer.
+    pub(crate) fn recover_other(&mut self) {
+        if self.enrolment == Enrolment::Provisional {
+            self.others().for_each(|q| _ = self.roster.learn(q, Life::Unnumbered));
+        }
+    }
+
+    /// The record of the roster, if it has to be stored.
+    pub(crate) fn take_roster(&mut self) -> Option<Vec<u8>> {
+        std::mem::take(&mut self.is_changed).then(|| self.roster.to_bytes())
+    }
+
+    /// Notes that an accepted frame of `q` takes part in a round.
+    pub(crate) fn heard_in_round(&mut self, q: Pid) {
+        self.is_changed |= self.roster.learn(q, self.peers[q.index()].incarnation.life);
+    }
+
+    pub(crate) fn may_have_heard(&self, q: Pid) -> bool {
+        self.roster.life(q) != Life::Unheard
+    }
+
+    /// The sections of a frame that the node may handle, if any.
+    pub(crate) fn screen<'a>(&mut self, from: Pid, sections: Sections<'a>) -> Option<Sections<'a>> {
+        let peer = &mut self.peers[from.index()];
+        let accepted = match sections.split_last() {
+            None => {
+                // A hello: the peer may have missed the earlier heartbeats.
+                self.due.insert(from);
+                (!peer.is_refused()).then_some(sections)
+            }
+            Some((_, last)) if !heartbeat::is_heartbeat_or_stamp(&last) => {
+                self.admits_earlier_release(from).then_some(sections)
+            }
+            Some((_, last)) if !last.payload.is_empty() => {
+                let beat = Heartbeat::decode(from, self.peers.len(), last.payload)?;
+                self.handle_heartbeat(from, last.round, &beat);
+                None
+            }
+            Some((rest, stamp)) => {
+                let is_known = peer.incarnation.number == Some(stamp.round);
+                if !is_known || peer.verdict() == Verdict::Pending {
+                    peer.has_restarted |= !is_known;
+                    self.due.insert(from);
+                }
+                (is_known && peer.verdict() == Verdict::Accepted).then_some(rest)
+            }
+        };
+        accepted.filter(|_| self.is_active())
+    }
+
+    /// A frame without a stamp counts until all processes are upgraded.
+    fn admits_earlier_release(&mut self, from: Pid) -> bool {
+        let is_admitted = !self.roster.is_complete();
+        let peer = &mut self.peers[from.index()];
+        if peer.incarnation.number.is_some() {
+            peer.incarnation = Incarnation::new(None, Life::Unnumbered);
+        }
+        peer.silent = 0;
+        peer.unresponsive = 0;
+
+        self.judge(from, if is_admitted { Verdict::Accepted } else { Verdict::EarlierRelease });
+        is_admitted
+    }
+
+    fn handle_heartbeat(&mut self, from: Pid, incarnation: u64, beat: &Heartbeat) {
+        let peer = &mut self.peers[from.index()];
+        let is_answer = beat.answers == Some(self.incarnation);
+        let is_new = peer.incarnation.number != Some(incarnation);
+        if is_new {
+            peer.incarnation = Incarnation::new(Some(incarnation), beat.roster.life(from));
+        }
+        if is_new || beat.asks {
+            self.due.insert(from);
+        }
+        peer.silent = 0;
+
+        // A refusal lasts until one of the two restarts.
+        if !peer.is_refused() {
+            let verdict = match self.roster.admit(&beat.roster, self.faulty) {
+                Ok(()) => peer.incarnation.compare(&self.history, beat, is_answer),
+                Err(mismatch) => Verdict::Mismatch(mismatch),
+            };
+            if verdict == Verdict::Accepted {
+                if beat.is_responsive {
+                    peer.unresponsive = 0;
+                }
+                self.adopt_lives(from, &beat.roster);
+            }
+            self.judge(from, verdict);
+        }
+        self.update_standing();
+    }
+
+    /// Followers may never hear each other in a round, so they learn their lives from the leader.
+    /// The life of the sender itself may be provisional.
+    fn adopt_lives(&mut self, from: Pid, theirs: &Roster) {
+        if self.faulty == 0 && self.enrolment != Enrolment::Provisional {
+            for q in self.others().filter(|q| *q != from && theirs.life(*q).number().is_some()) {
+                self.is_changed |= self.roster.learn(q, theirs.life(q));
+            }
+        }
+    }
+
+    /// Sets the verdict on a peer. A new refusal is reported, to the peer too.
+    fn judge(&mut self, q: Pid, verdict: Verdict) {
+        if std::mem::replace(&mut self.peers[q.index()].incarnation.verdict, verdict) == verdict {
+            return;
+        }
+
+        self.notify(match verdict {
+            Verdict::Mismatch(Mismatch::LostState(who)) if who == q => Notice::LostState(q),
+            Verdict::Mismatch(Mismatch::OtherCluster) => Notice::OtherCluster(q),
+            Verdict::EarlierRelease => Notice::EarlierRelease(q),
+            Verdict::Conflict(_) => Notice::Conflict(q),
+            Verdict::Pending | Verdict::Accepted | Verdict::Mismatch(_) => return,
+        });
+        self.due.insert(q);
+    }
+
+    fn update_standing(&mut self) {
+        let standing = match self.exclusion().cloned().or_else(|| self.find_exclusion()) {
+            Some(exclusion) => Standing::Excluded(exclusion),
+            None if self.is_history_disputed() => Standing::Suspended,
+            None => Standing::Active,
+        };
+        match (&self.standing, &standing) {
+            (Standing::Active, Standing::Suspended) => self.notify(Notice::Suspended),
+            (Standing::Suspended, Standing::Active) => self.notify(Notice::Resumed),
+            _ => {}
+        }
+        self.standing = standing;
+    }
+
+    fn find_exclusion(&self) -> Option<Exclusion> {
+        let with = |mismatch| self.those(&|peer| peer.verdict() == Verdict::Mismatch(mismatch));
+        let witnesses = with(Mismatch::LostState(self.me));
+        let foreign = with(Mismatch::OtherCluster);
+        let conflicting = self.those(&|peer| matches!(peer.verdict(), Verdict::Conflict(_)));
+
+        if witnesses.len() > self.faulty {
+            Some(Exclusion::LostState(witnesses[0]))
+        } else if is_outvoted(foreign.len(), self.peers.len()) {
+            Some(Exclusion::OtherCluster(foreign))
+        } else if is_outvoted(conflicting.len(), self.peers.len()) {
+            Some(Exclusion::Conflict(conflicting))
+        } else {
+            None
+        }
+    }
+
+    /// Whether a running peer has another history, and no majority is known to have this one. Both
+    /// sides could otherwise go on committing, with a process that is behind the fork.
+    fn is_history_disputed(&self) -> bool {
+        let is_confirmed = |length| {
+            let supporters = self.those(&|peer| peer.incarnation.agreed >= length);
+            is_outvoted(supporters.len() + 1, self.peers.len())
+        };
+        let disputes = |peer: &Peer| match peer.verdict() {
+            Verdict::Conflict(length) => peer.is_heard() && !is_confirmed(length),
+            _ => false,
+        };
+        self.those(&disputes).len() > self.faulty
+    }
+
+    pub(crate) fn is_active(&self) -> bool {
+        self.standing == Standing::Active
+    }
+
+    pub(crate) fn exclusion(&self) -> Option<&Exclusion> {
+        if let Standing::Excluded(exclusion) = &self.standing { Some(exclusion) } else { None }
+    }
+
+    /// Begins a heartbeat interval. Returns the peers of an earlier release, which show that they
+    /// are up only by answering a hello.
+    pub(crate) fn tick(&mut self, now: u64, is_admitted: bool) -> Vec<Pid> {
+        self.tick_at = now.saturating_add(HEARTBEAT_INTERVAL);
+        self.ticks = self.ticks.saturating_add(is_admitted.into());
+        for peer in &mut self.peers {
+            peer.silent = peer.silent.saturating_add(1);
+            peer.unresponsive = peer.unresponsive.saturating_add(1);
+        }
+        if self.exclusion().is_none() {
+            self.due.extend(self.others());
+        }
+
+        self.update_standing();
+        if self.ticks > MISSED_HEARTBEATS {
+            self.report_peers();
+        }
+        self.those(&|peer| is_admitted && peer.incarnation.number.is_none() && !peer.is_refused())
+    }
+
+    fn report_peers(&mut self) {
+        let Health { has_majority, unresponsive, .. } = self.health();
+        for q in self.others() {
+            let peer = &mut self.peers[q.index()];
+            let is_down = !peer.is_responsive();
+            if std::mem::replace(&mut peer.is_reported_unresponsive, is_down) != is_down {
+                self.notify(if is_down { Notice::Unresponsive(q) } else { Notice::Responsive(q) });
+            }
+        }
+
+        match (self.is_reported_without_majority, has_majority) {
+            (false, false) => self.notify(Notice::NoMajority(unresponsive)),
+            (true, true) => self.notify(Notice::MajorityRestored),
+            _ => {}
+        }
+        self.is_reported_without_majority = !has_majority;
+    }
+
+    pub(crate) fn set_disk_full(&mut self, is_full: bool) {
+        if std::mem::replace(&mut self.is_disk_full, is_full) != is_full {
+            self.notify(if is_full { Notice::DiskFull } else { Notice::DiskHasRoom });
+        }
+    }
+
+    pub(crate) fn health(&self) -> Health {
+        let unresponsive = self.those(&|peer| !peer.is_responsive());
+        let tolerated = if self.faulty > 0 { self.faulty } else { (self.peers.len() - 1) / 2 };
+        let has_majority = unresponsive.len() <= tolerated;
+        let takes_part = self.is_active() && self.enrolment != Enrolment::Provisional;
+        Health {
+            is_ready: takes_part && has_majority && !self.is_disk_full,
+            has_majority,
+            is_disk_full: self.is_disk_full,
+            unresponsive,
+            cluster: self.roster.identity(),
+        }
+    }
+
+    /// Overwrites `frame` with the next heartbeat that is due, and returns its destination.
+    pub(crate) fn next_heartbeat(&mut self, header: &Header, frame: &mut Vec<u8>) -> Option<Pid> {
+        let to = self.due.pop_first()?;
+        let peer = &mut self.peers[to.index()];
+        let beat = Heartbeat {
+            asks: std::mem::take(&mut peer.has_restarted) || peer.verdict() == Verdict::Pending,
+            is_responsive: peer.is_heard() && !self.is_disk_full,
+            answers: peer.incarnation.number,
+            whole: self.history.prefix(u64::MAX),
+            common: self.history.prefix(peer.incarnation.length),
+            roster: self.roster.clone(),
+        };
+
+        frame.clear();
+        frame.extend(wire::prefix(header));
+        wire::put_section(frame, &heartbeat::section(self.incarnation, &beat.to_bytes()));
+        wire::seal(frame);
+        Some(to)
+    }
+
+    /// Appends the stamp to a frame, unless it is a hello.
+    pub(crate) fn stamp(&self, frame: &mut Vec<u8>) {
+        if wire::sections(frame).next().is_some() {
+            wire::append_section(frame, &heartbeat::section(self.incarnation, &[]));
+        }
+    }
+}
