@@ -62,8 +62,8 @@ pub struct StableLog<C> {
     pub vote: Option<Pid>,
     /// Its own request, until that is applied.
     pub pending: Option<C>,
-    /// At the leader: the requests in the last replies.
-    pub forwarded: Vec<C>,
+    /// At the leader: the requests that it appends next.
+    pub queue: Vec<C>,
     /// At the leader: where the next window of each lagging follower starts.
     pub next: Map<Pid, usize>,
     /// The requests that it has read.
@@ -117,7 +117,7 @@ impl<C: Value> Process for StableLog<C> {
             silence: 0,
             vote: None,
             pending: None,
-            forwarded: Vec::new(),
+            queue: Vec::new(),
             next: Map::new(),
             requested: Vec::new(),
         }
@@ -144,11 +144,9 @@ impl<C: Value> Round<StableLog<C>> for PreVote {
     }
     fn update(p: &mut StableLog<C>, mailbox: &Mailbox<()>, ctx: &Context<(), C>) {
         p.vote = (p.leader.is_none() && ctx.is_quorum(mailbox.len())).then_some(ctx.id());
-        if p.pending.is_none()
-            && let Some(request) = ctx.request()
-        {
-            p.pending = Some(request.clone());
-            p.requested.push(request.clone());
+        if p.pending.is_none() {
+            p.pending = ctx.request().cloned();
+            p.requested.extend(p.pending.clone());
         }
     }
     fn ready(p: &StableLog<C>, mailbox: &Mailbox<()>, ctx: &Context<(), C>) -> Progress {
@@ -186,8 +184,8 @@ impl<C: Value> Round<StableLog<C>> for Vote {
             }
         }
         if p.leader == Some(ctx.id()) {
-            p.log.extend_from_slice(&p.forwarded);
-            p.log.extend(p.unlogged(&p.pending, p.applied.len()));
+            p.queue.extend(p.unlogged(&p.pending, p.applied.len()));
+            p.log.extend_from_slice(&p.queue);
         }
     }
     fn ready(p: &StableLog<C>, mailbox: &Mailbox<Rank>, ctx: &Context<(), C>) -> Progress {
@@ -199,10 +197,8 @@ impl<C: Value> Round<StableLog<C>> for Vote {
 impl<C: Value> Round<StableLog<C>> for Append {
     type Message = Suffix<C>;
     fn send(p: &StableLog<C>, ctx: &Context<(), C>) -> Outbox<Suffix<C>> {
-        if p.leader != Some(ctx.id()) {
-            return silent();
-        }
-        each(&ctx.processes(), |q| {
+        let followers = if p.leader == Some(ctx.id()) { ctx.processes() } else { Set::new() };
+        each(&followers, |q| {
             let start = p.next.get(&q).map_or(p.commit, |next| p.commit.min(*next));
             let window = p.log[start..p.commit.min(start + WINDOW_ENTRIES)].to_vec();
             let batch = p.log[p.commit..].to_vec();
@@ -232,8 +228,8 @@ impl<C: Value> Round<StableLog<C>> for Append {
             (p.term, p.commit) = (suffix.term, suffix.commit);
         }
     }
-    fn ready(p: &StableLog<C>, mailbox: &Mailbox<Suffix<C>>, _ctx: &Context<(), C>) -> Progress {
-        wait_unless(mailbox.any(|suffix| suffix.term >= p.promised))
+    fn ready(_p: &StableLog<C>, mailbox: &Mailbox<Suffix<C>>, _ctx: &Context<(), C>) -> Progress {
+        wait_unless(!mailbox.is_empty())
     }
 }
 
@@ -242,15 +238,13 @@ impl<C: Value> Round<StableLog<C>> for Acknowledge {
     type Message = Reply<C>;
     fn send(p: &StableLog<C>, _ctx: &Context<(), C>) -> Outbox<Reply<C>> {
         let Some(leader) = p.leader else { return silent() };
-        let (next, request) = if p.term == p.promised {
-            (p.log.len().max(p.applied.len()), p.unlogged(&p.pending, p.applied.len()))
-        } else {
-            (p.applied.len(), p.pending.clone())
-        };
+        let has_copy = p.term == p.promised;
+        let next = if has_copy { p.log.len().max(p.applied.len()) } else { p.applied.len() };
+        let request = p.unlogged(&p.pending, if has_copy { p.applied.len() } else { p.log.len() });
         to(leader, Reply { promised: p.promised, rank: p.rank(), next, request })
     }
     fn update(p: &mut StableLog<C>, mailbox: &Mailbox<Reply<C>>, ctx: &Context<(), C>) {
-        p.forwarded = mailbox.values().filter_map(|m| p.unlogged(&m.request, m.next)).collect();
+        p.queue = mailbox.values().filter_map(|m| p.unlogged(&m.request, m.next)).collect();
         if p.leader == Some(ctx.id()) {
             // The replies of a slow follower are late, so its window advances without them.
             p.next = Map::on(&p.next.keys(), |q| p.next[q] + WINDOW_ENTRIES);
@@ -288,14 +282,12 @@ impl<C: Value> ReplicatedLog for StableLog<C> {
 
 #[spec(ReplicatedLog)]
 impl<C: Value> StableLog<C> {
-    /// Terms are in order.
+    /// Indices and terms are in order.
     #[invariant(always)]
     pub fn well_formed(s: &System<Self>) -> bool {
-        s.forall(|i| {
-            s[i].term <= s[i].promised
-                && s[i].promised <= Some(s.phase())
-                && implies(s[i].leader == Some(i), s[i].term == s[i].promised)
-        })
+        s.forall(|i| s[i].commit <= s[i].log.len())
+            && s.forall(|i| s[i].term <= s[i].promised && s[i].promised <= Some(s.phase()))
+            && s.forall(|i| implies(s[i].leader == Some(i), s[i].term == s[i].promised))
     }
     /// An election begins a new term.
     #[invariant(before(PreVote, RequestVote, Vote))]
@@ -318,9 +310,7 @@ impl<C: Value> StableLog<C> {
     /// The committed part of a log was applied.
     #[invariant(always)]
     pub fn committed_is_applied(s: &System<Self>) -> bool {
-        s.forall(|i| {
-            s[i].commit <= s[i].log.len() && s[i].applied.starts_with(&s[i].log[..s[i].commit])
-        })
+        s.forall(|i| s[i].applied.starts_with(&s[i].log[..s[i].commit]))
     }
     /// No two processes have applied different entries at one index.
     #[invariant(always)]
@@ -332,20 +322,15 @@ impl<C: Value> StableLog<C> {
     /// A process that lacks an applied entry cannot be elected: a majority outranks it.
     #[invariant(always)]
     pub fn outvoted(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| {
-            s[j].log.starts_with(&s[i].applied)
-                || 2 * s.count(|q| s[q].rank() > s[j].rank()) > s.n()
-        })
+        let is_outranked = |j: Pid| 2 * s.count(|q| s[q].rank() > s[j].rank()) > s.n();
+        s.forall_pairs(|i, j| s[j].log.starts_with(&s[i].applied) || is_outranked(j))
     }
     /// Every command in a state was requested.
     #[invariant(always)]
     pub fn only_requests(s: &System<Self>) -> bool {
-        s.forall(|i| {
-            Self::were_requested(s, &s[i].log)
-                && Self::were_requested(s, &s[i].applied)
-                && Self::were_requested(s, &s[i].forwarded)
-                && s[i].pending.as_ref().is_none_or(|c| s[i].requested.last() == Some(c))
-        })
+        let is_valid = |list: &[C]| list.iter().all(|c| s.exists(|j| s[j].requested.contains(c)));
+        s.forall(|i| is_valid(&s[i].log) && is_valid(&s[i].applied) && is_valid(&s[i].queue))
+            && s.forall(|i| s[i].pending.as_ref().is_none_or(|c| s[i].requested.last() == Some(c)))
     }
     /// Ranks and promises only grow.
     #[lemma(rounds(Vote, Append))]
@@ -355,18 +340,70 @@ impl<C: Value> StableLog<C> {
     /// `Append` creates no log and no committed entry: it copies them.
     #[lemma(rounds(Append))]
     pub fn only_copies(old: &System<Self>, new: &System<Self>) -> bool {
-        new.forall(|i| {
-            old.exists(|j| old[j].applied.starts_with(&new[i].applied))
-                && old.exists(|j| new[i].term == old[j].term && new[i].log == old[j].log)
-        })
+        new.forall(|i| old.exists(|j| new[i].term == old[j].term && new[i].log == old[j].log))
+            && new.forall(|i| old.exists(|j| old[j].applied.starts_with(&new[i].applied)))
     }
     /// Only open requests are forwarded.
     #[lemma(rounds(Acknowledge))]
     pub fn forwards_requests(old: &System<Self>, new: &System<Self>) -> bool {
         let is_pending = |request: &C| old.exists(|j| old[j].pending.as_ref() == Some(request));
-        new.forall(|i| new[i].forwarded.iter().all(|request| is_pending(request)))
+        new.forall(|i| new[i].queue.iter().all(is_pending))
     }
-    fn were_requested(s: &System<Self>, commands: &[C]) -> bool {
-        commands.iter().all(|command| s.exists(|j| s[j].requested.contains(command)))
+    /// The latest term has a leader that most follow. Or a majority has timed out and is connected,
+    /// and the cluster is in use.
+    #[liveness(eventually_always, rounds(PreVote))]
+    pub fn settled(s: &System<Self>, ho: &HeardOf<Self>) -> bool {
+        let free = s.set(|i| s[i].leader.is_none());
+        Self::can_proceed(s, &free.filter(|i| 2 * ho.of(*i).intersection(&free).len() > s.n()))
+    }
+    /// Candidates and leaders are heard.
+    #[liveness(eventually_always, rounds(RequestVote, Vote, Append))]
+    pub fn calls_arrive(s: &System<Self>, ho: &HeardOf<Self>) -> bool {
+        s.set(|i| s[i].vote.is_some() || s[i].leader == Some(i)).is_subset(&ho.kernel())
+    }
+    /// The leader hears a majority that has caught up with its committed entries.
+    #[liveness(eventually_always, rounds(Acknowledge))]
+    pub fn replies_arrive(s: &System<Self>, ho: &HeardOf<Self>) -> bool {
+        let replies = |l: Pid| ho.of(l).count(|i| s[*i].applied.len() >= s[l].commit);
+        s.forall(|l| implies(s[l].leader == Some(l), 2 * replies(l) > s.n()))
+    }
+    /// A majority votes, or nobody has to.
+    #[progress(stage = 1, before(RequestVote, Vote))]
+    pub fn electorate(s: &System<Self>) -> bool {
+        Self::can_proceed(s, &s.set(|i| s[i].vote.is_some()))
+    }
+    /// All voters have chosen the same, most up-to-date one.
+    #[progress(stage = 1, before(Vote))]
+    pub fn chosen(s: &System<Self>) -> bool {
+        let prefers = |i: Pid, l: Pid| s[i].vote == Some(l) && s[i].rank() <= s[l].rank();
+        s.exists(|l| s.forall(|i| s[i].vote.is_none() || (prefers(i, l) && s[l].vote.is_some())))
+    }
+    /// A leader has appended its own request, and those that the last phase has forwarded.
+    #[progress(stage = 1, before(Append, Acknowledge))]
+    pub fn appended(s: &System<Self>) -> bool {
+        let has_all = |p: &Self| p.unlogged(&p.pending, 0).is_none() && p.log.ends_with(&p.queue);
+        Self::is_led(s) && s.forall(|l| implies(s[l].leader == Some(l), has_all(&s[l])))
+    }
+    /// All follow it, and those that have caught up have its log.
+    #[progress(stage = 1, before(Acknowledge))]
+    pub fn copied(s: &System<Self>) -> bool {
+        s.forall_pairs(|l, i| {
+            let has_log = s[i].applied.len() < s[l].commit || s[i].rank() == s[l].rank();
+            let follows = s[i].leader == Some(l) && s[i].promised == s[l].term;
+            implies(s[l].leader == Some(l), follows && has_log)
+        })
+    }
+    /// The leader has applied these requests, and stays the leader.
+    #[progress(stage = 1)]
+    pub fn commits(s: &System<Self>) -> bool {
+        let is_done = |p: &Self| p.commit == p.log.len() && p.unlogged(&p.pending, 0).is_none();
+        Self::is_led(s) && s.forall(|l| implies(s[l].leader == Some(l), is_done(&s[l])))
+    }
+    fn is_led(s: &System<Self>) -> bool {
+        s.exists(|l| s[l].leader == Some(l) && s.forall(|i| s[i].promised <= s[l].term))
+    }
+    fn can_proceed(s: &System<Self>, voters: &Set<Pid>) -> bool {
+        let is_in_use = voters.any(|i| s[*i].term.is_some() || s[*i].pending.is_some());
+        if voters.is_empty() { Self::is_led(s) } else { 2 * voters.len() > s.n() && is_in_use }
     }
 }

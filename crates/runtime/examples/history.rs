@@ -1,14 +1,14 @@
 //! Whether the cost of a command depends on the length of the log. Three processes of the
-//! catalogue's Raft run in this program, with 64 commands in flight: `history [DIRECTORY]`. With a
-//! directory, which must be empty, they use disks. Needs Linux.
+//! catalogue's `stable_log` run in this program, with 64 commands in flight:
+//! `history [DIRECTORY]`. With a directory, which must be empty, they use disks. Needs Linux.
 
-use heardof_algorithms::Raft;
+use heardof_algorithms::StableLog;
 use heardof_runtime::{Batch, Cluster, Runtime, TransportKind};
 use std::error::Error;
 use std::path::PathBuf;
 use std::time::Duration;
 
-type Log = Runtime<Raft<Batch<String>>>;
+type Log = Runtime<StableLog<Batch<String>>>;
 
 const IN_FLIGHT: u64 = 64;
 /// The commands of one measurement.

@@ -1,5 +1,5 @@
-//! A key-value service over HTTP on the catalogue's Raft. Start three of them, with the ids 0, 1
-//! and 2:
+//! A key-value service over HTTP on the catalogue's `stable_log`. Start three of them, with the
+//! ids 0, 1 and 2:
 //!
 //! ```text
 //! cargo run --release -- cluster.toml 0 data 127.0.0.1:8000
@@ -9,7 +9,7 @@
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
-use heardof_algorithms::Raft;
+use heardof_algorithms::StableLog;
 use heardof_runtime::{Batch, Cluster, Commands, Error, Runtime};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -25,14 +25,14 @@ enum Command {
 }
 
 struct Store {
-    raft: Runtime<Raft<Batch<Command>>>,
+    log: Runtime<StableLog<Batch<Command>>>,
     applied: Mutex<(Commands<Command>, BTreeMap<String, String>)>,
 }
 
 impl Store {
     /// Commits a command, applies all committed ones, and then looks up `key`.
     async fn execute(&self, command: Command, key: &str) -> Result<Option<String>, Error> {
-        self.raft.submit(command).await?;
+        self.log.submit(command).await?;
         let (commands, values) = &mut *self.applied.lock().expect("no holder panics");
         while let Some((_index, command)) = commands.try_next()? {
             match command {
@@ -75,14 +75,14 @@ async fn serve() -> Result<(), Box<dyn std::error::Error>> {
     let builder = Runtime::builder(Cluster::read(cluster.as_ref())?, id.parse()?)
         .storage(data)
         .record(format!("{data}/p{id}.trace"));
-    let raft = builder.start(()).await?;
-    let (ended, applied) = (raft.ended(), Mutex::new((raft.commands(), BTreeMap::new())));
+    let log = builder.start(()).await?;
+    let (ended, applied) = (log.ended(), Mutex::new((log.commands(), BTreeMap::new())));
     let routes =
         axum::Router::new().route("/{key}", axum::routing::get(get).put(put).delete(delete));
     let listener = tokio::net::TcpListener::bind(http).await?;
     println!("http://{http}");
     tokio::select! {
-        served = axum::serve(listener, routes.with_state(Arc::new(Store { raft, applied }))) => Ok(served?),
+        served = axum::serve(listener, routes.with_state(Arc::new(Store { log, applied }))) => Ok(served?),
         ended = ended => Ok(ended?),
     }
 }

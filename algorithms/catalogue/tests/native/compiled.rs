@@ -80,6 +80,7 @@ algorithms! {
         RecoverByQuorum<u64>,
         GameOfLife,
         Raft<u64>,
+        StableLog<u64>,
         MultiPaxos<u64>,
         Abd,
         OrSet<u64>,

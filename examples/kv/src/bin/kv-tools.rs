@@ -1,8 +1,8 @@
 //! Replays the recordings of the service:
 //! `cargo run --release --features tools --bin kv-tools -- replay data/p?.trace`.
 
-use heardof_algorithms::Raft;
+use heardof_algorithms::StableLog;
 use heardof_runtime::Batch;
 
 // A replay does not look inside the commands, so their type does not matter.
-heardof::cli!(Raft<Batch<()>>);
+heardof::cli!(StableLog<Batch<()>>);

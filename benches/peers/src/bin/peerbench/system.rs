@@ -14,8 +14,9 @@ pub enum System {
     HandleThread,
     /// heardof-log's bare replica, with untyped commands.
     Bare,
-    /// The catalogue's Raft in heardof-runtime.
-    Raft,
+    /// The catalogue's `stable_log` in heardof-runtime.
+    #[value(alias = "raft")]
+    StableLog,
     /// Replication without consensus.
     Floor,
     /// OmniPaxos 0.2.4.
@@ -46,7 +47,9 @@ impl System {
                 Program::Example { package: "heardof-log", name: "peer_handle" }
             }
             System::Bare => Program::Example { package: "heardof-log", name: "peer" },
-            System::Raft => Program::Example { package: "heardof-runtime", name: "peer_raft" },
+            System::StableLog => {
+                Program::Example { package: "heardof-runtime", name: "peer_runtime" }
+            }
             System::Floor => Program::Own { name: "floor-node", features: "" },
             System::Omnipaxos => Program::Own { name: "omnipaxos-node", features: "" },
             System::Openraft => Program::Own { name: "openraft-node", features: "openraft" },
@@ -60,7 +63,7 @@ impl fmt::Display for System {
             System::Handle => "handle, local",
             System::HandleThread => "handle, own thread",
             System::Bare => "bare replica",
-            System::Raft => "catalogue's Raft",
+            System::StableLog => "stable_log",
             System::Floor => "no consensus",
             System::Omnipaxos => "OmniPaxos",
             System::Openraft => "openraft",

@@ -1,6 +1,6 @@
-//! The catalogue's Raft in the [side-by-side benchmark](harness): a thread for each client submits
-//! typed commands and waits for their answers. Every process applies the committed commands on its
-//! own thread.
+//! The catalogue's `stable_log` in the [side-by-side benchmark](harness): a thread for each client
+//! submits typed commands and waits for their answers. Every process applies the committed commands
+//! on its own thread.
 
 #[path = "../../log/examples/harness/mod.rs"]
 mod harness;
@@ -8,7 +8,7 @@ mod harness;
 mod payload;
 
 use harness::{ASK_DIGEST, ASK_LEADER, Fold, NOT_LEADER};
-use heardof_algorithms::Raft;
+use heardof_algorithms::StableLog;
 use heardof_runtime::{Batch, Cluster, Commands, Runtime, TransportKind};
 use payload::Payload;
 use std::io::{Read, Write};
@@ -16,7 +16,7 @@ use std::net::{TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-type Log = Runtime<Raft<Batch<Payload>>>;
+type Log = Runtime<StableLog<Batch<Payload>>>;
 
 struct Machine(Mutex<(Fold, Commands<Payload>)>);
 
@@ -31,7 +31,13 @@ impl Machine {
     }
 }
 
-fn serve(log: &Log, machine: &Machine, leads: bool, mut client: TcpStream) -> Option<()> {
+/// Whether this process leads. A new cluster elects the process that gets the first command.
+fn leads(log: &Log, me: usize) -> Option<bool> {
+    let leader = log.read(|state| state.leader).wait().ok()?;
+    Some(leader.is_none_or(|leader| leader.index() == me))
+}
+
+fn serve(log: &Log, machine: &Machine, me: usize, mut client: TcpStream) -> Option<()> {
     client.set_nodelay(true).ok()?;
     let (mut buffer, mut filled, mut out) = (vec![0; 1 << 20], 0, vec![]);
     loop {
@@ -40,7 +46,7 @@ fn serve(log: &Log, machine: &Machine, leads: bool, mut client: TcpStream) -> Op
         while let Some(request) = harness::request(&mut rest) {
             let (id, payload) = request.split_first_chunk()?;
             let answer = match u64::from_le_bytes(*id) {
-                ASK_LEADER if leads => ASK_LEADER,
+                ASK_LEADER if leads(log, me)? => ASK_LEADER,
                 ASK_LEADER => NOT_LEADER,
                 ASK_DIGEST => machine.apply()?,
                 id => {
@@ -80,11 +86,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let applier = machine.clone();
     let _applying =
         log.with_timeout(Duration::MAX).wait_for(move |_| applier.apply().is_none().then_some(()));
-    // Any process takes commands. The benchmark wants one that leads.
-    let leads = config.me == 0;
     std::thread::scope(|scope| {
         listener.incoming().try_for_each(|client| {
-            client.map(|client| _ = scope.spawn(move || serve(log, machine, leads, client)))
+            client.map(|client| _ = scope.spawn(move || serve(log, machine, config.me, client)))
         })
     })?;
     Ok(())
