@@ -399,6 +399,15 @@ impl<C: Value> StableLog<C> {
         let is_done = |p: &Self| p.commit == p.log.len() && p.unlogged(&p.pending, 0).is_none();
         Self::is_led(s) && s.forall(|l| implies(s[l].leader == Some(l), is_done(&s[l])))
     }
+    /// If a follower has acknowledged and has a new request, the next good phase commits a request.
+    #[progress(stage = 1)]
+    pub fn collects(s: &System<Self>) -> bool {
+        s.forall_pairs(|l, i| {
+            let was_heard = s[l].leader == Some(l) && s[l].next.get(&i) == Some(&s[l].log.len());
+            let request = s[i].unlogged(&s[i].pending, s[i].applied.len());
+            implies(was_heard && i != l && request.is_some(), !s[l].queue.is_empty())
+        })
+    }
     fn is_led(s: &System<Self>) -> bool {
         s.exists(|l| s[l].leader == Some(l) && s.forall(|i| s[i].promised <= s[l].term))
     }

@@ -3,15 +3,15 @@
 //! [`wait`](Pending::wait) for it in a thread.
 //!
 //! ```
-//! use heardof_algorithms::Raft;
+//! use heardof_algorithms::StableLog;
 //! use heardof_runtime::{Batch, Cluster, Runtime, TransportKind};
 //!
 //! # let reserved = heardof_net::reserve_addresses(1)?;
 //! # let addresses = reserved.to_vec();
 //! let cluster = Cluster::local("demo", TransportKind::Tcp, addresses);
-//! let raft = Runtime::<Raft<Batch<String>>>::builder(cluster, 0).start(()).wait()?;
-//! let index = raft.submit("hello".to_string()).wait()?;
-//! assert_eq!(raft.commands().wait()?, (index, "hello".to_string()));
+//! let log = Runtime::<StableLog<Batch<String>>>::builder(cluster, 0).start(()).wait()?;
+//! let index = log.submit("hello".to_string()).wait()?;
+//! assert_eq!(log.commands().wait()?, (index, "hello".to_string()));
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!

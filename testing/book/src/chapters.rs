@@ -51,6 +51,7 @@ chapters! {
     Simulate = "../../../docs/book/src/simulate.md";
     Speed = "../../../docs/book/src/speed.md";
     Sqlite = "../../../docs/book/src/sqlite.md";
+    StableLog = "../../../docs/book/src/stable-log.md";
     StateOnDisk = "../../../docs/book/src/state-on-disk.md";
     StoreAccess = "../../../docs/book/src/store-access.md";
     StoreBackup = "../../../docs/book/src/store-backup.md";

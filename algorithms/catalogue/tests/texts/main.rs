@@ -6,4 +6,5 @@ mod explain;
 mod fingerprints;
 mod mutants;
 mod published;
+mod stable_log;
 mod transfer;
