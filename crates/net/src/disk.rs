@@ -12,12 +12,14 @@
 //! to drop, and is left alone.
 
 mod edition;
+mod filled;
 mod mark;
 
 pub(crate) use edition::Edition;
 
 use crate::lock::owner_only;
 use crate::{FileLock, NetError};
+use filled::Filled;
 use heardof_core::Pid;
 use heardof_node::InstanceId;
 use heardof_node::storage::{self, Entry, Log, NODE_KEY, Owner, Refusal};
@@ -172,7 +174,8 @@ impl Disk {
                 (file, found.log, found.whole as u64)
             }
         };
-        let (medium, anew_at) = (Box::new(file), long(length));
+        let medium = medium(file, &path, mark.is_some()).map_err(&fail)?;
+        let anew_at = long(length);
         let keys = if full == 0 { Keys::of(&found.entries) } else { Keys::Replaced };
         let mut disk = Disk {
             process,
@@ -226,6 +229,12 @@ fn parent_directory(path: &Path) -> &Path {
 
 fn sync_directory(path: &Path) -> io::Result<()> {
     File::open(path)?.sync_all()
+}
+
+/// The medium for the log at `path`. Only a log with a mark is filled ahead: the mark tells its
+/// zeros from batches that were wiped out.
+fn medium(file: File, path: &Path, has_mark: bool) -> io::Result<Box<dyn Medium>> {
+    Ok(if has_mark { Box::new(Filled::open(path)?) } else { Box::new(file) })
 }
 
 /// The length at which to compact a log whose compacted length is `length`.
@@ -376,8 +385,8 @@ impl Disk {
         self.mark.iter_mut().try_for_each(Mark::clear).map_err(&fail)?;
         match written_anew(&self.path, owner, &found.entries).map_err(&fail)? {
             Some((file, log, length)) => {
-                (self.medium, self.log, self.length, self.anew_at) =
-                    (Box::new(file), log, length, long(length));
+                self.medium = medium(file, &self.path, self.mark.is_some()).map_err(&fail)?;
+                (self.log, self.length, self.anew_at) = (log, length, long(length));
                 self.keys = Keys::of(&found.entries);
             }
             None => (self.full, self.anew_at) = (self.full + 1, self.length + SMALL),
