@@ -26,6 +26,8 @@ struct Link {
     unanswered: u32,
     unanswered_since: u64,
     is_down: bool,
+    /// The peer has asked for more of a large message, and has not entered a round since.
+    is_fetching: bool,
     /// When the last ping of the peer arrived, unless that is long ago.
     pinged_at: Option<u64>,
     /// The last report of the peer.
@@ -54,6 +56,8 @@ pub(crate) struct Links {
     ping_at: u64,
     /// The longest round trip between any two connected processes.
     diameter: u64,
+    /// The sender and the arrival of the last message whose round was over.
+    last_late: Option<(Pid, u64)>,
     /// The node is handling a relayed frame.
     pub(crate) is_unwrapping: bool,
 }
@@ -66,6 +70,7 @@ impl Links {
             round_timeout,
             ping_at: 0,
             diameter: 0,
+            last_late: None,
             is_unwrapping: false,
         }
     }
@@ -121,7 +126,28 @@ impl Links {
 
     /// Notes that `q` receives a large message, behind which the pings may be queued.
     pub(crate) fn note_transfer(&mut self, q: Pid) {
-        self.links[q.index()].unanswered = 0;
+        let link = &mut self.links[q.index()];
+        link.unanswered = 0;
+        link.is_fetching = true;
+    }
+
+    /// Notes that `q` has entered a round, so no large message holds it in an earlier one.
+    pub(crate) fn note_advance(&mut self, q: Pid) {
+        self.links[q.index()].is_fetching = false;
+    }
+
+    pub(crate) fn is_fetching(&self, q: Pid) -> bool {
+        self.links[q.index()].is_fetching
+    }
+
+    pub(crate) fn note_late(&mut self, now: u64, from: Pid) {
+        self.last_late = Some((from, now));
+    }
+
+    /// Whether the frames of `q` may be overtaking the messages of another peer.
+    pub(crate) fn may_overtake(&self, now: u64, q: Pid) -> bool {
+        self.last_late
+            .is_some_and(|(late, at)| late != q && now.saturating_sub(at) < self.timeout())
     }
 
     fn learn(&mut self, from: Pid, report: LinkReport<'_>) {

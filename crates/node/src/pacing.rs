@@ -58,7 +58,7 @@ pub(crate) struct NextPhase {
     /// A peer is in a later phase.
     pub(crate) is_over: bool,
     /// How much longer an idle process rests, because a peer may be busy with a large request for
-    /// this phase.
+    /// this phase, or the application has not seen the last one.
     pub(crate) allowance: u64,
 }
 
@@ -84,8 +84,8 @@ pub(crate) struct Pacing {
     wake_at: u64,
     pub(crate) offer: Offer,
     attempt: Attempt,
-    /// Until then the leader may still commit the request that was read.
-    retry_at: u64,
+    /// The leader under which the last request was read, and when, unless another has taken over.
+    entrusted: Option<(Pid, u64)>,
     /// The request came right after the phase of the one before, so another one will probably
     /// follow.
     is_streak: bool,
@@ -121,7 +121,7 @@ impl Pacing {
             wake_at: 0,
             offer: Offer::Empty,
             attempt: Attempt::First,
-            retry_at: 0,
+            entrusted: None,
             is_streak: false,
             reads: Reads::Unknown,
             links: Links::new(me, n, round_timeout),
@@ -239,6 +239,7 @@ impl Pacing {
     }
 
     pub(crate) fn peer_entered(&mut self, q: Pid, round: u64) {
+        self.links.note_advance(q);
         self.entered[q.index()] = self.entered[q.index()].max(Some(round));
     }
 
@@ -282,10 +283,6 @@ impl Pacing {
                 self.idle_phases = 0;
             }
         }
-    }
-
-    pub(crate) fn is_retry_due(&self, now: u64) -> bool {
-        matches!(self.offer, Offer::Read { .. }) && !self.course.has_read && now >= self.retry_at
     }
 
     /// Notes that the algorithm has read a request in a phase with this coordinator.

@@ -8,6 +8,7 @@ mod guard;
 mod hostile;
 #[path = "support/many.rs"]
 mod interleaved;
+mod latency;
 mod long_lived;
 mod many;
 mod monitor;
@@ -19,4 +20,6 @@ mod recovery;
 mod rounds;
 mod signatures;
 mod support;
+#[path = "support/timed.rs"]
+mod timed;
 mod together;

@@ -228,12 +228,12 @@ fn arbitrary_signals_stop_no_process() {
         let word = |shift: u32| {
             [0, 1, 2, 1_919_680, 1 << 30, u32::MAX][(bits >> shift) as usize % 6].to_le_bytes()
         };
+        let tag = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 20, 21, 22, 23][bits as usize % 14];
         let payload =
-            [&[(bits % 10) as u8, (bits >> 4) as u8 % 3][..], &word(8), &word(12), &[0, 7]]
-                .concat();
+            [&[tag, (bits >> 4) as u8 % 5][..], &word(8), &word(12), &word(32), &word(36)].concat();
         let round = [0, 1, cluster.node(0).round(0).unwrap() + (bits >> 16) % 8, 1 << 50, u64::MAX]
             [(bits >> 20) as usize % 5];
-        let payload = &payload[..[1, 5, 10, 11, 12][(bits >> 24) as usize % 5]];
+        let payload = &payload[..[1, 5, 10, 11, 12, 18][(bits >> 24) as usize % 6]];
         let section = wire::Section {
             kind: wire::SectionKind::Here,
             instance: (bits >> 28) % 2,

@@ -79,8 +79,13 @@ impl<P: Process> Instance<P> {
             self.checkpoint(turn.shared);
         }
         self.advance_context(turn);
-        let allowance =
-            turn.shared.incoming.as_ref().map_or(0, |incoming| incoming.allowance(turn.now));
+        let allowance = if turn.shared.journal.as_ref().is_some_and(|journal| journal.is_syncing())
+        {
+            // `start_clock` begins the pause after the sync.
+            u64::MAX
+        } else {
+            turn.shared.incoming.as_ref().map_or(0, |incoming| incoming.allowance(turn.now))
+        };
         if self.k == 0 {
             let next = NextPhase {
                 first_round: self.round,
@@ -151,6 +156,7 @@ impl<P: Process> Instance<P> {
     pub(crate) fn start_clock(&mut self, turn: &mut Turn<'_, P>) {
         let paced = pacing(turn.shared);
         paced.restart_pause(turn.now);
+        self.extra.get_or_insert_default().wake_at = paced.rests_until(0);
 
         let timeout = self.clock.timeout().max(paced.links.timeout());
         let extra = if paced.is_led(self.ctx.coordinator()) { timeout / 2 } else { 0 };
@@ -178,7 +184,7 @@ impl<P: Process> Instance<P> {
     }
 
     /// How long the round waits while `ready` does.
-    pub(super) fn wait(&mut self, turn: &mut Turn<'_, P>, is_transferring: bool) -> Wait {
+    pub(super) fn wait(&mut self, turn: &mut Turn<'_, P>) -> Wait {
         if !turn.shared.pacing.as_ref().is_some_and(|paced| paced.has_shortcuts()) {
             return Wait::Usual;
         }
@@ -192,7 +198,6 @@ impl<P: Process> Instance<P> {
             phase: self.ctx.phase().number(),
             unheard,
             behind: self.rounds_behind(),
-            is_transferring,
         };
         paced.wait(turn.now, &open)
     }
@@ -313,7 +318,13 @@ impl<P: Process> Instance<P> {
         round: u64,
         signal: Signal<'_>,
     ) {
-        if self.is_within_reach(turn.shared, round) && !self.ignores(turn.shared, from, round) {
+        // A process that kept up with a near follower would miss every message of a distant leader.
+        let paced = pacing(turn.shared);
+        let overtakes = paced.has_shortcuts() && paced.links.may_overtake(turn.now, from);
+        if !overtakes
+            && self.is_within_reach(turn.shared, round)
+            && !self.ignores(turn.shared, from, round)
+        {
             self.note(turn, from, round);
         }
         // While it catches up, the others need not wait for it.

@@ -165,6 +165,10 @@ impl<P: Process> Instance<P> {
                     self.late_among_liars(from, self.round - round);
                 } else {
                     self.clock.late(self.round - round);
+                    turn.shared
+                        .links()
+                        .into_iter()
+                        .for_each(|links| links.note_late(turn.now, from));
                 }
             }
             SectionKind::Message => self.keep(turn, from, round, section.payload),

@@ -97,11 +97,11 @@ impl<P: Process> Instance<P> {
         }
         let is_transferring = turn.shared.send_queues.is_transferring(self.id, now);
         let expired = self.clock.expired_for(incoming.allowance(now), now) && !is_transferring;
-        match self.wait(turn, is_transferring) {
+        match self.wait(turn) {
             Wait::Over => Some(Why::Enough),
             Wait::Abandoned => Some(Why::CatchUp),
             Wait::Usual => self.why_stop_waiting(turn, expired),
-            Wait::Replies => expired.then_some(Why::Deadline),
+            Wait::UnderWay => expired.then_some(Why::Deadline),
             Wait::Stragglers => self.clock.expired(now).then_some(Why::Deadline),
         }
     }

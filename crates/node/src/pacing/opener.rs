@@ -45,7 +45,7 @@ impl Opener {
         match (audience, senders.next(), senders.next()) {
             (Audience::None, None, _) if was_ready => Opener::Undecided,
             (Audience::None, Some(sender), None) => Opener::Peer(sender),
-            (Audience::Many, None, _) => Opener::Me,
+            (Audience::Many, None, _) if was_ready => Opener::Me,
             _ => Opener::Nobody,
         }
     }

@@ -8,6 +8,10 @@ use heardof_core::Pid;
 
 /// A busy leader waits for one peer at most the time divided by this.
 const SHARE_DIVISOR: u64 = 12;
+/// Its share grows up to the time divided by this, if its turns would otherwise be further apart
+/// than [`LONGEST_PAUSE`] configured time-outs.
+const LARGEST_SHARE_DIVISOR: u64 = 6;
+const LONGEST_PAUSE: u64 = 60;
 /// A wait is long if it exceeds the configured time-out divided by this.
 const LONG_WAIT_DIVISOR: u64 = 8;
 /// A slow peer is excused for this many phases after it was heard, however much time has passed.
@@ -43,6 +47,7 @@ pub(crate) struct Stragglers {
     /// By process.
     accounts: Vec<Account>,
     long_wait: u64,
+    longest_pause: u64,
     phase_began_at: u64,
     /// The peers that the round waits for although it has a majority, and since when.
     awaited: Vec<Pid>,
@@ -54,15 +59,20 @@ impl Stragglers {
         Stragglers {
             accounts: vec![Account::default(); n],
             long_wait: round_timeout / LONG_WAIT_DIVISOR,
+            longest_pause: round_timeout.saturating_mul(LONGEST_PAUSE),
             phase_began_at: 0,
             awaited: vec![],
             awaited_since: 0,
         }
     }
 
-    pub(crate) fn begin_phase(&mut self, now: u64, rationed: Rationed) {
+    pub(crate) fn begin_phase(&mut self, now: u64, timeout: u64, rationed: Rationed) {
         self.phase_began_at = now;
+        // A debt from a time of long time-outs does not outlast them.
+        let latest = now.saturating_add(timeout.saturating_mul(SHARE_DIVISOR));
         for account in &mut self.accounts {
+            account.repaid_at = account.repaid_at.min(latest);
+
             let is_slow = account.long_waits >= 2;
             let is_in_debt = account.repaid_at > now.saturating_add(self.long_wait);
             account.is_excused = if is_slow {
@@ -103,7 +113,10 @@ impl Stragglers {
             // A wait for an excused peer has delayed no request. Charging it could postpone the
             // next turn of that peer for ever.
             if !account.is_excused {
-                let pause = account.waited.saturating_mul(SHARE_DIVISOR - 1);
+                let pause = self.longest_pause.clamp(
+                    account.waited.saturating_mul(LARGEST_SHARE_DIVISOR - 1),
+                    account.waited.saturating_mul(SHARE_DIVISOR - 1),
+                );
                 account.repaid_at = account.repaid_at.max(now).saturating_add(pause);
             }
 

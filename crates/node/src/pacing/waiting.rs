@@ -48,8 +48,6 @@ pub(crate) struct OpenRound<'a> {
     pub(crate) unheard: &'a [Pid],
     /// By how many rounds a peer is ahead.
     pub(crate) behind: u64,
-    /// A peer is receiving a large message.
-    pub(crate) is_transferring: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -60,9 +58,8 @@ pub(crate) enum Wait {
     Abandoned,
     /// Until the deadline, or until a peer is ahead.
     Usual,
-    /// Until the deadline: peers are ahead because they have answered, and other answers are under
-    /// way.
-    Replies,
+    /// Until the deadline: peers may be ahead, but messages of this round are still under way.
+    UnderWay,
     /// The same, but a request waits and a majority has answered, so nothing extends the deadline.
     Stragglers,
 }
@@ -75,7 +72,7 @@ impl Pacing {
 
         // Only the stream shows whether it does harm to leave out a healthy peer.
         let rationed = if leads && self.stream.is_some() { Rationed::All } else { Rationed::Slow };
-        self.stragglers.begin_phase(now, rationed);
+        self.stragglers.begin_phase(now, self.links.timeout(), rationed);
     }
 
     /// The process that has opened the last phase, unless coordinators take turns.
@@ -118,7 +115,7 @@ impl Pacing {
             self.stragglers.wait_for(now, open.unheard);
         }
 
-        let is_hurried = has_majority && self.is_hurried(open);
+        let is_hurried = has_majority && (self.has_request() || open.behind > 0);
         if is_hurried && open.unheard.iter().all(|q| self.suspects(*q) || self.excuses(*q, open)) {
             self.course.has_excused = true;
             return Wait::Over;
@@ -129,12 +126,19 @@ impl Pacing {
             && open.behind <= 1
             && self.links.timeout() > self.round_timeout;
         let may_answer = |q: &Pid| !self.suspects(*q) && !self.has_entered(*q, open.round + 1);
-        if !(leads || exchanges) || !open.unheard.iter().any(may_answer) {
+        // A peer on a faster link may be ahead while the opener's message is under way.
+        if let Opener::Peer(opener) = self.course.opener
+            && open.unheard.contains(&opener)
+            && may_answer(&opener)
+            && self.links.is_distant(opener)
+        {
+            Wait::UnderWay
+        } else if !(leads || exchanges) || !open.unheard.iter().any(may_answer) {
             Wait::Usual
         } else if leads && is_hurried {
             Wait::Stragglers
         } else {
-            Wait::Replies
+            Wait::UnderWay
         }
     }
 
@@ -147,17 +151,20 @@ impl Pacing {
             && self.links.diameter() > self.round_timeout / SHORTEST_REST_DIVISOR
     }
 
-    /// Whether a request waits for this round, and nothing suggests that it needs more peers than a
-    /// majority.
-    fn is_hurried(&self, open: &OpenRound<'_>) -> bool {
-        let has_request = self.course.has_read || self.offer == Offer::Waiting;
-        let is_urgent = if has_request { self.attempt == Attempt::First } else { open.behind > 0 };
-        is_urgent && self.course.fruitless < FRUITLESS_PHASES
+    fn has_request(&self) -> bool {
+        self.course.has_read || self.offer == Offer::Waiting
     }
 
+    /// Whether a round that has a majority, and for which a request waits, may end without `q`.
     fn excuses(&self, q: Pid, open: &OpenRound<'_>) -> bool {
-        if self.course.opener == Opener::Me {
-            self.stragglers.is_excused(q) || open.is_transferring
+        let leads = self.course.opener == Opener::Me;
+        let majority_has_failed = self.course.fruitless >= FRUITLESS_PHASES
+            || self.has_request() && self.attempt == Attempt::Retry;
+
+        if majority_has_failed {
+            false
+        } else if leads {
+            self.stragglers.is_excused(q) || self.links.is_fetching(q)
         } else {
             open.phase % PATIENCE_PERIOD >= PATIENT_PHASES && self.links.is_distant(q)
         }
@@ -195,10 +202,12 @@ impl Pacing {
             self.settings.shortcuts = Shortcuts::Rounds;
         }
 
-        if self.leader().is_none() || self.leader() != earlier_leader {
-            self.retry_at = 0;
-        } else if course.has_read {
-            self.retry_at = now.saturating_add(self.links.timeout().saturating_mul(RETRY_TIMEOUTS));
+        if course.has_read {
+            let stable_leader =
+                earlier_leader.filter(|q| self.leader().is_none_or(|new| new == *q));
+            self.entrusted = stable_leader.map(|leader| (leader, now));
+        } else if let Some(leader) = self.leader() {
+            self.entrusted.take_if(|(earlier, _)| *earlier != leader);
         }
 
         match self.leader() {
@@ -213,6 +222,13 @@ impl Pacing {
             None if earlier_leader.is_some() && self.pass != Pass::Skip => self.idle_phases = 1,
             None => {}
         }
+    }
+
+    pub(crate) fn is_retry_due(&self, now: u64) -> bool {
+        let delay = self.links.timeout().saturating_mul(RETRY_TIMEOUTS);
+        matches!(self.offer, Offer::Read { .. })
+            && !self.course.has_read
+            && self.entrusted.is_none_or(|(_, since)| now.saturating_sub(since) >= delay)
     }
 
     /// The first majority of replies may be the wrong one, for example with a follower that lags.
