@@ -52,7 +52,8 @@ pub(crate) struct Links {
     me: Pid,
     /// By process.
     links: Vec<Link>,
-    round_timeout: u64,
+    /// The configured time-out.
+    pub(crate) round_timeout: u64,
     ping_at: u64,
     /// The longest round trip between any two connected processes.
     diameter: u64,

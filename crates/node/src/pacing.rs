@@ -66,7 +66,6 @@ pub(crate) struct NextPhase {
 pub(crate) struct Pacing {
     pub(crate) settings: LongLived,
     me: Pid,
-    round_timeout: u64,
     trust: Vec<Trust>,
     /// For each process, the first round of the phase that it has claimed.
     claims: Vec<Option<u64>>,
@@ -109,7 +108,6 @@ impl Pacing {
         Pacing {
             settings,
             me,
-            round_timeout,
             trust: vec![Trust::Alive; n],
             claims: vec![None; n],
             entered: vec![None; n],
@@ -184,13 +182,13 @@ impl Pacing {
     }
 
     fn pause(&self) -> u64 {
-        let longest = self.round_timeout.saturating_mul(if self.offer == Offer::Waiting {
+        let longest = self.links.round_timeout.saturating_mul(if self.offer == Offer::Waiting {
             1
         } else {
             LONGEST_REST
         });
         let doublings = self.idle_phases.saturating_sub(1).min(16);
-        (self.round_timeout / SHORTEST_REST_DIVISOR)
+        (self.links.round_timeout / SHORTEST_REST_DIVISOR)
             .max(1)
             .saturating_mul(1 << doublings)
             .min(longest)
@@ -269,7 +267,7 @@ impl Pacing {
         let lingers = leads_next
             && self.settings.shortcuts == Shortcuts::Phases
             && matches!(self.offer, Offer::Read { .. });
-        if lingers { self.round_timeout / SHORTEST_REST_DIVISOR } else { 0 }
+        if lingers { self.links.round_timeout / SHORTEST_REST_DIVISOR } else { 0 }
     }
 
     pub(crate) fn set_offer(&mut self, now: u64, offer: Offer, attempt: Attempt) {
@@ -278,7 +276,7 @@ impl Pacing {
             && self.pass == Pass::Rest;
         (self.offer, self.attempt) = (offer, attempt);
         if offer == Offer::Waiting {
-            self.wake_at = self.wake_at.min(now.saturating_add(self.round_timeout));
+            self.wake_at = self.wake_at.min(now.saturating_add(self.links.round_timeout));
             if attempt == Attempt::First {
                 self.idle_phases = 0;
             }

@@ -95,6 +95,8 @@ impl<P: Process> Instance<P> {
             };
             pacing(turn.shared).begin(turn.now, &next);
         }
+        let closes_term =
+            usize::from(self.k) + 1 == P::Rounds::len() && pacing(turn.shared).has_opened_term();
         let asks = match pacing(turn.shared).pass {
             Pass::Rest => {
                 self.life.wait_for(Awaits::Work);
@@ -104,6 +106,8 @@ impl<P: Process> Instance<P> {
             }
             Pass::Skip => return Some(Asks::Muted),
             Pass::Lead | Pass::Join if self.k == 0 => self.wakes(turn.shared, by_deadline),
+            // The peers of a coordinator that has failed would wait for it until their deadline.
+            Pass::Lead | Pass::Join if closes_term => Asks::Everybody,
             Pass::Lead | Pass::Join if by_deadline => Asks::Unheard,
             Pass::Lead | Pass::Join => only(turn.shared, None),
         };

@@ -85,6 +85,11 @@ impl Pacing {
         }
     }
 
+    /// Whether coordinators take turns, and this process has opened the current phase.
+    pub(crate) fn has_opened_term(&self) -> bool {
+        self.settings.shortcuts == Shortcuts::Phases && self.course.opener == Opener::Me
+    }
+
     /// Whether the next message is expected from a process that may wait for others first.
     pub(crate) fn is_led(&self, coordinator: Pid) -> bool {
         match self.settings.shortcuts {
@@ -124,16 +129,19 @@ impl Pacing {
         // Over long links, the messages of one round arrive further apart than the grace period.
         let exchanges = self.course.audience == Audience::Many
             && open.behind <= 1
-            && self.links.timeout() > self.round_timeout;
+            && self.links.timeout() > self.links.round_timeout;
         let may_answer = |q: &Pid| !self.suspects(*q) && !self.has_entered(*q, open.round + 1);
-        // A peer on a faster link may be ahead while the opener's message is under way.
+        // The next coordinator needs the peers that wait for this one.
+        let yields = self.has_opened_term() && has_majority && open.behind > 1;
+
+        // A peer that has a faster link, or no part in this phase, may be ahead while the opener's
+        // message is under way.
         if let Opener::Peer(opener) = self.course.opener
             && open.unheard.contains(&opener)
             && may_answer(&opener)
-            && self.links.is_distant(opener)
         {
             Wait::UnderWay
-        } else if !(leads || exchanges) || !open.unheard.iter().any(may_answer) {
+        } else if yields || !(leads || exchanges) || !open.unheard.iter().any(may_answer) {
             Wait::Usual
         } else if leads && is_hurried {
             Wait::Stragglers
@@ -148,7 +156,7 @@ impl Pacing {
             && !self.course.has_read
             && self.offer == Offer::Waiting
             && self.attempt == Attempt::First
-            && self.links.diameter() > self.round_timeout / SHORTEST_REST_DIVISOR
+            && self.links.diameter() > self.links.round_timeout / SHORTEST_REST_DIVISOR
     }
 
     fn has_request(&self) -> bool {
