@@ -91,7 +91,7 @@ impl Cluster {
         }
         if !machine.is_earlier_release {
             node.guard(seed);
-            node.guard_stream(&TYPED);
+            node.guard_stream(heardof_node::agreed_stream(&TYPED));
         }
 
         machine.disk.iter().for_each(|(key, entry)| node.recover(*key, entry, &mut NoApp).unwrap());
@@ -329,6 +329,15 @@ fn a_rolling_upgrade_gives_the_cluster_an_identity() {
     cluster.machines[2].is_earlier_release = true;
     cluster.start(2);
     cluster.expect(0, &Notice::EarlierRelease(Pid::new(2)));
+}
+
+#[test]
+fn the_problem_of_a_replicated_log_makes_its_stream_a_history() {
+    let mut typed = Typed::of::<heardof_algorithms::StableLog<u64>>().unwrap();
+    assert_eq!(heardof_node::agreed_stream(&typed), Some("applied"));
+
+    typed.specs.retain(|spec| spec.name != "prefix_agreement");
+    assert_eq!(heardof_node::agreed_stream(&typed), None);
 }
 
 /// Crashes and upgrades from the first start on, with honest disks.

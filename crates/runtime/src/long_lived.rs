@@ -12,7 +12,9 @@ use heardof_core::value::{Value, decode_all, encoded};
 use heardof_core::{Pid, Process};
 use heardof_log::Error;
 use heardof_log::shared::{panic_message, random_number};
-use heardof_node::{Alarm, App, Attempt, InstanceId, Join, NoApp, Node, Notice, Offer, Status};
+use heardof_node::{
+    Alarm, App, Attempt, InstanceId, Join, NoApp, Node, Notice, Offer, Status, agreed_stream,
+};
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -235,7 +237,7 @@ impl<P: Process> Work<P> for Driver<P> {
 
     fn begin(&mut self, node: &mut Node<P>) -> Result<(), Error> {
         let Some((typed, parameters, input)) = self.initial.take() else { return Ok(()) };
-        node.guard_stream(&typed);
+        node.guard_stream(agreed_stream(&typed));
         if !typed
             .source
             .fields

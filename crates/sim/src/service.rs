@@ -31,6 +31,19 @@ struct Service<'a, P: Process> {
     source: Source<'a, P::Request>,
 }
 
+impl<P: Process> Service<'_, P> {
+    /// The node of a log is guarded, so a peer that it refuses by mistake shows as a stall.
+    fn node(&self, config: Config) -> Node<P> {
+        let incarnation = config.seed;
+        let mut node = node(config, Some(self.settings));
+        if let Source::Client(client, _) = self.source {
+            node.guard(incarnation);
+            node.guard_stream(client.agreed_field());
+        }
+        node
+    }
+}
+
 /// Where the requests of a process come from.
 pub enum Source<'a, R> {
     /// Bursts of random requests, whatever becomes of them.
@@ -67,8 +80,8 @@ pub fn member<'a, P: Process>(
     settings: LongLived,
     source: Source<'a, P::Request>,
 ) -> Box<dyn Member + 'a> {
-    let node = node::<P>(config(plan, k, 0), Some(settings));
-    Box::new(Hosted { node, app: Service { input, parameters, settings, source } })
+    let app = Service::<P> { input, parameters, settings, source };
+    Box::new(Hosted { node: app.node(config(plan, k, 0)), app })
 }
 
 /// The processes of one instance, with these inputs. In one instance of three the nodes do not rest
@@ -140,6 +153,7 @@ fn serve_client<P: Process>(
     let mut unreported = client.unreported(&|field, skip| state.heardof_output(field, skip));
     if node.is_durable() {
         client.report(&std::mem::take(&mut unreported));
+        node.extend_history_from_stream();
     }
 
     let (serial, request) = client.request(&unreported).unzip();
@@ -189,7 +203,7 @@ impl<P: Process> Member for Hosted<P, Service<'_, P>> {
         self.node.recover(key, entry, &mut self.app)
     }
     fn forget(&mut self, config: Config) {
-        self.node = node(config, Some(self.app.settings));
+        self.node = self.app.node(config);
     }
     fn durable_state(&self) -> Option<u64> {
         let shows = self.open() > 0 && self.node.is_durable();

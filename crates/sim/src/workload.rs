@@ -34,6 +34,11 @@ pub(crate) struct Client<'a> {
 }
 
 impl Client<'_> {
+    /// The output of the log, if all members have to agree on it.
+    pub(crate) fn agreed_field(&self) -> Option<&'static str> {
+        self.log.is_declared.then_some(self.log.field)
+    }
+
     /// The member's new entries; `output` returns a field without its first elements.
     pub(crate) fn unreported(&self, output: &dyn Fn(&str, usize) -> Option<Datum>) -> Vec<Datum> {
         let suffix = output(self.log.field, self.length.get());

@@ -3,6 +3,7 @@
 mod bad_input;
 mod certificates;
 mod documents;
+mod edits;
 mod evidence;
 mod explore;
 mod faulty;

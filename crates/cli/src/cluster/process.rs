@@ -140,6 +140,11 @@ impl Process {
             }
             Some("cleared") => drop(self.reported.insert(field, Value::Array(vec![]))),
             Some("rejected") => self.has_rejected = true,
+            // Kills and losses cause these.
+            Some("unresponsive" | "responsive" | "no_majority" | "majority_restored") => {}
+            Some("conflict" | "suspended" | "resumed" | "other_cluster" | "lost_state") => {
+                self.errors.push(event["why"].as_str().unwrap_or_default().to_string());
+            }
             _ => self.hear(line),
         }
         Reaction::None

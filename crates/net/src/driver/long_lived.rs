@@ -22,7 +22,8 @@ use heardof_core::trace::{Header, Record};
 use heardof_core::{Datum, Pid, Value};
 use heardof_node::storage::NODE_KEY;
 use heardof_node::{
-    Alarm, Attempt, Config, Engine, Hosted, LongLived, Monitor, Node, Notice, Offer, Output, Status,
+    Alarm, Attempt, Config, Engine, Hosted, LongLived, Monitor, Node, Notice, Offer, Output,
+    Status, agreed_stream,
 };
 use std::time::Duration;
 
@@ -146,7 +147,7 @@ pub fn run_long_lived<P: Specified>(
     };
     hosted.node.expect_liars(identity.liars);
     hosted.node.guard(crate::random_seed());
-    typed.inspect(|typed| hosted.node.guard_stream(typed));
+    hosted.node.guard_stream(typed.as_ref().and_then(agreed_stream));
     crate::keys::equip(&mut hosted.node, cluster, me)?;
     let header =
         Header::of::<P>(options.fingerprint, &cluster.name, me, cluster.n(), &parameters, &input);

@@ -2,13 +2,12 @@
 //! life into the roster, which is stored before anything that follows from the message.
 
 use super::Node;
-use crate::guard::{Enrolment, Exclusion, Guard, Health, Notice, agreed_stream};
+use crate::guard::{Enrolment, Exclusion, Guard, Health, Notice};
 use crate::output::Output;
 use crate::signal::Signal;
 use crate::storage::{Entry, NODE_KEY};
 use crate::wire::Sections;
 use crate::{InstanceId, RecoverError};
-use heardof_core::ir::typed::Typed;
 use heardof_core::process::Process;
 use heardof_core::value::digest_bytes;
 use heardof_core::{Datum, Pid};
@@ -34,11 +33,11 @@ impl<P: Process> Node<P> {
         self.guard.iter_mut().for_each(|guard| guard.history.push(origin, number));
     }
 
-    /// Makes the stream of a long-lived instance its history, if the algorithm has prefix agreement
-    /// as a property. **No stable API.**
+    /// Makes this output of a long-lived instance its history: see [`crate::agreed_stream`].
+    /// **No stable API.**
     #[doc(hidden)]
-    pub fn guard_stream(&mut self, typed: &Typed) {
-        self.guard.iter_mut().for_each(|guard| guard.stream = agreed_stream(typed));
+    pub fn guard_stream(&mut self, field: Option<&'static str>) {
+        self.guard.iter_mut().for_each(|guard| guard.stream = field);
     }
 
     /// [Extends the history](Node::extend_history) by the new elements of that stream, which must
