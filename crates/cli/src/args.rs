@@ -395,10 +395,12 @@ pub struct Certify {
                   heardof simulate last_voting --seed 18\n  heardof simulate --all --seeds \
                   2000000 --time-limit 10m\n  heardof simulate one_third_rule -n 3 --faults \
                   loss,crash,split\n  heardof simulate last_voting --param shortcut=true\n  \
+                  heardof simulate stable_log --faults restart,distant,partial-partition\n  \
                   heardof simulate otr_half --seeds 50 --html run.html\n\nEvery run is replayed \
                   in the lock-step model on the heard-of sets that the processes recorded: each \
                   state has to match the model,\nand the properties have to hold. At the end the \
-                  faults stop, and every process that can decide has to decide.\n\nExit codes: 0 \
+                  faults stop, and every process that can decide has to decide.\nA replicated log \
+                  has to commit at every connected member.\n\nExit codes: 0 \
                   no run fails; 1 a run fails, and the smallest failing run found is shown; 2 \
                   usage or environment; 3 no run completed a round"
 )]
@@ -435,8 +437,8 @@ pub struct Simulate {
     /// run for a few phases [default: 100]
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub rounds: Option<u32>,
-    /// The kinds of fault to inject, such as `loss,crash` or `twins,forge`, or `none` [default:
-    /// all]
+    /// The kinds of fault to inject, such as `loss,crash` or `twins,forge`, and the lasting
+    /// conditions of a log, such as `distant,partial-partition`; or `none` [default: all]
     #[arg(long, value_name = "KINDS")]
     pub faults: Option<String>,
     /// Starts no new run after this time, and reports the number of completed runs

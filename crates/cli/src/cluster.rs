@@ -5,6 +5,7 @@ pub mod faulty;
 mod incarnations;
 mod inputs;
 mod process;
+mod progress;
 mod report;
 mod verdict;
 
@@ -24,8 +25,10 @@ use heardof_explorer::page::Page;
 use heardof_net::cluster::{AUTHENTIC_LINKS, must_not_restart};
 use heardof_net::{Recovery, TransportKind};
 use heardof_sim::campaign::{byzantine, tolerated};
+use heardof_sim::{Condition, Lasting, quorum};
 use incarnations::{Kills, Lived, Lives};
 use process::Process;
+use progress::{Commits, Progress};
 use serde_json::json;
 use std::fmt::Write as _;
 use std::net::SocketAddr;
@@ -36,6 +39,11 @@ use verdict::Assessment;
 /// The default length of a long-lived run: whichever of the two ends first.
 const DEFAULT_ROUNDS: usize = 1000;
 const DEFAULT_DURATION: Duration = Duration::from_secs(2);
+
+/// With `--condition`, the default length grows by this many round trips for each process.
+const ROUND_TRIPS_PER_PROCESS: u64 = 10;
+/// A member of a log may wait this many round time-outs longer than in a simulation.
+const STALL_TIMEOUTS: u32 = 100;
 
 /// Everything that a run of the cluster is made of.
 struct Plan<'a> {
@@ -68,6 +76,8 @@ struct Ran {
     /// The rounds that each process came back into.
     recovered: Vec<Vec<usize>>,
     assessment: Assessment,
+    /// `None` unless the algorithm is a log, and a quorum is connected.
+    progress: Option<Progress>,
     seconds: f64,
 }
 
@@ -78,6 +88,12 @@ impl LongRun {
         let has_requests = entry.program().reads_requests();
         let has_length = args.rounds.is_some() || args.lasts.is_some();
         if !has_requests && !entry.program().lifetime().is_long_lived() {
+            if args.lasting.condition.is_some() {
+                return Err(Failure::usage(format!(
+                    "{} decides once: --condition needs a long-lived algorithm",
+                    entry.name
+                )));
+            }
             let refusal = || {
                 Failure::usage(format!(
                     "{} decides once: expected neither --rounds nor --lasts",
@@ -90,7 +106,9 @@ impl LongRun {
             return Ok(Some(LongRun { rounds: args.rounds, lasts: args.lasts, has_requests }));
         }
         // A limit of rounds could end the run before its faults.
-        let rounds = (args.kills.is_empty() && args.restarts.is_none()).then_some(DEFAULT_ROUNDS);
+        let has_faults =
+            !args.kills.is_empty() || args.restarts.is_some() || args.lasting.condition.is_some();
+        let rounds = (!has_faults).then_some(DEFAULT_ROUNDS);
         let last_kill = args.kills.iter().map(|(_, at)| *at).max().unwrap_or_default();
         Ok(Some(LongRun {
             rounds,
@@ -129,6 +147,12 @@ fn admitted<'a>(registry: &'a Registry, args: &args::Cluster) -> Result<&'a Entr
             must_not_restart(&entry.name, predicate)
         )));
     }
+    if args.lasting.condition == Some(Condition::SlowSyncs)
+        && args.restarts.is_none()
+        && args.storage.is_none()
+    {
+        return Err(Failure::usage("--condition slow-syncs needs disks: add --storage FOLDER"));
+    }
     Ok(entry)
 }
 
@@ -151,8 +175,8 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
             if args.repeat > 1 { base.join(format!("run-{number}")) } else { base.clone() };
         std::fs::create_dir_all(&folder)
             .map_err(|e| Failure::usage(format!("{}: {e}", folder.display())))?;
-        let plan = Plan { entry, args, inputs, parameters, faulty, long_lived, seed, folder };
-        let ran = plan.run()?;
+        let mut plan = Plan { entry, args, inputs, parameters, faulty, long_lived, seed, folder };
+        let ran = plan.run_long_enough()?;
         let holds = ran.assessment.verdict() == Verdict::Holds;
         verdicts.push(ran.assessment.verdict());
         below += ran.processes.iter().map(Process::left_below_ready).sum::<u64>();
@@ -223,6 +247,57 @@ pub fn written(parameters: &Datum) -> Vec<(String, String)> {
 }
 
 impl Plan<'_> {
+    /// Unless the user has chosen the length, a run that is too short to show the progress of a log
+    /// is followed by one that can tell a delay from a stall.
+    fn run_long_enough(&mut self) -> Result<Ran, Failure> {
+        if self.args.rounds.is_some() || self.args.lasts.is_some() {
+            return self.run();
+        }
+
+        let trips = ROUND_TRIPS_PER_PROCESS * self.args.n as u64;
+        self.extend(Duration::from_nanos(trips * self.lasting().round_trip()));
+        let ran = self.run()?;
+        let Some(Progress::Open(wait)) = ran.progress else { return Ok(ran) };
+        if !ran.assessment.problems.is_empty() || !self.faults_end() {
+            return Ok(ran);
+        }
+
+        let extension = self.stall_time().saturating_mul(2);
+        eprintln!("{wait}; running again, {} s longer", extension.as_secs());
+        self.extend(extension);
+        self.long_lived = self.long_lived.map(|run| LongRun { rounds: None, ..run });
+        self.run()
+    }
+
+    fn extend(&mut self, by: Duration) {
+        if let Some(LongRun { lasts: Some(lasts), .. }) = &mut self.long_lived {
+            *lasts = lasts.saturating_add(by);
+        }
+    }
+
+    fn lasting(&self) -> Lasting {
+        let of = |condition| Lasting::of(condition, self.seed, self.args.n);
+        self.args.lasting.condition.map(of).unwrap_or_default()
+    }
+
+    /// Loss and lies last for the whole run, and may prevent every good phase.
+    fn faults_end(&self) -> bool {
+        self.args.lasting.loss == 0.0 && self.faulty.is_empty()
+    }
+
+    /// A connected member of a log that waits this long has stalled.
+    fn stall_time(&self) -> Duration {
+        let allowance = self.args.round_timeout.saturating_mul(STALL_TIMEOUTS);
+        Duration::from_nanos(self.lasting().starvation_time()).saturating_add(allowance)
+    }
+
+    fn progress(&self, commits: &Commits, processes: &[Process]) -> Option<Progress> {
+        let is_alive = |(id, p): (usize, &Process)| !p.killed && !self.is_faulty(id);
+        let alive: Vec<bool> = processes.iter().enumerate().map(is_alive).collect();
+        let quorum = quorum(self.entry.machine.faults(self.parameters).ok()?, self.args.n);
+        commits.progress(&self.lasting().connected(&alive, quorum), self.stall_time())
+    }
+
     fn run(&self) -> Result<Ran, Failure> {
         let start = now();
         let file = self.folder.join("cluster.toml");
@@ -238,7 +313,8 @@ impl Plan<'_> {
         if let Some(storage) = self.storage() {
             let _ = std::fs::remove_dir_all(storage);
         }
-        let Lived { processes, kills, timed_out } = Lives::new(self, &file, start).run()?;
+        let Lived { processes, kills, timed_out, commits } =
+            Lives::new(self, &file, start).run()?;
         if processes.iter().any(|process| process.has_rejected) {
             let sort = &self.entry.machine.algorithm().request;
             return Err(Failure::usage(format!(
@@ -264,7 +340,12 @@ impl Plan<'_> {
         let (traces, mut forgeries) = read(&traces)?;
         self.faulty.iter().for_each(|p| forgeries.add_faulty(*p));
         let found = replay_traces(self.entry, &traces, &forgeries, Judging::Sampled)?;
-        let assessment = self.assess(&processes, &traces, &found, timed_out);
+        let mut assessment = self.assess(&processes, &traces, &found, timed_out);
+        let progress = commits.as_ref().and_then(|commits| self.progress(commits, &processes));
+        if let Some(commits) = &commits {
+            self.assess_progress(progress, commits.log.is_declared, &mut assessment);
+        }
+
         let mut recovered = vec![vec![]; self.args.n];
         traces
             .iter()
@@ -277,6 +358,7 @@ impl Plan<'_> {
             kills,
             recovered,
             assessment,
+            progress,
             seconds: start.elapsed().as_secs_f64(),
         })
     }
@@ -323,7 +405,7 @@ impl Plan<'_> {
             self.args.round_timeout.as_millis(),
             self.assumed(),
             if self.storage().is_some() { Recovery::Disk } else { Recovery::None },
-            self.args.loss,
+            self.args.lasting.loss,
         );
         let parameters = written(self.parameters);
         if !parameters.is_empty() {

@@ -1,10 +1,12 @@
 //! One instance at one process of a cluster, from its input to its end.
 
 mod faulty;
+mod impairment;
 mod long_lived;
 mod outputs;
 
 pub use faulty::{FaultyOptions, run_faulty};
+pub use impairment::Impairment;
 pub use long_lived::{Application, Report, Session, Summary, run_long_lived};
 
 use crate::host::{Host, Identity, TraceFile, nanos};

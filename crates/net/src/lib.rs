@@ -47,6 +47,8 @@ pub use certificates::{issue_certificates, make_certificates};
 pub use clients::{ClientId, Clients, FromClient, Waker};
 pub use clock::{Deadline, unix_time};
 pub use cluster::{Cluster, Recovery, TransportKind};
+#[doc(hidden)]
+pub use driver::Impairment;
 pub use driver::{
     Application, Ending, Event, Options, Outcome, Report, Session, Summary, run, run_long_lived,
 };

@@ -6,6 +6,7 @@
 use crate::chance::Chance;
 use heardof_core::typed::Typed;
 use heardof_core::{Datum, Sort};
+use heardof_node::agreed_stream;
 use std::cell::Cell;
 use std::sync::Arc;
 
@@ -21,13 +22,20 @@ pub struct LogOutput {
     pub field: &'static str,
     /// Whether the specification lists the problem `ReplicatedLog`.
     pub is_declared: bool,
-    entry: Sort,
+    /// The type of its elements.
+    pub entry: Sort,
     request: Sort,
 }
 
 impl LogOutput {
-    /// The first such output. Without `ReplicatedLog`, requests must also have room for a number:
-    /// a process id in a log is no evidence that requests are commands.
+    /// Whether the algorithm lists `ReplicatedLog`.
+    pub fn is_declared_by(typed: &Typed) -> bool {
+        typed.source.problems.iter().any(|problem| problem == "ReplicatedLog")
+    }
+
+    /// The first such output. Without `ReplicatedLog`, a property must state its prefix agreement,
+    /// and requests must have room for a number: a process id in a log is no evidence that requests
+    /// are commands.
     pub fn of(typed: &Typed) -> Option<LogOutput> {
         let algorithm = &typed.source;
         if !typed.lifetime().is_long_lived() || !typed.reads_requests() {
@@ -35,12 +43,13 @@ impl LogOutput {
         }
 
         let request = &algorithm.request;
-        let is_declared = algorithm.problems.iter().any(|problem| problem == "ReplicatedLog");
+        let is_declared = LogOutput::is_declared_by(typed);
         if !is_declared && numbered(request, 1, 0).is_none() {
             return None;
         }
 
-        let outputs = algorithm.fields.iter().filter(|field| field.output);
+        let is_agreed = |name| is_declared || agreed_stream(typed) == Some(name);
+        let outputs = algorithm.fields.iter().filter(|field| field.output && is_agreed(field.name));
         outputs.filter(|field| field.sort.array_len().is_none()).find_map(|field| {
             let entry = field.sort.as_sequence()?;
             entry.any(&|part| part == request).then(|| LogOutput {

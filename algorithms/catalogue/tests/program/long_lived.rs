@@ -1,6 +1,8 @@
 //! `run`, `cluster`, `replay` and `bench` of long-lived algorithms, and verdicts that follow only
 //! the specification.
 
+mod progress;
+
 use heardof_core::trace::{Budget, Claim, NO_DIGEST, Record, Replayer, RoundRecord, Trace};
 use heardof_core::{Machine, Native};
 use heardof_net::reserve_addresses;

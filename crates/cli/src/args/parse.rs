@@ -3,6 +3,7 @@
 use super::{Sizes, Values};
 use heardof_net::TransportKind;
 use heardof_node::faulty::Lie;
+use heardof_sim::Condition;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
@@ -109,6 +110,15 @@ pub fn lie(name: &str) -> Result<Lie, String> {
     Lie::named(name)
         .filter(|lie| Lie::OF_MEMBERS.contains(lie))
         .ok_or_else(|| format!("expected one of {}", all.join(", ")))
+}
+
+/// Reads the name of a condition of links or disks. A local cluster has `--kill` for a failover.
+pub fn condition(name: &str) -> Result<Condition, String> {
+    let all = || Condition::ALL.iter().copied().filter(|known| *known != Condition::Failover);
+    let names: Vec<&str> = all().map(Condition::name).collect();
+    all()
+        .find(|known| known.name() == name)
+        .ok_or_else(|| format!("expected one of {}", names.join(", ")))
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ use super::{Pictures, parse};
 use clap::Args as Arguments;
 use heardof_net::TransportKind;
 use heardof_node::faulty::Lie;
+use heardof_sim::Condition;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -64,9 +65,29 @@ pub struct Run {
     /// A long-lived process begins each phase at once, also without a request
     #[arg(long)]
     pub no_rest: bool,
+    /// For `cluster`: injects this process's part of a lasting condition
+    #[arg(long, hide = true, value_parser = parse::condition, requires = "condition_seed")]
+    pub condition: Option<Condition>,
+    /// The seed that selects the members and delays of that condition
+    #[arg(long, hide = true, requires = "condition")]
+    pub condition_seed: Option<u64>,
     /// Prints one JSON object per line
     #[arg(long)]
     pub json: bool,
+}
+
+/// The faults of a local cluster that last for the whole run.
+#[derive(Arguments, Debug)]
+pub struct LastingFaults {
+    /// The probability, from 0 to below 1, that a message is thrown away on arrival: 0.2 loses a
+    /// fifth of all messages
+    #[arg(long, value_parser = parse::probability, default_value = "0", value_name = "PROBABILITY")]
+    pub loss: f64,
+    /// Runs a long-lived algorithm under a lasting condition: `distant`, `distant-member`,
+    /// `slow-link`, `slow-syncs`, `answers-last`, `partial-partition`, `one-way-partition`,
+    /// `deaf-member` or `mute-member`. The seed selects members and delays
+    #[arg(long, value_parser = parse::condition, conflicts_with = "faulty", value_name = "KIND")]
+    pub condition: Option<Condition>,
 }
 
 /// `cluster`
@@ -78,6 +99,7 @@ pub struct Run {
                         ben_or -n 5 --repeat 50\n  heardof cluster pbft_normal -n 4 --transport \
                         tls --faulty 3\n  heardof cluster last_voting -n 3 --html run.html\n  \
                         heardof cluster raft -n 3 --lasts 5s --restarts 10\n  heardof cluster \
+                        stable_log -n 3 --condition partial-partition\n  heardof cluster \
                         abd -n 3 --rounds 300 --loss 0.1\n\nExit codes: 0 the recorded run \
                         replays and satisfies the specification; 1 it does not, and the problem \
                         is shown; 2 usage or environment; 3 inconclusive: the run tested \
@@ -97,10 +119,9 @@ pub struct Cluster {
     /// for this run)
     #[arg(long, value_parser = parse::transport, default_value = "udp", value_name = "udp|tcp|tls")]
     pub transport: TransportKind,
-    /// The probability, from 0 to below 1, that a message is thrown away on arrival: 0.2 loses a
-    /// fifth of all messages
-    #[arg(long, value_parser = parse::probability, default_value = "0", value_name = "PROBABILITY")]
-    pub loss: f64,
+    /// The faults that last for the whole run
+    #[command(flatten)]
+    pub lasting: LastingFaults,
     /// Kills a process, as with `kill -9`, some time after the start: `2@50ms`; may be given
     /// several times
     #[arg(long = "kill", value_parser = parse::kill, value_name = "PROCESS@TIME")]
@@ -129,12 +150,12 @@ pub struct Cluster {
     /// algorithm blocks
     #[arg(long, value_parser = parse::duration, default_value = "20ms", value_name = "TIME")]
     pub round_timeout: Duration,
-    /// How many rounds a long-lived algorithm runs [default: 1000, unless there is --lasts, --kill
-    /// or --restarts]
+    /// How many rounds a long-lived algorithm runs [default: 1000, unless there is --lasts, --kill,
+    /// --restarts or --condition]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     pub rounds: Option<usize>,
     /// How long a long-lived algorithm runs [default without --rounds: until 2s after the last
-    /// --kill]
+    /// --kill, and longer if a log needs that to show progress]
     #[arg(long, value_parser = parse::duration, value_name = "TIME")]
     pub lasts: Option<Duration>,
     /// Time limit for one run of the whole cluster, on top of --lasts; processes that are still

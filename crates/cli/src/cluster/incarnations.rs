@@ -8,9 +8,10 @@
 
 use super::Plan;
 use super::process::{Process, Reaction};
+use super::progress::Commits;
 use crate::Failure;
-use heardof_drivers::json_values::to_json;
-use heardof_sim::Chance;
+use heardof_drivers::json_values::{Reader, to_json};
+use heardof_sim::{Chance, LogOutput};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -51,6 +52,8 @@ pub struct Lived {
     pub kills: Kills,
     /// Some had to be killed for time had run out.
     pub timed_out: bool,
+    /// `None` unless the algorithm is a replicated log.
+    pub commits: Option<Commits>,
 }
 
 /// Why a process is killed.
@@ -110,12 +113,13 @@ impl<'a> Lives<'a> {
         let n = plan.args.n;
         let (send, news) = channel();
         let processes = (0..n).map(|_| Process::default()).collect();
+        let commits = LogOutput::of(&plan.entry.program()).map(|log| Commits::new(log, n));
         Lives {
             plan,
             file,
             start,
             lives: (0..n).map(|_| Life::default()).collect(),
-            lived: Lived { processes, kills: Kills::default(), timed_out: false },
+            lived: Lived { processes, kills: Kills::default(), timed_out: false, commits },
             doomed: plan.args.kills.clone(),
             left: plan.args.restarts.unwrap_or(0) as u64,
             next: None,
@@ -178,7 +182,11 @@ impl<'a> Lives<'a> {
 
     fn hear(&mut self, id: usize, line: &str) {
         let Some(run) = self.plan.long_lived else { return self.lived.processes[id].hear(line) };
-        if self.lived.processes[id].hear_long_lived(line) == Reaction::SendRequest {
+        let was_running = self.lived.processes[id].is_running;
+        let reaction = self.lived.processes[id].hear_long_lived(line);
+        self.follow_log(id, was_running);
+
+        if reaction == Reaction::SendRequest {
             let now = self.start.elapsed();
             self.begun.get_or_insert(now);
             let is_delayed = self.requests.below(DELAYED_REQUESTS) == 0;
@@ -191,10 +199,34 @@ impl<'a> Lives<'a> {
         }
     }
 
+    /// Notes what the last line of a process means for the progress of a log.
+    fn follow_log(&mut self, id: usize, was_running: bool) {
+        let Some(commits) = &mut self.lived.commits else { return };
+        let process = &self.lived.processes[id];
+        let now = self.start.elapsed();
+        if process.end.is_some() {
+            commits.end(now);
+        } else if process.is_running && !was_running {
+            commits.disturb(now);
+        }
+
+        let reader = Reader { n: self.lives.len() };
+        if let Some(entries) = process.reported.get(commits.log.field)
+            && let Some(entry) = entries.get(commits.length(id))
+            && let Ok(entry) = reader.read(entry, &commits.log.entry)
+        {
+            commits.append(id, entry, now);
+        }
+    }
+
     /// Writes a generated request to a process. It has read all earlier ones, so the pipe is empty.
     fn request(&mut self, id: usize) {
         let sort = &self.plan.entry.machine.algorithm().request;
-        let request = sort.draw(self.lives.len(), &mut |bound| self.requests.below(bound));
+        // Half of the requests of a log show its progress, and the others cover their whole type.
+        let request = match &self.lived.commits {
+            Some(commits) if self.requests.permille(500) => commits.request(id),
+            _ => sort.draw(self.lives.len(), &mut |bound| self.requests.below(bound)),
+        };
         if let (Some(request), Some(input)) =
             (request, self.lives[id].child.as_mut().and_then(|child| child.stdin.as_mut()))
         {
@@ -274,6 +306,12 @@ impl<'a> Lives<'a> {
 
     /// As `kill -9`. One that has ended by itself cannot be killed any more, and need not.
     fn kill(&mut self, id: usize, struck: Struck) {
+        match &mut self.lived.commits {
+            Some(commits) if struck == Struck::TimeIsUp => commits.end(self.start.elapsed()),
+            Some(commits) => commits.disturb(self.start.elapsed()),
+            None => {}
+        }
+
         let life = &mut self.lives[id];
         match &mut life.child {
             Some(child) => {
@@ -394,6 +432,10 @@ impl<'a> Lives<'a> {
         ]);
         if let Some(storage) = plan.storage() {
             command.arg("--storage").arg(storage);
+        }
+        if let Some(condition) = plan.args.lasting.condition {
+            command.args(["--condition", condition.name()]);
+            command.args(["--condition-seed", &plan.seed.to_string()]);
         }
         if let Some(run) = plan.long_lived {
             command.arg("--long-lived").args((!run.has_requests).then_some("--no-rest"));

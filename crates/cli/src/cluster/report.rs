@@ -2,6 +2,7 @@
 
 use super::incarnations::Kills;
 use super::process::Process;
+use super::progress::Progress;
 use super::verdict::Assessment;
 use super::{Plan, Ran};
 use crate::registry::quoted;
@@ -44,13 +45,15 @@ impl Plan<'_> {
         } else {
             format!(", {}", self.parameters)
         };
-        let loss = if self.args.loss > 0.0 {
-            format!(", {} % loss", self.args.loss * 100.0)
+        let loss = if self.args.lasting.loss > 0.0 {
+            format!(", {} % loss", self.args.lasting.loss * 100.0)
         } else {
             String::new()
         };
+        let condition =
+            self.args.lasting.condition.map_or(String::new(), |_| format!(", {}", self.lasting()));
         format!(
-            "{}: {} processes over {}{loss}{parameters}",
+            "{}: {} processes over {}{loss}{condition}{parameters}",
             self.entry.heading(),
             self.args.n,
             self.args.transport
@@ -97,13 +100,14 @@ impl Plan<'_> {
             (!args.inputs.is_empty())
                 .then(|| format!("--inputs {}", quoted(&args.inputs.join(",")))),
         );
-        words.extend((args.loss > 0.0).then(|| format!("--loss {}", args.loss)));
+        words.extend((args.lasting.loss > 0.0).then(|| format!("--loss {}", args.lasting.loss)));
         words.extend(args.kills.iter().map(|(id, at)| format!("--kill {id}@{}ms", at.as_millis())));
         words.extend(self.faulty.iter().map(|p| format!("--faulty {}", p.index())));
         words.extend(
             (!self.faulty.is_empty())
                 .then(|| format!("--lies {}", super::faulty::names(&args.lies))),
         );
+        words.extend(args.lasting.condition.map(|condition| format!("--condition {condition}")));
         words.extend(args.restarts.map(|restarts| format!("--restarts {restarts}")));
         words.extend(args.rounds.map(|rounds| format!("--rounds {rounds}")));
         words.extend(args.lasts.map(|lasts| format!("--lasts {}ms", lasts.as_millis())));
@@ -182,6 +186,9 @@ impl Plan<'_> {
         if self.long_lived.is_some() {
             coverage(&ran.found).iter().for_each(|line| println!("{line}"));
         }
+        if ran.progress == Some(Progress::Shown) {
+            println!("progress: every connected member committed requests and kept up");
+        }
         let Assessment { problems, doubts, notes, success } = &ran.assessment;
         notes.iter().for_each(|note| println!("note: {note}"));
         // The last line has the first finding.
@@ -226,6 +233,7 @@ impl Plan<'_> {
             "process_rounds": ran.found.replay.process_rounds, "mismatches": ran.found.replay.mismatch_count, "problems": ran.assessment.problems,
             "inconclusive": ran.assessment.doubts, "notes": ran.assessment.notes, "compared_states": ran.found.compared_states,
             "claims": claims_json(&ran.found),
+            "progress_shown": ran.progress.map(|progress| progress == Progress::Shown),
         })
     }
 }

@@ -5,6 +5,7 @@
 //! nothing is committed either, so the run is inconclusive.
 
 use super::process::Process;
+use super::progress::Progress;
 use super::{LongRun, Plan};
 use crate::Verdict;
 use crate::replay::{some_rounds, violations};
@@ -87,6 +88,31 @@ impl Plan<'_> {
             }
         }
         assessment
+    }
+
+    /// A stall is a problem if the algorithm `claims` to be a `ReplicatedLog` on any network.
+    pub(super) fn assess_progress(
+        &self,
+        progress: Option<Progress>,
+        claims: bool,
+        assessment: &mut Assessment,
+    ) {
+        let Assessment { problems, doubts, notes, .. } = assessment;
+        match progress {
+            Some(Progress::Shown) => {}
+            None => notes.push("progress was not tested: no quorum is connected".into()),
+            Some(Progress::Open(wait) | Progress::Stalled(wait)) if !self.faults_end() => {
+                notes.push(format!("progress was not shown, but the faults never ended: {wait}"));
+            }
+            Some(Progress::Open(wait)) => {
+                notes.push(format!("the run was too short to show progress: {wait}; see --lasts"));
+            }
+            Some(Progress::Stalled(wait)) => {
+                let is_required = claims && assumed(self.entry).is_empty();
+                let findings = if is_required { problems } else { doubts };
+                findings.push(format!("no progress, although a quorum is connected: {wait}"));
+            }
+        }
     }
 
     /// What is wrong whatever the lifetime.
@@ -212,8 +238,9 @@ impl Plan<'_> {
             .iter()
             .find(|spec| spec.kind == SpecKind::Termination)
             .map(|spec| &spec.name);
-        let has_faults =
-            self.args.loss > 0.0 || !self.faulty.is_empty() || processes.iter().any(|p| p.killed);
+        let has_faults = self.args.lasting.loss > 0.0
+            || !self.faulty.is_empty()
+            || processes.iter().any(|p| p.killed);
         assessment.success = "nothing was violated";
         match (termination, found.terminated, broken) {
             (Some(name), Some(true), _) if !self.entry.program().promises_outputs() => {

@@ -4,8 +4,10 @@
 use super::{Process, end_event};
 use crate::{Failure, Verdict};
 use heardof_drivers::terminal::Terminal;
-use heardof_net::{Ending, Session};
+use heardof_net::{Ending, Impairment, Session};
 use heardof_node::LongLived;
+use heardof_sim::Lasting;
+use std::time::Duration;
 
 pub(super) fn run(
     Process { entry, args, cluster, input, options, banner }: Process<'_>,
@@ -15,6 +17,14 @@ pub(super) fn run(
     let mut session =
         Session::new(options, if args.no_rest { settings.without_rest() } else { settings });
     session.rounds = args.rounds.map(|rounds| rounds as u64);
+    if let Some((condition, seed)) = args.condition.zip(args.condition_seed) {
+        let lasting = Lasting::of(condition, seed, cluster.n());
+        let link_delays = (0..cluster.n()).map(|to| lasting.delay(args.id, to)).collect();
+        session.impairment = Some(Impairment::new(link_delays, lasting.sync_delay(args.id)));
+        // A deaf member hears no peer, and must not exit for that.
+        session.options.wait = Duration::MAX;
+    }
+
     let mut terminal = Terminal::new(&typed, cluster.n(), args.json, banner);
     let outcome =
         entry.typed.run_long_lived(&cluster, args.id, &input, &session, &mut terminal)?.outcome;

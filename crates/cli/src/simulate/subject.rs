@@ -300,7 +300,12 @@ impl<'a> Subject<'a> {
         let Some(Coverage { progress, .. }) = &runs.coverage else { return };
         progress::print(progress);
 
-        if progress.runs.is_empty() && LogOutput::of(&self.entry.program()).is_some() {
+        let has_log = LogOutput::of(&self.entry.program()).is_some();
+        if !has_log && LogOutput::is_declared_by(&self.entry.program()) {
+            println!(
+                "progress was not tested: no `#[output]` is a `Vec` that contains the requests"
+            );
+        } else if has_log && progress.runs.is_empty() {
             println!(
                 "progress was not tested: it needs a run within the assumptions, with a connected \
                  quorum and at most {MAX_PROGRESS_MEMBERS} processes"

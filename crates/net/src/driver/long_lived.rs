@@ -6,6 +6,7 @@
 //!   └──────────────────────────────────────────────────────────────────────────────────────────────┘
 //! ```
 
+use super::impairment::Impairment;
 use super::outputs::{Change, Outputs};
 use super::{
     Ending, Event, INSTANCE, LONGEST_WAIT, Options, Outcome, Single, alone, config, own_seed,
@@ -38,12 +39,15 @@ pub struct Session {
     /// It ends when it has completed at least this number of rounds, those before a restart
     /// included.
     pub rounds: Option<u64>,
+    /// The delays that a test injects. **No stable API.**
+    #[doc(hidden)]
+    pub impairment: Option<Impairment>,
 }
 
 impl Session {
     /// Without a limit of rounds.
     pub fn new(options: Options, settings: LongLived) -> Session {
-        Session { options, settings, rounds: None }
+        Session { options, settings, rounds: None, impairment: None }
     }
 }
 
@@ -183,6 +187,7 @@ pub fn run_long_lived<P: Specified>(
         begun: None,
         waits_for_room: false,
         alarm: None,
+        impairment: session.impairment.clone(),
     };
     driver.run(cluster, me, session)
 }
@@ -200,6 +205,7 @@ struct Driver<'a, P: Specified> {
     begun: Option<(Duration, Option<Duration>)>,
     waits_for_room: bool,
     alarm: Option<Alarm>,
+    impairment: Option<Impairment>,
 }
 
 impl<P: Specified> Driver<'_, P> {
@@ -237,7 +243,8 @@ impl<P: Specified> Driver<'_, P> {
             } else {
                 self.host.idle(&self.hosted).min(LONGEST_WAIT).min(remaining)
             };
-            self.host.wait(idle, &mut self.hosted, &mut |_, _, _| ())?;
+            let held = self.impairment.as_ref().map_or(idle, |held| held.idle(self.host.time()));
+            self.host.wait(idle.min(held), &mut self.hosted, &mut |_, _, _| ())?;
         }
     }
 
@@ -257,7 +264,11 @@ impl<P: Specified> Driver<'_, P> {
         let Driver { host, hosted, monitor, application, outcome, alarm, waits_for_room, .. } =
             self;
         let on_news = &mut |event: &Event<'_>| application.report(Report::Event(event));
-        host.settle(hosted, &mut |_, output| match (output, &mut *monitor) {
+        let node: &mut dyn Engine = match &mut self.impairment {
+            Some(impairment) => &mut impairment.apply(hosted, host.time()),
+            None => hosted,
+        };
+        host.settle(node, &mut |_, output| match (output, &mut *monitor) {
             (Output::Record(Record::Round(record)), Some(monitor)) => {
                 watch(monitor, record, on_news)
             }

@@ -41,11 +41,14 @@ const STALL_EVENTS_PER_LINK: u64 = 20_000;
 /// the [starvation time](Lasting::starvation_time) has passed.
 const STARVATION_ENTRIES_PER_MEMBER: usize = 40;
 
+/// That time begins no earlier than this after the faults, because they have inflated time-outs.
+const RECOVERY_TIME: u64 = 15_000 * MS;
+
 /// An algorithm without a log runs this many phases for each member after the faults.
 const PHASES_PER_MEMBER: usize = 4;
 
 /// At most this many rounds are replayed. Properties read whole logs, so the cost is quadratic.
-const MAX_REPLAYED_ROUNDS: usize = 600;
+const MAX_REPLAYED_ROUNDS: usize = 300;
 
 /// The faults after which a member forgets its promises or refuses to start.
 const DATA_LOSS: [FaultKind; 5] = [
@@ -194,11 +197,13 @@ impl ProgressTest {
         let calm_from = world.furthest() + 1;
 
         let quorum = quorum(faults, plan.n);
-        let is_by_design = |alive: &[bool]| {
+        let is_by_design = |stall: Stall, alive: &[bool]| {
             let mut model = LockStep::<P>::new(&inputs[0], parameters, &lasting);
             (0..plan.n).filter(|p| !alive[*p]).for_each(|p| model.kill(p));
             self.log.as_ref().is_some_and(|log| !log.is_declared)
-                && draw().is_some_and(|same| same.run(&mut model, &lasting, alive, quorum).is_err())
+                && draw()
+                    .and_then(|same| same.run(&mut model, &lasting, alive, quorum).err())
+                    .is_some_and(|in_model| is_lag(in_model) || !is_lag(stall))
         };
         let verdict = match &workload {
             Some(workload) => world.expect_progress(workload, quorum, &is_by_design),
@@ -211,6 +216,16 @@ impl ProgressTest {
 
         let (outcome, recordings) = world.into_recordings();
         Some(Trial { recordings, outcome, lasting, calm_from, verdict })
+    }
+}
+
+/// Whether the member is left behind. A model that only drops its requests does not excuse that.
+fn is_lag(stall: Stall) -> bool {
+    match stall {
+        Stall::Uncommitted { length, longest, .. } => {
+            longest >= length + STARVATION_ENTRIES_PER_MEMBER
+        }
+        Stall::Behind { .. } => true,
     }
 }
 
@@ -253,7 +268,7 @@ impl World<'_> {
         &mut self,
         workload: &Workload<'_>,
         quorum: usize,
-        is_by_design: &dyn Fn(&[bool]) -> bool,
+        is_by_design: &dyn Fn(Stall, &[bool]) -> bool,
     ) -> Verdict {
         let lasting = self.network.lasting;
         let alive = self.alive();
@@ -261,7 +276,8 @@ impl World<'_> {
             return Verdict::Untested;
         }
 
-        let mut nodes = Nodes { world: self, waited: 0, growth: 0 };
+        let mut nodes =
+            Nodes { recovered_at: self.now + RECOVERY_TIME, world: self, waited: 0, growth: 0 };
         let result = workload.run(&mut nodes, &lasting, &alive, quorum);
         if let Some((member, command)) = workload.unrequested() {
             return Verdict::Unrequested(member, command);
@@ -281,7 +297,11 @@ impl World<'_> {
             workload.load(),
             crashed.concat()
         );
-        if is_by_design(&alive) { Verdict::Limited(says) } else { Verdict::Stalled(stall, says) }
+        if is_by_design(stall, &alive) {
+            Verdict::Limited(says)
+        } else {
+            Verdict::Stalled(stall, says)
+        }
     }
 
     fn into_recordings(mut self) -> (Outcome, Vec<Recording>) {
@@ -299,6 +319,7 @@ impl World<'_> {
 /// The simulated nodes as a workload sees them.
 struct Nodes<'a, 'b> {
     world: &'a mut World<'b>,
+    recovered_at: u64,
     /// How long the last wait took.
     waited: u64,
     /// By how many entries the longest log grew meanwhile.
@@ -312,7 +333,7 @@ impl Cluster for Nodes<'_, '_> {
         let begun = world.now;
         let length = workload.longest();
 
-        let starves_at = begun + world.network.lasting.starvation_time();
+        let starves_at = begun.max(self.recovered_at) + world.network.lasting.starvation_time();
         let starves = |now| {
             now >= starves_at && workload.longest() >= length + STARVATION_ENTRIES_PER_MEMBER * n
         };
@@ -322,7 +343,16 @@ impl Cluster for Nodes<'_, '_> {
         }
         world.most_events = world.outcome.events + STALL_EVENTS_PER_LINK * (n * n) as u64;
         let end = begun + STALL_TIME_PER_MEMBER * n as u64;
-        world.until(end, &|world| is_done() || starves(world.now));
+        let is_over = |world: &World<'_>| is_done() || starves(world.now);
+
+        // The check of durability digests whole logs too, so it ends where the replay does.
+        world.until(end, &|world| is_over(world) || world.furthest() > MAX_REPLAYED_ROUNDS);
+        if !is_over(world) {
+            for machine in &mut world.machines {
+                machine.durability.take_if(|durability| durability.violation.is_none());
+            }
+            world.until(end, &is_over);
+        }
 
         self.waited = world.now - begun;
         self.growth = workload.longest() - length;
