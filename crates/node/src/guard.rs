@@ -196,8 +196,12 @@ impl Guard {
         // A refusal lasts until one of the two restarts.
         if !peer.is_refused() {
             let verdict = match self.roster.admit(&beat.roster, self.faulty) {
+                Ok(()) if peer.verdict() == Verdict::Doubted => Verdict::Doubted,
                 Ok(()) => peer.incarnation.compare(&self.history, beat, is_answer),
-                Err(mismatch) => Verdict::Mismatch(mismatch),
+                Err(mismatch) if beat.sees_mismatch || mismatch == Mismatch::LostState(self.me) => {
+                    Verdict::Mismatch(mismatch)
+                }
+                Err(_) => Verdict::Doubted,
             };
             if verdict == Verdict::Accepted {
                 if beat.is_responsive {
@@ -226,14 +230,18 @@ impl Guard {
             return;
         }
 
+        if verdict != Verdict::Accepted {
+            self.due.insert(q);
+        }
         self.notify(match verdict {
             Verdict::Mismatch(Mismatch::LostState(who)) if who == q => Notice::LostState(q),
             Verdict::Mismatch(Mismatch::OtherCluster) => Notice::OtherCluster(q),
             Verdict::EarlierRelease => Notice::EarlierRelease(q),
             Verdict::Conflict(_) => Notice::Conflict(q),
-            Verdict::Pending | Verdict::Accepted | Verdict::Mismatch(_) => return,
+            Verdict::Pending | Verdict::Accepted | Verdict::Doubted | Verdict::Mismatch(_) => {
+                return;
+            }
         });
-        self.due.insert(q);
     }
 
     fn update_standing(&mut self) {
@@ -352,8 +360,10 @@ impl Guard {
         let to = self.due.pop_first()?;
         let peer = &mut self.peers[to.index()];
         let beat = Heartbeat {
-            asks: std::mem::take(&mut peer.has_restarted) || peer.verdict() == Verdict::Pending,
+            asks: std::mem::take(&mut peer.has_restarted)
+                || matches!(peer.verdict(), Verdict::Pending | Verdict::Doubted),
             is_responsive: peer.is_heard() && !self.is_disk_full,
+            sees_mismatch: matches!(peer.verdict(), Verdict::Doubted | Verdict::Mismatch(_)),
             answers: peer.incarnation.number,
             whole: self.history.prefix(u64::MAX),
             common: self.history.prefix(peer.incarnation.length),

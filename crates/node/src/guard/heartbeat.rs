@@ -6,7 +6,7 @@
 //! A stamp has no payload. This is `heartbeat 1`; later releases may append to it:
 //!
 //! ```text
-//! heartbeat  32 | asks u8 | is responsive u8 | option of the receiver's incarnation | prefix | prefix | roster
+//! heartbeat  32 | asks u8 | is responsive u8 | sees a mismatch u8 | option of the receiver's incarnation | prefix | prefix | roster
 //! prefix     length u64 | hash u64
 //! ```
 
@@ -25,6 +25,8 @@ pub(super) struct Heartbeat {
     pub(super) asks: bool,
     /// The sender hears the receiver, and has room on its disk.
     pub(super) is_responsive: bool,
+    /// The sender has found that the two rosters do not fit.
+    pub(super) sees_mismatch: bool,
     /// The incarnation of the last heartbeat that the sender has got from the receiver.
     pub(super) answers: Option<u64>,
     /// The sender's history.
@@ -37,7 +39,8 @@ pub(super) struct Heartbeat {
 impl Heartbeat {
     pub(super) fn to_bytes(&self) -> Vec<u8> {
         let mut out = vec![];
-        (NUMBER, self.asks, self.is_responsive, self.answers).encode(&mut out);
+        (NUMBER, self.asks, self.is_responsive, self.sees_mismatch).encode(&mut out);
+        self.answers.encode(&mut out);
         for prefix in [self.whole, self.common] {
             (prefix.length, prefix.hash).encode(&mut out);
         }
@@ -47,14 +50,15 @@ impl Heartbeat {
 
     pub(super) fn decode(sender: Pid, n: usize, mut payload: &[u8]) -> Option<Heartbeat> {
         let input = &mut payload;
-        let (NUMBER, asks, is_responsive, answers) = Value::decode(input).ok()? else {
+        let (NUMBER, asks, is_responsive, sees_mismatch) = Value::decode(input).ok()? else {
             return None;
         };
+        let answers = Value::decode(input).ok()?;
         let mut prefix = || Value::decode(input).ok().map(|(length, hash)| Prefix { length, hash });
         let whole = prefix()?;
         let common = prefix()?;
         let roster = Roster::decode(sender, n, input).ok()?;
-        Some(Heartbeat { asks, is_responsive, answers, whole, common, roster })
+        Some(Heartbeat { asks, is_responsive, sees_mismatch, answers, whole, common, roster })
     }
 }
 

@@ -10,6 +10,9 @@ use crate::limits::MISSED_HEARTBEATS;
 pub(super) enum Verdict {
     Pending,
     Accepted,
+    /// The rosters differ, but the peer has not confirmed that. Its heartbeat may be a late one,
+    /// from a start that crashed before it had stored its life.
+    Doubted,
     Mismatch(Mismatch),
     /// It sends no stamps, although all processes were upgraded.
     EarlierRelease,
@@ -78,7 +81,7 @@ impl Peer {
     }
 
     pub(super) fn is_refused(&self) -> bool {
-        !matches!(self.verdict(), Verdict::Pending | Verdict::Accepted)
+        !matches!(self.verdict(), Verdict::Pending | Verdict::Doubted | Verdict::Accepted)
     }
 
     pub(super) fn is_heard(&self) -> bool {
@@ -86,6 +89,8 @@ impl Peer {
     }
 
     pub(super) fn is_responsive(&self) -> bool {
-        self.unresponsive < MISSED_HEARTBEATS && !self.is_refused()
+        self.unresponsive < MISSED_HEARTBEATS
+            && self.verdict() != Verdict::Doubted
+            && !self.is_refused()
     }
 }
