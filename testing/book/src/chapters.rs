@@ -52,6 +52,7 @@ chapters! {
     Speed = "../../../docs/book/src/speed.md";
     Sqlite = "../../../docs/book/src/sqlite.md";
     StableLog = "../../../docs/book/src/stable-log.md";
+    Safeguards = "../../../docs/book/src/safeguards.md";
     StateOnDisk = "../../../docs/book/src/state-on-disk.md";
     StoreAccess = "../../../docs/book/src/store-access.md";
     StoreBackup = "../../../docs/book/src/store-backup.md";
