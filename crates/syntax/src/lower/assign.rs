@@ -77,7 +77,7 @@ impl Lower<'_> {
         let (at, mut steps) = (e.op.span(), vec![]);
         let mut value = self.read(&e.right);
         let place = self.place(&e.left, Used::Repeatedly, &mut steps);
-        if !is_never_reference(&e.right) {
+        if !is_never_reference(&e.right) && !self.is_part_of_state(&e.right) {
             self.in_either_order(e, &mut value, &place, &mut steps);
         }
 
@@ -90,6 +90,19 @@ impl Lower<'_> {
             &steps,
             list("set", at, [place.clone(), operation(at, symbol, &place, &value)]),
         )
+    }
+
+    /// Whether `e` is a field or an element within the state, which holds no references.
+    fn is_part_of_state(&self, e: &Expr) -> bool {
+        let whole = match strip(e) {
+            Expr::Field(e) => strip(&e.base),
+            Expr::Index(e) => strip(&e.expr),
+            _ => return false,
+        };
+        match self.root(whole) {
+            Some((_, _, index)) => index == 0 && self.state_parameter().is_some(),
+            None => self.is_part_of_state(whole),
+        }
     }
 
     /// Rust evaluates the left side of `+=` first if the right side is a reference. The IR does not
