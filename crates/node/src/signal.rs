@@ -83,6 +83,15 @@ pub(crate) struct Fragment<'a> {
 }
 
 impl<'a> Signal<'a> {
+    /// Unlike the variant, this function takes a report of any lifetime.
+    pub(crate) fn ping(report: LinkReport<'_>) -> Signal<'_> {
+        Signal::Ping(report)
+    }
+
+    pub(crate) fn pong(report: LinkReport<'_>) -> Signal<'_> {
+        Signal::Pong(report)
+    }
+
     pub(crate) fn encode(self, out: &mut Vec<u8>) {
         match self {
             Signal::Probe => out.push(1),

@@ -148,7 +148,7 @@ impl<P: Process> Instance<P> {
         }
 
         for q in turn.shared.others() {
-            turn.shared.report_links(q, turn.now, |own| Signal::Ping(own));
+            turn.shared.report_links(q, turn.now, Signal::ping);
             if pacing(turn.shared).suspects(q) {
                 turn.shared.signal(q, self.id, self.round, Signal::Probe);
             }

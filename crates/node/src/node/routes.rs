@@ -59,9 +59,9 @@ impl<P: Process> Node<P> {
             Signal::Ping(report) => {
                 links.handle_ping(now, sender, report);
                 if links.is_down(sender) {
-                    self.shared.report_links(sender, now, |own| Signal::Ping(own));
+                    self.shared.report_links(sender, now, Signal::ping);
                 }
-                self.shared.report_links(sender, report.pinged_at, |own| Signal::Pong(own));
+                self.shared.report_links(sender, report.pinged_at, Signal::pong);
             }
             Signal::Pong(report) => links.handle_pong(now, sender, report),
             Signal::Relay { to, frame } => {
