@@ -8,7 +8,8 @@
 //! two processes that take turns being a round ahead may produce a late message only once in many
 //! rounds. Loss and crashes produce none, and longer rounds would not help against them. Most
 //! instances are too short to adapt, so each starts with the time-out that earlier ones needed
-//! ([`Pace`]). A long-lived instance also measures its [round trips](crate::links).
+//! ([`Pace`]). A long-lived instance also measures its [round trips](crate::links), and keeps a
+//! grown time-out until the round that needed it has recurred.
 //!
 //! Late messages do not reveal every race, so the minimum time-out of an undecided instance also
 //! grows with its round number: [`patience`]. Dwork, Lynch and Stockmeyer (Consensus in the
@@ -108,6 +109,16 @@ impl RoundClock {
         if behind <= 64 && self.hurried >> (behind - 1) & 1 == 1 {
             self.too_short = true;
         }
+    }
+
+    /// Whether the time-out grows in the next round.
+    pub(crate) fn is_too_short(&self) -> bool {
+        self.too_short
+    }
+
+    /// Raises the time-out of later rounds to at least `timeout`.
+    pub(crate) fn raise_to(&mut self, timeout: u64) {
+        self.timeout = self.timeout.max(timeout);
     }
 
     /// Lets the time-out grow in the next round.

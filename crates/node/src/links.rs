@@ -26,6 +26,8 @@ struct Link {
     unanswered: u32,
     unanswered_since: u64,
     is_down: bool,
+    /// No frame of the peer has arrived on any route since the ping at this time.
+    silent_since: Option<u64>,
     /// The peer has asked for more of a large message, and has not entered a round since.
     is_fetching: bool,
     /// When the last ping of the peer arrived, unless that is long ago.
@@ -87,6 +89,22 @@ impl Links {
         self.diameter.saturating_mul(2).clamp(self.round_timeout, longest)
     }
 
+    fn outage(&self) -> u64 {
+        self.round_timeout.saturating_mul(OUTAGE).max(self.timeout())
+    }
+
+    pub(crate) fn note_frame(&mut self, from: Pid) {
+        self.links[from.index()].silent_since = None;
+    }
+
+    /// Whether the link to `q` is down, and `q` has sent nothing for an outage. If so, the next
+    /// ping begins a new period.
+    pub(crate) fn take_silence(&mut self, now: u64, q: Pid) -> bool {
+        let outage = self.outage();
+        let Link { silent_since, is_down, .. } = &mut self.links[q.index()];
+        *is_down && silent_since.take_if(|since| now.saturating_sub(*since) >= outage).is_some()
+    }
+
     /// Whether all peers are to be pinged now. If so, counts these pings.
     pub(crate) fn begin_pings(&mut self, now: u64) -> bool {
         if now < self.ping_at {
@@ -94,7 +112,7 @@ impl Links {
         }
         self.ping_at = now.saturating_add(self.round_timeout.saturating_mul(PING_INTERVAL));
 
-        let outage = self.round_timeout.saturating_mul(OUTAGE).max(self.timeout());
+        let outage = self.outage();
         for q in Pid::all(self.links.len()).filter(|q| *q != self.me) {
             let link = &mut self.links[q.index()];
             if link.unanswered == 0 {
@@ -103,6 +121,7 @@ impl Links {
             link.is_down |= link.unanswered >= UNANSWERED_PINGS
                 && now.saturating_sub(link.unanswered_since) >= outage;
             link.unanswered = link.unanswered.saturating_add(1);
+            link.silent_since.get_or_insert(now);
             link.pinged_at.take_if(|at| now.saturating_sub(*at) / 2 > outage);
         }
         self.measure();

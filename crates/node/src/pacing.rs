@@ -36,10 +36,16 @@ pub(crate) enum Pass {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Trust {
     Alive,
-    /// It was missing at a deadline, and has not answered the probe yet.
+    /// It was missing at a deadline or silent for an outage, and has not answered the probe yet.
     Probed,
-    /// It was still silent at the next deadline.
+    /// It was still silent at the next deadline, or after another outage.
     Suspected,
+}
+
+impl Trust {
+    fn lower(&mut self) {
+        *self = if *self == Trust::Alive { Trust::Probed } else { Trust::Suspected };
+    }
 }
 
 /// What the instance has learned about the phases in which the algorithm reads requests.
@@ -81,6 +87,8 @@ pub(crate) struct Pacing {
     turns: usize,
     /// When the pause ends.
     wake_at: u64,
+    /// The first round in which the time-out may shrink again.
+    pub(crate) shrinks_from: u64,
     pub(crate) offer: Offer,
     attempt: Attempt,
     /// The leader under which the last request was read, and when, unless another has taken over.
@@ -117,6 +125,7 @@ impl Pacing {
             skipped: 0,
             turns: 0,
             wake_at: 0,
+            shrinks_from: 0,
             offer: Offer::Empty,
             attempt: Attempt::First,
             entrusted: None,
@@ -225,6 +234,7 @@ impl Pacing {
 
     /// Notes a frame of `q`.
     pub(crate) fn heard(&mut self, q: Pid) {
+        self.links.note_frame(q);
         let is_useless = self.has_shortcuts() && self.links.is_deaf(q);
         self.trust[q.index()] = if is_useless { Trust::Suspected } else { Trust::Alive };
     }
@@ -232,8 +242,17 @@ impl Pacing {
     /// Notes that `q` was missing at a deadline.
     pub(crate) fn missed(&mut self, q: Pid) {
         self.turns = self.trust.len() - 1;
-        let trust = &mut self.trust[q.index()];
-        *trust = if *trust == Trust::Alive { Trust::Probed } else { Trust::Suspected };
+        self.trust[q.index()].lower();
+    }
+
+    /// Whether a probe accompanies the ping for `q`. A long silence counts as a missed deadline,
+    /// because a process that always leaves its rounds to catch up reaches no deadline.
+    pub(crate) fn begin_probe(&mut self, now: u64, q: Pid) -> bool {
+        let was_silent = self.has_shortcuts() && self.links.take_silence(now, q);
+        if was_silent {
+            self.trust[q.index()].lower();
+        }
+        was_silent || self.suspects(q)
     }
 
     pub(crate) fn peer_entered(&mut self, q: Pid, round: u64) {

@@ -1,10 +1,10 @@
-//! Shrunk regression runs in which a process could wait for ever. Each has to end.
+//! Regression runs in which a process could wait for ever. Each has to end.
 
 use crate::programs::program;
-use heardof_algorithms::{PbftNormal, SlotVoting, UniformVoting, Ute};
+use heardof_algorithms::{PbftNormal, Raft, SlotVoting, StableLog, UniformVoting, Ute};
 use heardof_core::describe::Described;
 use heardof_core::program::TextProcess;
-use heardof_sim::{Choices, FaultKind, FaultPlan, Plan, judged};
+use heardof_sim::{Choices, Condition, FaultKind, FaultPlan, Plan, Swarm, judged};
 
 /// Runs a plan with these shares of faults, in thousandths.
 fn ends<P: Described>(faults: &[(FaultKind, u32)], plan: Plan) {
@@ -107,4 +107,31 @@ fn one_that_is_paused_when_a_long_storm_is_over() {
         };
         ends::<UniformVoting<u64>>(&[(FaultKind::Loss, 500), (FaultKind::Pause, 400)], plan);
     }
+}
+
+/// The run of `heardof simulate --seed SEED --instances 1 --rounds 5`, which has four members.
+fn commits<P: Described>(seed: u64) {
+    let plan = Swarm { slots: 1, ..Swarm::default() }.plan(seed);
+    assert_eq!(plan.n, 4, "the seed stands for another run now");
+
+    program::<P>().in_force(|| {
+        let choices =
+            Choices::all(&[4], 3).with_progress(Condition::ALL).heeding_text().with_rounds(5);
+        let judged = judged::<TextProcess>(plan, &choices, &Default::default());
+        assert!(judged.failures.is_empty(), "{}: {:?}", judged.plan, judged.failures);
+    });
+}
+
+/// It reaches no deadline, because the candidate gives up first and makes it catch up.
+#[test]
+#[ignore = "slow"]
+fn a_voter_that_waits_for_a_dead_member() {
+    commits::<StableLog<u64>>(973);
+}
+
+/// Its votes are late only once in a rotation of the coordinators.
+#[test]
+#[ignore = "slow"]
+fn a_candidate_that_opens_each_of_its_terms_early() {
+    commits::<Raft<u64>>(192);
 }

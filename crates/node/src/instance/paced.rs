@@ -13,6 +13,9 @@ use crate::wire::{Section, SectionKind};
 use heardof_core::process::{Process, Rounds};
 use heardof_core::{Phase, Pid};
 
+/// A grown time-out does not shrink until every process has coordinated this many phases.
+const HELD_ROTATIONS: usize = 2;
+
 /// The requests of a long-lived instance.
 pub(super) struct Requests<P: Process> {
     offer: Option<P::Request>,
@@ -138,7 +141,7 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// Measures the links and probes the suspected peers, if that is due.
+    /// Measures the links and probes the silent and the suspected peers, if that is due.
     fn ping(&self, turn: &mut Turn<'_, P>) {
         // A liar could claim any round trip, and assumed synchrony needs equal time-outs.
         let is_synchronous =
@@ -149,10 +152,34 @@ impl<P: Process> Instance<P> {
 
         for q in turn.shared.others() {
             turn.shared.report_links(q, turn.now, Signal::ping);
-            if pacing(turn.shared).suspects(q) {
+            if pacing(turn.shared).begin_probe(turn.now, q) {
                 turn.shared.signal(q, self.id, self.round, Signal::Probe);
             }
         }
+    }
+
+    /// Adapts the time-out for a new round. A race may recur only once in a rotation of the
+    /// coordinators, and the rounds in between must not undo the growth that it has caused.
+    pub(super) fn adapt_clock(
+        &mut self,
+        turn: &mut Turn<'_, P>,
+        by_deadline: bool,
+        patience: u64,
+        is_skipped: bool,
+    ) {
+        let paced = pacing(turn.shared);
+        let grows = self.clock.is_too_short();
+        if is_skipped || !grows && self.round < paced.shrinks_from {
+            return self.clock.start(turn.now, by_deadline);
+        }
+
+        if grows && self.is_benign() {
+            // The wait that was too short was at least this long: see `start_clock`.
+            self.clock.raise_to(paced.links.timeout());
+            let held_rounds = HELD_ROTATIONS * self.ctx.n() * P::Rounds::len();
+            paced.shrinks_from = self.round + held_rounds as u64;
+        }
+        self.clock.enter(&turn.shared.config.timing, turn.now, by_deadline, patience);
     }
 
     /// Starts the time-out of the round, now that its messages can leave. A leader may wait for

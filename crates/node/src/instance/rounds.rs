@@ -289,8 +289,8 @@ impl<P: Process> Instance<P> {
         // not raise the time-out.
         let patience =
             if turn.shared.config.retire_when_decided { patience(self.round) } else { 1 };
-        if PACED && paced == Some(Asks::Muted) && !injected(Bug::RoundTripIgnored) {
-            self.clock.start(turn.now, by_deadline);
+        if PACED && !injected(Bug::RoundTripIgnored) {
+            self.adapt_clock(turn, by_deadline, patience, paced == Some(Asks::Muted));
         } else {
             self.clock.enter(&turn.shared.config.timing, turn.now, by_deadline, patience);
         }
