@@ -12,11 +12,12 @@
 //!
 //! A good phase begins only after the phase before it has ended. Where the conditions above rely on
 //! progress inside the phase, or on the time, coins or states of a good one,
-//! `liveness/ROUND/any_phase` demands the same without that.
+//! `liveness/ROUND/any_phase` demands the same without that. So it does if a message that good
+//! rounds lack could make a process wait.
 
 use super::conditions::{Assembly, When};
 use super::eval::Eval;
-use super::rounds::nobody_blocks;
+use super::rounds::readiness;
 use super::value::is_true;
 use super::world::{Lowered, Place, Waiting};
 use crate::condition::ConditionKind;
@@ -37,14 +38,16 @@ impl Assembly<'_> {
         let enforces = !safety.is_empty() && self.assumed.is_empty();
         for (k, round) in self.algorithm.rounds.iter().enumerate() {
             self.world.waiting = Waiting::BlockOrSync;
-            let leaves = nobody_blocks(&mut self.world, round).map(|(formula, _)| formula);
+            let ready = readiness(&mut self.world, round);
             self.world.waiting = Waiting::Block;
-            if leaves.as_ref().is_ok_and(|leaves| is_true(&self.world.terms, *leaves)) {
+            if ready.as_ref().is_ok_and(|ready| is_true(&self.world.terms, ready.all_leave)) {
                 continue;
             }
-            let may_wait_elsewhere =
-                leaves.as_ref().is_ok_and(|leaves| self.depends_on_good_moment(k, *leaves));
-            let goal = leaves.and_then(|leaves| self.unless_finished(leaves));
+            let may_wait_elsewhere = ready.as_ref().is_ok_and(|ready| {
+                self.depends_on_good_moment(k, ready.one_leaves)
+                    || !self.is_monotone(ready.one_leaves)
+            });
+            let goal = ready.and_then(|ready| self.unless_finished(ready.all_leave));
             let delivered = enforces.then(|| self.all_delivered());
             if may_wait_elsewhere
                 || k > 0 && stages.iter().all(|&stage| !self.waypoints(stage, k).is_empty())
@@ -117,8 +120,11 @@ impl Assembly<'_> {
             return false;
         }
 
-        let Ok(delivered) = self.all_delivered() else { return true };
-        let mut of_network = vec![delivered, self.world.terms.n()];
+        let variable = self.world.terms.variable("p", Sort::Process);
+        let p = self.world.terms.var(variable);
+        let Ok(heard) = self.world.heard(0, p) else { return true };
+        let mut of_network = vec![heard, self.world.terms.n()];
+        of_network.extend(self.world.correct(p));
         self.world.parameter_values().map(&mut |term| {
             of_network.push(term);
             term

@@ -106,6 +106,15 @@ impl Assembly<'_> {
         })
     }
 
+    /// Whether the form of `formula` shows that further messages keep it true.
+    pub(super) fn is_monotone(&mut self, formula: Term) -> bool {
+        let Ok(chance) = self.world.chance(0) else { return false };
+        let heard = Heard { sets: chance.heard, least: vec![] };
+
+        hearing_helps(&self.world.terms, formula, &heard, true)
+            && !self.has_axiom_about(formula, &heard)
+    }
+
     /// Whether the axioms of the aggregates in a formula, or of those in these axioms, speak of
     /// heard-of sets.
     fn has_axiom_about(&self, formula: Term, heard: &Heard) -> bool {

@@ -128,8 +128,24 @@ pub(super) fn nobody_blocks<'a>(
     world: &mut World<'a>,
     round: &'a Round,
 ) -> Lowered<(Term, Vec<Obligation>)> {
+    readiness(world, round).map(|ready| (ready.all_leave, ready.obligations))
+}
+
+/// `ready` as formulas.
+pub(super) struct Readiness {
+    /// That the process in its free variable leaves the round, supposing that it runs.
+    pub(super) one_leaves: Term,
+    /// That every correct process that has not halted does.
+    pub(super) all_leave: Term,
+    obligations: Vec<Obligation>,
+}
+
+pub(super) fn readiness<'a>(world: &mut World<'a>, round: &'a Round) -> Lowered<Readiness> {
     let (mut eval, _) = acting(world, round, 0)?;
-    let Some(ready) = &round.ready else { return Ok((eval.terms().bool(true), vec![])) };
+    let Some(ready) = &round.ready else {
+        let always = eval.terms().bool(true);
+        return Ok(Readiness { one_leaves: always, all_leave: always, obligations: vec![] });
+    };
     let scope = eval.scope.clone();
     let state = match eval.me {
         Some(me) => eval.world.state_at(0, me.id)?,
@@ -154,7 +170,7 @@ pub(super) fn nobody_blocks<'a>(
     let formula = terms.forall(&scope, body);
     let source = world.unblocked(world.index_of(round));
     world.sources.note(source, &[formula], &obligations);
-    Ok((formula, obligations))
+    Ok(Readiness { one_leaves: leaves, all_leave: formula, obligations })
 }
 
 /// Equations as a tree of the choices in their values.
