@@ -671,3 +671,25 @@ fn changes_that_no_closure_or_operand_can_observe_are_accepted() {
         algorithm(&[("a.rs", &text("", body))]);
     }
 }
+
+/// The fingerprints are those that af242cfa computes.
+#[test]
+fn checks_of_bounds_change_no_stored_fingerprint() {
+    const HEAD: &str = "fn f(mut v: Vec<Option<u8>>, mut k: usize, o: Option<u8>) -> Option<usize>";
+    for (body, stored) in [
+        ("if let 1 = v[0].get_or_insert(o?) { return None; }", 0x70d0_b4b0_4c62_4224),
+        ("if let 1 = v[k + 1].get_or_insert(o? + 1) { k = 2; }", 0xaa82_64d2_fd77_5a97),
+        ("let 1 = v[0].get_or_insert(o?) else { return None };", 0x091a_d012_d756_5f00),
+        ("if k > 0 && let 1 = v[0].get_or_insert(o?) { k = 2; }", 0x4980_8b0a_54c6_8b70),
+        ("if k > 0 { v[0].get_or_insert(o?); }", 0xeacd_578e_72a7_de46),
+        ("for _ in 0..2 { v[0].get_or_insert(o?); }", 0xfb46_0db9_3fb3_7b76),
+        ("if let 1 = v[0].get_or_insert('a: { break 'a 1 }) { k = 2; }", 0x7774_b4ff_5f98_7ce8),
+        ("match v[0].get_or_insert(o?) { 1 => k = 2, _ => {} }", 0xa50f_e5e2_b5ce_f89e),
+        ("for (_, j) in (k..).zip(0..2) { k = j; }", 0xfad8_5844_c061_161c),
+    ] {
+        let helper = format!("#[pure] {HEAD} {{ {body} Some(k) }}");
+        let source = text(&helper, "f(vec![None], 0, None);");
+
+        assert_eq!(algorithm(&[("a.rs", &source)]).fingerprint(), stored, "{body}");
+    }
+}

@@ -65,12 +65,32 @@ fn make_end_exclusive(e: &mut Expr) {
     }
 }
 
-/// Stored fingerprints lack the statements that only tell the tools where compiled code panics.
+/// Stored fingerprints lack the bindings that only tell the tools where compiled code panics, and
+/// the blocks and conjunctions that exist only for them.
 fn remove_checks(e: &mut Expr) {
-    if let ExprNode::Block(statements) = &mut e.node {
-        statements.retain(
-            |e| !matches!(&e.node, ExprNode::Let(Pat::Bind(name), _) if name == "__checked"),
-        );
+    let is_check = |e: &Expr| match &e.node {
+        ExprNode::Let(Pat::Bind(name), _) | ExprNode::LetCond(Pat::Bind(name), _) => {
+            name == "__checked"
+        }
+        _ => false,
+    };
+
+    loop {
+        *e = match &mut e.node {
+            ExprNode::Block(statements) if statements.iter().any(is_check) => {
+                statements.retain(|statement| !is_check(statement));
+                if statements.len() != 1 {
+                    return;
+                }
+                statements.remove(0)
+            }
+            ExprNode::Op(Op::And, check, rest) | ExprNode::Op(Op::And, rest, check)
+                if is_check(check) =>
+            {
+                (**rest).clone()
+            }
+            _ => return,
+        };
     }
 }
 

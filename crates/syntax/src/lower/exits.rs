@@ -13,7 +13,7 @@
 //! source.
 
 use super::hygiene::tagged;
-use super::text::{UNCHANGEABLE, some_pattern};
+use super::text::{CHECKED, UNCHANGEABLE, some_pattern};
 use super::tree::{FIELD_VALUE, Tree};
 use crate::sexp::quoted;
 use std::collections::VecDeque;
@@ -286,7 +286,10 @@ impl Exits {
         let (otherwise, then) = (parts.remove(2), parts.remove(1));
         let mut first = conjuncts(parts.remove(0));
         let k = first.iter().position(|conjunct| leaves(conjunct, label)).unwrap_or(0);
-        if k == 0 {
+
+        // A check always succeeds. It must add no `if`, which would change the fingerprint.
+        if first[..k].iter().all(|conjunct| conjunct.is("letc", CHECKED)) {
+            before.extend(first.drain(..k).map(|check| Tree { head: "let".into(), ..check }));
             self.hoist(label, &mut first[0], before);
             return branch(&at, conjunction(&at, first), then, otherwise);
         }

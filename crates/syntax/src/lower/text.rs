@@ -14,6 +14,8 @@ pub const NESTED: &str = ".nested";
 /// The type of an array literal. Inference needs it only to refuse a default, which would be an
 /// empty sequence.
 pub const ARRAY: &str = "[_; _]";
+/// The variable of [`Step::check`].
+pub const CHECKED: &str = "__checked";
 
 /// What precedes an expression, as a statement or as a conjunct of a condition.
 #[derive(Clone)]
@@ -29,7 +31,7 @@ pub enum Step {
 impl Step {
     /// Evaluates `value` only to see whether it panics. The fingerprint leaves this variable out.
     pub fn check(value: String) -> Step {
-        Step::Bind("__checked".into(), value)
+        Step::Bind(CHECKED.into(), value)
     }
 
     /// The step where its pattern is irrefutable.
