@@ -58,12 +58,15 @@ pub fn unreached_good_phases(machine: &dyn Machine) -> Option<String> {
     let typed = machine.typed_program().ok()?;
     let needs_run = typed.specs.iter().any(|spec| reads(spec, of_state));
 
-    // In a model all processes may have halted or be faulty, any one may be the coordinator, and
-    // `#[initial]` may exclude its size.
-    let restricts =
-        |spec: &Spec| spec.kind == SpecKind::Initial || reads(spec, Effects::COORDINATOR);
-    let is_doubtful =
-        typed.halted.is_some() || typed.faults.is_some() || typed.specs.iter().any(restricts);
+    // In a model all processes may have halted or be faulty, any one may be the coordinator, no run
+    // may last until its round, and `#[initial]` may exclude its size. Several predicates may each
+    // have a model of another size.
+    let of_time = Effects::COORDINATOR | Effects::ROUND | Effects::PHASE;
+    let restricts = |spec: &Spec| spec.kind == SpecKind::Initial || reads(spec, of_time);
+    let is_doubtful = typed.halted.is_some()
+        || typed.faults.is_some()
+        || typed.specs.iter().any(restricts)
+        || typed.specs.iter().filter(|spec| is_good(spec)).count() > 1;
     if !(typed.specs.iter().any(is_good) && (needs_run || is_doubtful)) {
         return None;
     }
