@@ -63,6 +63,8 @@ pub(crate) struct Links {
     last_late: Option<(Pid, u64)>,
     /// The node is handling a relayed frame.
     pub(crate) is_unwrapping: bool,
+    /// The first round in which the time-out may shrink again.
+    pub(crate) shrinks_from: u64,
 }
 
 impl Links {
@@ -72,6 +74,7 @@ impl Links {
             links: vec![Link::default(); n],
             round_timeout,
             ping_at: 0,
+            shrinks_from: 0,
             diameter: 0,
             last_late: None,
             is_unwrapping: false,

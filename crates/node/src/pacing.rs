@@ -87,8 +87,6 @@ pub(crate) struct Pacing {
     turns: usize,
     /// When the pause ends.
     wake_at: u64,
-    /// The first round in which the time-out may shrink again.
-    pub(crate) shrinks_from: u64,
     pub(crate) offer: Offer,
     attempt: Attempt,
     /// The leader under which the last request was read, and when, unless another has taken over.
@@ -125,7 +123,6 @@ impl Pacing {
             skipped: 0,
             turns: 0,
             wake_at: 0,
-            shrinks_from: 0,
             offer: Offer::Empty,
             attempt: Attempt::First,
             entrusted: None,

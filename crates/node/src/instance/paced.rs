@@ -169,7 +169,7 @@ impl<P: Process> Instance<P> {
     ) {
         let paced = pacing(turn.shared);
         let grows = self.clock.is_too_short();
-        if is_skipped || !grows && self.round < paced.shrinks_from {
+        if is_skipped || !grows && self.round < paced.links.shrinks_from {
             return self.clock.start(turn.now, by_deadline);
         }
 
@@ -177,7 +177,7 @@ impl<P: Process> Instance<P> {
             // The wait that was too short was at least this long: see `start_clock`.
             self.clock.raise_to(paced.links.timeout());
             let held_rounds = HELD_ROTATIONS * self.ctx.n() * P::Rounds::len();
-            paced.shrinks_from = self.round + held_rounds as u64;
+            paced.links.shrinks_from = self.round + held_rounds as u64;
         }
         self.clock.enter(&turn.shared.config.timing, turn.now, by_deadline, patience);
     }
