@@ -4,6 +4,11 @@
 //! The rows have the form of those in `table.rs`. The only effect is `ASSIGNS`: the receiver is
 //! `&mut self`. The expansions are in `heardof-core`, in `ir/typed/expand`.
 
+/// Declares the operations of af242cfa, and the given further ones. The enums in the root of the
+/// crate are exhaustive and must not gain a variant, so new operations go into `current.rs`.
+#[rustfmt::skip]
+macro_rules! derived { (of_vec { $($of_vec:tt)* } groups { $($groups:tt)* }) => {
+
 use crate::Bound::{Collects, Iterable, Number, Ordered, Same, Storable};
 use crate::Parameter::{Arg, Array, Closure};
 use crate::Type::*;
@@ -62,7 +67,7 @@ table! {
         Element "$element" (Arg(Usize)) -> A, [], [];
         SliceFrom "$slice-from" (Arg(Usize)) -> Seq(&A), [], [];
         GetSlice "$get-slice" (Arg(Usize), Arg(Usize)) -> Opt(&Seq(&A)), [], [];
-        GetSliceInclusive "$get-slice-inclusive" (Arg(Usize), Arg(Usize)) -> Opt(&Seq(&A)), [], [];
+        $($of_vec)*
         GetSliceFrom "$get-slice-from" (Arg(Usize)) -> Opt(&Seq(&A)), [], [];
         Drain "$drain" (Arg(Usize), Arg(Usize)) -> Iter(&A), [], [ASSIGNS];
         DrainFrom "$drain-from" (Arg(Usize)) -> Iter(&A), [], [ASSIGNS];
@@ -133,15 +138,7 @@ table! {
         Filter "filter" (Closure(&[Ref(&A)], Bool)) -> Mailbox(&A), [], [];
     }
 
-    /// A method of `System`.
-    System(StdSystem) on Some(Ref(&System)) => {
-        Correct "correct" () -> Set(&Pid), [], [];
-    }
-
-    /// A method of `HeardOf`.
-    HeardOf(StdHeardOf) on Some(Ref(&HeardOf)) => {
-        Crashes "crashes" (Arg(Usize)) -> Bool, [], [];
-    }
+    $($groups)*
 
     /// A method of `Set`.
     Set(StdSet) on Some(Ref(&Set(&A))) => {
@@ -216,3 +213,14 @@ table! {
         Extend "extend" (Arg(C)) -> Unit, [Iterable(C, Pair(&A, &B))], [ASSIGNS];
     }
 }
+
+impl Derived {
+    /// Whether users call it by its name. The others have syntax.
+    pub const fn is_public(self) -> bool {
+        !self.signature().is_reserved()
+    }
+}
+
+} }
+
+derived! { of_vec {} groups {} }

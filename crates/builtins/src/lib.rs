@@ -16,8 +16,11 @@
 
 #[macro_use]
 mod rows;
-
+#[macro_use]
 mod derived;
+
+#[doc(hidden)]
+pub mod current;
 mod effects;
 mod injected_bug;
 mod signature;
@@ -37,16 +40,9 @@ impl Builtin {
     }
 }
 
-impl Derived {
-    /// Whether users call it by its name. The others have syntax.
-    pub const fn is_public(self) -> bool {
-        !self.signature().is_reserved()
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use super::current::*;
 
     #[test]
     fn owner_and_name_identify_an_operation() {

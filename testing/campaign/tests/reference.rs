@@ -3,7 +3,7 @@
 //!
 //! `BLESS=1 cargo test -p heardof-campaign reference` writes the page anew.
 
-use heardof_builtins::{
+use heardof_builtins::current::{
     Bound, Builtin, Derived, DerivedOwner, Effects, Owner, Parameter, Signature, Type,
 };
 use heardof_campaign::reading::read;

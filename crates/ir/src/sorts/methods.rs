@@ -5,7 +5,7 @@ use super::pending::Use;
 use super::typing::Signature;
 use super::{Arg, Callee, Demand, Inference, Inferred};
 use crate::sorts::ty::Ty;
-use heardof_builtins::{
+use heardof_builtins::current::{
     Bound, Builtin, Derived, DerivedOwner, Owner, Parameter, StdFunction, StdOption, Type,
 };
 use heardof_model::datum::interned;

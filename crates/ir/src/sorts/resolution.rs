@@ -1,7 +1,7 @@
 //! The result of inference: the type of every expression, and what every name refers to.
 
 use super::Ty;
-use heardof_builtins::{Builtin, Derived, Effects};
+use heardof_builtins::current::{Builtin, Derived, Effects};
 use heardof_model::datum::Sort;
 use heardof_model::ir::{Expr, ExprNode, Function, Lambda};
 use std::collections::BTreeMap;
