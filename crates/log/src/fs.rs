@@ -1,7 +1,9 @@
 //! The file system of a replica. Files and directories are created so that only their owner can
 //! read them.
 
-use heardof_net::FileLock;
+pub(crate) use heardof_net::files::parent_directory as parent;
+
+use heardof_net::{FileLock, files};
 use std::io::{self, Read, Seek, Write};
 use std::path::Path;
 
@@ -70,30 +72,16 @@ pub(crate) trait FileSystem: Send + Sync {
     }
 }
 
-/// The directory that contains `path`.
-pub(crate) fn parent(path: &Path) -> &Path {
-    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
-}
-
 /// The files of the operating system.
 pub(crate) struct OsFiles;
 
 impl FileSystem for OsFiles {
     fn create_directory(&self, path: &Path) -> io::Result<()> {
-        let missing: Vec<&Path> = path
-            .ancestors()
-            .take_while(|path| !path.as_os_str().is_empty() && !path.is_dir())
-            .collect();
-        std::fs::create_dir_all(parent(path))?;
-        let mut builder = std::fs::DirBuilder::new();
-        #[cfg(unix)]
-        std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
-        builder.recursive(true).create(path)?;
-        missing.into_iter().try_for_each(|created| self.sync_directory(parent(created)))
+        files::create_directory(path, files::sync_directory)
     }
 
     fn sync_directory(&self, path: &Path) -> io::Result<()> {
-        std::fs::File::open(path)?.sync_all()
+        files::sync_directory(path)
     }
 
     fn list(&self, path: &Path) -> io::Result<Vec<String>> {
@@ -107,15 +95,12 @@ impl FileSystem for OsFiles {
     }
 
     fn open(&self, path: &Path, mode: Mode) -> io::Result<Box<dyn File>> {
-        let mut options = std::fs::OpenOptions::new();
-        options
+        let file = files::owner_only()
             .read(mode == Mode::Read)
             .write(mode != Mode::Read)
             .create(mode != Mode::Read)
-            .truncate(mode == Mode::Create);
-        #[cfg(unix)]
-        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-        let file = options.open(path)?;
+            .truncate(mode == Mode::Create)
+            .open(path)?;
         #[cfg(unix)]
         if mode == Mode::Write {
             // A file that is reused may come from a release that let everybody read it. Some file

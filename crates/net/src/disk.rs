@@ -17,7 +17,7 @@ mod mark;
 
 pub(crate) use edition::Edition;
 
-use crate::lock::owner_only;
+use crate::files::{create_directory, is_full, owner_only, parent_directory, sync_directory};
 use crate::{FileLock, NetError};
 use filled::Filled;
 use heardof_core::Pid;
@@ -123,10 +123,6 @@ fn failed(process: Pid, path: &Path) -> impl Fn(io::Error) -> NetError {
     move |error| NetError::Storage { process, path: path.to_path_buf(), error }
 }
 
-fn is_full(error: &io::Error) -> bool {
-    matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded)
-}
-
 impl Disk {
     /// Opens the log of a process in this folder, or begins one.
     ///
@@ -171,6 +167,8 @@ impl Disk {
             None => {
                 let file = OpenOptions::new().append(true).open(&path).map_err(&fail)?;
                 file.set_len(found.whole as u64).map_err(&fail)?;
+                // The process may have been killed between its last write and the sync.
+                file.sync_data().map_err(&fail)?;
                 (file, found.log, found.whole as u64)
             }
         };
@@ -210,25 +208,6 @@ impl Disk {
         self.mark.iter_mut().try_for_each(Mark::clear).map_err(&fail)?;
         std::fs::remove_file(&self.path).map_err(fail)
     }
-}
-
-/// Creates a directory and its missing ancestors, and calls `sync` with the parent of each. Without
-/// that sync, a power failure can remove the new directory together with the synced files in it.
-fn create_directory(path: &Path, sync: impl FnMut(&Path) -> io::Result<()>) -> io::Result<()> {
-    let is_missing = |directory: &&Path| !directory.as_os_str().is_empty() && !directory.exists();
-    let missing: Vec<&Path> = path.ancestors().take_while(is_missing).collect();
-    std::fs::create_dir_all(path)?;
-    missing.into_iter().map(parent_directory).try_for_each(sync)
-}
-
-/// The directory that contains `path`. For a bare name, `Path::parent` returns an empty path, which
-/// cannot be opened.
-fn parent_directory(path: &Path) -> &Path {
-    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
-}
-
-fn sync_directory(path: &Path) -> io::Result<()> {
-    File::open(path)?.sync_all()
 }
 
 /// The medium for the log at `path`. Only a log with a mark is filled ahead: the mark tells its

@@ -21,6 +21,8 @@ pub mod cluster;
 mod disk;
 mod driver;
 mod error;
+#[doc(hidden)]
+pub mod files;
 pub mod garbage;
 mod host;
 mod keys;

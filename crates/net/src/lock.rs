@@ -1,6 +1,7 @@
 //! The lock that keeps a second process out of stored data.
 
-use std::fs::{File, OpenOptions, TryLockError};
+use crate::files::owner_only;
+use std::fs::{File, TryLockError};
 use std::io;
 use std::path::Path;
 
@@ -30,16 +31,6 @@ impl Drop for FileLock {
         // descriptor until its `exec`.
         let _ = self.0.unlock();
     }
-}
-
-/// Options that create a file with mode 0600 on Unix. Another user who could open a lock file could
-/// also hold its lock.
-pub(crate) fn owner_only() -> OpenOptions {
-    #[cfg_attr(not(unix), expect(unused_mut, reason = "only Unix has modes"))]
-    let mut options = OpenOptions::new();
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    options
 }
 
 #[cfg(test)]

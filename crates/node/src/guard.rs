@@ -20,7 +20,7 @@ pub use history::agreed_stream;
 pub use report::{Exclusion, Health, Notice};
 
 use crate::limits::{HEARTBEAT_INTERVAL, MISSED_HEARTBEATS};
-use crate::lineage::is_outvoted;
+use crate::lineage::is_majority;
 use crate::wire::{self, Header, Sections};
 use heardof_core::Pid;
 use heardof_core::value::DecodeError;
@@ -266,9 +266,9 @@ impl Guard {
 
         if witnesses.len() > self.faulty {
             Some(Exclusion::LostState(witnesses[0]))
-        } else if is_outvoted(foreign.len(), self.peers.len()) {
+        } else if is_majority(foreign.len(), self.peers.len()) {
             Some(Exclusion::OtherCluster(foreign))
-        } else if is_outvoted(conflicting.len(), self.peers.len()) {
+        } else if is_majority(conflicting.len(), self.peers.len()) {
             Some(Exclusion::Conflict(conflicting))
         } else {
             None
@@ -280,7 +280,7 @@ impl Guard {
     fn is_history_disputed(&self) -> bool {
         let is_confirmed = |length| {
             let supporters = self.those(&|peer| peer.incarnation.agreed >= length);
-            is_outvoted(supporters.len() + 1, self.peers.len())
+            is_majority(supporters.len() + 1, self.peers.len())
         };
         let disputes = |peer: &Peer| match peer.verdict() {
             Verdict::Conflict(length) => peer.is_heard() && !is_confirmed(length),
@@ -343,8 +343,10 @@ impl Guard {
 
     pub(crate) fn health(&self) -> Health {
         let unresponsive = self.those(&|peer| !peer.is_responsive());
-        let tolerated = if self.faulty > 0 { self.faulty } else { (self.peers.len() - 1) / 2 };
-        let has_majority = unresponsive.len() <= tolerated;
+        let has_majority = match self.faulty {
+            0 => is_majority(self.peers.len() - unresponsive.len(), self.peers.len()),
+            faulty => unresponsive.len() <= faulty,
+        };
         let takes_part = self.is_active() && self.enrolment != Enrolment::Provisional;
         Health {
             is_ready: takes_part && has_majority && !self.is_disk_full,

@@ -102,4 +102,4 @@ pub(crate) const DIGESTED_PER_ROUND: usize = 256;
 pub const HEARTBEAT_INTERVAL: u64 = 250_000_000;
 
 /// After this many intervals without a heartbeat, a peer counts as unresponsive.
-pub const MISSED_HEARTBEATS: u32 = 8;
+pub const MISSED_HEARTBEATS: u32 = (crate::lineage::SILENT / HEARTBEAT_INTERVAL) as u32;

@@ -4,6 +4,9 @@
 use std::fmt;
 use std::num::NonZeroU64;
 
+/// After so long without a heartbeat a member counts as silent, in nanoseconds.
+pub const SILENT: u64 = 2_000_000_000;
+
 /// The random numbers by which the first members of a cluster knew each other. Two such lists of
 /// one cluster share a number: of any two founders, at least one has heard the other in the life in
 /// which that one began. An empty list excludes nothing.
@@ -43,8 +46,8 @@ pub fn extend_history(hash: NonZeroU64, origin: u64, number: u64) -> NonZeroU64 
     NonZeroU64::new(mix(mix(hash.get(), origin), number)).unwrap_or(NonZeroU64::MAX)
 }
 
-/// Whether so many contradicting peers stop one of `n` members. Fewer must not, or one stray data
-/// directory could stop healthy members.
-pub fn is_outvoted(peers: usize, n: usize) -> bool {
-    2 * peers > n
+/// Whether so many of `n` members are a majority. A member is ready if a majority responds, and
+/// stops if one contradicts it. Fewer must not stop it, or one stray data directory could.
+pub fn is_majority(members: usize, n: usize) -> bool {
+    2 * members > n
 }

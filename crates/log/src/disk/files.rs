@@ -13,6 +13,8 @@
 //! | `recovering` | the [fork](crate::cluster::Fork) of a recovery that has not finished |
 //! | `lock` | keeps a second process out |
 
+pub(super) use heardof_net::files::is_full;
+
 use crate::environment::Environment;
 use crate::fs::{File, Lock, Mode};
 use crate::journal::FILLER;
@@ -43,10 +45,6 @@ pub(super) struct Files {
     pub(super) env: Environment,
     pub(super) directory: PathBuf,
     is_closed: Arc<AtomicBool>,
-}
-
-pub(super) fn is_full(error: &io::Error) -> bool {
-    matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded)
 }
 
 /// Appends filler and syncs it: all of it, or none.

@@ -15,12 +15,11 @@ use crate::network::Network;
 use crate::progress::{Callee, Epoch, Health, Heartbeat, Progress, Role, Sender};
 use crate::{Event, StateMachine};
 use heardof_net::ClientId;
+use heardof_node::lineage::{SILENT, is_majority};
 use std::collections::BTreeMap;
 
 /// How often each replica is asked, in nanoseconds.
 const EVERY: u64 = 200_000_000;
-/// After so long without an answer a replica counts as silent.
-const SILENT: u64 = 10 * EVERY;
 /// How many learners are listed.
 const LEARNERS: usize = 64;
 
@@ -393,8 +392,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.timing.round_trip =
             answering.map(|contact| contact.round_trips.estimate()).max().unwrap_or(0);
         let replicas = self.progress();
-        let has_majority =
-            2 * replicas.iter().filter(|replica| replica.votes()).count() > self.replica.place().1;
+        let voters = replicas.iter().filter(|replica| replica.votes()).count();
+        let has_majority = is_majority(voters, self.replica.place().1);
         // A learner with a disk is about to be added, or was removed.
         let is_in_transit = self.replica.is_learner() && self.disk.is_some();
         let is_ready = self.replica.knows_log()

@@ -25,7 +25,7 @@ use crate::progress::{Heartbeat, Role};
 use heardof_algorithms::SlotVoting;
 use heardof_net::ClientId;
 use heardof_node::Node;
-use heardof_node::lineage::is_outvoted;
+use heardof_node::lineage::is_majority;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
@@ -250,7 +250,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             .filter_map(|theirs| own.admit(theirs).err());
         let foreign: Vec<Mismatch> =
             mismatches.filter(|mismatch| *mismatch != Mismatch::EarlierRelease).collect();
-        if is_outvoted(foreign.len(), self.replica.place().1) {
+        if is_majority(foreign.len(), self.replica.place().1) {
             self.replica.fail(ReplicaError::OtherCluster(foreign[0]));
         }
     }

@@ -5,7 +5,7 @@
 //! The file has the length and its complement, as two little-endian `u64`. It is not synced when it
 //! rises, because an older bound holds too.
 
-use crate::lock::owner_only;
+use crate::files::owner_only;
 use heardof_core::value::{decode_all, encoded};
 use std::fs::File;
 use std::io::{self, Read, Seek, Write};
