@@ -1,8 +1,8 @@
-//! Tells the tools that do not explore runs whether the `#[safety]` predicates end every run.
+//! Tells `check --induction` whether the `#[safety]` predicates end every run.
 //!
 //! A predicate may exclude some runs, for example those in which a forged signature was accepted.
 //! If it ends all runs of an initial configuration, any claim about later rounds is true for no
-//! good reason. Proofs and induction cannot see that, so they ask the checker.
+//! good reason. Induction cannot see that, so it explores runs.
 
 use crate::options::{CheckError, MAX_N, Options};
 use crate::requirement::{Reason, Status};

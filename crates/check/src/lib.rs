@@ -65,7 +65,6 @@ pub use induct::{InductionFigures, InductionReport, assess_induction, induction}
 pub use limits::{Interrupt, Limit};
 pub use options::{CheckError, Options, Values};
 pub use requirement::{Assessment, Requirement, Status};
-pub use run::good_phases::unreached_good_phases;
 pub use run::search::{Search, Searched, search};
 pub use run::{
     Figures, Monitor, Progress, Report, Violation, assess, check, check_reporting, check_until,

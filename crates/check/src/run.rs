@@ -5,7 +5,6 @@ mod batch;
 pub(crate) mod cases;
 mod covered;
 mod glance;
-pub(crate) mod good_phases;
 mod lasso;
 pub mod onward;
 mod period;

@@ -1,10 +1,8 @@
 //! Violations beyond the enumerated values are found, and a result names what it leaves out.
 
-use crate::sketch::{BASE, ENDS, NEVER, Sketch, with};
+use crate::sketch::{BASE, NEVER, Sketch, with};
 use crate::soundness::runs_are_admitted;
-use heardof_check::{
-    Assessment, Monitor, Options, Report, Search, assess, search, unreached_good_phases,
-};
+use heardof_check::{Assessment, Monitor, Options, Report, Search, assess, search};
 use heardof_core::machine::Interpreted;
 use std::time::Duration;
 
@@ -132,37 +130,5 @@ fn symmetry_hides_no_panic() {
             let violations = sketch.assess(&Options { reduce, ..with(2) }).report.violations;
             assert_eq!(Vec::from_iter(violations.iter().map(|v| v.kind)), ["stuck"], "{test}");
         }
-    }
-}
-
-#[test]
-fn good_phases_must_be_reachable_in_their_order() {
-    let good = |stage, test| {
-        format!(
-            "#[liveness(stage = {stage})] pub fn good{stage}(s: &System<Self>, ho: &HeardOf<Self>) -> bool {{ s.forall(|i| s[i].k {test}) }}"
-        )
-    };
-    for (first, second, is_reached) in
-        [("== 3", "== 9", true), ("== 9", "== 3", false), ("> 9", "> 0", false)]
-    {
-        let sketch = Sketch {
-            fields: ("pub k: u8", "k: 0"),
-            update: "if p.k < 9 { p.k += 1; }",
-            specs: &[&good(1, first), &good(2, second), ENDS],
-            ..BASE
-        };
-        assert_eq!(
-            unreached_good_phases(&sketch.machine()).is_none(),
-            is_reached,
-            "{first} {second}"
-        );
-    }
-}
-
-#[test]
-#[ignore = "slow"]
-fn the_catalogue_reaches_its_good_phases() {
-    for entry in heardof_catalogue::registry().right() {
-        assert_eq!(unreached_good_phases(&*entry.machine), None, "{}", entry.name);
     }
 }

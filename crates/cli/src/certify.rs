@@ -8,6 +8,7 @@ use crate::prove::cross_check::{self, Objection};
 use crate::prove::judgement::withhold_unfounded;
 use crate::prove::output::{self, NO_CLAIM};
 use crate::prove::unbounded::Unbounded;
+use crate::prove::witness;
 use crate::registry::{Entry, Registry};
 use crate::rustc::{self, Confirmation};
 use crate::show::{json, now};
@@ -21,6 +22,7 @@ use heardof_prove::prove::Settings;
 use heardof_prove::requirement::{Outcome, Requirement, Status};
 use heardof_prove::solver::{self, Choice};
 use heardof_prove::vacuity::{self, Consistency};
+use heardof_prove::witness::Witnesses;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
@@ -124,10 +126,11 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
     let refused =
         if args.complete && verdict != Verdict::Holds { "; the proof is NOT COMPLETE" } else { "" };
     let confirmed = Confirmation::summary_of(coverage.iter().map(|one| &one.confirmation));
+    let reservation = witness::reservation(coverage.iter().flat_map(|one| &one.witnesses));
     let (total, accepted) = (texts.len(), texts.len() - rejected.len());
     println!(
         "{total} certificates: {accepted} accepted{restriction}, {} rejected{lacking}{refused}\
-         {confirmed} ({seconds:.2} s)",
+         {confirmed}{reservation} ({seconds:.2} s)",
         rejected.len()
     );
     Ok(verdict)
@@ -246,6 +249,7 @@ impl Demanded<'_> {
             requirements: judged,
             has_claim: requirements.has_claim(),
             cross_check: None,
+            witnesses: None,
             unbounded: Unbounded::default(),
             confirmation: Confirmation::default(),
         }
@@ -267,6 +271,7 @@ struct Coverage<'a> {
     has_claim: bool,
     /// Only with `--complete`.
     cross_check: Option<Result<Report, Objection>>,
+    witnesses: Option<Witnesses>,
     confirmation: Confirmation,
     unbounded: Unbounded,
 }
@@ -280,9 +285,8 @@ impl Coverage<'_> {
     ) -> Result<(), Failure> {
         let compared = cross_check::of_entry(rustc.registry, entry, lowering, rustc.timeout);
         if let Ok(report) = self.cross_check.insert(compared) {
-            let solver = rustc.solver.clone().unwrap_or(Choice::Z3);
-
-            withhold_unfounded(&mut self.requirements, entry, report, &settings(solver))?;
+            self.witnesses =
+                withhold_unfounded(&mut self.requirements, entry, report, rustc.timeout);
         }
 
         self.unbounded = Unbounded::of(&entry.program());
@@ -326,7 +330,8 @@ impl Coverage<'_> {
         if !self.has_claim {
             println!("{name}: NOTHING TO PROVE: {NO_CLAIM}");
         }
-        self.unbounded.text().into_iter().for_each(|line| println!("{name}: {line}"));
+        let witnesses = self.witnesses.iter().filter_map(witness::line);
+        witnesses.chain(self.unbounded.text()).for_each(|line| println!("{name}: {line}"));
         match &self.cross_check {
             Some(Ok(report)) => {
                 cross_check::lines(report).iter().for_each(|line| println!("{name}: {line}"))
@@ -346,6 +351,7 @@ impl Coverage<'_> {
         json!({
             "algorithm": self.name, "requirements": requirements, "vacuous": self.vacuous, "unbounded_numbers": self.unbounded.json(),
             "nothing_to_prove": !self.has_claim,
+            "witnesses": self.witnesses.as_ref().map(witness::json),
             "cross_check": compared, "rustc": self.confirmation.json(),
         })
     }

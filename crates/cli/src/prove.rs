@@ -9,6 +9,7 @@ pub(crate) mod judgement;
 pub mod output;
 mod second;
 pub(crate) mod unbounded;
+pub(crate) mod witness;
 mod words;
 mod write;
 
@@ -328,7 +329,9 @@ fn report(
             .for_each(|inferred| inferred.print_failure());
         let with = inferred.map(Inferred::summary).unwrap_or_default();
         let summary = output::summary(entry, problem, &judgement) + &with + &confirmation.summary();
-        println!("{}{summary} ({seconds:.2} s)\n", confirmation.text());
+        let witnesses = judgement.witnesses.iter().filter(|_| judgement.verdict == Verdict::Holds);
+        let reservation = witness::reservation(witnesses);
+        println!("{}{summary}{reservation} ({seconds:.2} s)\n", confirmation.text());
     }
     if args.explain || args.html.is_some() {
         let explanations = explain::explain(&proofs, settings).map_err(failed)?;

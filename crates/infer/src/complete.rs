@@ -5,12 +5,14 @@
 //! every condition that the prover has without inference.
 
 use crate::{Found, InferError, Property};
+use heardof_core::Interpreted;
 use heardof_core::ir::SpecKind;
 use heardof_prove::condition::Problem;
 use heardof_prove::lower::{Lowering, lower_within};
 use heardof_prove::prove::{Proof, Settings, Verdict, prove};
 use heardof_prove::requirement::{self, Status};
 use heardof_prove::vacuity::{Consistency, consistency};
+use heardof_prove::witness::{self, Witnesses};
 use std::collections::BTreeMap;
 
 /// The written specification with inferred invariants, and its verdicts.
@@ -19,6 +21,7 @@ pub(crate) struct Completed {
     /// In the order of the conditions. A vacuous proof is unknown here.
     pub(crate) proofs: Vec<Proof>,
     outcomes: BTreeMap<String, requirement::Outcome>,
+    witnesses: Witnesses,
 }
 
 impl Completed {
@@ -45,11 +48,16 @@ impl Completed {
             };
             outcomes.insert(proof.name.clone(), outcome);
         }
-        Ok(Completed { lowering, proofs, outcomes })
+
+        let witnesses = witness::find(&Interpreted::new(found.algorithm.clone()));
+        Ok(Completed { lowering, proofs, outcomes, witnesses })
     }
 
     fn statuses(&self) -> Vec<(&requirement::Requirement, Status)> {
-        self.lowering.requirements.judge(&|name| self.outcomes.get(name).copied())
+        let mut statuses =
+            self.lowering.requirements.judge(&|name| self.outcomes.get(name).copied());
+        self.witnesses.withhold(&mut statuses);
+        statuses
     }
 
     /// For each property its conditions that are not proved, or else the reason why the property is

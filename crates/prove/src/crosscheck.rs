@@ -38,6 +38,7 @@ mod window;
 mod witness;
 
 pub use report::{Disagreement, Mismatch, Obstacle, Report, Tally};
+pub(crate) use run::{magnitude, scalars};
 // For the comparison with compiled code. No stable API.
 #[doc(hidden)]
 pub use {

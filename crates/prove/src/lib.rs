@@ -6,7 +6,7 @@
 //! | [`prove`], `portfolio`, [`ways`], [`mod@slice`] | the attempts at each condition, their order, and the hypotheses that they use |
 //! | [`requirement`] | the verdict on each marked function of the specification |
 //! | [`crosscheck`] | the formulas, compared with executions of the algorithm |
-//! | [`vacuity`] | whether hypotheses can be true |
+//! | [`vacuity`], [`witness`] | whether hypotheses can be true, and runs within the assumptions |
 //! | [`minimal`], [`explain`], [`certificate`] | a proof cut down, in words, and as text that another program can check |
 //! | [`refutation`] | a counterexample in words |
 //! | [`canonical`] | conditions as text to compare |
@@ -32,6 +32,7 @@ pub mod requirement;
 pub mod slice;
 pub mod vacuity;
 pub mod ways;
+pub mod witness;
 
 pub use heardof_logic::{
     clause, clock, effort, finite, ground, limit, sexp, smtlib, solve, solver, term,

@@ -83,7 +83,6 @@ mod coverage;
 mod duties;
 mod eval;
 mod faults;
-mod first_round;
 mod halted;
 mod iterators;
 mod lattice;
@@ -202,17 +201,6 @@ fn assemble(typed: &Typed, limits: Limits) -> Result<((Problem, Coverage), Recor
     let assembly = with_conditions(typed, limits)?;
     let record = assembly.world.record();
     Ok((assembly.finish(), record))
-}
-
-/// The assumptions on the first round of a run. `None` if the algorithm has no formulas.
-pub(crate) fn first_round(typed: &Typed) -> Option<Problem> {
-    let lower = || {
-        let mut assembly = start(typed);
-        assembly.world.faults = faults::of(&mut assembly.world).ok()?;
-        assembly.first_round();
-        Some(assembly.finish().0)
-    };
-    limit::within(LIMITS, lower).ok()?
 }
 
 fn start(typed: &Typed) -> Assembly<'_> {

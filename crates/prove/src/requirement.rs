@@ -234,7 +234,8 @@ impl Requirements {
     }
 
     /// The verdict on each requirement. `outcome` gives the result of a condition by its name, or
-    /// none if it was not attempted.
+    /// none if it was not attempted. Pass the verdicts to
+    /// [`Witnesses::withhold`](crate::witness::Witnesses::withhold), which excludes empty proofs.
     pub fn judge(&self, outcome: &dyn Fn(&str) -> Option<Outcome>) -> Vec<(&Requirement, Status)> {
         let mut judged: Vec<_> = self
             .list

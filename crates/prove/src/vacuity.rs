@@ -15,7 +15,6 @@ use crate::prove::{self, Settings, Verdict};
 use crate::solver::{self, Solver, SolverError};
 use crate::term::Term;
 use crate::ways::Ways;
-use heardof_core::Machine;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -85,21 +84,6 @@ pub fn consistency(
         parts(condition).into_iter().filter_map(of).max_by_key(Consistency::rank)
     };
     Ok(problem.conditions.iter().map(|c| worst(c).unwrap_or(Consistency::Satisfied(1))).collect())
-}
-
-/// Whether the assumptions are shown to exclude every first round with a correct process. **No
-/// stable API.**
-///
-/// # Errors
-/// When the solver cannot be started or dies.
-#[doc(hidden)]
-pub fn has_no_run(machine: &dyn Machine, settings: &Settings) -> Result<bool, SolverError> {
-    match machine.typed_program().ok().and_then(|typed| crate::lower::first_round(&typed)) {
-        Some(problem) if !problem.conditions.is_empty() => {
-            Ok(consistency(&problem, settings)?.contains(&Consistency::Contradictory))
-        }
-        _ => Ok(false),
-    }
 }
 
 fn options(settings: &Settings) -> solver::Options {

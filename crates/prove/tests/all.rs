@@ -20,3 +20,4 @@ mod translation;
 mod unrefuted;
 mod vacuity;
 mod widths;
+mod witness;

@@ -3,6 +3,7 @@
 
 use super::second::{self, Opinion};
 use super::unbounded::Unbounded;
+use super::witness;
 use super::words::{means, word};
 use crate::check::for_proof::Violations;
 use crate::refuted::{self, Refuted};
@@ -10,14 +11,14 @@ use crate::registry::Entry;
 use crate::show::spinner;
 use crate::{Failure, Verdict, args};
 use heardof_check::Violation;
-use heardof_check::requirement::Reason;
-use heardof_core::ir::SpecKind;
 use heardof_prove::condition::Problem;
 use heardof_prove::crosscheck::Report;
 use heardof_prove::prove::{self, Proof, Settings};
 use heardof_prove::requirement::{Outcome, Requirement, Requirements, Status};
 use heardof_prove::vacuity::{self, Consistency};
+use heardof_prove::witness::Witnesses;
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 /// What the prover found for one algorithm.
 #[derive(Clone, Copy)]
@@ -42,6 +43,8 @@ pub struct Judgement<'a> {
     pub requirements: Vec<(&'a Requirement, Status)>,
     /// The runs that violate the specification.
     pub runs: Option<Violations>,
+    /// The runs within the assumptions.
+    pub witnesses: Option<Witnesses>,
     /// The calculations that are assumed not to overflow.
     pub unbounded: Unbounded,
     /// Whether the specification states anything about the algorithm's runs.
@@ -81,7 +84,7 @@ pub fn judge<'a>(
         conditions.iter().map(|judged| (judged.proof.name.as_str(), judged.outcome())).collect();
     let has_claim = requirements.has_claim();
     let mut requirements = requirements.judge(&|name| outcomes.get(name).copied());
-    withhold_unfounded(&mut requirements, entry, cross_check, settings)?;
+    let witnesses = withhold_unfounded(&mut requirements, entry, cross_check, settings.timeout);
     // With `--only` the verdict is about the selected conditions.
     let established =
         args.only.is_some() || requirements.iter().all(|(_, status)| status.is_settled());
@@ -93,7 +96,16 @@ pub fn judge<'a>(
             all.and(judged.verdict)
         });
     let unbounded = Unbounded::of(&entry.program());
-    Ok(Judgement { conditions, requirements, runs, unbounded, has_claim, cross_check, verdict })
+    Ok(Judgement {
+        conditions,
+        requirements,
+        runs,
+        witnesses,
+        unbounded,
+        has_claim,
+        cross_check,
+        verdict,
+    })
 }
 
 /// What is known of the hypotheses of each condition. Those of a refuted or abandoned one are not
@@ -125,48 +137,26 @@ fn consistency(
     Ok(proofs.iter().map(of).collect())
 }
 
-/// Turns "proved" into "unknown" if valid conditions are no evidence: no step was cross-checked,
-/// the assumptions end every run, or no run reaches the good phases.
+/// Turns "proved" into "unknown" if valid conditions are no evidence: no step was cross-checked, or
+/// a witness is missing. Witnesses are searched for only if something is proved.
 pub fn withhold_unfounded(
     requirements: &mut [(&Requirement, Status)],
     entry: &Entry,
     cross_check: &Report,
-    settings: &Settings,
-) -> Result<(), Failure> {
-    let has_no_run = || {
-        vacuity::has_no_run(&*entry.machine, settings).map_err(|e| Failure::usage(e.to_string()))
-    };
-    let mut proved = requirements
-        .iter_mut()
-        .map(|(_, status)| status)
-        .filter(|status| **status == Status::Proved)
-        .peekable();
-    let reason = match proved.peek() {
-        None => None,
-        Some(_) if !cross_check.confirms_a_step() => {
-            Some("no step of the algorithm was cross-checked".to_string())
-        }
-        Some(_) if has_no_run()? => {
-            Some("the assumptions admit no first round with a correct process".to_string())
-        }
-        Some(_) => heardof_check::runs_end(&*entry.machine)
-            .map(|n| format!("with n = {n}, {}", Reason::RunsEnd)),
-    };
-    if let Some(reason) = reason {
-        proved.for_each(|status| *status = Status::Unknown(reason.clone()));
+    timeout: Duration,
+) -> Option<Witnesses> {
+    let statuses = requirements.iter_mut().map(|(_, status)| status);
+    let mut proved = statuses.filter(|status| **status == Status::Proved).peekable();
+    proved.peek()?;
+    if !cross_check.confirms_a_step() {
+        let reason = "no step of the algorithm was cross-checked";
+        proved.for_each(|status| *status = Status::Unknown(reason.into()));
+        return None;
     }
 
-    let mut live = requirements
-        .iter_mut()
-        .filter(|(of, _)| matches!(of.kind, SpecKind::Progress { .. } | SpecKind::Termination))
-        .filter(|(_, status)| *status == Status::Proved)
-        .peekable();
-    if live.peek().is_some()
-        && let Some(reason) = heardof_check::unreached_good_phases(&*entry.machine)
-    {
-        live.for_each(|(_, status)| *status = Status::Unknown(reason.clone()));
-    }
-    Ok(())
+    let witnesses = witness::of_entry(entry, timeout);
+    witnesses.withhold(requirements);
+    Some(witnesses)
 }
 
 fn opinions(

@@ -3,6 +3,7 @@
 use super::cross_check::{self, Objection};
 use super::judgement::{Judged, Judgement, NOT_PROVED};
 use super::second::{self, Opinion};
+use super::witness;
 use crate::Verdict;
 use crate::derived::fixed_json;
 use crate::registry::Entry;
@@ -145,8 +146,11 @@ pub fn summary(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>) -> S
     let compared = if judged.is_empty() {
         String::new()
     } else {
-        let lines =
-            judgement.unbounded.text().into_iter().chain(cross_check::lines(judgement.cross_check));
+        let witnesses = judgement.witnesses.as_ref().and_then(witness::line);
+        let lines = witnesses
+            .into_iter()
+            .chain(judgement.unbounded.text())
+            .chain(cross_check::lines(judgement.cross_check));
         lines.map(|line| line + "\n").collect()
     };
     format!("{compared}{no_claim}{} conditions: {said}{second}", judged.len())
@@ -161,6 +165,7 @@ pub fn result(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>, secon
         "requirements": requirements(&judgement.requirements), "nothing_to_prove": !judgement.has_claim,
         "unbounded_numbers": judgement.unbounded.json(),
         "runs": judgement.runs.as_ref().map_or(json!([]), |runs| runs.json(entry)),
+        "witnesses": judgement.witnesses.as_ref().map(witness::json),
         "cross_check": cross_check::report_json(judgement.cross_check),
     })
 }
@@ -171,7 +176,7 @@ pub fn defect(name: &str, problem: &Problem, objection: &Objection) -> Value {
     json!({
         "algorithm": name, "verdict": Verdict::Undecided.word(), "seconds": 0.0, "conditions": [],
         "assumed": problem.assumed, "uncovered": problem.uncovered, "requirements": [], "nothing_to_prove": false,
-        "cross_check": objection.json(), "rustc": null,
+        "cross_check": objection.json(), "rustc": null, "witnesses": null,
     })
 }
 

@@ -464,7 +464,7 @@ fn some_of(sampler: &mut Sampler<'_>, processes: &Set<Pid>, at_most: usize) -> S
 }
 
 /// Calls `visit` on every part of a value that has no parts, and on every variant.
-pub(super) fn scalars(value: &Datum, visit: &mut dyn FnMut(&Datum)) {
+pub(crate) fn scalars(value: &Datum, visit: &mut dyn FnMut(&Datum)) {
     match value {
         Datum::Tuple(parts) | Datum::Struct(_, _, parts) => {
             parts.iter().for_each(|v| scalars(v, visit))
@@ -489,7 +489,7 @@ pub(super) fn scalars(value: &Datum, visit: &mut dyn FnMut(&Datum)) {
 }
 
 /// The largest absolute value of a number in a value.
-pub(super) fn magnitude(value: &Datum) -> u64 {
+pub(crate) fn magnitude(value: &Datum) -> u64 {
     let mut largest = 0;
     scalars(value, &mut |scalar| match scalar {
         Datum::Nat(k) => largest = largest.max(*k),

@@ -1,0 +1,73 @@
+//! Searches for the runs that a proof needs, and reports them as text and as JSON.
+//!
+//! Example: `witnesses: runs for n = 1, 2, 3 (endless); good phases for n = 3 (endless)`.
+
+use crate::deadline::detach;
+use crate::registry::Entry;
+use heardof_core::{Interpreted, Machine};
+use heardof_prove::witness::{Extent, Missing, Witness, Witnesses, find_with};
+use serde_json::{Value, json};
+use std::time::Duration;
+
+/// The search has a fixed budget. The clock only guards against functions that take very long.
+const MIN_TIMEOUT: Duration = Duration::from_secs(60);
+
+pub fn of_entry(entry: &Entry, timeout: Duration) -> Witnesses {
+    let machine = Interpreted::of(&*entry.machine);
+    let fixed = entry.fixed().to_vec();
+    let has_native = machine.algorithm().all_functions().any(|function| function.body.is_err());
+    if entry.is_compiled && has_native {
+        return find_with(&*entry.machine, &fixed);
+    }
+
+    let worker = detach(move || find_with(&machine, &fixed));
+    worker.recv_timeout(timeout.max(MIN_TIMEOUT)).unwrap_or_else(|_| {
+        Missing::Execution("the search gave no result in time; raise --timeout".into()).into()
+    })
+}
+
+/// The sizes and lengths for which runs were shown to exist.
+pub fn line(found: &Witnesses) -> Option<String> {
+    let list = |sizes: &[usize]| Vec::from_iter(sizes.iter().map(usize::to_string)).join(", ");
+    let groups = found.runs.chunk_by(|a, b| a.extent == b.extent).map(|runs| {
+        let sizes = Vec::from_iter(runs.iter().map(|run| run.n));
+        format!("n = {} ({})", list(&sizes), runs[0].extent)
+    });
+
+    let mut line = format!("witnesses: runs for {}", Vec::from_iter(groups).join(", "));
+    if !found.sizes_without_run.is_empty() {
+        line += &format!("; none found for n = {}", list(&found.sizes_without_run));
+    }
+    if let Some(run) = &found.good_phases {
+        line += &format!("; good phases for n = {} ({})", run.n, run.extent);
+    }
+    (!found.runs.is_empty()).then_some(line)
+}
+
+/// What the last line of a success adds if a witness is only finite.
+pub fn reservation<'a>(all: impl Iterator<Item = &'a Witnesses>) -> String {
+    let bound = all.filter_map(Witnesses::bound).min();
+    bound.map_or_else(String::new, |rounds| format!("; assumptions shown to last {rounds} rounds"))
+}
+
+/// The field `witnesses` of `--json`.
+pub fn json(found: &Witnesses) -> Value {
+    let one = |run: &Witness| {
+        let (extent, rounds) = match run.extent {
+            Extent::Endless => ("endless", None),
+            Extent::Halted => ("halted", None),
+            Extent::Rounds(rounds) => ("bounded", Some(rounds)),
+            _ => ("unknown", None),
+        };
+        json!({
+            "n": run.n, "parameters": run.parameters.to_string(),
+            "extent": extent, "rounds": rounds,
+        })
+    };
+    json!({
+        "runs": Vec::from_iter(found.runs.iter().map(one)),
+        "sizes_without_run": found.sizes_without_run,
+        "good_phases": found.good_phases.as_ref().map(one),
+        "missing": found.missing.as_ref().map(Missing::to_string),
+    })
+}

@@ -1,0 +1,305 @@
+//! The assumptions on each kind of phase, and the execution of one round. A witness consists only
+//! of rounds that [`Model::admits`] has accepted and [`Model::execute`] has computed.
+//!
+//! Example: `#[liveness(rounds(Vote), stage = 2)]` belongs to the round `Vote` of `good[1]`.
+
+use crate::crosscheck::{Sampler, literals};
+use heardof_core::heard_of::HeardOfData;
+use heardof_core::ir::{EVENTUALLY_ALWAYS, Speaks, SpecKind, schedule};
+use heardof_core::machine::{Machine, Moment, Subject};
+use heardof_core::mailbox::Tape;
+use heardof_core::signatures::Knowledge;
+use heardof_core::system::SystemData;
+use heardof_core::typed::{Effects, Function, Node, Typed};
+use heardof_core::{Datum, Faults, Mailbox, Phase, Pid, Set};
+use std::collections::BTreeSet;
+
+pub(super) const TIME: Effects = Effects::ROUND.union(Effects::PHASE);
+pub(super) const STATE: Effects = Effects::STATE.union(Effects::OCCURRING_VALUES);
+
+/// How often a forged message is drawn until its signatures are valid.
+const FORGERY_DRAWS: usize = 16;
+/// The work of a round besides its messages.
+const WORK_PER_ROUND: usize = 16;
+/// The smallest size that tolerates a Byzantine process in most algorithms.
+const SIZE_WITH_FAULT: usize = 4;
+
+/// The work that a search may still waste. The unit is one message.
+pub(super) struct Fuel(usize);
+
+impl Fuel {
+    pub(super) fn new(work: usize) -> Fuel {
+        Fuel(work)
+    }
+
+    /// Pays for a round of `n` processes, and returns whether any fuel is left.
+    pub(super) fn spend(&mut self, n: usize) -> bool {
+        self.spend_work(n * n + WORK_PER_ROUND)
+    }
+
+    pub(super) fn spend_work(&mut self, work: usize) -> bool {
+        self.0 = self.0.saturating_sub(work);
+        self.0 > 0
+    }
+}
+
+/// The predicates of one kind of phase.
+#[derive(PartialEq)]
+pub(super) struct Rules {
+    /// For each round, the indices of its predicates.
+    pub(super) rounds: Vec<Vec<usize>>,
+    pub(super) effects: Effects,
+}
+
+impl Rules {
+    /// The `#[safety]` predicates, with the `#[liveness]` predicates of `stage`.
+    fn new(typed: &Typed, stage: Option<usize>) -> Rules {
+        let mut rules = Rules { rounds: vec![vec![]; typed.rounds.len()], effects: Effects::NONE };
+        for (round, predicates) in typed.rounds.iter().zip(&mut rules.rounds) {
+            for (index, spec) in typed.specs.iter().enumerate() {
+                if spec.kind == SpecKind::Safety
+                    || stage.is_some_and(|stage| spec.kind.constrains(stage, &round.name))
+                {
+                    predicates.push(index);
+                    rules.effects |= spec.function.effects();
+                    if spec.speaks == Speaks::HeardTwice {
+                        // The earlier round is not in the state, so no repetition may be claimed.
+                        rules.effects |= TIME;
+                    }
+                }
+            }
+        }
+        rules
+    }
+
+    /// Whether they may admit other heard-of sets in another round or from another initial state.
+    pub(super) fn varies(&self) -> bool {
+        let history = Effects::COORDINATOR | Effects::PAST_KERNEL | Effects::INITIAL_STATE;
+        self.effects.intersects(TIME | STATE | history)
+    }
+}
+
+/// A state of a run.
+#[derive(Clone)]
+pub(super) struct Point {
+    pub(super) system: SystemData,
+    /// The correct processes that have not halted.
+    pub(super) active: Set<Pid>,
+    /// The heard-of sets of the round that led here.
+    pub(super) previous: Option<HeardOfData>,
+}
+
+/// An algorithm with its assumptions.
+pub(super) struct Model<'a> {
+    /// If the coordinator is arbitrary, this machine reads it from the parameters.
+    pub(super) machine: &'a dyn Machine,
+    /// The algorithm as it was written.
+    pub(super) typed: &'a Typed,
+    /// The fields of the parameters that are not drawn.
+    pub(super) fixed: &'a [(String, Datum)],
+    pub(super) literals: Vec<u64>,
+    /// The literals of the `#[safety]` predicates.
+    thresholds: BTreeSet<u64>,
+    pub(super) any: Rules,
+    /// The phases after the first good one.
+    pub(super) lasting: Rules,
+    /// The good phases that the proof of termination assumes, in order.
+    pub(super) good: Vec<Rules>,
+}
+
+impl<'a> Model<'a> {
+    pub(super) fn new(
+        machine: &'a dyn Machine,
+        typed: &'a Typed,
+        fixed: &'a [(String, Datum)],
+    ) -> Model<'a> {
+        let stages = typed.specs.iter().filter_map(|spec| match spec.kind {
+            SpecKind::Progress { stage, .. } => Some(stage),
+            _ => None,
+        });
+        let mut stages: BTreeSet<usize> = stages.collect();
+        if typed.source.has_consecutive_good_phases() {
+            stages.insert(1);
+        }
+
+        let safety = typed.specs.iter().filter(|spec| spec.kind == SpecKind::Safety);
+        Model {
+            machine,
+            typed,
+            fixed,
+            literals: literals(typed),
+            thresholds: literals_of(typed, safety.map(|spec| &spec.function).collect()),
+            any: Rules::new(typed, None),
+            lasting: Rules::new(typed, Some(EVENTUALLY_ALWAYS)),
+            good: stages.into_iter().map(|stage| Rules::new(typed, Some(stage))).collect(),
+        }
+    }
+
+    /// The length of a phase.
+    pub(super) fn rounds(&self) -> usize {
+        self.typed.rounds.len()
+    }
+
+    /// Whether the `#[safety]` predicates may treat this size unlike the smaller ones.
+    pub(super) fn singles_out(&self, n: usize) -> bool {
+        let has_faults = n == SIZE_WITH_FAULT && self.typed.faults.is_some() && self.any.varies();
+        has_faults || [n - 1, n].iter().any(|k| self.thresholds.contains(&(*k as u64)))
+    }
+
+    /// Whether all functions with this mark hold.
+    pub(super) fn all_hold(&self, kind: &SpecKind, subject: Subject<'_>) -> bool {
+        let mut specs = self.typed.specs.iter().enumerate();
+        specs.all(|(k, spec)| spec.kind != *kind || self.machine.holds(k, subject) == Ok(true))
+    }
+
+    /// The parameters of the machine with which an arbitrary coordinator is `leader` in `phase`.
+    pub(super) fn led_by(&self, parameters: &Datum, phase: usize, leader: Pid) -> Datum {
+        let given = schedule::given(parameters);
+        match schedule::with_schedule(given, &[]) {
+            Datum::Struct(name, fields, _) if schedule::is_scheduled(self.machine.algorithm()) => {
+                let entry = (Datum::Phase(Phase::new(phase)), Datum::Pid(leader));
+                let leaders = Datum::map([entry].into_iter().collect());
+                Datum::Struct(name, fields, vec![given.clone(), leaders].into())
+            }
+            _ => given.clone(),
+        }
+    }
+
+    /// The context of process 0, without a coin and a request.
+    pub(super) fn moment<'p>(
+        &self,
+        n: usize,
+        round: usize,
+        parameters: &'p Datum,
+    ) -> Option<Moment<'p>> {
+        let phase = Phase::new(round / self.rounds());
+        let coordinator = self.machine.coordinator(phase, n, parameters).ok()?;
+        (coordinator.index() < n).then(|| Moment {
+            id: Pid::new(0),
+            n,
+            round,
+            phase,
+            coordinator,
+            parameters,
+            coin: false,
+            request: None,
+            drew: false.into(),
+        })
+    }
+
+    pub(super) fn point(&self, system: SystemData, previous: Option<HeardOfData>) -> Option<Point> {
+        let mut active = Set::new();
+        for p in Pid::all(system.now.len()).filter(|p| !system.byzantine.contains(p)) {
+            if !self.machine.halted(&system.now[p.index()]).ok()? {
+                active.insert(p);
+            }
+        }
+        Some(Point { system, active, previous })
+    }
+
+    /// Whether the `predicates` hold of the round after `at`. One that panics does not hold.
+    pub(super) fn admits(&self, predicates: &[usize], at: &Point, ho: &HeardOfData) -> bool {
+        predicates.iter().all(|spec| {
+            let subject = match (self.typed.specs[*spec].speaks, &at.previous) {
+                (Speaks::State, _) => Subject::State(&at.system),
+                (Speaks::StateHeard, _) => Subject::StateHeard(&at.system, ho),
+                (Speaks::HeardTwice, Some(previous)) => Subject::HeardTwice(previous, ho),
+                (Speaks::HeardTwice, None) => return true,
+                _ => Subject::Heard(ho),
+            };
+            self.machine.holds(*spec, subject) == Ok(true)
+        })
+    }
+
+    /// The state after a round, or `None` if a function has no result. `sampler` resolves ties and
+    /// forges messages.
+    pub(super) fn execute(
+        &self,
+        system: &SystemData,
+        ho: HeardOfData,
+        requests: &[Option<Datum>],
+        sampler: &mut Sampler<'_>,
+    ) -> Option<Point> {
+        let n = system.now.len();
+        let round = system.round % self.rounds();
+        let common = self.moment(n, system.round, &system.parameters)?;
+        let moment = |id: Pid| Moment {
+            id,
+            coin: ho.coins[id.index()],
+            request: requests[id.index()].as_ref(),
+            drew: false.into(),
+            ..common
+        };
+
+        let mut outboxes = vec![];
+        for q in Pid::all(n) {
+            let send = || self.machine.send(round, &system.now[q.index()], &moment(q));
+            outboxes.push(ho.active.contains(&q).then(send).transpose().ok()?);
+        }
+
+        let mut next = system.clone();
+        for p in ho.active.iter().copied() {
+            let mut mailbox = Mailbox::default();
+            for q in ho.heard[p.index()].iter().copied() {
+                if !ho.safe[p.index()].contains(&q) {
+                    let sent = outboxes.iter().flatten().find_map(|outbox| outbox.message_to(p));
+                    mailbox.deliver(q, self.forgery(system, sent, sampler)?);
+                } else if let Some(message) = outboxes[q.index()].as_ref()?.message_to(p) {
+                    mailbox.deliver(q, message.clone());
+                }
+            }
+
+            let ties = Tape::clamped((0..4).map(|_| sampler.below(n + 1)).collect());
+            let state = &mut next.now[p.index()];
+            *state =
+                self.machine.update(round, state, &mailbox.with_ties(ties), &moment(p)).ok()?;
+        }
+
+        next.kernel.retain(|q| ho.active.all(|p| ho.heard[p.index()].contains(q)));
+        next.round += 1;
+        self.point(next, Some(ho))
+    }
+
+    /// A message with valid signatures: often one that a correct process has `sent`.
+    fn forgery(
+        &self,
+        system: &SystemData,
+        sent: Option<&Datum>,
+        sampler: &mut Sampler<'_>,
+    ) -> Option<Datum> {
+        let algorithm = self.machine.algorithm();
+        let sort = &algorithm.rounds[system.round % self.rounds()].message;
+        let liars = self.max_liars(&system.parameters);
+        let knowledge = Knowledge::new(&algorithm.state, &system.now, &system.byzantine, liars);
+
+        let draw = |_| match sent {
+            Some(message) if sampler.percent(75) => message.clone(),
+            _ => sampler.value(sort),
+        };
+        (0..FORGERY_DRAWS).map(draw).find(|message| knowledge.admits(sort, message))
+    }
+
+    pub(super) fn max_liars(&self, parameters: &Datum) -> usize {
+        match self.machine.faults(parameters) {
+            Ok(Faults::Byzantine { at_most }) => at_most,
+            _ => 0,
+        }
+    }
+}
+
+/// The numbers in some functions and in the helpers that they call.
+fn literals_of<'t>(typed: &'t Typed, mut pending: Vec<&'t Function>) -> BTreeSet<u64> {
+    let mut found = BTreeSet::new();
+    let mut called = BTreeSet::new();
+    while let Some(function) = pending.pop() {
+        let Ok(body) = &function.body else { continue };
+        body.walk(&mut |e| match &e.node {
+            Node::Nat(k) => _ = found.insert(*k),
+            Node::Call(callee, _) if called.insert(callee.index) => {
+                pending.push(typed.function(*callee))
+            }
+            _ => {}
+        });
+    }
+    found
+}

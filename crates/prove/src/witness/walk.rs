@@ -1,0 +1,327 @@
+//! The search for one run from one initial state: full delivery first, then random rounds, with
+//! backtracking from dead ends.
+//!
+//! Example: if a predicate forbids the state that full delivery produces, the walk takes that phase
+//! back, loses messages in it, and keeps losing them in the same way.
+
+use super::adversary::Tactic;
+use super::model::{Fuel, Model, Point, Rules, STATE};
+use super::{Extent, Witness, horizon};
+use crate::crosscheck::Sampler;
+use heardof_core::Pid;
+use heardof_core::ir::schedule;
+use heardof_core::system::SystemData;
+use heardof_core::typed::{Expr, SourceOp};
+
+/// The work after which the first run of a system is long enough. Further runs get a twentieth.
+const WORK_PER_RUN: usize = 100_000;
+/// No run goes on after a phase with more work than this, because its state may grow exponentially.
+const MAX_WORK_PER_PHASE: usize = 1 << 20;
+/// The random tactics for one round are a power of two, with an exponent below this one.
+const TRIES_BITS: usize = 11;
+/// How often a run is taken back after its good phases, before other good phases are tried.
+const MAX_SETBACKS: usize = 8;
+/// So many phases must precede a function without a result, for a run to count up to there.
+const MIN_PHASES_BEFORE_OVERFLOW: usize = 4;
+
+/// Why a phase was not completed.
+#[derive(PartialEq)]
+enum Obstacle {
+    /// The predicates admitted none of the proposed rounds.
+    Excluded,
+    /// A function has no result. Where the conditions are proved, a 64-bit number has overflowed.
+    Stuck,
+}
+
+/// What becomes of the state in a phase.
+#[derive(Clone, Copy, PartialEq)]
+enum Mode {
+    /// The phase ends early if all processes have halted.
+    Ordinary,
+    /// Every round must satisfy its predicates.
+    Good,
+    /// Only the time advances, and predicates that read the state are left out.
+    Frozen,
+}
+
+pub(super) struct Walk<'a> {
+    model: &'a Model<'a>,
+    start: &'a SystemData,
+    random: Sampler<'a>,
+    /// For each round of the phase, the tactic that is tried first.
+    plan: Vec<Tactic>,
+    /// How many random tactics a round gets.
+    tries: usize,
+    work_per_run: usize,
+    /// The latest round that the predicates have excluded.
+    pub(super) furthest: usize,
+    /// Whether they have excluded a round after a process had halted.
+    pub(super) has_seen_halt: bool,
+    pub(super) has_passed_good_phases: bool,
+}
+
+impl<'a> Walk<'a> {
+    pub(super) fn new(model: &'a Model<'a>, start: &'a SystemData, seed: usize) -> Walk<'a> {
+        Walk {
+            model,
+            start,
+            random: Sampler::new(1, seed as u64, start.now.len(), &[]),
+            plan: vec![Tactic::Quiet; model.rounds()],
+            tries: 32,
+            work_per_run: if seed == 0 { WORK_PER_RUN } else { WORK_PER_RUN / 20 },
+            furthest: 0,
+            has_seen_halt: false,
+            has_passed_good_phases: false,
+        }
+    }
+
+    /// Whether the last run has ended with another tactic than full delivery.
+    pub(super) fn has_losses(&self) -> bool {
+        self.plan.iter().any(|tactic| matches!(tactic, Tactic::Random(_)))
+    }
+
+    /// A run under the `#[safety]` predicates.
+    pub(super) fn lasting_run(&mut self, fuel: &mut Fuel) -> Option<Witness> {
+        let start = self.model.point(self.start.clone(), None)?;
+        self.prolong(start, &self.model.any, usize::MAX, fuel)
+    }
+
+    /// One attempt at a run through the good phases. A direct one prefers full delivery.
+    pub(super) fn good_run(&mut self, is_direct: bool, fuel: &mut Fuel) -> Option<Witness> {
+        let model = self.model;
+        let mut at = model.point(self.start.clone(), None)?;
+        let mut patience = horizon::phases(model, self.start);
+        let mut delay = 0;
+        self.work_per_run = WORK_PER_RUN;
+        self.plan.fill(Tactic::Busy);
+        self.tries = 2;
+        if !is_direct {
+            self.change_plan();
+            delay = self.random.below(patience) >> self.random.below(8);
+            patience = delay + 2 + patience * 4 / self.tries.max(4);
+        }
+
+        let is_restless = !is_direct && self.random.percent(50);
+        for (stage, good) in model.good.iter().enumerate() {
+            let between = if stage == 0 { &model.any } else { &model.lasting };
+            at = loop {
+                // Without running processes, predicates hold for no good reason.
+                if at.active.is_empty() {
+                    break model.good[..stage].contains(good).then_some(at)?;
+                }
+                if at.system.round >= delay * model.rounds()
+                    && let Ok(next) = self.phase(&at, good, Mode::Good, fuel)
+                {
+                    break next;
+                }
+
+                if is_restless {
+                    self.change_tactics();
+                }
+                at = self.phase(&at, between, Mode::Ordinary, fuel).ok()?;
+                patience = patience.checked_sub(1)?;
+                if !fuel.spend_work(horizon::work(model, &at.system)) {
+                    return None;
+                }
+            };
+        }
+
+        self.has_passed_good_phases = true;
+        self.plan
+            .iter_mut()
+            .filter(|tactic| **tactic == Tactic::Busy)
+            .for_each(|tactic| *tactic = Tactic::Quiet);
+        self.prolong(at, &model.lasting, MAX_SETBACKS, fuel)
+    }
+
+    /// Continues a run under `rules` until it halts, has a cycle or is long enough.
+    fn prolong(
+        &mut self,
+        from: Point,
+        rules: &Rules,
+        mut setbacks: usize,
+        fuel: &mut Fuel,
+    ) -> Option<Witness> {
+        let model = self.model;
+        let n = self.random.n;
+        let horizon = horizon::phases(model, self.start);
+        let mut path = vec![from];
+        let mut work = 0;
+
+        let extent = loop {
+            let last = path.last()?;
+            if last.active.is_empty() {
+                break Extent::Halted;
+            }
+            if horizon::has_cycle(model, rules, &path) {
+                break Extent::Endless;
+            }
+
+            let cost = horizon::work(model, &last.system);
+            let is_costly = work > self.work_per_run && path.len() > n + 2
+                || cost > MAX_WORK_PER_PHASE && path.len() > 2;
+            // A run that only stops short of a known dead end has not avoided it.
+            let is_beyond_dead_ends = last.system.round > self.furthest;
+            let is_long = path.len() > horizon
+                || is_costly && (is_beyond_dead_ends || work > 2 * WORK_PER_RUN);
+            let is_over = is_long
+                || match self.phase(last, rules, Mode::Ordinary, fuel) {
+                    Ok(next) => {
+                        work += cost;
+                        path.push(next);
+                        continue;
+                    }
+                    Err(obstacle) => {
+                        obstacle == Obstacle::Stuck && path.len() > MIN_PHASES_BEFORE_OVERFLOW
+                    }
+                };
+            if is_over && is_beyond_dead_ends && self.has_future(&path, rules, fuel) {
+                break Extent::Rounds(last.system.round);
+            }
+
+            let back = if self.random.percent(25) { path.len() } else { self.random.below(4) };
+            let undone = path.split_off(path.len().saturating_sub(back).max(1));
+            let wasted: usize = undone.iter().map(|at| horizon::work(model, &at.system)).sum();
+            work = work.saturating_sub(wasted);
+            setbacks = setbacks.checked_sub(1)?;
+            if !fuel.spend_work(wasted + cost) {
+                return None;
+            }
+            self.change_plan();
+        };
+        Some(Witness { n, parameters: schedule::given(&self.start.parameters).clone(), extent })
+    }
+
+    /// Whether `rules` also admit the distant phases that the run is heading for. These states are
+    /// estimates, so they can reject a run, and never add to its extent.
+    fn has_future(&mut self, path: &[Point], rules: &Rules, fuel: &mut Fuel) -> bool {
+        let model = self.model;
+        let Some(last) = path.last() else { return false };
+        let now = last.system.round / model.rounds();
+
+        // A loop up to an extrapolated number would not end.
+        let is_range =
+            |e: &Expr| e.call_of(SourceOp::Range).or(e.call_of(SourceOp::RangeInclusive)).is_some();
+        let mut bodies = model.typed.all_functions().flat_map(|function| &function.body);
+        let stride = horizon::stride(path).filter(|_| !bodies.any(|body| body.any(&is_range)));
+        let step = stride.unwrap_or(1);
+
+        for target in horizon::distant_phases(model, self.start).split_off(&now) {
+            let times = (target - now).saturating_sub(2) / step;
+            let states = stride.and_then(|stride| {
+                horizon::extrapolate(
+                    &path[path.len() - 1 - stride].system.now,
+                    &last.system.now,
+                    times,
+                )
+            });
+            let mode = if states.is_some() { Mode::Ordinary } else { Mode::Frozen };
+
+            let mut system = last.system.clone();
+            system.round += times * step * model.rounds();
+            system.now = states.unwrap_or(system.now);
+            let mut at = model.point(system, None).ok_or(Obstacle::Stuck);
+            for _ in 0..step + 4 {
+                at = at.and_then(|at| self.phase(&at, rules, mode, fuel));
+            }
+
+            match at {
+                Err(Obstacle::Excluded) => return false,
+                Ok(at) if at.active.is_empty() => break,
+                Ok(_) | Err(Obstacle::Stuck) => {}
+            }
+        }
+        true
+    }
+
+    fn change_plan(&mut self) {
+        let bits = self.random.below(TRIES_BITS).min(self.random.below(TRIES_BITS));
+        self.tries = 2 << bits;
+        self.change_tactics();
+    }
+
+    fn change_tactics(&mut self) {
+        for tactic in &mut self.plan {
+            *tactic = match self.random.below(6) {
+                0 => Tactic::Quiet,
+                1 => Tactic::Busy,
+                2 => *tactic,
+                _ => Tactic::Random(self.random.bits()),
+            };
+        }
+    }
+
+    fn phase(
+        &mut self,
+        from: &Point,
+        rules: &Rules,
+        mode: Mode,
+        fuel: &mut Fuel,
+    ) -> Result<Point, Obstacle> {
+        let mut at = from.clone();
+        for (round, predicates) in rules.rounds.iter().enumerate() {
+            if at.active.is_empty() && mode != Mode::Good {
+                break;
+            }
+
+            let mut predicates = predicates.clone();
+            if mode == Mode::Frozen {
+                let specs = &self.model.typed.specs;
+                predicates.retain(|spec| !specs[*spec].function.effects().intersects(STATE));
+            }
+            at = self.round(at, round, &predicates, mode, fuel)?;
+        }
+        Ok(at)
+    }
+
+    /// Takes the first proposed round that the `predicates` admit, and remembers its tactic.
+    fn round(
+        &mut self,
+        mut at: Point,
+        round: usize,
+        predicates: &[usize],
+        mode: Mode,
+        fuel: &mut Fuel,
+    ) -> Result<Point, Obstacle> {
+        let model = self.model;
+        let n = self.random.n;
+        let directed = [self.plan[round], Tactic::Quiet, Tactic::Busy];
+        let mut obstacle = Obstacle::Excluded;
+
+        for attempt in 0..directed.len() + self.tries {
+            let tactic = match directed.get(attempt) {
+                Some(tactic) => *tactic,
+                None if fuel.spend(n) => Tactic::Random(self.random.bits()),
+                None => break,
+            };
+            let sampler = &mut tactic.sampler(model, n);
+
+            // `init` has seen the coordinator of phase 0.
+            let leader = Pid::new(sampler.below(n));
+            if round == 0 && at.system.round > 0 {
+                let phase = at.system.round / model.rounds();
+                at.system.parameters = model.led_by(&at.system.parameters, phase, leader);
+            }
+
+            let ho = tactic.heard_of(model, &at, sampler);
+            if !model.admits(predicates, &at, &ho) {
+                continue;
+            }
+            self.plan[round] = tactic;
+            if mode == Mode::Frozen {
+                at.system.round += 1;
+                return Ok(at);
+            }
+            match model.execute(&at.system, ho, &tactic.requests(model, sampler), sampler) {
+                Some(next) => return Ok(next),
+                None => obstacle = Obstacle::Stuck,
+            }
+        }
+
+        if obstacle == Obstacle::Excluded {
+            self.furthest = self.furthest.max(at.system.round);
+            self.has_seen_halt |= at.active.len() + at.system.byzantine.len() < n;
+        }
+        Err(obstacle)
+    }
+}
