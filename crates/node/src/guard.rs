@@ -109,8 +109,8 @@ impl Guard {
         self.notices.push_back(notice);
     }
 
-    pub(crate) fn recover_roster(&mut self, mut bytes: &[u8]) -> Result<(), DecodeError> {
-        self.roster = Roster::decode(self.me, self.peers.len(), &mut bytes)?;
+    pub(crate) fn recover_roster(&mut self, record: &[u8]) -> Result<(), DecodeError> {
+        self.roster = Roster::from_record(self.me, self.peers.len(), record)?;
         self.is_changed = false;
         self.enrolment = Enrolment::Stored;
         Ok(())
@@ -126,12 +126,22 @@ impl Guard {
 
     /// The record of the roster, if it has to be stored.
     pub(crate) fn take_roster(&mut self) -> Option<Vec<u8>> {
-        std::mem::take(&mut self.is_changed).then(|| self.roster.to_bytes())
+        if self.enrolment == Enrolment::Provisional {
+            // The peers count this process for their majority from now on.
+            self.due.extend(self.others());
+        }
+        std::mem::take(&mut self.is_changed).then(|| self.roster.to_record())
     }
 
     /// Notes that an accepted frame of `q` takes part in a round.
     pub(crate) fn heard_in_round(&mut self, q: Pid) {
         self.is_changed |= self.roster.learn(q, self.peers[q.index()].incarnation.life);
+    }
+
+    /// Whether the frames of the rounds are kept from `q`, which could add them to another history.
+    pub(crate) fn withholds_from(&self, q: Pid) -> bool {
+        let peer = &self.peers[q.index()];
+        peer.is_refused() || matches!(peer.verdict(), Verdict::Outdated(_))
     }
 
     pub(crate) fn may_have_heard(&self, q: Pid) -> bool {
@@ -157,7 +167,7 @@ impl Guard {
             }
             Some((rest, stamp)) => {
                 let is_known = peer.incarnation.number == Some(stamp.round);
-                if !is_known || peer.verdict() == Verdict::Pending {
+                if !is_known || peer.awaits_comparison() {
                     peer.has_restarted |= !is_known;
                     self.due.insert(from);
                 }
@@ -182,9 +192,14 @@ impl Guard {
     }
 
     fn handle_heartbeat(&mut self, from: Pid, incarnation: u64, beat: &Heartbeat) {
-        let peer = &mut self.peers[from.index()];
         let is_answer = beat.answers == Some(self.incarnation);
-        let is_new = peer.incarnation.number != Some(incarnation);
+        let is_new = self.peers[from.index()].incarnation.number != Some(incarnation);
+        if is_new {
+            self.peers.iter_mut().for_each(|peer| peer.has_missed_restart = true);
+        }
+
+        let peer = &mut self.peers[from.index()];
+        peer.has_missed_restart = false;
         if is_new {
             peer.incarnation = Incarnation::new(Some(incarnation), beat.roster.life(from));
         }
@@ -205,7 +220,7 @@ impl Guard {
             };
             if verdict == Verdict::Accepted {
                 if beat.is_responsive {
-                    peer.unresponsive = 0;
+                    peer.note_responsive();
                 }
                 self.adopt_lives(from, &beat.roster);
             }
@@ -238,7 +253,11 @@ impl Guard {
             Verdict::Mismatch(Mismatch::OtherCluster) => Notice::OtherCluster(q),
             Verdict::EarlierRelease => Notice::EarlierRelease(q),
             Verdict::Conflict(_) => Notice::Conflict(q),
-            Verdict::Pending | Verdict::Accepted | Verdict::Doubted | Verdict::Mismatch(_) => {
+            Verdict::Pending
+            | Verdict::Accepted
+            | Verdict::Outdated(_)
+            | Verdict::Doubted
+            | Verdict::Mismatch(_) => {
                 return;
             }
         });
@@ -303,8 +322,7 @@ impl Guard {
         self.tick_at = now.saturating_add(HEARTBEAT_INTERVAL);
         self.ticks = self.ticks.saturating_add(is_admitted.into());
         for peer in &mut self.peers {
-            peer.silent = peer.silent.saturating_add(1);
-            peer.unresponsive = peer.unresponsive.saturating_add(1);
+            peer.tick(self.ticks, &self.history);
         }
         if self.exclusion().is_none() {
             self.due.extend(self.others());
@@ -341,15 +359,29 @@ impl Guard {
         }
     }
 
+    fn can_vote(&self) -> bool {
+        self.is_active() && self.enrolment != Enrolment::Provisional && !self.is_disk_full
+    }
+
+    fn is_behind(&self) -> bool {
+        let own = self.history.length();
+        // The text of a peer may claim prefix agreement while that of this process does not.
+        let keeps_history = self.stream.is_some() || own > 0;
+        let is_ahead =
+            |peer: &Peer| peer.is_responsive() && peer.incarnation.earlier_lengths[0] > own;
+        keeps_history && self.those(&is_ahead).len() > self.faulty
+    }
+
     pub(crate) fn health(&self) -> Health {
         let unresponsive = self.those(&|peer| !peer.is_responsive());
         let has_majority = match self.faulty {
             0 => is_majority(self.peers.len() - unresponsive.len(), self.peers.len()),
             faulty => unresponsive.len() <= faulty,
         };
-        let takes_part = self.is_active() && self.enrolment != Enrolment::Provisional;
+        let is_behind = self.is_behind();
         Health {
-            is_ready: takes_part && has_majority && !self.is_disk_full,
+            is_ready: self.can_vote() && has_majority && !is_behind,
+            is_behind,
             has_majority,
             is_disk_full: self.is_disk_full,
             unresponsive,
@@ -360,11 +392,13 @@ impl Guard {
     /// Overwrites `frame` with the next heartbeat that is due, and returns its destination.
     pub(crate) fn next_heartbeat(&mut self, header: &Header, frame: &mut Vec<u8>) -> Option<Pid> {
         let to = self.due.pop_first()?;
+        let can_vote = self.can_vote();
         let peer = &mut self.peers[to.index()];
         let beat = Heartbeat {
             asks: std::mem::take(&mut peer.has_restarted)
-                || matches!(peer.verdict(), Verdict::Pending | Verdict::Doubted),
-            is_responsive: peer.is_heard() && !self.is_disk_full,
+                || peer.awaits_comparison()
+                || peer.verdict() == Verdict::Doubted,
+            is_responsive: peer.is_heard() && can_vote,
             sees_mismatch: matches!(peer.verdict(), Verdict::Doubted | Verdict::Mismatch(_)),
             answers: peer.incarnation.number,
             whole: self.history.prefix(u64::MAX),

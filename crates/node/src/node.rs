@@ -429,6 +429,10 @@ impl<P: Process> Node<P> {
             }
             return;
         }
+        if self.admission.is_some() {
+            // An invitation may tell the peers the life of this process before its rounds begin.
+            self.store_roster();
+        }
         if self.gathering.says_hello(now) {
             self.shared.others().for_each(|q| self.shared.send_queues.hello(q));
         }

@@ -1,10 +1,10 @@
-//! Guarded Raft nodes in virtual time, on a network that loses, repeats and reorders frames. Their
+//! Guarded logs in virtual time, on a network that loses, repeats and reorders frames. Their
 //! disks are lost, swapped and rolled back.
 
 use heardof::core::context::Coin;
 use heardof::core::ir::typed::Typed;
 use heardof::prelude::*;
-use heardof_algorithms::Raft;
+use heardof_algorithms::StableLog;
 use heardof_node::limits::{HEARTBEAT_INTERVAL, MISSED_HEARTBEATS};
 use heardof_node::storage::Entry;
 use heardof_node::{Attempt, Config, Exclusion, LongLived, NoApp, Node, Notice, Offer, Output};
@@ -15,7 +15,7 @@ const STEP: u64 = 5_000_000;
 /// Long enough to notice a peer that does not hear this process.
 const DETECTION: u64 = (2 * MISSED_HEARTBEATS as u64 + 2) * HEARTBEAT_INTERVAL;
 
-type Log = Raft<String>;
+type Log = StableLog<String>;
 type Disk = BTreeMap<u64, Entry>;
 
 static TYPED: LazyLock<Typed> = LazyLock::new(|| Typed::of::<Log>().unwrap());
@@ -30,6 +30,9 @@ struct Machine {
     exclusion: Option<Exclusion>,
     is_earlier_release: bool,
     is_deaf: bool,
+    is_mute: bool,
+    /// It gets only heartbeats, or only other frames.
+    takes_heartbeats: Option<bool>,
 }
 
 #[derive(Default)]
@@ -43,6 +46,11 @@ struct Cluster {
 
 fn pids<const N: usize>(ids: [usize; N]) -> Vec<Pid> {
     ids.map(Pid::new).into()
+}
+
+fn is_heartbeat(frame: &[u8]) -> bool {
+    let mut sections = heardof_node::wire::decode(frame).unwrap().sections;
+    sections.any(|section| section.instance == u64::MAX && !section.payload.is_empty())
 }
 
 impl Cluster {
@@ -60,6 +68,16 @@ impl Cluster {
         cluster
     }
 
+    /// Each process is upgraded at its next start.
+    fn of_earlier_release(seed: u64) -> Cluster {
+        let mut cluster = Cluster::new(seed);
+        cluster.machines.iter_mut().for_each(|machine| machine.is_earlier_release = true);
+        (0..3).for_each(|p| cluster.start(p));
+        (0..3).for_each(|p| cluster.commit(p, &format!("before {p}")));
+        cluster.machines.iter_mut().for_each(|machine| machine.is_earlier_release = false);
+        cluster
+    }
+
     fn await_identity(&mut self) {
         self.until(&|all| (0..3).all(|p| all.node(p).health().unwrap().cluster.is_some()));
         self.pass(HEARTBEAT_INTERVAL);
@@ -73,6 +91,15 @@ impl Cluster {
     fn node(&mut self, p: usize) -> &mut Node<Log> {
         let Machine { node, exclusion, .. } = &mut self.machines[p];
         node.as_mut().unwrap_or_else(|| panic!("p{p} is down: {exclusion:?}"))
+    }
+
+    fn is_ready(&mut self, p: usize) -> bool {
+        self.node(p).health().unwrap().is_ready
+    }
+
+    fn isolate(&mut self, p: usize, is_isolated: bool) {
+        self.machines[p].is_deaf = is_isolated;
+        self.machines[p].is_mute = is_isolated;
     }
 
     fn stop(&mut self, p: usize) {
@@ -113,8 +140,10 @@ impl Cluster {
         self.now += STEP;
         for (from, to, frame) in std::mem::take(&mut self.frames) {
             let fate = self.below(50);
-            let Machine { node, is_deaf, .. } = &mut self.machines[to.index()];
-            if let Some(node) = node.as_mut().filter(|_| fate > 5 && !*is_deaf) {
+            let is_lost = fate <= 5 || self.machines[from.index()].is_mute;
+            let Machine { node, is_deaf, takes_heartbeats, .. } = &mut self.machines[to.index()];
+            let is_taken = takes_heartbeats.is_none_or(|takes| takes == is_heartbeat(&frame));
+            if let Some(node) = node.as_mut().filter(|_| !is_lost && !*is_deaf && is_taken) {
                 node.handle_frame(self.now, from, &frame, &mut NoApp);
             }
             if (1..10).contains(&fate) {
@@ -182,7 +211,7 @@ impl Cluster {
     }
 
     fn has(&mut self, p: usize, command: &str) -> bool {
-        self.node(p).state(0).unwrap().applied.iter().any(|entry| entry.command == command)
+        self.node(p).state(0).unwrap().applied.iter().any(|entry| entry == command)
     }
 
     #[track_caller]
@@ -284,6 +313,7 @@ fn two_histories_without_a_majority_wait_for_the_operator() {
     (0..2).for_each(|p| cluster.offer(p, "disputed"));
     cluster.pass(DETECTION);
     assert!(["lost 0", "other 0", "disputed"].iter().all(|command| !cluster.has(2, command)));
+    assert!(!cluster.node(2).health().unwrap().has_majority, "suspended peers do not vote");
 
     cluster.stop(1);
     cluster.expect(0, &Notice::Resumed);
@@ -292,23 +322,123 @@ fn two_histories_without_a_majority_wait_for_the_operator() {
 }
 
 #[test]
+fn a_fork_behind_a_partition_stops_only_the_minority() {
+    for (seed, lost, other) in [(1, 6, 1), (0, 1, 6), (2, 2, 3)] {
+        let mut cluster = Cluster::running(seed);
+        cluster.isolate(2, true);
+        let copy = cluster.machines[1].disk.clone();
+        (0..lost).for_each(|k| cluster.commit(0, &format!("lost {k}")));
+        cluster.isolate(0, true);
+        cluster.frames.clear();
+
+        // p0 and p2 keep running, and have accepted each other.
+        cluster.start_with(1, &copy);
+        cluster.isolate(2, false);
+        (0..other).for_each(|k| cluster.commit(2, &format!("other {k}")));
+        cluster.pass(4 * HEARTBEAT_INTERVAL);
+
+        // The frames of the rounds arrive before the next heartbeats.
+        cluster.machines.iter_mut().for_each(|machine| machine.takes_heartbeats = Some(false));
+        cluster.isolate(0, false);
+        cluster.isolate(1, true);
+        for _ in 0..MISSED_HEARTBEATS {
+            cluster.offer(2, "healed");
+            cluster.pass(HEARTBEAT_INTERVAL);
+        }
+        assert!(!cluster.has(0, "healed"), "p0 has continued its log with the other one");
+
+        cluster.isolate(1, false);
+        cluster.machines.iter_mut().for_each(|machine| machine.takes_heartbeats = None);
+        assert_eq!(cluster.exclusion(0), Exclusion::Conflict(pids([1, 2])));
+        cluster.commit(2, "goes on");
+    }
+}
+
+#[test]
+fn a_process_is_not_ready_until_it_has_caught_up() {
+    for restarts in [false, true] {
+        let mut cluster = Cluster::running(0);
+        cluster.machines[2].takes_heartbeats = Some(true);
+        cluster.commit(0, "missed");
+        cluster.pass(DETECTION);
+        if restarts {
+            cluster.start(2);
+            cluster.until(&|all| all.node(2).health().unwrap().unresponsive.is_empty());
+        }
+        assert!(!cluster.is_ready(2) && cluster.is_ready(0));
+
+        cluster.machines[2].takes_heartbeats = None;
+        cluster.commit(0, "next");
+        cluster.until(&|all| all.is_ready(2));
+        assert!(cluster.has(2, "missed"));
+    }
+}
+
+#[test]
+fn a_peer_that_waits_for_its_first_start_makes_no_majority() {
+    let mut cluster = Cluster::new(0);
+    cluster.start(0);
+    cluster.start(2);
+    cluster.until(&|all| all.node(0).unconfirmed_peers() == pids([1]));
+    cluster.stop(2);
+
+    cluster.start(1);
+    cluster.expect(0, &Notice::NoMajority(pids([1, 2])));
+    assert!(!cluster.is_ready(0));
+}
+
+#[test]
+fn an_upgraded_process_stores_its_life_before_a_peer_does() {
+    let mut cluster = Cluster::of_earlier_release(0);
+    (0..3).for_each(|p| cluster.stop(p));
+    cluster.frames.clear();
+    cluster.start(0);
+    cluster.start(1);
+    cluster.commit(0, "upgraded");
+
+    // p2 hears nobody, so it still waits for its peers when it is killed.
+    cluster.machines[2].is_deaf = true;
+    cluster.start(2);
+    for _ in 0..3 {
+        cluster.node(2).invite(0);
+        cluster.pass(HEARTBEAT_INTERVAL);
+    }
+
+    cluster.machines[2].is_deaf = false;
+    cluster.start(2);
+    cluster.commit(2, "after");
+}
+
+#[test]
+fn the_first_step_of_an_upgrade_can_be_undone() {
+    for seed in 0..2 {
+        let mut cluster = Cluster::of_earlier_release(seed);
+        for (step, is_earlier_release) in [false, true, false].into_iter().enumerate() {
+            cluster.machines[1].is_earlier_release = is_earlier_release;
+            cluster.start(1);
+            cluster.commit(1, &format!("step {step}"));
+        }
+    }
+}
+
+#[test]
 fn health_follows_dead_and_deaf_peers_and_full_disks() {
     let mut cluster = Cluster::running(0);
     cluster.pass(DETECTION);
-    assert!(cluster.node(0).health().unwrap().is_ready);
+    assert!(cluster.is_ready(0));
     assert_eq!(cluster.machines[0].notices, []);
 
     cluster.stop(1);
     cluster.machines[2].is_deaf = true;
     cluster.pass(DETECTION);
     assert_eq!(cluster.machines[0].notices.last(), Some(&Notice::NoMajority(pids([1, 2]))));
-    assert!(!cluster.node(0).health().unwrap().is_ready);
+    assert!(!cluster.is_ready(0));
 
     cluster.machines[2].is_deaf = false;
     cluster.expect(0, &Notice::MajorityRestored);
     cluster.node(2).set_disk_full(true);
     cluster.expect(2, &Notice::DiskFull);
-    cluster.until(&|all| [0, 2].iter().all(|p| !all.node(*p).health().unwrap().is_ready));
+    cluster.until(&|all| [0, 2].iter().all(|p| !all.is_ready(*p)));
 }
 
 #[test]
@@ -333,7 +463,7 @@ fn a_rolling_upgrade_gives_the_cluster_an_identity() {
 
 #[test]
 fn the_problem_of_a_replicated_log_makes_its_stream_a_history() {
-    let mut typed = Typed::of::<heardof_algorithms::StableLog<u64>>().unwrap();
+    let mut typed = Typed::of::<Log>().unwrap();
     assert_eq!(heardof_node::agreed_stream(&typed), Some("applied"));
 
     typed.specs.retain(|spec| spec.name != "prefix_agreement");
@@ -342,13 +472,8 @@ fn the_problem_of_a_replicated_log_makes_its_stream_a_history() {
 
 /// Crashes and upgrades from the first start on, with honest disks.
 fn storm(seed: u64) {
-    let mut cluster = Cluster::new(seed);
-    if seed.is_multiple_of(3) {
-        cluster.machines.iter_mut().for_each(|machine| machine.is_earlier_release = true);
-        (0..3).for_each(|p| cluster.start(p));
-        (0..3).for_each(|p| cluster.commit(p, &format!("before {p}")));
-        cluster.machines.iter_mut().for_each(|machine| machine.is_earlier_release = false);
-    }
+    let mut cluster =
+        if seed.is_multiple_of(3) { Cluster::of_earlier_release(seed) } else { Cluster::new(seed) };
 
     let longest_pause = 2 << cluster.below(7);
     for event in 0..40 {

@@ -49,8 +49,8 @@ impl Edition {
                  that can block"
             }
             None => {
-                "algorithm, number of processes or parameters (the directory of an earlier release \
-                 accepts edits after one start with the unedited text)"
+                "algorithm, number of processes or parameters (start with the algorithm and the \
+                 cluster file that have written it; harmless edits are accepted after that start)"
             }
         }
     }

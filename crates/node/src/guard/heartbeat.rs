@@ -23,7 +23,7 @@ const NUMBER: u8 = 32;
 pub(super) struct Heartbeat {
     /// The sender drops the receiver's frames until it gets a heartbeat.
     pub(super) asks: bool,
-    /// The sender hears the receiver, and has room on its disk.
+    /// The sender hears the receiver, takes part in rounds, and has room on its disk.
     pub(super) is_responsive: bool,
     /// The sender has found that the two rosters do not fit.
     pub(super) sees_mismatch: bool,

@@ -6,10 +6,16 @@ use super::history::History;
 use super::roster::{Life, Mismatch};
 use crate::limits::MISSED_HEARTBEATS;
 
+/// After this many intervals without a heartbeat, a verdict may become [`Verdict::Outdated`].
+const OUTDATED_AFTER: u32 = 2;
+
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Verdict {
     Pending,
     Accepted,
+    /// It was accepted, but has been silent since a third process restarted. If that one has
+    /// forgotten votes, the histories may have forked. This many entries have to be compared again.
+    Outdated(u64),
     /// The rosters differ, but the peer has not confirmed that. Its heartbeat may be a late one,
     /// from a start that crashed before it had stored its life.
     Doubted,
@@ -30,11 +36,20 @@ pub(super) struct Incarnation {
     /// The length of its history, and how much of that is known to equal this process's.
     pub(super) length: u64,
     pub(super) agreed: u64,
+    /// That length at two earlier times. This process is behind while it lacks the older one.
+    pub(super) earlier_lengths: [u64; 2],
 }
 
 impl Incarnation {
     pub(super) fn new(number: Option<u64>, life: Life) -> Incarnation {
-        Incarnation { number, life, verdict: Verdict::Pending, length: 0, agreed: 0 }
+        Incarnation {
+            number,
+            life,
+            verdict: Verdict::Pending,
+            length: 0,
+            agreed: 0,
+            earlier_lengths: [0; 2],
+        }
     }
 
     /// The verdict after comparing the histories. `is_answer`: the peer knew the length of `own`.
@@ -48,7 +63,10 @@ impl Incarnation {
             }
         }
 
-        let is_compared = is_answer || self.agreed >= self.length.min(own.length());
+        let is_compared = match self.verdict {
+            Verdict::Outdated(length) => self.agreed >= self.length.min(length),
+            _ => is_answer || self.agreed >= self.length.min(own.length()),
+        };
         if is_compared { Verdict::Accepted } else { self.verdict }
     }
 }
@@ -62,6 +80,8 @@ pub(super) struct Peer {
     pub(super) unresponsive: u32,
     /// A frame had the stamp of an unknown incarnation.
     pub(super) has_restarted: bool,
+    /// Another peer has restarted since the last heartbeat of this one.
+    pub(super) has_missed_restart: bool,
     pub(super) is_reported_unresponsive: bool,
 }
 
@@ -72,6 +92,7 @@ impl Peer {
             silent: MISSED_HEARTBEATS,
             unresponsive: MISSED_HEARTBEATS,
             has_restarted: false,
+            has_missed_restart: false,
             is_reported_unresponsive: false,
         }
     }
@@ -81,7 +102,40 @@ impl Peer {
     }
 
     pub(super) fn is_refused(&self) -> bool {
-        !matches!(self.verdict(), Verdict::Pending | Verdict::Doubted | Verdict::Accepted)
+        matches!(
+            self.verdict(),
+            Verdict::Mismatch(_) | Verdict::EarlierRelease | Verdict::Conflict(_)
+        )
+    }
+
+    pub(super) fn awaits_comparison(&self) -> bool {
+        matches!(self.verdict(), Verdict::Pending | Verdict::Outdated(_))
+    }
+
+    /// Begins the heartbeat interval with this number.
+    pub(super) fn tick(&mut self, interval: u32, own: &History) {
+        self.silent = self.silent.saturating_add(1);
+        self.unresponsive = self.unresponsive.saturating_add(1);
+
+        let Incarnation { number, verdict, length, earlier_lengths, .. } = &mut self.incarnation;
+        if interval.is_multiple_of(MISSED_HEARTBEATS) {
+            *earlier_lengths = [earlier_lengths[1], *length];
+        }
+
+        // Silence alone is no reason: a peer with slow syncs would lose its frames after each one.
+        let was_compared =
+            number.is_some() && matches!(verdict, Verdict::Accepted | Verdict::Outdated(_));
+        if was_compared && self.has_missed_restart && self.silent >= OUTDATED_AFTER {
+            *verdict = Verdict::Outdated(own.length());
+        }
+    }
+
+    /// Notes a heartbeat that reports it as responsive. After an outage, this process is behind until
+    /// it has what was committed meanwhile.
+    pub(super) fn note_responsive(&mut self) {
+        if std::mem::take(&mut self.unresponsive) >= MISSED_HEARTBEATS {
+            self.incarnation.earlier_lengths = [self.incarnation.length; 2];
+        }
     }
 
     pub(super) fn is_heard(&self) -> bool {

@@ -7,13 +7,15 @@ use std::fmt;
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
 pub struct Health {
-    /// The process takes part in rounds, has a majority, and has room on its disk.
+    /// The process takes part in rounds, has a majority and room on its disk, and is not behind.
     pub is_ready: bool,
+    /// It lacks entries of the log that a peer had when they met, or a few seconds ago.
+    pub is_behind: bool,
     /// A majority responds, this process included. If f processes may lie: all but f.
     pub has_majority: bool,
     /// The process waits for room on its disk.
     pub is_disk_full: bool,
-    /// The peers that are silent or refused, do not hear this process, or have a full disk.
+    /// The peers that are silent or refused, do not hear this process, or cannot vote.
     pub unresponsive: Vec<Pid>,
     /// The identity of the cluster. `None` until all processes have taken part with a release that
     /// knows identities.
@@ -125,7 +127,8 @@ impl fmt::Display for Exclusion {
                 f,
                 "this process has lost its state: {witness} has heard it before, so it could \
                  contradict its earlier votes. Start it with its storage directory; without that, \
-                 it must stay down"
+                 it must stay down. If this is its first start, another cluster of the same name \
+                 lists its address: rename the new cluster"
             ),
             Exclusion::OtherCluster(peers) => write!(
                 f,

@@ -4,15 +4,21 @@
 //! The roster is a record of the node's log. This is `roster 1`:
 //!
 //! ```text
+//! record  magic "HOJOURN1" | 0 u64 | roster        (or the roster alone)
 //! roster  1 | count u16 | life ..
 //! life    0 (never heard) | 1 (perhaps heard, by an earlier release) | 2 number u64
 //! ```
+//!
+//! A release without rosters takes the record for a [journal](crate::journal) entry of an earlier
+//! generation. It keeps and ignores it, so an upgrade can be undone.
 
+use crate::journal::MAGIC;
 use crate::lineage::Founders;
 use heardof_core::Pid;
 use heardof_core::value::{DecodeError, Value, digest_bytes};
 
 const FORMAT: u8 = 1;
+const RECORD_PREFIX: &[u8] = [MAGIC, [0; 8]].as_flattened();
 
 /// What a process knows about the data directory of a member.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -103,6 +109,14 @@ impl Roster {
         replaced.map_or(Ok(()), |q| Err(Mismatch::LostState(q)))
     }
 
+    pub(super) fn to_record(&self) -> Vec<u8> {
+        [RECORD_PREFIX, &self.to_bytes()].concat()
+    }
+
+    pub(super) fn from_record(owner: Pid, n: usize, record: &[u8]) -> Result<Roster, DecodeError> {
+        Roster::decode(owner, n, &mut record.strip_prefix(RECORD_PREFIX).unwrap_or(record))
+    }
+
     pub(super) fn to_bytes(&self) -> Vec<u8> {
         let mut out = vec![FORMAT];
         (self.lives.len() as u16).encode(&mut out);
@@ -171,8 +185,9 @@ mod tests {
             let verdicts = [0, 1].map(|k| pair[k].admit(&pair[1 - k], faulty));
             assert_eq!(verdicts, [expected; 2], "{first} {second}");
 
-            let read = Roster::decode(Pid::new(1), 4, &mut &pair[1].to_bytes()[..]);
-            assert_eq!(read.as_ref(), Ok(&pair[1]));
+            for record in [pair[1].to_record(), pair[1].to_bytes()] {
+                assert_eq!(Roster::from_record(Pid::new(1), 4, &record).as_ref(), Ok(&pair[1]));
+            }
         }
     }
 }

@@ -66,7 +66,10 @@ impl<P: Process> Node<P> {
 
     /// The health of a guarded node.
     pub fn health(&self) -> Option<Health> {
-        self.guard.as_ref().map(|guard| guard.health())
+        let mut health = self.guard.as_ref()?.health();
+        // A long-lived instance that has halted takes no requests.
+        health.is_ready &= self.shared.pacing.is_none() || self.long_lived_place().is_some();
+        Some(health)
     }
 
     /// Why this process takes no part any more, if so.

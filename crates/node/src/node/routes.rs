@@ -20,7 +20,8 @@ impl<P: Process> Node<P> {
             return Some(to);
         }
 
-        let to = self.shared.next_durable_frame(frame)?;
+        let mut receivers = std::iter::from_fn(|| self.shared.next_durable_frame(frame));
+        let to = receivers.find(|q| !self.guard.iter().any(|guard| guard.withholds_from(*q)))?;
         self.stamp(frame);
         Some(self.route(to, frame))
     }
