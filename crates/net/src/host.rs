@@ -12,7 +12,8 @@
 use crate::clients::Clients;
 use crate::clock::now;
 use crate::cluster::AUTHENTIC_LINKS;
-use crate::disk::{Disk, Edition, Opened, Truncation};
+use crate::disk::{Disk, Edition, FULL, Opened, Truncation};
+use crate::files::is_full;
 use crate::refused::Losses;
 use crate::refused::{Greeting, Origin, Refusals, Refused};
 use crate::tls::{Certificates, Tls};
@@ -38,8 +39,9 @@ const SYNCS_PER_TURN: usize = 16;
 /// The trace file: one write for what happened at once.
 pub(crate) struct TraceFile {
     path: PathBuf,
-    file: File,
-    lines: String,
+    file: Box<dyn Write>,
+    /// What is not written yet.
+    lines: Vec<u8>,
     /// Whether its format has the received messages.
     has_messages: bool,
 }
@@ -71,8 +73,8 @@ impl TraceFile {
         let has_messages = has_messages(lines.as_bytes());
         let mut trace = TraceFile {
             path: path.to_path_buf(),
-            file: File::create(path).map_err(fail)?,
-            lines,
+            file: Box::new(File::create(path).map_err(fail)?),
+            lines: lines.into(),
             has_messages,
         };
         trace.flush()?;
@@ -96,18 +98,22 @@ impl TraceFile {
         file.set_len(whole as u64).map_err(fail)?;
         Ok(TraceFile {
             path: path.to_path_buf(),
-            file,
-            lines: String::new(),
+            file: Box::new(file),
+            lines: vec![],
             has_messages: has_messages(&bytes),
         })
     }
 
+    /// After an error, the next call continues where this one has stopped.
     fn flush(&mut self) -> Result<(), NetError> {
-        if !self.lines.is_empty() {
-            self.file
-                .write_all(self.lines.as_bytes())
-                .map_err(|error| NetError::File { path: self.path.clone(), error })?;
-            self.lines.clear();
+        let fail = |error| NetError::File { path: self.path.clone(), error };
+        while !self.lines.is_empty() {
+            match self.file.write(&self.lines) {
+                Ok(0) => return Err(fail(ErrorKind::WriteZero.into())),
+                Ok(written) => _ = self.lines.drain(..written),
+                Err(error) if error.kind() == ErrorKind::Interrupted => {}
+                Err(error) => return Err(fail(error)),
+            }
         }
         Ok(())
     }
@@ -270,6 +276,8 @@ pub(crate) struct Host {
     pub(crate) disk: Option<Disk>,
     owner: Owner,
     pub(crate) trace: Option<TraceFile>,
+    /// Frames and outputs wait for the disk, so a trace without room can hold them back.
+    is_durable_service: bool,
     loss: Loss,
     /// Frames thrown away on purpose.
     pub(crate) injected_loss: u64,
@@ -327,6 +335,7 @@ impl Host {
                 disk,
                 owner,
                 trace: None,
+                is_durable_service: storage.is_some() && truncation == Truncation::Refused,
                 loss,
                 injected_loss: 0,
                 frame: vec![],
@@ -393,14 +402,22 @@ impl Host {
 
     /// Whether it is full now, and the node waits for room.
     pub(crate) fn is_disk_full(&self) -> bool {
-        self.disk.as_ref().is_some_and(Disk::is_full)
+        self.disk.as_ref().is_some_and(Disk::is_full) || self.is_trace_stuck()
+    }
+
+    fn is_trace_stuck(&self) -> bool {
+        self.trace.as_ref().is_some_and(|trace| !trace.lines.is_empty())
     }
 
     /// How long it is to the next thing that must happen, whatever the network does.
     pub(crate) fn idle(&self, node: &dyn Engine) -> Duration {
         let now = now();
         let timer = node.poll_timer().map_or(Duration::MAX, Duration::from_nanos);
-        let again = self.disk.as_ref().and_then(|disk| disk.again(now));
+        let again = if self.is_trace_stuck() {
+            Some(now + FULL)
+        } else {
+            self.disk.as_ref().and_then(|disk| disk.again(now))
+        };
         let disk = again.map_or(Duration::MAX, |again| again.saturating_duration_since(self.start));
         timer.min(disk).saturating_sub(now - self.start)
     }
@@ -452,6 +469,10 @@ impl Host {
                 self.transport.send(to, &self.frame);
             }
             self.transport.flush();
+            // A round that is durable must be in the trace.
+            if self.is_trace_stuck() {
+                return Ok(());
+            }
             let Some(disk) = &mut self.disk else { return Ok(()) };
             let done = disk.commit(now())?;
             if done.is_empty() {
@@ -472,13 +493,15 @@ impl Host {
         tell: &mut dyn FnMut(InstanceId, &Output),
     ) -> Result<(), NetError> {
         if let Some(trace) = self.trace.as_mut().filter(|trace| trace.has_messages) {
-            trace.lines.extend(node.take_received().iter().map(|received| received.line()));
+            trace.lines.extend(
+                node.take_received().iter().flat_map(|received| received.line().into_bytes()),
+            );
         }
         while let Some((instance, output)) = node.poll_output() {
             match &output {
                 Output::Record(record) => {
                     if let Some(trace) = &mut self.trace {
-                        trace.lines += &record.line();
+                        trace.lines.extend(record.line().as_bytes());
                     }
                 }
                 Output::Persist { round, bytes } => {
@@ -503,6 +526,67 @@ impl Host {
             }
             tell(instance, &output);
         }
-        self.trace.as_mut().map_or(Ok(()), TraceFile::flush)
+
+        match self.trace.as_mut().map_or(Ok(()), TraceFile::flush) {
+            Err(NetError::File { error, .. }) if is_full(&error) && self.is_durable_service => {
+                Ok(())
+            }
+            flushed => flushed,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use heardof_algorithms::LastVoting;
+    use heardof_node::{Config, Hosted, NoApp, Node};
+
+    /// A file with room for so many bytes.
+    struct Small(File, usize);
+
+    impl Write for Small {
+        fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+            match std::mem::take(&mut self.1) {
+                0 => Err(ErrorKind::StorageFull.into()),
+                room => self.0.write(&bytes[..room]),
+            }
+        }
+        fn flush(&mut self) -> io::Result<()> {
+            Ok(())
+        }
+    }
+
+    #[test]
+    fn a_service_waits_until_its_recording_has_room() {
+        let directory = crate::disk::tests::folder("full-trace");
+        let addresses = crate::reserve_addresses(1).unwrap().leak();
+        let cluster = Cluster::local("full", TransportKind::Udp, addresses)
+            .with_parameter("first", "p0")
+            .with_parameter("shortcut", "false");
+        let identity = Identity::of::<LastVoting<u64>>(&cluster, Pid::new(0), 0).unwrap();
+        let (mut host, _) =
+            Host::open_with(&cluster, &identity, Some(&directory), 0, Truncation::Refused).unwrap();
+        let node = Node::<LastVoting<u64>>::new(Config::new("full", 0, Pid::new(0), 1)).unwrap();
+        let mut hosted = Hosted { node, app: NoApp };
+
+        let path = directory.join("trace");
+        let file = File::create(&path).unwrap();
+        let small = Box::new(Small(file.try_clone().unwrap(), 3));
+        let lines = b"a round\n".into();
+        host.trace =
+            Some(TraceFile { path: path.clone(), file: small, lines, has_messages: false });
+        host.disk.as_mut().unwrap().put(0, &Entry::State { round: 1, bytes: vec![] }, Some(1));
+        let is_stored = |host: &Host| host.disk.as_ref().unwrap().again(now()).is_none();
+
+        host.settle(&mut hosted, &mut |_, _| ()).unwrap();
+        assert!(host.is_disk_full() && !is_stored(&host));
+        assert_eq!(host.idle(&hosted), FULL);
+
+        host.trace.as_mut().unwrap().file = Box::new(file);
+        host.settle(&mut hosted, &mut |_, _| ()).unwrap();
+        assert!(!host.is_disk_full() && is_stored(&host));
+        assert_eq!(std::fs::read(path).unwrap(), b"a round\n");
+        std::fs::remove_dir_all(directory).unwrap();
     }
 }
