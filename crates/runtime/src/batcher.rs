@@ -209,6 +209,10 @@ impl Batcher {
         for (number, (_, mut ticket)) in (self.first..).zip(self.queue.drain(..)) {
             ticket.answer(Err(if number < self.offered { Error::Unknown } else { error.clone() }));
         }
+
+        // Nothing is repeated, and later commands were never offered.
+        self.read = self.first;
+        self.offered = self.first;
     }
 }
 
@@ -267,6 +271,14 @@ mod tests {
         batcher.commit(vec![barrier.clone()]).unwrap();
         assert!(batcher.outdates(&barrier));
         assert_eq!((batcher.count, batcher.batch()), (1, None));
+    }
+
+    #[test]
+    fn nothing_is_offered_after_the_algorithm_has_halted() {
+        let mut batcher = with_command(REPEATED_AT_ONCE);
+        attempt(&mut batcher);
+        batcher.abort(&Error::Closed);
+        assert_eq!(batcher.batch(), None);
     }
 
     #[test]

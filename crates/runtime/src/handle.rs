@@ -10,7 +10,7 @@ use crate::payload;
 use heardof_core::Process;
 use heardof_core::value::{Value, encoded};
 use heardof_log::Pending;
-use heardof_log::shared::{known, lock};
+use heardof_log::shared::known;
 use heardof_node::Health;
 use serde::{Serialize, de::DeserializeOwned};
 use std::sync::Arc;
@@ -99,9 +99,9 @@ impl<P: Process, M: Mode> Runtime<P, M> {
     }
 
     /// The cluster as this process sees it, for a readiness probe. It answers at once, also on a
-    /// full disk. A process that has ended is not ready.
+    /// full disk. A process is not ready if it is closed, has halted, or has hung for two seconds.
     pub fn health(&self) -> Health {
-        lock(&self.owner.inbox.health).clone()
+        self.owner.inbox.health()
     }
 
     /// Ends the process, for all handles. Open requests get two seconds to complete. Completes when

@@ -5,6 +5,7 @@ use heardof_log::shared::{Sender, Waiters, channel, known, lock};
 use heardof_log::{Error, Pending};
 use heardof_net::Waker;
 use heardof_node::Health;
+use heardof_node::lineage::SILENT;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -17,8 +18,8 @@ pub struct Inbox<J> {
     /// The bytes of all jobs that have no answer yet.
     queued: Arc<AtomicUsize>,
     limit: usize,
-    /// As the process has last published it.
-    pub(crate) health: Mutex<Health>,
+    /// As the process has last published it, and until when that holds.
+    health: Mutex<Option<(Health, heardof_net::Deadline)>>,
 }
 
 struct State<J> {
@@ -145,6 +146,21 @@ impl<J> Inbox<J> {
         }
     }
 
+    pub(crate) fn publish(&self, health: Health) {
+        let expiry = heardof_net::Deadline::after(Duration::from_nanos(SILENT));
+        *lock(&self.health) = Some((health, expiry));
+    }
+
+    /// A process publishes its health at every heartbeat, unless it hangs in a sync or a callback.
+    pub(crate) fn health(&self) -> Health {
+        let Some((mut health, expiry)) = lock(&self.health).clone() else {
+            return Health::default();
+        };
+        health.is_ready &=
+            expiry.remaining().is_some() && matches!(lock(&self.state).life, Life::Open);
+        health
+    }
+
     /// Refuses further jobs.
     pub(crate) fn close(&self) {
         let mut state = lock(&self.state);
@@ -184,7 +200,7 @@ impl<J> Inbox<J> {
 
     /// The process has ended. `refuse` gets the jobs that it never took.
     pub(crate) fn end(&self, error: &Error, refuse: impl FnOnce(Vec<J>)) {
-        *lock(&self.health) = Health::default();
+        *lock(&self.health) = None;
         let ended = State {
             jobs: vec![],
             waker: None,

@@ -43,6 +43,7 @@ pub use builder::{Builder, DEFAULT_TIMEOUT};
 pub use commands::Commands;
 pub use event::Event;
 pub use handle::{Instances, LongLived, Mode, Runtime};
+pub use heardof_core::describe::Described;
 pub use heardof_log::{Error, MAX_PROPOSAL, MAX_QUEUED, Pending};
 pub use heardof_net::{Cluster, TransportKind};
 pub use heardof_node::{Health, Notice};

@@ -6,7 +6,7 @@ use crate::event::Event;
 use crate::inbox::Inbox;
 use heardof_core::{Pid, Process};
 use heardof_log::Error;
-use heardof_log::shared::{Sender, lock};
+use heardof_log::shared::Sender;
 use heardof_net::{Clients, Extensions, NetError, Refused, Service, Waker};
 use heardof_node::limits::{HISTORY_ROUNDS, MAX_LARGE_MESSAGE};
 use heardof_node::{Alarm, App, InstanceId, Join, Node, Notice};
@@ -115,7 +115,7 @@ impl<W, J> Worker<W, J> {
     }
 
     fn publish_health<P: Process>(&self, node: &Node<P>) {
-        *lock(&self.inbox.health) = node.health().unwrap_or_default();
+        self.inbox.publish(node.health().unwrap_or_default());
     }
 
     /// Reports what keeps the process from making progress.

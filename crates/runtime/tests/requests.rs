@@ -82,6 +82,7 @@ fn a_halted_algorithm_can_be_read_and_refuses_requests() {
     process.close().wait().unwrap();
     let process = site.on_disk::<Collector>(0).start(()).wait().unwrap();
     assert!(assert_says(process.request(5), "has halted").is_not_executed());
+    heardof_test_support::wait_until("it is not ready", || !process.health().is_ready);
     assert_eq!(process.read(|collector| collector.seen.clone()).wait(), Ok(vec![2]));
     assert_says(process.read(|collector| collector.seen[1]), "out of bounds");
     assert_says(

@@ -3,6 +3,7 @@
 use crate::support::{Site, all, assert_says};
 use heardof_algorithms::Raft;
 use heardof_runtime::{Batch, Cluster, Event, Notice, Runtime};
+use heardof_test_support::wait_until;
 use std::path::Path;
 use std::sync::mpsc;
 
@@ -113,6 +114,31 @@ fn a_lost_majority_shows_in_events_and_health() {
     logs[1] = restart(&site, 1);
     expect(Notice::MajorityRestored);
     assert!(logs[0].health().is_ready && logs[0].health().cluster.is_some());
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_process_that_hangs_or_closes_is_not_ready() {
+    let site = Site::new("hung", 1);
+    let log = restart(&site, 0);
+    let hang = || {
+        wait_until("it is ready", || log.health().is_ready);
+        let (release, released) = mpsc::channel::<()>();
+        let (hangs, has_hung) = mpsc::channel();
+        let _read = log.read(move |_| (hangs.send(()), released.recv()));
+        has_hung.recv().unwrap();
+        release
+    };
+
+    let release = hang();
+    wait_until("it is not ready", || !log.health().is_ready);
+    drop(release);
+
+    let release = hang();
+    let closed = log.close();
+    assert!(!log.health().is_ready);
+    drop(release);
+    closed.wait().unwrap();
 }
 
 #[test]
