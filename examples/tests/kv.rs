@@ -5,8 +5,8 @@ use crate::http::{PATIENCE, Servers, Stop, ask, await_start, now};
 use heardof_linear::{Object, Operation, broken};
 use heardof_net::reserve_addresses;
 use std::net::SocketAddr;
-use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Instant;
 
@@ -86,29 +86,66 @@ fn client(
     history
 }
 
+/// Writes the cluster file, and returns the addresses for HTTP.
+fn configure(data: &Path) -> Vec<SocketAddr> {
+    let addresses = reserve_addresses(6).expect("there are free ports").leak();
+    let (http, peers) = addresses.split_at(3);
+    let cluster = (0..3).fold(include_str!("../kv/cluster.toml").to_string(), |text, k| {
+        text.replace(&format!("\"127.0.0.1:730{k}\""), &format!("\"{}\"", peers[k]))
+    });
+    std::fs::write(data.join("cluster.toml"), cluster).unwrap();
+    http.to_vec()
+}
+
+fn spawn(data: &Path, http: &[SocketAddr], id: usize) -> Child {
+    let words = ["cluster.toml", &id.to_string(), ".", &http[id].to_string()];
+    Command::new(env!("CARGO_BIN_EXE_kv"))
+        .args(words)
+        .current_dir(data)
+        .stdout(Stdio::piped())
+        .spawn()
+        .expect("it starts")
+}
+
+fn replay(data: &Path) -> String {
+    let mut replay = Command::new(env!("CARGO_BIN_EXE_kv-tools"));
+    let replay = replay
+        .args(["replay", "p0.trace", "p1.trace", "p2.trace"])
+        .current_dir(data)
+        .output()
+        .expect("it starts");
+    let report = [replay.stdout, replay.stderr]
+        .map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
+        .concat();
+    assert!(replay.status.success() && report.contains(" 0 mismatches"), "{report}");
+    report
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_data_of_af242cfa_opens() {
+    let data = heardof_test_support::Sample::unpack("af242cfa", "kv");
+    let http = configure(&data);
+    let mut servers = Servers((0..3).map(|id| spawn(&data, &http, id)).collect());
+    servers.0.iter_mut().for_each(await_start);
+
+    for (k, server) in http.into_iter().enumerate() {
+        assert_eq!(ask(server, "GET", &format!("/key{k}"), ""), Some((200, format!("value {k}"))));
+    }
+    drop(servers);
+    replay(&data);
+}
+
 #[test]
 #[ignore = "slow"]
 fn kills_and_restarts_lose_nothing_and_the_recordings_replay() {
     let kills: usize =
         std::env::var("KILLS").map_or(4, |kills| kills.parse().expect("KILLS is a number"));
-    let addresses = reserve_addresses(6).expect("there are free ports").leak();
-    let (http, peers) = addresses.split_at(3);
     let data =
         PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(format!("kv-{}", std::process::id()));
     std::fs::create_dir_all(&data).unwrap();
-    let cluster = (0..3).fold(include_str!("../kv/cluster.toml").to_string(), |text, k| {
-        text.replace(&format!("\"127.0.0.1:730{k}\""), &format!("\"{}\"", peers[k]))
-    });
-    std::fs::write(data.join("cluster.toml"), cluster).unwrap();
-    let start = |id: usize| {
-        let words = ["cluster.toml", &id.to_string(), ".", &http[id].to_string()];
-        Command::new(env!("CARGO_BIN_EXE_kv"))
-            .args(words)
-            .current_dir(&data)
-            .stdout(Stdio::piped())
-            .spawn()
-            .expect("it starts")
-    };
+    let http = &configure(&data);
+    let start = |id| spawn(&data, http, id);
     let mut servers = Servers((0..3).map(start).collect());
     servers.0.iter_mut().for_each(await_start);
     let (began, stop) = (now(), &AtomicBool::new(false));
@@ -150,16 +187,7 @@ fn kills_and_restarts_lose_nothing_and_the_recordings_replay() {
     );
     assert_eq!(broken(&history), None);
 
-    let mut replay = Command::new(env!("CARGO_BIN_EXE_kv-tools"));
-    let replay = replay
-        .args(["replay", "p0.trace", "p1.trace", "p2.trace"])
-        .current_dir(&data)
-        .output()
-        .expect("it starts");
-    let report = [replay.stdout, replay.stderr]
-        .map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
-        .concat();
-    assert!(replay.status.success() && report.contains(" 0 mismatches"), "{report}");
+    let report = replay(&data);
     println!("{kills} kills, {answered} of {} operations answered\n{report}", history.len());
     std::fs::remove_dir_all(data).unwrap();
 }

@@ -9,10 +9,11 @@
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
-use heardof_algorithms::StableLog;
-use heardof_runtime::{Batch, Cluster, Commands, Error, Runtime};
+use heardof_algorithms::{Raft, StableLog};
+use heardof_runtime::{Batch, Builder, Cluster, Commands, Described, Error, Pending, Runtime};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::io::Read;
 use std::sync::{Arc, Mutex};
 
 #[derive(Serialize, Deserialize)]
@@ -25,14 +26,14 @@ enum Command {
 }
 
 struct Store {
-    log: Runtime<StableLog<Batch<Command>>>,
+    submit: Box<dyn Fn(Command) -> Pending<u64> + Send + Sync>,
     applied: Mutex<(Commands<Command>, BTreeMap<String, String>)>,
 }
 
 impl Store {
     /// Commits a command, applies all committed ones, and then looks up `key`.
     async fn execute(&self, command: Command, key: &str) -> Result<Option<String>, Error> {
-        self.log.submit(command).await?;
+        (self.submit)(command).await?;
         let (commands, values) = &mut *self.applied.lock().expect("no holder panics");
         while let Some((_index, command)) = commands.try_next()? {
             match command {
@@ -67,29 +68,51 @@ fn unavailable(error: Error) -> (StatusCode, String) {
     (StatusCode::SERVICE_UNAVAILABLE, error.to_string())
 }
 
-async fn serve() -> Result<(), Box<dyn std::error::Error>> {
+/// Whether the process has begun with `raft`, as this example once did. Data keeps its algorithm.
+fn has_recorded_raft(trace: &str) -> bool {
+    let mut start = [0; 21];
+    let read = std::fs::File::open(trace).and_then(|mut file| file.read_exact(&mut start));
+    read.is_ok() && start == *b"heardof-trace 3 raft "
+}
+
+async fn start() -> Result<(), Box<dyn std::error::Error>> {
     let words: Vec<String> = std::env::args().skip(1).collect();
     let [cluster, id, data, http] = &words[..] else {
         return Err("expected CLUSTER-FILE ID DATA-DIRECTORY HTTP-ADDRESS".into());
     };
-    let builder = Runtime::builder(Cluster::read(cluster.as_ref())?, id.parse()?)
-        .storage(data)
-        .record(format!("{data}/p{id}.trace"));
+    let cluster = Cluster::read(cluster.as_ref())?;
+    let trace = format!("{data}/p{id}.trace");
+
+    if has_recorded_raft(&trace) {
+        let builder = Runtime::<Raft<_>>::builder(cluster, id.parse()?);
+        serve(builder.storage(data).record(trace), http).await
+    } else {
+        let builder = Runtime::<StableLog<_>>::builder(cluster, id.parse()?);
+        serve(builder.storage(data).record(trace), http).await
+    }
+}
+
+async fn serve<P: Described<Input = (), Request = Batch<Command>>>(
+    builder: Builder<P>,
+    http: &str,
+) -> Result<(), Box<dyn std::error::Error>> {
     let log = builder.start(()).await?;
     let (ended, applied) = (log.ended(), Mutex::new((log.commands(), BTreeMap::new())));
+    let store = Arc::new(Store { submit: Box::new(move |command| log.submit(command)), applied });
+
     let routes =
         axum::Router::new().route("/{key}", axum::routing::get(get).put(put).delete(delete));
     let listener = tokio::net::TcpListener::bind(http).await?;
     println!("http://{http}");
     tokio::select! {
-        served = axum::serve(listener, routes.with_state(Arc::new(Store { log, applied }))) => Ok(served?),
+        served = axum::serve(listener, routes.with_state(store)) => Ok(served?),
         ended = ended => Ok(ended?),
     }
 }
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() {
-    if let Err(error) = serve().await {
+    if let Err(error) = start().await {
         eprintln!("error: {error}");
         std::process::exit(1);
     }

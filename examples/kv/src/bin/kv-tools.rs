@@ -1,8 +1,8 @@
 //! Replays the recordings of the service:
 //! `cargo run --release --features tools --bin kv-tools -- replay data/p?.trace`.
 
-use heardof_algorithms::StableLog;
+use heardof_algorithms::{Raft, StableLog};
 use heardof_runtime::Batch;
 
 // A replay does not look inside the commands, so their type does not matter.
-heardof::cli!(StableLog<Batch<()>>);
+heardof::cli!(StableLog<Batch<()>>, Raft<Batch<()>>);
