@@ -2,6 +2,9 @@
 //! [`Here`](SectionKind::Here) section, which nodes without signals ignore. For example, `[3]` in
 //! round 15 claims the phase that begins there.
 //!
+//! `signals 1` has the numbers 1 to 9, and `signals 2` adds 20 to 24. A node counts a signal with an
+//! unknown number as malformed, and handles the rest of the frame.
+//!
 //! ```text
 //! fragment  4 | kind u8 | total u32 | offset u32 | bytes
 //! more      5 | offset u32

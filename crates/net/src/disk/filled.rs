@@ -2,7 +2,8 @@
 //! need not commit the file's length, which saves a write to the journal of the file system. For
 //! example, a log of 4 MB grows by 256 KiB once, and not by 200 bytes in each of 1 300 syncs.
 //!
-//! Recovery drops the zeros like a torn batch.
+//! This is `fill 1`. Every release drops the zeros like a torn batch, so the header of the log keeps
+//! its version.
 
 use super::Medium;
 use std::fs::{File, OpenOptions};
