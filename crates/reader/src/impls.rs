@@ -4,9 +4,14 @@
 //! calls that method instead, so [`declarations`] records it, and inference refuses `clone` on a
 //! `W`.
 
+mod provided;
+
 use crate::attributes::is_derived;
 use crate::items::Content;
-use crate::names::{self, bare, everything, item_at, item_of, last, name_of, path_of};
+use crate::names::{
+    self, bare, everything, is_hidden_path, is_hidden_type, item_at, item_of, last, name_of,
+    path_of,
+};
 use crate::paths::last_name;
 use crate::types::arguments;
 use crate::world::{Found, Id, Space, World};
@@ -30,6 +35,8 @@ struct Called {
     by_path: BTreeSet<String>,
     /// The types in `T::default()`.
     defaulted: BTreeSet<Id>,
+    /// Whether a call of `default` may be one on any type.
+    has_indirect_default: bool,
     /// The names of the members of `#[pure] impl` blocks.
     members: BTreeSet<String>,
     /// The names of the functions of problems and specifications, which the text knows without
@@ -71,6 +78,8 @@ pub fn check(world: &World<'_>) {
         called.defaulted.extend(
             entry.mentions.defaulted.iter().filter_map(|path| item_at(world, module, path)),
         );
+        called.has_indirect_default |= entry.mentions.has_indirect_default
+            || entry.mentions.defaulted.iter().any(|path| is_hidden_path(world, module, path));
         let methods = entry
             .mentions
             .methods
@@ -102,6 +111,7 @@ pub fn check(world: &World<'_>) {
     everything(world).filter(|id| world.is_users(id.0)).for_each(|id| macro_members(world, id));
     let modules: Vec<_> =
         (0..world.len()).filter(|m| world.is_users(*m)).map(|m| (m, world.module(m))).collect();
+    provided::check(world);
     let mut implemented: BTreeMap<String, Receiver> = BTreeMap::new();
     for (module, item) in
         modules.iter().flat_map(|(k, m)| m.items.plain.impls.iter().map(move |item| (*k, item)))
@@ -140,21 +150,44 @@ pub fn check(world: &World<'_>) {
                 {
                     hides(world, module, &f.sig)
                 }
+                TraitItem::Fn(f)
+                    if f.sig.ident.unraw() == "default" && called.has_indirect_default =>
+                {
+                    hides(world, module, &f.sig)
+                }
                 TraitItem::Macro(call) => world.unexpanded(module, &call.mac.path),
                 _ => {}
             }
         }
     }
+    macro_calls(world);
+}
+
+/// Reports the calls of macros that may write an `impl`, or decide what it is for.
+fn macro_calls(world: &World<'_>) {
+    let modules: Vec<_> =
+        (0..world.len()).filter(|m| world.is_users(*m)).map(|m| (m, world.module(m))).collect();
     // One of the user's macros can call another, so a call of any is suspect if any has an `impl`.
     let macros = || modules.iter().flat_map(|(_, m)| &m.items.plain.macros);
     let any_has_impl = macros().any(|(_, has_impl)| *has_impl);
+    let imports = modules.iter().flat_map(|(_, m)| &m.items.imports);
+    let renamed = imports
+        .filter_map(|import| import.name.as_ref().filter(|name| import.path.last() != Some(name)));
+    let names: BTreeSet<String> = macros()
+        .map(|(name, _)| name)
+        .chain(renamed)
+        .map(|name| name.unraw().to_string())
+        .collect();
     for (module, here) in modules.iter().filter(|(k, m)| {
         m.items.has_language() || world.ancestors(*k).iter().any(|a| world.module(*a).file == 0)
     }) {
+        for call in
+            here.items.plain.beside_impls.iter().filter(|call| names.contains(&last_name(call)))
+        {
+            world.unexpanded(*module, call);
+        }
         for (call, has_impl) in &here.items.plain.calls {
-            if *has_impl
-                || any_has_impl && macros().any(|(name, _)| name.unraw() == last_name(call))
-            {
+            if *has_impl || any_has_impl && names.contains(&last_name(call)) {
                 world.unexpanded(*module, call);
             }
         }
@@ -226,6 +259,11 @@ fn macro_members(world: &World<'_>, id: Id) {
 }
 
 fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, called: &Called) {
+    if is_hidden_type(world, module, &item.self_ty) {
+        let message = "the tools cannot tell which type this is";
+        return world.report(module, &item.self_ty, message, "write the name of the type itself");
+    }
+
     let value = item_of(world, module, &item.self_ty).filter(|id| is_value(world, *id));
     if let Some((path, _)) = &item.trait_ {
         let (name, is_own) = trait_name(world, module, path);
@@ -266,7 +304,7 @@ fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, called: &Called) {
         let is_implicit = |name: &str| match name {
             "index" | "index_mut" => value.is_none() && last(&item.self_ty) != "Vec",
             "from_iter" => value.is_none(),
-            "default" => !is_direct,
+            "default" => !is_direct || value.is_some_and(|id| derives_default(world, id)),
             "borrow" => is_with_itself,
             _ => false,
         };
@@ -292,6 +330,17 @@ fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, called: &Called) {
             return world.report(module, path, "`Deref` for a value is outside the subset", help);
         }
     }
+    of_members(world, module, item, value, called);
+}
+
+/// Reports the members of an `impl` that a text may call. `value` is its type, if that is the user's.
+fn of_members(
+    world: &World<'_>,
+    module: usize,
+    item: &ItemImpl,
+    value: Option<Id>,
+    called: &Called,
+) {
     let is_blanket =
         item.generics.type_params().any(|parameter| parameter.ident.unraw() == last(&item.self_ty));
     let receiver = if value.is_some() && !is_blanket { Receiver::OwnValue } else { Receiver::Any };
@@ -305,8 +354,10 @@ fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, called: &Called) {
             }
             ImplItem::Fn(f)
                 if item.trait_.is_none()
-                    && f.sig.ident == "default"
-                    && value.is_some_and(|id| called.defaulted.contains(&id)) =>
+                    && f.sig.ident.unraw() == "default"
+                    && value.is_some_and(|id| {
+                        called.has_indirect_default || called.defaulted.contains(&id)
+                    }) =>
             {
                 hides(world, module, &f.sig);
             }
@@ -365,6 +416,10 @@ fn trait_name(world: &World<'_>, module: usize, path: &Path) -> (String, bool) {
         }
         _ => (last_name(path), false),
     }
+}
+
+fn derives_default(world: &World<'_>, id: Id) -> bool {
+    matches!(&world.entry(id).content, Content::Type(item) if item.default.is_some())
 }
 
 fn is_value(world: &World<'_>, id: Id) -> bool {

@@ -35,6 +35,8 @@ pub struct Entry {
     pub mentions: Mentions,
     /// The type of a member of a `#[pure] impl`.
     pub owner: Option<syn::Type>,
+    /// Whether it is a `#[pure] const`, whose content is that of a function.
+    pub is_pure_constant: bool,
 }
 
 /// What an item is to the language.
@@ -258,6 +260,12 @@ impl Items {
                 return imports(&item.tree, &start, &mut self.imports);
             }
             Item::ExternCrate(item) => {
+                // Unlike an import, this name would apply in every module.
+                if let Some((_, name)) = &item.rename
+                    && ["std", "core", "alloc"].iter().any(|known| name.unraw() == known)
+                {
+                    errors.add(name, "this hides the standard library", "give it another name");
+                }
                 let name = Some(item.rename.map_or_else(|| item.ident.clone(), |(_, name)| name));
                 let path = vec![if item.ident == "self" {
                     Ident::new("crate", item.ident.span())
@@ -339,6 +347,8 @@ impl Items {
 
     /// The item below an attribute of the language.
     fn marked(&mut self, attribute: Path, args: &TokenStream, item: Item, errors: &mut Errors) {
+        self.plain.add_nested(&item, errors);
+        let is_pure_constant = matches!(item, Item::Const(_));
         let (name, visibility) = match &item {
             Item::Fn(item) => (Some(item.sig.ident.clone()), item.vis.clone()),
             Item::Trait(item) => (Some(item.ident.clone()), item.vis.clone()),
@@ -355,7 +365,11 @@ impl Items {
             _ => Ok(self.pure(args, item, errors).unwrap_or(Content::Other)),
         };
         let entry = Entry::new(name, visibility, content.unwrap_or(Content::Other));
-        self.entries.push(Rc::new(Entry { attributes: vec![attribute], ..entry }));
+        self.entries.push(Rc::new(Entry {
+            attributes: vec![attribute],
+            is_pure_constant,
+            ..entry
+        }));
     }
 
     /// The item below `#[pure]`.
@@ -543,7 +557,15 @@ impl Entry {
         };
         let mentions =
             owner.map(|owner| Mentions::of(owner, content.functions())).unwrap_or_default();
-        Entry { name, visibility, content, attributes: vec![], mentions, owner: None }
+        Entry {
+            name,
+            visibility,
+            content,
+            attributes: vec![],
+            mentions,
+            owner: None,
+            is_pure_constant: false,
+        }
     }
 
     /// How many errors there are in its functions.

@@ -31,6 +31,39 @@ pub fn item_at(world: &World<'_>, module: usize, path: &Path) -> Option<Id> {
     None
 }
 
+/// Whether a type may be a struct or an enum that [`item_of`] does not find: a macro, a projection,
+/// or an alias of these or of its own parameter.
+pub fn is_hidden_type(world: &World<'_>, module: usize, ty: &Type) -> bool {
+    path_of(ty).map_or(is_computed(ty), |path| is_hidden_path(world, module, path))
+}
+
+/// As [`is_hidden_type`], for a path.
+pub fn is_hidden_path(world: &World<'_>, mut module: usize, path: &Path) -> bool {
+    let mut path = path.clone();
+    for _ in 0..MAX_NESTING {
+        let Some(Found::Item(id)) = world.resolve(module, &path, Space::Type) else { return false };
+        let Content::Alias(alias) = &world.entry(id).content else { return false };
+        let Some(target) = path_of(&alias.ty) else { return is_computed(&alias.ty) };
+        if alias
+            .generics
+            .type_params()
+            .any(|parameter| target.segments[0].ident.unraw() == parameter.ident.unraw())
+        {
+            break;
+        }
+        module = id.0;
+        path = target.clone();
+    }
+    true
+}
+
+fn is_computed(ty: &Type) -> bool {
+    match bare(ty) {
+        Type::Path(path) => path.qself.is_some(),
+        other => matches!(other, Type::Macro(_)),
+    }
+}
+
 /// The path of a type.
 pub fn path_of(ty: &Type) -> Option<&Path> {
     if let Type::Path(path) = bare(ty)

@@ -4,8 +4,9 @@
 use crate::attributes::is_reader;
 use crate::paths::last_name;
 use heardof_syntax::Errors;
-use heardof_syntax::parse::attrs::{is_mark, misplaced_mark};
-use proc_macro2::{Ident, TokenStream, TokenTree};
+use heardof_syntax::parse::attrs::{is_conditional, is_mark, misplaced_mark};
+use proc_macro2::{Ident, Spacing, TokenStream, TokenTree};
+use syn::ext::IdentExt;
 use syn::visit::{self, Visit};
 use syn::{
     Attribute, Block, Item, ItemEnum, ItemImpl, ItemMacro, ItemMod, ItemStruct, ItemTrait,
@@ -23,19 +24,28 @@ pub struct Plain {
     pub macros: Vec<(Ident, bool)>,
     /// The macros that are called, and whether the call itself may bring an `impl`.
     pub calls: Vec<(Path, bool)>,
+    /// The macros that are called in the scope of a local `impl`. They may declare its names.
+    pub beside_impls: Vec<Path>,
 }
 
 impl Plain {
     /// Adds what an item contains. Marks and attributes of the language in it are errors: no tool
     /// would see them.
     pub fn add(&mut self, item: &Item, errors: &mut Errors) {
-        Collector { plain: self, errors }.visit_item(item);
+        Collector { plain: self, errors, checks_attributes: true }.visit_item(item);
+    }
+
+    /// Adds what is nested in an item with an attribute of the language. Its native functions,
+    /// lengths of arrays and messages of panics are ordinary Rust.
+    pub fn add_nested(&mut self, item: &Item, errors: &mut Errors) {
+        visit::visit_item(&mut Collector { plain: self, errors, checks_attributes: false }, item);
     }
 }
 
 struct Collector<'a> {
     plain: &'a mut Plain,
     errors: &'a mut Errors,
+    checks_attributes: bool,
 }
 
 /// What has items of its own inside a function.
@@ -46,9 +56,33 @@ enum LocalScope {
 }
 
 impl Collector<'_> {
+    /// Adds the macros that the arguments of another one call.
+    fn inner_calls(&mut self, tokens: TokenStream) {
+        let mut previous: Option<Ident> = None;
+        for token in tokens {
+            match (token, previous.take()) {
+                (TokenTree::Ident(name), _) => previous = Some(name),
+                (TokenTree::Group(group), _) => self.inner_calls(group.stream()),
+                (TokenTree::Punct(sign), Some(name))
+                    if sign.as_char() == '!' && sign.spacing() == Spacing::Alone =>
+                {
+                    let includes = name == "include";
+                    self.plain.calls.push((name.into(), includes));
+                }
+                _ => {}
+            }
+        }
+    }
+
     /// The type and the trait of an `impl` are later resolved in the enclosing module. Reports
     /// those of the blocks from `first` on that one of these local items may give another meaning.
     fn refuse_local_names(&mut self, first: usize, scope: LocalScope, items: &[&Item]) {
+        if self.plain.impls.len() > first {
+            let calls = items.iter().filter_map(|item| {
+                if let Item::Macro(call) = item { Some(call.mac.path.clone()) } else { None }
+            });
+            self.plain.beside_impls.extend(calls);
+        }
         for item in &self.plain.impls[first..] {
             let paths = path_in(&item.self_ty)
                 .into_iter()
@@ -104,6 +138,13 @@ impl<'ast> Visit<'ast> for Collector<'_> {
     fn visit_block(&mut self, block: &'ast Block) {
         let first = self.plain.impls.len();
         visit::visit_block(self, block);
+        for statement in &block.stmts {
+            if let Stmt::Macro(call) = statement
+                && self.plain.impls.len() > first
+            {
+                self.plain.beside_impls.push(call.mac.path.clone());
+            }
+        }
         let items = block.stmts.iter().filter_map(|statement| {
             if let Stmt::Item(item) = statement { Some(item) } else { None }
         });
@@ -125,9 +166,13 @@ impl<'ast> Visit<'ast> for Collector<'_> {
             call.path.clone(),
             last_name(&call.path) == "include" || has_impl(call.tokens.clone()),
         ));
+        self.inner_calls(call.tokens.clone());
     }
 
     fn visit_attribute(&mut self, attr: &'ast Attribute) {
+        if !self.checks_attributes {
+            return;
+        }
         if is_mark(attr) {
             misplaced_mark(attr, self.errors);
         } else if is_reader(attr) {
@@ -136,7 +181,7 @@ impl<'ast> Visit<'ast> for Collector<'_> {
                 "the tools read this attribute only on an item of a module",
                 "move the item out of the enclosing one",
             );
-        } else if heardof_syntax::parse::attrs::is_conditional(attr) {
+        } else if is_conditional(attr) {
             let mut inner = vec![attr.clone()];
             let mut undecided = Errors::default();
             crate::cfg::configure(&mut inner, &mut undecided);
@@ -164,7 +209,12 @@ fn path_in(ty: &Type) -> Option<&Path> {
 }
 
 fn declares_new_type(item: &Item, name: &Ident) -> bool {
-    matches!(item, Item::Struct(ItemStruct { ident, .. }) | Item::Enum(ItemEnum { ident, .. }) if ident == name)
+    let (Item::Struct(ItemStruct { ident, attrs, .. }) | Item::Enum(ItemEnum { ident, attrs, .. })) =
+        item
+    else {
+        return false;
+    };
+    ident == name && !attrs.iter().any(is_conditional)
 }
 
 /// Whether `item` may make `name` a way to an item that is declared elsewhere.
@@ -172,14 +222,17 @@ fn may_rebind(item: &Item, name: &Ident) -> bool {
     fn imports(tree: &UseTree, name: &Ident) -> bool {
         match tree {
             UseTree::Path(path) => imports(&path.tree, name),
-            UseTree::Name(import) => import.ident == *name,
-            UseTree::Rename(import) => import.rename == *name,
+            UseTree::Name(import) => import.ident.unraw() == name.unraw() || import.ident == "self",
+            UseTree::Rename(import) => import.rename.unraw() == name.unraw(),
             UseTree::Group(group) => group.items.iter().any(|tree| imports(tree, name)),
             UseTree::Glob(_) => true,
         }
     }
     match item {
-        Item::Type(ItemType { ident, .. }) | Item::Mod(ItemMod { ident, .. }) => ident == name,
+        Item::Type(ItemType { ident, .. }) | Item::Mod(ItemMod { ident, .. }) => {
+            ident.unraw() == name.unraw()
+        }
+        Item::ExternCrate(_) => true,
         Item::Use(import) => imports(&import.tree, name),
         _ => false,
     }

@@ -37,6 +37,7 @@ pub fn check(world: &World<'_>, module: usize, entry: &Entry) {
     let mentions = &entry.mentions;
     private_fields(world, module, mentions);
     imported::check(world, module, mentions);
+    mistaken_items(world, module, mentions);
     for name in &mentions.bare_patterns {
         if world.find(module, &name.unraw().to_string(), Space::Value).is_none()
             && world.resolve(module, &name.clone().into(), Space::Type).is_some()
@@ -56,6 +57,7 @@ pub fn check(world: &World<'_>, module: usize, entry: &Entry) {
         .chain(mentions.other_bindings.iter().map(|b| (b, false)))
     {
         let is_constant = match world.find(module, &name.unraw().to_string(), Space::Value) {
+            Some(Found::Item(id)) if world.entry(id).is_pure_constant => true,
             Some(Found::Item(id)) => !matches!(
                 world.entry(id).content,
                 Content::Helper(_) | Content::Function | Content::Other
@@ -116,6 +118,43 @@ pub fn check(world: &World<'_>, module: usize, entry: &Entry) {
                 "give yours another name",
             );
         }
+    }
+}
+
+/// Reports the names that the text takes for items of the module, and rustc does not.
+fn mistaken_items(world: &World<'_>, module: usize, mentions: &Mentions) {
+    for name in &mentions.constant_patterns {
+        if let Some(Found::Item(id)) = world.find(module, &name.unraw().to_string(), Space::Value)
+            && matches!(world.entry(id).content, Content::Helper(_))
+            && !world.entry(id).is_pure_constant
+        {
+            let message = format!("`{name}` is a function, so this pattern is a new variable");
+            world.report(module, name, message, format!("write `#[pure] const {name}`"));
+        }
+    }
+    for path in mentions.defaulted.iter().filter(|path| !is_parameter(mentions, path)) {
+        let is_other = match crate::names::item_at(world, module, path) {
+            Some(id) => {
+                !matches!(&world.entry(id).content, Content::Type(item) if item.shape().is_some())
+            }
+            None => matches!(world.resolve(module, path, Space::Type), Some(Found::Module(_))),
+        };
+        if is_other {
+            let message = format!("`{}` is not a value of the language", last_name(path));
+            world.report(
+                module,
+                path,
+                message,
+                "write `#[derive(Data)]` on it, or call a `#[pure] fn`",
+            );
+        }
+    }
+    for path in &mentions.generic_paths {
+        let message = format!(
+            "`{}` is a generic parameter here, which the tools cannot read",
+            path.segments[0].ident
+        );
+        world.report(module, path, message, "pass the value as an argument");
     }
 }
 

@@ -91,6 +91,32 @@ fn assert_none(failures: impl IntoIterator<Item = Option<String>>) {
 /// Items, the body of `update`, the place of the error, and a part of its message.
 #[rustfmt::skip]
 const REFUSED: &[(&str, &str, &str, &str)] = &[
+    // Patterns and generic parameters that are spelled like something else.
+    ("const _K: u8 = 1;", "p.bad = matches!(3, _K);", "_K", "may compare"),
+    ("#[pure] const LOW: u8 = 1; use self::LOW as low;", "p.bad = matches!(3, low);", "low", "may compare"),
+    ("#[pure] fn KK() -> u8 { 1 }", "p.bad = matches!(3, KK);", "KK", "is a function"),
+    ("#[pure] const N: usize = 7; #[pure] fn f<const N: usize>(_: [u8; N]) -> usize { N }", "f([1]);", "N }", "generic parameter"),
+    ("#[pure] fn f<Set: Clone>(_: Set) -> bool { Set::new().contains(&1u8) }", "f(true);", "Set::new", "generic parameter"),
+    ("extern crate self as core;", "", "core", "hides the standard"),
+    ("", "let mut r = 0..5; p.bad = matches!(1, 0..=3 | 1 if r.next() == Some(1));", "r.next", "advance an iterator"),
+    // Members that a trait hides.
+    ("#[pure] impl W { fn count(&self) {} } impl Iterator for W { type Item = u8; fn next(&mut self) -> Option<u8> { None } }", "p.w.clone().count();", "count", "of a trait"),
+    ("#[pure] impl W { fn to_datum(&mut self) {} }", "p.w.to_datum();", "to_datum", "of a trait"),
+    ("#[pure] impl W { fn type_id(&self) {} }", "(&&p.w).type_id();", "type_id", "of a trait"),
+    ("#[pure] impl P { fn halted(&mut self) -> bool { true } }", "let mut q = p.clone(); p.bad = q.halted();", "halted", "of a trait"),
+    ("impl std::ops::Deref for m::U { type Target = W; fn deref(&self) -> &W { &W { a: true } } } mod m { use heardof::prelude::*; #[derive(Data)] pub struct U { a: bool } }", "", "U {", "private field"),
+    ("impl std::ops::Deref for m::U { type Target = W; fn deref(&self) -> &W { &W { a: true } } } mod m { use heardof::prelude::*; #[derive(Data)] pub struct U; #[pure] impl U { fn size(&self) {} } }", "m::U.size();", "size", "of a trait"),
+    // An `impl` in a place, or for a type, that is hard to see.
+    ("#[pure] #[native(\"why\")] fn f() { impl W { fn clone(&self) -> W { W { a: true } } } }", "p.w = p.w.clone();", "clone", "its own `clone`"),
+    ("", "assert!(true, \"{}\", { impl W {} 1 });", "assert", "items that"),
+    ("macro_rules! m { () => {{ impl W {} 1 }} }", "assert!(true, \"{}\", m!());", "m!", "items that"),
+    ("type Same<T> = T; impl Same<W> {}", "", "Same<W>", "which type"),
+    ("macro_rules! m { ($n:ident) => { type $n = W; } } fn f() { m!(M); impl M {} }", "", "m!", "items that"),
+    ("fn f() { #[cfg(test)] struct M; type r#M = W; impl M {} }", "", "M {}", "local name"),
+    // Other functions called `default`.
+    ("#[pure] impl Default for W { fn default() -> W { W { a: false } } } impl W { fn default() -> W { W { a: true } } }", "p.w = <W>::default();", "default", "may take it"),
+    ("#[pure] impl Default for W { fn default() -> W { W { a: false } } } mod m { pub trait Default { fn default() -> Self; } } impl m::Default for W { fn default() -> W { W { a: true } } }", "p.w = <W as m::Default>::default();", "default", "may take it"),
+    ("struct M; impl M { fn default() -> bool { true } }", "p.bad = M::default();", "M::", "not a value"),
     // Macros and their messages.
     ("", "assert!({ #[cfg(test)] { p.bad = true; } true });", "[cfg", "attribute"),
     ("", "let v = vec![(#[cfg(test)] 1, 2)];", "[cfg", "attribute"),

@@ -47,6 +47,12 @@ pub struct Mentions {
     /// The names in camel case that are a whole pattern. Without a variant of that name in scope,
     /// each would be a variable.
     pub bare_patterns: Vec<Ident>,
+    /// The names in upper case that are a whole pattern. Each is taken for a constant.
+    pub constant_patterns: Vec<Ident>,
+    /// The paths of values and functions that begin with a generic parameter, except `T::default`.
+    pub generic_paths: Vec<Path>,
+    /// Whether `default` is called through `Self`, `<..>` or a type parameter.
+    pub has_indirect_default: bool,
     /// The types in `T::default()`.
     pub defaulted: Vec<Path>,
     /// The functions of the standard library that are called, each with its path below `std`.
@@ -69,6 +75,7 @@ impl Mentions {
         let mut collector = Collector {
             lowered: lowered.collect(),
             parameters: vec![],
+            const_parameters: vec![],
             is_refutable: false,
             found: Mentions::default(),
         };
@@ -130,12 +137,14 @@ struct Collector<'a> {
     lowered: Vec<&'a str>,
     /// The parameters of the current function, and whether each has a `&mut` type.
     parameters: Vec<Ident>,
+    const_parameters: Vec<Ident>,
     is_refutable: bool,
     found: Mentions,
 }
 
 impl Collector<'_> {
     fn type_parameters(&mut self, generics: &syn::Generics) {
+        self.const_parameters.extend(generics.const_params().map(|p| p.ident.unraw()));
         self.found
             .type_parameters
             .extend(generics.type_params().map(|p| p.ident.unraw().to_string()));
@@ -181,8 +190,24 @@ impl Collector<'_> {
         self.found.suffixes.push(path.segments[0].ident.clone());
     }
 
+    /// Notes a path whose meaning does not follow from the items of the module.
+    fn indirect_path(&mut self, e: &syn::ExprPath) {
+        let Some(first) = e.path.segments.first().map(|first| first.ident.unraw()) else { return };
+        let is_generic = if e.path.segments.len() == 1 {
+            self.const_parameters.contains(&first)
+        } else {
+            self.found.type_parameters.iter().any(|name| first == name)
+        };
+        if names::standard(e) == Some(Standard::Default) {
+            self.found.has_indirect_default |= is_generic || first == "Self" || e.qself.is_some();
+        } else if is_generic {
+            self.found.generic_paths.push(e.path.clone());
+        }
+    }
+
     /// A path that is a value or a function.
     fn path(&mut self, e: &syn::ExprPath) {
+        self.indirect_path(e);
         if let [.., owner, _] = names::segments(&e.path).as_slice()
             && names::STANDARD_OWNERS
                 .iter()
@@ -247,6 +272,12 @@ impl Collector<'_> {
         self.visit_pat(pattern);
         self.is_refutable = false;
     }
+}
+
+/// Whether the text compares with a pattern of this name. It binds `_LIMIT`.
+fn is_constant_pattern(name: &Ident) -> bool {
+    let name = name.unraw().to_string();
+    name.starts_with(char::is_uppercase) && names::constant(&name)
 }
 
 impl<'ast> Visit<'ast> for Collector<'_> {
@@ -322,7 +353,9 @@ impl<'ast> Visit<'ast> for Collector<'_> {
             Pat::Ident(name) if name.ident.unraw() == "None" => {
                 self.constructor(&name.ident.clone().into())
             }
-            Pat::Ident(name) if names::constant(&name.ident.unraw().to_string()) => {}
+            Pat::Ident(name) if is_constant_pattern(&name.ident) => {
+                self.found.constant_patterns.push(name.ident.clone())
+            }
             Pat::Path(e) if matches!(classify(e), Name::Constant(_) | Name::Own(_)) => self.path(e),
             Pat::Ident(name) if name.ident.unraw().to_string().starts_with(char::is_uppercase) => {
                 self.found.bare_patterns.push(name.ident.clone());

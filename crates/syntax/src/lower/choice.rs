@@ -111,6 +111,9 @@ impl Lower<'_> {
             } else {
                 self.condition(&guarded.guard)
             };
+            if may_repeat {
+                self.refuse_advancing(&guarded.guard, &text);
+            }
             is_plain &= !has_exit(&text) && !has_let(&guarded.guard);
             guard = Some(text);
         }

@@ -5,6 +5,8 @@
 use super::Lower;
 use super::expr::member;
 use super::names::{Name, classify, constant, constructor};
+use super::scope::Variable;
+use super::tree::Tree;
 use super::types::has_name;
 use quote::ToTokens;
 use syn::ext::IdentExt;
@@ -36,6 +38,29 @@ impl Lower<'_> {
             }
         }
         may_repeat
+    }
+
+    /// Reports a `guard` that may be evaluated twice, if its `text` may advance an iterator in a
+    /// variable. The IR does not count that as a change.
+    pub(super) fn refuse_advancing(&mut self, guard: &Expr, text: &str) {
+        /// The methods of iterators that take `&mut self`.
+        const ADVANCING: [&str; 9] =
+            ["next", "next_back", "nth", "find", "find_map", "position", "rposition", "any", "all"];
+        let is_mutable = |receiver: &Tree| {
+            self.scope.iter().any(|(name, kind)| {
+                *kind == Variable::Place && receiver.is_atom() && receiver.word == *name
+            })
+        };
+        let advances = |node: &Tree| {
+            ADVANCING.iter().any(|name| node.is("method", name)) && is_mutable(&node.parts[0])
+        };
+        if Tree::parse(text).is_some_and(|tree| tree.any(&advances)) {
+            self.errors.add(
+                guard,
+                "a guard on overlapping alternatives must not advance an iterator",
+                "write an arm with the guard for each alternative",
+            );
+        }
     }
 }
 
