@@ -13,19 +13,20 @@
 //! A good phase begins only after the phase before it has ended. Where the conditions above rely on
 //! progress inside the phase, or on the time, coins or states of a good one,
 //! `liveness/ROUND/any_phase` demands the same without that. So it does if a message that good
-//! rounds lack could make a process wait.
+//! rounds lack could make a process wait, and with faults: a
+//! message that is altered, or that a faulty process withholds, does not arrive by waiting.
 
 use super::conditions::{Assembly, When};
 use super::eval::Eval;
+use super::halted::of_moment;
 use super::rounds::readiness;
-use super::value::is_true;
+use super::value::{Faults, is_true};
 use super::world::{Lowered, Place, Waiting};
 use crate::condition::ConditionKind;
 use crate::origin::Origin;
 use crate::requirement::Subject;
 use crate::term::{Sort, Term};
 use heardof_core::ir::SpecKind;
-use heardof_core::typed::Effects;
 
 impl Assembly<'_> {
     /// The conditions `liveness/STAGE/ROUND/ready`.
@@ -44,7 +45,8 @@ impl Assembly<'_> {
                 continue;
             }
             let may_wait_elsewhere = ready.as_ref().is_ok_and(|ready| {
-                self.depends_on_good_moment(k, ready.one_leaves)
+                self.depends_on_faults(ready.one_leaves)
+                    || self.depends_on_good_moment(k, ready.one_leaves)
                     || !self.is_monotone(ready.one_leaves)
             });
             let goal = ready.and_then(|ready| self.unless_finished(ready.all_leave));
@@ -106,20 +108,23 @@ impl Assembly<'_> {
     /// Whether both the good rounds at position `k` and the formula `leaves` depend on more than
     /// who is heard. Waiting for further messages cannot make up for the rest.
     fn depends_on_good_moment(&mut self, k: usize, leaves: Term) -> bool {
-        let moment = Effects::ROUND
-            | Effects::PHASE
-            | Effects::COORDINATOR
-            | Effects::COIN
-            | Effects::STATE
-            | Effects::INITIAL_STATE
-            | Effects::OCCURRING_VALUES
-            | Effects::PAST_KERNEL;
+        let moment = of_moment();
         let mut predicates = self.good_stages().into_iter().flat_map(|stage| self.good(stage, k));
-        if !predicates.any(|spec| self.algorithm.specs[spec].function.effects().intersects(moment))
-        {
-            return false;
-        }
+        predicates.any(|spec| self.algorithm.specs[spec].function.effects().intersects(moment))
+            && self.reads_beyond_network(leaves)
+    }
 
+    /// Whether a fault may falsify the formula `leaves`, however long a process waits.
+    fn depends_on_faults(&mut self, leaves: Term) -> bool {
+        match self.world.faults {
+            Faults::Benign => false,
+            Faults::Value(_) => self.reads_beyond_network(leaves),
+            Faults::Byzantine(_) => true,
+        }
+    }
+
+    /// Whether the formula `leaves` depends on more than who is heard.
+    fn reads_beyond_network(&mut self, leaves: Term) -> bool {
         let variable = self.world.terms.variable("p", Sort::Process);
         let p = self.world.terms.var(variable);
         let Ok(heard) = self.world.heard(0, p) else { return true };

@@ -22,6 +22,7 @@ use crate::term::linear::linear;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use heardof_core::ir::SpecKind;
 use heardof_core::ir::transfer::forwarding_terminates;
+use heardof_core::typed::Effects;
 use std::collections::BTreeSet;
 
 /// When a predicate has its best chance.
@@ -37,7 +38,12 @@ enum Best {
 impl Assembly<'_> {
     /// The conditions `liveness/halted/ROUND/PREDICATE`.
     pub(super) fn halted(&mut self) {
-        let terminations = self.of_kind(|kind| *kind == SpecKind::Termination);
+        let mut terminations = self.of_kind(|kind| *kind == SpecKind::Termination);
+        if terminations.is_empty()
+            && let Some(&last) = self.stages().last()
+        {
+            terminations = self.at_end(last);
+        }
         if self.algorithm.halted.is_none() || terminations.is_empty() || injected(Bug::HaltedHeard)
         {
             return;
@@ -95,11 +101,19 @@ impl Assembly<'_> {
             least: self.world.least.values().map(|(fun, _)| *fun).collect(),
         };
         let terms = &self.world.terms;
+        let effects = self.algorithm.specs[spec].function.effects();
         let tosses = mentions(terms, goal, &|t| applies(terms, t, chance.coin));
         Ok(match (heard.is_in(terms, goal), tosses) {
             // What is chosen from a heard-of set, or computed from its size, depends on it through
             // an axiom.
             (false, _) if self.has_axiom_about(goal, &heard) => Best::AllHeard(goal),
+            // Its quantifiers range over the processes that have not halted, and no later round
+            // brings one back.
+            (false, _)
+                if effects.contains(Effects::QUANTIFIES) && !effects.intersects(of_moment()) =>
+            {
+                Best::AllHeard(goal)
+            }
             (false, _) => Best::Unrelated,
             (true, false) if hearing_helps(terms, goal, &heard, true) => Best::AllHeard(goal),
             _ => Best::Unclear,
@@ -179,6 +193,18 @@ impl Assembly<'_> {
         let helps = forwarding_terminates(self.algorithm);
         Ok((helps && !there.is_empty()).then(|| self.world.terms.and(there)))
     }
+}
+
+/// What a predicate reads if it depends on more than who is running and who is heard.
+pub(super) fn of_moment() -> Effects {
+    Effects::ROUND
+        | Effects::PHASE
+        | Effects::COORDINATOR
+        | Effects::COIN
+        | Effects::STATE
+        | Effects::INITIAL_STATE
+        | Effects::OCCURRING_VALUES
+        | Effects::PAST_KERNEL
 }
 
 /// Whether `t` is an application of `fun`.
