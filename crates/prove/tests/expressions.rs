@@ -115,6 +115,21 @@ fn claims_have_the_meaning_of_rust() {
         ("i32", "s.forall(|i| s[i].x.saturating_sub(1) < s[i].x)", &["property"]),
         // A signed literal remains one in a variable and in a helper.
         ("i32", "s.forall(|i| { let k = 2; s[i].x / k * two() <= s[i].x || s[i].x < 0 })", &[]),
+        // A negative number is not `None`, whichever operation puts it into an option.
+        (
+            "u64",
+            "(0..3).map(|k| k - 5).collect::<Vec<i32>>().last().filter(|_| true).is_some()",
+            &[],
+        ),
+        ("u64", "Map::on(&Set::of([1]), |k| *k - 5).get(&1).filter(|_| true).is_some()", &[]),
+        ("u64", "(0..1).map(|k| k - 5).collect::<Set<i32>>().first().is_some()", &[]),
+        // The range is empty only under the premise.
+        (
+            "Option<bool>",
+            "s.forall(|i| implies(s[i].x.is_none(), (0..s[i].x.map_or(0usize, |_| 2)).all(|k| k \
+             - 1 == 0)))",
+            &["defined"],
+        ),
         // Literals without a context are `i32`.
         ("u64", "{ let k = 1; Some(k - 2).is_some() && k - 2 < 0 }", &[]),
         ("u64", "{ let k = 2147483647; k + 1 > k }", &["defined"]),

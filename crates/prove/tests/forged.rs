@@ -48,7 +48,7 @@ impl Node {}
 const BYZANTINE: &str = "Faults::Byzantine { at_most: 1 }";
 
 /// A sign for each condition on a sum, a product or a difference: `+` is proved, `-` is refuted by
-/// numbers on which the program overflows. `!` is a refuted length or count, which is not executed.
+/// numbers on which the program overflows. `!` is a refuted size, which is not executed.
 /// `?` is not proved, and has no small counterexample.
 fn verdicts(faults: &str, kept: &str, update: &str) -> String {
     let update = update.replace("RECEIVE", "if let Some(m) = mailbox.from(ctx.coordinator())");
@@ -61,9 +61,7 @@ fn verdicts(faults: &str, kept: &str, update: &str) -> String {
     cross_check(&lowering, &machine, &Options::default().runs(6))
         .unwrap_or_else(|disagreement| panic!("{update}: {disagreement}"));
     problem.conditions.retain(|condition| {
-        [":add@", ":mul@", ":sub@", ":length@", ":count@"]
-            .iter()
-            .any(|what| condition.name.contains(what))
+        [":add@", ":mul@", ":sub@", ":length@"].iter().any(|what| condition.name.contains(what))
     });
     let settings =
         Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(10), threads: 1 };
@@ -146,10 +144,21 @@ fn forged_sizes_need_a_bound() {
         ["usize", "RECEIVE { let v: Vec<u8> = Vec::with_capacity((*m).min(9)); p.own = v.len(); }", "+"],
         ["usize", "RECEIVE { let v: Vec<usize> = (0..*m).collect(); p.own = v.len(); }", "!"],
         ["usize", "RECEIVE { let v: Vec<usize> = (0..*m).take(30).collect(); p.own = v.len(); }", "+"],
-        ["usize", "RECEIVE { let mut v = vec![true]; for _ in 0..*m { v.push(false); } p.own = v.len(); }", "?"],
+        ["usize", "RECEIVE { let mut v = vec![true]; for _ in 0..*m { v.push(false); } p.own = v.len(); }", "!"],
         ["usize", "RECEIVE { let mut v = vec![true]; for _ in 0..(*m).min(99) { v.push(false); } p.own = v.len(); }", "+"],
         ["usize", "RECEIVE { p.own = (0..=*m).count(); }", "!"],
-        ["usize", "RECEIVE { p.own = (0..*m).count(); }", "+"],
+        ["usize", "RECEIVE { p.own = (0..*m).count(); }", "!"],
+        ["usize", "RECEIVE { let mut s = Set::new(); for k in 0..*m { s.insert(k); } }", "!"],
+        ["usize", "RECEIVE { let mut s = Map::new(); for k in 0..*m { s.insert(k, k); } }", "!"],
+        ["i64", "RECEIVE { if (*m..0).any(|k| k > 0) { p.own = 0; } }", "!"],
+        ["usize", "RECEIVE { for k in *m..p.own { p.kept = k; } }", "+"],
+        ["usize", "RECEIVE { if *m < mailbox.len() { for k in 0..*m { p.kept = k; } } }", "+"],
+        ["usize", "RECEIVE { if *m < 16777216 { p.own = vec![true; *m].len(); } }", "+"],
+        ["usize", "RECEIVE { if *m <= 16777216 { p.own = vec![true; *m].len(); } }", "!"],
+        ["u32", "RECEIVE { p.own = vec![true; *m as usize].len(); }", "!"],
+        ["u8", "RECEIVE { p.own = vec![vec![true; *m as usize]; *m as usize].len(); }", "+"],
+        ["u16", "RECEIVE { let row = vec![true; *m as usize]; if *m > 4000 && *m < 5000 { p.own = vec![row; *m as usize].len(); } }", "!!"],
+        ["bool", "RECEIVE { let v: Vec<u8> = Vec::with_capacity(if *m { 1 << 40 } else { 0 }); }", "!"],
         ["Vec<u64>", "RECEIVE { p.own = vec![true; m.len()].len(); }", ""],
     ]);
 }

@@ -11,7 +11,7 @@
 
 use super::{
     AdapterOp, Bound, Builtin, Constructor, ConsumerOp, Effects, Expr, Function, FunctionOp,
-    MailboxOp, NewOp, Node, Parameter, Pattern, PhaseOp, SourceOp, Ty, Type, Typed, VecOp, WordOp,
+    MailboxOp, NewOp, Node, Parameter, Pattern, PhaseOp, SourceOp, Ty, Type, Typed, WordOp,
 };
 use heardof_model::Sort;
 use heardof_model::ir::Op;
@@ -34,7 +34,7 @@ pub struct ForgedNumbers {
     calculated: Origins,
     /// The origins that may decide the length of a range or of a new `Vec`.
     lengths: Origins,
-    /// The addresses of the expressions whose length, capacity or count may be forged.
+    /// The addresses of the ranges, repetitions and capacities whose size may be forged.
     sizes: BTreeSet<usize>,
 }
 
@@ -78,7 +78,8 @@ impl ForgedNumbers {
         !self.calculations.is_empty() || !self.sizes.is_empty()
     }
 
-    /// Whether a forged number may decide how many elements `e` allocates or counts.
+    /// Whether `e` turns a number that may be forged into that many items. Only a range,
+    /// `vec![x; k]` and a capacity do: every other iterator runs over what is in memory.
     pub fn decides_size(&self, e: &Expr) -> bool {
         self.sizes.contains(&std::ptr::from_ref(e).addr())
     }
@@ -356,7 +357,7 @@ impl Analysis<'_> {
         Taint::flat(origins)
     }
 
-    /// Notes that these origins decide how many elements `e` allocates or counts.
+    /// Notes that these origins decide how many items `e` has.
     fn size(&mut self, e: &Expr, origins: Origins) {
         if !origins.is_empty() {
             self.found.sizes.insert(std::ptr::from_ref(e).addr());
@@ -445,12 +446,11 @@ impl Analysis<'_> {
             // often.
             Builtin::Source(SourceOp::Range | SourceOp::RangeInclusive) => {
                 self.repeats.extend(all());
-                self.found.lengths.extend(all());
+                self.size(e, all());
                 None
             }
             // The position of an item can be as large as the length of its range.
             Builtin::Adapter(AdapterOp::Enumerate) => {
-                self.size(e, self.repeats.clone());
                 let position = Taint::flat(self.repeats.clone());
                 Some(Taint::record([(0, position), (1, operands[0].clone())]))
             }
@@ -458,22 +458,7 @@ impl Analysis<'_> {
                 self.size(e, operands[1].all());
                 None
             }
-            Builtin::Consumer(
-                op
-                @ (ConsumerOp::Count | ConsumerOp::ToVec | ConsumerOp::ToSet | ConsumerOp::ToMap),
-            ) => {
-                let is_range = |e: &Expr| {
-                    e.call_of(SourceOp::Range).or(e.call_of(SourceOp::RangeInclusive)).is_some()
-                };
-                if e.any(&is_range) {
-                    self.size(e, self.repeats.clone());
-                }
-                (op == ConsumerOp::Count).then(|| Taint::flat(self.repeats.clone()))
-            }
-            Builtin::Vec(VecOp::Concat) => {
-                self.size(e, self.repeats.clone());
-                None
-            }
+            Builtin::Consumer(ConsumerOp::Count) => Some(Taint::flat(self.repeats.clone())),
             _ if op.signature().result == Type::Ref(&Type::State) => Some(self.found.state.clone()),
             _ => None,
         }

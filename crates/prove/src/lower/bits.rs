@@ -65,7 +65,7 @@ impl<'a> Eval<'_, 'a> {
             },
             WordOp::CheckedSub if !is_signed(&word) => {
                 let (fits, difference) = (self.terms().le(b, a), self.exactly(at, Op::Sub, a, b)?);
-                return Ok(Value::where_some(self.terms(), fits, Value::Scalar(difference)));
+                return Ok(Value::where_some(self.terms(), &e.ty, fits, Value::Scalar(difference)));
             }
             WordOp::CheckedAdd | WordOp::CheckedSub | WordOp::CheckedMul => {
                 let ((least, most), exact) =

@@ -26,11 +26,11 @@ impl<'a> Eval<'_, 'a> {
         let at = e.at;
         match op {
             Builtin::Function(op) => self.of_function(e, op, args),
-            Builtin::Context(op) => self.of_context(at, op, args),
+            Builtin::Context(op) => self.of_context(e, op, args),
             Builtin::Mailbox(op) => self.of_mailbox(e, op, args),
             Builtin::System(op) => self.of_system(e, op, args),
             Builtin::HeardOf(op) => self.of_heard(at, op, args),
-            Builtin::Option(op) => self.of_option(at, op, args),
+            Builtin::Option(op) => self.of_option(e, op, args),
             Builtin::Set(op) => self.of_set(e, op, args),
             Builtin::Map(op) => self.of_map(e, op, args),
             Builtin::Integer(op) => self.of_integer(at, op, args),
@@ -106,7 +106,8 @@ impl<'a> Eval<'_, 'a> {
         Ok(self.terms().implies(premise, formula))
     }
 
-    fn of_context(&mut self, at: Pos, op: ContextOp, args: &'a [Expr]) -> Lowered<Value> {
+    fn of_context(&mut self, e: &Expr, op: ContextOp, args: &'a [Expr]) -> Lowered<Value> {
+        let at = e.at;
         // There is only one context, but the expression that computes it must be defined.
         self.eval(&args[0])?;
         let Some(me) = self.me else { return trouble(at, "no context here") };
@@ -149,7 +150,7 @@ impl<'a> Eval<'_, 'a> {
                 None => Value::none(self.terms()),
             },
             ContextOp::Processes => Value::Set(Some(self.terms().universe())),
-            ContextOp::ChooseFrom => self.any_element(at, &args[1])?,
+            ContextOp::ChooseFrom => self.any_element(e, &args[1])?,
         })
     }
 

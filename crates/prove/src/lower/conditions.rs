@@ -2,6 +2,7 @@
 
 use super::bounds::checked;
 use super::eval::{Eval, Hearing, Obligation};
+use super::ranges::bounds_size;
 use super::rounds::{Relation, relation};
 use super::signatures;
 use super::sources::Source;
@@ -360,15 +361,14 @@ impl<'a> Assembly<'a> {
         }
         self.world.define_rotations();
         self.world.define_reserved();
+        let ranges = &self.world.ranges;
+        let range_facts = if bounds_size(condition) { &ranges.size_facts } else { &ranges.facts };
         loop {
             let before = condition.hypotheses.len();
             let is_about_ranges =
                 self.world.ranges.large.is_some_and(|large| symbols.contains(&large));
-            for fact in self
-                .world
-                .facts
-                .iter()
-                .chain(self.world.ranges.facts.iter().filter(|_| is_about_ranges))
+            for fact in
+                self.world.facts.iter().chain(range_facts.iter().filter(|_| is_about_ranges))
             {
                 if symbols.contains(&fact.about)
                     && !condition.hypotheses.iter().any(|h| h.formula == fact.formula)

@@ -510,7 +510,7 @@ impl<'w, 'a> Eval<'w, 'a> {
             Node::Let(pattern, of) => {
                 let value = self.eval(of)?;
                 if let (Some(_), Value::Scalar(capacity)) = (e.reserved_capacity(), &value) {
-                    self.demand_length(e, *capacity);
+                    self.demand_size(e, *capacity);
                 }
                 self.bind_irrefutable(e.at, pattern, value)?;
                 Value::Unit

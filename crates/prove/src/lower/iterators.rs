@@ -16,10 +16,11 @@ mod adapters;
 mod consumers;
 mod segment;
 
-pub(super) use segment::{MAX_UNROLLED, Segment, Span};
+use segment::MAX_UNROLLED;
+pub(super) use segment::{Segment, Span};
 
 use super::eval::{Eval, Obligation, closure, trouble};
-use super::substitute::{as_terms, for_all, fresh, substitute, sum};
+use super::substitute::{as_terms, for_all, fresh, minus, substitute, sum};
 use super::symbols::scalar;
 use super::value::{Sequence, Value};
 use super::words::is_signed;
@@ -36,17 +37,12 @@ impl<'a> Eval<'_, 'a> {
     pub(super) fn stream(&mut self, e: &'a Expr) -> Lowered<Stream> {
         match &e.node {
             Node::Builtin(Builtin::Source(op), args) => {
-                Ok(self.source(*op, args)?.into_iter().collect())
+                let stream = Stream::from_iter(self.source(*op, args)?);
+                self.demand_items(e, &stream);
+                Ok(stream)
             }
             Node::Builtin(Builtin::Adapter(op), args) => {
-                let stream = self.nested(e.at, |eval| eval.adapter(e.at, *op, args))?;
-
-                // `enumerate` counts its items in a `usize`.
-                if self.world.ranges.forged.decides_size(e) {
-                    let count = self.item_count(e.at, &stream)?;
-                    self.demand_count(e, count);
-                }
-                Ok(stream)
+                self.nested(e.at, |eval| eval.adapter(e.at, *op, args))
             }
             Node::Block(items) if let Some((last, statements)) = items.split_last() => {
                 self.scoped(|eval| {
@@ -56,6 +52,24 @@ impl<'a> Eval<'_, 'a> {
             }
             _ => self.loose_iterator(e),
         }
+    }
+
+    /// Demands a bound on the items that `source` yields, if it is a range.
+    fn demand_items(&mut self, source: &Expr, items: &Stream) {
+        let is_range =
+            source.call_of(SourceOp::Range).or(source.call_of(SourceOp::RangeInclusive)).is_some();
+        if is_range && self.has_forgeries() {
+            for span in items.iter().filter_map(|segment| segment.span) {
+                let size = minus(self.terms(), span.last, span.after);
+                self.demand_size(source, size);
+            }
+        }
+    }
+
+    /// The segment as one for each item, if it has few. Their number may be a literal only under a
+    /// premise, and no closure is evaluated if it is zero.
+    pub(super) fn unrolled(&mut self, segment: &Segment) -> Option<Stream> {
+        segment.unrolled(self.terms(), MAX_UNROLLED).inspect(|_| self.skipped += 1)
     }
 
     /// The error for an iterator that is not part of a chain.

@@ -20,7 +20,7 @@ mod selection;
 mod valid;
 
 use super::eval::{Eval, Obligation, trouble};
-use super::iterators::{MAX_UNROLLED, Segment, Stream};
+use super::iterators::{Segment, Stream};
 use super::substitute::substitute;
 use super::value::Value;
 use super::world::Lowered;
@@ -141,6 +141,7 @@ impl<'w, 'a> Eval<'w, 'a> {
             let holds = self.condition(e)?;
             reached = self.terms().and([reached, holds]);
             if reached == self.terms().bool(false) {
+                self.skipped += 1;
                 self.release(mark);
                 return Ok(vec![]);
             }
@@ -197,7 +198,7 @@ impl<'w, 'a> Eval<'w, 'a> {
         let (mut running, never) = (self.terms().bool(true), self.terms().bool(false));
         pending.reverse();
         while let Some(mut segment) = pending.pop().filter(|_| running != never) {
-            if let Some(items) = segment.unrolled(self.terms(), MAX_UNROLLED) {
+            if let Some(items) = self.unrolled(&segment) {
                 pending.extend(items.into_iter().rev());
                 continue;
             }

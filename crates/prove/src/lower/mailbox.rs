@@ -145,11 +145,11 @@ impl<'a> Eval<'_, 'a> {
         let set = self.terms().comprehension(m.sender, m.guard);
         let choose = |eval: &mut Self, choice| {
             let of_sender = if m.payload.has_collection() {
-                eval.of_chosen_sender(at, op.into(), m, choice)?
+                eval.of_chosen_sender(e, op.into(), m, choice)?
             } else {
                 None
             };
-            of_sender.map_or_else(|| eval.chosen(at, op.into(), full, choice), Ok)
+            of_sender.map_or_else(|| eval.chosen(e, op.into(), full, choice), Ok)
         };
         Ok(match op {
             MailboxOp::Len => Value::Scalar(self.terms().card(set)),
@@ -167,7 +167,7 @@ impl<'a> Eval<'_, 'a> {
                 };
                 let (some, payload) = (of_q(m.guard), m.payload.map(&mut of_q));
                 let some = self.here(some);
-                Value::where_some(self.terms(), some, payload)
+                Value::where_some(self.terms(), &e.ty, some, payload)
             }
             MailboxOp::Count => self.over_messages(at, Quantifier::Count, m, closure(&args[1])?)?,
             MailboxOp::Any => self.over_messages(at, Quantifier::Exists, m, closure(&args[1])?)?,
@@ -185,7 +185,7 @@ impl<'a> Eval<'_, 'a> {
             MailboxOp::Join => {
                 let elements = self.mapped(at, full, closure(&args[1])?)?;
                 if self.lattice_element(&elements.payload).is_some() {
-                    self.chosen(at, op.into(), &elements, Choice::Join)?
+                    self.chosen(e, op.into(), &elements, Choice::Join)?
                 } else {
                     let sets = Mailbox { guard: self.here(elements.guard), ..elements };
                     self.union_of(at, &args[1].ty, &sets)?
@@ -253,7 +253,8 @@ impl<'a> Eval<'_, 'a> {
     }
 
     /// A message chosen from the mailbox: a new function of the receiver and its axiom.
-    fn chosen(&mut self, at: Pos, op: Builtin, m: &Mailbox, choice: Choice<'a>) -> Lowered<Value> {
+    fn chosen(&mut self, e: &Expr, op: Builtin, m: &Mailbox, choice: Choice<'a>) -> Lowered<Value> {
+        let at = e.at;
         // What does not depend on the sender guards the axiom; what is known on this path must not
         // go into it unguarded.
         let terms = &mut self.world.terms;
@@ -327,7 +328,7 @@ impl<'a> Eval<'_, 'a> {
                 self.is_there(&here)
             }
         };
-        Ok(Value::where_some(self.terms(), some, value))
+        Ok(Value::where_some(self.terms(), &e.ty, some, value))
     }
 
     /// What is true of the chosen message `value`.
@@ -420,14 +421,14 @@ impl<'a> Eval<'_, 'a> {
     /// The join of something over the processes.
     pub(super) fn joined_over_processes(
         &mut self,
-        at: Pos,
+        e: &Expr,
         i: Var,
         guard: Term,
         payload: Value,
     ) -> Lowered<Value> {
         let all = Mailbox { sender: i, guard, payload: Box::new(payload) };
         if !self.scope.is_empty() {
-            return self.chosen(at, SystemOp::Join.into(), &all, Choice::Join);
+            return self.chosen(e, SystemOp::Join.into(), &all, Choice::Join);
         }
         // What is the same join, of first states for instance, wherever it is said, is the same
         // symbol.
@@ -451,7 +452,7 @@ impl<'a> Eval<'_, 'a> {
         }
         // What is known on this path is not known where the symbol is met again.
         let known = std::mem::take(&mut self.known);
-        let joined = self.chosen(at, SystemOp::Join.into(), &all, Choice::Join);
+        let joined = self.chosen(e, SystemOp::Join.into(), &all, Choice::Join);
         self.known = known;
         self.world.lattice.joins.push((all, joined.clone()?));
         joined

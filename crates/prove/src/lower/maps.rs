@@ -33,7 +33,7 @@ impl<'a> Eval<'_, 'a> {
                 let other = self.eval(&args[1])?;
                 self.united(at, receiver, other)?
             }
-            MapOp::MaxKey => self.some_key(at, op.into(), &receiver, Some(Side::Largest))?,
+            MapOp::MaxKey => self.some_key(e, op.into(), &receiver, Some(Side::Largest))?,
         })
     }
 
@@ -78,7 +78,7 @@ impl<'a> Eval<'_, 'a> {
             SetOp::Any => self.over_records(at, Quantifier::Exists, &receiver, &args[1])?,
             SetOp::All => self.over_records(at, Quantifier::Forall, &receiver, &args[1])?,
             SetOp::Count => self.over_records(at, Quantifier::Count, &receiver, &args[1])?,
-            SetOp::First => self.some_key(at, op.into(), &receiver, Some(Side::Smallest))?,
+            SetOp::First => self.some_key(e, op.into(), &receiver, Some(Side::Smallest))?,
             SetOp::Map => self.mapped_set(e, &receiver, &args[1])?,
         })
     }
@@ -243,11 +243,12 @@ impl<'a> Eval<'_, 'a> {
     /// The key at an end of the order, or any key; `None` if there is none.
     pub(super) fn some_key(
         &mut self,
-        at: Pos,
+        e: &Expr,
         op: Builtin,
         collection: &Value,
         side: Option<Side>,
     ) -> Lowered<Value> {
+        let at = e.at;
         let Some(Members { variables, guard, key, .. }) = self.members(at, collection)? else {
             return Ok(Value::none(self.terms()));
         };
@@ -257,6 +258,6 @@ impl<'a> Eval<'_, 'a> {
             Candidates { variables: &variables, guard, rank: side.map(|side| (&key, side)) },
         )?;
         let key = key.substituted(self.terms(), &chosen.binding);
-        Ok(Value::where_some(self.terms(), chosen.some, key))
+        Ok(Value::where_some(self.terms(), &e.ty, chosen.some, key))
     }
 }

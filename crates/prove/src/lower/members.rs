@@ -93,7 +93,7 @@ impl Eval<'_, '_> {
         let some = self.here(some);
         match ty {
             Ty::Option(inner) if matches!(**inner, Ty::Nat | Ty::Phase) => {
-                Value::where_some(self.terms(), some, content)
+                Value::where_some(self.terms(), ty, some, content)
             }
             _ => Value::Option { some, value: Some(Box::new(content)) },
         }

@@ -76,7 +76,7 @@ impl<'a> Eval<'_, 'a> {
             Constructor::None => Value::none(self.terms()),
             Constructor::Some => {
                 let content = self.eval(&fields[0].1)?;
-                Value::some(self.terms(), content)
+                Value::some(self.terms(), &e.ty, content)
             }
             Constructor::GoAhead | Constructor::Deadline => {
                 Value::Progress { blocks: self.terms().bool(false) }

@@ -11,7 +11,8 @@ use heardof_core::ir::Pos;
 use heardof_core::typed::{Expr, OptionOp};
 
 impl<'a> Eval<'_, 'a> {
-    pub(super) fn of_option(&mut self, at: Pos, op: OptionOp, args: &'a [Expr]) -> Lowered<Value> {
+    pub(super) fn of_option(&mut self, e: &Expr, op: OptionOp, args: &'a [Expr]) -> Lowered<Value> {
+        let at = e.at;
         let option = self.eval(&args[0])?;
         let (some, content) = self.option_parts(at, &option)?;
         let some = self.here(some);
@@ -21,7 +22,7 @@ impl<'a> Eval<'_, 'a> {
             OptionOp::IsNone => Value::Scalar(none),
             OptionOp::Is => {
                 let other = self.eval(&args[1])?;
-                let wanted = Value::some(self.terms(), other);
+                let wanted = Value::some(self.terms(), &args[0].ty, other);
                 let same = equal(&mut self.world.terms, &option, &wanted);
                 let same = self.fit(at, same)?;
                 Value::Scalar(self.here(same))
@@ -37,12 +38,13 @@ impl<'a> Eval<'_, 'a> {
             OptionOp::Filter => {
                 let holds = self.test_content(at, some, &args[1], content.clone())?;
                 let kept = self.terms().and([some, holds]);
-                content.map_or(option, |content| Value::where_some(self.terms(), kept, content))
+                content
+                    .map_or(option, |content| Value::where_some(self.terms(), &e.ty, kept, content))
             }
             OptionOp::Map => {
                 let Some(content) = content else { return Ok(option) };
                 let result = self.apply_if(at, some, &args[1], content)?;
-                Value::where_some(self.terms(), some, result)
+                Value::where_some(self.terms(), &e.ty, some, result)
             }
             OptionOp::AndThen => {
                 let Some(content) = content else { return Ok(option) };

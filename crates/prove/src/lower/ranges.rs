@@ -14,7 +14,12 @@
 //!
 //! Worked example: for a received `m: u64`, `m + 1` demands `m + 1 ≤ 2^17·large − 1`. That is false
 //! for the largest `m`, and true under a guard such as `m < other`, `m < 1000` or `m <= p.count`.
-//! Only conditions that mention `large` assume the facts of this module.
+//! Only conditions that mention `large` assume the facts of this module. Those about the size of a
+//! range or an allocation assume others: see `sizes`.
+
+mod sizes;
+
+pub(crate) use sizes::bounds_size;
 
 use super::eval::Eval;
 use super::symbols::Symbols;
@@ -34,16 +39,13 @@ pub(crate) const LARGE_VALUE: i64 = 1 << 47;
 pub(crate) const LEAST_LARGE: i64 = 1 << 34;
 /// `large` times this factor is 2^63.
 const SIGNED_FACTOR: i64 = 1 << 16;
-/// A forged length must be below `large` times this factor, which is 2^50. That leaves room for
-/// sums of trusted numbers, and elements of 8 KiB do not overflow the capacity of a `Vec`.
-const LENGTH_FACTOR: i64 = 8;
 
 impl Ranges {
     pub(super) fn new(algorithm: &Typed, words_matter: bool, terms: &mut Terms) -> Ranges {
         let forged = ForgedNumbers::of(algorithm);
         let large =
             forged.has_calculations().then(|| terms.declare(LARGE, &[], Sort::Int, Role::Given));
-        let mut ranges = Ranges { words_matter, forged, large, facts: vec![] };
+        let mut ranges = Ranges { words_matter, forged, large, facts: vec![], size_facts: vec![] };
         if let Some(about) = large {
             let (large, n) = (terms.constant(about), terms.n());
             let mut parts = vec![terms.lt(n, large)];
@@ -62,6 +64,7 @@ impl Ranges {
                 label: Origin::Sort(LARGE).to_string(),
                 formula: terms.and(parts),
             });
+            ranges.size_facts.push(sizes::least_bound(algorithm, &ranges.forged, terms, about));
         }
         ranges
     }
@@ -86,7 +89,7 @@ fn bounded(terms: &mut Terms, large: Fun, word: &Data, value: Term, is_forged: b
 }
 
 impl World<'_> {
-    /// Notes the bounds of the 64-bit numbers among `symbols`.
+    /// Notes the bounds of the numbers of 32 and 64 bits among `symbols`.
     pub(super) fn wide_ranges(
         &mut self,
         symbols: &Symbols,
@@ -104,17 +107,21 @@ impl World<'_> {
             _ => parts.push((symbols, data, matches!(provenance, Provenance::Forged))),
         }
         for (symbols, data, is_forged) in parts {
-            let (mut found, always) = (Numbers::such_that(is_wide), terms.bool(true));
+            let (mut found, always) =
+                (Numbers::such_that(sizes::may_be_too_large), terms.bool(true));
             found.add(terms, symbols, data, &at, always);
             for Number { about, value, given, word, is_length } in found.list {
                 // The entries of a collection are in memory, whoever has sent them.
-                let inside = bounded(terms, large, &word, value, is_forged && !is_length);
+                let is_forged = is_forged && !is_length;
+                let inside = bounded(terms, large, &word, value, is_forged);
                 let body = terms.implies(given, inside);
                 let variables = terms.free(body).to_vec();
                 let formula = terms.forall(&variables, body);
                 let label =
                     Origin::Sort(&format!("{} in 64 bits", terms.symbol(about).name)).to_string();
-                self.ranges.facts.push(Fact { about, label, formula: terms.renamed(formula) });
+                let fact = Fact { about, label, formula: terms.renamed(formula) };
+                self.ranges.size_facts.extend((!is_forged).then(|| fact.clone()));
+                self.ranges.facts.extend(is_wide(&word).then_some(fact));
             }
         }
     }
@@ -141,30 +148,6 @@ fn fields<'s>(
 }
 
 impl Eval<'_, '_> {
-    /// Demands that the `length` or capacity that `e` allocates is bounded, if it may be forged.
-    pub(super) fn demand_length(&mut self, e: &Expr, length: Term) {
-        self.demand_size("length", e, length, LENGTH_FACTOR);
-    }
-
-    /// Demands that the `count` of the items of `e` is a `usize`, if it may be forged.
-    pub(super) fn demand_count(&mut self, e: &Expr, count: Term) {
-        self.demand_size("count", e, count, 2 * SIGNED_FACTOR);
-    }
-
-    fn demand_size(&mut self, what: &'static str, e: &Expr, size: Term, factor: i64) {
-        let ranges = &self.world.ranges;
-        let Some(large) = ranges.large.filter(|_| ranges.forged.decides_size(e)) else { return };
-        let is_correct = self.me.and_then(|me| self.world.correct(me.id));
-
-        let terms = self.terms();
-        let large = terms.constant(large);
-        let limit = terms.times(factor, large);
-        let assumed = terms.and(is_correct);
-        let inside = terms.lt(size, limit);
-        let side = terms.implies(assumed, inside);
-        self.demand(what, e.at, side);
-    }
-
     /// Demands that the `result` of `e`, which has a type of 64 bits, is in range if one of the
     /// `operands` may be forged.
     pub(super) fn demand_in_wide_range(

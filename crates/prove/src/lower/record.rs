@@ -13,7 +13,7 @@ use heardof_core::Sort as Data;
 use std::collections::BTreeMap;
 
 pub(crate) use super::lattice::lattices;
-pub(crate) use super::ranges::{LARGE, LARGE_VALUE, LEAST_LARGE};
+pub(crate) use super::ranges::{LARGE, LARGE_VALUE, LEAST_LARGE, bounds_size};
 pub(crate) use super::reserved::Reserved;
 pub(crate) use super::sources::{Carrier, Place, Source, Translated, Waiting, When};
 pub(crate) use super::symbols::field_name;
@@ -183,7 +183,7 @@ impl World<'_> {
         Record {
             sources: self.sources.clone(),
             meanings,
-            facts: [self.facts.as_slice(), &self.ranges.facts].concat(),
+            facts: [self.facts.as_slice(), &self.ranges.facts, &self.ranges.size_facts].concat(),
         }
     }
 }

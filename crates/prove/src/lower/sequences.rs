@@ -55,9 +55,7 @@ impl<'a> Eval<'_, 'a> {
             VecOp::Concat => {
                 let other = self.sequence(&args[1])?;
                 let both = sequence.concat(self.terms(), &other);
-                let both = self.fit(at, both)?;
-                self.demand_length(e, both.len);
-                Value::Sequence(both)
+                Value::Sequence(self.fit(at, both)?)
             }
             VecOp::With => {
                 let ((place, inside), entry) =
@@ -82,7 +80,7 @@ impl<'a> Eval<'_, 'a> {
             }
             NewOp::Repeat => {
                 let (entry, len) = (self.eval(&args[0])?, self.number(&args[1])?);
-                self.demand_length(e, len);
+                self.demand_size(e, len);
                 self.new_sequence(e.at, |terms| Sequence::build(terms, len, |_, _| Ok(Some(entry))))
             }
             NewOp::Pid => self.process_at(e.at, &args[0]),

@@ -77,7 +77,7 @@ impl<'a> Eval<'_, 'a> {
             SetOp::Any => self.over_elements(at, Quantifier::Exists, set, &args[1])?,
             SetOp::All => self.over_elements(at, Quantifier::Forall, set, &args[1])?,
             SetOp::Count => self.over_elements(at, Quantifier::Count, set, &args[1])?,
-            SetOp::First => self.some_key(at, op.into(), &Value::Set(set), Some(Side::Smallest))?,
+            SetOp::First => self.some_key(e, op.into(), &Value::Set(set), Some(Side::Smallest))?,
             SetOp::Map => self.mapped_set(e, &Value::Set(set), &args[1])?,
         })
     }
@@ -115,11 +115,11 @@ impl<'a> Eval<'_, 'a> {
 
     /// `ctx.choose_from(set)`: a new function of the process, of which only
     /// `(∃e. e ∈ set) ⇒ choice(i) ∈ set` is known.
-    pub(super) fn any_element(&mut self, at: Pos, set: &'a Expr) -> Lowered<Value> {
+    pub(super) fn any_element(&mut self, call: &Expr, set: &'a Expr) -> Lowered<Value> {
         let op = Builtin::from(ContextOp::ChooseFrom);
         let Some(sort) = self.elements_of(&set.ty) else {
             let records = self.eval(set)?;
-            return self.some_key(at, op, &records, None);
+            return self.some_key(call, op, &records, None);
         };
         let Some(set) = self.set(set)? else { return Ok(Value::none(self.terms())) };
         let scope = self.scope.clone();
@@ -137,7 +137,7 @@ impl<'a> Eval<'_, 'a> {
         let (formula, has_some) = (terms.renamed(axiom), terms.renamed(has_some));
         self.world.facts.push(Fact { about, label: Origin::Axiom(op.name()).to_string(), formula });
         let is_some = self.here(has_some);
-        Ok(Value::where_some(self.terms(), is_some, Value::Scalar(chosen)))
+        Ok(Value::where_some(self.terms(), &call.ty, is_some, Value::Scalar(chosen)))
     }
 
     /// The value of `e`, which is `Set::of([a, b, ..])`.

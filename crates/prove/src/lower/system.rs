@@ -117,7 +117,7 @@ impl<'a> Eval<'_, 'a> {
             SystemOp::Count => over_processes(self, Quantifier::Count)?,
             SystemOp::Set => over_processes(self, Quantifier::Collect)?,
             SystemOp::Image => self.image(e, closure(&args[1])?)?,
-            SystemOp::Join => self.join(at, closure(&args[1])?)?,
+            SystemOp::Join => self.join(e, closure(&args[1])?)?,
             SystemOp::ExistsPhase => {
                 self.over_phases(at, Quantifier::Exists, place, closure(&args[1])?)?
             }
@@ -157,7 +157,8 @@ impl<'a> Eval<'_, 'a> {
         Ok(Value::Set(Some(terms.comprehension(element, body))))
     }
 
-    fn join(&mut self, at: Pos, l: &'a Lambda) -> Lowered<Value> {
+    fn join(&mut self, e: &Expr, l: &'a Lambda) -> Lowered<Value> {
+        let at = e.at;
         let variable = self.variables(l, Sort::Process)[0];
         let i = self.terms().var(variable);
         self.scope.push(variable);
@@ -174,7 +175,7 @@ impl<'a> Eval<'_, 'a> {
                 &Mailbox { sender: variable, guard: follows, payload: Box::new(payload) },
             );
         }
-        self.joined_over_processes(at, variable, follows, payload)
+        self.joined_over_processes(e, variable, follows, payload)
     }
 
     fn over_phases(

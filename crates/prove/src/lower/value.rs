@@ -15,6 +15,7 @@ pub(super) use sequence::{Sequence, is_place};
 use super::reserved::index;
 use super::substitute::Substitution;
 use crate::term::{Sort, Term, Terms, Var};
+use heardof_core::typed::Ty;
 use std::collections::BTreeSet;
 
 /// A value during evaluation.
@@ -84,19 +85,17 @@ impl Value {
     pub(super) fn none(terms: &mut Terms) -> Value {
         Value::Option { some: terms.bool(false), value: None }
     }
-    /// `Some(value)`, in the form of its sort.
-    pub(super) fn some(terms: &mut Terms, value: Value) -> Value {
+    /// `Some(value)`, which has the type `ty`.
+    pub(super) fn some(terms: &mut Terms, ty: &Ty, value: Value) -> Value {
         match value {
-            Value::Scalar(t) if matches!(terms.sort(t), Sort::Int | Sort::Time) => {
-                Value::Optional(t)
-            }
+            Value::Scalar(t) if is_natural(terms, ty, t) => Value::Optional(t),
             value => Value::Option { some: terms.bool(true), value: Some(Box::new(value)) },
         }
     }
-    /// A value that is there where `some` holds.
-    pub(super) fn where_some(terms: &mut Terms, some: Term, value: Value) -> Value {
+    /// The option of the type `ty` that has `value` where `some` holds.
+    pub(super) fn where_some(terms: &mut Terms, ty: &Ty, some: Term, value: Value) -> Value {
         match value {
-            Value::Scalar(t) if matches!(terms.sort(t), Sort::Int | Sort::Time) => {
+            Value::Scalar(t) if is_natural(terms, ty, t) => {
                 let none = terms.int(-1);
                 Value::Optional(terms.ite(some, t, none))
             }
@@ -255,6 +254,17 @@ impl Value {
             | Value::Heard(_) => self.clone(),
         }
     }
+}
+
+/// Whether −1 can stand for `None` in an option of the type `option` with the content `t`. The sort
+/// alone does not tell, because a substitution can leave a negative number with the sort of counts.
+fn is_natural(terms: &Terms, option: &Ty, t: Term) -> bool {
+    let is_unsigned = |content: &Ty| match content {
+        Ty::Word(name) => name.starts_with('u'),
+        other => matches!(other, Ty::Nat | Ty::Phase),
+    };
+    matches!(terms.sort(t), Sort::Int | Sort::Time)
+        && matches!(option, Ty::Option(content) if is_unsigned(content))
 }
 
 /// `if c { a } else { b }`.

@@ -89,6 +89,8 @@ pub(super) struct Ranges {
     pub(super) large: Option<Fun>,
     /// The bounds of other symbols in terms of `large`.
     pub(super) facts: Vec<Fact>,
+    /// What the conditions about sizes assume instead.
+    pub(super) size_facts: Vec<Fact>,
 }
 
 /// Where the numbers of some symbols come from.

@@ -57,7 +57,7 @@ pub fn replay_within(
     model: &Model,
     timeout: Duration,
 ) -> Replay {
-    if [":length@", ":count@"].iter().any(|what| condition.name.contains(what)) {
+    if crate::lower::record::bounds_size(condition) {
         return Replay::Not(
             "the forged size is too large to execute; compare it with a bound first".into(),
         );

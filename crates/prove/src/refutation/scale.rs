@@ -9,7 +9,7 @@
 
 use crate::finite::broken::Broken;
 use crate::finite::{Element, Model};
-use crate::lower::record::{LARGE, LARGE_VALUE};
+use crate::lower::record::{LARGE, LARGE_VALUE, LEAST_LARGE};
 use crate::term::Terms;
 
 /// The value of the symbol in a model.
@@ -17,10 +17,10 @@ use crate::term::Terms;
 pub(super) struct Scale(i128);
 
 impl Scale {
-    /// `None` if the model is not about a range condition.
+    /// `None` if the model is not about an overflow.
     pub(super) fn of(terms: &Terms, model: &Model) -> Option<Scale> {
         match model.apply(terms.find(LARGE).filter(|fun| model.tables.contains_key(fun))?, &[])? {
-            Element::Number(large @ 1..) => Some(Scale((*large).into())),
+            Element::Number(large @ LEAST_LARGE..) => Some(Scale((*large).into())),
             _ => None,
         }
     }

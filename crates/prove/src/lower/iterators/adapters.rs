@@ -16,7 +16,7 @@ use crate::lower::value::{Sequence, Value, is_place};
 use crate::lower::world::Lowered;
 use crate::term::{Sort, Term, Terms, Var};
 use heardof_core::ir::Pos;
-use heardof_core::typed::{AdapterOp, Expr};
+use heardof_core::typed::{AdapterOp, Builtin, Expr, Node};
 
 /// A segment, divided at the first item that satisfies a test.
 pub(in crate::lower) struct Split {
@@ -31,7 +31,13 @@ pub(in crate::lower) struct Split {
 
 impl<'a> Eval<'_, 'a> {
     pub(super) fn adapter(&mut self, at: Pos, op: AdapterOp, args: &'a [Expr]) -> Lowered<Stream> {
-        let mut stream = self.stream(&args[0])?;
+        // Directly before `take`, a range needs a bound only on the items that are taken.
+        let mut stream = match &args[0].node {
+            Node::Builtin(Builtin::Source(source), operands) if op == AdapterOp::Take => {
+                Stream::from_iter(self.source(*source, operands)?)
+            }
+            _ => self.stream(&args[0])?,
+        };
         match op {
             AdapterOp::Map => {
                 for segment in &mut stream {
@@ -57,6 +63,9 @@ impl<'a> Eval<'_, 'a> {
                 self.settle_all(&mut stream, false);
                 for (offset, segment) in self.offsets(at, &stream)?.into_iter().zip(&mut stream) {
                     self.cut(at, op, segment, count, offset)?;
+                }
+                if op == AdapterOp::Take {
+                    self.demand_items(&args[0], &stream);
                 }
             }
             AdapterOp::StepBy => return self.step_by(at, stream, &args[1]),

@@ -6,7 +6,7 @@
 //! Worked example: `log.iter().position(|e| e.term == t)` is `Some(c − 1)` if there is such an
 //! entry, where the axiom of c says that it is the smallest place with that term.
 
-use super::{MAX_UNROLLED, Segment, Stream};
+use super::{Segment, Stream};
 use crate::lower::eval::{Eval, closure, trouble};
 use crate::lower::members::{Candidates, Side};
 use crate::lower::substitute::{defined, for_some, minus, substitute, sum};
@@ -33,36 +33,19 @@ impl<'a> Eval<'_, 'a> {
     ) -> Lowered<Value> {
         let (at, mut stream) = (e.at, self.stream(&args[0])?);
         if !matches!(op, ConsumerOp::ToVec | ConsumerOp::Fold | ConsumerOp::Sum) {
-            let terms = self.terms();
             stream = stream
                 .into_iter()
-                .flat_map(|whole| {
-                    whole.unrolled(terms, MAX_UNROLLED).unwrap_or_else(|| vec![whole])
-                })
+                .flat_map(|whole| self.unrolled(&whole).unwrap_or_else(|| vec![whole]))
                 .collect();
         }
         if !matches!(op, ConsumerOp::All | ConsumerOp::Any | ConsumerOp::Next) {
             self.settle_all(&mut stream, true);
         }
-        if op != ConsumerOp::Count && self.world.ranges.forged.decides_size(e) {
-            // The span bounds the items that a filter leaves, which may have no count.
-            for segment in &stream {
-                let length = match segment.span {
-                    Some(span) => minus(self.terms(), span.last, span.after),
-                    None => self.length(at, segment)?,
-                };
-                self.demand_length(e, length);
-            }
-        }
         match op {
             ConsumerOp::All | ConsumerOp::Any => {
                 self.all_or_any(op == ConsumerOp::All, stream, &args[1]).map(Value::Scalar)
             }
-            ConsumerOp::Count => {
-                let count = self.item_count(at, &stream)?;
-                self.demand_count(e, count);
-                Ok(Value::Scalar(count))
-            }
+            ConsumerOp::Count => self.item_count(at, &stream).map(Value::Scalar),
             ConsumerOp::Next => {
                 let (mut alive, always) = (self.terms().bool(true), self.terms().bool(true));
                 stream
@@ -99,7 +82,7 @@ impl<'a> Eval<'_, 'a> {
         }
     }
 
-    pub(super) fn item_count(&mut self, at: Pos, stream: &Stream) -> Lowered<Term> {
+    fn item_count(&mut self, at: Pos, stream: &Stream) -> Lowered<Term> {
         let lengths =
             stream.iter().map(|segment| self.length(at, segment)).collect::<Lowered<Vec<_>>>()?;
         Ok(sum(self.terms(), lengths))
@@ -169,7 +152,7 @@ impl<'a> Eval<'_, 'a> {
             self.here(exists),
             if let Value::Scalar(t) = item { Value::Scalar(self.typed(&e.ty, t)) } else { item },
         );
-        Ok(Value::where_some(self.terms(), exists, item))
+        Ok(Value::where_some(self.terms(), &e.ty, exists, item))
     }
 
     fn better(&mut self, at: Pos, earlier: Best, later: Best, side: Side) -> Lowered<Best> {

@@ -19,11 +19,12 @@ impl<'a> Eval<'_, 'a> {
     /// The message of a chosen sender. None if the choice is not one by a test or by an order.
     pub(super) fn of_chosen_sender(
         &mut self,
-        at: Pos,
+        e: &Expr,
         op: Builtin,
         m: &Mailbox,
         choice: Choice<'a>,
     ) -> Lowered<Option<Value>> {
+        let at = e.at;
         let (m, rank) = match choice {
             Choice::Min => (m.clone(), Some(((*m.payload).clone(), Side::Smallest))),
             Choice::Max => (m.clone(), Some(((*m.payload).clone(), Side::Largest))),
@@ -57,7 +58,7 @@ impl<'a> Eval<'_, 'a> {
         };
         let sender = self.choose_given(at, op.name(), candidates, there)?;
         let message = m.payload.substituted(self.terms(), &sender);
-        Ok(Some(Value::where_some(self.terms(), some, message)))
+        Ok(Some(Value::where_some(self.terms(), &e.ty, some, message)))
     }
 
     /// The members of all messages, which are collections.
@@ -81,7 +82,7 @@ impl<'a> Eval<'_, 'a> {
             None => Value::Set(None),
         };
         let some = self.is_there(m);
-        Ok(Value::where_some(self.terms(), some, union))
+        Ok(Value::Option { some, value: Some(Box::new(union)) })
     }
 
     /// The value of `e`, which merges the messages. The adversary chooses a sender for each key.
