@@ -211,6 +211,13 @@ fn claims_without_a_formula_are_not_covered() {
             "s.forall(|i| implies(s[i].x.is_none(), s.n() / s[i].x.unwrap_or(2) <= s.n()))",
             "division by a number",
         ),
+        (
+            "Option<bool>",
+            "Value",
+            "s.forall(|i| implies(s[i].x.is_none(), (0..s.n()).step_by(s[i].x.map_or(1, |_| \
+             0)).count() > 0))",
+            "`step_by`",
+        ),
         // The evaluator also finds the numbers inside `element`.
         (
             "u64",

@@ -6,6 +6,7 @@ use crate::items::Content;
 use crate::names::{self, item_at};
 use crate::paths::{last_name, owner};
 use crate::world::{Found, MAX_PARTS, Space, World};
+use syn::ext::IdentExt;
 use syn::{BinOp, Expr, Lit, Stmt};
 
 /// How many operators and constants a length may consist of.
@@ -40,7 +41,9 @@ fn value(world: &World<'_>, module: usize, e: &Expr, steps: &mut usize) -> Optio
                 _ => None,
             }
         }
-        Expr::Path(syn::ExprPath { qself: None, path, .. }) => {
+        Expr::Path(syn::ExprPath { qself: None, path, .. })
+            if !may_be_parameter(world, module, path) =>
+        {
             let id = match world.resolve(module, path, Space::Value)? {
                 Found::Item(id) => id,
                 _ => {
@@ -62,4 +65,17 @@ fn value(world: &World<'_>, module: usize, e: &Expr, steps: &mut usize) -> Optio
         }
         _ => None,
     }
+}
+
+/// Whether a type or an alias of the module has a constant parameter that would hide this name.
+fn may_be_parameter(world: &World<'_>, module: usize, path: &syn::Path) -> bool {
+    let Some(name) = path.get_ident().map(IdentExt::unraw) else { return false };
+    let declares = |generics: &syn::Generics| {
+        generics.const_params().any(|parameter| parameter.ident.unraw() == name)
+    };
+    world.module(module).items.entries.iter().any(|entry| match &entry.content {
+        Content::Type(item) => item.shape().is_some() && declares(&item.generics),
+        Content::Alias(alias) => declares(&alias.generics),
+        _ => false,
+    })
 }

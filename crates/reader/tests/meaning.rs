@@ -97,6 +97,7 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
     ("#[pure] fn KK() -> u8 { 1 }", "p.bad = matches!(3, KK);", "KK", "is a function"),
     ("#[pure] const N: usize = 7; #[pure] fn f<const N: usize>(_: [u8; N]) -> usize { N }", "f([1]);", "N }", "generic parameter"),
     ("#[pure] fn f<Set: Clone>(_: Set) -> bool { Set::new().contains(&1u8) }", "f(true);", "Set::new", "generic parameter"),
+    ("const N: usize = 1; #[derive(Data)] pub struct V<const N: usize>([bool; N]);", "", "N]", "this length"),
     ("extern crate self as core;", "", "core", "hides the standard"),
     ("", "let mut r = 0..5; p.bad = matches!(1, 0..=3 | 1 if r.next() == Some(1));", "r.next", "advance an iterator"),
     // Members that a trait hides.

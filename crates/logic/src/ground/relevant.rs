@@ -223,7 +223,10 @@ impl Relevant {
         let best = suited.into_iter().min_by_key(|&part| {
             (on.terms.facts(part).counts, on.generations.of(on.terms, part), part)
         });
-        self.walk(on, best.expect("a part has the value of the whole"), positive, instances);
+        // No part has the value if a number of the solver is beyond those of the model.
+        if let Some(best) = best {
+            self.walk(on, best, positive, instances);
+        }
     }
 
     fn collect(&mut self, on: &mut Walk<'_>, term: Term, instances: bool) {

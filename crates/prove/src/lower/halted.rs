@@ -22,7 +22,7 @@ use crate::term::linear::linear;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use heardof_core::ir::SpecKind;
 use heardof_core::ir::transfer::forwarding_terminates;
-use heardof_core::typed::Effects;
+use heardof_core::typed::{Effects, Function};
 use std::collections::BTreeSet;
 
 /// When a predicate has its best chance.
@@ -101,7 +101,12 @@ impl Assembly<'_> {
             least: self.world.least.values().map(|(fun, _)| *fun).collect(),
         };
         let terms = &self.world.terms;
-        let effects = self.algorithm.specs[spec].function.effects();
+        let mut effects = self.algorithm.specs[spec].function.effects();
+        if let Some(Function { body: Ok(body), params, .. }) = &self.algorithm.coordinator
+            && params.first().is_some_and(|phase| !body.mentions(phase))
+        {
+            effects = effects.without(Effects::COORDINATOR);
+        }
         let tosses = mentions(terms, goal, &|t| applies(terms, t, chance.coin));
         Ok(match (heard.is_in(terms, goal), tosses) {
             // What is chosen from a heard-of set, or computed from its size, depends on it through

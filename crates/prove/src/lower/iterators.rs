@@ -20,6 +20,7 @@ use segment::MAX_UNROLLED;
 pub(super) use segment::{Segment, Span};
 
 use super::eval::{Eval, Obligation, closure, trouble};
+use super::ranges::has_size;
 use super::substitute::{as_terms, for_all, fresh, minus, substitute, sum};
 use super::symbols::scalar;
 use super::value::{Sequence, Value};
@@ -56,9 +57,7 @@ impl<'a> Eval<'_, 'a> {
 
     /// Demands a bound on the items that `source` yields, if it is a range.
     fn demand_items(&mut self, source: &Expr, items: &Stream) {
-        let is_range =
-            source.call_of(SourceOp::Range).or(source.call_of(SourceOp::RangeInclusive)).is_some();
-        if is_range && self.has_forgeries() {
+        if has_size(source) && self.has_forgeries() {
             for span in items.iter().filter_map(|segment| segment.span) {
                 let size = minus(self.terms(), span.last, span.after);
                 self.demand_size(source, size);

@@ -20,6 +20,7 @@
 mod sizes;
 
 pub(crate) use sizes::bounds_size;
+pub(super) use sizes::has_size;
 
 use super::eval::Eval;
 use super::symbols::Symbols;
@@ -43,9 +44,17 @@ const SIGNED_FACTOR: i64 = 1 << 16;
 impl Ranges {
     pub(super) fn new(algorithm: &Typed, words_matter: bool, terms: &mut Terms) -> Ranges {
         let forged = ForgedNumbers::of(algorithm);
-        let large =
-            forged.has_calculations().then(|| terms.declare(LARGE, &[], Sort::Int, Role::Given));
-        let mut ranges = Ranges { words_matter, forged, large, facts: vec![], size_facts: vec![] };
+        let has_large_numbers = sizes::has_large_numbers(algorithm);
+        let large = (forged.has_calculations() || has_large_numbers)
+            .then(|| terms.declare(LARGE, &[], Sort::Int, Role::Given));
+        let mut ranges = Ranges {
+            words_matter,
+            forged,
+            large,
+            facts: vec![],
+            size_facts: vec![],
+            has_large_numbers,
+        };
         if let Some(about) = large {
             let (large, n) = (terms.constant(about), terms.n());
             let mut parts = vec![terms.lt(n, large)];
@@ -120,7 +129,10 @@ impl World<'_> {
                 let label =
                     Origin::Sort(&format!("{} in 64 bits", terms.symbol(about).name)).to_string();
                 let fact = Fact { about, label, formula: terms.renamed(formula) };
-                self.ranges.size_facts.extend((!is_forged).then(|| fact.clone()));
+                let may_be_large = self.ranges.has_large_numbers
+                    && matches!(provenance, Provenance::State)
+                    && !is_length;
+                self.ranges.size_facts.extend((!is_forged && !may_be_large).then(|| fact.clone()));
                 self.ranges.facts.extend(is_wide(&word).then_some(fact));
             }
         }

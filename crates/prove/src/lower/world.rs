@@ -91,6 +91,8 @@ pub(super) struct Ranges {
     pub(super) facts: Vec<Fact>,
     /// What the conditions about sizes assume instead.
     pub(super) size_facts: Vec<Fact>,
+    /// Whether a message may select a large number that is not forged.
+    pub(super) has_large_numbers: bool,
 }
 
 /// Where the numbers of some symbols come from.

@@ -7,6 +7,9 @@
 //!
 //! Worked example: for a received `m`, `for k in 0..m` is proved under `m < 1000` and under
 //! `m <= p.log.len()`, but not under `m < 10_000_000_000`.
+//!
+//! A message can also select a number that the algorithm itself makes large. In such an algorithm
+//! every size needs a bound, and of the state only lengths are trusted.
 
 use super::LARGE;
 use crate::condition::Condition;
@@ -16,8 +19,11 @@ use crate::lower::world::Fact;
 use crate::origin::Origin;
 use crate::term::{Fun, Term, TermNode, Terms};
 use heardof_core::Sort as Data;
+use heardof_core::ir::Op;
 use heardof_core::typed::forged::ForgedNumbers;
-use heardof_core::typed::{Expr, Function, Node, Typed};
+use heardof_core::typed::{
+    Builtin, Constructor, Expr, Function, NewOp, Node, SourceOp, Ty, Typed, WordOp,
+};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A literal bound has at most this many bits. Nested sizes multiply, so they share the bits.
@@ -37,6 +43,68 @@ pub(super) fn may_be_too_large(data: &Data) -> bool {
     *data == Data::Phase || data.range().is_some_and(|range| *range.end() >= 1 << MAX_SIZE_BITS)
 }
 
+/// Whether there are faults, and a process may compute a number that is too large for a size: a
+/// large constant outside a comparison, or a variable that it multiplies again and again.
+pub(super) fn has_large_numbers(algorithm: &Typed) -> bool {
+    fn is_in(e: &Expr) -> bool {
+        let compares = matches!(e.node, Node::Op(..)) && e.ty == Ty::Bool;
+        constant(e).is_some_and(|k| k >= 1 << MAX_SIZE_BITS)
+            || matches!(&e.node, Node::Set(place, value) if value.any(&|part| multiplies(part, place)))
+            || e.children()
+                .into_iter()
+                .any(|part| !(compares && constant(part).is_some()) && is_in(part))
+    }
+
+    let forges = [Constructor::Byzantine, Constructor::ValueFaults]
+        .into_iter()
+        .any(|model| algorithm.constructs(&algorithm.faults, model));
+    let bodies = || algorithm.all_functions().flat_map(|function| &function.body);
+    forges && bodies().any(|body| body.any(&has_size)) && bodies().any(is_in)
+}
+
+/// Whether `e` turns a number into that many items.
+pub(in crate::lower) fn has_size(e: &Expr) -> bool {
+    let operands = e
+        .call_of(SourceOp::Range)
+        .or(e.call_of(SourceOp::RangeInclusive))
+        .or(e.call_of(NewOp::Repeat));
+    operands.is_some() || e.reserved_capacity().is_some()
+}
+
+/// The value of a literal, or of a product, a power or a shift of such.
+fn constant(e: &Expr) -> Option<u64> {
+    let power =
+        |base: u64, exponent| Some(base.saturating_pow(constant(exponent)?.try_into().ok()?));
+    match &e.node {
+        Node::Nat(k) => Some(*k),
+        Node::Op(Op::Mul, a, b) => Some(constant(a)?.saturating_mul(constant(b)?)),
+        _ if let Some([a, b]) = e.call_of(WordOp::Pow) => power(constant(a)?, b),
+        _ if let Some([a, b]) = e.call_of(WordOp::ShiftLeft) => {
+            Some(constant(a)?.saturating_mul(power(2, b)?))
+        }
+        _ => None,
+    }
+}
+
+/// Whether `e` is a multiple of `place`.
+fn multiplies(e: &Expr, place: &Expr) -> bool {
+    let reads = |operand: &Expr| operand.any(&|part| part == place);
+    match &e.node {
+        Node::Op(Op::Add, a, b) => reads(a) && reads(b),
+        Node::Op(Op::Mul, ..)
+        | Node::Builtin(
+            Builtin::Word(
+                WordOp::ShiftLeft
+                | WordOp::CheckedMul
+                | WordOp::SaturatingMul
+                | WordOp::WrappingMul,
+            ),
+            _,
+        ) => reads(e),
+        _ => false,
+    }
+}
+
 /// What a condition about a size knows of the symbol `about`, which is `large`.
 pub(super) fn least_bound(
     algorithm: &Typed,
@@ -44,8 +112,13 @@ pub(super) fn least_bound(
     terms: &mut Terms,
     about: Fun,
 ) -> Fact {
-    let mut nesting =
-        Nesting { algorithm, forged, variables: BTreeMap::new(), helpers: BTreeMap::new() };
+    let mut nesting = Nesting {
+        algorithm,
+        forged,
+        variables: BTreeMap::new(),
+        places: vec![],
+        helpers: BTreeMap::new(),
+    };
     let depth =
         algorithm.all_functions().map(|function| nesting.of_function(function)).fold(1, u32::max);
 
@@ -66,7 +139,8 @@ impl Eval<'_, '_> {
     /// Demands a bound on the `size` of `e`, which is a range, a repetition or a capacity.
     pub(in crate::lower) fn demand_size(&mut self, e: &Expr, size: Term) {
         let ranges = &self.world.ranges;
-        let is_bounded = if let Some(large) = ranges.large.filter(|_| ranges.forged.decides_size(e))
+        let is_bounded = if let Some(large) =
+            ranges.large.filter(|_| ranges.has_large_numbers || ranges.forged.decides_size(e))
         {
             self.below_trusted(large, size)
         } else if self.has_forgeries()
@@ -133,17 +207,25 @@ struct Nesting<'a> {
     forged: &'a ForgedNumbers,
     /// By the id of a variable: the count of the expression that it is bound to.
     variables: BTreeMap<u32, u32>,
+    /// The same for the collections that are assigned.
+    places: Vec<(&'a Expr, u32)>,
     /// By the index of a helper.
     helpers: BTreeMap<usize, u32>,
 }
 
-impl Nesting<'_> {
-    fn of_function(&mut self, function: &Function) -> u32 {
+impl<'a> Nesting<'a> {
+    fn of_function(&mut self, function: &'a Function) -> u32 {
         function.body.as_ref().map_or(0, |body| self.of(body))
     }
 
-    fn of(&mut self, e: &Expr) -> u32 {
-        let mut once = 0;
+    fn of(&mut self, e: &'a Expr) -> u32 {
+        let own = u32::from(self.forged.decides_size(e));
+        if let Some([item, count]) = e.call_of(NewOp::Repeat) {
+            return (self.of(item) + self.of(count).max(own)).min(MAX_SIZE_BITS);
+        }
+
+        let assigned = self.places.iter().filter(|(place, _)| *place == e);
+        let mut once = assigned.map(|(_, count)| *count).fold(own, u32::max);
         let mut repeated = 0;
         for (position, child) in e.children().into_iter().enumerate() {
             if child.closure().is_some() || position > 0 && matches!(e.node, Node::For(_)) {
@@ -154,7 +236,14 @@ impl Nesting<'_> {
         }
 
         match &e.node {
-            Node::Var(variable) => once = self.variables.get(&variable.id).copied().unwrap_or(0),
+            Node::Var(variable) => {
+                once = self.variables.get(&variable.id).map_or(once, |count| once.max(*count))
+            }
+            Node::Set(place, _)
+                if once > 0 && !matches!(place.ty, Ty::Bool | Ty::Nat | Ty::Word(_)) =>
+            {
+                self.places.push((place, once))
+            }
             Node::Let(pattern, _) | Node::LetCond(pattern, _) => {
                 self.variables.extend(pattern.variables().iter().map(|bound| (bound.id, once)));
             }
@@ -166,6 +255,6 @@ impl Nesting<'_> {
             }
             _ => {}
         }
-        (once + repeated + u32::from(self.forged.decides_size(e))).min(MAX_SIZE_BITS)
+        (once + repeated).min(MAX_SIZE_BITS)
     }
 }
