@@ -12,17 +12,18 @@
 //! | `model` | the assumptions, and the execution of one round |
 //! | `starts`, `adversary` | propose initial states and rounds |
 //! | `walk` | searches for one run |
-//! | `horizon` | decides how far a run goes |
+//! | `horizon`, `mentions` | decide how far a run goes |
 
 mod adversary;
 mod horizon;
+mod mentions;
 mod model;
 mod starts;
 mod walk;
 
 use crate::requirement::{Requirement, Status};
 use heardof_core::ir::{SpecKind, schedule};
-use heardof_core::{Datum, Interpreted, Machine};
+use heardof_core::{Datum, Interpreted, Machine, Pid};
 use model::{Fuel, Model};
 use starts::Start;
 use std::fmt;
@@ -80,6 +81,8 @@ pub enum Missing {
         /// The latest round that no heard-of sets were found for.
         round: usize,
     },
+    /// A predicate may end all runs at this constant, and the search cannot follow them that far.
+    RunBeyond(u64),
     /// No run through the good phases was found.
     GoodPhases,
     /// Runs reach the good phases, but the predicates ended each of them.
@@ -96,6 +99,8 @@ pub struct Witnesses {
     pub sizes_without_run: Vec<usize>,
     /// A run through the good phases, after which the `eventually_always` predicates last.
     pub good_phases: Option<Witness>,
+    /// Whether `faults` admits Byzantine processes, but no run with one was found.
+    pub lacks_byzantine_run: bool,
     /// What was not found.
     pub missing: Option<Missing>,
 }
@@ -118,6 +123,7 @@ impl From<Missing> for Witnesses {
             runs: vec![],
             sizes_without_run: vec![],
             good_phases: None,
+            lacks_byzantine_run: false,
             missing: Some(missing),
         }
     }
@@ -174,6 +180,11 @@ impl fmt::Display for Missing {
                 "with n = {n}, runs end in a state in which the `#[safety]` predicates admit no \
                  round: none was found that passes round {round}"
             ),
+            Missing::RunBeyond(constant) => write!(
+                f,
+                "no run was found that outlasts the constant {constant} of a `#[safety]` predicate; \
+                 enforce a bound on a growing state in `update` instead of assuming it"
+            ),
             Missing::GoodPhases => f.write_str(
                 "no run was found that reaches the good phases; check the `#[liveness]` predicates",
             ),
@@ -203,6 +214,7 @@ fn search(
         result => result?,
     }
 
+    found.lacks_byzantine_run = lacks_byzantine_run(model, low) && lacks_byzantine_run(model, high);
     if !model.good.is_empty() {
         found.good_phases = Some(good_run(model, low).or_else(|_| good_run(model, high))?);
     }
@@ -271,7 +283,7 @@ fn runs_of_system(
         }
     }
 
-    let completes_phase = ended.iter().any(|(_, walk)| walk.furthest >= model.rounds());
+    let completes_phase = ended.iter().any(|(_, walk)| walk.has_reached(model.rounds()));
     if runs.is_empty() && !completes_phase {
         return Ok(None);
     }
@@ -279,17 +291,48 @@ fn runs_of_system(
     for (start, mut walk) in ended {
         // A predicate may exclude large inputs or choices of the adversary from the start, and may
         // count on processes that halt early in some runs. Neither gives a witness.
-        let is_excluded = walk.furthest == 0 && !start.is_basic;
+        let is_excluded = !walk.has_reached(1) && !start.is_basic;
         if is_excluded || walk.has_seen_halt && !runs.is_empty() {
             continue;
         }
 
         let run = walk.lasting_run(&mut Fuel::new(FUEL_BEFORE_OBJECTION));
         let n = start.system.now.len();
-        runs.push(run.ok_or(Missing::LastingRun { n, round: walk.furthest })?);
+        let end = Missing::LastingRun { n, round: walk.furthest };
+        runs.push(run.ok_or(walk.unreached.map_or(end, Missing::RunBeyond))?);
         *has_losses |= walk.has_losses();
     }
     Ok(runs.into_iter().min_by_key(|run| run.extent))
+}
+
+/// Whether the assumptions seem to exclude the Byzantine processes that `faults` admits.
+fn lacks_byzantine_run(model: &Model<'_>, effort: usize) -> bool {
+    let mut kinds = model.typed.specs.iter().map(|spec| &spec.kind);
+    if model.typed.faults.is_none()
+        || !kinds.any(|kind| matches!(kind, SpecKind::Safety | SpecKind::Initial))
+    {
+        return false;
+    }
+
+    let mut admits_liars = false;
+    for n in starts::sizes(model, effort) {
+        for parameters in starts::parameters(model, n, effort) {
+            if model.max_liars(&model.led_by(&parameters, 0, Pid::new(0))) == 0 {
+                continue;
+            }
+
+            admits_liars = true;
+            let starts = starts::draw(model, n, &parameters, effort);
+            let faulty = starts.iter().filter(|start| !start.system.byzantine.is_empty());
+            let fuel = &mut Fuel::new(FUEL_PER_START * effort);
+            let mut walks =
+                faulty.zip(1..).map(|(start, seed)| Walk::new(model, &start.system, seed));
+            if walks.any(|mut walk| walk.lasting_run(fuel).is_some()) {
+                return false;
+            }
+        }
+    }
+    admits_liars
 }
 
 /// A run through the good phases.

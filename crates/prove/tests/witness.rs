@@ -9,13 +9,13 @@ const PROBLEMS: &str = include_str!("../../language/src/problems.rs");
 const SOURCE: &str = "
     use heardof::prelude::*;
     #[derive(State)]
-    pub struct P { pub flag: bool, pub uid: usize, pub k: usize }
+    pub struct P { pub flag: bool, pub uid: usize, pub k: usize, pub log: Vec<bool> }
     #[process]
     impl Process for P {
         type Input = (bool, usize);
         type Rounds = (A,);
         fn init(input: (bool, usize), ctx: &Context) -> Self {
-            Self { flag: input.0, uid: input.1, k: 0 }
+            Self { flag: input.0, uid: input.1, k: 0, log: vec![] }
         }
         METHODS
     }
@@ -78,6 +78,8 @@ fn assert_cases(results: &[&str]) {
         let found = witnesses(case);
         let extent = found.runs.iter().chain(&found.good_phases).map(|run| run.extent).min();
         let result = match (&found.missing, extent) {
+            (None, _) if found.lacks_byzantine_run => "no liar",
+            (Some(Missing::RunBeyond(_)), _) => "may end",
             (None, Some(Extent::Endless)) => "endless",
             (None, Some(Extent::Halted)) => "halted",
             (None, Some(Extent::Rounds(_))) => "bounded",
@@ -107,13 +109,22 @@ fn a_run_without_a_cycle_is_reported_as_bounded() {
 #[test]
 #[ignore = "slow"]
 fn empty_assumptions_have_no_witness() {
-    assert_cases(&["no start", "no run", "ends", "never good", "not lasting"]);
+    assert_cases(&[
+        "no start",
+        "no run",
+        "no liar",
+        "ends",
+        "may end",
+        "never good",
+        "not lasting",
+    ]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_catalogue_has_its_witnesses() {
     for entry in heardof_catalogue::registry().right() {
-        assert_eq!(find(&*entry.machine).missing, None, "{}", entry.name);
+        let found = find(&*entry.machine);
+        assert_eq!((found.missing, found.lacks_byzantine_run), (None, false), "{}", entry.name);
     }
 }

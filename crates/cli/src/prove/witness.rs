@@ -38,6 +38,9 @@ pub fn line(found: &Witnesses) -> Option<String> {
     if !found.sizes_without_run.is_empty() {
         line += &format!("; none found for n = {}", list(&found.sizes_without_run));
     }
+    if found.lacks_byzantine_run {
+        line += "; NONE found with a Byzantine process";
+    }
     if let Some(run) = &found.good_phases {
         line += &format!("; good phases for n = {} ({})", run.n, run.extent);
     }
@@ -67,6 +70,7 @@ pub fn json(found: &Witnesses) -> Value {
     json!({
         "runs": Vec::from_iter(found.runs.iter().map(one)),
         "sizes_without_run": found.sizes_without_run,
+        "lacks_byzantine_run": found.lacks_byzantine_run,
         "good_phases": found.good_phases.as_ref().map(one),
         "missing": found.missing.as_ref().map(Missing::to_string),
     })

@@ -3,18 +3,21 @@
 //! Example: if the predicates read only the coordinator, n phases are a cycle although the state
 //! changes. If they read a counter, no phase repeats, and the counter is extrapolated.
 
+use super::mentions::Mentions;
 use super::model::{Model, Point, Rules, STATE, TIME};
 use crate::crosscheck::{magnitude, scalars};
 use heardof_core::ir::schedule;
 use heardof_core::system::SystemData;
-use heardof_core::typed::Effects;
+use heardof_core::typed::{Effects, Expr, SourceOp};
 use heardof_core::{Datum, Phase};
 use std::collections::BTreeSet;
 
 /// The phases of a run without a cycle, besides those that the size and the constants add.
 const MIN_PHASES: usize = 32;
 /// A larger constant does not make a run longer. The run is extrapolated instead.
-const MAX_AWAITED_CONSTANT: u64 = 1024;
+pub(super) const MAX_AWAITED_CONSTANT: u64 = 1024;
+/// The largest constant that a run waits for before its good phases.
+const MAX_DELAY: u64 = 20_000;
 /// The latest phase to which a run is extrapolated.
 const MAX_PHASE: u64 = 1 << 40;
 /// The longest cycle, in phases.
@@ -24,6 +27,33 @@ const MAX_CYCLE: usize = 256;
 pub(super) fn phases(model: &Model<'_>, system: &SystemData) -> usize {
     let awaited = constants(model, system).filter(|k| *k <= MAX_AWAITED_CONSTANT).max();
     MIN_PHASES + 2 * (system.now.len() + awaited.unwrap_or(0) as usize)
+}
+
+/// How many phases a run with full delivery waits for its good phases.
+pub(super) fn patience(model: &Model<'_>, system: &SystemData) -> usize {
+    let latest = constants(model, system).filter(|k| *k <= MAX_DELAY).max();
+    phases(model, system) + latest.unwrap_or(0) as usize
+}
+
+/// The largest constant that the run may be approaching: its predicate reads the state, and also
+/// the time or a field that still changes.
+pub(super) fn approached_constant(model: &Model<'_>, rules: &Rules, path: &[Point]) -> Option<u64> {
+    let earlier = &path.get(path.len() / 2)?.system.now;
+    let mut changing = BTreeSet::new();
+    for states in earlier.iter().zip(&path.last()?.system.now) {
+        if let (Datum::Struct(_, names, old), Datum::Struct(.., new)) = states {
+            changing.extend((0..names.len()).filter(|k| old[*k] != new[*k]).map(|k| names[k]));
+        }
+    }
+
+    let functions = rules.rounds.iter().flatten().map(|spec| &model.typed.specs[*spec].function);
+    let approached = functions.filter(|f| f.effects().intersects(STATE)).filter_map(|function| {
+        let Mentions { constants, fields } = Mentions::of(model.typed, vec![function]);
+        let changes = function.effects().intersects(TIME | Effects::OCCURRING_VALUES)
+            || changing.iter().any(|name| fields.contains(*name));
+        constants.last().copied().filter(|_| changes)
+    });
+    approached.max()
 }
 
 /// The phases at which a predicate may turn false, in order.
@@ -76,7 +106,15 @@ pub(super) fn has_cycle(model: &Model<'_>, rules: &Rules, path: &[Point]) -> boo
 
 /// A number of phases in which each number of the state has lately changed by a constant amount,
 /// and nothing else has changed. It is a multiple of n, so that the coordinator fits.
-pub(super) fn stride(path: &[Point]) -> Option<usize> {
+pub(super) fn stride(model: &Model<'_>, path: &[Point]) -> Option<usize> {
+    // A loop up to an extrapolated number would not end.
+    let is_range =
+        |e: &Expr| e.call_of(SourceOp::Range).or(e.call_of(SourceOp::RangeInclusive)).is_some();
+    let mut bodies = model.typed.all_functions().flat_map(|function| &function.body);
+    if bodies.any(|body| body.any(&is_range)) {
+        return None;
+    }
+
     let last = path.len().checked_sub(1)?;
     let n = path[last].system.now.len();
     (n..=(last / 3).min(MAX_CYCLE)).step_by(n).find(|stride| {

@@ -3,14 +3,15 @@
 //!
 //! Example: `#[liveness(rounds(Vote), stage = 2)]` belongs to the round `Vote` of `good[1]`.
 
-use crate::crosscheck::{Sampler, literals};
+use super::mentions::Mentions;
+use crate::crosscheck::Sampler;
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::{EVENTUALLY_ALWAYS, Speaks, SpecKind, schedule};
 use heardof_core::machine::{Machine, Moment, Subject};
 use heardof_core::mailbox::Tape;
 use heardof_core::signatures::Knowledge;
 use heardof_core::system::SystemData;
-use heardof_core::typed::{Effects, Function, Node, Typed};
+use heardof_core::typed::{Effects, Typed};
 use heardof_core::{Datum, Faults, Mailbox, Phase, Pid, Set};
 use std::collections::BTreeSet;
 
@@ -23,6 +24,8 @@ const FORGERY_DRAWS: usize = 16;
 const WORK_PER_ROUND: usize = 16;
 /// The smallest size that tolerates a Byzantine process in most algorithms.
 const SIZE_WITH_FAULT: usize = 4;
+/// A larger constant outside the predicates is not taken for a number of processes.
+const MAX_INDIRECT_THRESHOLD: u64 = 8;
 
 /// The work that a search may still waste. The unit is one message.
 pub(super) struct Fuel(usize);
@@ -98,7 +101,7 @@ pub(super) struct Model<'a> {
     /// The fields of the parameters that are not drawn.
     pub(super) fixed: &'a [(String, Datum)],
     pub(super) literals: Vec<u64>,
-    /// The literals of the `#[safety]` predicates.
+    /// The constants that the `#[safety]` predicates may depend on.
     thresholds: BTreeSet<u64>,
     pub(super) any: Rules,
     /// The phases after the first good one.
@@ -123,13 +126,21 @@ impl<'a> Model<'a> {
         }
 
         let safety = typed.specs.iter().filter(|spec| spec.kind == SpecKind::Safety);
+        let mut thresholds =
+            Mentions::of(typed, safety.map(|spec| &spec.function).collect()).constants;
+        let literals = Mentions::of(typed, typed.all_functions().collect()).constants;
+        let any = Rules::new(typed, None);
+        if any.effects.intersects(STATE) {
+            thresholds.extend(literals.range(..=MAX_INDIRECT_THRESHOLD));
+        }
+
         Model {
             machine,
             typed,
             fixed,
-            literals: literals(typed),
-            thresholds: literals_of(typed, safety.map(|spec| &spec.function).collect()),
-            any: Rules::new(typed, None),
+            literals: literals.into_iter().collect(),
+            thresholds,
+            any,
             lasting: Rules::new(typed, Some(EVENTUALLY_ALWAYS)),
             good: stages.into_iter().map(|stage| Rules::new(typed, Some(stage))).collect(),
         }
@@ -285,21 +296,4 @@ impl<'a> Model<'a> {
             _ => 0,
         }
     }
-}
-
-/// The numbers in some functions and in the helpers that they call.
-fn literals_of<'t>(typed: &'t Typed, mut pending: Vec<&'t Function>) -> BTreeSet<u64> {
-    let mut found = BTreeSet::new();
-    let mut called = BTreeSet::new();
-    while let Some(function) = pending.pop() {
-        let Ok(body) = &function.body else { continue };
-        body.walk(&mut |e| match &e.node {
-            Node::Nat(k) => _ = found.insert(*k),
-            Node::Call(callee, _) if called.insert(callee.index) => {
-                pending.push(typed.function(*callee))
-            }
-            _ => {}
-        });
-    }
-    found
 }

@@ -188,8 +188,13 @@ fn column(sort: &Sort, sampler: &mut Sampler<'_>) -> Vec<Datum> {
         }
         (Sort::Nat | Sort::Word(_), 0) => {
             let least = i128::from(sampler.near_literal(u64::MAX).unwrap_or(0));
+            let step = i128::from(
+                sampler.near_literal(u64::MAX).filter(|_| sampler.percent(50)).unwrap_or(1),
+            );
             (0..n)
-                .map(|p| sort.number(least + p as i128).unwrap_or_else(|| sampler.value(sort)))
+                .map(|p| {
+                    sort.number(least + step * p as i128).unwrap_or_else(|| sampler.value(sort))
+                })
                 .collect()
         }
         (Sort::Pid, 0) => (sampler.below(2)..).take(n).map(pid).collect(),

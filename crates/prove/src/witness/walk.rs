@@ -11,7 +11,6 @@ use crate::crosscheck::Sampler;
 use heardof_core::Pid;
 use heardof_core::ir::schedule;
 use heardof_core::system::SystemData;
-use heardof_core::typed::{Expr, SourceOp};
 
 /// The work after which the first run of a system is long enough. Further runs get a twentieth.
 const WORK_PER_RUN: usize = 100_000;
@@ -52,7 +51,10 @@ pub(super) struct Walk<'a> {
     plan: Vec<Tactic>,
     /// How many random tactics a round gets.
     tries: usize,
-    work_per_run: usize,
+    /// Only the first run of a system, and that through the good phases, get the full length.
+    is_thorough: bool,
+    /// A constant of the predicates that was neither outlasted nor reached by extrapolation.
+    pub(super) unreached: Option<u64>,
     /// The latest round that the predicates have excluded.
     pub(super) furthest: usize,
     /// Whether they have excluded a round after a process had halted.
@@ -68,7 +70,8 @@ impl<'a> Walk<'a> {
             random: Sampler::new(1, seed as u64, start.now.len(), &[]),
             plan: vec![Tactic::Quiet; model.rounds()],
             tries: 32,
-            work_per_run: if seed == 0 { WORK_PER_RUN } else { WORK_PER_RUN / 20 },
+            is_thorough: seed == 0,
+            unreached: None,
             furthest: 0,
             has_seen_halt: false,
             has_passed_good_phases: false,
@@ -78,6 +81,11 @@ impl<'a> Walk<'a> {
     /// Whether the last run has ended with another tactic than full delivery.
     pub(super) fn has_losses(&self) -> bool {
         self.plan.iter().any(|tactic| matches!(tactic, Tactic::Random(_)))
+    }
+
+    /// Whether a run that failed got as far as `round`.
+    pub(super) fn has_reached(&self, round: usize) -> bool {
+        self.furthest >= round || self.unreached.is_some()
     }
 
     /// A run under the `#[safety]` predicates.
@@ -90,15 +98,16 @@ impl<'a> Walk<'a> {
     pub(super) fn good_run(&mut self, is_direct: bool, fuel: &mut Fuel) -> Option<Witness> {
         let model = self.model;
         let mut at = model.point(self.start.clone(), None)?;
-        let mut patience = horizon::phases(model, self.start);
+        let mut patience = horizon::patience(model, self.start);
         let mut delay = 0;
-        self.work_per_run = WORK_PER_RUN;
+        self.is_thorough = true;
         self.plan.fill(Tactic::Busy);
         self.tries = 2;
         if !is_direct {
             self.change_plan();
-            delay = self.random.below(patience) >> self.random.below(8);
-            patience = delay + 2 + patience * 4 / self.tries.max(4);
+            let horizon = horizon::phases(model, self.start);
+            delay = self.random.below(horizon) >> self.random.below(8);
+            patience = delay + 2 + horizon * 4 / self.tries.max(4);
         }
 
         let is_restless = !is_direct && self.random.percent(50);
@@ -147,6 +156,7 @@ impl<'a> Walk<'a> {
         let horizon = horizon::phases(model, self.start);
         let mut path = vec![from];
         let mut work = 0;
+        let enough = if self.is_thorough { WORK_PER_RUN } else { WORK_PER_RUN / 20 };
 
         let extent = loop {
             let last = path.last()?;
@@ -158,7 +168,10 @@ impl<'a> Walk<'a> {
             }
 
             let cost = horizon::work(model, &last.system);
-            let is_costly = work > self.work_per_run && path.len() > n + 2
+            let is_near = |constant| constant <= horizon::MAX_AWAITED_CONSTANT;
+            let is_costly = work > enough
+                && path.len() > n + 2
+                && !self.constant_ahead(&path, rules).is_some_and(is_near)
                 || cost > MAX_WORK_PER_PHASE && path.len() > 2;
             // A run that only stops short of a known dead end has not avoided it.
             let is_beyond_dead_ends = last.system.round > self.furthest;
@@ -199,12 +212,15 @@ impl<'a> Walk<'a> {
         let Some(last) = path.last() else { return false };
         let now = last.system.round / model.rounds();
 
-        // A loop up to an extrapolated number would not end.
-        let is_range =
-            |e: &Expr| e.call_of(SourceOp::Range).or(e.call_of(SourceOp::RangeInclusive)).is_some();
-        let mut bodies = model.typed.all_functions().flat_map(|function| &function.body);
-        let stride = horizon::stride(path).filter(|_| !bodies.any(|body| body.any(&is_range)));
+        let stride = horizon::stride(model, path);
         let step = stride.unwrap_or(1);
+        if stride.is_none()
+            && let Some(constant) = self.constant_ahead(path, rules)
+            && constant >= now as u64
+        {
+            self.unreached = Some(constant);
+            return false;
+        }
 
         for target in horizon::distant_phases(model, self.start).split_off(&now) {
             let times = (target - now).saturating_sub(2) / step;
@@ -232,6 +248,13 @@ impl<'a> Walk<'a> {
             }
         }
         true
+    }
+
+    /// A constant of the predicates that a thorough run has yet to outlast.
+    fn constant_ahead(&self, path: &[Point], rules: &Rules) -> Option<u64> {
+        let constant =
+            self.is_thorough.then(|| horizon::approached_constant(self.model, rules, path))?;
+        constant.filter(|constant| constant.saturating_add(2) >= path.len() as u64)
     }
 
     fn change_plan(&mut self) {
