@@ -1,4 +1,4 @@
-// expect: prove => exit 3
+// expect: prove => exit 1
 use heardof::prelude::*;
 
 #[derive(State)]

@@ -24,7 +24,7 @@ pub fn item_at(world: &World<'_>, module: usize, path: &Path) -> Option<Id> {
         let Content::Alias(alias) = &world.entry(id).content else { return Some(id) };
         (module, path) = (id.0, path_of(&alias.ty)?.clone());
         // `type Same<T> = T;` is not the item called `T`.
-        if alias.generics.type_params().any(|parameter| path.is_ident(&parameter.ident)) {
+        if starts_with_parameter(alias, &path) {
             return None;
         }
     }
@@ -44,17 +44,20 @@ pub fn is_hidden_path(world: &World<'_>, mut module: usize, path: &Path) -> bool
         let Some(Found::Item(id)) = world.resolve(module, &path, Space::Type) else { return false };
         let Content::Alias(alias) = &world.entry(id).content else { return false };
         let Some(target) = path_of(&alias.ty) else { return is_computed(&alias.ty) };
-        if alias
-            .generics
-            .type_params()
-            .any(|parameter| target.segments[0].ident.unraw() == parameter.ident.unraw())
-        {
+        if starts_with_parameter(alias, target) {
             break;
         }
         module = id.0;
         path = target.clone();
     }
     true
+}
+
+fn starts_with_parameter(alias: &syn::ItemType, path: &Path) -> bool {
+    alias
+        .generics
+        .type_params()
+        .any(|parameter| path.segments[0].ident.unraw() == parameter.ident.unraw())
 }
 
 fn is_computed(ty: &Type) -> bool {

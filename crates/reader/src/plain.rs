@@ -56,6 +56,13 @@ enum LocalScope {
 }
 
 impl Collector<'_> {
+    /// Reports a constant or a variant that `T::default()` would call instead of the function.
+    fn refuse_default(&mut self, name: &Ident) {
+        if name.unraw() == "default" {
+            self.errors.add(name, "this hides `Default::default`", "give it another name");
+        }
+    }
+
     /// Adds the macros that the arguments of another one call.
     fn inner_calls(&mut self, tokens: TokenStream) {
         let mut previous: Option<Ident> = None;
@@ -159,6 +166,21 @@ impl<'ast> Visit<'ast> for Collector<'_> {
             LocalScope::Module,
             &module.content.iter().flat_map(|(_, items)| items).collect::<Vec<_>>(),
         );
+    }
+
+    fn visit_impl_item_const(&mut self, constant: &'ast syn::ImplItemConst) {
+        self.refuse_default(&constant.ident);
+        visit::visit_impl_item_const(self, constant);
+    }
+
+    fn visit_trait_item_const(&mut self, constant: &'ast syn::TraitItemConst) {
+        self.refuse_default(&constant.ident);
+        visit::visit_trait_item_const(self, constant);
+    }
+
+    fn visit_variant(&mut self, variant: &'ast syn::Variant) {
+        self.refuse_default(&variant.ident);
+        visit::visit_variant(self, variant);
     }
 
     fn visit_macro(&mut self, call: &'ast Macro) {

@@ -121,8 +121,13 @@ pub fn check(world: &World<'_>, module: usize, entry: &Entry) {
     }
 }
 
-/// Reports the names that the text takes for items of the module, and rustc does not.
+/// Reports the names that the text takes for something else than rustc does.
 fn mistaken_items(world: &World<'_>, module: usize, mentions: &Mentions) {
+    // The text gives these names to the parameters that are patterns.
+    let is_reserved = |name: &&syn::Ident| name.unraw().to_string().starts_with("__argument");
+    for name in mentions.other_bindings.iter().filter(is_reserved) {
+        world.report(module, name, format!("`{name}` is reserved"), "choose another name");
+    }
     for name in &mentions.constant_patterns {
         if let Some(Found::Item(id)) = world.find(module, &name.unraw().to_string(), Space::Value)
             && matches!(world.entry(id).content, Content::Helper(_))

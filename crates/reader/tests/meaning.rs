@@ -98,6 +98,8 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
     ("#[pure] const N: usize = 7; #[pure] fn f<const N: usize>(_: [u8; N]) -> usize { N }", "f([1]);", "N }", "generic parameter"),
     ("#[pure] fn f<Set: Clone>(_: Set) -> bool { Set::new().contains(&1u8) }", "f(true);", "Set::new", "generic parameter"),
     ("const N: usize = 1; #[derive(Data)] pub struct V<const N: usize>([bool; N]);", "", "N]", "this length"),
+    ("#[pure] fn f((__argument1, _): (u8, u8), (y): u8) -> u8 { y }", "", "__argument1", "reserved"),
+    ("struct X; type Same<r#X> = X; impl Same<W> {}", "", "Same<W>", "which type"),
     ("extern crate self as core;", "", "core", "hides the standard"),
     ("", "let mut r = 0..5; p.bad = matches!(1, 0..=3 | 1 if r.next() == Some(1));", "r.next", "advance an iterator"),
     // Members that a trait hides.
@@ -115,6 +117,8 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
     ("macro_rules! m { ($n:ident) => { type $n = W; } } fn f() { m!(M); impl M {} }", "", "m!", "items that"),
     ("fn f() { #[cfg(test)] struct M; type r#M = W; impl M {} }", "", "M {}", "local name"),
     // Other functions called `default`.
+    ("impl W { const default: fn() -> W = || W { a: true }; }", "", "default", "hides `Default"),
+    ("enum M { default() }", "", "default", "hides `Default"),
     ("#[pure] impl Default for W { fn default() -> W { W { a: false } } } impl W { fn default() -> W { W { a: true } } }", "p.w = <W>::default();", "default", "may take it"),
     ("#[pure] impl Default for W { fn default() -> W { W { a: false } } } mod m { pub trait Default { fn default() -> Self; } } impl m::Default for W { fn default() -> W { W { a: true } } }", "p.w = <W as m::Default>::default();", "default", "may take it"),
     ("struct M; impl M { fn default() -> bool { true } }", "p.bad = M::default();", "M::", "not a value"),
