@@ -219,7 +219,11 @@ impl<'a> Nesting<'a> {
     }
 
     fn of(&mut self, e: &'a Expr) -> u32 {
-        let own = u32::from(self.forged.decides_size(e));
+        // A constant size that exceeds its half of the bits counts like a forged one.
+        let is_long = |size: &Expr| constant(size).is_some_and(|k| k > 1 << (MAX_SIZE_BITS / 2));
+        let own = u32::from(
+            self.forged.decides_size(e) || has_size(e) && e.children().pop().is_some_and(is_long),
+        );
         if let Some([item, count]) = e.call_of(NewOp::Repeat) {
             return (self.of(item) + self.of(count).max(own)).min(MAX_SIZE_BITS);
         }
