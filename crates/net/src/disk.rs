@@ -78,6 +78,8 @@ pub(crate) struct Disk {
     anew_at: u64,
     keys: Keys,
     mark: Option<Mark>,
+    /// The next value of the mark. The next commit writes it, so that it delays no frame.
+    due_mark: Option<u64>,
     /// The instances and rounds that wait for the batch being filled.
     waits: Vec<(InstanceId, u64)>,
     /// A batch that did not fit on the disk, with its waiting instances and the time of the retry.
@@ -185,6 +187,7 @@ impl Disk {
             anew_at,
             keys,
             mark,
+            due_mark: Some(length),
             waits: vec![],
             stuck: None,
             full,
@@ -286,6 +289,8 @@ impl Disk {
     /// Makes the pending entries durable. Returns the instances and rounds that may continue: none
     /// while the disk is full.
     pub(crate) fn commit(&mut self, now: Instant) -> Result<Vec<(InstanceId, u64)>, NetError> {
+        self.raise_mark();
+
         let mut done = vec![];
         if let Some(stuck) = self.stuck.take() {
             if now < stuck.again {
@@ -326,14 +331,15 @@ impl Disk {
         self.medium.sync().map_err(failed(self.process, &self.path))?;
         // The mark leaves out the last batch, so that a torn one is dropped as in a log without a
         // mark.
-        self.raise_mark();
+        self.due_mark = Some(self.length);
         self.length += batch.len() as u64;
         Ok(waits)
     }
 
     fn raise_mark(&mut self) {
         // If that fails, as on a full disk, the older bound still holds.
-        let _ = self.mark.as_mut().map(|mark| mark.raise(self.length));
+        let _ =
+            self.mark.as_mut().zip(self.due_mark.take()).map(|(mark, length)| mark.raise(length));
     }
 
     /// Whether there is no room for what waits.
@@ -361,6 +367,7 @@ impl Disk {
         let bytes = std::fs::read(&self.path).map_err(&fail)?;
         let found = storage::recover(owner, &bytes)
             .map_err(|refusal| NetError::Refused { path: self.path.clone(), refusal })?;
+        self.due_mark = None;
         self.mark.iter_mut().try_for_each(Mark::clear).map_err(&fail)?;
         match written_anew(&self.path, owner, &found.entries).map_err(&fail)? {
             Some((file, log, length)) => {

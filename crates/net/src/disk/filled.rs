@@ -1,6 +1,6 @@
 //! A log file that is filled with zeros ahead of its end. A sync of bytes that overwrite others
 //! need not commit the file's length, which saves a write to the journal of the file system. For
-//! example, a log of 4 MB grows by 256 KiB once, and not by 200 bytes in each of 1 300 syncs.
+//! example, a log of 4 MB grows by 1 MB once, and not by 200 bytes in each of 5 000 syncs.
 //!
 //! This is `fill 1`. Every release drops the zeros like a torn batch, so the header of the log keeps
 //! its version.
@@ -10,16 +10,20 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, Seek, SeekFrom, Write};
 use std::path::Path;
 
-/// The most zeros behind the end, in bytes. A short log has at most a quarter of its length.
-const MAX_FILL: u64 = 256 << 10;
+/// The most zeros behind the end, in bytes.
+const MAX_FILL: u64 = 1 << 20;
 /// Zeros double what is written, which pays only if this many batches fit into them.
-const MIN_BATCHES: u64 = 3;
+const MIN_BATCHES: u64 = 8;
+/// Longer writes make Linux cache the file in large pages, each of which a small sync has to scan.
+static ZEROS: [u8; 64 << 10] = [0; _];
 
 pub(super) struct Filled {
     /// Its position is `length`.
     file: File,
     length: u64,
     filled_to: u64,
+    /// The sum of the batches that were short enough for zeros. A fill is at most a quarter of it.
+    short_bytes: u64,
 }
 
 impl Filled {
@@ -27,7 +31,13 @@ impl Filled {
     pub(super) fn open(path: &Path) -> io::Result<Filled> {
         let mut file = OpenOptions::new().write(true).open(path)?;
         let length = file.seek(SeekFrom::End(0))?;
-        Ok(Filled { file, length, filled_to: length })
+        Ok(Filled { file, length, filled_to: length, short_bytes: 0 })
+    }
+
+    fn write_zeros(&mut self, count: usize) -> io::Result<()> {
+        (0..count)
+            .step_by(ZEROS.len())
+            .try_for_each(|written| self.file.write_all(&ZEROS[..ZEROS.len().min(count - written)]))
     }
 }
 
@@ -36,11 +46,16 @@ impl Medium for Filled {
         self.file.write_all(bytes)?;
         self.length += bytes.len() as u64;
 
-        let fill = MAX_FILL.min(self.length / 4);
-        if self.length <= self.filled_to || fill < MIN_BATCHES * bytes.len() as u64 {
+        let least_fill = MIN_BATCHES * bytes.len() as u64;
+        if least_fill <= MAX_FILL {
+            self.short_bytes += bytes.len() as u64;
+        }
+
+        let fill = MAX_FILL.min(self.short_bytes / 4);
+        if self.length <= self.filled_to || fill < least_fill {
             return Ok(());
         }
-        match self.file.write_all(&vec![0; fill as usize]) {
+        match self.write_zeros(fill as usize) {
             Err(error) if !super::is_full(&error) => return Err(error),
             // The batch is whole without the zeros.
             _ => self.filled_to = self.length + fill,
@@ -94,6 +109,6 @@ mod tests {
 
         std::fs::remove_dir_all(directory).unwrap();
         lengths.dedup();
-        assert!(lengths.len() < 30, "{lengths:?}");
+        assert!(lengths.len() < 50, "{lengths:?}");
     }
 }
