@@ -10,9 +10,10 @@ use heardof::prelude::*;
 /// A follower gives up its leader, and a leader its role, after this many phases without contact.
 #[pure]
 pub const ELECTION_TIMEOUT_PHASES: usize = 3;
-/// A lagging follower gets at most this many committed entries in a phase.
+/// A lagging follower gets at most this many committed entries in a phase. With three uncommitted
+/// ones, they fit into a message of the runtime whatever their size.
 #[pure]
-pub const WINDOW_ENTRIES: usize = 16;
+pub const WINDOW_ENTRIES: usize = 12;
 
 /// The phase in which a leader was elected; `None` before the first election.
 pub type Term = Option<Phase>;
@@ -96,11 +97,6 @@ impl<C: Value> StableLog<C> {
     }
 }
 
-#[pure]
-fn wait_unless(is_done: bool) -> Progress {
-    if is_done { Progress::GoAhead } else { Progress::Deadline }
-}
-
 #[process]
 impl<C: Value> Process for StableLog<C> {
     type Input = ();
@@ -150,7 +146,8 @@ impl<C: Value> Round<StableLog<C>> for PreVote {
         }
     }
     fn ready(p: &StableLog<C>, mailbox: &Mailbox<()>, ctx: &Context<(), C>) -> Progress {
-        wait_unless(p.leader.is_some() || mailbox.len() == ctx.n())
+        let is_done = p.leader.is_some() || mailbox.len() == ctx.n();
+        if is_done { Progress::GoAhead } else { Progress::Deadline }
     }
 }
 
@@ -166,7 +163,8 @@ impl<C: Value> Round<StableLog<C>> for RequestVote {
         p.vote = mailbox.max().filter(|_| p.vote.is_some() && is_in_use).map(|(_, _, best)| *best);
     }
     fn ready(p: &StableLog<C>, mailbox: &Mailbox<Self::Message>, ctx: &Context<(), C>) -> Progress {
-        wait_unless(p.vote.is_none() || mailbox.len() == ctx.n())
+        let is_done = p.vote.is_none() || mailbox.len() == ctx.n();
+        if is_done { Progress::GoAhead } else { Progress::Deadline }
     }
 }
 
@@ -189,7 +187,8 @@ impl<C: Value> Round<StableLog<C>> for Vote {
         }
     }
     fn ready(p: &StableLog<C>, mailbox: &Mailbox<Rank>, ctx: &Context<(), C>) -> Progress {
-        wait_unless(p.vote != Some(ctx.id()) || ctx.is_quorum(mailbox.len()))
+        let is_done = p.vote != Some(ctx.id()) || ctx.is_quorum(mailbox.len());
+        if is_done { Progress::GoAhead } else { Progress::Deadline }
     }
 }
 
@@ -226,10 +225,14 @@ impl<C: Value> Round<StableLog<C>> for Append {
             p.log.extend_from_slice(&p.applied[p.log.len()..suffix.commit]);
             p.log.extend_from_slice(&suffix.batch);
             (p.term, p.commit) = (suffix.term, suffix.commit);
+            // Of three processes, this one and the leader are a majority.
+            if ctx.is_quorum(2) {
+                p.commit_batch();
+            }
         }
     }
     fn ready(_p: &StableLog<C>, mailbox: &Mailbox<Suffix<C>>, _ctx: &Context<(), C>) -> Progress {
-        wait_unless(!mailbox.is_empty())
+        if mailbox.is_empty() { Progress::Deadline } else { Progress::GoAhead }
     }
 }
 
@@ -265,7 +268,8 @@ impl<C: Value> Round<StableLog<C>> for Acknowledge {
     /// The leader waits for all, or the last follower would starve. The node ends the round at a
     /// majority when that wait would delay requests.
     fn ready(p: &StableLog<C>, mailbox: &Mailbox<Reply<C>>, ctx: &Context<(), C>) -> Progress {
-        wait_unless(p.leader != Some(ctx.id()) || mailbox.len() == ctx.n())
+        let is_done = p.leader != Some(ctx.id()) || mailbox.len() == ctx.n();
+        if is_done { Progress::GoAhead } else { Progress::Deadline }
     }
 }
 
@@ -322,8 +326,7 @@ impl<C: Value> StableLog<C> {
     /// A process that lacks an applied entry cannot be elected: a majority outranks it.
     #[invariant(always)]
     pub fn outvoted(s: &System<Self>) -> bool {
-        let is_outranked = |j: Pid| 2 * s.count(|q| s[q].rank() > s[j].rank()) > s.n();
-        s.forall_pairs(|i, j| s[j].log.starts_with(&s[i].applied) || is_outranked(j))
+        s.forall(|i| Self::is_final(s, &s[i].applied))
     }
     /// Every command in a state was requested.
     #[invariant(always)]
@@ -337,11 +340,41 @@ impl<C: Value> StableLog<C> {
     pub fn ranks_grow(old: &System<Self>, new: &System<Self>) -> bool {
         new.forall(|i| new[i].rank() >= old[i].rank() && new[i].promised >= old[i].promised)
     }
-    /// `Append` creates no log and no committed entry: it copies them.
+    /// `Append` creates no log: it copies them.
     #[lemma(rounds(Append))]
     pub fn only_copies(old: &System<Self>, new: &System<Self>) -> bool {
         new.forall(|i| old.exists(|j| new[i].term == old[j].term && new[i].log == old[j].log))
-            && new.forall(|i| old.exists(|j| old[j].applied.starts_with(&new[i].applied)))
+    }
+    /// The entries that were applied before stay in every log that can be elected.
+    #[lemma(rounds(Append))]
+    pub fn stays_outvoted(old: &System<Self>, new: &System<Self>) -> bool {
+        new.forall(|i| Self::is_final(new, &old[i].applied))
+    }
+    /// A leader that forms a majority with one follower has the latest log, and keeps it.
+    #[lemma(rounds(Append))]
+    pub fn pair_has_latest(old: &System<Self>, new: &System<Self>) -> bool {
+        old.forall_pairs(|l, i| {
+            let is_latest = old.forall(|j| old[j].rank() <= old[l].rank());
+            implies(Self::is_pair(old, l, i), is_latest && new[l].rank() == old[l].rank())
+        })
+    }
+    /// Once that follower has copied the log, a process that lacks it cannot be elected.
+    #[lemma(rounds(Append))]
+    pub fn pair_outvotes(old: &System<Self>, new: &System<Self>) -> bool {
+        old.forall_pairs(|l, i| {
+            let has_copied = Self::is_pair(old, l, i) && new[i].rank() == old[l].rank();
+            implies(has_copied, Self::is_final(new, &old[l].log))
+        })
+    }
+    /// A process applies only such a log, or what its leader has applied.
+    #[lemma(rounds(Append))]
+    pub fn applies_committed(old: &System<Self>, new: &System<Self>) -> bool {
+        new.forall(|i| {
+            let l = new[i].leader.unwrap_or(i);
+            let has_copied = Self::is_pair(old, l, i) && new[i].rank() == old[l].rank();
+            let source = if has_copied { &old[l].log } else { &old[l].applied };
+            new[i].applied == old[i].applied || source.starts_with(&new[i].applied)
+        })
     }
     /// Only open requests are forwarded.
     #[lemma(rounds(Acknowledge))]
@@ -407,6 +440,13 @@ impl<C: Value> StableLog<C> {
             let request = s[i].unlogged(&s[i].pending, s[i].applied.len());
             implies(was_heard && i != l && request.is_some(), !s[l].queue.is_empty())
         })
+    }
+    fn is_final(s: &System<Self>, entries: &[C]) -> bool {
+        let is_outranked = |j: Pid| 2 * s.count(|q| s[q].rank() > s[j].rank()) > s.n();
+        s.forall(|j| s[j].log.starts_with(entries) || is_outranked(j))
+    }
+    fn is_pair(s: &System<Self>, l: Pid, i: Pid) -> bool {
+        s.n() <= 3 && s[l].leader == Some(l) && i != l && s[i].promised <= s[l].term
     }
     fn is_led(s: &System<Self>) -> bool {
         s.exists(|l| s[l].leader == Some(l) && s.forall(|i| s[i].promised <= s[l].term))

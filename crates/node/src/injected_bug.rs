@@ -95,6 +95,8 @@ heardof_core::bugs! {
     SyncSkipped "sync-skipped",
     /// Frames leave while the entries of the journal are being written.
     BarrierIgnored "barrier-ignored",
+    /// An entry of a log is reported although no process has it on its disk.
+    ReceiptAssumed "receipt-assumed",
 }
 
 /// The sender under which a message of `from` enters the mailbox.

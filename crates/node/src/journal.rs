@@ -68,7 +68,7 @@ pub(crate) struct Journal {
     /// Where the count of its last step is, if that step is `QUIET`.
     quiet: Option<usize>,
     unconfirmed: Vec<Unconfirmed>,
-    /// The bytes since the last checkpoint, and the size of the state when it was last encoded.
+    /// The bytes since the last checkpoint, and the last known size of the encoded state.
     pub(crate) length: usize,
     pub(crate) state_size: usize,
 }

@@ -16,6 +16,11 @@ use std::sync::Arc;
 const FRAGMENT: usize = MAX_MESSAGE - FRAGMENT_HEADER;
 /// The bytes that are sent without waiting for the receiver.
 pub(crate) const WINDOW: usize = 32 * FRAGMENT;
+/// Encoding a message of more bytes may take longer than a round waits.
+pub(crate) const HUGE: usize = 32 << 20;
+/// The windows of more transfers to one peer would overflow its connection, and wait behind each
+/// other until they count as stalled.
+const PARALLEL_UPLOADS: usize = 3;
 /// The assumed time that a busy process needs to encode, decode or persist one byte, in
 /// nanoseconds: 10 MB/s.
 const NANOS_PER_BYTE: u64 = 100;
@@ -58,6 +63,8 @@ pub(crate) struct Outgoing {
     pub(crate) drops_above: Option<usize>,
     /// The length of the last message above the limit.
     pub(crate) dropped: Option<usize>,
+    /// The length of the last [`HUGE`] message, until the peers are told of it.
+    pub(crate) unannounced: Option<usize>,
 }
 
 #[derive(Debug)]
@@ -78,6 +85,10 @@ impl Outgoing {
         kind: SectionKind,
         message: &Arc<Vec<u8>>,
     ) {
+        if message.len() > HUGE {
+            self.unannounced = Some(message.len());
+        }
+
         let kept: usize = self
             .uploads
             .iter()
@@ -94,6 +105,17 @@ impl Outgoing {
         }
     }
 
+    /// The receiver of each message that has yet to be fetched.
+    pub(crate) fn receivers(&self) -> impl Iterator<Item = Pid> {
+        self.uploads.keys().map(|(to, ..)| *to)
+    }
+
+    /// Whether `to` has yet to fetch a [`HUGE`] message, or [`PARALLEL_UPLOADS`] others.
+    pub(crate) fn is_congested(&self, to: Pid) -> bool {
+        self.receivers().filter(|q| *q == to).count() >= PARALLEL_UPLOADS
+            || self.uploads.iter().any(|((q, ..), upload)| *q == to && upload.message.len() > HUGE)
+    }
+
     /// The message of which the receiver wants the window at `offset`.
     pub(crate) fn more(
         &mut self,
@@ -106,6 +128,8 @@ impl Outgoing {
         let (kind, message) = (upload.kind, upload.message.clone());
         if offset.saturating_add(WINDOW) >= message.len() {
             self.uploads.remove(&key);
+            // The first announcement may have expired during the transfer.
+            self.unannounced = self.unannounced.or(Some(message.len()).filter(|len| *len > HUGE));
         }
         (offset < message.len()).then_some((kind, message))
     }

@@ -28,7 +28,7 @@ struct Link {
     is_down: bool,
     /// No frame of the peer has arrived on any route since the ping at this time.
     silent_since: Option<u64>,
-    /// The peer has asked for more of a large message, and has not entered a round since.
+    /// The peer had more of a large message to fetch, and has not entered a round since.
     is_fetching: bool,
     /// When the last ping of the peer arrived, unless that is long ago.
     pinged_at: Option<u64>,
@@ -152,6 +152,11 @@ impl Links {
         let link = &mut self.links[q.index()];
         link.unanswered = 0;
         link.is_fetching = true;
+    }
+
+    /// Notes that a large message waits for `q`, even if `q` has advanced since its last request.
+    pub(crate) fn note_upload(&mut self, q: Pid) {
+        self.links[q.index()].is_fetching = true;
     }
 
     /// Notes that `q` has entered a round, so no large message holds it in an earlier one.

@@ -2,17 +2,20 @@
 //!
 //! For example, `Node::long_lived(config, LongLived::of(&describe::<Raft<u64>>()?))` runs Raft.
 
+use crate::agreed_stream;
 use heardof_core::ir::typed::{Constructor, Effects, Typed};
 use heardof_core::ir::{Algorithm, SpecKind};
 
 /// How a node runs a long-lived algorithm: see [`Node::long_lived`](crate::Node::long_lived). No
-/// setting affects safety, because each only changes which messages are heard.
+/// setting affects the safety of the algorithm, because each only changes which messages are heard.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LongLived {
     pub(crate) shortcuts: Shortcuts,
     pub(crate) rests: bool,
     pub(crate) checks_amnesia: bool,
     pub(crate) defers_syncs: bool,
+    /// The streams of all processes only grow, and are prefixes of each other.
+    pub(crate) is_replicated_log: bool,
 }
 
 /// How rounds may end before their deadline although `ready` waits.
@@ -39,17 +42,26 @@ impl LongLived {
         let assumes = typed.specs.iter().any(|spec| spec.kind == SpecKind::Safety);
         let waits = |wait| typed.rounds.iter().any(|round| typed.constructs(&round.ready, wait));
 
-        LongLived::with(if assumes || waits(Constructor::Block) || waits(Constructor::Sync) {
+        let shortcuts = if assumes || waits(Constructor::Block) || waits(Constructor::Sync) {
             Shortcuts::None
         } else if typed.visibly_has(typed.round_functions(), Effects::COORDINATOR) {
             Shortcuts::Phases
         } else {
             Shortcuts::Rounds
-        })
+        };
+        let is_replicated_log = typed.source.problems.iter().any(|name| name == "ReplicatedLog")
+            && agreed_stream(typed).is_some();
+        LongLived { is_replicated_log, ..LongLived::with(shortcuts) }
     }
 
     fn with(shortcuts: Shortcuts) -> LongLived {
-        LongLived { shortcuts, rests: true, checks_amnesia: false, defers_syncs: false }
+        LongLived {
+            shortcuts,
+            rests: true,
+            checks_amnesia: false,
+            defers_syncs: false,
+            is_replicated_log: false,
+        }
     }
 
     /// Begins each phase at once, also without a request.

@@ -6,6 +6,7 @@
 //! and the others then do not skip that phase.
 
 mod opener;
+mod receipts;
 mod stragglers;
 mod stream;
 mod waiting;

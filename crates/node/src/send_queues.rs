@@ -143,6 +143,20 @@ impl Lane {
         true
     }
 
+    /// Takes the payload that `put` has left behind the last section.
+    fn take_payload(&mut self) -> Vec<u8> {
+        let start = self.end + SECTION_HEADER;
+        if self.bytes.len() - start <= MAX_LANE_BYTES {
+            return self.bytes.split_off(start);
+        }
+
+        // The longer part keeps the memory.
+        let sections = self.bytes[..start].to_vec();
+        let mut payload = std::mem::replace(&mut self.bytes, sections);
+        payload.drain(..start);
+        payload
+    }
+
     /// Appends the fragments of the window of `message` at `offset`. Returns false if the lane is
     /// full.
     fn put_window(
@@ -273,6 +287,21 @@ impl SendQueues {
         self.outgoing.as_mut()?.dropped.take()
     }
 
+    /// The length of a [huge](large::HUGE) message whose transfer has begun or ended since the last
+    /// call.
+    pub(crate) fn take_unannounced(&mut self) -> Option<usize> {
+        self.outgoing.as_mut()?.unannounced.take()
+    }
+
+    /// The peers that have yet to fetch a large message.
+    pub(crate) fn fetching_peers(&self) -> impl Iterator<Item = Pid> {
+        self.outgoing.iter().flat_map(Outgoing::receivers)
+    }
+
+    pub(crate) fn is_congested(&self, to: Pid) -> bool {
+        self.outgoing.as_ref().is_some_and(|outgoing| outgoing.is_congested(to))
+    }
+
     /// The length of the longest message.
     pub(crate) fn limit(&self) -> usize {
         self.outgoing.as_ref().map_or(MAX_MESSAGE, |outgoing| {
@@ -300,7 +329,7 @@ impl SendQueues {
             outgoing.dropped = Some(length);
             return if outgoing.drops_above.is_some() { Ok(false) } else { Err(TooLarge(length)) };
         }
-        let message = Arc::new(lane.bytes.split_off(lane.end + SECTION_HEADER));
+        let message = Arc::new(lane.take_payload());
         if length > WINDOW {
             let receivers =
                 Pid::all(self.n).filter(|q| *q != self.me && to.is_none_or(|to| to == *q));

@@ -178,6 +178,30 @@ impl Shared {
         self.counters.lane_full += u64::from(sent != Ok(true));
     }
 
+    /// Makes the rounds of all processes wait longer, because this one handles a large value.
+    pub(crate) fn announce_busy(&mut self, now: u64, bytes: usize) {
+        self.incoming.iter_mut().for_each(|incoming| incoming.allow_for(now, bytes));
+        let busy = Signal::Busy { bytes: bytes.try_into().unwrap_or(u32::MAX) };
+        self.others().for_each(|q| self.signal(q, 0, 0, busy));
+    }
+
+    /// Tells all peers of a huge message. Those that do not get it would otherwise time out while
+    /// the next one is encoded, and its receiver would follow them out of the round.
+    pub(crate) fn announce_huge_message(&mut self, now: u64) {
+        if let Some(bytes) = self.send_queues.take_unannounced().filter(|_| self.has_shortcuts()) {
+            self.announce_busy(now, bytes);
+        }
+    }
+
+    /// Whether a message for `to` is lost on purpose, because it would pile up behind large ones.
+    pub(crate) fn is_congested(&self, to: Pid) -> bool {
+        self.has_shortcuts() && self.send_queues.is_congested(to)
+    }
+
+    fn has_shortcuts(&self) -> bool {
+        self.pacing.as_ref().is_some_and(|pacing| pacing.has_shortcuts())
+    }
+
     /// `None` unless the node is long-lived.
     pub(crate) fn links(&mut self) -> Option<&mut Links> {
         self.pacing.as_mut().map(|pacing| &mut pacing.links)

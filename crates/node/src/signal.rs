@@ -13,6 +13,7 @@
 //! pong     21 | the same, with the time of the ping
 //! relay    22 | receiver u16 | frame
 //! relayed  23 | sender u16 | frame
+//! receipt  24 | length u64
 //! others    their number alone
 //! ```
 
@@ -63,6 +64,10 @@ pub(crate) enum Signal<'a> {
         from: Pid,
         frame: &'a [u8],
     },
+    /// The sender's stream has this many durable elements.
+    Receipt {
+        length: u64,
+    },
 }
 
 /// The content of a ping or pong. Times are nanoseconds.
@@ -109,6 +114,7 @@ impl<'a> Signal<'a> {
             Signal::NeverHeard => out.push(7),
             Signal::HeardBefore => out.push(8),
             Signal::Busy { bytes } => (9_u8, bytes).encode(out),
+            Signal::Receipt { length } => (24_u8, length).encode(out),
             Signal::Ping(report) | Signal::Pong(report) => {
                 out.push(if matches!(self, Signal::Ping(_)) { 20 } else { 21 });
                 (report.pinged_at, report.longest_round_trip).encode(out);
@@ -167,6 +173,7 @@ impl<'a> Signal<'a> {
                     Signal::Relayed { from: peer, frame }
                 }
             }
+            [24, ..] => Signal::Receipt { length: decode_all(&payload[1..]).ok()? },
             _ => return None,
         })
     }

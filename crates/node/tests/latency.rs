@@ -47,12 +47,34 @@ fn a_write_at_the_leader_takes_one_round_trip_whenever_it_comes() {
 }
 
 #[test]
-fn a_write_waits_for_three_syncs_and_costs_a_follower_one() {
-    let mut cluster = Cluster::new(3, 0, 10 * MS);
-    cluster.members.iter_mut().for_each(|member| member.syncs = 0);
+fn a_write_waits_for_two_syncs_among_three_processes_and_for_three_among_five() {
+    for (n, at_leader) in [(3, 1), (5, 2)] {
+        let mut cluster = Cluster::new(n, 0, 10 * MS);
+        cluster.members.iter_mut().for_each(|member| member.syncs = 0);
 
-    assert_eq!([(); 20].map(|()| cluster.write(0)), [30 * MS; 20]);
-    assert_eq!([0, 1, 2].map(|p| cluster.members[p].syncs), [40, 20, 20]);
+        assert_eq!([(); 20].map(|()| cluster.write(0)), [(at_leader as u64 + 1) * 10 * MS; 20]);
+        assert_eq!([0, 1, 2].map(|p| cluster.members[p].syncs), [20 * at_leader, 20, 20]);
+    }
+}
+
+#[test]
+fn any_majority_keeps_a_write_whose_commit_the_leader_has_not_synced() {
+    for gone in 0..3 {
+        let mut cluster = Cluster::new(3, 4 * MS, 3 * MS);
+        cluster.around(2, |link| link.is_cut = true);
+        cluster.write(0);
+        let acknowledged = cluster.members[0].reported.clone();
+
+        cluster.around(0, |link| link.is_cut = true);
+        (0..3).for_each(|p| _ = cluster.lose_power(p));
+        assert_eq!([0, 1, 2].map(|p| cluster.applied(p).len()), [3, 4, 3]);
+
+        let [a, b] = [1, 2].map(|k| (gone + k) % 3);
+        cluster.links[a][b].is_cut = false;
+        cluster.links[b][a].is_cut = false;
+        cluster.load(&[], 10 * SECOND);
+        assert!([a, b].iter().all(|p| cluster.applied(*p) == acknowledged), "without p{gone}");
+    }
 }
 
 #[test]
@@ -128,6 +150,21 @@ fn the_leader_answers_while_a_follower_fetches_50_megabytes() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_follower_catches_up_although_a_window_takes_seconds_to_encode() {
+    let mut cluster = Cluster::new(3, 4 * MS, MS);
+    cluster.around(2, |link| link.is_cut = true);
+    cluster.padding = 3 << 20;
+    (0..24).for_each(|_| _ = cluster.write(0));
+    cluster.load(&[], 5 * SECOND);
+
+    cluster.encoding_nanos_per_byte = 80;
+    cluster.around(2, |link| link.is_cut = false);
+    cluster.load(&[], 40 * SECOND);
+    assert_eq!(cluster.members[2].reported.len(), 27);
+}
+
+#[test]
 fn a_power_loss_takes_only_rounds_that_nobody_has_seen() {
     let mut cluster = Cluster::new(3, 4 * MS, 3 * MS);
     let mut lossy_restarts = 0;
@@ -141,5 +178,6 @@ fn a_power_loss_takes_only_rounds_that_nobody_has_seen() {
     cluster.load(&[], 5 * SECOND);
     let log = &cluster.members[0].reported;
     assert!(cluster.members.iter().all(|member| member.reported == *log));
+    assert!((0..3).all(|p| cluster.applied(p) == *log));
     assert!(lossy_restarts >= 20 && log.len() >= 30, "{lossy_restarts}, {}", log.len());
 }

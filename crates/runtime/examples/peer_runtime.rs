@@ -9,27 +9,13 @@ mod payload;
 
 use harness::{ASK_DIGEST, ASK_LEADER, Fold, NOT_LEADER};
 use heardof_algorithms::StableLog;
-use heardof_runtime::{Batch, Cluster, Commands, Runtime, TransportKind};
+use heardof_runtime::{Batch, Cluster, Runtime, TransportKind};
 use payload::Payload;
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 type Log = Runtime<StableLog<Batch<Payload>>>;
-
-struct Machine(Mutex<(Fold, Commands<Payload>)>);
-
-impl Machine {
-    /// Applies what is committed. Returns the digest of the state.
-    fn apply(&self) -> Option<u64> {
-        let (state, commands) = &mut *self.0.lock().ok()?;
-        while let Some((_, command)) = commands.try_next().ok()? {
-            state.add(&command.0);
-        }
-        Some(state.fold ^ state.count)
-    }
-}
 
 /// Whether this process leads. A new cluster elects the process that gets the first command.
 fn leads(log: &Log, me: usize) -> Option<bool> {
@@ -37,18 +23,28 @@ fn leads(log: &Log, me: usize) -> Option<bool> {
     Some(leader.is_none_or(|leader| leader.index() == me))
 }
 
-fn serve(log: &Log, machine: &Machine, me: usize, mut client: TcpStream) -> Option<()> {
+fn ends_within_a_request(mut bytes: &[u8]) -> bool {
+    while harness::request(&mut bytes).is_some() {}
+    !bytes.is_empty()
+}
+
+fn serve(log: &Log, state: &Mutex<Fold>, me: usize, mut client: TcpStream) -> Option<()> {
     client.set_nodelay(true).ok()?;
     let (mut buffer, mut filled, mut out) = (vec![0; 1 << 20], 0, vec![]);
     loop {
         filled += client.read(&mut buffer[filled..]).ok().filter(|count| *count > 0)?;
+        // The thread does not read while it waits for answers, so it first takes all that was sent.
+        if filled < buffer.len() && ends_within_a_request(&buffer[..filled]) {
+            continue;
+        }
+
         let (mut rest, mut payloads) = (&buffer[..filled], vec![]);
         while let Some(request) = harness::request(&mut rest) {
             let (id, payload) = request.split_first_chunk()?;
             let answer = match u64::from_le_bytes(*id) {
                 ASK_LEADER if leads(log, me)? => ASK_LEADER,
                 ASK_LEADER => NOT_LEADER,
-                ASK_DIGEST => machine.apply()?,
+                ASK_DIGEST => state.lock().map(|state| state.fold ^ state.count).ok()?,
                 id => {
                     payloads.push(payload);
                     id
@@ -61,7 +57,6 @@ fn serve(log: &Log, machine: &Machine, me: usize, mut client: TcpStream) -> Opti
         buffer.copy_within(used..filled, 0);
         filled -= used;
         answers.into_iter().try_for_each(|answer| answer.wait().map(drop)).ok()?;
-        machine.apply()?;
         client.write_all(&out).ok()?;
         out.clear();
     }
@@ -82,13 +77,13 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         .fold(builder, |builder, directory| builder.storage(directory))
         .start(())
         .wait()?;
-    let machine = &Arc::new(Machine(Mutex::new((Fold::default(), log.commands()))));
-    let applier = machine.clone();
+    let state = &Arc::new(Mutex::new(Fold::default()));
+    let applied = state.clone();
     let _applying =
-        log.with_timeout(Duration::MAX).wait_for(move |_| applier.apply().is_none().then_some(()));
+        log.apply(0, move |_, command| applied.lock().expect("no holder panics").add(&command.0));
     std::thread::scope(|scope| {
         listener.incoming().try_for_each(|client| {
-            client.map(|client| _ = scope.spawn(move || serve(log, machine, config.me, client)))
+            client.map(|client| _ = scope.spawn(move || serve(log, state, config.me, client)))
         })
     })?;
     Ok(())

@@ -1,6 +1,7 @@
 //! The commands of this process, from `submit` until they are in the stream. For example, if a
 //! batch with the commands 0..2 is lost, the next one has 0..5.
 
+use crate::applier::Applier;
 use crate::batch::RawBatch;
 use crate::commands::{Feed, Run};
 use crate::inbox::{Ticket, timed_out};
@@ -39,6 +40,7 @@ pub(crate) struct Batcher {
     /// The number of commands in the stream.
     count: u64,
     pub(crate) feed: Arc<Feed>,
+    appliers: Vec<Applier>,
 }
 
 impl Batcher {
@@ -56,7 +58,21 @@ impl Batcher {
             next,
             count: 0,
             feed,
+            appliers: vec![],
         }
+    }
+
+    /// Runs `applier` now, and after each commit.
+    pub(crate) fn add_applier(&mut self, mut applier: Applier) {
+        if applier.run() {
+            self.appliers.push(applier);
+        }
+    }
+
+    /// Tells the readers and appliers that no command follows.
+    pub(crate) fn end_stream(&mut self, error: &Error) {
+        self.appliers.drain(..).for_each(|mut applier| applier.fail(error.clone()));
+        self.feed.end(error);
     }
 
     pub(crate) fn push(&mut self, command: Vec<u8>, ticket: Ticket<u64>) {
@@ -175,6 +191,8 @@ impl Batcher {
             return Ok(());
         }
         let readers = self.feed.extend(&runs);
+        self.appliers.retain_mut(Applier::run);
+
         let mut answers = vec![];
         for run in runs.iter().filter(|run| run.batch.origin == self.origin) {
             answers.extend(

@@ -1,5 +1,6 @@
 //! The handle of a process, for example `raft.submit(command).await`.
 
+use crate::applier::Applier;
 use crate::batch::Batch;
 use crate::commands::{Commands, Feed};
 use crate::inbox::{Inbox, Ticket};
@@ -215,9 +216,23 @@ impl<T: Serialize + DeserializeOwned + 'static, P: Process<Request = Batch<T>>>
     }
 
     /// Reads the committed commands of all processes, from the first one on. After a restart it has
-    /// the same commands again.
+    /// the same commands again. A leader that has crashed may have to learn the last ones from its
+    /// peers.
     pub fn commands(&self) -> Commands<T> {
         Commands::new(self.owner.feed.clone())
+    }
+
+    /// Calls `apply` with each committed command and its index, from index `first` on. It runs on
+    /// the thread of the process, before the command's `submit` completes, and must not block.
+    ///
+    /// Completes only with the error that ends the calls: `apply` has panicked, a command cannot be
+    /// decoded, or the process has ended. In the first two cases the process goes on committing.
+    pub fn apply(&self, first: u64, apply: impl FnMut(u64, T) + Send + 'static) -> Pending<()> {
+        let commands = self.commands().from(first);
+        let job = |ticket| Job::Apply(Applier::new(commands, apply, ticket));
+        let pending = self.owner.inbox.push(0, None, job);
+        self.owner.inbox.wake();
+        pending
     }
 }
 

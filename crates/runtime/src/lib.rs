@@ -18,12 +18,13 @@
 //! | the algorithm | start it with | then call |
 //! |---|---|---|
 //! | runs for ever | [`Builder::start`] | [`request`](Runtime::request), [`outputs`](Runtime::outputs), [`read`](Runtime::read), [`wait_for`](Runtime::wait_for) |
-//! | is a log of [`Batch`]es | [`Builder::start`] | also [`submit`](Runtime::submit), [`commands`](Runtime::commands) |
+//! | is a log of [`Batch`]es | [`Builder::start`] | also [`submit`](Runtime::submit), [`commands`](Runtime::commands), [`apply`](Runtime::apply) |
 //! | decides once | [`Builder::start_instances`] | [`propose`](Runtime::propose) |
 //!
 //! The process runs in a thread of its own. It reports only what is durable, if it has
 //! [storage](Builder::storage).
 
+mod applier;
 mod batch;
 mod batcher;
 mod builder;

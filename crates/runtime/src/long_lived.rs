@@ -2,6 +2,7 @@
 //! reports its durable states. For example, `submit` becomes a batch in the node's slot, and is
 //! answered when the stream has that batch.
 
+use crate::applier::Applier;
 use crate::batch::{Batch, RawBatch};
 use crate::batcher::Batcher;
 use crate::inbox::{Ticket, timed_out};
@@ -27,6 +28,7 @@ pub enum Job<P: Process> {
     /// An encoded command, and how a batch becomes a request.
     Command(Vec<u8>, Ticket<u64>, Wrap<P>),
     Watch(Box<dyn Watch<P>>),
+    Apply(Applier),
 }
 
 pub struct Wrap<P: Process>(pub(crate) fn(RawBatch) -> P::Request);
@@ -99,6 +101,8 @@ pub(crate) struct Driver<P: Process> {
     watched: Option<u64>,
     /// How many elements of the stream were scanned.
     scanned: usize,
+    /// The length of their batches.
+    scanned_bytes: usize,
     /// Their batches, until they are durable.
     unreported: Vec<RawBatch>,
     has_majority: bool,
@@ -122,6 +126,7 @@ impl<P: Process> Driver<P> {
             watches: vec![],
             watched: None,
             scanned: 0,
+            scanned_bytes: 0,
             unreported: vec![],
             has_majority: true,
         }
@@ -146,6 +151,7 @@ impl<P: Process> Driver<P> {
             });
         }
         for batch in &self.unreported[known..] {
+            self.scanned_bytes += batch.bytes().len();
             self.batcher.note_streamed(batch);
             if matches!(&self.slot, Slot::Batch(own) if own.origin == batch.origin && own.end <= batch.end)
             {
@@ -155,15 +161,21 @@ impl<P: Process> Driver<P> {
         Ok(())
     }
 
-    /// Reports a durable state.
-    fn report(&mut self, node: &mut Node<P>) -> Result<(), Error> {
+    /// Reports a durable stream.
+    fn report_stream(&mut self, node: &mut Node<P>) -> Result<(), Error> {
+        node.note_state_size(self.scanned_bytes);
         if self.wrap.is_some() {
             self.unreported.iter().for_each(|batch| node.extend_history(batch.origin, batch.end));
         } else {
             node.extend_history_from_stream();
         }
 
-        self.batcher.commit(std::mem::take(&mut self.unreported))?;
+        self.batcher.commit(std::mem::take(&mut self.unreported))
+    }
+
+    /// Reports a durable state.
+    fn report(&mut self, node: &mut Node<P>) -> Result<(), Error> {
+        self.report_stream(node)?;
         if let Some(state) = node.state(INSTANCE) {
             self.watches.retain_mut(|watch| watch.look(state));
         }
@@ -273,6 +285,7 @@ impl<P: Process> Work<P> for Driver<P> {
                 self.wrap = Some(wrap);
                 self.batcher.push(command, ticket);
             }
+            Job::Apply(applier) => self.batcher.add_applier(applier),
             Job::Watch(watch) => {
                 self.watched = None;
                 self.watches.push(watch);
@@ -289,6 +302,8 @@ impl<P: Process> Work<P> for Driver<P> {
             && std::mem::replace(&mut self.watched, node.round(INSTANCE)) != self.watched
         {
             self.report(node)?;
+        } else if !self.unreported.is_empty() && node.is_stream_durable() {
+            self.report_stream(node)?;
         }
         self.settle_slot(node, now);
         if node.is_durable() && node.status(INSTANCE) == Some(Status::Retired) {
@@ -360,9 +375,10 @@ impl<P: Process> Work<P> for Driver<P> {
                 Job::Request(_, mut ticket) => ticket.answer(Err(error.clone())),
                 Job::Command(_, mut ticket, _) => ticket.answer(Err(error.clone())),
                 Job::Watch(watch) => self.watches.push(watch),
+                Job::Apply(mut applier) => applier.fail(error.clone()),
             }
         }
         self.watches.drain(..).for_each(|mut watch| watch.fail(error.clone()));
-        self.batcher.feed.end(error);
+        self.batcher.end_stream(error);
     }
 }

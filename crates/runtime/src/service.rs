@@ -194,6 +194,10 @@ impl<P: Process, W: Work<P>> Service<P> for Worker<W, W::Job> {
             let admitted = self.admit(node, now);
             self.check(admitted);
         }
+        if self.closes_at.is_some() {
+            // The next start then has every command that this one has shown.
+            node.request_sync();
+        }
         self.report(node, now);
         if now >= self.expires_at {
             self.expires_at = now + DEADLINE_TICK.as_nanos() as u64;

@@ -5,4 +5,5 @@ mod instances;
 mod log;
 mod requests;
 mod safeguards;
+mod stable_log;
 mod support;

@@ -104,7 +104,7 @@ fn judged_with_coverage<P: Specified>(
                 judged.outcome.undecided.push((member, instance));
                 (What::Undecided, says)
             }
-            Defect::Unrequested(says) => (What::Property, says),
+            Defect::WrongEntry(says) => (What::Property, says),
         };
         judged.failures.push(Failure { what, says: format!("instance {instance}: {says}") });
     }

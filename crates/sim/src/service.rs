@@ -151,7 +151,7 @@ fn serve_client<P: Process>(
     let is_whole = node.status(INSTANCE) != Some(Status::Stopped);
     let Some(state) = node.state(INSTANCE).filter(|_| is_whole) else { return };
     let mut unreported = client.unreported(&|field, skip| state.heardof_output(field, skip));
-    if node.is_durable() {
+    if node.is_stream_durable() {
         client.report(&std::mem::take(&mut unreported));
         node.extend_history_from_stream();
     }
@@ -204,6 +204,9 @@ impl<P: Process> Member for Hosted<P, Service<'_, P>> {
     }
     fn forget(&mut self, config: Config) {
         self.node = self.app.node(config);
+        if let Source::Client(client, _) = self.app.source {
+            client.rewind();
+        }
     }
     fn durable_state(&self) -> Option<u64> {
         let shows = self.open() > 0 && self.node.is_durable();

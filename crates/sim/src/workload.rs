@@ -26,8 +26,12 @@ pub(crate) struct Client<'a> {
     wanted: Cell<u64>,
     committed: Cell<u64>,
     pending: RefCell<Option<Datum>>,
-    /// How many entries its member has reported.
+    /// How many entries its member has reported since its last start.
     length: Cell<usize>,
+    /// The entries that its member has ever reported.
+    entries: RefCell<Vec<Datum>>,
+    /// The first index at which it has reported another entry after a restart.
+    revoked: Cell<Option<usize>>,
     /// The requests in these entries.
     delivered: RefCell<Vec<Datum>>,
     submitted: RefCell<BTreeSet<Datum>>,
@@ -45,11 +49,21 @@ impl Client<'_> {
         suffix.as_ref().and_then(Datum::as_sequence).unwrap_or_default().to_vec()
     }
 
+    /// Its member restarts, and reports its log again.
+    pub(crate) fn rewind(&self) {
+        self.length.set(0);
+    }
+
     /// Takes new entries that are durable.
     pub(crate) fn report(&self, entries: &[Datum]) {
-        self.length.set(self.length.get() + entries.len());
+        let start = self.length.replace(self.length.get() + entries.len());
+        let mut known = self.entries.borrow_mut();
+        let changed = first_difference(&known[start..], entries).map(|offset| start + offset);
+        self.revoked.set(self.revoked.get().or(changed));
 
-        let requests = self.log.requests_in(entries);
+        let new = entries.get(known.len() - start..).unwrap_or_default();
+        known.extend_from_slice(new);
+        let requests = self.log.requests_in(new);
         if self.pending.borrow_mut().take_if(|pending| requests.contains(pending)).is_some() {
             self.committed.set(self.committed.get() + 1);
         }
@@ -84,6 +98,10 @@ impl Client<'_> {
     fn is_behind_schedule(&self) -> bool {
         self.committed.get() < self.wanted.get()
     }
+}
+
+fn first_difference(a: &[Datum], b: &[Datum]) -> Option<usize> {
+    a.iter().zip(b).position(|(a, b)| a != b)
 }
 
 /// What runs the members: nodes in virtual time, or the lock-step model.
@@ -154,6 +172,8 @@ impl<'a> Workload<'a> {
             committed: Cell::new(0),
             pending: RefCell::new(None),
             length: Cell::new(0),
+            entries: RefCell::default(),
+            revoked: Cell::new(None),
             delivered: RefCell::default(),
             submitted: RefCell::default(),
         };
@@ -167,7 +187,17 @@ impl<'a> Workload<'a> {
 
     /// The length of the longest log.
     pub(crate) fn longest(&self) -> usize {
-        self.clients.iter().map(|client| client.length.get()).max().unwrap_or(0)
+        self.clients.iter().map(|client| client.entries.borrow().len()).max().unwrap_or(0)
+    }
+
+    /// An index of a `ReplicatedLog` at which clients have seen different entries. A replay would
+    /// miss an entry that was reported from a round which a crash has undone.
+    pub(crate) fn conflict(&self) -> Option<usize> {
+        let logs = self.clients.iter().map(|client| client.entries.borrow());
+        let longest = logs.max_by_key(|entries| entries.len()).filter(|_| self.log.is_declared)?;
+        self.clients.iter().find_map(|client| {
+            client.revoked.get().or_else(|| first_difference(&client.entries.borrow(), &longest))
+        })
     }
 
     /// A member and a command in its log that no client submitted. The property `validity` relies

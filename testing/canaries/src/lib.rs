@@ -13,7 +13,8 @@ pub mod texts;
 pub mod wrong_axioms;
 
 use heardof_algorithms::{
-    LastVoting, OneThirdRule, PbftNormal, PhaseKing, Raft, UniformVoting, newcomer, published,
+    LastVoting, OneThirdRule, PbftNormal, PhaseKing, Raft, StableLog, UniformVoting, newcomer,
+    published,
 };
 use heardof_core::Set;
 use heardof_core::describe::Described;
@@ -110,6 +111,10 @@ impl Canary {
     fn raft() -> Canary {
         Canary { slots: 1, ..Canary::nothing::<Raft<u64>>() }
     }
+    /// A log of one process, which commits without a message and so without a sync.
+    fn lone_log() -> Canary {
+        Canary { slots: 1, size: Some(1), ..Canary::nothing::<StableLog<u64>>() }
+    }
     fn injected(bug: Bug) -> Canary {
         let right = shows(bug);
         // A time-out that is too short affects all instances, and an instance that never decides is
@@ -177,6 +182,7 @@ fn shows(bug: Bug) -> Canary {
         Bug::RoundTripIgnored | Bug::NeverRelays | Bug::SyncSkipped | Bug::BarrierIgnored => {
             Canary::raft()
         }
+        Bug::ReceiptAssumed => Canary::lone_log(),
         _ => Canary::nothing::<LastVoting<u64>>(),
     }
 }
@@ -212,6 +218,7 @@ pub fn right() -> Vec<Canary> {
         Canary::nothing::<UniformVoting<u64>>(),
         Canary::nothing::<Tosses>(),
         Canary::raft(),
+        Canary::lone_log(),
         Canary::phase_king(),
         Canary::tolerant::<PbftNormal<u64>>(4),
         Canary::tolerant::<EarlyCommit>(4),

@@ -51,12 +51,12 @@ impl Run {
 }
 
 #[test]
-fn a_request_takes_one_phase_at_the_leader_and_three_at_a_follower() {
+fn a_request_takes_one_phase_at_the_leader_and_two_at_a_follower() {
     let mut run = Run::led_by_p0();
     run.rounds(PHASE, &[0, 1, 2], connected);
     assert_eq!(run.applied(0), 2);
 
-    run.rounds(2 * PHASE, &[], connected);
+    run.rounds(PHASE, &[], connected);
     assert_eq!([0, 1, 2].map(|p| run.applied(p)), [4; N]);
 }
 

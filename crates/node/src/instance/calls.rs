@@ -126,9 +126,12 @@ impl<P: Process> Enter<'_, P> {
         mailbox: &mut Mailbox<M>,
         pool: &mut Pool<M>,
     ) -> Result<(), TooLarge> {
-        messages
-            .iter()
-            .try_for_each(|(to, message)| self.direct(*to, message.clone(), mailbox, pool))
+        for (to, message) in messages.iter() {
+            if !self.shared.is_congested(*to) {
+                self.direct(*to, message.clone(), mailbox, pool)?;
+            }
+        }
+        Ok(())
     }
 
     #[inline(always)]

@@ -158,6 +158,15 @@ impl<P: Process> Instance<P> {
         }
     }
 
+    /// After `send`: tells the leader how much of the stream is durable when the message leaves.
+    pub(super) fn send_receipt(&self, shared: &mut Shared) {
+        if shared.journal.is_some()
+            && let Some((leader, length)) = pacing(shared).receipt(&self.state)
+        {
+            shared.signal(leader, self.id, self.round, Signal::Receipt { length });
+        }
+    }
+
     /// Adapts the time-out for a new round. A race may recur only once in a rotation of the
     /// coordinators, and the rounds in between must not undo the growth that it has caused.
     pub(super) fn adapt_clock(
@@ -216,9 +225,10 @@ impl<P: Process> Instance<P> {
 
     /// How long the round waits while `ready` does.
     pub(super) fn wait(&mut self, turn: &mut Turn<'_, P>) -> Wait {
-        if !turn.shared.pacing.as_ref().is_some_and(|paced| paced.has_shortcuts()) {
+        let Some(paced) = turn.shared.pacing.as_mut().filter(|paced| paced.has_shortcuts()) else {
             return Wait::Usual;
-        }
+        };
+        turn.shared.send_queues.fetching_peers().for_each(|q| paced.links.note_upload(q));
 
         let (paced, unheard) = self.unheard(turn.shared, turn.pools);
         if paced.pass == Pass::Skip || paced.gives_up_on(self.ctx.coordinator()) {

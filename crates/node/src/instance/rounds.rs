@@ -330,6 +330,8 @@ impl<P: Process> Instance<P> {
         let asked = P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, enter);
         if PACED {
             self.journal_entry(turn.shared);
+            self.send_receipt(turn.shared);
+            turn.shared.announce_huge_message(turn.now);
             self.start_clock(turn);
         }
         if turn.shared.config.tell {

@@ -143,9 +143,7 @@ impl<P: Process> Node<P> {
     /// Asks the peers for patience, because a request of this size is coming. Let the frames leave
     /// before the offer: persisting the request may take longer than the peers would wait.
     pub fn announce_request(&mut self, now: u64, bytes: usize) {
-        self.shared.incoming.iter_mut().for_each(|incoming| incoming.allow_for(now, bytes));
-        let busy = Signal::Busy { bytes: bytes.try_into().unwrap_or(u32::MAX) };
-        self.shared.others().for_each(|q| self.shared.signal(q, LONG_LIVED, 0, busy));
+        self.shared.announce_busy(now, bytes);
     }
 
     /// What became of the last request of [`handle_offer`](Node::handle_offer).
@@ -157,6 +155,23 @@ impl<P: Process> Node<P> {
     /// true without a journal.
     pub fn is_durable(&self) -> bool {
         self.shared.journal.as_ref().is_none_or(|journal| journal.is_durable())
+    }
+
+    /// Whether no crash can revoke an element of the instance's stream: its state is
+    /// [durable](Node::is_durable), or it is a `ReplicatedLog` and a peer has a durable stream of
+    /// that length. In the second case, a restarted process may have to learn the last elements again.
+    pub fn is_stream_durable(&self) -> bool {
+        let paced = self.shared.pacing.as_ref().zip(self.state(LONG_LIVED));
+        self.is_durable() || paced.is_some_and(|(pacing, state)| pacing.has_receipt_for(state))
+    }
+
+    /// Tells a long-lived node that its encoded state has at least this length, so that it does not
+    /// try a checkpoint that would save nothing. **No stable API.**
+    #[doc(hidden)]
+    pub fn note_state_size(&mut self, bytes: usize) {
+        if let Some(journal) = &mut self.shared.journal {
+            journal.state_size = journal.state_size.max(bytes);
+        }
     }
 
     /// Lets [`poll_output`](Node::poll_output) emit the [deferred](LongLived::with_deferred_syncs)
@@ -338,12 +353,16 @@ impl<P: Process> Node<P> {
                     offset as usize,
                 );
                 self.shared.counters.lane_full += u64::from(!is_sent);
+                self.shared.announce_huge_message(now);
             }
             Some(Signal::Busy { bytes }) => self
                 .shared
                 .incoming
                 .iter_mut()
                 .for_each(|incoming| incoming.allow_for(now, bytes as usize)),
+            Some(Signal::Receipt { length }) => {
+                self.shared.pacing.iter_mut().for_each(|pacing| pacing.handle_receipt(length))
+            }
             Some(Signal::Claim) => {
                 self.shared.pacing.iter_mut().for_each(|pacing| pacing.claim(from, round));
                 // The peer may wait for a lingering message before it begins its phase.

@@ -7,6 +7,8 @@ use heardof_core::process::State;
 pub(crate) struct Stream {
     field: &'static str,
     length: usize,
+    /// How many elements are durable at some peer, according to the receipts.
+    pub(super) durable_at_peer: u64,
 }
 
 impl Stream {
@@ -14,19 +16,23 @@ impl Stream {
         let field = P::fields().into_iter().find(|field| {
             field.output && field.sort.as_sequence().is_some() && field.sort.array_len().is_none()
         })?;
-        Some(Stream { field: field.name, length: 0 })
+        Some(Stream { field: field.name, length: 0, durable_at_peer: 0 })
     }
 
     /// The number of new elements since the last call.
     pub(crate) fn growth<P: State>(&mut self, state: &P) -> usize {
-        let length = match state.heardof_stream() {
+        let length = self.length(state);
+        length.saturating_sub(std::mem::replace(&mut self.length, length))
+    }
+
+    pub(crate) fn length<P: State>(&self, state: &P) -> usize {
+        match state.heardof_stream() {
             Some(stream) => stream.length(),
             // An interpreted algorithm converts only the new elements.
             None => state
                 .heardof_output(self.field, self.length)
                 .and_then(|new| Some(self.length + new.as_sequence()?.len()))
                 .unwrap_or(0),
-        };
-        length.saturating_sub(std::mem::replace(&mut self.length, length))
+        }
     }
 }

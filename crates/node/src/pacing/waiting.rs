@@ -27,7 +27,7 @@ const PATIENT_PHASES: usize = 4;
 pub(super) struct Course {
     pub(super) opener: Opener,
     /// That of the current round.
-    audience: Audience,
+    pub(super) audience: Audience,
     /// The algorithm has read a request.
     pub(super) has_read: bool,
     /// It began without a request, after a complete phase that this process has led.

@@ -50,6 +50,8 @@ pub struct Cluster {
     pub links: Vec<Vec<Link>>,
     /// The length of a command, besides its unique prefix.
     pub padding: usize,
+    /// How long a member is silent for each byte of a fragmented message that it encodes.
+    pub encoding_nanos_per_byte: u64,
     /// Sender, receiver and bytes, by time of arrival and serial number.
     frames: BTreeMap<(u64, u64), (usize, usize, Vec<u8>)>,
     serial: u64,
@@ -59,6 +61,17 @@ pub struct Cluster {
 fn node(me: usize, n: usize) -> Node<Log> {
     let config = Config { park: true, ..Config::new("test", 0, Pid::new(me), n) };
     Node::long_lived(config, *SETTINGS).unwrap()
+}
+
+/// The length of the messages whose first fragment is in this frame.
+fn begun_bytes(frame: &[u8]) -> u64 {
+    let total = |section: wire::Section<'_>| match (section.kind, section.payload) {
+        (SectionKind::Here, &[4, _, a, b, c, d, 0, 0, 0, 0, ..]) => {
+            u32::from_le_bytes([a, b, c, d])
+        }
+        _ => 0,
+    };
+    wire::sections(frame).map(total).map(u64::from).sum()
 }
 
 impl Cluster {
@@ -85,6 +98,7 @@ impl Cluster {
             members: (0..n).map(member).collect(),
             links: vec![vec![Link { delay: round_trip / 2, ..Link::default() }; n]; n],
             padding: 0,
+            encoding_nanos_per_byte: 0,
             frames: BTreeMap::new(),
             serial: 0,
             now: 0,
@@ -137,16 +151,32 @@ impl Cluster {
         writers.iter().map(latencies).collect()
     }
 
+    fn recovered(&self, p: usize) -> Node<Log> {
+        let mut node = node(p, self.members.len());
+        for (key, entry) in &self.members[p].disk {
+            node.recover(*key, entry, &mut NoApp).unwrap();
+        }
+        node
+    }
+
+    /// Whether some member would have applied these entries after a power loss of all.
+    fn is_on_a_disk(&self, entries: &[String]) -> bool {
+        (0..self.members.len())
+            .any(|q| self.recovered(q).state(0).unwrap().applied.starts_with(entries))
+    }
+
+    /// The entries in the state of `p`.
+    pub fn applied(&self, p: usize) -> &[String] {
+        &self.members[p].node.state(0).unwrap().applied
+    }
+
     /// Restarts `p` with what it has synced. Returns how many rounds it has lost.
     pub fn lose_power(&mut self, p: usize) -> u64 {
-        let mut node = node(p, self.members.len());
+        assert!(self.is_on_a_disk(&self.members[p].reported), "p{p} has lost an output");
+
+        let mut node = self.recovered(p);
         let member = &mut self.members[p];
-        member.disk.iter().for_each(|(key, entry)| node.recover(*key, entry, &mut NoApp).unwrap());
         assert!(node.round(0) >= member.spoke_in, "p{p} has lost the cause of a message");
-        assert!(
-            node.state(0).unwrap().applied.starts_with(&member.reported),
-            "p{p} has lost an output"
-        );
 
         let lost = member.node.round(0).unwrap() - node.round(0).unwrap();
         node.handle_start(self.now, &mut NoApp);
@@ -194,19 +224,23 @@ impl Cluster {
         member.begin_sync(self.now);
 
         let mut frame = vec![];
-        while let Some(to) = member.node.poll_transmit(&mut frame) {
+        let next_frame = || member.node.poll_transmit(&mut frame).map(|to| (to, frame.clone()));
+        let frames: Vec<_> = std::iter::from_fn(next_frame).collect();
+        let encoded: u64 = frames.iter().map(|(_, frame)| begun_bytes(frame)).sum();
+        for link in &mut self.links[p] {
+            link.free_at = link.free_at.max(self.now) + encoded * self.encoding_nanos_per_byte;
+        }
+
+        for (to, frame) in frames {
             let messages = wire::sections(&frame).filter(|part| part.kind == SectionKind::Message);
             member.spoke_in = member.spoke_in.max(messages.map(|message| message.round).max());
 
             let link = &mut self.links[p][to.index()];
             if !link.is_cut {
-                link.free_at =
-                    link.free_at.max(self.now) + frame.len() as u64 * link.nanos_per_byte;
+                link.free_at += frame.len() as u64 * link.nanos_per_byte;
                 self.serial += 1;
-                self.frames.insert(
-                    (link.free_at + link.delay, self.serial),
-                    (p, to.index(), frame.clone()),
-                );
+                self.frames
+                    .insert((link.free_at + link.delay, self.serial), (p, to.index(), frame));
             }
         }
     }
@@ -224,8 +258,9 @@ impl Member {
     }
 
     fn serve_client(&mut self, now: u64) {
-        let new = &self.node.state(0).unwrap().applied[self.reported.len()..];
-        if !new.is_empty() && !self.node.is_durable() {
+        let new =
+            self.node.state(0).unwrap().applied.get(self.reported.len()..).unwrap_or_default();
+        if !new.is_empty() && !self.node.is_stream_durable() {
             self.node.request_sync();
             return;
         }

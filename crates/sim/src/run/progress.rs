@@ -22,7 +22,7 @@ use heardof_core::ir::SpecKind;
 use heardof_core::process::{Faults, Rounds};
 use heardof_core::spec::Specified;
 use heardof_core::typed::Typed;
-use heardof_core::{Datum, Pid, Set};
+use heardof_core::{Pid, Set};
 use heardof_node::{Attempt, Config, InstanceId};
 
 /// Progress is tested with at most this many members. The cost of the test grows with n³.
@@ -82,7 +82,7 @@ pub(crate) struct Trial {
 /// How the instance fails, besides what its replay finds; with a description.
 pub(crate) enum Defect {
     Stall(Pid, String),
-    Unrequested(String),
+    WrongEntry(String),
 }
 
 enum Verdict {
@@ -91,7 +91,7 @@ enum Verdict {
     /// This many requests have committed.
     Live(u64),
     Stalled(Stall, String),
-    Unrequested(Pid, Datum),
+    WrongEntry(String),
     /// The lock-step model stalls too, and the algorithm does not claim `ReplicatedLog`.
     Limited(String),
 }
@@ -144,10 +144,7 @@ impl ProgressTest {
         let condition = trial.lasting.condition;
         match if is_sound { trial.verdict } else { Verdict::Untested } {
             Verdict::Untested => return None,
-            Verdict::Unrequested(member, command) => {
-                let says = format!("{member} has committed {command}, which no client requested");
-                return Some(Defect::Unrequested(says));
-            }
+            Verdict::WrongEntry(says) => return Some(Defect::WrongEntry(says)),
             Verdict::Live(committed) => progress.committed = committed,
             Verdict::Limited(says) => {
                 progress.limitations.insert(condition, Finding::new(plan.seed, says));
@@ -280,7 +277,11 @@ impl World<'_> {
             Nodes { recovered_at: self.now + RECOVERY_TIME, world: self, waited: 0, growth: 0 };
         let result = workload.run(&mut nodes, &lasting, &alive, quorum);
         if let Some((member, command)) = workload.unrequested() {
-            return Verdict::Unrequested(member, command);
+            let says = format!("{member} has committed {command}, which no client requested");
+            return Verdict::WrongEntry(says);
+        }
+        if let Some(index) = workload.conflict() {
+            return Verdict::WrongEntry(format!("clients have seen two entries at index {index}"));
         }
         let Err(stall) = result else {
             return Verdict::Live(workload.committed());
