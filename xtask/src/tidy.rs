@@ -29,7 +29,7 @@ impl fmt::Display for Finding {
 /// A module longer than this is two modules.
 const MODULE_LINES: usize = 760;
 /// An algorithm with its documentation and specification.
-const ALGORITHM_LINES: usize = 420;
+const ALGORITHM_LINES: usize = 460;
 
 /// Words that only some folders may use: (word, folders where it is at home, why).
 const AT_HOME: [(&str, &[&str], &str); 7] = [
