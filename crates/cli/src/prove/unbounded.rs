@@ -1,12 +1,13 @@
 //! The calculations for which a proof assumes that 64-bit numbers are unbounded.
 //!
 //! Example: `p.term + 1` is one. `2 * mailbox.len()` is not, because no system has enough processes
-//! for it to overflow.
+//! for it to overflow. `vec![x; p.term]` and `0..=p.term` are such calculations too: Rust computes
+//! their size in bytes, or their length.
 
 use heardof_core::ir::Op;
 use heardof_core::typed::{
-    Builtin, ConsumerOp, ContextOp, Expr, HeardOfOp, MailboxOp, Node, PidOp, SetOp, SystemOp, Ty,
-    Typed, WordOp,
+    Builtin, ConsumerOp, ContextOp, Expr, HeardOfOp, MailboxOp, NewOp, Node, PidOp, SetOp,
+    SourceOp, SystemOp, Ty, Typed, VecOp, WordOp,
 };
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -15,6 +16,8 @@ use std::collections::BTreeSet;
 const MAX_SHOWN: usize = 6;
 /// More processes than any system has.
 const MAX_PROCESSES: i64 = 1 << 32;
+/// A number of items whose size in bytes cannot overflow.
+const MAX_ITEMS: i64 = 1 << 40;
 
 /// The line and the function of each such calculation. The line is 0 in a problem of the library.
 #[derive(Default)]
@@ -72,6 +75,8 @@ fn may_exceed_64_bits(e: &Expr) -> bool {
             is_wide(e)
         }
         Node::Op(Op::Sub, ..) => is_signed(e),
+        // It adds two lengths. A `push` adds only one.
+        Node::Builtin(Builtin::Vec(VecOp::Concat), parts) => parts[1].call_of(NewOp::Vec).is_none(),
         Node::Builtin(Builtin::Word(op), operands) => match op {
             CheckedAdd | CheckedMul | Pow | SaturatingAdd | SaturatingMul | ShiftLeft => {
                 is_wide(&operands[0])
@@ -82,7 +87,23 @@ fn may_exceed_64_bits(e: &Expr) -> bool {
         },
         _ => false,
     };
-    grows && magnitude(e).is_none()
+    let is_any_size = |size: &Expr| {
+        is_wide(size)
+            && size.call_of(VecOp::Len).is_none()
+            && magnitude(size).is_none_or(|items| items > MAX_ITEMS)
+    };
+    grows && magnitude(e).is_none() || sizes(e).iter().any(is_any_size)
+}
+
+/// The operands that decide how many items `e` has at most.
+fn sizes(e: &Expr) -> &[Expr] {
+    match &e.node {
+        Node::Builtin(Builtin::Source(SourceOp::Range | SourceOp::RangeInclusive), ends) => {
+            if ends[0].ty == Ty::Word("i64") { ends } else { &ends[1..] }
+        }
+        Node::Builtin(Builtin::New(NewOp::Repeat), operands) => &operands[1..],
+        _ => e.reserved_capacity().map_or(&[], std::slice::from_ref),
+    }
 }
 
 /// A bound on the absolute value of a number that is made of literals and counts of processes.
@@ -107,5 +128,52 @@ fn magnitude(e: &Expr) -> Option<i64> {
             _ => None,
         },
         _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::path::Path;
+
+    const SOURCE: &str = "
+        use heardof::prelude::*;
+        #[derive(State)]
+        pub struct P { pub k: usize, pub signed: i64, pub v: Vec<()> }
+        #[process]
+        impl Process for P {
+            type Input = P;
+            type Rounds = (A,);
+            fn init(input: P, _ctx: &Context) -> Self { input }
+        }
+        pub struct A;
+        #[round]
+        impl Round<P> for A {
+            type Message = ();
+            fn send(_p: &P, _ctx: &Context) -> Outbox<()> { silent() }
+            fn update(p: &mut P, _mailbox: &Mailbox<()>, ctx: &Context) { UPDATE }
+        }
+        #[spec]
+        impl P {}";
+
+    #[test]
+    fn sizes_that_may_overflow_are_named() {
+        for (update, is_named) in [
+            ("p.k = (0..=p.k).count();", true),
+            ("p.k = (p.signed..0).chain(p.signed..0).count();", true),
+            ("p.k = vec![1u64; p.k].len();", true),
+            ("p.k = Vec::<u64>::with_capacity(p.k).len();", true),
+            ("p.v.extend(p.v.clone());", true),
+            ("p.k = vec![1u64; 1_000_000_000_000_000].len();", true),
+            ("p.v.push(());", false),
+            ("p.k = (p.k..p.v.len()).count();", false),
+            ("p.v = vec![(); 2 * ctx.n()];", false),
+        ] {
+            let load = |_: &Path| Ok(SOURCE.replace("UPDATE", update).into_bytes());
+            let reading = heardof_reader::read(Path::new("p.rs"), &load, "").expect("it parses");
+            let typed = Typed::new(&reading.algorithms[0].algorithm).expect("its types fit");
+
+            assert_eq!(Unbounded::of(&typed).text().is_some(), is_named, "{update}");
+        }
     }
 }
