@@ -42,7 +42,7 @@ pub enum Condition {
     DeafMember,
     /// One member receives, but nobody hears it.
     MuteMember,
-    /// The member with the longest log crashes under load, and never restarts.
+    /// A member crashes under load, and never restarts. In half of the runs it has the longest log.
     Failover,
 }
 

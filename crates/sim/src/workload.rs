@@ -149,6 +149,9 @@ pub(crate) struct Workload<'a> {
     busy: Vec<usize>,
     /// Whether the other clients submit too.
     all_write: bool,
+    /// A failover kills the member with the longest log, or else the one that this number selects
+    /// among the others: a leader need not be the first to commit.
+    other_victim: Option<usize>,
 }
 
 impl<'a> Workload<'a> {
@@ -162,6 +165,7 @@ impl<'a> Workload<'a> {
             2 => (one, true),
             _ => ((0..n).collect(), true),
         };
+        let other_victim = (chance.below(2) == 0).then(|| chance.below(1 << 16) as usize);
 
         let client = |member| Client {
             log,
@@ -177,7 +181,7 @@ impl<'a> Workload<'a> {
             delivered: RefCell::default(),
             submitted: RefCell::default(),
         };
-        Workload { clients: (0..n).map(client).collect(), log, busy, all_write }
+        Workload { clients: (0..n).map(client).collect(), log, busy, all_write, other_victim }
     }
 
     /// How many requests have committed.
@@ -237,7 +241,9 @@ impl<'a> Workload<'a> {
             // The crash follows a commit at once, before the others have learned of it.
             self.commit(cluster, &connected[..1])?;
             connected.sort_by_key(|p| self.clients[*p].length.get());
-            cluster.kill(connected.pop().expect("there is more than a quorum"));
+            let last = connected.len() - 1;
+            let victim = self.other_victim.and_then(|number| number.checked_rem(last));
+            cluster.kill(connected.remove(victim.unwrap_or(last)));
 
             self.at_rest(cluster, &connected)?;
             self.under_load(cluster, &connected)?;

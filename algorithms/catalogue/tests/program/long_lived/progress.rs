@@ -56,6 +56,15 @@ fn a_simulation_names_the_missing_progress() {
     }
 }
 
+/// Among three processes of `stable_log`, a follower commits before the leader.
+#[test]
+#[ignore = "slow"]
+fn a_failover_also_kills_a_leader_that_commits_last() {
+    let keeps_dead_leader = ["{ p.silence += 1 } else { p.leader = None }", "{ p.silence += 1 }"];
+    let here = edited("no-election", "algorithms/src/stable_log.rs", keeps_dead_leader);
+    expect(&here, &format!("{SIMULATE} --seeds 20 --faults failover"), 1, "crashed");
+}
+
 #[test]
 #[ignore = "slow"]
 fn a_follower_that_ignores_a_stable_leader_is_found() {
