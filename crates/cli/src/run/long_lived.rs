@@ -4,7 +4,7 @@
 use super::{Process, end_event};
 use crate::{Failure, Verdict};
 use heardof_drivers::terminal::Terminal;
-use heardof_net::{Ending, Impairment, Session};
+use heardof_net::{Ending, Impairment, Session, TransportKind};
 use heardof_node::LongLived;
 use heardof_sim::Lasting;
 use std::time::Duration;
@@ -12,6 +12,13 @@ use std::time::Duration;
 pub(super) fn run(
     Process { entry, args, cluster, input, options, banner }: Process<'_>,
 ) -> Result<Verdict, Failure> {
+    if cluster.transport == TransportKind::Udp && args.storage.is_some() && !args.json {
+        eprintln!(
+            "warning: UDP loses large messages, so a process that falls behind may never catch up; \
+             set transport = \"tcp\" or \"tls\" in the cluster file"
+        );
+    }
+
     let typed = entry.program();
     let settings = LongLived::of_typed(&typed);
     let mut session =
