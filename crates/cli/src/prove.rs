@@ -331,7 +331,11 @@ fn report(
         let summary = output::summary(entry, problem, &judgement) + &with + &confirmation.summary();
         let witnesses = judgement.witnesses.iter().filter(|_| judgement.verdict == Verdict::Holds);
         let reservation = witness::reservation(witnesses);
-        println!("{}{summary}{reservation} ({seconds:.2} s)\n", confirmation.text());
+        let scope = match (&args.only, judgement.verdict) {
+            (Some(_), Verdict::Holds) => "; no verdict on the conditions that --only skipped",
+            _ => "",
+        };
+        println!("{}{summary}{reservation}{scope} ({seconds:.2} s)\n", confirmation.text());
     }
     if args.explain || args.html.is_some() {
         let explanations = explain::explain(&proofs, settings).map_err(failed)?;

@@ -137,7 +137,7 @@ fn certify_names_what_it_has_checked() {
             2,
             "other.rs: the folder has no certificate for it, only for one_third_rule",
         ),
-        ("prove other.rs --only agreement --certificates some", 0, "proved"),
+        ("prove other.rs --only agreement --certificates some", 0, "that --only skipped"),
         ("certify some", 1, "unknown algorithm `other`"),
         ("certify some other.rs", 0, "0 rejected; conditions WITHOUT a certificate: "),
         ("certify some other.rs --complete", 3, "other (other.rs: read, not compiled)"),
