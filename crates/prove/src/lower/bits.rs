@@ -22,6 +22,8 @@ impl<'a> Eval<'_, 'a> {
         let operands =
             args.iter().map(|operand| self.number(operand)).collect::<Lowered<Vec<_>>>()?;
         let (a, b) = (operands[0], operands[operands.len() - 1]);
+        // An operand may be a literal only under a premise.
+        self.skipped += 1;
         let name = Builtin::from(op).name();
         Ok(Value::Scalar(match op {
             WordOp::And | WordOp::Or | WordOp::Xor => self.bitwise(at, op, a, b)?,

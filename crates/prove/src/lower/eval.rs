@@ -96,6 +96,9 @@ pub(super) struct Eval<'w, 'a> {
     owes: bool,
     /// How much of `scope` and of `path` obligations leave out: see [`Eval::deferring`].
     deferred: (usize, usize),
+    /// How many side conditions and branches were skipped. Each skipped branch may contain side
+    /// conditions.
+    pub(super) skipped: usize,
     pub(super) obligations: Vec<Obligation>,
     usage: Usage,
 }
@@ -139,6 +142,7 @@ impl<'w, 'a> Eval<'w, 'a> {
             read_only,
             owes: true,
             deferred,
+            skipped: 0,
             obligations,
             usage,
         }
@@ -172,7 +176,7 @@ impl<'w, 'a> Eval<'w, 'a> {
         if e.effects().contains(Effects::ASSIGNS) {
             return self.formula(e);
         }
-        let mark = Mark(self.known.len(), self.path.len());
+        let (mark, skipped) = (Mark(self.known.len(), self.path.len()), self.skipped);
         let owes = std::mem::replace(&mut self.owes, false);
         let parts = self.world.terms.conjuncts(premise);
         self.known.extend(parts);
@@ -180,8 +184,7 @@ impl<'w, 'a> Eval<'w, 'a> {
         self.release(mark);
         self.owes = owes;
         // Side conditions must hold without the premise, so a second evaluation collects them.
-        // The first cannot tell whether there are any: the premise may have removed their code.
-        if owes {
+        if owes && self.skipped > skipped {
             self.eval(e)?;
         }
         Ok(formula)
@@ -201,6 +204,7 @@ impl<'w, 'a> Eval<'w, 'a> {
     /// Notes that the formula of `obligation` must hold here.
     pub(super) fn owe(&mut self, obligation: Obligation) {
         if !self.owes {
+            self.skipped += 1;
             return;
         }
         let side = self.here(obligation.formula);
@@ -560,6 +564,7 @@ impl<'w, 'a> Eval<'w, 'a> {
     fn further_condition(&mut self, earlier: Term, e: &'a Expr) -> Lowered<Term> {
         // The variables of a pattern that cannot match may have no values.
         if self.world.terms.node(earlier) == &TermNode::Bool(false) {
+            self.skipped += 1;
             return Ok(earlier);
         }
         if !e.effects().contains(Effects::ASSIGNS) {
@@ -592,6 +597,7 @@ impl<'w, 'a> Eval<'w, 'a> {
     ) -> Lowered<Option<Value>> {
         let (scope, mark) = within;
         let before = self.vars[..scope].to_vec();
+        self.skipped += usize::from(matches!(self.world.terms.node(c), TermNode::Bool(_)));
         let value_a =
             if self.world.terms.node(c) == &TermNode::Bool(false) { None } else { a(self)? };
         self.vars.truncate(scope);

@@ -141,6 +141,7 @@ impl<'w, 'a> Eval<'w, 'a> {
             let holds = self.condition(e)?;
             reached = self.terms().and([reached, holds]);
             if reached == self.terms().bool(false) {
+                self.skipped += 1;
                 self.release(mark);
                 return Ok(vec![]);
             }
@@ -217,6 +218,7 @@ impl<'w, 'a> Eval<'w, 'a> {
             let goes_on = self.terms().not(ended);
             running = self.terms().and([running, goes_on]);
         }
+        self.skipped += usize::from(running == never);
         Ok(())
     }
 

@@ -124,6 +124,8 @@ impl<'a> Eval<'_, 'a> {
         let (mut from, mut sorts): (Vec<Term>, Vec<Sort>) = from.into_iter().unzip();
         let (ring, n) = (self.scalar(ring)?, self.terms().n());
         let has_ring = ring != n;
+        // The size may be n only under a premise.
+        self.skipped += usize::from(!has_ring);
         if has_ring {
             if !self.world.terms.fits(ring, Sort::Int) {
                 return trouble(

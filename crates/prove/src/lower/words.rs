@@ -469,6 +469,8 @@ impl<'a> Eval<'_, 'a> {
                  `#[pure] const`, or wrap around with `if x + 1 < k { x + 1 } else { 0 }`",
             );
         };
+        // The divisor may be constant only under a premise.
+        self.skipped += usize::from(!matches!(b.node, Node::Nat(_)));
         let mut quotient = self.floor_quotient(dividend, k);
         if is_signed(&word) {
             // Rust rounds towards zero: for a negative dividend, a / k is -(-a / k).
