@@ -178,7 +178,7 @@ fn an_edited_process_keeps_its_directory_and_its_peer() {
 
     // The directory of an earlier release.
     fs::remove_file(site.directory.join("1/p1.algorithm")).unwrap();
-    site.start(1, &renamed, "").fails("one start with the unedited text");
+    site.start(1, &renamed, "").fails("edits are accepted after that start");
 
     for (note, text) in (2..).zip([NOTES, &renamed, &renamed.replace("{ n }", "{ n + 1 }"), NOTES])
     {
