@@ -34,6 +34,13 @@ impl Impairment {
         first.map_or(Duration::MAX, |at| Duration::from_nanos(at.saturating_sub(now)))
     }
 
+    /// Makes all syncs due at once, later ones too. Returns whether any were held back.
+    pub(super) fn release_syncs(&mut self) -> bool {
+        self.sync_delay = 0;
+        self.syncs.iter_mut().for_each(|sync| sync.0 = 0);
+        !self.syncs.is_empty()
+    }
+
     /// Confirms the syncs that are due, and returns the node as its host sees it.
     pub(super) fn apply<'a>(&'a mut self, node: &'a mut dyn Engine, now: u64) -> Impaired<'a> {
         while let Some((_, instance, round)) = self.syncs.pop_front_if(|sync| sync.0 <= now) {
@@ -65,6 +72,10 @@ impl Engine for Impaired<'_> {
     }
 
     fn handle_durable(&mut self, now: u64, instance: InstanceId, round: u64) -> bool {
+        if self.impairment.sync_delay == 0 {
+            return self.node.handle_durable(now, instance, round);
+        }
+
         self.impairment.syncs.push_back((now + self.impairment.sync_delay, instance, round));
         true
     }
@@ -92,5 +103,53 @@ impl Engine for Impaired<'_> {
     }
     fn take_received(&mut self) -> Vec<Received> {
         self.node.take_received()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Application, Cluster, Options, Report, Session, TransportKind, run_long_lived};
+    use heardof_algorithms::LastVoting;
+    use heardof_core::ir::typed::Typed;
+    use heardof_core::{Datum, Value};
+    use heardof_node::LongLived;
+
+    struct Reported(Vec<Datum>);
+
+    impl Application for Reported {
+        fn request(&mut self) -> Option<Datum> {
+            None
+        }
+
+        fn report(&mut self, report: Report<'_>) {
+            if let Report::Output { value, .. } = report {
+                self.0.push(value.clone());
+            }
+        }
+    }
+
+    #[test]
+    fn a_slowed_sync_completes_before_the_process_ends() {
+        let directory = crate::disk::tests::folder("slowed-sync");
+        let addresses = crate::reserve_addresses(1).unwrap().leak();
+        let cluster = Cluster::local("slowed", TransportKind::Udp, addresses)
+            .with_parameter("first", "p0")
+            .with_parameter("shortcut", "false");
+        let options = Options {
+            storage: Some(directory.clone()),
+            time_limit: Some(Duration::ZERO),
+            ..Options::new(0)
+        };
+        let settings = LongLived::of_typed(&Typed::of::<LastVoting<u64>>().unwrap());
+        let mut session = Session::new(options, settings);
+        session.impairment = Some(Impairment::new(vec![Some(0)], u64::MAX / 2));
+
+        let mut reported = Reported(vec![]);
+        run_long_lived::<LastVoting<u64>>(&cluster, Pid::new(0), 4, &session, &mut reported)
+            .unwrap();
+
+        assert_eq!(reported.0, [Some(4_u64).to_datum()]);
+        std::fs::remove_dir_all(directory).unwrap();
     }
 }

@@ -232,6 +232,10 @@ impl<P: Specified> Driver<'_, P> {
                 return Err(alone(cluster, me, options.wait));
             }
             if let Some(ending) = self.ending(now, session) {
+                // Like a real sync, a slowed one completes first, and its outputs are reported.
+                if self.impairment.as_mut().is_some_and(Impairment::release_syncs) {
+                    continue;
+                }
                 return Ok(self.finish(ending, now));
             }
             let has_offered = self.offer();
