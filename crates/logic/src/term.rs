@@ -15,6 +15,7 @@
 //! ```
 
 mod build;
+mod checkpoint;
 mod intern;
 pub mod linear;
 mod shape;
@@ -22,6 +23,7 @@ mod show;
 #[cfg(test)]
 mod tests;
 
+pub use checkpoint::Checkpoint;
 pub use show::Wording;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

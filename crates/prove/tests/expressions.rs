@@ -130,6 +130,19 @@ fn claims_have_the_meaning_of_rust() {
              - 1 == 0)))",
             &["defined"],
         ),
+        // The option has no content only under the premise.
+        (
+            "Option<bool>",
+            "s.forall(|i| implies(s[i].x.is_none(), { let ((true, o, _) | (false, _, o)) = \
+             (s[i].x.is_some(), Some(0u8), None); o.is_none_or(|k| k - 1 == 0) }))",
+            &["defined"],
+        ),
+        (
+            "Option<Option<u8>>",
+            "s.forall(|i| implies(s[i].x.is_none(), s[i].x.into_iter().chain([None]).zip(0..s.n())\
+             .all(|(o, _)| o.is_none_or(|k| k - 1 < k))))",
+            &["defined"],
+        ),
         // Literals without a context are `i32`.
         ("u64", "{ let k = 1; Some(k - 2).is_some() && k - 2 < 0 }", &[]),
         ("u64", "{ let k = 2147483647; k + 1 > k }", &["defined"]),

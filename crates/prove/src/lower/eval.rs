@@ -96,8 +96,8 @@ pub(super) struct Eval<'w, 'a> {
     owes: bool,
     /// How much of `scope` and of `path` obligations leave out: see [`Eval::deferring`].
     deferred: (usize, usize),
-    /// How many side conditions and branches were skipped. Each skipped branch may contain side
-    /// conditions.
+    /// How many side conditions and branches were skipped. Soundness does not depend on this
+    /// count, but the names in stored certificates do: see [`Eval::formula_supposing`].
     pub(super) skipped: usize,
     pub(super) obligations: Vec<Obligation>,
     usage: Usage,
@@ -183,11 +183,34 @@ impl<'w, 'a> Eval<'w, 'a> {
         let formula = self.formula(e)?;
         self.release(mark);
         self.owes = owes;
-        // Side conditions must hold without the premise, so a second evaluation collects them.
+
+        // Side conditions must hold without the premise, so a second evaluation collects them. The
+        // first cannot tell whether there are any: the premise may have removed their code.
+        // Certificates number variables and symbols in the order of their creation, and count
+        // those of the second evaluation only if the first has skipped something.
         if owes && self.skipped > skipped {
             self.eval(e)?;
+        } else if owes {
+            self.collect_obligations(e)?;
         }
         Ok(formula)
+    }
+    /// Notes the obligations of `e`, which assigns nothing. If none is new, nothing changes.
+    fn collect_obligations(&mut self, e: &'a Expr) -> Lowered<()> {
+        let checkpoint = self.world.checkpoint();
+        let mark = Mark(self.known.len(), self.path.len());
+        let vars = self.vars.clone();
+        let noted = self.obligations.len();
+
+        self.eval(e)?;
+        self.release(mark);
+        self.vars = vars;
+
+        // Outside the world, only a new obligation can still refer to a new term.
+        if self.obligations.len() == noted {
+            self.world.roll_back(checkpoint);
+        }
+        Ok(())
     }
     pub(super) fn release(&mut self, mark: Mark) {
         self.known.truncate(mark.0);

@@ -65,10 +65,9 @@ impl<'a> Eval<'_, 'a> {
         }
     }
 
-    /// The segment as one for each item, if it has few. Their number may be a literal only under a
-    /// premise, and no closure is evaluated if it is zero.
+    /// The segment as one for each item, if it has few.
     pub(super) fn unrolled(&mut self, segment: &Segment) -> Option<Stream> {
-        segment.unrolled(self.terms(), MAX_UNROLLED).inspect(|_| self.skipped += 1)
+        segment.unrolled(self.terms(), MAX_UNROLLED)
     }
 
     /// The error for an iterator that is not part of a chain.

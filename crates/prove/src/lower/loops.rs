@@ -141,7 +141,6 @@ impl<'w, 'a> Eval<'w, 'a> {
             let holds = self.condition(e)?;
             reached = self.terms().and([reached, holds]);
             if reached == self.terms().bool(false) {
-                self.skipped += 1;
                 self.release(mark);
                 return Ok(vec![]);
             }

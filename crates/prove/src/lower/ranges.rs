@@ -49,7 +49,7 @@ impl Ranges {
             .then(|| terms.declare(LARGE, &[], Sort::Int, Role::Given));
         let mut ranges = Ranges {
             words_matter,
-            forged,
+            forged: forged.into(),
             large,
             facts: vec![],
             size_facts: vec![],

@@ -16,12 +16,13 @@ use super::symbols::{Declared, Symbols, without};
 use super::value::{Faults, Mailbox, Value, is_true};
 use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
-use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
+use crate::term::{self, Fun, Role, Sort, Term, TermNode, Terms, Var};
 use heardof_core::Sort as Data;
 use heardof_core::ir::Pos;
 use heardof_core::typed::forged::ForgedNumbers;
 use heardof_core::typed::{Effects, Round, Typed};
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 /// Why something has no formula, and where it stands.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -69,7 +70,7 @@ pub(super) struct Chance {
 }
 
 /// The symbols of lattices that formulas have used.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct LatticeSymbols {
     /// The sorts that instantiate `JoinSemilattice` parameters.
     pub(super) sorts: Vec<Data>,
@@ -81,10 +82,11 @@ pub(super) struct LatticeSymbols {
 }
 
 /// What range conditions need: see `ranges`.
+#[derive(Clone)]
 pub(super) struct Ranges {
     /// Numbers of words are more than values in an order: see `words`.
     pub(super) words_matter: bool,
-    pub(super) forged: ForgedNumbers,
+    pub(super) forged: Rc<ForgedNumbers>,
     /// The symbol for 2^47, if the algorithm calculates with forged numbers.
     pub(super) large: Option<Fun>,
     /// The bounds of other symbols in terms of `large`.
@@ -105,6 +107,7 @@ pub(super) enum Provenance {
 }
 
 /// Everything that the formulas of an algorithm share.
+#[derive(Clone)]
 pub(super) struct World<'a> {
     pub(super) algorithm: &'a Typed,
     pub(super) terms: Terms,
@@ -132,6 +135,13 @@ pub(super) struct World<'a> {
     pub(super) corruption: Corruption,
     pub(super) waiting: Waiting,
     pub(super) ranges: Ranges,
+}
+
+/// An earlier state of a [`World`].
+pub(super) struct Checkpoint<'a> {
+    terms: term::Checkpoint,
+    /// A copy of everything but the terms, which are too many to copy.
+    rest: World<'a>,
 }
 
 impl<'a> World<'a> {
@@ -182,6 +192,18 @@ impl<'a> World<'a> {
         world.ranges(&parameters, &parameters_sort, &[], Provenance::Trusted);
         world.ranges(&input, &input_sort, &process, Provenance::Trusted);
         world
+    }
+
+    pub(super) fn checkpoint(&mut self) -> Checkpoint<'a> {
+        let terms = std::mem::take(&mut self.terms);
+        let rest = self.clone();
+        self.terms = terms;
+        Checkpoint { terms: self.terms.checkpoint(), rest }
+    }
+    /// Undoes every change since the checkpoint. Newer terms and symbols become invalid.
+    pub(super) fn roll_back(&mut self, checkpoint: Checkpoint<'a>) {
+        self.terms.roll_back(checkpoint.terms);
+        *self = World { terms: std::mem::take(&mut self.terms), ..checkpoint.rest };
     }
 
     /// Numbers are in the range of their sort.
@@ -384,7 +406,7 @@ fn is_natural(terms: &Terms, bound: Term, about: Fun) -> bool {
 }
 
 /// The symbols of faults, declared when they are first spoken of.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Corruption {
     pub(super) altered: BTreeMap<usize, Fun>,
     pub(super) faulty: Option<Fun>,

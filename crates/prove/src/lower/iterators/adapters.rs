@@ -277,8 +277,6 @@ impl<'a> Eval<'_, 'a> {
 
     fn step_by(&mut self, at: Pos, mut stream: Stream, step: &'a Expr) -> Lowered<Stream> {
         let step = self.number(step)?;
-        // The step may be a positive literal only under a premise.
-        self.skipped += 1;
         let Some(step) = self.literal(step).filter(|step| *step > 0) else {
             return trouble(at, "`step_by` is linear only with a positive literal");
         };
