@@ -41,12 +41,18 @@ pub(crate) fn normal(names: &Names, formula: &Term, positive: bool) -> Term {
         }
     }
 }
+/// An innermost choice with a quantified condition that uses no variable bound inside `term`.
 fn find_choice(term: &Term) -> Option<Term> {
     if !term.quantified() {
         return None;
     }
     let own = || (term.is("ite") && term.list[0].quantified()).then(|| term.clone());
-    term.list.iter().find_map(find_choice).or_else(own)
+    match (&*term.head, &term.list[..]) {
+        ("forall" | "exists", [binders @ .., body]) => {
+            find_choice(body).filter(|choice| !choice.list[0].has_any(binders))
+        }
+        (_, parts) => parts.iter().find_map(find_choice).or_else(own),
+    }
 }
 
 /// Pushes quantifiers inwards: `∀i. a ∧ b(i)` is `a ∧ ∀i. b(i)`, `∀i. a ∨ b(i)` is `a ∨ ∀i. b(i)`

@@ -121,7 +121,8 @@ pub struct Term(pub u32);
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Fun(pub u32);
 
-/// A bound variable, unique over its [`Terms`]: no two binders share one.
+/// A bound variable. Copies of a binder share it, but the constructors of [`Terms`] ensure that no
+/// binder lies within another one of the same variable.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Var(pub u32);
 
@@ -200,6 +201,17 @@ pub enum TermNode {
     Comprehension(Var, Term),
 }
 
+impl TermNode {
+    /// The variables that this node binds.
+    fn binders(&self) -> &[Var] {
+        match self {
+            TermNode::Forall(variables, _) | TermNode::Exists(variables, _) => variables,
+            TermNode::Comprehension(variable, _) => std::slice::from_ref(variable),
+            _ => &[],
+        }
+    }
+}
+
 /// What is known of a term without looking at it again.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Facts {
@@ -237,6 +249,8 @@ pub struct Terms {
     variables: Vec<(String, Sort)>,
     sorts: Vec<String>,
     free: Vec<Box<[Var]>>,
+    /// The least and the largest variable that is bound within each term.
+    bound: Vec<Option<(Var, Var)>>,
 }
 
 #[expect(

@@ -58,12 +58,17 @@ fn lift_choice(terms: &mut Terms, atom: Term) -> Term {
     terms.ite(c, with_a, with_b)
 }
 
+/// An innermost choice with a quantified condition that uses no variable bound inside `term`.
 fn find_choice(terms: &Terms, term: Term) -> Option<Term> {
     if !terms.facts(term).quantified {
         return None;
     }
-    let children = terms.children(term);
-    children.into_iter().find_map(|c| find_choice(terms, c)).or_else(|| match terms.node(term) {
+    let is_in_scope = |choice: &Term| {
+        let condition = terms.children(*choice)[0];
+        terms.free(condition).iter().all(|variable| terms.free(term).contains(variable))
+    };
+    let inner = terms.children(term).into_iter().find_map(|c| find_choice(terms, c));
+    inner.filter(is_in_scope).or_else(|| match terms.node(term) {
         TermNode::Ite(c, ..) if terms.facts(*c).quantified => Some(term),
         _ => None,
     })

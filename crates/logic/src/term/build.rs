@@ -226,6 +226,7 @@ impl Terms {
         if used.is_empty() {
             return body;
         }
+        let body = self.without_binders_of(&used, body);
         match (self.node(body).clone(), universal) {
             (TermNode::Forall(inner, body), true) | (TermNode::Exists(inner, body), false) => {
                 let all: Vec<Var> = used.into_iter().chain(inner.iter().copied()).collect();
@@ -249,6 +250,7 @@ impl Terms {
         {
             return set;
         }
+        let body = self.without_binders_of(&[variable], body);
         self.intern(TermNode::Comprehension(variable, body))
     }
     /// `element ∈ set`; a comprehension's body is put in its place.
@@ -333,8 +335,8 @@ impl Terms {
         self.and([members, sizes])
     }
 
-    /// Puts terms in the place of free variables. The terms' own variables are never caught:
-    /// binders are unique, and the terms that are put in may only have variables bound outside.
+    /// Puts terms in the place of free variables. A binder that would capture one of their
+    /// variables is renamed.
     pub fn substitute(&mut self, term: Term, map: &[(Var, Term)]) -> Term {
         let mut memo = std::collections::BTreeMap::new();
         self.substitute_within(term, map, &mut memo)
@@ -355,13 +357,19 @@ impl Terms {
             return done;
         }
         let node = self.node(term).clone();
-        if let TermNode::Forall(bound, _) | TermNode::Exists(bound, _) = &node {
-            let caught = map.iter().any(|&(_, to)| bound.iter().any(|v| self.free(to).contains(v)));
-            assert!(!caught, "binders are unique: {}", self.show(term));
-        }
-        let children: Vec<Term> =
-            self.children(term).into_iter().map(|c| self.substitute_within(c, map, memo)).collect();
-        let result = self.rebuild(&node, &children);
+        let clashes = |(from, to): &(Var, Term)| {
+            node.binders().iter().any(|v| v == from || self.free(*to).contains(v))
+        };
+        let result = if map.iter().any(clashes) {
+            let mut needed = map.to_vec();
+            needed.retain(|(from, _)| self.free(term).contains(from));
+            let apart = if needed.iter().any(clashes) { self.renamed(term) } else { term };
+            self.substitute(apart, &needed)
+        } else {
+            let children = self.children(term).into_iter();
+            let children = Vec::from_iter(children.map(|c| self.substitute_within(c, map, memo)));
+            self.rebuild(&node, &children)
+        };
         memo.insert(term, result);
         result
     }

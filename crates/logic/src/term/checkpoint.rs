@@ -32,14 +32,26 @@ impl Terms {
     /// # Panics
     /// If the checkpoint has more terms or symbols than `self`.
     pub fn roll_back(&mut self, checkpoint: Checkpoint) {
-        let Terms { nodes, facts, extents, bytes, index, symbols, names, variables, sorts, free } =
-            self;
+        let Terms {
+            nodes,
+            facts,
+            extents,
+            bytes,
+            index,
+            symbols,
+            names,
+            variables,
+            sorts,
+            free,
+            bound,
+        } = self;
         for node in nodes.drain(checkpoint.nodes..) {
             index.remove(&node);
         }
         facts.truncate(checkpoint.nodes);
         extents.truncate(checkpoint.nodes);
         free.truncate(checkpoint.nodes);
+        bound.truncate(checkpoint.nodes);
         *bytes = checkpoint.bytes;
 
         for symbol in symbols.drain(checkpoint.symbols..) {

@@ -17,6 +17,9 @@ impl Terms {
         let facts = self.facts_of(&node);
         let children = Terms::children_of(&node);
         let free = self.free_variables(&node, &children);
+        let bound = (children.iter().filter_map(|child| self.bound[child.0 as usize]))
+            .chain(node.binders().iter().map(|variable| (*variable, *variable)))
+            .reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)));
         let extent = children.iter().map(|child| self.extent(*child)).fold(
             Extent { size: 1, depth: 1 },
             |sum, child| Extent {
@@ -32,6 +35,7 @@ impl Terms {
         self.nodes.push(node.clone());
         self.facts.push(Facts { open: !free.is_empty(), ..facts });
         self.free.push(free);
+        self.bound.push(bound);
         self.index.insert(node, term);
         term
     }
@@ -101,12 +105,10 @@ impl Terms {
     }
     fn free_variables(&self, node: &TermNode, children: &[Term]) -> Box<[Var]> {
         let mut free = std::collections::BTreeSet::new();
-        let bound: &[Var] = match node {
-            TermNode::Var(v) => return [*v].into(),
-            TermNode::Forall(vars, _) | TermNode::Exists(vars, _) => vars,
-            TermNode::Comprehension(v, _) => std::slice::from_ref(v),
-            _ => &[],
-        };
+        if let TermNode::Var(v) = node {
+            return [*v].into();
+        }
+        let bound = node.binders();
         for &child in children {
             free.extend(self.free(child).iter().copied().filter(|v| !bound.contains(v)));
         }

@@ -1,8 +1,8 @@
-//! Splits a formula into parts, and renames its variables: binders are unique, so a formula that is
-//! used twice needs fresh ones.
+//! Splits a formula into parts, and renames its variables. For example, `∀i. p(i)` gets a fresh
+//! variable before it is put below another binder of i.
 
 use super::{Term, TermNode, Terms, Var};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 impl Terms {
     /// The parts of a conjunction; of a negated disjunction as well.
@@ -19,18 +19,32 @@ impl Terms {
     }
     /// The same formula with bound variables of its own.
     pub fn renamed(&mut self, t: Term) -> Term {
-        self.rename(t, &mut BTreeMap::new())
+        // A variable may be free in one part and bound in another.
+        let free = self.free(t).to_vec();
+        let mut map = free.into_iter().map(|v| self.var(v)).map(|v| (v, v)).collect();
+        self.rename(t, &mut map)
+    }
+    /// The same formula, in which no binder has one of `variables`.
+    pub(super) fn without_binders_of(&mut self, variables: &[Var], t: Term) -> Term {
+        let mut seen = BTreeSet::new();
+        let mut pending = vec![t];
+        while let Some(part) = pending.pop() {
+            let Some((least, largest)) = self.bound[part.0 as usize] else { continue };
+            if variables.iter().any(|v| (least..=largest).contains(v)) && seen.insert(part) {
+                if self.node(part).binders().iter().any(|v| variables.contains(v)) {
+                    return self.renamed(t);
+                }
+                pending.extend(self.children(part));
+            }
+        }
+        t
     }
     fn rename(&mut self, t: Term, map: &mut BTreeMap<Term, Term>) -> Term {
         if let Some(done) = map.get(&t) {
             return *done;
         }
         let node = self.node(t).clone();
-        let bound: &[Var] = match &node {
-            TermNode::Forall(bound, _) | TermNode::Exists(bound, _) => bound,
-            TermNode::Comprehension(bound, _) => std::slice::from_ref(bound),
-            _ => &[],
-        };
+        let bound = node.binders();
         // Substitution can copy a binder. What is known about its variables belongs to the other
         // copy.
         let is_copy = bound.iter().any(|old| map.contains_key(&self.var(*old)));

@@ -80,10 +80,34 @@ fn every_copy_of_a_binder_is_renamed() {
     let (either, all) = (t.or([p, q]), t.forall(&[variable], p));
     let (some, around) = (t.exists(&[variable], either), t.and([p, all, either]));
     for (formula, expected) in [
-        (t.and([all, some]), "(∀v1. p(v1)) ∧ (∃v2. p(v2) ∨ q(v2))"),
-        (t.exists(&[variable], around), "∃v3. p(v3) ∧ (∀v4. p(v4)) ∧ (p(v3) ∨ q(v3))"),
+        (t.and([all, some]), "(∀v2. p(v2)) ∧ (∃v3. p(v3) ∨ q(v3))"),
+        (t.exists(&[variable], around), "∃v4. p(v4) ∧ (∀v5. p(v5)) ∧ (p(v4) ∨ q(v4))"),
+        (t.and([all, q]), "(∀v6. p(v6)) ∧ q(v0)"),
     ] {
         let renamed = t.renamed(formula);
         assert_eq!(t.show(renamed), expected);
+    }
+}
+
+#[test]
+fn no_variable_is_shadowed_or_captured() {
+    let mut t = Terms::new();
+    let r = t.declare("R", &[Sort::Int, Sort::Int], Sort::Bool, Role::Given);
+    let [i, j] = ["i", "j"].map(|name| t.variable(name, Sort::Int));
+    let [vi, vj] = [i, j].map(|variable| t.var(variable));
+    let [one, two] = [1, 2].map(|k| t.int(k));
+    let atom = t.app(r, &[vi, vj]);
+    let all = t.forall(&[j], atom);
+    let set = t.comprehension(j, atom);
+    let both = t.and([all, atom]);
+
+    for (built, expected) in [
+        (t.substitute(both, &[(i, one), (j, two)]), "(∀j1. R(1, j1)) ∧ R(1, 2)"),
+        (t.substitute(all, &[(i, vj)]), "∀j2. R(j1, j2)"),
+        (t.substitute(set, &[(i, vj)]), "{j3 | R(j1, j3)}"),
+        (t.exists(&[j], both), "∃j1. (∀j4. R(i0, j4)) ∧ R(i0, j1)"),
+        (t.comprehension(j, both), "{j1 | (∀j5. R(i0, j5)) ∧ R(i0, j1)}"),
+    ] {
+        assert_eq!(t.show(built), expected);
     }
 }
