@@ -165,3 +165,27 @@ fn forged_sizes_need_a_bound() {
         ["Vec<u64>", "RECEIVE { p.own = vec![true; m.len()].len(); }", ""],
     ]);
 }
+
+#[test]
+#[rustfmt::skip]
+fn a_size_that_the_algorithm_makes_large_gets_a_condition() {
+    for (step, is_large) in [
+        ("let c = p.own; p.own = c + c;", true),
+        ("let c = 100_000; p.own = c * 100_000;", true),
+        ("let (a, b) = (p.own, p.kept); p.own = a + b; p.kept = a;", true),
+        ("let Node { own, .. } = p.clone(); *p = Node { own: own * 2, kept: 0 };", true),
+        ("p.kept = next(p.own); p.own = Some(p.kept).map_or(0, |k| 3 * k);", true),
+        ("for _ in 0..p.own { p.own += 1; }", true),
+        ("p.own += 1_000_000;", true),
+        ("p.own = next(p.own) + ctx.n();", false),
+        ("p.kept += 1; p.own = 2 * p.kept + p.kept;", false),
+        ("if 2 * p.own < ctx.n() { p.own += 1; }", false),
+        ("p.own = (2 * p.own) % 100;", false),
+    ] {
+        let update = format!("let v: Vec<u8> = Vec::with_capacity(p.own); if mailbox.len() > 1 {{ {step} }}");
+        let source = SOURCE.replace("FAULTS", BYZANTINE).replace("KEPT", "usize").replace("UPDATE", &update);
+        let problem = lower_within(&read_source(&source), Duration::MAX).problem;
+        assert_eq!(problem.uncovered, Vec::<String>::new(), "{step}");
+        assert_eq!(problem.conditions.iter().any(|c| c.name.contains(":length@")), is_large, "{step}");
+    }
+}

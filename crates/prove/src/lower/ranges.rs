@@ -17,10 +17,11 @@
 //! Only conditions that mention `large` assume the facts of this module. Those about the size of a
 //! range or an allocation assume others: see `sizes`.
 
+mod growth;
 mod sizes;
 
+pub(super) use growth::has_size;
 pub(crate) use sizes::bounds_size;
-pub(super) use sizes::has_size;
 
 use super::eval::Eval;
 use super::symbols::Symbols;

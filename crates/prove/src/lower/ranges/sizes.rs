@@ -12,6 +12,7 @@
 //! every size needs a bound, and of the state only lengths are trusted.
 
 use super::LARGE;
+use super::growth::{self, has_size};
 use crate::condition::Condition;
 use crate::lower::eval::Eval;
 use crate::lower::value::Faults;
@@ -21,9 +22,7 @@ use crate::term::{Fun, Term, TermNode, Terms};
 use heardof_core::Sort as Data;
 use heardof_core::ir::Op;
 use heardof_core::typed::forged::ForgedNumbers;
-use heardof_core::typed::{
-    Builtin, Constructor, Expr, Function, NewOp, Node, SourceOp, Ty, Typed, WordOp,
-};
+use heardof_core::typed::{Constructor, Expr, Function, NewOp, Node, Ty, Typed, WordOp};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A literal bound has at most this many bits. Nested sizes multiply, so they share the bits.
@@ -44,12 +43,11 @@ pub(super) fn may_be_too_large(data: &Data) -> bool {
 }
 
 /// Whether there are faults, and a process may compute a number that is too large for a size: a
-/// large constant outside a comparison, or a variable that it multiplies again and again.
+/// large constant outside a comparison, or the result of its own calculations.
 pub(super) fn has_large_numbers(algorithm: &Typed) -> bool {
     fn is_in(e: &Expr) -> bool {
         let compares = matches!(e.node, Node::Op(..)) && e.ty == Ty::Bool;
         constant(e).is_some_and(|k| k >= 1 << MAX_SIZE_BITS)
-            || matches!(&e.node, Node::Set(place, value) if value.any(&|part| multiplies(part, place)))
             || e.children()
                 .into_iter()
                 .any(|part| !(compares && constant(part).is_some()) && is_in(part))
@@ -59,16 +57,9 @@ pub(super) fn has_large_numbers(algorithm: &Typed) -> bool {
         .into_iter()
         .any(|model| algorithm.constructs(&algorithm.faults, model));
     let bodies = || algorithm.all_functions().flat_map(|function| &function.body);
-    forges && bodies().any(|body| body.any(&has_size)) && bodies().any(is_in)
-}
-
-/// Whether `e` turns a number into that many items.
-pub(in crate::lower) fn has_size(e: &Expr) -> bool {
-    let operands = e
-        .call_of(SourceOp::Range)
-        .or(e.call_of(SourceOp::RangeInclusive))
-        .or(e.call_of(NewOp::Repeat));
-    operands.is_some() || e.reserved_capacity().is_some()
+    forges
+        && bodies().any(|body| body.any(&has_size))
+        && (bodies().any(is_in) || growth::reaches(algorithm, 1 << MAX_SIZE_BITS))
 }
 
 /// The value of a literal, or of a product, a power or a shift of such.
@@ -83,25 +74,6 @@ fn constant(e: &Expr) -> Option<u64> {
             Some(constant(a)?.saturating_mul(power(2, b)?))
         }
         _ => None,
-    }
-}
-
-/// Whether `e` is a multiple of `place`.
-fn multiplies(e: &Expr, place: &Expr) -> bool {
-    let reads = |operand: &Expr| operand.any(&|part| part == place);
-    match &e.node {
-        Node::Op(Op::Add, a, b) => reads(a) && reads(b),
-        Node::Op(Op::Mul, ..)
-        | Node::Builtin(
-            Builtin::Word(
-                WordOp::ShiftLeft
-                | WordOp::CheckedMul
-                | WordOp::SaturatingMul
-                | WordOp::WrappingMul,
-            ),
-            _,
-        ) => reads(e),
-        _ => false,
     }
 }
 
