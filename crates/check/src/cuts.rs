@@ -69,6 +69,8 @@ pub enum Beyond {
     Parameters,
     /// Inputs and requests near a constant of the algorithm.
     Constants,
+    /// The same for only some constants, because they are too many or too large.
+    SomeConstants,
     /// So many values.
     Values(usize),
     /// More phases and sizes, without the forged messages that are tailored to their receiver.
@@ -216,6 +218,7 @@ impl fmt::Display for Beyond {
         match self {
             Beyond::Parameters => f.write_str("larger parameters"),
             Beyond::Constants => f.write_str("values near constants"),
+            Beyond::SomeConstants => f.write_str("values near only some constants"),
             Beyond::Depth => f.write_str("longer runs with fewer forged messages"),
             Beyond::Values(count) => write!(f, "{count} values"),
         }

@@ -16,7 +16,7 @@ pub(crate) use pool::{Pool, enumerated, number_of, number_sorts, replaced, sampl
 use heardof_core::{Bounds, Datum, Sort};
 
 /// The most variants that are added to the values of inputs or requests.
-const MAX_ADDED_VALUES: usize = 24;
+pub(crate) const MAX_ADDED_VALUES: usize = 24;
 
 /// The domain that goes beyond the bounds of the options.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

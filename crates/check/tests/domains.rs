@@ -93,6 +93,27 @@ fn a_search_deepens_the_values_unless_they_are_fixed() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn every_constant_is_tried_or_the_verdict_says_so() {
+    let many: String = (1..=60).map(|k| format!("if p.x == {} {{ p.x = 0; }}", 100 * k)).collect();
+    for (last, violations, has_all) in
+        [("p.done = p.x == 4750;", 1, false), ("", 0, true), ("p.done = p.x == 1 << 50;", 0, false)]
+    {
+        let update = &format!("{many} {last}");
+        let fields = ("pub x: u64", "x: input");
+        let machine = Sketch { input: "u64", fields, update, ..SAFE }.machine();
+        let budget = Search::new(Duration::from_secs(2));
+        let searched = search(&machine, &Options::default(), budget, Monitor::default());
+        let assessment = searched.expect("the checker covers it").assessment;
+
+        let bounds = bounds(&assessment);
+        assert_eq!(assessment.report.violations.len(), violations, "{last}");
+        assert_eq!(bounds.contains("values near constants"), has_all, "{bounds}");
+        assert!(violations > 0 || bounds.contains("near only some constants"), "{bounds}");
+    }
+}
+
+#[test]
 #[rustfmt::skip]
 fn a_size_without_runs_is_neither_checked_nor_violated() {
     let initial = |body| format!("#[initial] pub fn start(s: &System<Self>) -> bool {{ {body} }}");

@@ -23,7 +23,7 @@ const MAX_TRUSTED: i128 = 1 << 47;
 const MAX_FOLDING_DEPTH: usize = 8;
 
 /// The numbers in the source of an algorithm.
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub(crate) struct Constants {
     /// They are not kept by sort, because a cast may lie between a value and its constant.
     numbers: BTreeSet<i128>,
@@ -89,6 +89,29 @@ impl Constants {
             }
         }
         pool
+    }
+
+    /// Divides the constants into groups whose pools have at most `limit` entries, unless that of a
+    /// single constant has more.
+    pub(crate) fn groups(&self, sort: &Sort, bounds: &Bounds, limit: usize) -> Vec<Constants> {
+        let empty = Constants { numbers: BTreeSet::new(), ..self.clone() };
+        let mut groups = vec![];
+        let mut group = empty.clone();
+        for number in &self.numbers {
+            group.numbers.insert(*number);
+            if group.numbers.len() > 1 && group.pool(sort, bounds).len() > limit {
+                let next = Constants { numbers: group.numbers.split_off(number), ..empty.clone() };
+                groups.push(std::mem::replace(&mut group, next));
+            }
+        }
+        groups.push(group);
+        groups
+    }
+
+    /// Whether the pool has every constant, and at most `limit` entries.
+    pub(crate) fn fits(&self, sort: &Sort, bounds: &Bounds, limit: usize) -> bool {
+        self.numbers.iter().all(|number| self.is_executable(*number) && number.abs() < MAX_TRUSTED)
+            && self.pool(sort, bounds).len() <= limit
     }
 
     fn add(&mut self, typed: &Typed, e: &Expr) {

@@ -38,6 +38,10 @@ impl Pool {
         self.0.is_empty()
     }
 
+    pub(crate) fn len(&self) -> usize {
+        self.0.len()
+    }
+
     /// Adds a number, if `sort` has it and the enumeration within `bounds` does not.
     pub(crate) fn add_number(&mut self, sort: &Sort, number: i128, bounds: &Bounds) {
         let value = match sort {

@@ -11,11 +11,12 @@ use super::level::level;
 use super::schedule::Schedule;
 use super::{End, MAX_ADDED_N, Origin, Search, gathered, new_schedule};
 use crate::cuts::{Beyond, Probe};
-use crate::domain::{self, Widened};
+use crate::domain::{self, MAX_ADDED_VALUES, Widened};
 use crate::options::{Options, Values, open_fields};
 use crate::run::batch::{Batch, Outcome};
 use crate::run::covered::covered;
 use crate::run::{Monitor, Sweep};
+use crate::text::Facts;
 use crate::work::PER_SECOND;
 use heardof_core::Sort;
 use heardof_core::ir::schedule::given_sort;
@@ -80,30 +81,77 @@ pub(super) fn after_search(main: &mut Schedule<'_>, end: End, work: u64) -> (Vec
     let mut probes = vec![];
 
     while let Some(beyond) = pending.pop().filter(|_| spent < budget) {
-        spent += repeat(main, beyond, (budget - spent) / (pending.len() as u64 + 1), &mut probes);
+        let share = (budget - spent) / (pending.len() as u64 + 1);
+        spent += repeat(main, main.batch.facts.clone(), beyond, share, &mut probes);
         if let (Beyond::Values(count @ ..MAX_PROBED_VALUES), []) = (beyond, &pending[..]) {
             pending.push(Beyond::Values(count + 1));
         }
     }
 
+    if kinds(main).contains(&Beyond::SomeConstants) {
+        spent += repeat_for_groups(main, budget, &mut probes);
+    }
+
     // Tailored messages make a step many times dearer, and many deep bugs need none.
     if main.batch.facts.tailors && end == End::Budget {
-        spent += repeat(main, Beyond::Depth, work, &mut probes);
+        spent += repeat(main, main.batch.facts.clone(), Beyond::Depth, work, &mut probes);
     }
     (probes, spent)
 }
 
+/// Probes constants that are too many for one search, a few at a time, and returns the work.
+fn repeat_for_groups(main: &mut Schedule<'_>, work: u64, probes: &mut Vec<Probe>) -> u64 {
+    let given = given_values(main.batch);
+    let bounds = main.batch.options.bounds(1, 1);
+    let groups = main.batch.facts.constants.groups(&given, &bounds, MAX_ADDED_VALUES);
+    let count = groups.len();
+    if count == 1 {
+        return 0;
+    }
+
+    let has_all = groups.iter().all(|group| group.fits(&given, &bounds, MAX_ADDED_VALUES));
+    let mut finished = vec![];
+    let mut spent = 0;
+    for (k, group) in groups.into_iter().enumerate() {
+        let Some(left) = work.checked_sub(spent) else { break };
+        let mut facts = main.batch.facts.clone();
+        facts.constants = group.into();
+        spent += repeat(main, facts, Beyond::Constants, left / (count - k) as u64, &mut finished);
+    }
+
+    if has_all && finished.len() == count {
+        probes.extend(finished.into_iter().reduce(common).filter(|probe| !probe.scope.is_empty()));
+    }
+    spent
+}
+
+/// The sizes and phases that both probes have finished.
+fn common(mut probe: Probe, other: Probe) -> Probe {
+    probe.scope.retain_mut(|scope| {
+        let Some(same) = other.scope.iter().find(|same| same.n == scope.n) else { return false };
+        scope.phases = scope.phases.into_iter().chain(same.phases).min();
+        scope.all_parameters &= same.all_parameters;
+        true
+    });
+    probe
+}
+
 /// Runs one probe unless the search is over, and returns its work.
-fn repeat(main: &mut Schedule<'_>, beyond: Beyond, work: u64, probes: &mut Vec<Probe>) -> u64 {
+fn repeat(
+    main: &mut Schedule<'_>,
+    mut facts: Facts,
+    beyond: Beyond,
+    work: u64,
+    probes: &mut Vec<Probe>,
+) -> u64 {
     if main.is_over().is_some() {
         return 0;
     }
 
-    let mut facts = main.batch.facts.clone();
     let mut options = main.batch.options.clone();
     match beyond {
         Beyond::Parameters => facts.widened = Widened::Parameters,
-        Beyond::Constants => facts.widened = Widened::Constants,
+        Beyond::Constants | Beyond::SomeConstants => facts.widened = Widened::Constants,
         Beyond::Values(count) => options.values = Values::Fixed(count),
         Beyond::Depth => facts.tailors = false,
     }
@@ -126,9 +174,7 @@ fn repeat(main: &mut Schedule<'_>, beyond: Beyond, work: u64, probes: &mut Vec<P
 fn kinds(main: &Schedule<'_>) -> Vec<Beyond> {
     let Batch { machine, facts, options, .. } = main.batch;
     let a = machine.algorithm();
-    let given = Sort::Tuple(
-        [&a.input].into_iter().chain(facts.asks.then_some(&a.request)).cloned().collect(),
-    );
+    let given = given_values(main.batch);
     let forged = a.rounds.iter().map(|round| &round.message).filter(|_| a.faults.is_some());
     let open = open_fields(given_sort(a), &options.parameters);
 
@@ -139,12 +185,20 @@ fn kinds(main: &Schedule<'_>) -> Vec<Beyond> {
         if forged.chain([&given, &open]).any(domain::depends_on_values) {
             kinds.extend([count + 2, count + 1].map(Beyond::Values));
         }
-        if !facts.constants.pool(&given, &options.bounds(1, 1)).is_empty() {
-            kinds.push(Beyond::Constants);
+        let bounds = options.bounds(1, 1);
+        if !facts.constants.pool(&given, &bounds).is_empty() {
+            let has_all = facts.constants.fits(&given, &bounds, MAX_ADDED_VALUES);
+            kinds.push(if has_all { Beyond::Constants } else { Beyond::SomeConstants });
         }
     }
     kinds.extend(has_cut_parameters(main.batch).then_some(Beyond::Parameters));
     kinds
+}
+
+/// The inputs, and the requests if there are any.
+fn given_values(Batch { machine, facts, .. }: Batch<'_>) -> Sort {
+    let a = machine.algorithm();
+    Sort::Tuple([&a.input].into_iter().chain(facts.asks.then_some(&a.request)).cloned().collect())
 }
 
 fn has_cut_parameters(Batch { machine, facts, options, .. }: Batch<'_>) -> bool {
