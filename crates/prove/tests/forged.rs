@@ -176,6 +176,8 @@ fn a_size_that_the_algorithm_makes_large_gets_a_condition() {
         ("let Node { own, .. } = p.clone(); *p = Node { own: own * 2, kept: 0 };", true),
         ("p.kept = next(p.own); p.own = Some(p.kept).map_or(0, |k| 3 * k);", true),
         ("for _ in 0..p.own { p.own += 1; }", true),
+        ("let w = vec![true; p.own]; for _ in &w { p.own += 1; }", true),
+        ("let c = -1i32; p.own = c as u32 as usize;", true),
         ("p.own += 1_000_000;", true),
         ("p.own = next(p.own) + ctx.n();", false),
         ("p.kept += 1; p.own = 2 * p.kept + p.kept;", false),

@@ -86,7 +86,7 @@ struct Flow<'a> {
     limit: u64,
     points: Vec<Point>,
     cells: BTreeMap<Cell<'a>, usize>,
-    /// The ranges of the enclosing loops.
+    /// The sources of the enclosing loops.
     loops: Vec<usize>,
 }
 
@@ -143,12 +143,11 @@ impl<'a> Flow<'a> {
     /// Adds the points of `e`, and returns that of its value.
     fn of(&mut self, e: &'a Expr) -> usize {
         if let Node::For(repeated) = &e.node {
-            let outer = self.loops.len();
             let source = self.of(&repeated.source);
             self.bind(&repeated.pattern, source);
-            self.loops.extend(repeated.source.any(&has_size).then_some(source));
+            self.loops.push(source);
             repeated.until.iter().chain([&repeated.body]).for_each(|part| _ = self.of(part));
-            self.loops.truncate(outer);
+            self.loops.pop();
             return self.point(Rule::Largest, vec![]);
         }
 
@@ -160,10 +159,8 @@ impl<'a> Flow<'a> {
         let operands = self.operands(e, parts);
         // The type of an iterator or a closure does not tell what it yields.
         let is_truth = e.ty == Ty::Bool && !matches!(e.node, Node::Builtin(..) | Node::Lambda(_));
-        let range = self.algorithm.sort(&e.ty).and_then(|sort| sort.range());
-        let rule = rule(e, range.as_ref().is_some_and(|range| *range.start() < 0));
-        let point = self.point(rule, if is_truth { vec![] } else { operands });
-        if let Some(range) = range {
+        let point = self.point(rule(self.algorithm, e), if is_truth { vec![] } else { operands });
+        if let Some(range) = self.algorithm.sort(&e.ty).and_then(|sort| sort.range()) {
             self.points[point].ceiling = (*range.end()).min(self.limit.into()) as u64;
         }
         point
@@ -193,9 +190,16 @@ impl<'a> Flow<'a> {
                 self.bind(pattern, parts[0]);
                 vec![]
             }
-            Node::Set(place, _) => {
+            Node::Set(place, new) => {
                 // A step that is repeated k times adds k.
-                let value = self.point(Rule::Sum, [&parts[1..], &self.loops].concat());
+                let may_add = |part: &Expr| {
+                    matches!(part.node, Node::Call(..))
+                        || matches!(rule(self.algorithm, part), Rule::Sum)
+                };
+                if new.any(&may_add) {
+                    parts.extend(&self.loops);
+                }
+                let value = self.point(Rule::Sum, parts.split_off(1));
                 self.assign(place, value);
                 vec![]
             }
@@ -303,17 +307,21 @@ impl Point {
     }
 }
 
-fn rule(e: &Expr, is_signed: bool) -> Rule {
+fn rule(algorithm: &Typed, e: &Expr) -> Rule {
     use WordOp::*;
 
-    let difference = if is_signed { Rule::Sum } else { Rule::Largest };
+    let is_signed = |e: &Expr| {
+        algorithm.sort(&e.ty).and_then(|sort| sort.range()).is_some_and(|range| *range.start() < 0)
+    };
+    let difference = if is_signed(e) { Rule::Sum } else { Rule::Largest };
     match &e.node {
         Node::Nat(k) => Rule::Fixed(*k),
         Node::Op(Op::Add, ..) => Rule::Sum,
         Node::Op(Op::Sub, ..) => difference,
         Node::Op(Op::Mul, ..) => Rule::Product,
-        Node::Builtin(op, _) => match op {
+        Node::Builtin(op, args) => match op {
             Builtin::Word(op) => match op {
+                Cast if is_signed(&args[0]) && !is_signed(e) => UNBOUNDED,
                 And | Or | Xor | ShiftRight | Cast | CountOnes => Rule::Largest,
                 CheckedAdd | SaturatingAdd | WrappingAdd | CheckedSub => Rule::Sum,
                 CheckedMul | SaturatingMul | WrappingMul | ShiftLeft | Pow => Rule::Product,
