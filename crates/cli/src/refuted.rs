@@ -44,6 +44,8 @@ pub struct Refuted {
     runs: Option<Runs>,
     /// Whether a run violates the claim of the condition.
     has_run: bool,
+    /// The program takes the step of the counterexample from an initial state.
+    is_initial: bool,
     advice: String,
 }
 
@@ -117,13 +119,18 @@ fn one(
     let about = about(&condition.name);
     let explanation = refutation::explain_within(problem, algorithm, condition, model, timeout);
     let runs = runs.filter(|_| condition.kind != ConditionKind::Initial).cloned();
+    let replay = refutation::replay_within(problem, &*entry.machine, condition, model, timeout);
+    let is_initial = replay == Replay::Same
+        && matches!(condition.kind, ConditionKind::Inductive | ConditionKind::Property)
+        && refutation::starts_initially(problem, &*entry.machine, condition, model);
     Refuted {
         name: condition.name.clone(),
         doc: algorithm.spec(&about).map_or(String::new(), |spec| spec.doc.replace('\n', " ")),
-        replay: refutation::replay_within(problem, &*entry.machine, condition, model, timeout),
+        replay,
+        is_initial,
         is_overflow: refutation::is_forged_overflow(problem, condition, model),
         has_run: false,
-        advice: advice(entry, problem, condition, &about, &explanation, runs.as_ref()),
+        advice: advice(entry, problem, condition, &about, &explanation, runs.as_ref(), is_initial),
         about,
         explanation,
         runs,
@@ -315,6 +322,7 @@ fn advice(
     about: &str,
     explanation: &Explanation,
     runs: Option<&Runs>,
+    is_initial: bool,
 ) -> String {
     let command = |check: &str| format!("`{check}` shows the run");
     let found = |wanted: &dyn Fn(&str, &str) -> bool| runs.and_then(|runs| runs.find(wanted));
@@ -371,6 +379,12 @@ fn advice(
         return format!(
             "the round `{round}` has no formula, so no invariant can be proved: rewrite the place \
              that is listed as not covered, or rely on `check`"
+        );
+    }
+    if is_initial {
+        return format!(
+            "no invariant can exclude an initial state: repair the algorithm, weaken `{about}`, or \
+             exclude this case with `#[initial]` or `#[safety]`"
         );
     }
     strengthening(entry, condition, about, explanation, runs)
@@ -490,7 +504,9 @@ impl Refuted {
             "{} is {verdict}: its hypotheses hold here, its goal does not",
             self.name
         )];
-        if !self.has_run {
+        if !self.has_run && self.is_initial {
+            lines.push("  this state is initial, so the first round can break the claim".into());
+        } else if !self.has_run {
             lines.push("  no run is known to reach this state, so the claim may be true".into());
         }
         let (plain, tables): (Vec<_>, Vec<_>) =
@@ -554,7 +570,7 @@ impl Refuted {
             "about": self.about, "constants": Value::Object(constants.collect()), "processes": rows.iter().map(row).collect::<Vec<_>>(),
             "broken": self.explanation.broken.as_ref().map_or_else(|why| json!({ "unknown": why }), broken_json), "replay": replay,
             "checked": runs, "unmentioned": self.explanation.unmentioned, "unrelated": self.explanation.unrelated, "advice": self.advice,
-            "has_run": self.has_run,
+            "has_run": self.has_run, "is_initial": self.is_initial,
         })
     }
     /// Whether a run violates the claim of the condition.

@@ -18,7 +18,7 @@ mod read;
 mod replay;
 mod scale;
 
-pub use replay::witness::{Act, Witness, witness};
+pub use replay::witness::{Act, Witness, starts_initially, witness};
 pub use replay::{Replay, is_forged_overflow, replay, replay_within};
 
 use crate::condition::{Condition, Problem};

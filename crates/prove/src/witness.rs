@@ -23,8 +23,9 @@ mod walk;
 
 use crate::requirement::{Requirement, Status};
 use heardof_core::ir::{SpecKind, schedule};
+use heardof_core::typed::Effects;
 use heardof_core::{Datum, Interpreted, Machine, Pid};
-use model::{Fuel, Model};
+use model::{Fuel, Model, STATE, TIME};
 use starts::Start;
 use std::fmt;
 use walk::Walk;
@@ -101,6 +102,9 @@ pub struct Witnesses {
     pub good_phases: Option<Witness>,
     /// Whether `faults` admits Byzantine processes, but no run with one was found.
     pub lacks_byzantine_run: bool,
+    /// The `#[liveness]` predicates of these good phases that read the state, the time or the
+    /// earlier kernel. Other runs may be unable to satisfy them, whatever is delivered later.
+    pub beyond_network: Vec<String>,
     /// What was not found.
     pub missing: Option<Missing>,
 }
@@ -124,6 +128,7 @@ impl From<Missing> for Witnesses {
             sizes_without_run: vec![],
             good_phases: None,
             lacks_byzantine_run: false,
+            beyond_network: vec![],
             missing: Some(missing),
         }
     }
@@ -217,6 +222,7 @@ fn search(
     found.lacks_byzantine_run = lacks_byzantine_run(model, low) && lacks_byzantine_run(model, high);
     if !model.good.is_empty() {
         found.good_phases = Some(good_run(model, low).or_else(|_| good_run(model, high))?);
+        found.beyond_network = beyond_network(model);
     }
     Ok(())
 }
@@ -333,6 +339,15 @@ fn lacks_byzantine_run(model: &Model<'_>, effort: usize) -> bool {
         }
     }
     admits_liars
+}
+
+fn beyond_network(model: &Model<'_>) -> Vec<String> {
+    let history = STATE | TIME | Effects::PAST_KERNEL | Effects::INITIAL_STATE;
+    let is_used = |k| model.good.iter().flat_map(|rules| &rules.rounds).any(|of| of.contains(&k));
+    let specs = model.typed.specs.iter().enumerate().filter(|(k, spec)| {
+        is_used(*k) && spec.kind != SpecKind::Safety && spec.function.effects().intersects(history)
+    });
+    specs.map(|(_, spec)| spec.name.clone()).collect()
 }
 
 /// A run through the good phases.

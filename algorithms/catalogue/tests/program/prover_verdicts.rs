@@ -409,3 +409,69 @@ fn conditions_with_similar_names_have_separate_certificates() {
     assert_eq!(fs::read_dir(project.0.join("proofs")).expect("it was created").count(), 4);
     project.expect("certify proofs p.rs --complete", 0, "x_y: proved, y: proved");
 }
+
+/// `Source` with the count as the input.
+fn with_input(source: &Source) -> String {
+    let text = source.text().replace("Input = ()", "Input = usize");
+    text.replace("input: ()", "k: usize").replace("k: 0", "k")
+}
+
+#[test]
+#[ignore = "slow"]
+fn nested_choices_and_copied_binders_are_proved_and_certified() {
+    let top = "let top = s.set(|i| s.forall(|j| s[j].k <= s[i].k));";
+    let chosen = "top.contains(&if top.contains(&p) { p } else { q })";
+    let rank = "if s.exists(|i| (if s.exists(|j| s[j].k < s[i].k) { s[i].k } else { 0 }) > 0) \
+                { s.n() } else { 0 }";
+    for (name, claim, code) in [
+        ("copied", format!("{top} s.forall_pairs(|p, q| !top.contains(&q) || {chosen})"), 0),
+        ("copied_wrong", format!("{top} s.forall_pairs(|p, q| {chosen})"), 1),
+        ("nested", format!("({rank}) > 0 || s.forall_pairs(|i, j| s[i].k == s[j].k)"), 0),
+        ("nested_wrong", format!("({rank}) == 0"), 1),
+    ] {
+        let claim = format!("#[property] pub fn claim(s: &System<Self>) -> bool {{ {claim} }}");
+        let text = with_input(&Source::new("", &[NEVER_BAD, &claim]));
+        let Some(project) = Project::new(name, &text) else { return };
+
+        let (found, printed) = project.run("prove p.rs --certificates proofs");
+        assert_eq!(found, Some(code), "{printed}");
+        let (found, printed) = project.run("certify --complete proofs p.rs");
+        assert_eq!(found == Some(0), code == 0, "{printed}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_invariant_is_advised_against_an_initial_state() {
+    let small = "#[initial] pub fn small(s: &System<Self>) -> bool { s.forall(|i| s[i].k < 9) }";
+    for (assumption, advice) in [("", "exclude an initial state"), (small, "strengthen the")] {
+        let source = Source::new("p.bad = 7 * p.k == 700;", &[NEVER_BAD, assumption]);
+        let Some(project) = Project::new("initial_state", &with_input(&source)) else { return };
+        let (code, printed) = project.run("prove p.rs");
+        assert!(code == Some(1) && printed.contains(advice), "{printed}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_proof_names_the_runs_that_it_may_not_cover() {
+    let first = "#[liveness] pub fn good(ho: &HeardOf<Self>) -> bool { ho.phase().is_first() }";
+    let alone = "#[initial] pub fn alone(s: &System<Self>) -> bool { s.n() == 1 }";
+    let honest =
+        "#[safety] pub fn net(ho: &HeardOf<Self>) -> bool { ho.count(|_| true) == ho.n() }";
+    let faults = "fn faults(_: &()) -> Faults { Faults::Byzantine { at_most: 1 } } fn init";
+    let cases = [
+        (Source::new("p.bad = true;", &[first, LADDER]).text(), "or the history (`good`)"),
+        (Source::new("", &[NEVER_BAD, alone]).text(), "NO run found with several"),
+        (
+            Source::new("", &[NEVER_BAD, honest]).text().replace("fn init", faults),
+            "NO run found with a Byz",
+        ),
+    ];
+    for (text, expected) in &cases {
+        let Some(project) = Project::new("reservations", text) else { return };
+        let (code, printed) = project.run("prove p.rs");
+        let named = cases.iter().map(|case| case.1).filter(|words| printed.contains(words));
+        assert_eq!((code, named.collect()), (Some(0), vec![*expected]), "{printed}");
+    }
+}

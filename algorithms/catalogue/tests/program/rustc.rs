@@ -110,7 +110,12 @@ fn without_a_toolchain_the_verdict_says_so() {
     let Some(mut project) = Project::new("missing") else { return };
     project.environment.push(("RUSTC", "./absent".into()));
 
-    project.expect("prove p.rs", 0, &["no Rust toolchain", "rustc did NOT confirm the reading"]);
+    project.expect(
+        "prove p.rs",
+        0,
+        &["no Rust toolchain", "NOT confirm the reading: no comparison"],
+    );
+    project.expect("prove p.rs --no-rustc", 0, &["NOT confirm the reading: skipped"]);
     project.expect("check p.rs -n 1 --rustc", 2, &["no Rust toolchain"]);
     project.status("prove p.rs --no-rustc", 0, "skipped");
 }
@@ -174,7 +179,11 @@ fn the_solver_reaches_a_rare_branch_and_a_dead_one_is_named() {
 fn code_that_fails_to_compile_or_to_answer_is_not_proved() {
     let Some(mut project) = Project::new("failures") else { return };
     project.misread("let a = p.log.clone(); let _b = a; p.log = a;", "");
-    project.expect("prove p.rs", 3, &["does not compile", "use of moved value", "p.rs:16:"]);
+    project.expect(
+        "prove p.rs",
+        3,
+        &["does not compile", "use of moved value", "p.rs:16:", "it REJECTS"],
+    );
 
     for (code, flags, reason) in [
         ("std::process::exit(0)", "", "no answer for `A::update`"),

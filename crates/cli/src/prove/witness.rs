@@ -44,13 +44,28 @@ pub fn line(found: &Witnesses) -> Option<String> {
     if let Some(run) = &found.good_phases {
         line += &format!("; good phases for n = {} ({})", run.n, run.extent);
     }
+    if !found.beyond_network.is_empty() {
+        let names = found.beyond_network.join("`, `");
+        line +=
+            &format!(", which also make assumptions about the state or the history (`{names}`)");
+    }
     (!found.runs.is_empty()).then_some(line)
 }
 
-/// What the last line of a success adds if a witness is only finite.
+/// What the last line of a success adds if the witnesses are only finite, or lack a kind of run.
 pub fn reservation<'a>(all: impl Iterator<Item = &'a Witnesses>) -> String {
-    let bound = all.filter_map(Witnesses::bound).min();
-    bound.map_or_else(String::new, |rounds| format!("; assumptions shown to last {rounds} rounds"))
+    let all = Vec::from_iter(all);
+    let mut text = String::new();
+    if let Some(rounds) = all.iter().filter_map(|found| found.bound()).min() {
+        text += &format!("; assumptions shown to last {rounds} rounds");
+    }
+    if all.iter().any(|found| matches!(found.runs[..], [Witness { n: 1, .. }])) {
+        text += "; NO run found with several processes";
+    }
+    if all.iter().any(|found| found.lacks_byzantine_run) {
+        text += "; NO run found with a Byzantine process";
+    }
+    text
 }
 
 /// The field `witnesses` of `--json`.
@@ -72,6 +87,7 @@ pub fn json(found: &Witnesses) -> Value {
         "sizes_without_run": found.sizes_without_run,
         "lacks_byzantine_run": found.lacks_byzantine_run,
         "good_phases": found.good_phases.as_ref().map(one),
+        "beyond_network": found.beyond_network,
         "missing": found.missing.as_ref().map(Missing::to_string),
     })
 }

@@ -80,6 +80,7 @@ impl Confirmation {
     /// The same for several algorithms.
     pub fn summary_of<'a>(all: impl IntoIterator<Item = &'a Confirmation>) -> String {
         let mut never_ran = None;
+        let mut unconfirmed = None;
         for confirmation in all {
             match &confirmation.outcome {
                 Outcome::NoFile => {}
@@ -87,8 +88,13 @@ impl Confirmation {
                 Outcome::Agreed(Agreement { report, .. }) if report.not_compared.is_empty() => {
                     *never_ran.get_or_insert(0) += report.never_ran.len();
                 }
-                _ => return "; rustc did NOT confirm the reading".into(),
+                // An objection to a later file matters more than a comparison that was not made.
+                _ if confirmation.verdict() == Verdict::Holds => unconfirmed = Some(confirmation),
+                _ => return confirmation.reservation(),
             }
+        }
+        if let Some(confirmation) = unconfirmed {
+            return confirmation.reservation();
         }
 
         let except = match never_ran {
@@ -98,6 +104,18 @@ impl Confirmation {
             Some(count) => format!(", except for {count} branches that never ran"),
         };
         format!("; rustc confirmed the reading{except}")
+    }
+
+    /// The end of the last line if the reading is not confirmed.
+    fn reservation(&self) -> String {
+        let reason = match &self.outcome {
+            Outcome::Skipped => "skipped by --no-rustc",
+            Outcome::Failed(_) if self.mismatch().is_some() => "the compiled code DIFFERS",
+            Outcome::Failed(Error::Rejected(_)) => "it REJECTS the file",
+            Outcome::Failed(error) if error.is_unavailable() => "no comparison is possible here",
+            _ => "the comparison is incomplete",
+        };
+        format!("; rustc did NOT confirm the reading: {reason}")
     }
 
     /// The lines above the last, each with its line feed.

@@ -8,9 +8,10 @@ use crate::condition::{Condition, ConditionKind, Problem};
 use crate::finite::{Element, Model};
 use crate::lower::requests;
 use crate::refutation::numbered::numbered;
-use crate::refutation::read::Reader;
+use crate::refutation::read::{Reader, has_symbols};
 use crate::refutation::scale::Scale;
-use heardof_core::machine::{Machine, Moment};
+use heardof_core::ir::SpecKind;
+use heardof_core::machine::{Machine, Moment, Subject};
 use heardof_core::mailbox::{Mailbox, Tape};
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Map, Phase, Pid, Set, Sort};
@@ -88,6 +89,77 @@ pub fn witness(
             .collect::<Result<_, _>>()?;
         Ok(Witness { round, ..step.state_before(before, moment)? })
     })
+}
+
+/// Whether the state of a counterexample is known to be initial, as far as the condition mentions
+/// it. No invariant can exclude such a state.
+pub fn starts_initially(
+    problem: &Problem,
+    machine: &dyn Machine,
+    condition: &Condition,
+    model: &Model,
+) -> bool {
+    // Such a round may be too large to execute.
+    if Scale::of(&problem.terms, model).is_some() {
+        return false;
+    }
+    let Ok(found) = witness(problem, machine, condition, model) else { return false };
+    let reader = Reader { terms: &problem.terms, model };
+    let Some(start) = initial_state(&reader, machine, found) else { return false };
+
+    machine.algorithm().specs.iter().enumerate().all(|(k, spec)| match spec.kind {
+        SpecKind::Initial => machine.holds(k, Subject::State(&start)) == Ok(true),
+        SpecKind::Resilience => {
+            machine.holds(k, Subject::Size(start.now.len(), &start.parameters)) == Ok(true)
+        }
+        _ => true,
+    })
+}
+
+/// A result of `init` that agrees with the model. Inputs that the model leaves open are guessed
+/// from the fields.
+fn initial_state(reader: &Reader<'_>, machine: &dyn Machine, found: Witness) -> Option<SystemData> {
+    let Witness { mut state, inputs, .. } = found;
+    let n = state.now.len();
+    if state.round > 0 || state.kernel.len() < n {
+        return None;
+    }
+
+    let algorithm = machine.algorithm();
+    let is_open = |name: &str, sort: &Sort| {
+        has_symbols(sort) && Reader::symbols(name, sort).iter().all(|s| reader.symbol(s).is_none())
+    };
+    let may_guess =
+        !matches!(algorithm.input, Sort::Struct(..)) && is_open("input", &algorithm.input);
+    let phase = Phase::new(0);
+    let parameters = &state.parameters;
+    let coordinator = machine.coordinator(phase, n, parameters).ok()?;
+
+    for id in Pid::all(n).filter(|p| !state.byzantine.contains(p)) {
+        let now = &state.now[id.index()];
+        let fields = || algorithm.fields.iter().filter(|field| !is_open(field.name, &field.sort));
+        let guesses = fields()
+            .filter(|field| may_guess && field.sort == algorithm.input)
+            .filter_map(|field| now.field(field.name));
+
+        let drew = false.into();
+        let start = Moment {
+            id,
+            n,
+            round: 0,
+            phase,
+            coordinator,
+            parameters,
+            coin: false,
+            request: None,
+            drew,
+        };
+        state.first[id.index()] = guesses
+            .chain([&inputs[id.index()]])
+            .filter_map(|input| machine.init(input, &start).ok())
+            .find(|first| fields().all(|field| first.field(field.name) == now.field(field.name)))?;
+    }
+    Some(SystemData { now: state.first.clone(), ..state })
 }
 
 impl Step<'_> {
