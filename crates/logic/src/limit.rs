@@ -111,8 +111,8 @@ pub fn within<T>(limits: Limits, work: impl FnOnce() -> T) -> Result<T, Exceeded
 /// Counts one step. For loops that may run long without touching a term.
 #[inline]
 pub fn step() {
-    let steps = STEPS_SINCE_CHECK.get() + 1;
-    STEPS_SINCE_CHECK.set(steps);
+    // One access: `LocalKey::set` is slow where the code is optimised for size.
+    let steps = STEPS_SINCE_CHECK.with(|steps| steps.replace(steps.get() + 1)) + 1;
     if steps == STEPS_PER_CHECK {
         check();
     }

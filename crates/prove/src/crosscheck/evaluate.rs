@@ -195,7 +195,9 @@ impl<'a> Evaluator<'a> {
 
     fn bind(&mut self, variable: Var, value: i64) {
         let (time, index) = (self.tick(), variable.0 as usize);
-        self.bindings.resize(self.bindings.len().max(index + 1), None);
+        if self.bindings.len() <= index {
+            self.bindings.resize(index + 1, None);
+        }
         self.bindings[index] = Some(Binding { value, time });
     }
     fn binding(&self, variable: Var) -> Option<Binding> {
@@ -328,7 +330,11 @@ impl<'a> Evaluator<'a> {
     }
 
     fn arguments(&mut self, window: &Window<'_>, arguments: &[Term]) -> Evaluated<Vec<i64>> {
-        arguments.iter().map(|argument| self.value(window, *argument)).collect()
+        let mut values = Vec::with_capacity(arguments.len());
+        for argument in arguments {
+            values.push(self.value(window, *argument)?);
+        }
+        Ok(values)
     }
 
     fn apply(&mut self, window: &Window<'_>, fun: Fun, arguments: &[Term]) -> Evaluated<i64> {

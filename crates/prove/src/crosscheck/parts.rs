@@ -38,10 +38,7 @@ pub(super) fn find<'d>(
                 .and_then(|place| usize::try_from(*place).ok()?.checked_sub(1));
             index.and_then(|index| value.as_sequence()?.get(index))
         }
-        (Selector::Key(sort), _) => {
-            let wanted = keys.split_off(..width(sort)?).ok_or(Obstacle::Unsupported)?;
-            payload(value, sort, wanted)?
-        }
+        (Selector::Key(sort), _) => payload(value, sort, &mut keys)?,
         _ => None,
     };
     match part {
@@ -51,21 +48,25 @@ pub(super) fn find<'d>(
     }
 }
 
-/// The payload at the key with these parts.
+/// The payload at the key whose parts begin `keys`. If there is one, it removes them.
 fn payload<'d>(
     collection: &'d Datum,
     sort: &Sort,
-    wanted: &[i64],
+    keys: &mut &[i64],
 ) -> Result<Option<&'d Datum>, Obstacle> {
     let entries: Vec<(&Datum, &Datum)> = match collection {
         Datum::Map(entries) => entries.iter().collect(),
         Datum::Set(elements) => elements.iter().map(|element| (element, element)).collect(),
         _ => return Err(Obstacle::Unsupported),
     };
+
+    let mut parts = vec![];
     for (key, payload) in entries {
-        let mut parts = vec![];
+        parts.clear();
         encode(Some(key), sort, &mut parts)?;
-        if parts == wanted {
+        // All keys of a sort have the same number of parts.
+        if let Some(later) = keys.strip_prefix(parts.as_slice()) {
+            *keys = later;
             return Ok(Some(payload));
         }
     }
