@@ -18,12 +18,15 @@ mod build;
 mod checkpoint;
 mod intern;
 pub mod linear;
+mod lists;
 mod shape;
 mod show;
 #[cfg(test)]
 mod tests;
 
 pub use checkpoint::Checkpoint;
+use hashbrown::HashTable;
+use lists::Lists;
 pub use show::Wording;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -243,25 +246,17 @@ pub struct Terms {
     extents: Vec<Extent>,
     /// An estimate of the memory that the terms occupy.
     bytes: usize,
-    index: Index,
+    /// All terms, by the hashes of their nodes.
+    index: HashTable<Term>,
     symbols: Vec<Symbol>,
     names: BTreeMap<String, Fun>,
-    variables: Vec<(String, Sort)>,
+    variables: Vec<Sort>,
+    variable_names: Lists<u8>,
     sorts: Vec<String>,
-    free: Vec<Box<[Var]>>,
+    free: Lists<Var>,
     /// The least and the largest variable that is bound within each term.
     bound: Vec<Option<(Var, Var)>>,
 }
-
-#[expect(
-    clippy::disallowed_types,
-    reason = "the default hasher is random; this one has fixed keys"
-)]
-type Index = std::collections::HashMap<
-    TermNode,
-    Term,
-    std::hash::BuildHasherDefault<std::hash::DefaultHasher>,
->;
 
 impl Terms {
     /// No terms yet but the symbol `n`, the number of processes.
@@ -331,16 +326,17 @@ impl Terms {
     /// A new variable; `name` is for people.
     pub fn variable(&mut self, name: &str, sort: Sort) -> Var {
         crate::limit::allocate(size_of::<(String, Sort)>() + name.len());
-        self.variables.push((name.to_string(), sort));
+        self.variables.push(sort);
+        self.variable_names.push(name.as_bytes());
         Var(self.variables.len() as u32 - 1)
     }
     /// The name of a variable.
     pub fn variable_name(&self, var: Var) -> &str {
-        &self.variables[var.0 as usize].0
+        str::from_utf8(self.variable_names.get(var.0 as usize)).expect("it was a string")
     }
     /// The sort of a variable.
     pub fn variable_sort(&self, var: Var) -> Sort {
-        self.variables[var.0 as usize].1
+        self.variables[var.0 as usize]
     }
 
     // Reading.
@@ -368,7 +364,7 @@ impl Terms {
     }
     /// Its free variables, ascending.
     pub fn free(&self, term: Term) -> &[Var] {
-        &self.free[term.0 as usize]
+        self.free.get(term.0 as usize)
     }
     /// How many terms there are; memo tables have this size.
     pub fn len(&self) -> usize {

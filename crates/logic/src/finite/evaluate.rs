@@ -65,10 +65,12 @@ pub(super) struct Evaluation<'a> {
     pub(super) terms: &'a Terms,
     model: &'a Model,
     range: Range,
-    /// The values of the variables, by number.
-    scope: Vec<Option<Element>>,
+    /// The variables with their values, outermost first.
+    scope: Vec<(Var, Element)>,
     /// The numbers among them, outermost first.
     pebbles: Vec<i64>,
+    /// A stack of the arguments of the applications that are being evaluated.
+    arguments: Vec<Element>,
     steps: u64,
 }
 
@@ -79,7 +81,15 @@ impl<'a> Evaluation<'a> {
         formula: Term,
     ) -> Result<Evaluation<'a>, Obstacle> {
         let range = Range::of(terms, model, formula)?;
-        Ok(Evaluation { terms, model, range, scope: Vec::new(), pebbles: Vec::new(), steps: 0 })
+        Ok(Evaluation {
+            terms,
+            model,
+            range,
+            scope: vec![],
+            pebbles: vec![],
+            arguments: vec![],
+            steps: 0,
+        })
     }
     pub(super) fn truth(&mut self, term: Term) -> Result<bool, Obstacle> {
         self.step()?;
@@ -141,16 +151,23 @@ impl<'a> Evaluation<'a> {
     fn reference(&mut self, term: Term) -> Result<Element, Obstacle> {
         let terms = self.terms;
         match terms.node(term) {
-            TermNode::Var(var) => {
-                self.scope.get(var.0 as usize).cloned().flatten().ok_or_else(|| self.missing(term))
-            }
-            TermNode::App(fun, list) if list.is_empty() && Some(*fun) == terms.find("n") => {
+            TermNode::Var(var) => match self.scope.iter().rfind(|(bound, _)| bound == var) {
+                Some((_, value)) => Ok(value.clone()),
+                None => Err(self.missing(term)),
+            },
+            TermNode::App(fun, list) if list.is_empty() && terms.symbol(*fun).name == "n" => {
                 Ok(Element::Number(self.model.n.into()))
             }
             TermNode::App(fun, list) => {
-                let arguments =
-                    list.iter().map(|&t| self.element(t)).collect::<Result<Vec<_>, _>>()?;
-                self.model.apply(*fun, &arguments).cloned().ok_or_else(|| self.missing(term))
+                let first = self.arguments.len();
+                for &argument in list {
+                    let value = self.element(argument)?;
+                    self.arguments.push(value);
+                }
+
+                let value = self.model.look_up(*fun, &mut self.arguments[first..]);
+                self.arguments.truncate(first);
+                value.cloned().ok_or_else(|| self.missing(term))
             }
             TermNode::Ite(c, a, b) => {
                 let taken = if self.truth(*c)? { *a } else { *b };
@@ -232,18 +249,15 @@ impl<'a> Evaluation<'a> {
     /// Gives a variable a value, until [`Evaluation::leave`]; variables are left in the opposite
     /// order.
     pub(super) fn enter(&mut self, var: Var, value: &Element) {
-        let place = var.0 as usize;
-        if self.scope.len() <= place {
-            self.scope.resize(place + 1, None);
-        }
-        self.scope[place] = Some(value.clone());
+        self.scope.push((var, value.clone()));
         if let Element::Number(k) = value {
             self.pebbles.push(*k);
         }
     }
     /// Takes the value away.
     pub(super) fn leave(&mut self, var: Var) {
-        if let Some(Element::Number(_)) = self.scope[var.0 as usize].take() {
+        let (_, value) = self.scope.pop_if(|(last, _)| *last == var).expect("it was entered last");
+        if let Element::Number(_) = value {
             self.pebbles.pop();
         }
     }

@@ -46,14 +46,16 @@ impl Model {
     }
     /// The value of a function; none where its table has none.
     pub fn apply(&self, fun: Fun, arguments: &[Element]) -> Option<&Element> {
-        let key: Vec<Element> = arguments
-            .iter()
-            .map(|argument| match argument {
-                Element::Number(k) if !self.numbers.contains(k) => Element::Elsewhere,
-                _ => argument.clone(),
-            })
-            .collect();
-        self.tables.get(&fun)?.get(&key)
+        self.look_up(fun, &mut arguments.to_vec())
+    }
+    /// Like [`Model::apply`], but turns the arguments into the key of the table.
+    pub(super) fn look_up(&self, fun: Fun, arguments: &mut [Element]) -> Option<&Element> {
+        for argument in &mut *arguments {
+            if matches!(argument, Element::Number(k) if !self.numbers.contains(k)) {
+                *argument = Element::Elsewhere;
+            }
+        }
+        self.tables.get(&fun)?.get(&*arguments)
     }
     /// All subsets of a finite sort; none where there are too many.
     pub(super) fn subsets(&self, element: Sort) -> Option<Vec<Element>> {

@@ -3,6 +3,7 @@
 //! Example: if `x_2` is declared after a checkpoint, the next `x` after the rollback is `x_2` again.
 
 use super::Terms;
+use super::intern::hash_of;
 
 /// How much a [`Terms`] contained at some time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -41,12 +42,14 @@ impl Terms {
             symbols,
             names,
             variables,
+            variable_names,
             sorts,
             free,
             bound,
         } = self;
-        for node in nodes.drain(checkpoint.nodes..) {
-            index.remove(&node);
+        for (position, node) in (checkpoint.nodes..).zip(nodes.drain(checkpoint.nodes..)) {
+            let entry = index.find_entry(hash_of(&node), |term| term.0 as usize == position);
+            entry.expect("every term is in the index").remove();
         }
         facts.truncate(checkpoint.nodes);
         extents.truncate(checkpoint.nodes);
@@ -58,6 +61,7 @@ impl Terms {
             names.remove(&symbol.name);
         }
         variables.truncate(checkpoint.variables);
+        variable_names.truncate(checkpoint.variables);
         sorts.truncate(checkpoint.sorts);
     }
 }

@@ -2,15 +2,22 @@
 
 use super::{Extent, Facts, Sort, Term, TermNode, Terms, Var};
 use crate::limit;
+use rustc_hash::FxBuildHasher;
+use std::hash::BuildHasher;
 
-/// The memory of a term apart from its children and free variables: two copies of the node, its
-/// table entries, and their spare capacity.
+/// The memory of a term apart from its children and free variables: the node, its table entries,
+/// and their spare capacity.
 const BYTES_PER_TERM: usize = 200;
+
+pub(super) fn hash_of(node: &TermNode) -> u64 {
+    FxBuildHasher.hash_one(node)
+}
 
 impl Terms {
     pub(super) fn intern(&mut self, node: TermNode) -> Term {
         limit::step();
-        if let Some(&term) = self.index.get(&node) {
+        let hash = hash_of(&node);
+        if let Some(&term) = self.index.find(hash, |term| self.nodes[term.0 as usize] == node) {
             return term;
         }
         let term = Term(u32::try_from(self.nodes.len()).expect("fewer than 2^32 terms"));
@@ -32,11 +39,11 @@ impl Terms {
         limit::allocate(bytes);
         self.bytes += bytes;
         self.extents.push(extent);
-        self.nodes.push(node.clone());
+        self.nodes.push(node);
         self.facts.push(Facts { open: !free.is_empty(), ..facts });
-        self.free.push(free);
+        self.free.push(&free);
         self.bound.push(bound);
-        self.index.insert(node, term);
+        self.index.insert_unique(hash, term, |term| hash_of(&self.nodes[term.0 as usize]));
         term
     }
     fn facts_of(&self, node: &TermNode) -> Facts {
