@@ -178,6 +178,7 @@ fn a_size_that_the_algorithm_makes_large_gets_a_condition() {
         ("for _ in 0..p.own { p.own += 1; }", true),
         ("let w = vec![true; p.own]; for _ in &w { p.own += 1; }", true),
         ("let c = -1i32; p.own = c as u32 as usize;", true),
+        ("for _ in 0..p.own { let c = p.own + 1; p.own = c; }", true),
         ("p.own += 1_000_000;", true),
         ("p.own = next(p.own) + ctx.n();", false),
         ("p.kept += 1; p.own = 2 * p.kept + p.kept;", false),

@@ -86,7 +86,7 @@ struct Flow<'a> {
     limit: u64,
     points: Vec<Point>,
     cells: BTreeMap<Cell<'a>, usize>,
-    /// The sources of the enclosing loops.
+    /// The sources of the enclosing loops that may add.
     loops: Vec<usize>,
 }
 
@@ -145,9 +145,15 @@ impl<'a> Flow<'a> {
         if let Node::For(repeated) = &e.node {
             let source = self.of(&repeated.source);
             self.bind(&repeated.pattern, source);
-            self.loops.push(source);
+
+            let may_add = |part: &Expr| {
+                matches!(part.node, Node::Call(..))
+                    || matches!(rule(self.algorithm, part), Rule::Sum)
+            };
+            let outer = self.loops.len();
+            self.loops.extend(repeated.body.any(&may_add).then_some(source));
             repeated.until.iter().chain([&repeated.body]).for_each(|part| _ = self.of(part));
-            self.loops.pop();
+            self.loops.truncate(outer);
             return self.point(Rule::Largest, vec![]);
         }
 
@@ -190,15 +196,9 @@ impl<'a> Flow<'a> {
                 self.bind(pattern, parts[0]);
                 vec![]
             }
-            Node::Set(place, new) => {
+            Node::Set(place, _) => {
                 // A step that is repeated k times adds k.
-                let may_add = |part: &Expr| {
-                    matches!(part.node, Node::Call(..))
-                        || matches!(rule(self.algorithm, part), Rule::Sum)
-                };
-                if new.any(&may_add) {
-                    parts.extend(&self.loops);
-                }
+                parts.extend(&self.loops);
                 let value = self.point(Rule::Sum, parts.split_off(1));
                 self.assign(place, value);
                 vec![]
