@@ -24,6 +24,7 @@
 
 use crate::cluster::Charter;
 use crate::members::Members;
+use crate::segment::Marker;
 use heardof_core::datum::{Datum, Sort};
 use heardof_core::value::{DecodeError, Value, take};
 use heardof_core::{MAX_PROCESSES, Pid};
@@ -37,7 +38,7 @@ pub(crate) const HEADER: usize = 26;
 const ORIGIN: u32 = u32::MAX;
 /// The batch names no leader.
 const NOBODY: u16 = u16::MAX;
-/// The batch holds text instead of commands: the new members, or the charter of the cluster.
+/// The batch holds text instead of commands: the new members, the charter, or a marker.
 const CHANGE: u16 = u16::MAX - 1;
 
 /// How long a command may be, in bytes: one slot has to have room for it.
@@ -179,9 +180,21 @@ impl Batch {
     }
 
     pub(crate) fn with_text(origin: u64, number: u64, text: &impl fmt::Display) -> Batch {
-        let header =
-            [&origin.to_le_bytes()[..], &number.to_le_bytes(), &CHANGE.to_le_bytes(), &[0; 8]]
-                .concat();
+        Batch::with_timed_text(origin, number, 0, text)
+    }
+
+    pub(crate) fn with_marker(origin: u64, number: u64, time: u64, marker: &Marker) -> Batch {
+        Batch::with_timed_text(origin, number, time, marker)
+    }
+
+    fn with_timed_text(origin: u64, number: u64, time: u64, text: &dyn fmt::Display) -> Batch {
+        let header = [
+            &origin.to_le_bytes()[..],
+            &number.to_le_bytes(),
+            &CHANGE.to_le_bytes(),
+            &time.to_le_bytes(),
+        ]
+        .concat();
         Batch([header, text.to_string().into_bytes()].concat().into())
     }
 
@@ -194,6 +207,15 @@ impl Batch {
         self.text()?.parse().ok()
     }
 
+    pub(crate) fn marker(&self) -> Option<Marker> {
+        Marker::parse(self.text()?)
+    }
+
+    /// Whether it ends the segment of an algorithm.
+    pub(crate) fn ends_segment(&self) -> bool {
+        matches!(self.marker(), Some(Marker::Seal { .. })) || self.changes().is_some()
+    }
+
     #[inline]
     pub(crate) fn has_commands(&self) -> bool {
         self.0[16..18] != CHANGE.to_le_bytes()
@@ -201,6 +223,23 @@ impl Batch {
 
     fn text(&self) -> Option<&str> {
         if self.has_commands() { None } else { std::str::from_utf8(&self.0[HEADER..]).ok() }
+    }
+
+    pub(crate) fn to_hex(&self) -> String {
+        const DIGITS: &[u8; 16] = b"0123456789abcdef";
+        let mut text = String::with_capacity(2 * self.0.len());
+        for &byte in self.0.iter() {
+            text.push(DIGITS[usize::from(byte >> 4)].into());
+            text.push(DIGITS[usize::from(byte & 15)].into());
+        }
+        text
+    }
+
+    pub(crate) fn from_hex(text: &str) -> Option<Batch> {
+        let digits: Vec<u8> =
+            text.chars().map(|c| c.to_digit(16).map(|d| d as u8)).collect::<Option<_>>()?;
+        let bytes: Vec<u8> = digits.chunks_exact(2).map(|pair| pair[0] << 4 | pair[1]).collect();
+        Batch::from_bytes(&bytes).ok()
     }
 
     fn word(&self, at: usize) -> u64 {
@@ -274,20 +313,11 @@ impl Value for Batch {
         Sort::Text
     }
     fn to_datum(&self) -> Datum {
-        const DIGITS: &[u8; 16] = b"0123456789abcdef";
-        let mut text = String::with_capacity(2 * self.0.len());
-        for &byte in self.0.iter() {
-            text.push(DIGITS[usize::from(byte >> 4)].into());
-            text.push(DIGITS[usize::from(byte & 15)].into());
-        }
-        Datum::Text(text.into())
+        Datum::Text(self.to_hex().into())
     }
     fn from_datum(datum: &Datum) -> Option<Batch> {
         let Datum::Text(text) = datum else { return None };
-        let digits: Vec<u8> =
-            text.chars().map(|c| c.to_digit(16).map(|d| d as u8)).collect::<Option<_>>()?;
-        let bytes: Vec<u8> = digits.chunks_exact(2).map(|pair| pair[0] << 4 | pair[1]).collect();
-        Batch::from_bytes(&bytes).ok()
+        Batch::from_hex(text)
     }
     fn visit(&self, f: &mut dyn FnMut(&dyn Any)) {
         f(self);

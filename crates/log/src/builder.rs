@@ -5,9 +5,10 @@ use crate::erased::BoxedMachine;
 use crate::handle::Launcher;
 use crate::settings::Settings;
 use crate::{
-    Address, Config, Error, Event, LocalReplica, Log, Pending, Protocol, Replicated, RestoreError,
-    Restored, Start, StateMachine,
+    Address, Batches, Config, Error, Event, LocalReplica, Log, Ordering, Pending, Protocol,
+    Replicated, RestoreError, Restored, Start, StateMachine,
 };
+use heardof_core::Described;
 use heardof_net::{NetError, Served};
 use std::convert::Infallible;
 use std::fmt;
@@ -47,6 +48,40 @@ impl Builder {
     /// Sets how the replica enters the cluster.
     pub fn start(self, start: Start) -> Builder {
         Builder { start, ..self }
+    }
+
+    /// Orders the commands with an algorithm that solves `ReplicatedLog`, such as
+    /// `StableLog<Batches>`. Short for `ordering(Ordering::of::<P>())`.
+    pub fn ordered_by<P: Described<Request = Batches, Input = (), Parameters = ()>>(
+        self,
+    ) -> Builder {
+        self.ordering(Ordering::of::<P>())
+    }
+
+    /// Sets the ordering that this replica prefers. The log switches to it, while clients go on, as
+    /// soon as all members run and prefer it. [`Health::ordering`](crate::Health::ordering) shows
+    /// the current one.
+    ///
+    /// If a member lacks the current algorithm, the others switch to the [slots](Ordering::slots).
+    /// So three or more members get another algorithm by restarting one at a time.
+    pub fn ordering(mut self, ordering: Ordering) -> Builder {
+        self.settings.orderings.preferred = ordering;
+        self
+    }
+
+    /// Lets this replica also vote under an ordering that it does not prefer, such as the previous
+    /// version of its algorithm. That is needed if half of the members or more restart together.
+    pub fn accepting(mut self, ordering: Ordering) -> Builder {
+        self.settings.orderings.accepted.push(ordering);
+        self
+    }
+
+    /// Restarts the algorithm from its initial state when it has committed about so many bytes. That
+    /// bounds its memory and its share of a restart, and costs an election. The default is 8 MB, and
+    /// the maximum 256 MB. It has no effect on the slots.
+    pub fn segment_bytes(mut self, bytes: usize) -> Builder {
+        self.settings.orderings.segment_bytes = bytes.min(256 << 20) as u64;
+        self
     }
 
     /// Replaces [`Config::on_event`]. The closure runs on the replica's thread. `tracing` gets the
@@ -180,8 +215,16 @@ impl Builder {
     /// Those of that function.
     pub fn recover<S: Replicated>(self, state: S) -> Result<u64, Error> {
         crate::handle::with_machine(&self.settings, state, |machine| {
-            crate::recover(&self.settings, machine)
+            self.clone().recover_machine(machine)
         })
+    }
+
+    /// Like [`recover`](Builder::recover), for a machine that is to be [run](Builder::run).
+    ///
+    /// # Errors
+    /// Those of [`recover`](crate::recover).
+    pub fn recover_machine<S: StateMachine>(self, machine: S) -> Result<u64, NetError> {
+        crate::run::recover_boxed(&self.settings, BoxedMachine::new(machine))
     }
 
     /// Replicates `machine` for clients that speak `protocol`, as [`run_as`](crate::run_as) does.

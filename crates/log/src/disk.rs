@@ -22,7 +22,7 @@ use crate::environment::{Environment, Job};
 use crate::error::{MachineStep, ReplicaError};
 use crate::fs::{Lock, Mode};
 use crate::injected_bug::{Bug, injected};
-use crate::journal::{Journal, Write, write_snapshot_file};
+use crate::journal::{Journal, RoundEntry, StoredRounds, Write, write_snapshot_file};
 use crate::machine::{FaultCell, StateMachine};
 use crate::replica::{CommitTimer, Past, Replica, Vote};
 use files::{Files, JOURNAL_BYTES, RESERVE, is_full};
@@ -69,6 +69,9 @@ pub struct Disk {
     older_bytes: u64,
     /// Votes of the last incarnation.
     votes: BTreeMap<u64, Vote>,
+    rounds: StoredRounds,
+    /// How many bytes of them the current journal has begun with. No snapshot would free these.
+    carried_bytes: u64,
     /// A write for which there was no space, and when it is tried again.
     stuck: Option<(Write, u64)>,
     snapshots: Snapshots,
@@ -177,7 +180,7 @@ impl Disk {
         let files = Files::new(env, directory);
         let lock = files.lock(owner.process)?;
         files.check_unfinished(&owner, purpose).map_err(|error| files.error(error))?;
-        let loaded = load(&files, &owner, loader)?;
+        let mut loaded = load(&files, &owner, loader)?;
         // What a crash has left: files that were not finished, and those that the snapshot has
         // replaced. The name of the snapshot may not be durable yet if only the process has died.
         env.files.sync_directory(directory).map_err(|error| NetError::Storage {
@@ -196,6 +199,8 @@ impl Disk {
             temporaries: 0,
             older_bytes: 0,
             votes: loaded.past.votes.clone(),
+            rounds: std::mem::take(&mut loaded.rounds),
+            carried_bytes: 0,
             stuck: None,
             snapshots: Snapshots {
                 bytes: loaded.snapshot_bytes,
@@ -231,6 +236,28 @@ impl Disk {
         let has_epoch =
             self.current.as_ref().is_some_and(|(journal, _)| journal.sealed_epoch() == epoch);
         has_epoch && !self.snapshots.is_missing && self.stuck.is_none()
+    }
+
+    /// Whether a restart would find all slots before this one.
+    pub(crate) fn has_slots_before(&self, slot: u64) -> bool {
+        let is_written = self.current.as_ref().is_some_and(|(journal, _)| journal.sealed() >= slot);
+        is_written && !self.snapshots.is_missing && self.stuck.is_none()
+    }
+
+    pub(crate) fn rounds(&self) -> &StoredRounds {
+        &self.rounds
+    }
+
+    /// Adds an entry to the next write. The first one of a segment deletes those of the last.
+    pub(crate) fn store_round(&mut self, segment: u64, entry: RoundEntry) {
+        self.current.iter_mut().for_each(|(journal, _)| journal.put_round(segment, &entry));
+        self.rounds.push(segment, entry);
+    }
+
+    /// Whether all [stored rounds](Disk::store_round) are durable.
+    pub(crate) fn has_written_rounds(&self) -> bool {
+        self.current.as_ref().is_some_and(|(journal, _)| !journal.has_new_rounds())
+            && self.stuck.is_none()
     }
 
     /// The length of the last snapshot.
@@ -283,7 +310,9 @@ impl Disk {
         let file =
             JournalFile::create(&self.files, path, if is_new { &sizes } else { &sizes[1..] })?;
         let has_no_space = file.capacity == 0;
-        let (journal, first) = Journal::new(&self.owner, replica, std::mem::take(&mut self.votes));
+        let votes = std::mem::take(&mut self.votes);
+        let (journal, first) = Journal::with_rounds(&self.owner, replica, votes, &self.rounds);
+        self.carried_bytes = self.rounds.size();
         self.current = Some((journal, file));
         if has_no_space {
             self.save_space(0);
@@ -356,6 +385,7 @@ impl Disk {
     ) -> io::Result<Resumed> {
         let Some((journal, _)) = &mut self.current else { return Ok(vec![]) };
         let is_continuous = journal.note(replica);
+        let had_rounds = journal.has_new_rounds();
         let is_last = self.is_closing && replica.snapshot_slot() < replica.applied();
         let commits = is_continuous
             && (is_last || self.commit_timer.is_due(replica, now, self.files.env.size_divisor));
@@ -396,7 +426,8 @@ impl Disk {
         }
         let needs_snapshot = self.needs_snapshot();
         if self.scarcity.is_none() || self.next.is_some() {
-            let has_written = is_continuous && !resumed.is_empty();
+            let has_written =
+                is_continuous && (!resumed.is_empty() || had_rounds && self.has_written_rounds());
             resumed.extend(self.rotate(replica, now, has_written, needs_snapshot)?);
         } else if needs_snapshot || self.stuck.is_some() && self.snapshots.job.is_none() {
             resumed.extend(self.free_space(replica, now)?);
@@ -418,7 +449,11 @@ impl Disk {
     }
 
     fn journal_bytes(&self) -> u64 {
-        self.older_bytes + self.current.as_ref().map_or(0, |(_, file)| file.used)
+        self.older_bytes
+            + self
+                .current
+                .as_ref()
+                .map_or(0, |(_, file)| file.used.saturating_sub(self.carried_bytes))
     }
 
     fn temporary_path(&mut self) -> PathBuf {
@@ -470,7 +505,8 @@ impl Disk {
         mut file: JournalFile,
     ) -> io::Result<Resumed> {
         let Some((old, _)) = &self.current else { return Ok(vec![]) };
-        let (journal, first) = Journal::new(&self.owner, replica, old.votes().clone());
+        let (journal, first) =
+            Journal::with_rounds(&self.owner, replica, old.votes().clone(), &self.rounds);
         if let Err(error) = file.append(&self.files, &first.bytes) {
             file.discard(&self.files);
             return Err(error);
@@ -479,6 +515,7 @@ impl Disk {
             self.current.replace((journal, file)).expect("there was a journal");
         self.publish()?;
         self.older_bytes += old_file.used;
+        self.carried_bytes = self.rounds.size();
         old_file.discard(&self.files);
         let mut resumed = old.take_waits();
         resumed.extend(self.stuck.take().map_or(vec![], |(write, _)| write.done(replica)));
@@ -514,7 +551,8 @@ impl Disk {
             NextJournal::start(&self.files, path)
         });
         let next = next.request(if needs_snapshot { size } else { due });
-        let is_used_up = has_written && used + margin > capacity;
+        // A large segment must not be copied from journal to journal without progress in between.
+        let is_used_up = has_written && used + margin > capacity && used > 2 * self.carried_bytes;
         if !(is_used_up || needs_snapshot) || !next.is_ready() {
             self.next = Some(next);
             return Ok(vec![]);

@@ -2,6 +2,7 @@
 
 use crate::cluster::{ClusterId, Mismatch};
 use crate::machine::Fault;
+use crate::segment::{OrderingId, Segment};
 use heardof_net::NetError;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -80,6 +81,15 @@ pub(crate) enum ReplicaError {
          restored from a copy? Both histories are kept: see \"Two histories\" in the manual"
     )]
     Conflict { slot: u64 },
+    /// This replica is needed in a segment whose algorithm it does not have.
+    #[error(
+        "the log is ordered by {0}, which this program lacks; start the program that has it, or \
+         link it with `Builder::accepting`. Three or more members can also change their algorithm \
+         by restarting one at a time. The stored data is intact"
+    )]
+    UnknownOrdering(OrderingId),
+    #[error("the algorithm of {segment} has failed: {why}; the stored data is intact")]
+    Ordering { segment: Segment, why: String },
     /// An error that concerns this file or directory.
     #[error("{0}: {1}")]
     At(PathBuf, Box<ReplicaError>),

@@ -106,4 +106,16 @@ heardof_core::bugs! {
     TagTooNew "tag-too-new",
     /// A subscriber is not told that a snapshot has replaced entries.
     GapUnreported "gap-unreported",
+    /// Entries that an algorithm commits after a seal are applied.
+    AppliedAfterSeal "applied-after-seal",
+    /// Slots that were decided after a seal are applied.
+    SlotsAfterSeal "slots-after-seal",
+    /// A replica answers a late frame of a segment that it has deleted, from the initial state.
+    DeletedSegmentVotes "deleted-segment-votes",
+    /// A segment starts before its seal is durable.
+    StartedBeforeDurable "started-before-durable",
+    /// A replica that has lost its votes takes part after any seal, also an old one.
+    AnySealAdmits "any-seal-admits",
+    /// In the segment of an algorithm, a read relies on how far a majority has applied the log.
+    ReadWithoutMarker "read-without-marker",
 }

@@ -6,6 +6,7 @@
 //!   mark                 from where to where this journal knows what is decided; before which slot it may have led; from where on it may vote
 //!   lives                the incarnations with which the log began
 //!   standing             the identity of the cluster, and how this replica has joined it
+//!   rounds               what the node of a segment has heard, if an algorithm orders the log
 //! ```
 //!
 //! So each value is written once. A mark is only written with the next vote: a replica that loses
@@ -13,10 +14,12 @@
 
 mod batches;
 mod reading;
+mod rounds;
 mod snapshot;
 
 pub(crate) use batches::{FILLER, TRAILER, Tail};
 pub(crate) use reading::Reading;
+pub(crate) use rounds::{RoundEntry, StoredRounds};
 pub use snapshot::{read_snapshot, write_snapshot};
 pub(crate) use snapshot::{visit_snapshot, write_snapshot_file};
 
@@ -34,6 +37,9 @@ use std::collections::BTreeMap;
 const MARK: u64 = u64::MAX;
 const LIVES: u64 = u64::MAX - 1;
 const STANDING: u64 = u64::MAX - 2;
+/// Unlike the standing, these entries have a round. Earlier releases refuse that, whereas they would
+/// take another number for a slot.
+const ROUNDS: u64 = STANDING;
 /// How many slots a replica may lead beyond what it has applied, before something must be written
 /// again.
 const AHEAD: u64 = 4 * WINDOW;
@@ -66,6 +72,8 @@ pub struct Journal {
     sealed_epoch: u64,
     /// The standing in this journal.
     standing: Standing,
+    /// The node of a segment waits for the next write.
+    has_new_rounds: bool,
 }
 
 /// Bytes to write in one piece, and the instances that wait for them.
@@ -112,6 +120,16 @@ impl Journal {
         replica: &Replica<S>,
         votes: BTreeMap<u64, Vote>,
     ) -> (Journal, Write) {
+        Journal::with_rounds(owner, replica, votes, &StoredRounds::default())
+    }
+
+    /// The same with the rounds of the current segment, so that older journals may be deleted.
+    pub(crate) fn with_rounds<S: StateMachine>(
+        owner: &Owner,
+        replica: &Replica<S>,
+        votes: BTreeMap<u64, Vote>,
+        rounds: &StoredRounds,
+    ) -> (Journal, Write) {
         let (mut bytes, log) = storage::create(owner);
         let noted = replica.applied();
         let mut journal = Journal {
@@ -128,6 +146,7 @@ impl Journal {
             sealed: noted,
             sealed_epoch: 0,
             standing: Standing::default(),
+            has_new_rounds: false,
         };
         let Journal { log, votes, .. } = &mut journal;
         votes.retain(|slot, _| *slot >= noted);
@@ -136,6 +155,7 @@ impl Journal {
             .remembered()
             .iter()
             .for_each(|(slot, batch)| log.put_parts(*slot, None, &[batch.bytes()]));
+        rounds.entries.iter().for_each(|entry| entry.write(rounds.segment, log));
         let first = journal.seal(replica);
         bytes.extend(first.bytes);
         (journal, Write { bytes, ..first })
@@ -144,6 +164,15 @@ impl Journal {
     /// The same, for a journal that may have to go on.
     pub(crate) fn votes(&self) -> &BTreeMap<u64, Vote> {
         &self.votes
+    }
+
+    pub(crate) fn put_round(&mut self, segment: u64, entry: &RoundEntry) {
+        entry.write(segment, &mut self.log);
+        self.has_new_rounds = true;
+    }
+
+    pub(crate) fn has_new_rounds(&self) -> bool {
+        self.has_new_rounds
     }
 
     /// The last write has recorded the decisions before this slot.
@@ -198,6 +227,7 @@ impl Journal {
     /// The next write, if one is due, for example because an instance waits for it.
     pub fn write<S: StateMachine>(&mut self, replica: &Replica<S>) -> Option<Write> {
         let urgent = !self.waits.is_empty()
+            || self.has_new_rounds
             || self.size > MUCH
             || replica.applied() + AHEAD / 2 > self.reserved;
         // Without it a restart before the first vote would count as the loss of the disk.
@@ -205,7 +235,9 @@ impl Journal {
             replica.votes_from() != self.votes_from || *replica.standing() != self.standing;
         // A removed replica exits when the others have stored the change.
         let has_members = self.sealed_epoch != replica.members().epoch;
-        (urgent || has_place || has_members).then(|| self.seal(replica))
+        // The next segment starts only after its seal is durable.
+        let has_seal = (self.sealed + 1..=self.noted).contains(&replica.segment().first);
+        (urgent || has_place || has_members || has_seal).then(|| self.seal(replica))
     }
 
     /// Like [`write`](Journal::write), for a replica that is about to exit: its next start is to
@@ -233,6 +265,7 @@ impl Journal {
             &[&self.reserved.to_le_bytes(), &from.to_le_bytes(), &self.begun.to_le_bytes()],
         );
         self.size = 0;
+        self.has_new_rounds = false;
         Write {
             bytes: self.log.seal().expect("there is a mark"),
             waits: std::mem::take(&mut self.waits),

@@ -58,7 +58,7 @@
 //!
 //! A state that keeps its own storage implements [`DiskState`]. [`Log::submit_once`] retries a
 //! command safely, and [`Log::subscribe`] follows the applied ones. [`Builder`] has the settings
-//! beyond a [`Config`].
+//! beyond a [`Config`], such as [your own algorithm](Builder::ordered_by) for the order of commands.
 //!
 //! A server that speaks a protocol of its own on its sockets implements [`StateMachine`] and
 //! [`Protocol`] instead, and calls [`run()`].
@@ -70,6 +70,7 @@
 //! | `run` | the life of a replica: its start, its epochs, its end |
 //! | [`server`] | its connections. A follower that is behind is served in `server/serving.rs` |
 //! | [`replica`] | its part in the log, without I/O |
+//! | `ordering`, `segment` | an algorithm in the place of the built-in slots, and the segments that it runs in |
 //! | `disk`, [`journal`] | what it stores |
 //! | `directory`, `progress` | where the other replicas are, and how far |
 //! | `cluster`, `standing` | the identity of the cluster, and the place of a data directory in it |
@@ -104,9 +105,11 @@ mod members;
 mod metrics;
 mod network;
 mod operation;
+mod ordering;
 mod progress;
 pub mod replica;
 mod run;
+mod segment;
 pub mod server;
 mod sessions;
 mod settings;
@@ -143,6 +146,7 @@ pub use machine::{
 pub use members::{Member, Members};
 pub use metrics::{Metrics, Sample};
 pub use operation::OperationError;
+pub use ordering::{Batches, Ordering};
 pub use progress::{Health, Progress, Role};
 pub use replica::{
     Answered, Begun, ForwardReason, Incarnations, Past, Replica, VOTES, Vote, WINDOW,

@@ -74,6 +74,9 @@ pub enum OperationError {
     /// on, and the earlier files are intact.
     #[error("the state cannot be copied: {0}")]
     CopyFailed(String),
+    /// The [ordering](crate::Ordering) of this name chooses its own leader, if it has one.
+    #[error("the ordering `{0}` offers no transfer of the leadership")]
+    NotOffered(String),
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -142,6 +145,7 @@ pub(crate) fn format_answer(answer: &Answer) -> String {
         Err(OperationError::NoCertificates) => "failed no-certificates".into(),
         Err(OperationError::Certificates(why)) => format!("failed certificates {why}"),
         Err(OperationError::CopyFailed(why)) => format!("failed copy {why}"),
+        Err(OperationError::NotOffered(name)) => format!("failed not-offered {name}"),
         Err(other) => format!("failed other {other}"),
     }
 }
@@ -159,6 +163,7 @@ pub(crate) fn parse_answer(text: &str) -> Answer {
         ["failed", "no-certificates"] => Err(OperationError::NoCertificates),
         ["failed", "certificates", why] => Err(OperationError::Certificates(why.into())),
         ["failed", "copy", why] => Err(OperationError::CopyFailed(why.into())),
+        ["failed", "not-offered", name] => Err(OperationError::NotOffered(name.into())),
         ["failed", ..] => Err(OperationError::Connection(io::Error::other(text))),
         _ => Err(OperationError::Unsupported),
     }

@@ -12,6 +12,7 @@
 //!   cluster ID FOUNDER..  or  founders FOUNDER..    its credentials
 //!   history SLOT HASH                               of its log before that slot
 //!   conflict SLOT                                   the sender stops, because two logs differ before that slot
+//!   orderings SEGMENT PREFERRED,ACCEPTED,..         unless the sender knows only the slots
 //!   time NANOSECONDS                                when the question was sent; the answer repeats it
 //! ```
 //!
@@ -21,6 +22,7 @@
 use crate::Location;
 use crate::cluster::{ClusterId, Credentials, Founders};
 use crate::machine::digests::{AnswerSums, Digest, Digests};
+use crate::segment::{OrderingId, Segment, Support};
 use std::fmt;
 use std::net::SocketAddr;
 use std::num::NonZeroU64;
@@ -109,6 +111,36 @@ pub struct Health {
     pub(crate) protocol: u32,
     /// It is ready, and no replica has reported more slots than it has applied.
     pub(crate) is_caught_up: bool,
+    pub(crate) segment: Segment,
+    /// All members prefer another ordering than the current one.
+    pub(crate) is_switching: bool,
+}
+
+impl Health {
+    /// The name of the current [ordering](crate::Ordering): `slots`, or that of an algorithm.
+    pub fn ordering(&self) -> &str {
+        self.segment.ordering.name()
+    }
+
+    /// Tells the versions and parameters of an algorithm apart. `None` for the slots.
+    pub fn ordering_fingerprint(&self) -> Option<u64> {
+        match self.segment.ordering {
+            OrderingId::Slots => None,
+            OrderingId::Algorithm { fingerprint, .. } => Some(fingerprint),
+        }
+    }
+
+    /// The first slot of the current segment; 0 before the first seal.
+    pub fn segment(&self) -> u64 {
+        self.segment.first
+    }
+}
+
+/// The first slot of a replica's segment, and the orderings that it can run.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct OrderingReport {
+    pub(crate) segment: u64,
+    pub(crate) support: Support,
 }
 
 /// The sender of a heartbeat.
@@ -154,6 +186,7 @@ pub(crate) struct Heartbeat {
     pub(crate) histories: Vec<(u64, NonZeroU64)>,
     /// The slot before which the sender has found two logs.
     pub(crate) conflict: Option<u64>,
+    pub(crate) orderings: OrderingReport,
     pub(crate) time: Option<u64>,
 }
 
@@ -243,6 +276,12 @@ impl Heartbeat {
                 ["history", slot, hash, ..] => {
                     beat.histories.push((slot.parse().ok()?, hash.parse().ok()?))
                 }
+                ["orderings", segment, support, ..] => {
+                    beat.orderings = OrderingReport {
+                        segment: segment.parse().ok()?,
+                        support: Support::parse(support)?,
+                    }
+                }
                 ["time", time, ..] => beat.time = Some(time.parse().ok()?),
                 _ => {}
             }
@@ -296,6 +335,9 @@ impl fmt::Display for Heartbeat {
         }
         self.histories.iter().try_for_each(|(slot, hash)| writeln!(f, "history {slot} {hash}"))?;
         self.conflict.iter().try_for_each(|slot| writeln!(f, "conflict {slot}"))?;
+        if self.orderings != OrderingReport::default() {
+            writeln!(f, "orderings {} {}", self.orderings.segment, self.orderings.support)?;
+        }
         self.time.iter().try_for_each(|time| writeln!(f, "time {time}"))
     }
 }

@@ -37,12 +37,14 @@
 //! | `snapshots` | all that is applied, for a replica that is further behind, and for the disk |
 //! | `own_storage` | the commits of a state machine that keeps its state on disk |
 //! | `membership` | which replicas there are, and how that changes |
+//! | `chain`, `offers` | the segment, if an algorithm replaces the instances; what this replica asks it to commit |
 //! | `clock` | the time of the log |
 //! | `checkpoints` | the slots at which replicas compare their states |
 //! | `integrity` | the hash of the applied log; the failure that has stopped this replica |
 
 mod answers;
 mod catch_up;
+mod chain;
 mod checkpoints;
 mod clock;
 mod commands;
@@ -51,6 +53,7 @@ mod integrity;
 mod leadership;
 mod log;
 mod membership;
+mod offers;
 mod own_storage;
 mod proposals;
 mod reads;
@@ -199,6 +202,7 @@ impl<S: StateMachine> Replica<S> {
             && self.knows_epoch()
             && !self.is_learner()
             && !self.has_failed()
+            && self.supports_segment()
     }
 
     /// Whether it follows the log without a vote. Its process id is the one after those of the
@@ -266,6 +270,7 @@ impl<S: StateMachine> Replica<S> {
             return;
         }
         self.abandon_learned(node, now);
+        self.abandon_void(node, now);
         let has_applied = self.leadership.timer.turn(now, patience, self.applied);
         if has_applied {
             self.clock.applied_at = now;
@@ -326,6 +331,9 @@ impl<S: StateMachine> Replica<S> {
         self.applied += 1;
         self.log.push(batch.bytes(), self.integrity.history);
         self.integrity.extend(batch);
+        if self.has_algorithm() && batch.origin() == self.incarnation {
+            self.close_offers(batch.number());
+        }
         if !batch.has_commands() {
             match (batch.changes(), batch.charter()) {
                 (Some(members), _) if members.epoch == self.membership.members.epoch + 1 => {
@@ -334,7 +342,10 @@ impl<S: StateMachine> Replica<S> {
                 // The leader has proposed it more than once.
                 (Some(_), _) => {}
                 (None, Some(charter)) => self.apply_charter(charter),
-                (None, None) => return self.fail(ReplicaError::UnknownEntry { slot }),
+                (None, None) => match batch.marker() {
+                    Some(marker) => self.apply_marker(marker, batch.origin()),
+                    None => return self.fail(ReplicaError::UnknownEntry { slot }),
+                },
             }
         }
         let before = self.clock.log;
@@ -363,7 +374,7 @@ impl<S: StateMachine> Replica<S> {
             is_lost = true;
         }
         self.leadership.pass(slot, batch.lead());
-        if batch.lead().is_none() && self.leader_of(slot) != self.me && self.leader() != self.me {
+        if batch.lead().is_none() && self.leader_of(slot) != self.me && self.proposer() != self.me {
             // Another replica leads, and was sent them as well.
             self.forwarded.to_propose.clear();
         }

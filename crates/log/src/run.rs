@@ -2,6 +2,7 @@
 
 mod admission;
 mod restore;
+mod salvage;
 
 pub(crate) use admission::Admission;
 #[cfg(any(test, feature = "testing"))]
@@ -16,7 +17,7 @@ use crate::erased::BoxedMachine;
 use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
 use crate::operation::CloseOnDrop;
-use crate::server::{Ending, Parts};
+use crate::server::{Ending, Parts, Segmented};
 use crate::settings::Settings;
 use crate::{
     Config, Disk, Event, Location, Members, Protocol, Server, Setup, StateMachine, directory,
@@ -145,10 +146,10 @@ pub(crate) fn run_with<S: StateMachine, F: Protocol>(
 /// # Errors
 /// If the folder has no log of this replica, is in use, or cannot be written.
 pub fn recover<S: StateMachine>(config: &Config, machine: S) -> Result<u64, NetError> {
-    recover_boxed(config, BoxedMachine::new(machine))
+    recover_boxed(&config.clone().into(), BoxedMachine::new(machine))
 }
 
-fn recover_boxed(config: &Config, machine: BoxedMachine<'_>) -> Result<u64, NetError> {
+pub(crate) fn recover_boxed(config: &Settings, machine: BoxedMachine<'_>) -> Result<u64, NetError> {
     let admission = Admission::ask(&Environment::os(), config, &Start::Member)
         .map_err(|error| error.into_public("configuration"))?;
     recover_directory(&admission, config, machine)
@@ -157,7 +158,7 @@ fn recover_boxed(config: &Config, machine: BoxedMachine<'_>) -> Result<u64, NetE
 
 pub(crate) fn recover_directory(
     admission: &Admission,
-    config: &Config,
+    config: &Settings,
     machine: BoxedMachine<'_>,
 ) -> Result<u64, ReplicaError> {
     let Admission { env, own, .. } = admission;
@@ -165,6 +166,11 @@ pub(crate) fn recover_directory(
     let directory = directory.ok_or(ReplicaError::NothingToRecover)?;
     let (disk, mut replica) = admission.restore(directory, Purpose::Recover, machine)?;
     replica.apply_last_votes();
+    let members = admission.members_of(&replica);
+    if let Some(me) = members.place(own.identity()) {
+        let place = (Pid::new(me), members.list.len());
+        salvage::apply_last_rounds(&mut replica, place, disk.rounds(), &config.orderings)?;
+    }
     replica.take_failure().map_or(Ok(()), Err)?;
 
     let mut fork = match Disk::stored_fork(env, directory, &replica)? {
@@ -203,7 +209,7 @@ impl Driver for Scheduler {
         cluster: &Cluster,
     ) -> Result<Served, NetError> {
         let (me, options, clients) = (server.me(), server.options(), server.client_address());
-        serve_on(self, cluster, me, (&options, clients.as_ref()), server).await
+        serve_on(self, cluster, me, (&options, clients.as_ref()), &mut Segmented::new(server)).await
     }
 }
 
@@ -218,6 +224,7 @@ pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
     let Admission { env, own, .. } = admission;
     let _operations = CloseOnDrop(&config.control);
     config.listen.check(own).map_err(ReplicaError::Config)?;
+    config.orderings.check().map_err(ReplicaError::Config)?;
     let (replica, disk, mut members) = admission.open(config, machine)?;
     let mut me = replica.place().0;
     let mut parts: Parts<S, F> = (replica, disk, protocol);

@@ -22,6 +22,7 @@
 //! | `identity` | gives the cluster its identity, and checks that of every other replica |
 //! | `membership`, `joining`, `versions` | which replicas there are, how this one becomes one of them, and which commands all of them know |
 //! | `heartbeats`, `timing`, `comparison` | how far the others are and where; how long they take; whether they have the same state |
+//! | `segments`, `segment_run`, `switching` | runs an algorithm in the place of the slots; chooses the ordering |
 //! | `operations` | transfers of the leadership, snapshots on demand, backups, new certificates |
 //! | `events`, `shutdown` | what the operator learns; how the replica ends |
 
@@ -39,10 +40,13 @@ mod messages;
 mod operations;
 mod peers;
 mod protocol;
+mod segment_run;
+mod segments;
 mod serving;
 mod shutdown;
 mod startup;
 mod streams;
+mod switching;
 mod timing;
 mod transfer;
 mod versions;
@@ -62,6 +66,9 @@ use operations::Operations;
 pub(crate) use peers::MAX_MESSAGE_BYTES;
 use peers::Peers;
 pub use protocol::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Wait, Wake};
+#[cfg(any(test, feature = "testing"))]
+pub(crate) use segments::Recorded;
+pub(crate) use segments::Segmented;
 use serving::Outgoing;
 use shutdown::Shutdown;
 use startup::ASK_PEERS_AGAIN;
@@ -177,6 +184,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let n = members.list.len();
         replica.checkpoint_every(config.compare_every);
         replica.limit_answers(TOO_MUCH_TO_READ);
+        replica.set_support(config.orderings.support(replica.place().1));
+        if config.orderings.preferred.is_algorithm() && !replica.support().preferred.is_algorithm()
+        {
+            let why = "the `#[resilience]` of the algorithm excludes this number of members";
+            config.events.emit(&Event::warn("ordering_unused").with("why", why));
+        }
         Server {
             operations: Operations::new(config),
             events: Events::new(config.events.clone(), disk.as_ref()),
@@ -208,6 +221,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     #[cfg(any(test, feature = "testing"))]
     pub(crate) fn replica(&mut self) -> &mut Replica<S> {
         &mut self.replica
+    }
+
+    /// Whether its state has reached the last segment that it has started.
+    #[cfg(any(test, feature = "testing"))]
+    pub(crate) fn keeps_its_segment(&self) -> bool {
+        self.disk.as_ref().is_none_or(|disk| disk.rounds().segment <= self.replica.segment().first)
     }
 
     /// Where it accepts connections from its start. A joiner opens that port itself.

@@ -3,6 +3,7 @@
 
 use crate::events::EventSink;
 use crate::operation::Control;
+use crate::ordering::Orderings;
 use crate::replica::RETAINED;
 use crate::{Address, Config, Location};
 use std::ops::Deref;
@@ -22,6 +23,7 @@ pub(crate) struct Settings {
     /// How many bytes of slots are kept at least for replicas that are behind.
     pub(crate) retained_log: usize,
     pub(crate) listen: Listen,
+    pub(crate) orderings: Orderings,
     /// Returns true to reload the certificates.
     pub(crate) reloads: Option<StopCondition>,
     /// Belongs to one run of one replica, so a [`Builder`](crate::Builder), which may be a clone,
@@ -71,6 +73,7 @@ impl From<Config> for Settings {
             kept_entries: 0,
             retained_log: RETAINED,
             listen: Listen::default(),
+            orderings: Orderings::default(),
             reloads: None,
             control: Arc::default(),
         }

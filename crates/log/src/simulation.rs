@@ -16,7 +16,8 @@
 //! | `neighbour` | a second cluster at an address of the first |
 //! | `defects`, `state_faults` | errors and wrong results of a state; what may and may not follow from them |
 //! | `absence`, `upgrade` | pauses of hours and days; mixed releases and programs |
-//! | `oracle`, `lockstep` | what must hold |
+//! | `orderings` | the same runs with an algorithm in the place of the slots |
+//! | `oracle`, `lockstep`, `segments` | what must hold |
 //! | [`testing`] | the same world for a user's state |
 
 mod absence;
@@ -32,8 +33,11 @@ mod network;
 mod operations;
 mod operator;
 mod oracle;
+#[cfg(any(test, feature = "canaries"))]
+mod orderings;
 mod random;
 mod restore;
+mod segments;
 mod state_faults;
 mod storage_faults;
 mod store;
@@ -48,6 +52,8 @@ mod volume;
 mod world;
 
 pub use oracle::Coverage;
+#[cfg(any(test, feature = "canaries"))]
+pub use orderings::{ORDERINGS, run_ordered};
 pub use storm::run;
 
 /// A millisecond, in the nanoseconds of the virtual time.

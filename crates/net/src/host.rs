@@ -439,9 +439,7 @@ impl Host {
                 *injected_loss += 1;
                 return Origin::Unknown;
             }
-            let known = node.counters().frames_in;
-            node.handle_frame(*now, from, frame);
-            if node.counters().frames_in > known {
+            if node.accept_frame(*now, from, frame) {
                 heard(node, from, *now);
                 Origin::Peer
             } else {

@@ -16,9 +16,9 @@ use crate::{
 };
 use heardof_core::Pid;
 use heardof_core::process::Process;
-use heardof_core::trace::Header;
+use heardof_core::trace::{Header, Received};
 use heardof_node::{
-    Alarm, App, Config, Counters, Engine, Hosted, InstanceId, LongLived, Node, Output, Timing,
+    Alarm, App, Config, Counters, Engine, InstanceId, LongLived, Node, Output, Timing,
 };
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -77,6 +77,70 @@ pub trait Service<P: Process>: App<P> {
     /// The node refuses a peer, which needs the operator's attention. Called once for each peer and
     /// reason.
     fn refused(&mut self, _refused: &Refused) {}
+
+    /// Offers a frame to a further node that the service runs on the same connections. Returns
+    /// whether it is a valid frame for that node. **No stable API.**
+    #[doc(hidden)]
+    fn take_frame(&mut self, _now: u64, _from: Pid, _frame: &[u8]) -> bool {
+        false
+    }
+
+    /// [`Node::poll_transmit`] of that node. **No stable API.**
+    #[doc(hidden)]
+    fn next_frame(&mut self, _frame: &mut Vec<u8>) -> Option<Pid> {
+        None
+    }
+
+    /// [`sync`](Service::sync) has returned true at this time. **No stable API.**
+    #[doc(hidden)]
+    fn synced(&mut self, _now: u64) {}
+}
+
+/// A node and its service, which may send and receive frames, too.
+struct Serving<'a, P: Process, S> {
+    node: Node<P>,
+    app: &'a mut S,
+}
+
+impl<P: Process, S: Service<P>> Engine for Serving<'_, P, S> {
+    fn handle_start(&mut self, now: u64) {
+        self.node.handle_start(now, self.app);
+    }
+    fn handle_frame(&mut self, now: u64, from: Pid, bytes: &[u8]) {
+        self.accept_frame(now, from, bytes);
+    }
+    fn accept_frame(&mut self, now: u64, from: Pid, bytes: &[u8]) -> bool {
+        if self.app.take_frame(now, from, bytes) {
+            return true;
+        }
+        let known = self.counters().frames_in;
+        self.node.handle_frame(now, from, bytes, self.app);
+        self.counters().frames_in > known
+    }
+    fn handle_timer(&mut self, now: u64) {
+        self.node.handle_timer(now, self.app);
+    }
+    fn handle_durable(&mut self, now: u64, instance: InstanceId, round: u64) -> bool {
+        self.node.handle_durable(now, instance, round, self.app)
+    }
+    fn poll_output(&mut self) -> Option<(InstanceId, Output)> {
+        self.node.poll_output()
+    }
+    fn poll_transmit(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
+        self.node.poll_transmit(frame).or_else(|| self.app.next_frame(frame))
+    }
+    fn poll_timer(&self) -> Option<u64> {
+        self.node.poll_timer()
+    }
+    fn unfinished(&self, instance: InstanceId) -> Vec<Pid> {
+        self.node.unfinished(instance)
+    }
+    fn counters(&self) -> &Counters {
+        self.node.counters()
+    }
+    fn take_received(&mut self) -> Vec<Received> {
+        self.node.take_received()
+    }
 }
 
 /// What a [`Service`] may ask of its node beyond the [`ServeOptions`].
@@ -193,7 +257,7 @@ pub async fn serve_on<P: Process>(
     service: &mut impl Service<P>,
 ) -> Result<Served, NetError> {
     let (mut host, node) = open(cluster, me, options, service)?;
-    let mut hosted = Hosted { node, app: service };
+    let mut hosted = Serving { node, app: service };
     hosted.app.begin(&mut hosted.node);
     hosted.handle_start(0);
     let mut clients = host.clients(cluster, me, clients)?;
@@ -211,6 +275,7 @@ pub async fn serve_on<P: Process>(
         host.settle(&mut hosted, &mut listen)?;
         let durable = hosted.app.sync(&mut hosted.node, host.time())?;
         if durable {
+            hosted.app.synced(nanos(host.elapsed()));
             // Others wait for what has waited for the disk.
             host.settle(&mut hosted, &mut listen)?;
         }

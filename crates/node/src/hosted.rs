@@ -42,6 +42,12 @@ pub trait Engine {
     fn take_received(&mut self) -> Vec<Received> {
         vec![]
     }
+    /// Handles a frame, and returns whether it is a valid one of this cluster.
+    fn accept_frame(&mut self, now: u64, from: Pid, bytes: &[u8]) -> bool {
+        let known = self.counters().frames_in;
+        self.handle_frame(now, from, bytes);
+        self.counters().frames_in > known
+    }
 }
 
 impl<P: Process, A: App<P>> Engine for Hosted<P, A> {

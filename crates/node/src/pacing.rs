@@ -230,6 +230,15 @@ impl Pacing {
         self.trust.get(q.index()) == Some(&Trust::Suspected)
     }
 
+    pub(crate) fn suspect(&mut self, q: Pid) {
+        if self.has_shortcuts()
+            && q != self.me
+            && let Some(trust) = self.trust.get_mut(q.index())
+        {
+            *trust = Trust::Suspected;
+        }
+    }
+
     /// Notes a frame of `q`.
     pub(crate) fn heard(&mut self, q: Pid) {
         self.links.note_frame(q);

@@ -4,21 +4,39 @@
 //! log-canaries 2000            each bug has to be found within so many seeds, and none where nothing is injected
 //! log-canaries campaign 0 20000   these seeds without a bug, on all cores; prints what the runs have covered
 //! log-canaries trace 17        one seed, with its events
+//! log-canaries bug Twice 2000  only this bug
 //! ```
+//!
+//! `campaign` and `trace` take an ordering as their last word: `slots` (the default), `raft`,
+//! `stable_log`, or `mixed` for changes among them.
 
 use heardof_log::injected_bug::{Bug, inject};
-use heardof_log::simulation::{Coverage, run};
+use heardof_log::simulation::{Coverage, ORDERINGS, run_ordered};
 use std::ops::Range;
 use std::panic::{catch_unwind, set_hook};
 use std::process::ExitCode;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-const USAGE: &str = "usage: log-canaries [SEEDS] | campaign FIRST COUNT | trace SEED, for \
-                     example: log-canaries campaign 0 20000";
+const USAGE: &str = "usage: log-canaries [SEEDS] | bug NAME SEEDS | campaign FIRST COUNT [ORDERING] \
+                     | trace SEED [ORDERING], for example: log-canaries campaign 0 20000 raft";
+
+/// The bugs that only a log with segments can have.
+const OF_SEGMENTS: [Bug; 6] = [
+    Bug::AppliedAfterSeal,
+    Bug::SlotsAfterSeal,
+    Bug::DeletedSegmentVotes,
+    Bug::StartedBeforeDurable,
+    Bug::AnySealAdmits,
+    Bug::ReadWithoutMarker,
+];
 
 /// The seeds that have failed, with the first line of the reason; and what the others have covered.
-fn simulate(seeds: Range<u64>, stops_at_failure: bool) -> (Vec<(u64, String)>, Coverage) {
+fn simulate(
+    ordering: &str,
+    seeds: Range<u64>,
+    stops_at_failure: bool,
+) -> (Vec<(u64, String)>, Coverage) {
     let (seeds, results, has_failed) =
         (Mutex::new(seeds), Mutex::new((vec![], Coverage::new())), AtomicBool::new(false));
     let next = || {
@@ -30,7 +48,7 @@ fn simulate(seeds: Range<u64>, stops_at_failure: bool) -> (Vec<(u64, String)>, C
     };
     let work = || {
         while let Some(seed) = next() {
-            let outcome = catch_unwind(|| run(seed, false));
+            let outcome = catch_unwind(|| run_ordered(ordering, seed, false));
             let (failures, coverage) = &mut *results.lock().expect("no worker panics");
             match outcome {
                 Ok(covered) => covered
@@ -62,55 +80,71 @@ fn simulate(seeds: Range<u64>, stops_at_failure: bool) -> (Vec<(u64, String)>, C
     (failures, coverage)
 }
 
-fn campaign(first: u64, count: u64) -> bool {
-    let (failures, coverage) = simulate(first..first + count, false);
+fn campaign(ordering: &str, first: u64, count: u64) -> bool {
+    let (failures, coverage) = simulate(ordering, first..first + count, false);
     coverage.iter().for_each(|(event, count)| println!("{count:>10} {event}"));
     failures.iter().for_each(|(seed, why)| println!("seed {seed}: {why}"));
     println!("{} of {count} runs failed", failures.len());
     failures.is_empty()
 }
 
+fn is_found(bug: Option<Bug>, ordering: &str, seeds: u64) -> bool {
+    inject(bug);
+    let name = bug.map_or(format!("nothing ({ordering})"), |bug| format!("{bug:?}"));
+    let failures = simulate(ordering, 0..seeds, true).0;
+    match failures.first() {
+        Some((seed, why)) => println!("{name:<20} found by seed {seed}: {why}"),
+        None => println!("{name:<20} not found in {seeds} seeds"),
+    }
+    !failures.is_empty()
+}
+
+fn find_bug(bug: Bug, seeds: u64) -> bool {
+    is_found(Some(bug), if OF_SEGMENTS.contains(&bug) { "mixed" } else { "slots" }, seeds)
+}
+
 fn find_bugs(seeds: u64) -> bool {
-    let is_as_expected = |bug: Option<Bug>| {
-        inject(bug);
-        let (failures, name) =
-            (simulate(0..seeds, true).0, bug.map_or("nothing".into(), |bug| format!("{bug:?}")));
-        match failures.first() {
-            Some((seed, why)) => println!("{name:<20} found by seed {seed}: {why}"),
-            None => println!("{name:<20} not found in {seeds} seeds"),
+    let missed = Bug::ALL.iter().filter(|bug| !find_bug(**bug, seeds)).count();
+    let false_alarms =
+        ["slots", "mixed"].iter().filter(|ordering| is_found(None, ordering, seeds)).count();
+    missed + false_alarms == 0
+}
+
+/// Whether the result is as expected; `None` for wrong arguments.
+fn execute(words: &[&str]) -> Option<bool> {
+    let (ordering, words) = match words {
+        ["campaign" | "trace", .., last] if ORDERINGS.contains(last) => {
+            (*last, &words[..words.len() - 1])
         }
-        failures.is_empty() == bug.is_none()
+        _ => ("slots", words),
     };
-    Bug::ALL
-        .iter()
-        .copied()
-        .map(Some)
-        .chain([None])
-        .map(is_as_expected)
-        .filter(|is_right| !is_right)
-        .count()
-        == 0
+    if let ["trace", seed] = words {
+        run_ordered(ordering, seed.parse().ok()?, true);
+        return Some(true);
+    }
+
+    // A panic is what is looked for.
+    set_hook(Box::new(|_| {}));
+    Some(match words {
+        [] => find_bugs(2000),
+        [seeds] => find_bugs(seeds.parse().ok()?),
+        ["bug", name, seeds] => {
+            let bug = Bug::ALL.iter().find(|bug| format!("{bug:?}") == *name)?;
+            find_bug(*bug, seeds.parse().ok()?)
+        }
+        ["campaign", first, count] => campaign(ordering, first.parse().ok()?, count.parse().ok()?),
+        _ => return None,
+    })
 }
 
 fn main() -> ExitCode {
     let words: Vec<String> = std::env::args().skip(1).collect();
-    let numbers: Vec<u64> = words.iter().filter_map(|word| word.parse().ok()).collect();
-    if let (["trace", _], [seed]) =
-        (&words.iter().map(String::as_str).collect::<Vec<_>>()[..], &numbers[..])
-    {
-        run(*seed, true);
-        return ExitCode::SUCCESS;
-    }
-    // A panic is what is looked for.
-    set_hook(Box::new(|_| {}));
-    let is_right = match (words.len(), &numbers[..]) {
-        (0, _) => find_bugs(2000),
-        (1, [seeds]) => find_bugs(*seeds),
-        (3, [first, count]) if words[0] == "campaign" => campaign(*first, *count),
-        _ => {
+    match execute(&words.iter().map(String::as_str).collect::<Vec<_>>()) {
+        Some(true) => ExitCode::SUCCESS,
+        Some(false) => ExitCode::FAILURE,
+        None => {
             eprintln!("{USAGE}");
-            return ExitCode::from(2);
+            ExitCode::from(2)
         }
-    };
-    if is_right { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    }
 }

@@ -4,7 +4,7 @@ use super::files::Files;
 use crate::error::ReplicaError;
 use crate::fs::{File, Mode};
 use crate::injected_bug::{Bug, injected};
-use crate::journal::{Reading, Tail, visit_snapshot};
+use crate::journal::{Reading, StoredRounds, Tail, visit_snapshot};
 use crate::machine::StateMachine;
 use crate::replica::{HeadSplitter, Past, Replica};
 use crate::standing::Standing;
@@ -77,6 +77,7 @@ impl<S: StateMachine> Loader for Replica<S> {
 pub(super) struct Loaded {
     pub(super) past: Past,
     pub(super) standing: Standing,
+    pub(super) rounds: StoredRounds,
     /// The journals know of no slot from this one on that was applied.
     pub(super) journaled: u64,
     /// The number of the snapshot, or 0; and its length.
@@ -155,8 +156,9 @@ pub(super) fn load(
             .map_or(Ok(()), |failure| Err(failure.at(files.path("journal", number))))?;
     }
     let journaled = reading.applied();
+    let rounds = std::mem::take(&mut reading.rounds);
     let (past, standing) = reading.end();
-    Ok(Loaded { past, standing, journaled, first, snapshot_bytes, filled })
+    Ok(Loaded { past, standing, rounds, journaled, first, snapshot_bytes, filled })
 }
 
 /// Refuses a journal whose end no crash can have left. Earlier releases name a journal before its

@@ -163,6 +163,7 @@ impl Disk {
             .map_err(|error| files.error(error))?;
 
         self.votes.clear();
+        self.rounds = Default::default();
         self.replace(replica)?;
         Ok(files.remove_durably(&marker).map_err(|error| files.error(error))?)
     }

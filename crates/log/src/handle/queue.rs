@@ -279,7 +279,8 @@ pub(crate) struct Program<S: Replicated> {
 /// How far the first handle is from being given out.
 enum Opening {
     Starting,
-    /// The replica has been able to answer since this time, but the cluster has no identity.
+    /// The replica has been able to answer since this time, but the cluster has no identity, or is
+    /// about to switch its ordering.
     AwaitsUpgrade {
         since: u64,
     },
@@ -330,6 +331,7 @@ impl<S: Replicated> Program<S> {
             self.queue.is_upgraded.store(true, Ordering::Relaxed);
             self.requests.borrow_mut().format = Format::Cbor;
         }
+        let is_settled = is_upgraded && !health.is_switching;
         let status = Status {
             applied: figures.applied,
             takes_part: figures.takes_part,
@@ -347,7 +349,7 @@ impl<S: Replicated> Program<S> {
         drop(requests);
         if has_started {
             self.propose_verdicts();
-            self.open(is_upgraded);
+            self.open(is_settled);
         }
     }
 
@@ -362,14 +364,14 @@ impl<S: Replicated> Program<S> {
     }
 
     #[inline]
-    fn open(&mut self, is_upgraded: bool) {
+    fn open(&mut self, is_settled: bool) {
         match self.opening {
             Opening::Done => {}
-            Opening::Starting if !is_upgraded => {
+            Opening::Starting if !is_settled => {
                 self.opening = Opening::AwaitsUpgrade { since: self.system.unix_time() }
             }
             Opening::AwaitsUpgrade { since }
-                if !is_upgraded && self.system.unix_time().abs_diff(since) < UPGRADE_TIMEOUT => {}
+                if !is_settled && self.system.unix_time().abs_diff(since) < UPGRADE_TIMEOUT => {}
             Opening::Starting | Opening::AwaitsUpgrade { .. } => {
                 self.opening = Opening::Done;
                 let opening = self.queue.waiting().opening.take();

@@ -1,7 +1,7 @@
 //! Reads the journals that were written since a snapshot, the oldest first.
 
 use super::batches::{Tail, visit_journal};
-use super::{LIVES, MARK, STANDING, read_vote};
+use super::{LIVES, MARK, ROUNDS, STANDING, StoredRounds, read_vote};
 use crate::batch::Batch;
 use crate::replica::{Incarnations, Past, Vote};
 use crate::standing::Standing;
@@ -20,6 +20,7 @@ pub(crate) struct Reading {
     /// The slots whose last vote is also their decision, for each journal.
     known: Vec<Range<u64>>,
     entries: BTreeMap<u64, SlotEntry>,
+    pub(crate) rounds: StoredRounds,
 }
 
 /// The last entry for a slot.
@@ -80,7 +81,8 @@ impl Reading {
                 self.has_two_charters |=
                     earlier.is_some_and(|earlier| self.standing.charter != Some(earlier));
             }
-            (MARK | LIVES | STANDING, _) => return None,
+            (ROUNDS, Some(round)) => self.rounds.read(round, bytes)?,
+            (MARK | LIVES, _) => return None,
             (_, Some(round)) => {
                 _ = self.entries.insert(slot, SlotEntry::Voted(read_vote(round, bytes)?))
             }

@@ -59,6 +59,10 @@ impl<S: StateMachine> Replica<S> {
         std::mem::take(&mut self.catch_up.is_behind)
     }
 
+    pub(crate) fn note_behind(&mut self) {
+        self.catch_up.is_behind = true;
+    }
+
     /// Serves a replica that is behind: what the applied slots from `slot` on have decided, as
     /// [`Batch::bytes`], if they are still there.
     pub fn log_from(&self, slot: u64) -> Option<impl Iterator<Item = &[u8]>> {

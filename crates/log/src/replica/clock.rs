@@ -101,6 +101,10 @@ impl Clock {
         (self.source == Source::Log).then_some(self.time)
     }
 
+    pub(super) fn is_guessing(&self) -> bool {
+        self.source == Source::Wall
+    }
+
     /// Whether to ask others for it now.
     pub(super) fn asks(&mut self, now: u64) -> bool {
         let asks = self.source != Source::Log

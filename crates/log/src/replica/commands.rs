@@ -44,7 +44,7 @@ pub(super) struct Commands {
     /// not contain the answers.
     pub(super) on_hold: bool,
     /// Commands were forwarded while this replica did not vote, and so to any replica instead of
-    /// the leader.
+    /// the leader; or their route has ended with a segment.
     pub(super) are_misrouted: bool,
     pub(super) retry: Retry,
     /// Memory for records that are put together, used again and again.
@@ -164,8 +164,11 @@ impl<S: StateMachine> Replica<S> {
 
     /// Has all own commands sent again that are not applied.
     pub(super) fn send_again(&mut self) {
-        self.commands.resent_for =
-            if self.leader() == self.me { self.proposals.next } else { self.applied + WINDOW };
+        self.commands.resent_for = if self.leader() == self.me && !self.has_algorithm() {
+            self.proposals.next
+        } else {
+            self.applied + WINDOW
+        };
         let own = self.sessions.of(self.incarnation);
         self.commands.remove_applied((&self.sessions, own), true);
     }

@@ -125,7 +125,7 @@ impl<S: StateMachine> Replica<S> {
             _ if !self.is_member() => {
                 self.next_other(self.leader().index() + self.leadership.timer.expired)
             }
-            Route::Direct => self.leader(),
+            Route::Direct => self.proposer(),
             Route::Through { relay, .. } => relay,
         }
     }
@@ -147,7 +147,7 @@ impl<S: StateMachine> Replica<S> {
                 self.forwarded.to_propose.forget(incarnation);
                 self.take_forwarded(incarnation, records);
             }
-            ForwardReason::PassOn if self.leader() == self.me => {
+            ForwardReason::PassOn if self.proposer() == self.me => {
                 self.take_forwarded(incarnation, records)
             }
             ForwardReason::PassOn => self.forwarded.to_pass_on.push(incarnation, records),
@@ -155,10 +155,14 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Commands to propose. No commands at all: the sender waits for slots to pass.
+    /// Commands to propose. No commands at all: the sender waits for slots to pass, or for a seal.
     fn take_forwarded(&mut self, incarnation: u64, records: &[u8]) {
-        if records.is_empty() {
-            if self.leader() == self.me || self.leader_of(self.applied) == self.me {
+        if self.has_algorithm() && !self.is_member() {
+            // The sender turns to the next replica.
+        } else if self.has_algorithm() && records.is_empty() {
+            self.membership.chain.offers.applicant = Some(incarnation);
+        } else if records.is_empty() {
+            if self.proposer() == self.me || self.leader_of(self.applied) == self.me {
                 self.proposals.empty_slots = WINDOW;
             }
             self.demand_progress();
@@ -171,10 +175,10 @@ impl<S: StateMachine> Replica<S> {
     /// of which incarnation, and the records.
     pub fn forward(&mut self) -> Option<(Pid, ForwardReason, u64, &[u8])> {
         while let Some(Part { incarnation, records }) = self.forwarded.to_pass_on.pop() {
-            if self.leader() != self.me {
+            if self.proposer() != self.me {
                 self.forwarded.passed_on = records;
                 return Some((
-                    self.leader(),
+                    self.proposer(),
                     ForwardReason::Propose,
                     incarnation,
                     &self.forwarded.passed_on,
@@ -189,7 +193,7 @@ impl<S: StateMachine> Replica<S> {
         }
         // A replica that may not vote yet needs one that does something about a leader that has
         // stopped.
-        let reason = if self.is_member() && to != self.leader() {
+        let reason = if self.is_member() && to != self.proposer() {
             ForwardReason::PassOn
         } else if self.commands.is_sent_afresh() {
             ForwardReason::Afresh

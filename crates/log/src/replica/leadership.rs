@@ -205,7 +205,13 @@ impl Leadership {
 impl<S: StateMachine> Replica<S> {
     /// The leader that was elected last. It may lead from a slot on that is not applied yet.
     pub fn leader(&self) -> Pid {
-        self.leadership.last().leader
+        self.membership.chain.leader().unwrap_or_else(|| self.leadership.last().leader)
+    }
+
+    /// The replica that puts the commands of this one into batches.
+    #[inline]
+    pub(super) fn proposer(&self) -> Pid {
+        if self.has_algorithm() { self.me } else { self.leadership.last().leader }
     }
 
     #[inline]
@@ -215,7 +221,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// Hands leadership to `successor`, if this replica leads.
     pub fn hand_over(&mut self, successor: Pid) {
-        self.leadership.successor = Some(successor);
+        self.leadership.successor = Some(successor).filter(|_| !self.has_algorithm());
     }
 
     /// Makes sure that another slot is decided, by an election if the leader is silent.
@@ -233,6 +239,9 @@ impl<S: StateMachine> Replica<S> {
         let expired = self.leadership.timer.expired;
         // The log may go on without this replica.
         self.catch_up.is_behind |= expired > 2;
+        if self.has_algorithm() {
+            return;
+        }
         let known = self.decisions.end(self.applied).max(self.read_to().min(self.applied + WINDOW));
         for slot in self.applied..known {
             self.open_slot(slot, node, now);
@@ -284,7 +293,7 @@ impl<S: StateMachine> Replica<S> {
             return None;
         }
         self.leadership.own_slots = 0;
-        let leader = self.leader();
+        let leader = self.proposer();
         // A leader that is out of reach for this replica would not hear it as a leader either.
         (leader != self.me && self.forwards_to() == leader && self.is_member())
             .then(|| (leader, ForwardReason::Lead, self.me.index() as u64, &[][..]))

@@ -69,6 +69,11 @@ impl Decisions {
         self.remembered = self.remembered.split_off(&(applied + more));
     }
 
+    /// What instances have decided after a seal is void.
+    pub(super) fn discard(&mut self) {
+        self.slots.clear();
+    }
+
     /// An earlier incarnation had applied these slots.
     pub(super) fn remember(&mut self, mut decided: BTreeMap<u64, Batch>) {
         self.remembered.append(&mut decided);

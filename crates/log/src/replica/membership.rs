@@ -6,12 +6,14 @@
 //! ```
 
 use super::Replica;
+use super::chain::Chain;
 use super::recovery::Incarnations;
 use crate::cluster::{Charter, Credentials, Founders};
 use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::members::{Member, Members};
+use crate::segment::Segment;
 use crate::standing::{Standing, Ticket};
 use heardof_core::Pid;
 use std::net::SocketAddr;
@@ -36,6 +38,7 @@ pub(super) struct Membership {
     /// it was added must not ask again.
     pub(super) removed: Vec<u64>,
     pub(super) standing: Standing,
+    pub(super) chain: Chain,
 }
 
 impl<S: StateMachine> Replica<S> {
@@ -129,6 +132,10 @@ impl<S: StateMachine> Replica<S> {
         *proposed = None;
         self.leadership.begin_epoch(self.applied);
         self.set_members(members, self.applied - 1);
+        if self.has_algorithm() {
+            let next = Segment { first: self.applied, ..self.segment().clone() };
+            self.enter_segment(next, self.applied - 1);
+        }
     }
 
     /// Takes the members of a slot or a snapshot. Until then the slots before `applied` were
@@ -295,6 +302,7 @@ impl<S: StateMachine> Replica<S> {
                 epoch,
                 proposed: None,
                 proposed_charter: None,
+                chain: membership.chain.next_epoch(),
                 ..membership
             },
             integrity,

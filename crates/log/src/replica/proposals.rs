@@ -3,6 +3,7 @@
 use super::{MOST, Replica, WINDOW};
 use crate::batch::{Batch, HEADER, ORIGIN_LENGTH, put_origin};
 use crate::machine::StateMachine;
+use crate::segment::Marker;
 use heardof_algorithms::SlotVoting;
 use heardof_node::Node;
 use heardof_node::limits::MAX_ROOM;
@@ -22,7 +23,7 @@ pub(super) struct Proposals {
     /// How many bytes they take together.
     bytes: usize,
     /// The number of the last batch: with the incarnation, it belongs to no other batch.
-    number: u64,
+    pub(super) number: u64,
     /// So many slots are to be decided even if there are no commands.
     pub(super) empty_slots: u64,
 }
@@ -41,6 +42,11 @@ impl Proposals {
         let proposal = self.open.pop_front_if(|proposal| proposal.slot == slot)?;
         self.bytes -= proposal.bytes;
         Some(proposal.number)
+    }
+
+    /// A seal has voided the open slots.
+    pub(super) fn discard(&mut self) {
+        *self = Proposals { number: self.number, ..Proposals::default() };
     }
 
     /// All slots before this one are applied, by taking the state of another replica.
@@ -81,12 +87,14 @@ impl<S: StateMachine> Replica<S> {
             || self.membership.proposed.is_some()
             || self.membership.proposed_charter.is_some()
             || self.leadership.successor.is_some()
+            || self.membership.chain.switch.is_some()
     }
 
     #[inline]
     fn may_propose(&self) -> bool {
         let slot = self.proposals.next;
         slot < self.applied + WINDOW
+            && !self.has_algorithm()
             && self.proposals.bytes < MOST_OPEN
             && self.leader_of(slot) == self.me
             && self.may_vote_in(slot)
@@ -101,7 +109,7 @@ impl<S: StateMachine> Replica<S> {
         self.clock.log > 0 || (self.applied..slot).all(|earlier| self.leader_of(earlier) == self.me)
     }
 
-    /// The batch for this slot: the charter, a change of the replicas, the next leader, or
+    /// The batch for this slot: the charter, a change of the replicas, a seal, the next leader, or
     /// commands.
     fn next_batch(&mut self, slot: u64) -> Batch {
         let (incarnation, number) = (self.incarnation, self.proposals.number);
@@ -117,27 +125,32 @@ impl<S: StateMachine> Replica<S> {
             self.proposals.open.push_back(Proposal { slot, number, bytes: 0 });
             return Batch::new(incarnation, number, None, 0, &[]);
         }
+        if let Some(next) = self.membership.chain.switch.take() {
+            let seal = Marker::Seal { next, admits: None };
+            return Batch::with_marker(incarnation, number, self.clock.time, &seal);
+        }
         if let Some(successor) = self.leadership.successor.take() {
             // It leads a window later, so a window of slots has to be decided.
             self.proposals.empty_slots = WINDOW;
             return Batch::new(incarnation, number, Some(successor), self.clock.time, &[]);
         }
         self.proposals.empty_slots = self.proposals.empty_slots.saturating_sub(1);
-        let batch = self.next_commands(slot);
+        let batch = self.next_commands(slot, self.clock.time);
         let bytes = batch.bytes().len();
         self.proposals.bytes += bytes;
         self.proposals.open.push_back(Proposal { slot, number, bytes });
         batch
     }
 
-    fn next_commands(&mut self, slot: u64) -> Batch {
+    /// `turn` differs by one between consecutive batches.
+    pub(super) fn next_commands(&mut self, turn: u64, time: u64) -> Batch {
         let mut records = std::mem::take(&mut self.commands.scratch);
         records.clear();
         records.shrink_to(MAX_ROOM);
         records.resize(HEADER, 0);
         // Clients of a busy leader would leave no room for those of other replicas: in most slots
         // these come first.
-        if slot % self.membership.n as u64 != self.me.index() as u64 {
+        if turn % self.membership.n as u64 != self.me.index() as u64 {
             self.forwarded.to_propose.fill(&mut records, &mut self.sessions);
         }
         let is_first = records.len() == HEADER;
@@ -150,13 +163,8 @@ impl<S: StateMachine> Replica<S> {
         }
         records.extend_from_slice(own);
         self.forwarded.to_propose.fill(&mut records, &mut self.sessions);
-        let batch = Batch::filled(
-            &mut records,
-            self.incarnation,
-            self.proposals.number,
-            None,
-            self.clock.time,
-        );
+        let batch =
+            Batch::filled(&mut records, self.incarnation, self.proposals.number, None, time);
         self.commands.scratch = records;
         batch
     }

@@ -8,6 +8,9 @@
 //! That majority intersects the one that the read asks. So a replica misses nothing once it has
 //! applied all slots in which the asked replicas may have voted. This needs no leader and no clock.
 //!
+//! An algorithm does not say who has voted. In its segments a read waits for a marker that was
+//! created after the read began, and therefore follows every entry that was committed before.
+//!
 //! In each session commands are answered in order. A read that follows a command in the log goes
 //! through the log, too, and a command that follows a read is held back until that is answered.
 
@@ -20,6 +23,9 @@ use heardof_core::Pid;
 /// The maximum lag of the log's clock for reads, in nanoseconds. If the log is idle for longer, one
 /// read goes through it.
 pub const CLOCK: u64 = 10_000_000;
+
+/// A member waits so many time-outs for its own marker before it asks the others for one.
+const OWN_MARKER_TIMEOUTS: u64 = 8;
 
 /// Reads of own clients, as records.
 #[derive(Debug, Default)]
@@ -73,12 +79,18 @@ struct Question {
     asked_at: u64,
     /// The replicas that are to be asked now.
     ask: Vec<Pid>,
+    /// A marker with its number was applied.
+    is_marked: bool,
 }
 
 impl Reads {
     /// `first`: the number of the first question, from which on no other incarnation has asked any.
     pub(super) fn new(first: u64) -> Reads {
         Reads { question: Question { number: first, ..Question::default() }, ..Reads::default() }
+    }
+
+    pub(super) fn note_marker(&mut self, question: u64) {
+        self.question.is_marked |= question == self.question.number;
     }
 
     /// Whether any wait.
@@ -199,6 +211,10 @@ impl<S: StateMachine> Replica<S> {
 
     fn answer_or_ask(&mut self, now: u64, patience: u64) {
         let (n, me, is_member) = (self.membership.n, self.me, self.is_member());
+        let has_algorithm = self.has_algorithm();
+        let patience =
+            if has_algorithm && is_member { OWN_MARKER_TIMEOUTS * patience } else { patience };
+
         if !self.reads.is_asking() {
             std::mem::swap(&mut self.reads.fresh, &mut self.reads.asked);
             if now > self.clock.applied_at + CLOCK {
@@ -216,16 +232,24 @@ impl<S: StateMachine> Replica<S> {
             question.number = question.number.wrapping_add(1);
             question.answered.clear();
             (question.reach, question.asked_at) = (self.voting.end.max(self.applied), now);
-            question.ask = others.take(n / 2 + usize::from(!is_member)).collect();
+            question.is_marked = false;
+            let peers = if has_algorithm { 0 } else { n / 2 };
+            question.ask = others.take(peers + usize::from(!is_member)).collect();
+            self.offer_barrier(self.reads.question.number);
         } else if now.saturating_sub(self.reads.question.asked_at) > patience {
             let question = &mut self.reads.question;
             question.asked_at = now;
-            question.ask =
-                Pid::all(n).filter(|p| *p != me && !question.answered.contains(p)).collect();
+            // A marker may be lost in a snapshot, so an answer does not suffice.
+            let is_needed = |p: &Pid| has_algorithm || !question.answered.contains(p);
+            question.ask = Pid::all(n).filter(|p| *p != me).filter(is_needed).collect();
+            self.offer_barrier(self.reads.question.number);
         }
         let has_majority = self.reads.question.answered.len() + usize::from(is_member) > n / 2
             || injected(Bug::ReadAtOnce);
-        if has_majority && self.applied >= self.reads.question.reach {
+        let is_reached = has_majority && self.applied >= self.reads.question.reach;
+        if self.reads.question.is_marked
+            || is_reached && (!has_algorithm || injected(Bug::ReadWithoutMarker))
+        {
             self.answer_reads();
         }
     }

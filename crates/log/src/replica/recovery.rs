@@ -232,7 +232,7 @@ impl<S: StateMachine> Replica<S> {
             .recovery
             .votes
             .remove(&self.applied)
-            .filter(|vote| vote.epoch == self.membership.epoch)
+            .filter(|vote| vote.epoch == self.membership.epoch && !self.has_algorithm())
         {
             self.replay([(self.applied, vote.x)].into());
         }
@@ -248,6 +248,7 @@ impl<S: StateMachine> Replica<S> {
 
         self.membership.members = Members { epoch: fork.epoch, list: vec![own] };
         self.membership.removed.clear();
+        self.membership.chain = Default::default();
         self.membership.standing = Standing::default();
         self.integrity.history = None;
         self.apply_charter(fork.charter.clone());
@@ -274,6 +275,11 @@ impl<S: StateMachine> Replica<S> {
     /// window before; and the last incarnation of this replica took part in no slot beyond the
     /// window after.
     pub fn take_part_beyond(&mut self, applied: u64) {
+        // An algorithm has no window, so only a seal admits this replica to its segments.
+        if self.has_algorithm() {
+            return;
+        }
+        let applied = applied.max(self.segment().first);
         self.recovery.participation =
             Participation::From(applied + if injected(Bug::PlaceGuessed) { 0 } else { 2 * WINDOW });
     }
@@ -317,9 +323,11 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Whether an earlier incarnation has voted in this slot in a later epoch: what the slot
-    /// decides in this epoch is never applied, and that vote must not be forgotten.
+    /// decides in this epoch is never applied, and that vote must not be forgotten. While an
+    /// algorithm orders the log, all instances are void.
     pub(super) fn is_void(&self, slot: u64) -> bool {
-        self.recovery.votes.get(&slot).is_some_and(|vote| vote.epoch > self.membership.epoch)
+        self.has_algorithm()
+            || self.recovery.votes.get(&slot).is_some_and(|vote| vote.epoch > self.membership.epoch)
     }
 
     /// With what to go on in a slot in which an earlier incarnation has spoken: the phase, and the

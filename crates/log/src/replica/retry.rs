@@ -56,7 +56,9 @@ impl<S: StateMachine> Replica<S> {
         } else if now.saturating_sub(retry.since) > timeouts * patience {
             self.remove_applied();
             let oldest = self.commands.oldest();
-            let is_lost = oldest == self.commands.retry.oldest && self.leader() != self.me;
+            // An algorithm may read the requests of only some processes.
+            let needs_peer = self.has_algorithm() || self.leader() != self.me;
+            let is_lost = oldest == self.commands.retry.oldest && needs_peer;
             if is_lost {
                 let relay = self.next_other(self.forwards_to().index() + 1);
                 self.commands.retry.route = Route::Through { relay, since: now };

@@ -12,6 +12,8 @@
 //!   history HASH            0 if the slot with the charter is not applied
 //!   removed LIFE..
 //! ```
+//!
+//! After the first seal the format is `head 3`, and its second line is `segment FIRST ORDERING`.
 
 use super::Replica;
 use super::integrity::History;
@@ -22,6 +24,7 @@ use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::{FaultCell, Frozen, SnapshotReader, SnapshotWriter, StateMachine};
 use crate::members::Members;
+use crate::segment::Segment;
 use crate::sessions::{LastCommands, Sessions};
 use heardof_core::Pid;
 use std::collections::BTreeMap;
@@ -29,6 +32,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 const FORMAT: &str = "head 2\n";
+const FORMAT_WITH_SEGMENT: &str = "head 3\n";
 
 /// What a snapshot holds besides the state of the machine.
 struct Head {
@@ -41,6 +45,7 @@ struct Head {
     charter: Option<Charter>,
     history: History,
     removed: Vec<u64>,
+    segment: Segment,
 }
 
 impl Head {
@@ -68,7 +73,14 @@ impl Head {
         let (text, state) = rest.split_at_checked(length as usize)?;
         let (mut text, mut charter, mut history, mut removed) =
             (std::str::from_utf8(text).ok()?, None, None, vec![]);
-        if let Some(extended) = text.strip_prefix(FORMAT) {
+        let (segment, extended) = match text.strip_prefix(FORMAT_WITH_SEGMENT) {
+            Some(rest) => {
+                let (segment, extended) = rest.split_once('\n')?;
+                (Segment::parse(segment)?, Some(extended))
+            }
+            None => (Segment::default(), text.strip_prefix(FORMAT)),
+        };
+        if let Some(extended) = extended {
             let [cluster, hash, lives, members] = extended.splitn(4, '\n').collect::<Vec<_>>()[..]
             else {
                 return None;
@@ -91,6 +103,7 @@ impl Head {
                 charter,
                 history,
                 removed,
+                segment,
             },
             state,
         ))
@@ -195,7 +208,11 @@ impl<S: StateMachine> Replica<S> {
             let history = self.integrity.history.map_or(0, u64::from);
             let removed: String =
                 self.membership.removed.iter().map(|life| format!(" {life}")).collect();
-            members = format!("{FORMAT}{charter}\nhistory {history}\nremoved{removed}\n{members}");
+            let format = match self.segment() {
+                Segment { first: 0, .. } => FORMAT.into(),
+                segment => format!("{FORMAT_WITH_SEGMENT}{segment}\n"),
+            };
+            members = format!("{format}{charter}\nhistory {history}\nremoved{removed}\n{members}");
         }
         put(members.len() as u64);
         head.extend_from_slice(members.as_bytes());
@@ -230,7 +247,7 @@ impl<S: StateMachine> Replica<S> {
         restore: impl FnOnce(&mut S, &[u8]) -> bool,
     ) -> Option<Vec<u32>> {
         let Some((
-            Head { applied, time, terms, sessions, members, charter, history, removed },
+            Head { applied, time, terms, sessions, members, charter, history, removed, segment },
             state,
         )) = Head::read(snapshot)
         else {
@@ -262,6 +279,7 @@ impl<S: StateMachine> Replica<S> {
         (self.integrity.history, self.membership.removed) = (history, removed);
         self.leadership.set_terms(terms);
         self.set_members(members, before);
+        self.enter_segment(segment, before);
         self.proposals.skip_to(applied);
         let mut unanswered: BTreeMap<u32, usize> = BTreeMap::new();
         self.commands

@@ -105,7 +105,9 @@ impl<S: StateMachine> App<SlotVoting<Batch>> for Replica<S> {
     }
 
     fn decided(&mut self, slot: InstanceId, outputs: &SlotVoting<Batch>, _: Option<Pid>) {
-        if let (Some(k), Some(batch)) = (slot.checked_sub(self.applied), &outputs.decision) {
+        if let (Some(k), Some(batch)) = (slot.checked_sub(self.applied), &outputs.decision)
+            && !self.has_algorithm()
+        {
             self.put_decision(k as usize, batch.clone());
         }
     }

@@ -230,11 +230,17 @@ impl Admission {
         {
             return Err(ReplicaError::NotJoined);
         }
+        Ok(self.members_of(replica))
+    }
+
+    /// The members that the replica has stored, or the configured ones.
+    pub(super) fn members_of<S: StateMachine>(&self, replica: &Replica<S>) -> Members {
+        let known = replica.members();
         let configured = || Members {
             epoch: 0,
             list: self.given.iter().map(|location| location.member(0)).collect(),
         };
-        Ok(if known.list.is_empty() { configured() } else { known.clone() })
+        if known.list.is_empty() { configured() } else { known.clone() }
     }
 
     fn members_of_joiner<S: StateMachine>(

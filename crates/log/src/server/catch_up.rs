@@ -45,6 +45,8 @@ pub(super) struct CatchUp {
     failed_at: u64,
     /// What has come of a snapshot from a replica of the version before.
     old: OldParts,
+    /// The latest segment for whose seal this replica has asked at once.
+    sought_segment: u64,
 }
 
 /// The state of another replica on its way.
@@ -102,6 +104,7 @@ impl CatchUp {
             failures: 0,
             failed_at: 0,
             old: OldParts::default(),
+            sought_segment: 0,
         }
     }
 
@@ -131,6 +134,18 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         if self.now > CAUGHT_UP && self.catch_up.fetch.is_none() {
             self.replica.hold(false);
+        }
+    }
+
+    /// A member is in the segment with this first slot, in which this replica does not vote yet. The
+    /// member that commits a seal leaves the rounds, so the others often learn it in this way.
+    pub(super) fn note_segment_of(&mut self, source: usize, first: u64) {
+        let known = self.catch_up.sought_segment.max(self.replica.segment().first);
+        if first > known && self.catch_up.fetch.is_none() {
+            self.catch_up.sought_segment = first;
+            self.ask_for_log(source);
+        } else {
+            self.replica.note_behind();
         }
     }
 

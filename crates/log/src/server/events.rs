@@ -4,6 +4,7 @@ use super::{Protocol, Server};
 use crate::disk::Disk;
 use crate::events::{Event, EventSink};
 use crate::machine::StateMachine;
+use crate::segment::OrderingId;
 use heardof_core::Pid;
 
 /// Where events go, and what was reported last.
@@ -13,12 +14,20 @@ pub(super) struct Events {
     takes_part: bool,
     full_disk: u64,
     failed_snapshots: u64,
+    ordering: OrderingId,
 }
 
 impl Events {
     pub(super) fn new(sink: EventSink, disk: Option<&Disk>) -> Events {
         let failed_snapshots = disk.map_or(0, |disk| disk.failed_snapshots().0);
-        Events { sink, leader: None, takes_part: false, full_disk: 0, failed_snapshots }
+        Events {
+            sink,
+            leader: None,
+            takes_part: false,
+            full_disk: 0,
+            failed_snapshots,
+            ordering: OrderingId::Slots,
+        }
     }
 
     pub(super) fn emit(&self, event: &Event) {
@@ -27,7 +36,8 @@ impl Events {
 }
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
-    /// Reports another leader, a full disk, a failed snapshot, and whether this replica takes part.
+    /// Reports another leader or ordering, a full disk, a failed snapshot, and whether this replica
+    /// takes part.
     pub(super) fn report_changes(&mut self) {
         let Server { events, replica, members, me, peers, heartbeats, .. } = self;
         let (leader, takes_part) = (replica.leader(), replica.is_member());
@@ -48,6 +58,16 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                     .with("here", leader == *me),
             );
             events.leader = Some(leader);
+        }
+        if replica.segment().ordering != events.ordering {
+            events.ordering = replica.segment().ordering.clone();
+            let event = if replica.supports_segment() || replica.is_learner() {
+                Event::info("ordering")
+            } else {
+                Event::warn("ordering_missing")
+            };
+            events.emit(&event.with("slot", slot).with("ordering", &events.ordering));
+            heartbeats.hurry();
         }
         if full_disk > events.full_disk {
             events.emit(&Event::warn("disk_full").with("slot", slot));

@@ -12,7 +12,7 @@ use super::timing::RoundTrips;
 use super::{Protocol, Server};
 use crate::cluster::PROTOCOL;
 use crate::network::Network;
-use crate::progress::{Callee, Epoch, Health, Heartbeat, Progress, Role, Sender};
+use crate::progress::{Callee, Epoch, Health, Heartbeat, OrderingReport, Progress, Role, Sender};
 use crate::{Event, StateMachine};
 use heardof_net::ClientId;
 use heardof_node::lineage::{SILENT, is_majority};
@@ -53,6 +53,7 @@ struct Contact {
     round_trips: RoundTrips,
     /// The protocol that it has last reported, on any connection.
     protocol: u32,
+    orderings: Option<OrderingReport>,
 }
 
 /// A heartbeat that is not answered yet.
@@ -100,6 +101,11 @@ impl Heartbeats {
     /// lasts.
     pub(super) fn epoch_of(&self, who: usize) -> Option<u64> {
         self.contacts[who].epoch.map(|epoch| epoch.number)
+    }
+
+    /// What a replica has last reported, on any connection.
+    pub(super) fn orderings_of(&self, who: usize) -> Option<&OrderingReport> {
+        self.contacts[who].orderings.as_ref()
     }
 
     /// Whether a replica answers heartbeats with heartbeats.
@@ -179,6 +185,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 .filter_map(|slot| Some((slot, replica.history_before(slot)?)))
                 .collect(),
             conflict: None,
+            orderings: OrderingReport {
+                segment: replica.segment().first,
+                support: replica.support().clone(),
+            },
             time: None,
         }
     }
@@ -222,6 +232,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 );
             }
         }
+        // After a change of the members, no frame tells this replica of the next segment.
+        if beat.orderings.segment > self.replica.segment().first
+            && let Some(who) = beat.from.and_then(|sender| self.members.place(sender.identity))
+            && who != self.me.index()
+        {
+            self.note_segment_of(who, beat.orderings.segment);
+        }
         self.learn_locations(beat, None);
         self.follow_redirect(beat);
     }
@@ -253,6 +270,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             Some((self.now, beat.sender().map_or(Role::Earlier, |(_, progress)| progress.role)));
         contact.epoch = beat.epoch;
         contact.protocol = beat.protocol();
+        contact.orderings = Some(beat.orderings.clone());
         let before = std::mem::replace(&mut contact.report, beat.from);
         if let Some(sender) = beat.from {
             (contact.behind, contact.ahead) =
@@ -392,6 +410,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.timing.round_trip =
             answering.map(|contact| contact.round_trips.estimate()).max().unwrap_or(0);
         let replicas = self.progress();
+        let is_switching = self.choose_ordering(&replicas);
         let voters = replicas.iter().filter(|replica| replica.votes()).count();
         let has_majority = is_majority(voters, self.replica.place().1);
         // A learner with a disk is about to be added, or was removed.
@@ -414,6 +433,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             cluster,
             protocol,
             is_caught_up,
+            segment: self.replica.segment().clone(),
+            is_switching,
         };
     }
 }

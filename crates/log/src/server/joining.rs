@@ -95,6 +95,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if !is_prepared {
             return;
         }
+        if !self.replica.supports_segment() {
+            let ordering = self.replica.segment().ordering.clone();
+            return self.replica.fail(ReplicaError::UnknownOrdering(ordering));
+        }
         if !std::mem::replace(&mut joining.has_asked, true) {
             self.events.emit(&Event::info("joins").with("slot", applied));
         }

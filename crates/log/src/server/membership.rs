@@ -8,6 +8,7 @@ use super::{Protocol, Server};
 use crate::machine::StateMachine;
 use crate::members::{CHANGE_TIMEOUT, Member, Members};
 use crate::network::Network;
+use crate::ordering::Orderings;
 use crate::progress::{Heartbeat, Progress, Role};
 use crate::replica::Replica;
 use heardof_net::ClientId;
@@ -27,10 +28,15 @@ pub(super) struct Changes {
     pub(super) may_redirect: bool,
     /// When the change that the leader wants to propose was last requested.
     requested_at: u64,
+    pub(super) orderings: Orderings,
 }
 
 impl Changes {
-    pub(super) fn new<S: StateMachine>(replica: &Replica<S>, has_disk: bool) -> Changes {
+    pub(super) fn new<S: StateMachine>(
+        replica: &Replica<S>,
+        has_disk: bool,
+        orderings: Orderings,
+    ) -> Changes {
         let is_joiner = replica.ticket().is_some_and(|ticket| ticket.admitted.is_none());
         let may_redirect = is_joiner || !replica.is_learner();
         Changes {
@@ -39,6 +45,7 @@ impl Changes {
             redirect: None,
             may_redirect,
             requested_at: 0,
+            orderings,
         }
     }
 }
@@ -106,6 +113,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         match self.requested_members(request) {
             Err(refusal) => format!("error {refusal}"),
             Ok(None) => self.replica.members().to_string(),
+            Ok(Some(next)) if !self.ordering_allows(&next) => {
+                let name = self.replica.segment().ordering.name();
+                format!("error the `#[resilience]` of {name} excludes {} members", next.list.len())
+            }
             Ok(Some(next)) => {
                 // Without a majority of the present members the change could be decided long after
                 // its caller has given up. Without one of the next members these could decide
@@ -117,6 +128,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 "wait".into()
             }
         }
+    }
+
+    fn ordering_allows(&self, members: &Members) -> bool {
+        let support = self.peers.changes.orderings.support(members.list.len());
+        support.includes(&self.replica.segment().ordering)
     }
 
     /// The members after a request; `None` if they are as requested already.

@@ -31,7 +31,8 @@ pub(crate) mod kind {
     pub const MEMBERS: u8 = 7;
     /// `0 8 │ secret`: the first message, if the replicas have a secret.
     pub const SECRET: u8 = 8;
-    /// `question 8`: before which slot may you have voted? For reads.
+    /// `question 8`: before which slot may you have voted? For reads. In the segment of an
+    /// algorithm, the receiver also offers a barrier.
     pub const REACH: u8 = 9;
     /// `question 8 │ slot 8`
     pub const REACHED: u8 = 10;

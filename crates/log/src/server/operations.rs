@@ -252,6 +252,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let Stage::Current { since, applied } = task.stage else { return Step::Wait };
         match task.action.clone() {
             Action::Remove { name, .. } => self.step_removal(task, name, clients),
+            Action::Transfer(_) if self.replica.has_algorithm() => {
+                fail(OperationError::NotOffered(self.replica.segment().ordering.name().into()))
+            }
             Action::Transfer(name) => self.step_transfer(task, name, since, clients),
             // A snapshot before the first slot could not be told from no state.
             _ if self.replica.snapshot_slot() >= applied.max(1) => Step::Freeze,

@@ -82,7 +82,7 @@ impl Peers {
             are_certified: config.certificates.is_some(),
             ask_at: 0,
             identity: Identity::new(replica.credentials()),
-            changes: Changes::new(replica, has_disk),
+            changes: Changes::new(replica, has_disk, config.orderings.clone()),
             startup: Startup::new(me.index() as u16, replica.life(), members.list.len()),
             listen: config.listen.clone(),
         }
@@ -213,6 +213,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             kind::ASK => self.serve_log(from, word, body),
             kind::PARTS => self.asked_for_parts(from, word, body)?,
             kind::REACH => {
+                self.replica.offer_barrier(word);
                 if let Some(reach) = self.replica.reach() {
                     self.send(from, kind::REACHED, &[&word.to_le_bytes(), &reach.to_le_bytes()]);
                 }

@@ -60,8 +60,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             },
             Stage::Draining(draining) => draining,
         };
-        let leads =
-            self.has_others() && self.replica.is_member() && self.replica.leader() == self.me;
+        let leads = self.has_others()
+            && self.replica.is_member()
+            && self.replica.leader() == self.me
+            && !self.replica.has_algorithm();
         if leads && self.now >= draining.ask_at {
             // If it still leads after a time-out, something else was decided.
             (draining.asked, draining.ask_at) = (draining.asked + 1, self.now + timeout);

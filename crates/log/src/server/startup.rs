@@ -111,7 +111,14 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             }
         } else if !self.replica.knows_place() {
             self.ask(self.others(), clients, kind::WHERE, &[&own]);
-        } else if !self.replica.is_member() {
+            // It has to apply the seal that admits it, which a snapshot would skip.
+            if self.replica.has_algorithm()
+                && !self.catch_up.is_fetching()
+                && self.has_durable_state()
+            {
+                self.ask(self.others(), clients, kind::COMMANDS, &[&own]);
+            }
+        } else if !self.replica.is_member() && !self.replica.has_algorithm() {
             // Not the leader alone: it may be gone, or be this replica.
             self.ask(self.others(), clients, kind::COMMANDS, &[&own]);
         }

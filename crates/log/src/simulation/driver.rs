@@ -6,6 +6,8 @@ use super::oracle::{Oracle, View};
 use super::volume::Volume;
 use super::{CLIENT_PORT, MS, PEER_PORT};
 use crate::environment::lock;
+use crate::ordering::Orderings;
+use crate::server::Segmented;
 use crate::{Batch, Protocol, Server, StateMachine};
 use heardof_algorithms::SlotVoting;
 use heardof_core::Pid;
@@ -45,6 +47,8 @@ pub(super) struct Machine {
     /// It runs with the data of another cluster, so the oracle does not compare its slots.
     pub(super) is_foreign: Cell<bool>,
     pub(super) view: RefCell<View>,
+    /// What its program links.
+    pub(super) orderings: RefCell<Orderings>,
     /// Set to get a snapshot of the state machine after the next turn.
     pub(super) snapshot: RefCell<Option<Vec<u8>>>,
 }
@@ -113,11 +117,13 @@ impl Driver {
     /// Records the rounds of the node, and sends its frames.
     fn settle<S: StateMachine, F: Protocol>(
         &self,
-        server: &mut Server<S, F>,
+        service: &mut Segmented<'_, S, F>,
         node: &mut Node<SlotVoting<Batch>>,
         peers: &[Option<usize>],
     ) {
-        let (me, replica, mut oracle) = (server.me(), server.replica(), self.oracle.borrow_mut());
+        let me = service.server.me();
+        let replica = service.server.replica();
+        let mut oracle = self.oracle.borrow_mut();
         let mut recordings = oracle.recordings.as_mut().filter(|_| !self.machine.is_foreign.get());
         for begun in replica.begun() {
             recordings
@@ -136,11 +142,18 @@ impl Driver {
             }
         }
         let mut frame = vec![];
-        while let Some(to) = node.poll_transmit(&mut frame) {
+        while let Some(to) =
+            node.poll_transmit(&mut frame).or_else(|| service.next_frame(&mut frame))
+        {
             peers[to.index()]
                 .inspect(|to| self.network.borrow_mut().send_frame((self.host, me), *to, &frame));
         }
+        let recorded = service.recorded.as_mut().map(std::mem::take).unwrap_or_default();
+        let replica = service.server.replica();
         if !self.machine.is_foreign.get() {
+            if let Some(all) = &mut oracle.recordings {
+                all.segments.add(replica.place(), &self.machine.orderings.borrow(), recorded);
+            }
             oracle.observe(self.host, replica, &self.machine.view.borrow());
         }
         if let Some(out) = self.machine.snapshot.borrow_mut().as_mut().filter(|out| out.is_empty())
@@ -189,6 +202,11 @@ impl crate::run::Driver for Driver {
         if self.machine.is_port_taken.get() {
             return Err(NetError::Network(io::ErrorKind::AddrInUse.into()));
         }
+        assert!(
+            server.keeps_its_segment(),
+            "host {} has deleted votes, and lost the entries that replace them",
+            self.host
+        );
         let peers: Vec<_> =
             cluster.endpoints.iter().map(|endpoint| host_at(endpoint, PEER_PORT)).collect();
         let (mut node, mut connections) = (
@@ -197,20 +215,23 @@ impl crate::run::Driver for Driver {
         );
         let (started, speed, mut now) = (self.now(), 100 + self.machine.drift.get(), 0);
         let clock = || (self.now() - started) * speed / 100;
-        server.begin(&mut node);
-        node.handle_start(0, server);
+        let service = &mut Segmented::new(server);
+        service.recorded = self.oracle.borrow().recordings.as_ref().map(|_| vec![]);
+        service.begin(&mut node);
+        node.handle_start(0, service);
         loop {
-            let goes_on = server.turn(&mut node, now);
-            server.write_to(&mut connections);
+            let goes_on = service.turn(&mut node, now);
+            service.server.write_to(&mut connections);
             connections.flush();
-            self.settle(server, &mut node, &peers);
+            self.settle(service, &mut node, &peers);
             let syncs = lock(&self.volume).syncs;
-            let has_resumed = server.sync(&mut node, now)?;
+            let has_resumed = service.sync(&mut node, now)?;
             if lock(&self.volume).syncs > syncs {
                 self.block(self.machine.sync_time.get()).await;
             }
             if has_resumed {
-                self.settle(server, &mut node, &peers);
+                service.synced(clock());
+                self.settle(service, &mut node, &peers);
             }
             if !goes_on {
                 return Ok(Served {
@@ -221,7 +242,7 @@ impl crate::run::Driver for Driver {
                     full_disk: 0,
                 });
             }
-            let patience = server.patience().as_nanos().min(LONGEST_SLEEP.into()) as u64;
+            let patience = service.patience().as_nanos().min(LONGEST_SLEEP.into()) as u64;
             let idle = node
                 .poll_timer()
                 .map_or(patience, |timer| timer.saturating_sub(clock()).min(patience));
@@ -241,7 +262,7 @@ impl crate::run::Driver for Driver {
             self.shift_local_turn();
             yield_to_world().await;
             now = clock();
-            connections.receive(server, &mut node, now);
+            connections.receive(service, &mut node, now);
         }
     }
 }
@@ -311,7 +332,7 @@ impl<'a> Connections<'a> {
 
     fn receive<S: StateMachine, F: Protocol>(
         &mut self,
-        server: &mut Server<S, F>,
+        server: &mut Segmented<'_, S, F>,
         node: &mut Node<SlotVoting<Batch>>,
         now: u64,
     ) {
@@ -321,6 +342,7 @@ impl<'a> Connections<'a> {
         );
         for input in inbox {
             match input {
+                Input::Frame(from, bytes) if server.take_frame(now, from, &bytes) => {}
                 Input::Frame(from, bytes) => node.handle_frame(now, from, &bytes, server),
                 Input::Accepted(end) if self.accepts => _ = self.add(end),
                 Input::Accepted(end) => network.borrow_mut().close(end),

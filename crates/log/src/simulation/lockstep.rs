@@ -4,6 +4,7 @@
 //! A restarted process continues with its last vote. In the model it heard no process while it was
 //! down, and none of the messages that led to a vote that was not durable.
 
+use super::segments::SegmentRecordings;
 use crate::{Batch, Begun};
 use heardof_algorithms::SlotVoting;
 use heardof_algorithms::slot_voting::{Acknowledge, Collect, Decide, Leader, Propose};
@@ -29,7 +30,10 @@ struct Slot {
 
 /// What was recorded of all slots, by the epoch of the replicas.
 #[derive(Default)]
-pub(super) struct Recordings(BTreeMap<(u64, u64), Slot>);
+pub(super) struct Recordings {
+    slots: BTreeMap<(u64, u64), Slot>,
+    pub(super) segments: SegmentRecordings,
+}
 
 /// A process in the model.
 struct Player {
@@ -42,14 +46,14 @@ struct Player {
 impl Recordings {
     pub(super) fn begun(&mut self, epoch: u64, (me, n): (Pid, usize), begun: Begun) {
         let slot = self
-            .0
+            .slots
             .entry((epoch, begun.slot))
             .or_insert_with(|| Slot { n, lives: (0..n).map(|_| vec![]).collect() });
         slot.lives[me.index()].push(Life { begun, rounds: vec![] });
     }
 
     pub(super) fn round(&mut self, epoch: u64, slot: u64, me: Pid, record: RoundRecord) {
-        let lives = self.0.get_mut(&(epoch, slot)).map(|slot| &mut slot.lives[me.index()]);
+        let lives = self.slots.get_mut(&(epoch, slot)).map(|slot| &mut slot.lives[me.index()]);
         lives.and_then(|lives| lives.last_mut()).expect("it has begun").rounds.push(record);
     }
 
@@ -60,7 +64,7 @@ impl Recordings {
         mut decided: impl FnMut(u64, u64, &Batch) -> Result<(), String>,
     ) -> Result<usize, String> {
         let mut count = 0;
-        for ((epoch, number), slot) in &self.0 {
+        for ((epoch, number), slot) in &self.slots {
             let told = |what: String| format!("slot {number} in epoch {epoch}: {what}");
             let (rounds, decision) = slot.replay().map_err(told)?;
             count += rounds;

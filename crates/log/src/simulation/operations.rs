@@ -130,6 +130,9 @@ impl World {
             Some(Err(OperationError::NotAMember(_))) => {
                 assert!(!self.members().contains(&successor), "host {successor} is a member")
             }
+            Some(Err(OperationError::NotOffered(_))) if !self.orderings.is_empty() => {
+                self.count("transfers that an algorithm does not offer")
+            }
             None | Some(Err(OperationError::NotReady(_) | OperationError::Stopped)) => {}
             Some(Err(error)) => panic!("a transfer at host {host} fails: {error}"),
         }

@@ -5,6 +5,7 @@ use super::PEER_PORT;
 use super::ledger::{Answer, Command, ID_LIFETIME, extend_hash};
 use super::lockstep::Recordings;
 use crate::batch::Record;
+use crate::segment::{Marker, Segment};
 use crate::{Applied, Batch, Entry, Member, Members, Replica, RequestId, StateMachine};
 use heardof_linear::{Object, Operation, broken};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -26,6 +27,7 @@ pub(super) struct View {
     pub(super) log_time: Option<u64>,
     pub(super) live_instances: usize,
     pub(super) has_identity: bool,
+    pub(super) segment: Segment,
 }
 
 impl View {
@@ -44,6 +46,7 @@ impl View {
             log_time: replica.log_time(),
             live_instances,
             has_identity: replica.charter().is_some(),
+            segment: replica.segment().clone(),
         }
     }
 }
@@ -93,6 +96,8 @@ pub(super) struct Oracle {
     /// epoch has ended.
     pub(super) members: Members,
     epoch_ends: BTreeMap<u64, u64>,
+    /// The slots of the seals, and whether an algorithm orders the log after each.
+    seals: BTreeMap<u64, bool>,
     /// The hosts that were removed, and have not been given a new data directory since.
     pub(super) removed: BTreeSet<usize>,
     /// For each joiner, the slots that it has to apply before it is added; `None` once it has.
@@ -159,8 +164,18 @@ impl Oracle {
                 self.slots.entry(slot).or_insert_with(|| batch.to_vec()) == batch,
                 "host {host} applies another value in slot {slot}"
             );
-            let change = Batch::from_bytes(batch).expect("it was applied").changes();
-            change
+            let batch = Batch::from_bytes(batch).expect("it was applied");
+            if let Some(Marker::Seal { next, admits }) = batch.marker()
+                && self.seals.insert(slot, next.is_algorithm()).is_none()
+            {
+                self.count(match admits {
+                    Some(_) => "seals for a member without votes",
+                    None if next.is_algorithm() => "seals",
+                    None => "returns to the slots",
+                });
+            }
+            batch
+                .changes()
                 .filter(|next| next.epoch == self.members.epoch + 1)
                 .into_iter()
                 .for_each(|next| self.change_members(slot, next));
@@ -319,9 +334,12 @@ batch.records().any(|record| matches!(record, Record::Command { bytes: bytes @ [
             .map(|(_, operation)| operation)
             .collect();
         assert_eq!(broken(&history), None, "a key whose history is not linearizable");
+        let is_after_seal =
+            |slot| self.seals.range(..slot).next_back().is_some_and(|(_, is_void)| *is_void);
         let is_in_log = |epoch: u64, slot: u64, batch: &Batch| match self.slots.get(&slot) {
             Some(found)
                 if self.epoch_ends.get(&epoch).is_none_or(|end| slot < *end)
+                    && !is_after_seal(slot)
                     && found != batch.bytes() =>
             {
                 Err(format!("it decides {batch:?}, but the log has another value"))
@@ -334,5 +352,8 @@ batch.records().any(|record| matches!(record, Record::Command { bytes: bytes @ [
             .map(|all| all.replay(is_in_log).unwrap_or_else(|what| panic!("{what}")))
             .sum::<usize>();
         *self.coverage.entry("rounds replayed").or_default() += rounds as u64;
+
+        let rounds = self.recordings.as_ref().map_or(0, |all| all.segments.replay());
+        *self.coverage.entry("rounds of segments replayed").or_default() += rounds as u64;
     }
 }

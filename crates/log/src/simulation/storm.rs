@@ -9,6 +9,7 @@ use super::oracle::Coverage;
 use super::random::Random;
 use super::world::{Crash, Shape, World};
 use super::{MS, TIMEOUT};
+use crate::Ordering;
 use crate::environment::lock;
 
 const MAX_MEMBERS: usize = 6;
@@ -291,10 +292,14 @@ impl World {
                 if self.shape.has_store && self.random.below(5) < 2 { OF_STORES } else { faults };
             let (fault, pause) = (self.random.pick(faults), self.random.below(6 * TIMEOUT));
             self.run_for(pause);
+            if self.orderings.len() > 1 && self.random.one_in(2) {
+                self.change_ordering(pending_removals);
+            }
             self.strike(fault, &mut pending_removals);
             self.run_for(pause);
             self.supervise();
         }
+        self.await_preferred_ordering();
         self.check();
     }
 }
@@ -302,6 +307,11 @@ impl World {
 /// Runs the simulation of this seed, and panics if something is wrong. With `is_traced` it prints
 /// what happens.
 pub fn run(seed: u64, is_traced: bool) -> Coverage {
+    run_among(seed, vec![], is_traced)
+}
+
+/// The same with one of these orderings at a time, if there are any.
+pub(super) fn run_among(seed: u64, orderings: Vec<Ordering>, is_traced: bool) -> Coverage {
     let mut random = Random(seed);
     let rolls_back = random.one_in(40);
     let recovers = !rolls_back && random.one_in(30);
@@ -328,6 +338,7 @@ pub fn run(seed: u64, is_traced: bool) -> Coverage {
     world.is_traced = is_traced;
     world.trace(format_args!("{shape:?}"));
     world.oracle.borrow_mut().recordings = random.one_in(3).then(Recordings::default);
+    world.use_orderings(orderings);
     if rolls_back {
         world.roll_back()
     } else if recovers {

@@ -39,7 +39,8 @@ pub use failure::{Cause, Failure};
 pub use run::Summary;
 
 use crate::encoding::encode_cbor_command;
-use crate::{DiskState, State, StateMachine, StorageError};
+use crate::{Batches, DiskState, Ordering, State, StateMachine, StorageError};
+use heardof_core::Described;
 use recorder::{Input, Observer};
 use run::{Plan, Subject};
 use serde::Serialize;
@@ -66,6 +67,7 @@ pub struct Kit<C> {
     generator: Option<Generator<C>>,
     seeds: Range<u64>,
     commands_per_seed: usize,
+    ordering: Option<Ordering>,
 }
 
 impl<C: Serialize + DeserializeOwned + Debug + 'static> Kit<C> {
@@ -140,6 +142,7 @@ impl<C: 'static> Kit<C> {
             generator: None,
             seeds: SEEDS,
             commands_per_seed: COMMANDS_PER_SEED,
+            ordering: None,
         }
     }
 
@@ -154,6 +157,19 @@ impl<C: 'static> Kit<C> {
     pub fn commands(mut self, commands: impl IntoIterator<Item = C>) -> Kit<C> {
         self.listed.extend(commands.into_iter().map(|command| (self.encode)(&command)));
         self
+    }
+
+    /// Tests the state together with [this algorithm](crate::Builder::ordered_by). Segments are tiny,
+    /// and each is replayed in lock-step.
+    pub fn ordered_by<P: Described<Request = Batches, Input = (), Parameters = ()>>(
+        self,
+    ) -> Kit<C> {
+        self.ordering(Ordering::of::<P>())
+    }
+
+    /// The same for any ordering.
+    pub fn ordering(self, ordering: Ordering) -> Kit<C> {
+        Kit { ordering: Some(ordering), ..self }
     }
 
     /// Runs these seeds instead of `0..4`. A seed determines the commands and the faults.
@@ -171,7 +187,16 @@ impl<C: 'static> Kit<C> {
     /// # Errors
     /// The first defect that is found; also if the run has exercised nothing.
     pub fn run(self) -> Result<Summary, Failure> {
-        let Kit { subject, observer, encode, listed, generator, seeds, commands_per_seed } = self;
+        let Kit {
+            subject,
+            observer,
+            encode,
+            listed,
+            generator,
+            seeds,
+            commands_per_seed,
+            ordering,
+        } = self;
         if listed.is_empty() && generator.is_none() {
             return Err(Failure::vacuous("there are no commands: call `generate` or `commands`"));
         }
@@ -183,7 +208,7 @@ impl<C: 'static> Kit<C> {
                 (None, None) => listed[random.below(listed.len() as u64) as usize].clone(),
             }
         });
-        Plan { subject, observer, draw, commands_per_seed }.run(seeds)
+        Plan { subject, observer, draw, commands_per_seed, ordering }.run(seeds)
     }
 }
 

@@ -17,7 +17,7 @@ use crate::progress::Heartbeat;
 use crate::run::{Admission, Contact};
 use crate::server::{frame, hello, kind};
 use crate::settings::Settings;
-use crate::{Config, Event, Members, OnDisk, Start};
+use crate::{Config, Event, Members, OnDisk, Ordering, Start};
 use std::cell::{Cell, RefCell};
 use std::io;
 use std::net::SocketAddr;
@@ -109,6 +109,8 @@ pub(super) struct World {
     pub(super) death: Option<Crash>,
     pub(super) is_traced: bool,
     pub(super) guest: Option<Rc<dyn Guest>>,
+    /// The orderings among which the operator changes.
+    pub(super) orderings: Vec<Ordering>,
 }
 
 pub(super) fn address(first_port: u16, host: usize) -> SocketAddr {
@@ -142,6 +144,7 @@ impl World {
             death: None,
             is_traced: false,
             guest: None,
+            orderings: vec![],
         };
         (0..shape.replicas).for_each(|_| _ = world.add_host(false));
         world
@@ -150,6 +153,9 @@ impl World {
     pub(super) fn add_host(&mut self, is_joiner: bool) -> usize {
         let (machine, host) = (Rc::<Machine>::default(), self.hosts.len());
         machine.sync_time.set(MS);
+        if let Some(first) = self.hosts.first() {
+            machine.orderings.replace(first.machine.orderings.borrow().clone());
+        }
         self.hosts.push(Host {
             machine,
             volume: Volume::default(),
@@ -258,10 +264,15 @@ impl World {
         let (network, oracle) = (self.network.clone(), self.oracle.clone());
         let driver =
             Driver { host, machine: machine.clone(), volume: volume.clone(), network, oracle };
+        let orderings = machine.orderings.borrow().clone();
         let kept_entries = if self.shape.is_typed { self.random.pick(&KEPT_ENTRIES) } else { 0 };
         (
             process,
-            Launch { driver, admission, settings: Settings { kept_entries, ..config.into() } },
+            Launch {
+                driver,
+                admission,
+                settings: Settings { kept_entries, orderings, ..config.into() },
+            },
         )
     }
 

@@ -4,6 +4,7 @@ use super::Node;
 use crate::clock::Pace;
 use crate::evidence::Keys;
 use crate::wire::Opening;
+use heardof_core::Pid;
 use heardof_core::process::Process;
 use heardof_core::trace::Received;
 use heardof_core::value::digest_bytes;
@@ -33,6 +34,12 @@ impl<P: Process> Node<P> {
     /// processes may lie.
     pub fn take_received(&mut self) -> Vec<Received> {
         std::mem::take(self.shared.received.get_or_insert_default())
+    }
+
+    /// Tells a long-lived node that a peer is probably down. Until it is heard, rounds do not wait
+    /// for it, where the algorithm allows that.
+    pub fn suspect(&mut self, peer: Pid) {
+        self.shared.pacing.iter_mut().for_each(|pacing| pacing.suspect(peer));
     }
 
     /// Changes the [round time-out](crate::Timing::round_timeout) for rounds that begin from now

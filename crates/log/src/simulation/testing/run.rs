@@ -3,13 +3,14 @@
 
 use super::failure::{Cause, Failure};
 use super::recorder::{self, Draw, Observer, Recorder};
-use crate::Entry;
 use crate::environment::Environment;
 use crate::error::{MachineStep, ReplicaError};
 use crate::simulation::application::{Launch, Started};
+use crate::simulation::lockstep::Recordings;
 use crate::simulation::network::Cut;
 use crate::simulation::world::{Crash, Guest, Shape, World};
 use crate::simulation::{MS, TIMEOUT};
+use crate::{Entry, Ordering};
 use std::ops::Range;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -37,6 +38,8 @@ pub struct Summary {
     pub partitions: u64,
     /// How often a replica has installed the snapshot of another one.
     pub transfers: u64,
+    /// How many segments an [algorithm](super::Kit::ordered_by) has run.
+    pub segments: u64,
 }
 
 /// A kind of state, with the user's function that makes one.
@@ -73,6 +76,7 @@ pub(super) struct Plan {
     pub(super) observer: Observer,
     pub(super) draw: Draw,
     pub(super) commands_per_seed: usize,
+    pub(super) ordering: Option<Ordering>,
 }
 
 impl Guest for Rc<dyn Subject> {
@@ -145,6 +149,11 @@ impl Plan {
                 Err(Failure::vacuous("no command has changed the state, or what is observed of it"))
             }
             0 => Err(Failure::vacuous("no replica has installed a snapshot")),
+            _ if summary.segments == 0
+                && self.ordering.as_ref().is_some_and(Ordering::is_algorithm) =>
+            {
+                Err(Failure::vacuous("the `#[resilience]` of the algorithm excludes three members"))
+            }
             _ => Ok(summary),
         }
     }
@@ -208,6 +217,11 @@ impl Plan {
             },
         );
         world.guest = Some(Rc::new(self.subject.clone()));
+        if let Some(ordering) = &self.ordering {
+            world.oracle.borrow_mut().recordings = Some(Recordings::default());
+            world.use_orderings(vec![ordering.clone()]);
+            world.await_preferred_ordering();
+        }
         let mut faults = [
             Fault::Crash,
             Fault::PowerFailure,
@@ -225,6 +239,8 @@ impl Plan {
             strike(&mut world, fault, summary);
         }
         world.check();
+        summary.segments +=
+            world.oracle.borrow().recordings.as_ref().map_or(0, |all| all.segments.count());
         recorder::check();
     }
 }

@@ -1,0 +1,170 @@
+//! What decides the order of the commands: the built-in slots, or an algorithm for a replicated
+//! log, as in `Ordering::of::<Raft<Batches>>()`.
+
+mod batches;
+mod erased;
+
+pub use batches::Batches;
+pub(crate) use erased::{Algorithm, SegmentNode};
+
+use crate::segment::{OrderingId, Support};
+use erased::Compiled;
+use heardof_core::ir::typed::Typed;
+use heardof_core::value::{digest_bytes, encoded};
+use heardof_core::{Described, Faults, describe, ir};
+use heardof_net::cluster::assumed_predicates;
+use heardof_node::{LongLived, agreed_stream};
+use std::fmt;
+use std::sync::Arc;
+
+/// The default of [`Builder::segment_bytes`](crate::Builder::segment_bytes).
+const SEGMENT_BYTES: u64 = 8 << 20;
+
+/// What decides the order of the commands: see [`Builder::ordering`](crate::Builder::ordering).
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct Ordering(Kind);
+
+#[derive(Clone)]
+enum Kind {
+    Slots,
+    Algorithm(OrderingId, Arc<dyn Algorithm>),
+    /// The start of a replica reports this.
+    Unsuitable {
+        name: String,
+        why: Unsuitable,
+    },
+}
+
+/// Why an algorithm cannot order a log.
+#[derive(Clone, Debug, thiserror::Error)]
+enum Unsuitable {
+    #[error("its source cannot be analysed: {0}")]
+    Unreadable(String),
+    #[error(
+        "it is written for Byzantine processes or corrupted messages, but a replica trusts the \
+         entries and snapshots of any peer, so the log would not tolerate those faults; run it \
+         with `heardof_runtime::Runtime`"
+    )]
+    Byzantine,
+    #[error("its safety assumes `{0}` of the network, which restarts and partitions violate")]
+    Assumes(String),
+    #[error(
+        "its specification does not claim prefix agreement for its first `#[output]` of type \
+         `Vec`; write `#[spec(ReplicatedLog)]`, and prove it"
+    )]
+    NoLog,
+}
+
+impl Ordering {
+    /// The default: one instance of `SlotVoting` for each slot, under a stable leader.
+    pub fn slots() -> Ordering {
+        Ordering(Kind::Slots)
+    }
+
+    /// An algorithm that solves `ReplicatedLog` under benign faults. A replica refuses to start with
+    /// one that does not claim that. It does not check the proof.
+    pub fn of<P: Described<Request = Batches, Input = (), Parameters = ()>>() -> Ordering {
+        Ordering::with_parameters::<P>(())
+    }
+
+    /// The same with parameters. Other parameters make another ordering. It runs only with a number
+    /// of members that its `#[resilience]` allows.
+    pub fn with_parameters<P: Described<Request = Batches, Input = ()>>(
+        parameters: P::Parameters,
+    ) -> Ordering {
+        let checked = describe::<P>()
+            .map_err(|error| Unsuitable::Unreadable(error.to_string()))
+            .and_then(|source| check(&source, P::faults(&parameters), &encoded(&parameters)));
+
+        Ordering(match checked {
+            Ok((id, settings)) => {
+                Kind::Algorithm(id, Arc::new(Compiled::<P> { parameters, settings }))
+            }
+            Err(why) => Kind::Unsuitable { name: heardof_core::trace::algorithm_name::<P>(), why },
+        })
+    }
+
+    pub(crate) fn is_algorithm(&self) -> bool {
+        !matches!(self.0, Kind::Slots)
+    }
+
+    /// Its name in the log, if it is an algorithm that allows so many members.
+    fn id_for(&self, n: usize) -> Option<OrderingId> {
+        match &self.0 {
+            Kind::Algorithm(id, algorithm) if algorithm.allows(n) => Some(id.clone()),
+            _ => None,
+        }
+    }
+}
+
+fn check(
+    source: &ir::Algorithm,
+    faults: Faults,
+    parameters: &[u8],
+) -> Result<(OrderingId, LongLived), Unsuitable> {
+    if faults != Faults::Benign {
+        return Err(Unsuitable::Byzantine);
+    }
+    if let Some(predicate) = assumed_predicates(source).pop() {
+        return Err(Unsuitable::Assumes(predicate));
+    }
+    let typed = Typed::new(source).map_err(|error| Unsuitable::Unreadable(error.to_string()))?;
+    agreed_stream(&typed).ok_or(Unsuitable::NoLog)?;
+
+    let fingerprint = digest_bytes(&[&source.fingerprint().to_le_bytes(), parameters].concat());
+    let id = OrderingId::Algorithm { name: source.name.as_str().into(), fingerprint };
+    Ok((id, LongLived::of_typed(&typed).with_deferred_syncs()))
+}
+
+impl fmt::Debug for Ordering {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.0 {
+            Kind::Slots => write!(f, "{}", OrderingId::Slots),
+            Kind::Algorithm(id, _) => write!(f, "{id}"),
+            Kind::Unsuitable { name, .. } => write!(f, "{name} (unsuitable)"),
+        }
+    }
+}
+
+/// The orderings that a program links.
+#[derive(Clone, Debug)]
+pub(crate) struct Orderings {
+    pub(crate) preferred: Ordering,
+    pub(crate) accepted: Vec<Ordering>,
+    pub(crate) segment_bytes: u64,
+}
+
+impl Default for Orderings {
+    fn default() -> Orderings {
+        Orderings { preferred: Ordering::slots(), accepted: vec![], segment_bytes: SEGMENT_BYTES }
+    }
+}
+
+impl Orderings {
+    fn all(&self) -> impl Iterator<Item = &Kind> {
+        std::iter::once(&self.preferred).chain(&self.accepted).map(|ordering| &ordering.0)
+    }
+
+    pub(crate) fn check(&self) -> Result<(), String> {
+        self.all().try_for_each(|kind| match kind {
+            Kind::Unsuitable { name, why } => Err(format!("{name} cannot order a log: {why}")),
+            Kind::Slots | Kind::Algorithm(..) => Ok(()),
+        })
+    }
+
+    pub(crate) fn find(&self, wanted: &OrderingId) -> Option<&Arc<dyn Algorithm>> {
+        self.all().find_map(|kind| match kind {
+            Kind::Algorithm(id, algorithm) if id == wanted => Some(algorithm),
+            _ => None,
+        })
+    }
+
+    /// What the program can run with so many members.
+    pub(crate) fn support(&self, n: usize) -> Support {
+        Support {
+            preferred: self.preferred.id_for(n).unwrap_or_default(),
+            accepted: self.accepted.iter().filter_map(|ordering| ordering.id_for(n)).collect(),
+        }
+    }
+}

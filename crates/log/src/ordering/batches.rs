@@ -1,0 +1,54 @@
+//! The request of an algorithm that orders the log, as in `Raft<Batches>`.
+
+use crate::batch::Batch;
+use heardof_core::value::{DecodeError, Value};
+use heardof_core::{Datum, Sort};
+use std::any::Any;
+use std::cmp::Ordering;
+use std::sync::Arc;
+
+/// What a replica asks its [ordering](crate::Ordering) to commit: the values of consecutive slots.
+/// An algorithm can only copy and compare it. A clone copies no commands, and the default is empty.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+pub struct Batches(pub(crate) Arc<Vec<Batch>>);
+
+impl Ord for Batches {
+    fn cmp(&self, other: &Batches) -> Ordering {
+        self.0.iter().map(Batch::bytes).cmp(other.0.iter().map(Batch::bytes))
+    }
+}
+
+impl PartialOrd for Batches {
+    fn partial_cmp(&self, other: &Batches) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Value for Batches {
+    fn sort() -> Sort {
+        Sort::Text
+    }
+
+    /// The separator sorts before all digits, so texts have the order of their values.
+    fn to_datum(&self) -> Datum {
+        Datum::Text(self.0.iter().map(|batch| batch.to_hex() + ".").collect::<String>().into())
+    }
+
+    fn from_datum(datum: &Datum) -> Option<Batches> {
+        let Datum::Text(text) = datum else { return None };
+        let batches = text.split_terminator('.').map(Batch::from_hex).collect::<Option<_>>()?;
+        Some(Batches(Arc::new(batches)))
+    }
+
+    fn visit(&self, f: &mut dyn FnMut(&dyn Any)) {
+        f(self);
+    }
+
+    fn encode(&self, out: &mut Vec<u8>) {
+        self.0.encode(out);
+    }
+
+    fn decode(input: &mut &[u8]) -> Result<Batches, DecodeError> {
+        Vec::decode(input).map(|batches| Batches(Arc::new(batches)))
+    }
+}

@@ -1,0 +1,138 @@
+//! An algorithm and its node behind trait objects. Only this file is compiled for each algorithm:
+//! `Raft<Batches>` becomes a `dyn Algorithm`, which makes a `dyn SegmentNode` for each segment.
+
+use super::batches::Batches;
+use heardof_core::ir::SpecKind;
+use heardof_core::spec::Spec;
+use heardof_core::{Described, Pid, Process};
+use heardof_node::storage::Entry;
+use heardof_node::{
+    Attempt, Config, Engine, Hosted, InstanceId, LongLived, NoApp, Node, Offer, Status,
+};
+use std::any::Any;
+
+const INSTANCE: InstanceId = 0;
+
+/// The entries of a node's journal, with their keys.
+pub(crate) type Entries<'a> = &'a mut dyn Iterator<Item = (u64, Entry)>;
+
+pub(crate) trait Algorithm: Send + Sync {
+    /// Whether its `#[resilience]` functions allow so many processes.
+    fn allows(&self, n: usize) -> bool;
+
+    /// A node that has not started. It continues from `stored`, or from `init` if that is empty.
+    fn node(&self, config: Config, stored: Entries<'_>) -> Result<Box<dyn SegmentNode>, String>;
+
+    /// Runs the recorded rounds of each process in lock-step, and counts them.
+    #[cfg(any(test, feature = "testing"))]
+    fn replay(&self, recordings: &[Option<String>]) -> Result<usize, String>;
+}
+
+/// A long-lived [`Node`], which documents the methods that have its names.
+pub(crate) trait SegmentNode: Engine {
+    fn handle_offer(&mut self, now: u64, request: Option<Batches>, attempt: Attempt);
+    fn offer(&self) -> Offer;
+    fn is_retry_due(&self, now: u64) -> bool;
+    fn is_stream_durable(&self) -> bool;
+    fn request_sync(&mut self);
+    fn suspect(&mut self, peer: Pid);
+    fn hurry(&mut self);
+    /// The current round; `None` if the algorithm has halted or panicked.
+    fn round(&self) -> Option<u64>;
+    /// Visits the requests in the committed entries from this index on. Returns how many entries
+    /// there are in all.
+    fn visit_committed(&self, from: usize, visit: &mut dyn FnMut(&Batches)) -> usize;
+    /// Visits all requests in the state, in the order of its fields.
+    fn visit_state(&self, visit: &mut dyn FnMut(&Batches));
+}
+
+pub(super) struct Compiled<P: Process> {
+    pub(super) parameters: P::Parameters,
+    pub(super) settings: LongLived,
+}
+
+impl<P: Described<Request = Batches, Input = ()>> Algorithm for Compiled<P> {
+    fn allows(&self, n: usize) -> bool {
+        Spec::<P>::of(&|kind| *kind == SpecKind::Resilience)
+            .iter()
+            .all(|spec| spec.run.of_size(n, &self.parameters) == Some(true))
+    }
+
+    fn node(&self, config: Config, stored: Entries<'_>) -> Result<Box<dyn SegmentNode>, String> {
+        let mut node =
+            Node::<P>::long_lived(config, self.settings).map_err(|error| error.to_string())?;
+        for (key, entry) in stored {
+            node.recover(key, &entry, &mut NoApp).map_err(|error| error.to_string())?;
+        }
+        if node.status(INSTANCE).is_none() {
+            node.handle_propose(0, INSTANCE, self.parameters.clone(), (), &mut NoApp)
+                .map_err(|error| error.to_string())?;
+        }
+        Ok(Box::new(Hosted { node, app: NoApp }))
+    }
+
+    #[cfg(any(test, feature = "testing"))]
+    fn replay(&self, recordings: &[Option<String>]) -> Result<usize, String> {
+        use heardof_core::trace::{Header, Trace, replay};
+
+        let n = recordings.len();
+        let mut traces = vec![];
+        for (process, lines) in Pid::all(n).zip(recordings) {
+            let Some(lines) = lines else { continue };
+            let header = Header::of::<P>(0, "segment", process, n, &self.parameters, &());
+            let trace = Trace::parse(&process.to_string(), &(header.lines_long_lived() + lines));
+            traces.push(trace.map_err(|error| error.to_string())?);
+        }
+
+        let replay = replay::<P>(&traces, 0).map_err(|error| error.to_string())?;
+        replay.mismatches.first().map_or(Ok(replay.process_rounds), |first| Err(first.to_string()))
+    }
+}
+
+fn requests(visit: &mut dyn FnMut(&Batches)) -> impl FnMut(&dyn Any) {
+    |part| part.downcast_ref().into_iter().for_each(&mut *visit)
+}
+
+impl<P: Process<Request = Batches>> SegmentNode for Hosted<P, NoApp> {
+    fn handle_offer(&mut self, now: u64, request: Option<Batches>, attempt: Attempt) {
+        self.node.handle_offer(now, request, attempt, &mut NoApp);
+    }
+
+    fn offer(&self) -> Offer {
+        self.node.offer()
+    }
+
+    fn is_retry_due(&self, now: u64) -> bool {
+        self.node.is_retry_due(now)
+    }
+
+    fn is_stream_durable(&self) -> bool {
+        self.node.is_durable()
+    }
+
+    fn request_sync(&mut self) {
+        self.node.request_sync();
+    }
+
+    fn suspect(&mut self, peer: Pid) {
+        self.node.suspect(peer);
+    }
+
+    fn hurry(&mut self) {
+        self.node.hurry();
+    }
+
+    fn round(&self) -> Option<u64> {
+        self.node.round(INSTANCE).filter(|_| self.node.status(INSTANCE) == Some(Status::Running))
+    }
+
+    fn visit_committed(&self, from: usize, visit: &mut dyn FnMut(&Batches)) -> usize {
+        let Some(stream) = self.node.state(INSTANCE).and_then(P::heardof_stream) else { return 0 };
+        (from..stream.length()).for_each(|index| stream.visit_element(index, &mut requests(visit)));
+        stream.length()
+    }
+
+    fn visit_state(&self, visit: &mut dyn FnMut(&Batches)) {
+        self.node.state(INSTANCE).inspect(|state| state.visit(&mut requests(visit)));
+    }
+}

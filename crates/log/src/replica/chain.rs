@@ -1,0 +1,157 @@
+//! The [segment](crate::segment) that this replica is in, and what a seal changes. For example, a
+//! seal in slot 70 voids what later slots have decided, and segment 71 begins.
+
+use super::offers::Offers;
+use super::recovery::Participation;
+use super::{Replica, WINDOW};
+use crate::batch::Batch;
+use crate::injected_bug::{Bug, injected};
+use crate::machine::StateMachine;
+use crate::segment::{Marker, OrderingId, Segment, Support};
+use heardof_algorithms::SlotVoting;
+use heardof_core::Pid;
+use heardof_node::Node;
+use std::ops::Range;
+
+#[derive(Default)]
+pub(super) struct Chain {
+    /// The segment of the next slot.
+    pub(super) segment: Segment,
+    support: Support,
+    /// The ordering to which this replica proposes to switch.
+    pub(super) switch: Option<OrderingId>,
+    /// The members that answer and vote, if they are a majority.
+    voters: Vec<Pid>,
+    pub(super) offers: Offers,
+    /// Slots after a seal whose instances may still run.
+    void: Range<u64>,
+}
+
+impl Chain {
+    pub(super) fn next_epoch(self) -> Chain {
+        Chain { segment: self.segment, ..Chain::default() }
+    }
+
+    /// An algorithm does not show its leader, if it has one. The first voter takes the requests of
+    /// operators and starts the clock instead. Replicas need not agree on it.
+    #[inline]
+    pub(super) fn leader(&self) -> Option<Pid> {
+        self.voters.first().copied().filter(|_| self.segment.ordering.is_algorithm())
+    }
+}
+
+impl<S: StateMachine> Replica<S> {
+    #[inline]
+    pub(crate) fn segment(&self) -> &Segment {
+        &self.membership.chain.segment
+    }
+
+    /// Whether an algorithm orders the next slot, and not an instance of `SlotVoting`.
+    #[inline]
+    pub(crate) fn has_algorithm(&self) -> bool {
+        self.segment().ordering.is_algorithm()
+    }
+
+    pub(crate) fn support(&self) -> &Support {
+        &self.membership.chain.support
+    }
+
+    pub(crate) fn set_support(&mut self, support: Support) {
+        self.membership.chain.support = support;
+    }
+
+    #[inline]
+    pub(crate) fn supports_segment(&self) -> bool {
+        self.support().includes(&self.segment().ordering)
+    }
+
+    /// Proposes a seal that names this ordering, or withdraws one that has no slot yet.
+    pub(crate) fn propose_switch(&mut self, ordering: Option<OrderingId>) {
+        self.membership.chain.switch = ordering;
+    }
+
+    pub(crate) fn voters(&self) -> &[Pid] {
+        &self.membership.chain.voters
+    }
+
+    pub(crate) fn set_voters(&mut self, voters: Vec<Pid>) {
+        let chain = &mut self.membership.chain;
+        let has_changed = std::mem::replace(&mut chain.voters, voters) != chain.voters;
+        // A member that is gone may have answered a command that only it knew to be committed. Raft
+        // commits that one again only with a later entry.
+        chain.offers.needs_entry |= has_changed && chain.leader() == Some(self.me);
+    }
+
+    /// The algorithm of this segment has committed a batch, and no crash can revoke that.
+    pub(crate) fn commit(&mut self, slot: u64, batch: Batch) {
+        if let Some(k) = slot.checked_sub(self.applied) {
+            self.put_decision(k as usize, batch);
+        }
+    }
+
+    /// The slot that was applied last has this marker, from the incarnation `origin`.
+    pub(super) fn apply_marker(&mut self, marker: Marker, origin: u64) {
+        let (next, admits) = match marker {
+            Marker::Barrier { question } => {
+                self.membership.chain.offers.barriers.remove(&question);
+                return self.reads.note_marker(question);
+            }
+            Marker::Seal { next, admits } => (next, admits),
+        };
+        self.enter_segment(Segment { first: self.applied, ordering: next }, self.applied - 1);
+
+        // This incarnation is older than the seal, so no earlier one has seen the new segment.
+        let is_admitted = admits == Some(self.incarnation) || injected(Bug::AnySealAdmits);
+        if is_admitted && !self.knows_place() {
+            self.recovery.participation = Participation::From(self.applied);
+        }
+
+        let offers = &mut self.membership.chain.offers;
+        offers.applicant.take_if(|applicant| admits == Some(*applicant));
+        // An algorithm may wait for a request before it elects a leader.
+        offers.needs_entry |= origin == self.incarnation;
+    }
+
+    /// Takes the segment of a seal or a snapshot. Until then the slots before `applied` were applied.
+    pub(super) fn enter_segment(&mut self, segment: Segment, applied: u64) {
+        let chain = &mut self.membership.chain;
+        if chain.segment == segment {
+            return;
+        }
+        let ended = std::mem::replace(&mut chain.segment, segment).ordering;
+
+        if ended != chain.segment.ordering {
+            chain.switch = None;
+            // It was checked against the resilience of the other ordering.
+            self.membership.proposed = None;
+        }
+        if !ended.is_algorithm() {
+            chain.void = applied..applied + WINDOW;
+            if !injected(Bug::SlotsAfterSeal) {
+                self.decisions.discard();
+            }
+            self.proposals.discard();
+            self.leadership.successor = None;
+            self.leadership.suspicion = None;
+        }
+
+        if ended.is_algorithm() && chain.segment.ordering.is_algorithm() {
+            chain.offers.carry_over();
+        } else {
+            chain.offers = Offers::default();
+            self.commands.are_misrouted = true;
+        }
+
+        // Its first slot was derived from the window, which does not bound an algorithm's progress.
+        if !self.recovery.participation.includes(applied) {
+            self.forget_place();
+        }
+    }
+
+    #[inline]
+    pub(super) fn abandon_void(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) {
+        while let Some(slot) = self.membership.chain.void.next() {
+            node.handle_abandon(now, slot, self);
+        }
+    }
+}

@@ -1,0 +1,136 @@
+//! The log is a chain of segments, each with one ordering and fixed members. A seal ends a segment,
+//! and so does a change of the members.
+//!
+//! ```text
+//!   slots 0 ·· 3: "seal 1 raft/9f.. -" │ 4 ·· 70: "seal 1 raft/9f.. -" │ 71 ·· 90: "epoch 1" │ 91 ··
+//!   └ the built-in ordering ──────────┘ └ a run of Raft, from `init` ─┘ └ another run ──────┘
+//! ```
+//!
+//! A segment is named by its first slot. This file has its formats.
+
+use std::fmt;
+use std::sync::Arc;
+
+const SLOTS: &str = "slots";
+
+/// What orders a segment: `slots`, or `NAME/FINGERPRINT`.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) enum OrderingId {
+    #[default]
+    Slots,
+    /// The fingerprint covers the parameters.
+    Algorithm { name: Arc<str>, fingerprint: u64 },
+}
+
+impl OrderingId {
+    pub(crate) fn name(&self) -> &str {
+        match self {
+            OrderingId::Slots => SLOTS,
+            OrderingId::Algorithm { name, .. } => name,
+        }
+    }
+
+    #[inline]
+    pub(crate) fn is_algorithm(&self) -> bool {
+        matches!(self, OrderingId::Algorithm { .. })
+    }
+
+    fn parse(word: &str) -> Option<OrderingId> {
+        if word == SLOTS {
+            return Some(OrderingId::Slots);
+        }
+        let (name, fingerprint) = word.split_once('/')?;
+        let fingerprint = u64::from_str_radix(fingerprint, 16).ok()?;
+        Some(OrderingId::Algorithm { name: name.into(), fingerprint })
+    }
+}
+
+impl fmt::Display for OrderingId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            OrderingId::Slots => f.write_str(SLOTS),
+            OrderingId::Algorithm { name, fingerprint } => write!(f, "{name}/{fingerprint:016x}"),
+        }
+    }
+}
+
+/// `segment FIRST ORDERING`. Every log begins with the default.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Segment {
+    pub(crate) first: u64,
+    pub(crate) ordering: OrderingId,
+}
+
+impl Segment {
+    pub(crate) fn parse(line: &str) -> Option<Segment> {
+        let (first, ordering) = line.strip_prefix("segment ")?.split_once(' ')?;
+        Some(Segment { first: first.parse().ok()?, ordering: OrderingId::parse(ordering)? })
+    }
+}
+
+impl fmt::Display for Segment {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "segment {} {}", self.first, self.ordering)
+    }
+}
+
+/// An entry of the log that exists only with segments.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum Marker {
+    /// `seal 1 ORDERING INCARNATION`: ends its segment. The incarnation, if there is one, has lost
+    /// its votes and has asked for the seal.
+    Seal { next: OrderingId, admits: Option<u64> },
+    /// `barrier 1 QUESTION`: was created after the reads of that question began.
+    Barrier { question: u64 },
+}
+
+impl Marker {
+    pub(crate) fn parse(text: &str) -> Option<Marker> {
+        match text.split(' ').collect::<Vec<_>>()[..] {
+            ["seal", "1", next, admits] => Some(Marker::Seal {
+                next: OrderingId::parse(next)?,
+                admits: if admits == "-" { None } else { Some(admits.parse().ok()?) },
+            }),
+            ["barrier", "1", question] => {
+                Some(Marker::Barrier { question: question.parse().ok()? })
+            }
+            _ => None,
+        }
+    }
+}
+
+impl fmt::Display for Marker {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Marker::Seal { next, admits: None } => write!(f, "seal 1 {next} -"),
+            Marker::Seal { next, admits: Some(admits) } => write!(f, "seal 1 {next} {admits}"),
+            Marker::Barrier { question } => write!(f, "barrier 1 {question}"),
+        }
+    }
+}
+
+/// The orderings that a replica can run: `PREFERRED,ACCEPTED,..`. All replicas can run the slots.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Support {
+    pub(crate) preferred: OrderingId,
+    pub(crate) accepted: Vec<OrderingId>,
+}
+
+impl Support {
+    #[inline]
+    pub(crate) fn includes(&self, ordering: &OrderingId) -> bool {
+        !ordering.is_algorithm() || self.preferred == *ordering || self.accepted.contains(ordering)
+    }
+
+    pub(crate) fn parse(word: &str) -> Option<Support> {
+        let mut all = word.split(',').map(OrderingId::parse);
+        Some(Support { preferred: all.next()??, accepted: all.collect::<Option<_>>()? })
+    }
+}
+
+impl fmt::Display for Support {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.preferred)?;
+        self.accepted.iter().try_for_each(|ordering| write!(f, ",{ordering}"))
+    }
+}

@@ -1,0 +1,255 @@
+//! The run of an algorithm in one segment: it gets the replica's requests, and its committed
+//! entries fill the slots up to the first seal.
+//!
+//! ```text
+//!   `Replica::request` ──► node ──► committed ──► durable ──► `Replica::commit`
+//!                           └─────► the journal of the log ──► frames
+//! ```
+
+use crate::batch::Batch;
+use crate::disk::Disk;
+use crate::injected_bug::{Bug, injected};
+use crate::journal::RoundEntry;
+use crate::machine::StateMachine;
+use crate::ordering::{Batches, SegmentNode};
+use crate::replica::Replica;
+use heardof_core::Pid;
+use heardof_core::trace::Record;
+use heardof_node::{Attempt, Offer, Output};
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+/// An entry counts with so many bytes besides its batches: the algorithm and the journal keep it in
+/// memory, too.
+const ENTRY_BYTES: u64 = 256;
+/// A segment is not full before it has so many entries for each member. An algorithm whose
+/// coordinators take turns would otherwise never reach the last of them.
+const MIN_ENTRIES_PER_MEMBER: usize = 2;
+/// A member that returns has to pass through all rounds of the segment. So a segment also ends
+/// after one round for each so many bytes of its size, but not before [`MIN_ROUNDS`].
+const BYTES_PER_ROUND: u64 = 64;
+const MIN_ROUNDS: u64 = 256;
+
+/// Why a run cannot go on.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum RunError {
+    #[error("{0}")]
+    Alarm(heardof_node::Alarm),
+    #[error("the algorithm has halted")]
+    Halted,
+    #[error("its committed entries have shrunk from {from} to {to}")]
+    Shrunk { from: usize, to: usize },
+}
+
+/// The request that the node has, by the numbers of its batches.
+#[derive(Clone, Copy)]
+struct Offered {
+    first: u64,
+    last: u64,
+    attempt: Attempt,
+}
+
+pub(super) struct SegmentRun {
+    /// The first slot of its segment.
+    pub(super) first: u64,
+    node: Box<dyn SegmentNode>,
+    /// The server's time at which that of the node is 0.
+    started_at: u64,
+    max_bytes: u64,
+    offered: Option<Offered>,
+    /// How many committed entries were read, and their size.
+    entries: usize,
+    bytes: u64,
+    /// They include the first seal.
+    is_sealed: bool,
+    /// Their batches from `next_slot` on, of which the first `durable` survive every crash.
+    committed: VecDeque<Batch>,
+    next_slot: u64,
+    durable: usize,
+    /// The keys and rounds of the entries that the disk has not confirmed.
+    unconfirmed: Vec<(u64, u64)>,
+    pub(super) records: Vec<Record>,
+}
+
+impl SegmentRun {
+    pub(super) fn new(first: u64, node: Box<dyn SegmentNode>, now: u64, max_bytes: u64) -> Self {
+        SegmentRun {
+            first,
+            node,
+            started_at: now,
+            max_bytes,
+            offered: None,
+            entries: 0,
+            bytes: 0,
+            is_sealed: false,
+            committed: VecDeque::new(),
+            next_slot: first,
+            durable: 0,
+            unconfirmed: vec![],
+            records: vec![],
+        }
+    }
+
+    /// Enters the first round. That round has the request already.
+    pub(super) fn start<S: StateMachine>(&mut self, replica: &mut Replica<S>) {
+        let (me, n) = replica.place();
+        if !replica.voters().is_empty() {
+            // Otherwise each segment would wait for a silent member anew.
+            let absent = Pid::all(n).filter(|q| *q != me && !replica.voters().contains(q));
+            absent.for_each(|peer| self.node.suspect(peer));
+        }
+        self.offer(replica, self.started_at);
+        self.node.handle_start(0);
+    }
+
+    pub(super) fn handle_frame(&mut self, now: u64, from: Pid, bytes: &[u8]) -> bool {
+        self.node.accept_frame(now - self.started_at, from, bytes)
+    }
+
+    pub(super) fn handle_timer(&mut self, now: u64) {
+        if self.timer() <= now {
+            self.node.handle_timer(now - self.started_at);
+        }
+    }
+
+    fn timer(&self) -> u64 {
+        self.node.poll_timer().map_or(u64::MAX, |at| at.saturating_add(self.started_at))
+    }
+
+    /// When it needs its next turn.
+    pub(super) fn due_at(&self) -> u64 {
+        if self.durable > 0 { 0 } else { self.timer() }
+    }
+
+    /// Reads the new committed entries. All members see the same first seal, by prefix agreement.
+    pub(super) fn scan<S: StateMachine>(
+        &mut self,
+        replica: &mut Replica<S>,
+    ) -> Result<(), RunError> {
+        if self.node.round().is_none() {
+            // After a panic the state may be half updated. `store` reports the cause.
+            return Ok(());
+        }
+
+        let from = self.entries;
+        self.entries = self.node.visit_committed(from, &mut |request| {
+            self.bytes += ENTRY_BYTES;
+            for batch in request.0.iter() {
+                if self.is_sealed && !injected(Bug::AppliedAfterSeal) {
+                    return;
+                }
+                self.is_sealed |= batch.ends_segment();
+                self.bytes += batch.bytes().len() as u64;
+                replica.note_committed(batch);
+                self.committed.push_back(batch.clone());
+            }
+        });
+        if self.entries < from {
+            return Err(RunError::Shrunk { from, to: self.entries });
+        }
+
+        self.note_durable();
+        Ok(())
+    }
+
+    /// The proof covers only states that a crash does not undo.
+    fn note_durable(&mut self) {
+        if self.node.is_stream_durable() {
+            self.durable = self.committed.len();
+        }
+    }
+
+    pub(super) fn apply<S: StateMachine>(&mut self, replica: &mut Replica<S>) {
+        for batch in self.committed.drain(..std::mem::take(&mut self.durable)) {
+            replica.commit(self.next_slot, batch);
+            self.next_slot += 1;
+        }
+    }
+
+    /// Gives the node the replica's request, if it is new or has had its chance.
+    pub(super) fn offer<S: StateMachine>(&mut self, replica: &mut Replica<S>, now: u64) {
+        let now = now - self.started_at;
+        let is_waiting = self.node.offer() == Offer::Waiting;
+        let open = self.offered.filter(|_| replica.request().next().is_some());
+        let is_retry = open.is_some() && self.node.is_retry_due(now);
+        if self.is_sealed || open.is_some() && !is_waiting && !is_retry {
+            return;
+        }
+
+        replica.extend_request(false);
+        if self.is_full(replica) {
+            replica.extend_request(true);
+        }
+        let ends = replica.request().next().zip(replica.request().next_back());
+        let Some((first, last)) = ends.map(|(first, last)| (first.number(), last.number())) else {
+            if self.offered.take().is_some() && is_waiting {
+                self.node.handle_offer(now, None, Attempt::Retry);
+            }
+            return;
+        };
+
+        let attempt = match open {
+            None => Attempt::First,
+            Some(_) if is_retry => Attempt::Retry,
+            Some(open) if (open.first, open.last) == (first, last) => return,
+            Some(open) => open.attempt,
+        };
+        self.offered = Some(Offered { first, last, attempt });
+        let request = Batches(Arc::new(replica.request().cloned().collect()));
+        self.node.handle_offer(now, Some(request), attempt);
+    }
+
+    /// A member with a request seals, so that it has the first request of the next segment, too.
+    fn is_full<S: StateMachine>(&self, replica: &Replica<S>) -> bool {
+        let (me, n) = replica.place();
+        let max_rounds = MIN_ROUNDS.max(self.max_bytes / BYTES_PER_ROUND);
+        let rounds = self.node.round().unwrap_or(0);
+
+        if replica.request().next().is_none() {
+            return rounds >= 2 * max_rounds && replica.leader() == me;
+        }
+        rounds >= max_rounds
+            || self.bytes >= self.max_bytes && self.entries >= MIN_ENTRIES_PER_MEMBER * n
+    }
+
+    /// Passes the node's entries to the next write of the disk.
+    pub(super) fn store(&mut self, mut disk: Option<&mut Disk>) -> Result<(), RunError> {
+        if self.durable < self.committed.len() {
+            self.node.request_sync();
+        }
+        while let Some((key, output)) = self.node.poll_output() {
+            match output {
+                Output::Persist { round, bytes } => {
+                    let disk = disk.as_mut().expect("only a node with a disk keeps a journal");
+                    disk.store_round(self.first, RoundEntry { key, round, bytes });
+                    self.unconfirmed.push((key, round));
+                }
+                Output::Record(record) => self.records.push(record),
+                Output::Alarm(alarm) => return Err(RunError::Alarm(alarm)),
+                _ => {}
+            }
+        }
+        self.node.round().map(drop).ok_or(RunError::Halted)
+    }
+
+    pub(super) fn awaits_disk(&self) -> bool {
+        !self.unconfirmed.is_empty()
+    }
+
+    /// All entries that were [stored](SegmentRun::store) are durable.
+    pub(super) fn confirm(&mut self, now: u64) {
+        for (key, round) in self.unconfirmed.drain(..) {
+            self.node.handle_durable(now - self.started_at, key, round);
+        }
+        self.note_durable();
+    }
+
+    /// The next frame. [`store`](SegmentRun::store) must have been called since the last event.
+    pub(super) fn poll_transmit(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
+        if self.is_sealed {
+            // No later message will take the lingering ones along.
+            self.node.hurry();
+        }
+        self.node.poll_transmit(frame)
+    }
+}

@@ -1,0 +1,333 @@
+//! A server together with the algorithm of its [segment](crate::segment). For example, when the
+//! replica has applied and stored a seal that names Raft, a node of Raft starts from `init`.
+//!
+//! That node shares the connections of the slots' node. Its frames have a cluster name of their own,
+//! and the first slot of the segment in the place of the fingerprint.
+//!
+//! | rule | protects |
+//! |---|---|
+//! | a segment starts when all slots before it are durable | the entries of the last one, whose votes the start deletes |
+//! | no segment starts twice from `init`, or after a later one | the proof, in which no process forgets |
+//! | the replica that hears a later segment asks the sender for the log | progress: the others have left its rounds |
+
+use super::segment_run::{RunError, SegmentRun};
+use super::{Protocol, Server};
+use crate::batch::Batch;
+use crate::disk::Disk;
+use crate::error::ReplicaError;
+use crate::injected_bug::{Bug, injected};
+use crate::journal::RoundEntry;
+use crate::machine::StateMachine;
+use crate::segment::Segment;
+use heardof_algorithms::SlotVoting;
+use heardof_core::Pid;
+use heardof_core::trace::Record;
+use heardof_core::value::digest_bytes;
+use heardof_net::{ClientId, Clients, Extensions, FromClient, NetError, Refused, Service};
+use heardof_node::{Alarm, App, Config, InstanceId, Join, Node, Timing, wire};
+use std::collections::VecDeque;
+use std::time::Duration;
+
+/// How many frames are kept for a segment that has not started here.
+const MAX_EARLY_FRAMES: usize = 64;
+
+type Slots = SlotVoting<Batch>;
+
+/// What the simulation needs to replay the segments.
+#[cfg_attr(not(any(test, feature = "testing")), expect(dead_code, reason = "only it reads this"))]
+pub(crate) enum Recorded {
+    Start { segment: Segment, is_resumed: bool },
+    Rounds { first: u64, records: Vec<Record> },
+}
+
+/// The service of one epoch. It is no part of [`Server`], which may be sent to another thread.
+pub(crate) struct Segmented<'a, S, F: Protocol> {
+    pub(crate) server: &'a mut Server<S, F>,
+    run: Option<SegmentRun>,
+    /// The first slot of the last segment that was started, or left without a start.
+    started: u64,
+    /// The cluster name in the frames, and its digest, once the cluster has an identity.
+    cluster: Option<(String, u64)>,
+    /// Frames of segments that have not started, with their first slots.
+    early: VecDeque<(u64, Pid, Vec<u8>)>,
+    /// The last frames of a run that has ended.
+    parting: VecDeque<(Pid, Vec<u8>)>,
+    pub(crate) recorded: Option<Vec<Recorded>>,
+}
+
+impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
+    pub(crate) fn new(server: &'a mut Server<S, F>) -> Self {
+        Segmented {
+            server,
+            run: None,
+            started: 0,
+            cluster: None,
+            early: VecDeque::new(),
+            parting: VecDeque::new(),
+            recorded: None,
+        }
+    }
+
+    #[inline]
+    fn cluster(&mut self) -> Option<&(String, u64)> {
+        if self.cluster.is_none() {
+            let id = self.server.replica.charter()?.id;
+            let name = format!("{} {id} segments 1", self.server.members.cluster());
+            let digest = digest_bytes(name.as_bytes());
+            self.cluster = Some((name, digest));
+        }
+        self.cluster.as_ref()
+    }
+
+    /// Lets the run take a step, if there is one. An error stops the replica.
+    #[inline]
+    fn drive(
+        &mut self,
+        step: impl FnOnce(&mut SegmentRun, &mut Server<S, F>) -> Result<(), RunError>,
+    ) {
+        let Some(run) = &mut self.run else { return };
+        let result = step(run, self.server);
+        if let Some(recorded) = self.recorded.as_mut().filter(|_| !run.records.is_empty()) {
+            let records = std::mem::take(&mut run.records);
+            recorded.push(Recorded::Rounds { first: run.first, records });
+        }
+        if let Err(error) = result {
+            self.fail(error.to_string());
+        }
+    }
+
+    #[cold]
+    fn fail(&mut self, why: String) {
+        self.run = None;
+        let segment = self.server.replica.segment().clone();
+        self.server.replica.fail(ReplicaError::Ordering { segment, why });
+    }
+
+    /// Ends the run if the replica has left its segment. For the others that is a crash.
+    #[inline]
+    fn end_stale_run(&mut self) {
+        let replica = &self.server.replica;
+        let is_stale =
+            |run: &SegmentRun| run.first != replica.segment().first || !replica.is_member();
+        if self.run.as_ref().is_some_and(is_stale) {
+            self.end_run();
+        }
+    }
+
+    fn end_run(&mut self) {
+        self.drive(|run, server| run.store(server.disk.as_mut()));
+        let Some(mut run) = self.run.take() else { return };
+        let mut frame = vec![];
+        while let Some(to) = run.poll_transmit(&mut frame) {
+            self.parting.push_back((to, frame.clone()));
+        }
+    }
+
+    #[inline]
+    fn may_start(&self) -> bool {
+        let Server { replica, disk, .. } = &*self.server;
+        let first = replica.segment().first;
+        let is_stored = |disk: &Disk| {
+            (disk.has_slots_before(first) || injected(Bug::StartedBeforeDurable))
+                && disk.rounds().segment <= first
+        };
+        self.started < first
+            && replica.is_member()
+            && !replica.has_left_epoch()
+            && disk.as_ref().is_none_or(is_stored)
+    }
+
+    #[cold]
+    fn start(&mut self, now: u64) {
+        let Server { replica, disk, .. } = &mut *self.server;
+        let segment = replica.segment().clone();
+        self.started = segment.first;
+        if !segment.ordering.is_algorithm() {
+            // An empty checkpoint deletes the rounds of the last algorithm.
+            disk.iter_mut().for_each(|disk| disk.store_round(segment.first, RoundEntry::default()));
+            return;
+        }
+        assert!(
+            replica.votes_from().is_some_and(|from| from <= segment.first),
+            "a member remembers all its votes in its segment"
+        );
+
+        let is_durable = disk.is_some();
+        self.start_run(segment, is_durable, now);
+        let Some(run) = &mut self.run else { return };
+        self.early.retain(|(first, from, frame)| {
+            if *first == run.first {
+                run.handle_frame(now, *from, frame);
+            }
+            *first > run.first
+        });
+    }
+
+    fn start_run(&mut self, segment: Segment, is_durable: bool, now: u64) {
+        let (me, n) = self.server.replica.place();
+        let (name, _) = self.cluster().expect("the charter precedes the first seal").clone();
+        let Server { replica, disk, peers, timing, env, .. } = &mut *self.server;
+        let config = Config {
+            timing: Timing {
+                round_timeout: timing.timeout(),
+                grace: timing.timeout() / 4,
+                gather: 0,
+            },
+            seed: env.system.random(),
+            park: is_durable,
+            record: self.recorded.is_some(),
+            ..Config::new(&name, segment.first, me, n)
+        };
+
+        let orderings = &peers.changes.orderings;
+        let algorithm = orderings.find(&segment.ordering).expect("a member supports its segment");
+        let stored =
+            disk.as_ref().map(Disk::rounds).filter(|rounds| rounds.segment == segment.first);
+        let is_resumed = stored.is_some();
+        let node = algorithm.node(config, &mut stored.iter().flat_map(|rounds| rounds.for_node()));
+        match node {
+            Ok(node) => {
+                let run = SegmentRun::new(segment.first, node, now, orderings.segment_bytes);
+                self.run.insert(run).start(replica);
+                if let Some(recorded) = &mut self.recorded {
+                    recorded.push(Recorded::Start { segment, is_resumed });
+                }
+            }
+            Err(why) => self.fail(why),
+        }
+    }
+
+    /// Takes a valid frame of a segment that does not run here.
+    #[cold]
+    fn handle_other_segment(&mut self, now: u64, first: u64, from: Pid, frame: &[u8]) {
+        if first > self.started {
+            if self.early.len() == MAX_EARLY_FRAMES {
+                self.early.pop_front();
+            }
+            self.early.push_back((first, from, frame.to_vec()));
+            self.server.note_segment_of(from.index(), first);
+        } else if injected(Bug::DeletedSegmentVotes)
+            && self.server.replica.has_algorithm()
+            && let Some(current) = self.run.take()
+        {
+            self.start_run(Segment { first, ..self.server.replica.segment().clone() }, false, now);
+            self.run.iter_mut().for_each(|run| _ = run.handle_frame(now, from, frame));
+            self.end_run();
+            self.run = Some(current);
+        }
+    }
+
+    fn has_synced(&self) -> bool {
+        self.run.as_ref().is_some_and(SegmentRun::awaits_disk)
+            && self.server.disk.as_ref().is_some_and(Disk::has_written_rounds)
+    }
+}
+
+impl<S: StateMachine, F: Protocol> App<Slots> for Segmented<'_, S, F> {
+    fn join(&mut self, slot: InstanceId) -> Join<Slots> {
+        self.server.join(slot)
+    }
+
+    fn decided(&mut self, slot: InstanceId, outputs: &Slots, told_by: Option<Pid>) {
+        self.server.decided(slot, outputs, told_by);
+    }
+
+    fn keep(&mut self, slot: InstanceId, round: u64, state: &Slots) {
+        self.server.keep(slot, round, state);
+    }
+}
+
+impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
+    fn turn(&mut self, node: &mut Node<Slots>, now: u64) -> bool {
+        self.end_stale_run();
+        self.drive(|run, server| {
+            run.handle_timer(now);
+            run.scan(&mut server.replica).map(|()| run.apply(&mut server.replica))
+        });
+        let goes_on = self.server.turn(node, now);
+
+        self.end_stale_run();
+        if self.may_start() {
+            self.start(now);
+        }
+        self.drive(|run, server| {
+            run.offer(&mut server.replica, now);
+            run.scan(&mut server.replica)?;
+            run.store(server.disk.as_mut())
+        });
+        goes_on
+    }
+
+    fn sync(&mut self, node: &mut Node<Slots>, now: u64) -> Result<bool, NetError> {
+        Ok(self.server.sync(node, now)? || self.has_synced() || self.may_start())
+    }
+
+    fn synced(&mut self, now: u64) {
+        if self.has_synced() {
+            self.drive(|run, server| {
+                run.confirm(now);
+                run.store(server.disk.as_mut())
+            });
+        }
+    }
+
+    #[inline]
+    fn take_frame(&mut self, now: u64, from: Pid, frame: &[u8]) -> bool {
+        let Some((_, cluster, first)) = wire::names(frame) else { return false };
+        if self.cluster().is_none_or(|(_, own)| *own != cluster) {
+            return false;
+        }
+        if let Some(run) = self.run.as_mut().filter(|run| run.first == first) {
+            return run.handle_frame(now, from, frame);
+        }
+
+        let (me, n) = self.server.replica.place();
+        let is_valid = from != me
+            && from.index() < n
+            && wire::decode(frame).is_ok_and(|frame| frame.header.sender == from);
+        if is_valid {
+            self.handle_other_segment(now, first, from, frame);
+        }
+        is_valid
+    }
+
+    #[inline]
+    fn next_frame(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
+        if let Some((to, parting)) = self.parting.pop_front() {
+            *frame = parting;
+            return Some(to);
+        }
+        self.run.as_mut()?.poll_transmit(frame)
+    }
+
+    fn patience(&self) -> Duration {
+        let Some(run) = &self.run else { return self.server.patience() };
+        self.server
+            .patience()
+            .min(Duration::from_nanos(run.due_at().saturating_sub(self.server.now)))
+    }
+
+    fn extensions(&mut self) -> Extensions {
+        self.server.extensions()
+    }
+
+    fn begin(&mut self, node: &mut Node<Slots>) {
+        self.server.begin(node);
+    }
+
+    fn client(&mut self, client: ClientId, what: FromClient<'_>) -> Option<usize> {
+        self.server.client(client, what)
+    }
+
+    fn answer(&mut self, clients: &mut Clients) {
+        self.server.answer(clients);
+    }
+
+    fn alarm(&mut self, slot: InstanceId, alarm: &Alarm) {
+        self.server.alarm(slot, alarm);
+    }
+
+    fn refused(&mut self, refused: &Refused) {
+        self.server.refused(refused);
+    }
+}

@@ -1,0 +1,76 @@
+//! Chooses the ordering from what the members report in their heartbeats.
+//!
+//! | if | the next seal names |
+//! |---|---|
+//! | all members vote, and prefer one ordering | that one |
+//! | a member lacks the current algorithm | the slots, which every program has |
+//! | neither | the current ordering |
+//!
+//! So a rolling restart takes a cluster from one algorithm through the slots to another, and no
+//! program has to link both.
+
+use super::catch_up::SETTLED;
+use super::{Protocol, Server};
+use crate::error::ReplicaError;
+use crate::machine::StateMachine;
+use crate::progress::Progress;
+use crate::segment::{OrderingId, Support};
+use heardof_core::Pid;
+
+impl<S: StateMachine, F: Protocol> Server<S, F> {
+    /// Returns whether a switch to the preferred ordering is about to happen.
+    pub(super) fn choose_ordering(&mut self, replicas: &[Progress]) -> bool {
+        let n = self.replica.place().1;
+        let mut voters: Vec<Pid> = Pid::all(n).filter(|q| replicas[q.index()].votes()).collect();
+        if 2 * voters.len() <= n {
+            voters.clear();
+        }
+
+        let current = &self.replica.segment().ordering;
+        let preferred = &self.replica.support().preferred;
+        let is_wanted = preferred != current
+            && self
+                .supports()
+                .all(|theirs| theirs.is_some_and(|theirs| theirs.preferred == *preferred));
+        let switch = if is_wanted && voters.len() == n && self.replica.charter().is_some() {
+            Some(preferred.clone())
+        } else {
+            let is_lacking = self.supports().flatten().any(|theirs| !theirs.includes(current));
+            is_lacking.then_some(OrderingId::Slots)
+        };
+        self.replica.propose_switch(switch);
+        self.replica.set_voters(voters);
+
+        if self.is_stranded() {
+            self.replica
+                .fail(ReplicaError::UnknownOrdering(self.replica.segment().ordering.clone()));
+        }
+        is_wanted
+    }
+
+    /// What each other member supports, if it answers.
+    fn supports(&self) -> impl Iterator<Item = Option<&Support>> {
+        self.others().map(|who| {
+            let report = self.heartbeats.orderings_of(who).filter(|_| self.is_answering(who));
+            report.map(|report| &report.support)
+        })
+    }
+
+    /// Whether so many members lack the algorithm that the others cannot commit a seal.
+    fn is_stranded(&self) -> bool {
+        let Server { replica, heartbeats, .. } = self;
+        if replica.supports_segment() || replica.is_learner() || !replica.knows_epoch() {
+            return false;
+        }
+
+        // The last report of a silent member counts, because it may have stopped for this reason.
+        let segment = replica.segment();
+        let reports = self.others().filter_map(|who| heartbeats.orderings_of(who));
+        let lacking = reports.filter(|theirs| {
+            theirs.segment == segment.first && !theirs.support.includes(&segment.ordering)
+        });
+        self.now > SETTLED
+            && self.furthest_reported() <= Some(replica.applied())
+            && 2 * (1 + lacking.count()) >= replica.place().1
+    }
+}
