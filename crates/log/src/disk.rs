@@ -106,11 +106,20 @@ struct Snapshots {
     uses_reserve: bool,
     /// The replica has taken the state of another one, which no snapshot on this disk has yet.
     is_missing: bool,
+    /// A full disk has kept decisions before this slot out of the journals. Their votes are there.
+    gap_end: Option<u64>,
     /// How many slots are applied in the one that the job writes, in the last durable one of this
     /// run, and in one that an operator waits for.
     job_slot: u64,
     slot: Option<u64>,
     requested_slot: Option<u64>,
+}
+
+impl Snapshots {
+    /// Whether only a further snapshot lets a restart reach the slots of the current journal.
+    fn has_gap(&self) -> bool {
+        self.is_missing || self.gap_end > self.slot
+    }
 }
 
 #[derive(Clone, Copy)]
@@ -241,7 +250,7 @@ impl Disk {
     /// Whether a restart would find all slots before this one.
     pub(crate) fn has_slots_before(&self, slot: u64) -> bool {
         let is_written = self.current.as_ref().is_some_and(|(journal, _)| journal.sealed() >= slot);
-        is_written && !self.snapshots.is_missing && self.stuck.is_none()
+        is_written && !self.snapshots.has_gap() && self.stuck.is_none()
     }
 
     pub(crate) fn rounds(&self) -> &StoredRounds {
@@ -383,6 +392,8 @@ impl Disk {
         replica: &mut Replica<S>,
         now: u64,
     ) -> io::Result<Resumed> {
+        // The journal that ends for a snapshot first gets all decisions: the snapshot may fail.
+        let may_end = self.needs_snapshot();
         let Some((journal, _)) = &mut self.current else { return Ok(vec![]) };
         let is_continuous = journal.note(replica);
         let had_rounds = journal.has_new_rounds();
@@ -397,7 +408,7 @@ impl Disk {
             }
             Some((write, _)) => Some(write),
             None if self.snapshots.uses_reserve => None,
-            None if commits || self.is_closing || replica.has_failed() => {
+            None if commits || may_end || self.is_closing || replica.has_failed() => {
                 journal.write_last(replica)
             }
             None => journal.write(replica),
@@ -424,7 +435,7 @@ impl Disk {
             // Its state may be incomplete, and must not replace the journals.
             return Ok(resumed);
         }
-        let needs_snapshot = self.needs_snapshot();
+        let needs_snapshot = self.needs_snapshot() && (may_end || !is_continuous);
         if self.scarcity.is_none() || self.next.is_some() {
             let has_written =
                 is_continuous && (!resumed.is_empty() || had_rounds && self.has_written_rounds());
@@ -436,15 +447,14 @@ impl Disk {
     }
 
     fn needs_snapshot(&self) -> bool {
-        let Snapshots { job, bytes, min_bytes, is_due, is_postponed, is_missing, .. } =
-            &self.snapshots;
+        let Snapshots { job, bytes, min_bytes, is_due, is_postponed, .. } = &self.snapshots;
         let used = self.journal_bytes();
         let limit = self.scarcity.map_or_else(
             || self.files.env.scaled(*min_bytes).max(*bytes),
             |scarcity| scarcity.max_journal_bytes,
         );
         let is_long = if *is_postponed { used > 2 * limit } else { used > limit || *is_due };
-        (is_long || *is_missing || self.snapshots.requested_slot > self.snapshots.slot)
+        (is_long || self.snapshots.has_gap() || self.snapshots.requested_slot > self.snapshots.slot)
             && job.is_none()
     }
 
@@ -514,6 +524,9 @@ impl Disk {
         let (mut old, old_file) =
             self.current.replace((journal, file)).expect("there was a journal");
         self.publish()?;
+        if old.sealed() < replica.applied() || self.stuck.is_some() {
+            self.snapshots.gap_end = Some(replica.applied());
+        }
         self.older_bytes += old_file.used;
         self.carried_bytes = self.rounds.size();
         old_file.discard(&self.files);
