@@ -22,15 +22,16 @@ use crate::environment::{Environment, Job};
 use crate::error::{MachineStep, ReplicaError};
 use crate::fs::{Lock, Mode};
 use crate::injected_bug::{Bug, injected};
-use crate::journal::{Journal, RoundEntry, StoredRounds, Write, write_snapshot_file};
+use crate::journal::{Journal, RoundEntry, Seat, StoredRounds, Write, write_snapshot_file};
 use crate::machine::{FaultCell, StateMachine};
+use crate::ordering::Orderings;
 use crate::replica::{CommitTimer, Past, Replica, Vote};
 use files::{Files, JOURNAL_BYTES, RESERVE, is_full};
 use heardof_net::NetError;
 use heardof_node::InstanceId;
 use heardof_node::storage::Owner;
 use journal_file::{GROWTH_BYTES, JournalFile, NextJournal};
-use load::{Loaded, Loader, load};
+use load::{Loaded, Loader, Restoring, load};
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::ops::Range;
@@ -150,6 +151,7 @@ impl Disk {
         directory: &Path,
         own: &Location,
         purpose: Purpose,
+        orderings: &Orderings,
         replica: &mut Replica<S>,
     ) -> Result<Disk, ReplicaError> {
         replica.resume_storage();
@@ -163,7 +165,8 @@ impl Disk {
         let blame =
             |error: ReplicaError| if stored > 0 { error.blame_state(directory) } else { error };
         let (mut disk, Loaded { mut past, standing, journaled, .. }) =
-            Disk::load(env, directory, own.owner(), purpose, replica).map_err(blame)?;
+            Disk::load(env, directory, own.owner(), purpose, &mut Restoring { replica, orderings })
+                .map_err(blame)?;
         if stored > 0 && disk.is_new() {
             return Err(ReplicaError::StateWithoutLog.at(directory));
         }
@@ -258,9 +261,9 @@ impl Disk {
     }
 
     /// Adds an entry to the next write. The first one of a segment deletes those of the last.
-    pub(crate) fn store_round(&mut self, segment: u64, entry: RoundEntry) {
-        self.current.iter_mut().for_each(|(journal, _)| journal.put_round(segment, &entry));
-        self.rounds.push(segment, entry);
+    pub(crate) fn store_round(&mut self, seat: &Seat, entry: RoundEntry) {
+        self.current.iter_mut().for_each(|(journal, _)| journal.put_round(seat, &entry));
+        self.rounds.push(seat, entry);
     }
 
     /// Whether all [stored rounds](Disk::store_round) are durable.

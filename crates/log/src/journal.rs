@@ -19,7 +19,7 @@ mod snapshot;
 
 pub(crate) use batches::{FILLER, TRAILER, Tail};
 pub(crate) use reading::Reading;
-pub(crate) use rounds::{RoundEntry, StoredRounds};
+pub(crate) use rounds::{RoundEntry, Seat, StoredRounds};
 pub use snapshot::{read_snapshot, write_snapshot};
 pub(crate) use snapshot::{visit_snapshot, write_snapshot_file};
 
@@ -155,7 +155,7 @@ impl Journal {
             .remembered()
             .iter()
             .for_each(|(slot, batch)| log.put_parts(*slot, None, &[batch.bytes()]));
-        rounds.entries.iter().for_each(|entry| entry.write(rounds.segment, log));
+        rounds.write(log);
         let first = journal.seal(replica);
         bytes.extend(first.bytes);
         (journal, Write { bytes, ..first })
@@ -166,8 +166,8 @@ impl Journal {
         &self.votes
     }
 
-    pub(crate) fn put_round(&mut self, segment: u64, entry: &RoundEntry) {
-        entry.write(segment, &mut self.log);
+    pub(crate) fn put_round(&mut self, seat: &Seat, entry: &RoundEntry) {
+        entry.write(seat, &mut self.log);
         self.has_new_rounds = true;
     }
 

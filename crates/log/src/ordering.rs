@@ -7,13 +7,15 @@ mod erased;
 pub use batches::Batches;
 pub(crate) use erased::{Algorithm, SegmentNode};
 
+use crate::error::ReplicaError;
+use crate::journal::{Seat, StoredRounds};
 use crate::segment::{OrderingId, Support};
 use erased::Compiled;
 use heardof_core::ir::typed::Typed;
 use heardof_core::value::{digest_bytes, encoded};
 use heardof_core::{Described, Faults, describe, ir};
 use heardof_net::cluster::assumed_predicates;
-use heardof_node::{LongLived, agreed_stream};
+use heardof_node::{Config, LongLived, agreed_stream};
 use std::fmt;
 use std::sync::Arc;
 
@@ -160,11 +162,51 @@ impl Orderings {
         })
     }
 
+    /// A node that only shows the state after these rounds; `None` if no algorithm has written them.
+    pub(crate) fn resume_offline(
+        &self,
+        rounds: &StoredRounds,
+    ) -> Result<Option<Box<dyn SegmentNode>>, ReplicaError> {
+        let seat = rounds.seat.clone().filter(|seat| seat.segment.ordering.is_algorithm());
+        let Some(Seat { segment, me, n }) = seat else { return Ok(None) };
+        let Some(algorithm) = self.find(&segment.ordering) else {
+            return Err(ReplicaError::UnknownOrdering(segment.ordering));
+        };
+
+        let config = Config { park: true, ..Config::new("offline", segment.first, me, n) };
+        let node = algorithm.node(config, &mut rounds.for_node());
+        node.map(Some).map_err(|why| ReplicaError::Ordering { segment, why })
+    }
+
     /// What the program can run with so many members.
     pub(crate) fn support(&self, n: usize) -> Support {
         Support {
             preferred: self.preferred.id_for(n).unwrap_or_default(),
             accepted: self.accepted.iter().filter_map(|ordering| ordering.id_for(n)).collect(),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use heardof_algorithms::{LastVoting, Raft, UniformVoting};
+
+    fn checked<P: Described>(parameters: &[u8]) -> Result<OrderingId, Unsuitable> {
+        check(&describe::<P>().unwrap(), Faults::Benign, parameters).map(|(id, _)| id)
+    }
+
+    #[test]
+    fn only_a_log_without_assumptions_is_an_ordering() {
+        assert!(matches!(checked::<LastVoting<u64>>(&[]), Err(Unsuitable::NoLog)));
+        assert!(matches!(checked::<UniformVoting<u64>>(&[]), Err(Unsuitable::Assumes(_))));
+    }
+
+    /// Stored seals have this name.
+    #[test]
+    fn the_name_of_an_ordering_is_stable_and_covers_its_parameters() {
+        let raft = checked::<Raft<Batches>>(&[]).unwrap();
+        assert_eq!(raft.to_string(), "raft/X");
+        assert_ne!(checked::<Raft<Batches>>(&[1]).unwrap(), raft);
     }
 }

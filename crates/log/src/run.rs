@@ -164,13 +164,9 @@ pub(crate) fn recover_directory(
     let Admission { env, own, .. } = admission;
     let directory = config.storage.as_deref().filter(|directory| Disk::exists(env, directory));
     let directory = directory.ok_or(ReplicaError::NothingToRecover)?;
-    let (disk, mut replica) = admission.restore(directory, Purpose::Recover, machine)?;
+    let (disk, mut replica) = admission.restore(directory, Purpose::Recover, config, machine)?;
     replica.apply_last_votes();
-    let members = admission.members_of(&replica);
-    if let Some(me) = members.place(own.identity()) {
-        let place = (Pid::new(me), members.list.len());
-        salvage::apply_last_rounds(&mut replica, place, disk.rounds(), &config.orderings)?;
-    }
+    salvage::apply_last_rounds(&mut replica, disk.rounds(), &config.orderings)?;
     replica.take_failure().map_or(Ok(()), Err)?;
 
     let mut fork = match Disk::stored_fork(env, directory, &replica)? {

@@ -226,7 +226,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Whether its state has reached the last segment that it has started.
     #[cfg(any(test, feature = "testing"))]
     pub(crate) fn keeps_its_segment(&self) -> bool {
-        self.disk.as_ref().is_none_or(|disk| disk.rounds().segment <= self.replica.segment().first)
+        self.disk.as_ref().is_none_or(|disk| disk.rounds().first() <= self.replica.segment().first)
     }
 
     /// Where it accepts connections from its start. A joiner opens that port itself.

@@ -12,6 +12,7 @@ mod members;
 mod monitoring;
 mod on_disk;
 mod operations;
+mod orderings;
 mod requests;
 mod sharing;
 mod subscriptions;

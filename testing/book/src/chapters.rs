@@ -36,6 +36,7 @@ chapters! {
     New = "../../../docs/book/src/new.md";
     Operate = "../../../docs/book/src/operate.md";
     Operations = "../../../docs/book/src/operations.md";
+    Orderings = "../../../docs/book/src/orderings.md";
     Pictures = "../../../docs/book/src/pictures.md";
     Prove = "../../../docs/book/src/prove.md";
     Raft = "../../../docs/book/src/raft.md";

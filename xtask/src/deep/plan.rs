@@ -32,6 +32,7 @@ const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 9] = [
     ("rewrites", TOOLS, "rewrite --seed FIRST --cases COUNT", 200),
     ("reductions", TOOLS, "reduction --seed FIRST --cases COUNT", 200),
     ("log simulation", LOG, "campaign FIRST COUNT", 200),
+    ("log with algorithms", LOG, "campaign FIRST COUNT mixed", 200),
     ("hostile frames", FRAMES, "--seed FIRST", 1),
     ("corrupt certificates", CERTIFICATES, "--count 200 --seed FIRST crates/certify/proofs", 1),
 ];

@@ -6,6 +6,7 @@ use crate::fs::{File, Mode};
 use crate::injected_bug::{Bug, injected};
 use crate::journal::{Reading, StoredRounds, Tail, visit_snapshot};
 use crate::machine::StateMachine;
+use crate::ordering::Orderings;
 use crate::replica::{HeadSplitter, Past, Replica};
 use crate::standing::Standing;
 use heardof_net::NetError;
@@ -22,6 +23,8 @@ pub(super) trait Loader {
     }
     /// Looks at one journal. All are shown before the first call of `journal`.
     fn preview(&mut self, _: &Reading) {}
+    /// The same for the rounds in the last journal.
+    fn preview_rounds(&mut self, _: &StoredRounds) {}
     /// One more journal has been read. The loader may take decisions out.
     fn journal(&mut self, _: &mut Reading) {}
     /// Why the last call could not use what it was given.
@@ -39,37 +42,52 @@ impl Loader for Option<Vec<u8>> {
 }
 
 /// Installs the state, and applies each journal before the next one takes memory.
-impl<S: StateMachine> Loader for Replica<S> {
+pub(super) struct Restoring<'a, S> {
+    pub(super) replica: &'a mut Replica<S>,
+    pub(super) orderings: &'a Orderings,
+}
+
+impl<S: StateMachine> Loader for Restoring<'_, S> {
     fn snapshot(&mut self, owner: &Owner, file: &mut dyn File) -> io::Result<Result<u64, Refusal>> {
-        let mut reader = self.machine().snapshot_reader();
+        let mut reader = self.replica.machine().snapshot_reader();
         let (mut head, mut is_readable) = (HeadSplitter::default(), true);
         let length = visit_snapshot(owner, file, |part| {
             head.put(part, |state| is_readable = is_readable && reader.put(state))
         })?;
         if length.is_ok() {
             // A failure is reported through `rejection`.
-            self.adopt(head.bytes(), reader, is_readable);
+            self.replica.adopt(head.bytes(), reader, is_readable);
         }
         Ok(length)
     }
 
     fn needs_preview(&self) -> bool {
-        self.machine().needs_preview()
+        self.replica.machine().needs_preview()
     }
 
     fn preview(&mut self, reading: &Reading) {
-        reading.batches().for_each(|batch| self.preview_batch(batch));
+        reading.batches().for_each(|batch| self.replica.preview_batch(batch));
+    }
+
+    /// The requests in the state of an algorithm take the place of votes. If the program lacks the
+    /// algorithm or cannot resume it, the start of the segment reports that.
+    fn preview_rounds(&mut self, rounds: &StoredRounds) {
+        if let Ok(Some(node)) = self.orderings.resume_offline(rounds) {
+            node.visit_state(&mut |request| {
+                request.0.iter().for_each(|batch| self.replica.preview_batch(batch))
+            });
+        }
     }
 
     fn journal(&mut self, reading: &mut Reading) {
-        if self.has_own_storage() {
-            self.retain_committed(reading.decided_before(self.applied()));
+        if self.replica.has_own_storage() {
+            self.replica.retain_committed(reading.decided_before(self.replica.applied()));
         }
-        self.replay(reading.take_decided(self.applied()));
+        self.replica.replay(reading.take_decided(self.replica.applied()));
     }
 
     fn rejection(&mut self) -> Option<ReplicaError> {
-        self.take_failure()
+        self.replica.take_failure()
     }
 }
 
@@ -143,6 +161,9 @@ pub(super) fn load(
             let mut reading = Reading::default();
             read(&mut reading, *number)?;
             loader.preview(&reading);
+            if journals.last() == Some(number) {
+                loader.preview_rounds(&reading.rounds);
+            }
         }
     }
     let (mut reading, mut filled) = (Reading::default(), first..end);

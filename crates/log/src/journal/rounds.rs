@@ -2,17 +2,29 @@
 //! journal of the log. This is `rounds 1`:
 //!
 //! ```text
-//!   1 │ first slot of the segment 8 │ key 8 │ the entry
+//!   1 │ key 8 │ the entry
+//!   1 │ 0   8 │ process 2 │ members 2 │ "segment FIRST ORDERING\n" │ a checkpoint
 //! ```
 //!
-//! Key 0 is a checkpoint, which replaces all earlier entries. So the start of a segment deletes the
-//! one before it.
+//! A checkpoint replaces all earlier entries. So the start of a segment deletes the one before it.
 
+use crate::segment::Segment;
+use heardof_core::Pid;
+use heardof_core::value::{Value, encoded};
 use heardof_node::storage::{Entry, Log};
 
 const FORMAT: u8 = 1;
+const CHECKPOINT: u64 = 0;
 /// What an entry takes in a file besides its bytes, roughly.
 const ENTRY_HEAD_BYTES: u64 = 40;
+
+/// The place of a replica in a segment.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Seat {
+    pub(crate) segment: Segment,
+    pub(crate) me: Pid,
+    pub(crate) n: usize,
+}
 
 /// An entry of the node's journal.
 #[derive(Clone, Debug, Default)]
@@ -23,49 +35,66 @@ pub(crate) struct RoundEntry {
 }
 
 /// The entries of the last segment that this replica has started, since their checkpoint.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 pub(crate) struct StoredRounds {
-    /// Its first slot; 0 if there was none.
-    pub(crate) segment: u64,
-    pub(crate) entries: Vec<RoundEntry>,
+    pub(crate) seat: Option<Seat>,
+    entries: Vec<RoundEntry>,
 }
 
 impl StoredRounds {
-    pub(crate) fn push(&mut self, segment: u64, entry: RoundEntry) {
-        if entry.key == 0 {
-            self.segment = segment;
+    /// The first slot of that segment; 0 if there was none.
+    pub(crate) fn first(&self) -> u64 {
+        self.seat.as_ref().map_or(0, |seat| seat.segment.first)
+    }
+
+    pub(crate) fn push(&mut self, seat: &Seat, entry: RoundEntry) {
+        if entry.key == CHECKPOINT {
+            self.seat = Some(seat.clone());
             self.entries.clear();
         }
-        assert_eq!(segment, self.segment, "a segment begins with a checkpoint");
+        assert_eq!(seat.segment.first, self.first(), "a segment begins with a checkpoint");
         self.entries.push(entry);
     }
 
     pub(crate) fn for_node(&self) -> impl Iterator<Item = (u64, Entry)> {
-        self.entries
-            .iter()
-            .cloned()
-            .map(|RoundEntry { key, round, bytes }| (key, Entry::State { round, bytes }))
+        let entries = self.entries.iter().cloned();
+        entries.map(|RoundEntry { key, round, bytes }| (key, Entry::State { round, bytes }))
     }
 
     pub(crate) fn size(&self) -> u64 {
         self.entries.iter().map(|entry| ENTRY_HEAD_BYTES + entry.bytes.len() as u64).sum()
     }
 
-    /// Takes an entry of a file. `None` if it is malformed.
-    pub(super) fn read(&mut self, round: u64, bytes: &[u8]) -> Option<()> {
-        let (segment, bytes) = bytes.strip_prefix(&[FORMAT])?.split_first_chunk()?;
-        let (key, bytes) = bytes.split_first_chunk()?;
-        let segment = u64::from_le_bytes(*segment);
-        let key = u64::from_le_bytes(*key);
+    pub(super) fn write(&self, log: &mut Log) {
+        if let Some(seat) = &self.seat {
+            self.entries.iter().for_each(|entry| entry.write(seat, log));
+        }
+    }
 
-        (key == 0 || segment == self.segment)
-            .then(|| self.push(segment, RoundEntry { key, round, bytes: bytes.to_vec() }))
+    /// Takes an entry of a file. `None` if it is malformed.
+    pub(super) fn read(&mut self, round: u64, mut bytes: &[u8]) -> Option<()> {
+        let (FORMAT, key) = <(u8, u64)>::decode(&mut bytes).ok()? else { return None };
+        let seat = if key == CHECKPOINT {
+            let (me, n) = <(Pid, u16)>::decode(&mut bytes).ok()?;
+            let (line, rest) = bytes.split_at(bytes.iter().position(|byte| *byte == b'\n')?);
+            bytes = &rest[1..];
+            Seat { segment: Segment::parse(std::str::from_utf8(line).ok()?)?, me, n: n.into() }
+        } else {
+            self.seat.clone()?
+        };
+
+        self.push(&seat, RoundEntry { key, round, bytes: bytes.to_vec() });
+        Some(())
     }
 }
 
 impl RoundEntry {
-    pub(super) fn write(&self, segment: u64, log: &mut Log) {
-        let parts = [&[FORMAT][..], &segment.to_le_bytes(), &self.key.to_le_bytes(), &self.bytes];
-        log.put_parts(super::ROUNDS, Some(self.round), &parts);
+    pub(super) fn write(&self, seat: &Seat, log: &mut Log) {
+        let mut head = encoded(&(FORMAT, self.key));
+        if self.key == CHECKPOINT {
+            (seat.me, seat.n as u16).encode(&mut head);
+            head.extend(format!("{}\n", seat.segment).bytes());
+        }
+        log.put_parts(super::ROUNDS, Some(self.round), &[&head, &self.bytes]);
     }
 }

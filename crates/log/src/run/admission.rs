@@ -134,10 +134,18 @@ impl Admission {
         &self,
         directory: &Path,
         purpose: Purpose,
+        config: &Settings,
         machine: S,
     ) -> Result<(Disk, Replica<S>), ReplicaError> {
         let mut replica = Replica::new(Pid::new(0), 1, self.env.system.random(), machine);
-        match Disk::restore(&self.env, directory, &self.own, purpose, &mut replica) {
+        match Disk::restore(
+            &self.env,
+            directory,
+            &self.own,
+            purpose,
+            &config.orderings,
+            &mut replica,
+        ) {
             // Where the owner has a cluster, a replica has its name.
             Err(ReplicaError::Environment(NetError::Refused {
                 path,
@@ -155,12 +163,12 @@ impl Admission {
     /// refused directory is not written to.
     pub(super) fn open<S: StateMachine>(
         &self,
-        config: &Config,
+        config: &Settings,
         machine: S,
     ) -> Result<(Replica<S>, Option<Disk>, Members), ReplicaError> {
         let (mut disk, mut replica) = match &config.storage {
             Some(directory) => self
-                .restore(directory, Purpose::Run, machine)
+                .restore(directory, Purpose::Run, config, machine)
                 .map(|(disk, replica)| (Some(disk), replica))?,
             None => (None, self.replica_without_directory(machine)?),
         };
@@ -230,17 +238,11 @@ impl Admission {
         {
             return Err(ReplicaError::NotJoined);
         }
-        Ok(self.members_of(replica))
-    }
-
-    /// The members that the replica has stored, or the configured ones.
-    pub(super) fn members_of<S: StateMachine>(&self, replica: &Replica<S>) -> Members {
-        let known = replica.members();
         let configured = || Members {
             epoch: 0,
             list: self.given.iter().map(|location| location.member(0)).collect(),
         };
-        if known.list.is_empty() { configured() } else { known.clone() }
+        Ok(if known.list.is_empty() { configured() } else { known.clone() })
     }
 
     fn members_of_joiner<S: StateMachine>(

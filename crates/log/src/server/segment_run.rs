@@ -9,7 +9,7 @@
 use crate::batch::Batch;
 use crate::disk::Disk;
 use crate::injected_bug::{Bug, injected};
-use crate::journal::RoundEntry;
+use crate::journal::{RoundEntry, Seat};
 use crate::machine::StateMachine;
 use crate::ordering::{Batches, SegmentNode};
 use crate::replica::Replica;
@@ -50,8 +50,7 @@ struct Offered {
 }
 
 pub(super) struct SegmentRun {
-    /// The first slot of its segment.
-    pub(super) first: u64,
+    seat: Seat,
     node: Box<dyn SegmentNode>,
     /// The server's time at which that of the node is 0.
     started_at: u64,
@@ -72,9 +71,10 @@ pub(super) struct SegmentRun {
 }
 
 impl SegmentRun {
-    pub(super) fn new(first: u64, node: Box<dyn SegmentNode>, now: u64, max_bytes: u64) -> Self {
+    pub(super) fn new(seat: Seat, node: Box<dyn SegmentNode>, now: u64, max_bytes: u64) -> Self {
         SegmentRun {
-            first,
+            next_slot: seat.segment.first,
+            seat,
             node,
             started_at: now,
             max_bytes,
@@ -83,11 +83,15 @@ impl SegmentRun {
             bytes: 0,
             is_sealed: false,
             committed: VecDeque::new(),
-            next_slot: first,
             durable: 0,
             unconfirmed: vec![],
             records: vec![],
         }
+    }
+
+    /// The first slot of its segment.
+    pub(super) fn first(&self) -> u64 {
+        self.seat.segment.first
     }
 
     /// Enters the first round. That round has the request already.
@@ -221,7 +225,7 @@ impl SegmentRun {
             match output {
                 Output::Persist { round, bytes } => {
                     let disk = disk.as_mut().expect("only a node with a disk keeps a journal");
-                    disk.store_round(self.first, RoundEntry { key, round, bytes });
+                    disk.store_round(&self.seat, RoundEntry { key, round, bytes });
                     self.unconfirmed.push((key, round));
                 }
                 Output::Record(record) => self.records.push(record),

@@ -16,7 +16,7 @@ use crate::batch::Batch;
 use crate::disk::Disk;
 use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
-use crate::journal::RoundEntry;
+use crate::journal::{RoundEntry, Seat};
 use crate::machine::StateMachine;
 use crate::segment::Segment;
 use heardof_algorithms::SlotVoting;
@@ -89,7 +89,7 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
         let result = step(run, self.server);
         if let Some(recorded) = self.recorded.as_mut().filter(|_| !run.records.is_empty()) {
             let records = std::mem::take(&mut run.records);
-            recorded.push(Recorded::Rounds { first: run.first, records });
+            recorded.push(Recorded::Rounds { first: run.first(), records });
         }
         if let Err(error) = result {
             self.fail(error.to_string());
@@ -108,7 +108,7 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
     fn end_stale_run(&mut self) {
         let replica = &self.server.replica;
         let is_stale =
-            |run: &SegmentRun| run.first != replica.segment().first || !replica.is_member();
+            |run: &SegmentRun| run.first() != replica.segment().first || !replica.is_member();
         if self.run.as_ref().is_some_and(is_stale) {
             self.end_run();
         }
@@ -129,7 +129,7 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
         let first = replica.segment().first;
         let is_stored = |disk: &Disk| {
             (disk.has_slots_before(first) || injected(Bug::StartedBeforeDurable))
-                && disk.rounds().segment <= first
+                && disk.rounds().first() <= first
         };
         self.started < first
             && replica.is_member()
@@ -143,8 +143,10 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
         let segment = replica.segment().clone();
         self.started = segment.first;
         if !segment.ordering.is_algorithm() {
+            let (me, n) = replica.place();
+            let seat = Seat { segment, me, n };
             // An empty checkpoint deletes the rounds of the last algorithm.
-            disk.iter_mut().for_each(|disk| disk.store_round(segment.first, RoundEntry::default()));
+            disk.iter_mut().for_each(|disk| disk.store_round(&seat, RoundEntry::default()));
             return;
         }
         assert!(
@@ -156,10 +158,10 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
         self.start_run(segment, is_durable, now);
         let Some(run) = &mut self.run else { return };
         self.early.retain(|(first, from, frame)| {
-            if *first == run.first {
+            if *first == run.first() {
                 run.handle_frame(now, *from, frame);
             }
-            *first > run.first
+            *first > run.first()
         });
     }
 
@@ -182,12 +184,18 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
         let orderings = &peers.changes.orderings;
         let algorithm = orderings.find(&segment.ordering).expect("a member supports its segment");
         let stored =
-            disk.as_ref().map(Disk::rounds).filter(|rounds| rounds.segment == segment.first);
+            disk.as_ref().map(Disk::rounds).filter(|rounds| rounds.first() == segment.first);
         let is_resumed = stored.is_some();
+        let seat = Seat { segment: segment.clone(), me, n };
+        if stored.is_some_and(|rounds| rounds.seat.as_ref() != Some(&seat)) {
+            let why = "it has run with another list of members; restore the earlier configuration";
+            return self.fail(why.into());
+        }
+
         let node = algorithm.node(config, &mut stored.iter().flat_map(|rounds| rounds.for_node()));
         match node {
             Ok(node) => {
-                let run = SegmentRun::new(segment.first, node, now, orderings.segment_bytes);
+                let run = SegmentRun::new(seat, node, now, orderings.segment_bytes);
                 self.run.insert(run).start(replica);
                 if let Some(recorded) = &mut self.recorded {
                     recorded.push(Recorded::Start { segment, is_resumed });
@@ -208,7 +216,9 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
             self.server.note_segment_of(from.index(), first);
         } else if injected(Bug::DeletedSegmentVotes)
             && self.server.replica.has_algorithm()
-            && let Some(current) = self.run.take()
+            // Each answer is a late frame for others, so answering all of them would never end.
+&& self.server.env.system.random().is_multiple_of(32)
+&& let Some(current) = self.run.take()
         {
             self.start_run(Segment { first, ..self.server.replica.segment().clone() }, false, now);
             self.run.iter_mut().for_each(|run| _ = run.handle_frame(now, from, frame));
@@ -277,7 +287,7 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
         if self.cluster().is_none_or(|(_, own)| *own != cluster) {
             return false;
         }
-        if let Some(run) = self.run.as_mut().filter(|run| run.first == first) {
+        if let Some(run) = self.run.as_mut().filter(|run| run.first() == first) {
             return run.handle_frame(now, from, frame);
         }
 

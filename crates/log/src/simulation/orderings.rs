@@ -23,3 +23,81 @@ pub fn run_ordered(ordering: &str, seed: u64, is_traced: bool) -> Coverage {
     };
     run_among(seed, orderings, is_traced)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::super::world::{Crash, Shape, World};
+    use super::super::{MS, TIMEOUT};
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn random_runs_with_algorithms_lose_no_acknowledged_write() {
+        let mut missing = vec![
+            "seals",
+            "seals for a member without votes",
+            "returns to the slots",
+            "rollouts with both orderings",
+            "rollouts without the old ordering",
+            "rounds of segments replayed",
+            "joins",
+            "removals",
+        ];
+        for (seed, ordering) in (0..300).zip(ORDERINGS[1..].iter().cycle()) {
+            if seed >= 36 && missing.is_empty() {
+                return;
+            }
+            let again = format!("to repeat: log-canaries trace {seed} {ordering}");
+            let covered =
+                std::panic::catch_unwind(|| run_ordered(ordering, seed, false)).expect(&again);
+            missing.retain(|event| covered.get(event).is_none_or(|count| *count == 0));
+        }
+        panic!("no run has {missing:?}");
+    }
+
+    fn cluster(ordering: &Ordering) -> World {
+        let shape = Shape {
+            replicas: 3,
+            has_disks: true,
+            is_typed: false,
+            has_store: false,
+            size_divisor: 1 << 6,
+        };
+        let mut world = World::new(0, shape);
+        world.use_orderings(vec![ordering.clone()]);
+        world.hosts.iter().for_each(|host| host.machine.orderings.borrow_mut().segment_bytes = 1);
+        world.await_preferred_ordering();
+        world
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_seal_waits_for_no_time_out_even_if_a_member_is_down() {
+        for ordering in [&*RAFT, &*STABLE_LOG] {
+            for down in [None, Some(0), Some(2)] {
+                let mut world = cluster(ordering);
+                down.inspect(|host| world.crash(*host, Crash::Power));
+                world.load = Some(10 * MS);
+                world.run_for(20 * TIMEOUT);
+
+                let before = world.oracle.borrow().coverage["seals"];
+                world.oracle.borrow_mut().silence = 0;
+                world.run_for(10 * TIMEOUT);
+                let seals = world.oracle.borrow().coverage["seals"] - before;
+                let silence = world.oracle.borrow().silence;
+                assert!(
+                    seals > 5 && silence < TIMEOUT,
+                    "{ordering:?} without {down:?}: {seals} seals, {silence} ns"
+                );
+            }
+        }
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn an_idle_segment_ends_after_its_rounds() {
+        let mut world = cluster(&STABLE_LOG);
+        let first = world.hosts[1].view().segment.first;
+        assert!(world.run_until(300_000 * MS, |world| world.hosts[1].view().segment.first > first));
+    }
+}

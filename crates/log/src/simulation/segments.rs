@@ -105,6 +105,9 @@ impl World {
             "rollouts with both orderings"
         });
 
+        // A rollout takes seconds, so the highest load would be most of the work of a run.
+        let load = self.load;
+        self.load = load.map(|pause| pause.max(TIMEOUT));
         for host in 0..self.hosts.len() {
             if links_one || !self.shape.has_disks {
                 self.make_whole();
@@ -117,6 +120,7 @@ impl World {
                 self.run_for(pause);
             }
         }
+        self.load = load;
     }
 
     pub(super) fn await_preferred_ordering(&mut self) {

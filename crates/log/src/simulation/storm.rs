@@ -292,7 +292,7 @@ impl World {
                 if self.shape.has_store && self.random.below(5) < 2 { OF_STORES } else { faults };
             let (fault, pause) = (self.random.pick(faults), self.random.below(6 * TIMEOUT));
             self.run_for(pause);
-            if self.orderings.len() > 1 && self.random.one_in(2) {
+            if self.orderings.len() > 1 && self.random.one_in(4) {
                 self.change_ordering(pending_removals);
             }
             self.strike(fault, &mut pending_removals);
