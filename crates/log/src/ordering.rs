@@ -190,7 +190,7 @@ impl Orderings {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use heardof_algorithms::{LastVoting, Raft, UniformVoting};
+    use heardof_algorithms::{FloodMin, LastVoting, Raft};
 
     fn checked<P: Described>(parameters: &[u8]) -> Result<OrderingId, Unsuitable> {
         check(&describe::<P>().unwrap(), Faults::Benign, parameters).map(|(id, _)| id)
@@ -199,14 +199,14 @@ mod tests {
     #[test]
     fn only_a_log_without_assumptions_is_an_ordering() {
         assert!(matches!(checked::<LastVoting<u64>>(&[]), Err(Unsuitable::NoLog)));
-        assert!(matches!(checked::<UniformVoting<u64>>(&[]), Err(Unsuitable::Assumes(_))));
+        assert!(matches!(checked::<FloodMin<u64>>(&[]), Err(Unsuitable::Assumes(_))));
     }
 
     /// Stored seals have this name.
     #[test]
     fn the_name_of_an_ordering_is_stable_and_covers_its_parameters() {
         let raft = checked::<Raft<Batches>>(&[]).unwrap();
-        assert_eq!(raft.to_string(), "raft/X");
+        assert_eq!(raft.to_string(), "raft/3cf9e88224b0803a");
         assert_ne!(checked::<Raft<Batches>>(&[1]).unwrap(), raft);
     }
 }

@@ -16,7 +16,7 @@
 //! | `neighbour` | a second cluster at an address of the first |
 //! | `defects`, `state_faults` | errors and wrong results of a state; what may and may not follow from them |
 //! | `absence`, `upgrade` | pauses of hours and days; mixed releases and programs |
-//! | `orderings` | the same runs with an algorithm in the place of the slots |
+//! | `orderings`, `rollout` | the same runs with an algorithm in the place of the slots; changes of it |
 //! | `oracle`, `lockstep`, `segments` | what must hold |
 //! | [`testing`] | the same world for a user's state |
 
@@ -37,6 +37,7 @@ mod oracle;
 mod orderings;
 mod random;
 mod restore;
+mod rollout;
 mod segments;
 mod state_faults;
 mod storage_faults;

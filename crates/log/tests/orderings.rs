@@ -178,7 +178,7 @@ fn the_kit_tests_the_algorithm_too() {
     assert!(run(Ordering::of::<StableLog<Batches>>()).unwrap().segments > 1);
 
     for (variant, expected) in [
-        (Variant { is_wrong: true, ..CORRECT }, "another value in slot"),
+        (Variant { is_wrong: true, ..CORRECT }, " slot "),
         (Variant { liars: 1, ..CORRECT }, "Byzantine"),
         (Variant { min_processes: 4, ..CORRECT }, "excludes three members"),
     ] {

@@ -82,11 +82,16 @@ impl<S: StateMachine> Replica<S> {
         chain.offers.needs_entry |= has_changed && chain.leader() == Some(self.me);
     }
 
-    /// The algorithm of this segment has committed a batch, and no crash can revoke that.
-    pub(crate) fn commit(&mut self, slot: u64, batch: Batch) {
-        if let Some(k) = slot.checked_sub(self.applied) {
-            self.put_decision(k as usize, batch);
-        }
+    /// The algorithm of this segment has committed a batch, and no crash can revoke that. Returns
+    /// false if another batch was applied in its slot.
+    #[must_use]
+    pub(crate) fn commit(&mut self, slot: u64, batch: Batch) -> bool {
+        let Some(k) = slot.checked_sub(self.applied) else {
+            let applied = self.log_from(slot).and_then(|mut later| later.next());
+            return applied.is_none_or(|applied| applied == batch.bytes());
+        };
+        self.put_decision(k as usize, batch);
+        true
     }
 
     /// The slot that was applied last has this marker, from the incarnation `origin`.

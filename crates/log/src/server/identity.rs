@@ -178,11 +178,16 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         };
         let conflict = beat.histories.iter().find(differs).map(|(slot, _)| *slot).or(beat.conflict);
         if let Some(slot) = conflict.filter(|_| !injected(Bug::ConflictIgnored)) {
-            self.events.emit(&Event::warn("conflict").with("slot", slot));
-            self.replica.fail(ReplicaError::Conflict { slot });
-            self.peers.identity.conflict = Some((slot, self.now + CONFLICT_PERIOD));
+            self.stop_for_conflict(slot);
         }
         true
+    }
+
+    /// Two logs differ before this slot.
+    pub(super) fn stop_for_conflict(&mut self, slot: u64) {
+        self.events.emit(&Event::warn("conflict").with("slot", slot));
+        self.replica.fail(ReplicaError::Conflict { slot });
+        self.peers.identity.conflict = Some((slot, self.now + CONFLICT_PERIOD));
     }
 
     pub(super) fn is_reporting_conflict(&self) -> bool {

@@ -163,11 +163,16 @@ impl SegmentRun {
         }
     }
 
-    pub(super) fn apply<S: StateMachine>(&mut self, replica: &mut Replica<S>) {
+    /// Applies the durable batches. The error is the slot before which they differ from the log.
+    pub(super) fn apply<S: StateMachine>(&mut self, replica: &mut Replica<S>) -> Result<(), u64> {
         for batch in self.committed.drain(..std::mem::take(&mut self.durable)) {
-            replica.commit(self.next_slot, batch);
+            let agrees = replica.commit(self.next_slot, batch);
             self.next_slot += 1;
+            if !agrees {
+                return Err(self.next_slot);
+            }
         }
+        Ok(())
     }
 
     /// Gives the node the replica's request, if it is new or has had its chance.

@@ -252,7 +252,11 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
         self.end_stale_run();
         self.drive(|run, server| {
             run.handle_timer(now);
-            run.scan(&mut server.replica).map(|()| run.apply(&mut server.replica))
+            run.scan(&mut server.replica)?;
+            if let Err(slot) = run.apply(&mut server.replica) {
+                server.stop_for_conflict(slot);
+            }
+            Ok(())
         });
         let goes_on = self.server.turn(node, now);
 
