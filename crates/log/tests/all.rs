@@ -13,6 +13,7 @@ mod monitoring;
 mod on_disk;
 mod operations;
 mod orderings;
+mod processes;
 mod requests;
 mod sharing;
 mod subscriptions;

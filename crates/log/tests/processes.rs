@@ -1,0 +1,260 @@
+//! Real processes under load, which end only by `kill -9`. The cluster goes from the slots to `raft`
+//! and to `stable_log`, replaces a lost disk under each, and grows from three members to five.
+//!
+//! A member is this test program again. It reads `KEY AMOUNT` from its input, where 0 is a read, and
+//! prints `answer SUM ORDERING MEMBERS TAKES_PART`.
+
+use crate::cluster::{Counters, add, configs};
+use crate::members::folder;
+use heardof_algorithms::{Raft, StableLog};
+use heardof_linear::{Object, Operation, broken};
+use heardof_log::{Address, Batches, Builder, Config, Start};
+use heardof_test_support::wait_until;
+use std::io::{BufRead, BufReader, Write};
+use std::path::PathBuf;
+use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
+use std::sync::{Arc, Mutex};
+use std::thread::JoinHandle;
+use std::time::Duration;
+
+const TEST: &str = "processes::switches_lost_disks_and_growth_lose_no_write";
+/// Makes the test a member: `ORDERING ID PEERS CLIENTS CONTACT`.
+const MEMBER: &str = "HEARDOF_TEST_MEMBER";
+const FOUNDERS: usize = 3;
+const KEYS: u64 = 8;
+/// After each step, every member has to give so many answers. They cover all keys.
+const ANSWERS: u64 = 4 * KEYS;
+
+#[derive(Clone, Debug)]
+struct Counter;
+
+impl Object for Counter {
+    type Input = u64;
+    type Output = u64;
+    type State = u64;
+    fn step(sum: &u64, amount: &u64) -> (u64, u64) {
+        (sum + amount, sum + amount)
+    }
+}
+
+fn serve(arguments: &str) {
+    let [ordering, id, peers, clients, contact] = arguments.split(' ').collect::<Vec<_>>()[..]
+    else {
+        panic!("expected five words, found `{arguments}`")
+    };
+    let config = Config {
+        storage: Some("data".into()),
+        timeout: Duration::from_millis(200),
+        ..Config::parse(id.parse().unwrap(), peers, clients).unwrap()
+    };
+    let start = contact.parse().map_or(Start::Member, Start::Join);
+    let builder = Builder::new(config).start(start).segment_bytes(8000);
+    let builder = match ordering {
+        "raft" => builder.ordered_by::<Raft<Batches>>(),
+        "stable_log" => builder.ordered_by::<StableLog<Batches>>(),
+        _ => builder,
+    };
+    let log = builder.open(Counters::default()).wait().unwrap();
+
+    for line in std::io::stdin().lines().map_while(Result::ok) {
+        let (key, amount) = line.split_once(' ').unwrap();
+        let key = key.to_string();
+        let sum = match amount.parse().unwrap() {
+            0 => log.read(move |state| state.counts.get(&key).copied().unwrap_or(0)).wait(),
+            amount => add(&log, &key, amount),
+        };
+        let sum = sum.map_or("unknown".into(), |sum| sum.to_string());
+        let status = log.status();
+        println!(
+            "answer {sum} {} {} {}",
+            status.health.ordering(),
+            status.replicas,
+            status.takes_part
+        );
+    }
+}
+
+#[derive(Default)]
+struct History {
+    clock: u64,
+    operations: Vec<Operation<Counter>>,
+}
+
+impl History {
+    fn call(&mut self, key: u64, input: u64) -> usize {
+        self.clock += 1;
+        self.operations.push(Operation { key, input, called: self.clock, returned: None });
+        self.operations.len() - 1
+    }
+
+    fn answer(&mut self, index: usize, sum: u64) {
+        self.clock += 1;
+        self.operations[index].returned = Some((self.clock, sum));
+    }
+}
+
+/// How many answers a member has given, and the rest of its last line.
+#[derive(Default)]
+struct Seen {
+    answers: u64,
+    status: String,
+}
+
+/// Calls one member until it is killed.
+fn client(
+    mut input: ChildStdin,
+    output: ChildStdout,
+    history: &Mutex<History>,
+    seen: &Mutex<Seen>,
+) {
+    // The test harness prints lines of its own.
+    let lines = BufReader::new(output).lines().map_while(Result::ok);
+    let mut answers = lines.filter_map(|line| Some(line.split_once("answer ")?.1.to_string()));
+    for k in 0_u64.. {
+        let key = k % KEYS;
+        let amount = u64::from(!k.is_multiple_of(3));
+        let index = history.lock().unwrap().call(key, amount);
+        let answer = writeln!(input, "{key} {amount}").ok().and_then(|()| answers.next());
+        let Some((sum, status)) = answer.as_ref().and_then(|answer| answer.split_once(' ')) else {
+            return;
+        };
+
+        if let Ok(sum) = sum.parse() {
+            history.lock().unwrap().answer(index, sum);
+            let mut seen = seen.lock().unwrap();
+            seen.answers += 1;
+            seen.status = status.into();
+        }
+    }
+}
+
+struct Member {
+    process: Child,
+    client: JoinHandle<()>,
+    seen: Arc<Mutex<Seen>>,
+}
+
+impl Member {
+    /// Waits for new answers, and for a status that ends in this way.
+    fn await_status(&self, end: &str) {
+        let before = self.seen.lock().unwrap().answers;
+        wait_until(&format!("a member answers with `{end}`"), || {
+            assert!(!self.client.is_finished(), "a member has stopped");
+            let seen = self.seen.lock().unwrap();
+            seen.answers >= before + ANSWERS && seen.status.ends_with(end)
+        });
+    }
+}
+
+impl Drop for Member {
+    fn drop(&mut self) {
+        // It may have exited already.
+        let _ = self.process.kill();
+        let _ = self.process.wait();
+    }
+}
+
+struct Cluster {
+    directory: PathBuf,
+    addresses: Config,
+    members: [Option<Member>; 5],
+    history: Arc<Mutex<History>>,
+}
+
+impl Cluster {
+    /// Kills the member if it runs, and starts it.
+    fn start(&mut self, id: usize, ordering: &str) {
+        self.members[id] = None;
+        let Config { peer_addresses, client_addresses, .. } = &self.addresses;
+        let (listed, contact) = if id < FOUNDERS {
+            (0..FOUNDERS, "-".to_string())
+        } else {
+            (id..id + 1, client_addresses[0].to_string())
+        };
+        let list = |all: &[Address]| {
+            all[listed.clone()].iter().map(Address::to_string).collect::<Vec<_>>().join(",")
+        };
+        let arguments = format!(
+            "{ordering} {} {} {} {contact}",
+            id - listed.start,
+            list(peer_addresses),
+            list(client_addresses)
+        );
+
+        let directory = self.directory.join(id.to_string());
+        std::fs::create_dir_all(&directory).unwrap();
+        let mut process = Command::new(std::env::current_exe().unwrap())
+            .args([TEST, "--exact", "--ignored", "--nocapture"])
+            .env(MEMBER, arguments)
+            .current_dir(directory)
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
+
+        let input = process.stdin.take().unwrap();
+        let output = process.stdout.take().unwrap();
+        let history = self.history.clone();
+        let seen = Arc::<Mutex<Seen>>::default();
+        let shared = seen.clone();
+        let client = std::thread::spawn(move || client(input, output, &history, &shared));
+        self.members[id] = Some(Member { process, client, seen });
+    }
+
+    fn await_all(&self, end: &str) {
+        self.members.iter().flatten().for_each(|member| member.await_status(end));
+    }
+
+    fn roll_out(&mut self, ordering: &str, n: usize) {
+        for id in 0..n {
+            self.start(id, ordering);
+            self.await_all("true");
+        }
+        self.await_all(&format!("{ordering} {n} true"));
+    }
+
+    fn lose_disk(&mut self, id: usize, ordering: &str) {
+        self.members[id] = None;
+        std::fs::remove_dir_all(self.directory.join(id.to_string())).unwrap();
+        self.await_all("true");
+        self.start(id, ordering);
+        self.await_all("true");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn switches_lost_disks_and_growth_lose_no_write() {
+    if let Ok(arguments) = std::env::var(MEMBER) {
+        return serve(&arguments);
+    }
+
+    let mut cluster = Cluster {
+        directory: folder("processes"),
+        addresses: configs(5).remove(0),
+        members: Default::default(),
+        history: Arc::default(),
+    };
+    (0..FOUNDERS).for_each(|id| cluster.start(id, "slots"));
+    cluster.await_all("slots 3 true");
+
+    cluster.roll_out("raft", FOUNDERS);
+    cluster.lose_disk(1, "raft");
+    for id in FOUNDERS..5 {
+        cluster.start(id, "raft");
+        cluster.await_all(&format!("raft {} true", id + 1));
+    }
+    cluster.roll_out("stable_log", 5);
+    cluster.lose_disk(2, "stable_log");
+
+    // A lost write shows in the sums after this.
+    cluster.members = Default::default();
+    (0..5).for_each(|id| cluster.start(id, "stable_log"));
+    cluster.await_all("stable_log 5 true");
+    cluster.members = Default::default();
+
+    let mut history = cluster.history.lock().unwrap().operations.clone();
+    history.retain(|operation| operation.returned.is_some() || operation.input > 0);
+    assert_eq!(broken(&history), None, "a key whose history is not linearizable");
+    std::fs::remove_dir_all(&cluster.directory).unwrap();
+}
