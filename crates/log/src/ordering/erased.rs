@@ -35,6 +35,7 @@ pub(crate) trait SegmentNode: Engine {
     fn is_retry_due(&self, now: u64) -> bool;
     fn is_stream_durable(&self) -> bool;
     fn request_sync(&mut self);
+    fn note_state_size(&mut self, bytes: usize);
     fn suspect(&mut self, peer: Pid);
     fn hurry(&mut self);
     /// The current round; `None` if the algorithm has halted or panicked.
@@ -107,11 +108,15 @@ impl<P: Process<Request = Batches>> SegmentNode for Hosted<P, NoApp> {
     }
 
     fn is_stream_durable(&self) -> bool {
-        self.node.is_durable()
+        self.node.is_stream_durable()
     }
 
     fn request_sync(&mut self) {
         self.node.request_sync();
+    }
+
+    fn note_state_size(&mut self, bytes: usize) {
+        self.node.note_state_size(bytes);
     }
 
     fn suspect(&mut self, peer: Pid) {

@@ -152,6 +152,7 @@ impl SegmentRun {
             return Err(RunError::Shrunk { from, to: self.entries });
         }
 
+        self.node.note_state_size(self.bytes as usize);
         self.note_durable();
         Ok(())
     }
