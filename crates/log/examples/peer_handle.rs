@@ -2,6 +2,7 @@
 //! their answers.
 //!
 //! The replica runs on the thread of these tasks. With `--own-thread` it has a thread of its own.
+//! With `--stable-log` the catalogue's `stable_log` orders the commands.
 
 #[path = "harness/drive.rs"]
 mod drive;
@@ -11,7 +12,8 @@ mod payload;
 
 use drive::drive;
 use harness::{ASK_DIGEST, ASK_LEADER, Fold, NOT_LEADER};
-use heardof_log::{Builder, Config, Entry, Log, Pending, State};
+use heardof_algorithms::StableLog;
+use heardof_log::{Batches, Builder, Config, Entry, Log, Pending, State};
 use payload::Payload;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
@@ -85,11 +87,14 @@ async fn serve() -> Result<(), Box<dyn std::error::Error>> {
             .map(|port| format!("{port}/{service}").parse())
             .collect::<Result<_, _>>()
     };
-    let builder = Builder::new(Config {
+    let mut builder = Builder::new(Config {
         peer_addresses: at("votes")?,
         client_addresses: at("log")?,
         ..config
     });
+    if std::env::args().any(|word| word == "--stable-log") {
+        builder = builder.ordered_by::<StableLog<Batches>>();
+    }
     let log = if std::env::args().any(|word| word == "--own-thread") {
         builder.open(Fold::default()).await?
     } else {

@@ -17,6 +17,8 @@ pub enum System {
     /// The catalogue's `stable_log` in heardof-runtime.
     #[value(alias = "raft")]
     StableLog,
+    /// The same algorithm as the ordering of the handle.
+    Segments,
     /// Replication without consensus.
     Floor,
     /// OmniPaxos 0.2.4.
@@ -38,12 +40,17 @@ impl System {
             Program::Example { name, .. } => project().join("target/release/examples").join(name),
             Program::Own { name, .. } => own().join("target/release").join(name),
         };
-        (path, (self == System::HandleThread).then_some("--own-thread"))
+        let argument = match self {
+            System::HandleThread => Some("--own-thread"),
+            System::Segments => Some("--stable-log"),
+            _ => None,
+        };
+        (path, argument)
     }
 
     fn program(self) -> Program {
         match self {
-            System::Handle | System::HandleThread => {
+            System::Handle | System::HandleThread | System::Segments => {
                 Program::Example { package: "heardof-log", name: "peer_handle" }
             }
             System::Bare => Program::Example { package: "heardof-log", name: "peer" },
@@ -64,6 +71,7 @@ impl fmt::Display for System {
             System::HandleThread => "handle, own thread",
             System::Bare => "bare replica",
             System::StableLog => "stable_log",
+            System::Segments => "handle, stable_log",
             System::Floor => "no consensus",
             System::Omnipaxos => "OmniPaxos",
             System::Openraft => "openraft",
