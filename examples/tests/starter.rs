@@ -1,5 +1,5 @@
 //! The service that `heardof new` creates, as the book runs it: three processes answer requests,
-//! also while one is killed and after it has restarted.
+//! also while one is killed and after it has restarted, with or without its data.
 
 use heardof_net::reserve_addresses;
 use std::fs;
@@ -82,6 +82,11 @@ fn three_processes_answer_and_survive_kills() {
 
     drop(servers.remove(0));
     assert_eq!(send(clients[1], "set greeting goodbye"), "ok");
+    servers.extend(start(&[0]));
+    assert_eq!(send(clients[0], "get greeting"), "value: goodbye");
+
+    drop(servers.pop());
+    fs::remove_dir_all(directory.join("data/0")).expect("p0 has data");
     servers.extend(start(&[0]));
     assert_eq!(send(clients[0], "get greeting"), "value: goodbye");
 

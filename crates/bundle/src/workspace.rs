@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 use toml::{Table, Value};
 
-/// The dependencies of the crate that `heardof new` creates.
+/// What the crate that `heardof new` creates may depend on. The runtime brings the log.
 const LIBRARIES: [&str; 2] = ["crates/heardof", "crates/runtime"];
 const ROOT_FILES: [&str; 4] =
     ["Cargo.lock", "LICENSE-APACHE", "LICENSE-MIT", "rust-toolchain.toml"];

@@ -74,7 +74,7 @@ fn the_crate_resolves_and_its_service_links_no_tool() {
 
     let service = cargo(&directory, "tree --edges normal");
     let tests = cargo(&directory, "tree --edges normal,dev");
-    assert!(service.contains("heardof-runtime "), "{service}");
+    assert!(service.contains("heardof-log "), "{service}");
     for tool in ["heardof-check ", "heardof-prove "] {
         assert!(!service.contains(tool) && tests.contains(tool), "{tool} in\n{service}\n{tests}");
     }
@@ -109,12 +109,9 @@ fn bad_names_and_sources_are_refused() {
 #[test]
 fn another_source_is_used_by_its_absolute_path() {
     let here = folder("new_source");
-    for file in [
-        "crates/heardof/Cargo.toml",
-        "crates/runtime/Cargo.toml",
-        "Cargo.lock",
-        "rust-toolchain.toml",
-    ] {
+    for file in
+        ["crates/heardof/Cargo.toml", "crates/log/Cargo.toml", "Cargo.lock", "rust-toolchain.toml"]
+    {
         let path = here.join("starter\"s").join(file);
         fs::create_dir_all(path.parent().expect("it is in a folder"))
             .expect("the folder is writable");
@@ -123,12 +120,12 @@ fn another_source_is_used_by_its_absolute_path() {
     let (code, output) = run(&here, "new ./my-log --heardof starter\"s", "");
     assert_eq!(code, Some(0), "{output}");
     let read = |file: &str| fs::read_to_string(here.join("my-log").join(file)).expect(file);
-    let runtime = format!(
-        "\"{}/starter\\\"s/crates/runtime\"",
+    let log = format!(
+        "\"{}/starter\\\"s/crates/log\"",
         here.canonicalize().expect("it exists").display()
     );
     assert!(
-        read("Cargo.toml").contains(&runtime) && read("Cargo.toml").contains("name = \"my-log\""),
+        read("Cargo.toml").contains(&log) && read("Cargo.toml").contains("name = \"my-log\""),
         "{}",
         read("Cargo.toml")
     );

@@ -16,7 +16,7 @@ const ROOT: &str = "$HEARDOF";
 const VENDOR: &str = "vendor/heardof";
 
 /// The crates that the manifest names, as directories of the source.
-const DEPENDENCIES: [&str; 2] = ["crates/heardof", "crates/runtime"];
+const DEPENDENCIES: [&str; 2] = ["crates/heardof", "crates/log"];
 
 /// The files of the source that make the new crate use the same versions of compiler and
 /// dependencies.

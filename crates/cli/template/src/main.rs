@@ -3,13 +3,12 @@
 
 mod algorithm;
 
-use heardof_runtime::{Batch, Cluster, Commands, Runtime};
+use heardof_log::{Batches, Builder, Config, Entry, Log, State};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
-use std::path::Path;
 use std::process::ExitCode;
-use std::sync::{Arc, Mutex};
 use std::thread;
 
 const USAGE: &str = "expected one of these commands:
@@ -21,72 +20,76 @@ const USAGE: &str = "expected one of these commands:
 /// The longest request, in bytes.
 const MAX_REQUEST: u64 = 64 * 1024;
 
-/// A key, and its new value or `None` for a read. Any type with serde's `Serialize` and
-/// `Deserialize` can be a command.
-type Command = (String, Option<String>);
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
-struct Service {
-    log: Runtime<algorithm::ReplicatedLog<Batch<Command>>>,
-    store: Mutex<Store>,
-}
-
-/// The values after the commands that were read so far. A restarted process reads the log from its
-/// start.
+/// What every process holds. Snapshots of it replace the old commands.
+#[derive(Clone, Default, Serialize, Deserialize)]
 struct Store {
-    commands: Commands<Command>,
     values: BTreeMap<String, String>,
 }
 
-impl Service {
-    /// Commits a command, and returns the value of its key. Reads also go through the log, so no
-    /// process returns a stale value.
-    fn execute(&self, key: &str, value: Option<&str>) -> Result<Option<String>> {
-        self.log.submit((key.into(), value.map(String::from))).wait()?;
-        let mut store = self.store.lock().expect("no thread panics while it applies commands");
-        while let Some((_, (key, value))) = store.commands.try_next()? {
-            if let Some(value) = value {
-                store.values.insert(key, value);
-            }
-        }
-        Ok(store.values.get(key).cloned())
-    }
+#[derive(Serialize, Deserialize)]
+enum Command {
+    Set { key: String, value: String },
+}
 
-    fn answer(&self, client: &TcpStream) -> Result<String> {
-        let mut request = String::new();
-        BufReader::new(client.take(MAX_REQUEST)).read_line(&mut request)?;
-        let line = request.strip_suffix('\n').ok_or("the request is incomplete or too long")?;
-        match line.trim().splitn(3, ' ').collect::<Vec<_>>()[..] {
-            ["set", key, value] => self.execute(key, Some(value)).map(|_| "ok".into()),
-            ["get", key] => Ok(self
-                .execute(key, None)?
-                .map_or("not found".into(), |value| format!("value: {value}"))),
-            _ => Err("expected `set KEY VALUE` or `get KEY`".into()),
+impl State for Store {
+    type Command = Command;
+    type Answer = ();
+    fn apply(&mut self, command: Command, _entry: &Entry) {
+        match command {
+            Command::Set { key, value } => _ = self.values.insert(key, value),
         }
+    }
+}
+
+fn answer(log: &Log<Store>, client: &TcpStream) -> Result<String> {
+    let mut request = String::new();
+    BufReader::new(client.take(MAX_REQUEST)).read_line(&mut request)?;
+    let line = request.strip_suffix('\n').ok_or("the request is incomplete or too long")?;
+    match line.trim().splitn(3, ' ').collect::<Vec<_>>()[..] {
+        ["set", key, value] => {
+            log.propose(Command::Set { key: key.into(), value: value.into() }).wait()?;
+            Ok("ok".into())
+        }
+        ["get", key] => {
+            let key = key.to_string();
+            let value = log.read(move |store| store.values.get(&key).cloned()).wait()?;
+            Ok(value.map_or("not found".into(), |value| format!("value: {value}")))
+        }
+        _ => Err("expected `set KEY VALUE` or `get KEY`".into()),
     }
 }
 
 fn serve(id: &str, address: &str) -> Result<()> {
     let id: usize =
         id.parse().map_err(|_| format!("expected the id of a process, found `{id}`"))?;
-    let cluster = Cluster::read(Path::new("cluster.toml"))?;
+    let config = Config::from_cluster_file("cluster.toml", id, format!("data/{id}"))?;
     let listener = TcpListener::bind(address)
         .map_err(|error| format!("cannot listen on {address}: {error}"))?;
-    let log = Runtime::builder(cluster, id).storage(format!("data/{id}")).start(()).wait()?;
+    let log = Builder::new(config)
+        .ordered_by::<algorithm::ReplicatedLog<Batches>>()
+        .on_event(|event| eprintln!("{event}"))
+        .open(Store::default())
+        .wait()?;
     println!("p{id} serves clients on {}", listener.local_addr()?);
-    let store = Mutex::new(Store { commands: log.commands(), values: BTreeMap::new() });
-    let service = Arc::new(Service { log: log.clone(), store });
+
+    let mut status = log.watch();
     thread::spawn(move || {
         for mut client in listener.incoming().flatten() {
-            let service = service.clone();
+            let log = log.clone();
             thread::spawn(move || {
                 let answer =
-                    service.answer(&client).unwrap_or_else(|error| format!("error: {error}"));
+                    answer(&log, &client).unwrap_or_else(|error| format!("error: {error}"));
                 writeln!(client, "{answer}")
             });
         }
     });
-    Ok(log.ended().wait()?)
+
+    // This ends with the error that stops the replica.
+    loop {
+        status.wait()?;
+    }
 }
 
 fn send(address: &str, request: &[&str]) -> Result<()> {
