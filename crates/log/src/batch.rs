@@ -207,6 +207,11 @@ impl Batch {
         self.text()?.parse().ok()
     }
 
+    /// Its origin and its number.
+    pub(crate) fn id(&self) -> (u64, u64) {
+        (self.origin(), self.number())
+    }
+
     pub(crate) fn marker(&self) -> Option<Marker> {
         Marker::parse(self.text()?)
     }

@@ -88,6 +88,12 @@ pub(crate) enum ReplicaError {
          by restarting one at a time. The stored data is intact"
     )]
     UnknownOrdering(OrderingId),
+    #[error(
+        "the state of {0} holds uncommitted requests of several members. A lost member may have \
+         acknowledged them, in an order that only the algorithm knows. Recover with \
+         `Ordering::with_log`, which names the algorithm's log. The stored data is intact"
+    )]
+    UnorderedRequests(OrderingId),
     #[error("the algorithm of {segment} has failed: {why}; the stored data is intact")]
     Ordering { segment: Segment, why: String },
     /// An error that concerns this file or directory.

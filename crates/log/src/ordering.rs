@@ -10,12 +10,12 @@ pub(crate) use erased::{Algorithm, SegmentNode};
 use crate::error::ReplicaError;
 use crate::journal::{Seat, StoredRounds};
 use crate::segment::{OrderingId, Support};
-use erased::Compiled;
-use heardof_core::ir::typed::Typed;
+use erased::{Compiled, LogOf};
+use heardof_core::ir::typed::{Effects, Typed};
 use heardof_core::value::{digest_bytes, encoded};
 use heardof_core::{Described, Faults, describe, ir};
 use heardof_net::cluster::assumed_predicates;
-use heardof_node::{Config, LongLived, agreed_stream};
+use heardof_node::{Config, LongLived, agreed_stream, claims_append_only};
 use std::fmt;
 use std::sync::Arc;
 
@@ -52,10 +52,15 @@ enum Unsuitable {
     #[error("its safety assumes `{0}` of the network, which restarts and partitions violate")]
     Assumes(String),
     #[error(
-        "its specification does not claim prefix agreement for its first `#[output]` of type \
-         `Vec`; write `#[spec(ReplicatedLog)]`, and prove it"
+        "its specification does not claim `{0}` for its first `#[output]` of type `Vec`; write \
+         `#[spec(ReplicatedLog)]`, and prove it"
     )]
-    NoLog,
+    NoLog(&'static str),
+    #[error(
+        "its `{0}` runs `#[native]` code, which neither a proof nor the fingerprint covers, so \
+         members could run different versions of it unnoticed"
+    )]
+    Native(String),
 }
 
 impl Ordering {
@@ -75,13 +80,30 @@ impl Ordering {
     pub fn with_parameters<P: Described<Request = Batches, Input = ()>>(
         parameters: P::Parameters,
     ) -> Ordering {
+        Ordering::compile::<P>(parameters, None)
+    }
+
+    /// The same ordering, for a [recovery](crate::Builder::recover). `log` returns the requests that
+    /// a process has accepted, in the order of the log and from its first entry on. The recovery
+    /// keeps these besides the committed ones, so `|_| vec![]` keeps only the committed ones.
+    pub fn with_log<P: Described<Request = Batches, Input = ()>>(
+        parameters: P::Parameters,
+        log: fn(&P) -> Vec<Batches>,
+    ) -> Ordering {
+        Ordering::compile(parameters, Some(log))
+    }
+
+    fn compile<P: Described<Request = Batches, Input = ()>>(
+        parameters: P::Parameters,
+        log: Option<LogOf<P>>,
+    ) -> Ordering {
         let checked = describe::<P>()
             .map_err(|error| Unsuitable::Unreadable(error.to_string()))
             .and_then(|source| check(&source, P::faults(&parameters), &encoded(&parameters)));
 
         Ordering(match checked {
             Ok((id, settings)) => {
-                Kind::Algorithm(id, Arc::new(Compiled::<P> { parameters, settings }))
+                Kind::Algorithm(id, Arc::new(Compiled::<P> { parameters, settings, log }))
             }
             Err(why) => Kind::Unsuitable { name: heardof_core::trace::algorithm_name::<P>(), why },
         })
@@ -112,7 +134,17 @@ fn check(
         return Err(Unsuitable::Assumes(predicate));
     }
     let typed = Typed::new(source).map_err(|error| Unsuitable::Unreadable(error.to_string()))?;
-    agreed_stream(&typed).ok_or(Unsuitable::NoLog)?;
+    let stream = agreed_stream(&typed).ok_or(Unsuitable::NoLog("prefix_agreement"))?;
+    if !claims_append_only(&typed, stream) {
+        return Err(Unsuitable::NoLog("append_only"));
+    }
+
+    // `ready` only selects among the heard-of sets that the proof covers.
+    let steps = typed.rounds.iter().flat_map(|round| [&round.send, &round.update]);
+    let mut executed = steps.chain([&typed.init]).chain(&typed.halted).chain(&typed.coordinator);
+    if let Some(native) = executed.find(|function| function.effects().contains(Effects::NATIVE)) {
+        return Err(Unsuitable::Native(native.name.clone()));
+    }
 
     let fingerprint = digest_bytes(&[&source.fingerprint().to_le_bytes(), parameters].concat());
     let id = OrderingId::Algorithm { name: source.name.as_str().into(), fingerprint };
@@ -198,8 +230,23 @@ mod tests {
 
     #[test]
     fn only_a_log_without_assumptions_is_an_ordering() {
-        assert!(matches!(checked::<LastVoting<u64>>(&[]), Err(Unsuitable::NoLog)));
+        assert!(matches!(checked::<LastVoting<u64>>(&[]), Err(Unsuitable::NoLog(_))));
         assert!(matches!(checked::<FloodMin<u64>>(&[]), Err(Unsuitable::Assumes(_))));
+    }
+
+    #[test]
+    fn a_log_needs_both_claims_and_no_native_code() {
+        let raft = describe::<Raft<Batches>>().unwrap();
+        let refusal = |source| check(&source, Faults::Benign, &[]).unwrap_err().to_string();
+        for claim in ["prefix_agreement", "append_only"] {
+            let mut source = raft.clone();
+            source.specs.retain(|spec| spec.function.name != claim);
+            assert!(refusal(source).contains(claim));
+        }
+
+        let mut source = raft;
+        source.rounds[0].update.body = Err("a table".into());
+        assert!(refusal(source).contains("#[native]"));
     }
 
     /// Stored seals have this name.

@@ -37,7 +37,7 @@
 //! | `snapshots` | all that is applied, for a replica that is further behind, and for the disk |
 //! | `own_storage` | the commits of a state machine that keeps its state on disk |
 //! | `membership` | which replicas there are, and how that changes |
-//! | `chain`, `offers` | the segment, if an algorithm replaces the instances; what this replica asks it to commit |
+//! | `chain`, `offers`, `relay` | the segment, if an algorithm replaces the instances; what this replica asks it to commit, and through whom |
 //! | `clock` | the time of the log |
 //! | `checkpoints` | the slots at which replicas compare their states |
 //! | `integrity` | the hash of the applied log; the failure that has stopped this replica |
@@ -58,6 +58,7 @@ mod own_storage;
 mod proposals;
 mod reads;
 mod recovery;
+mod relay;
 mod retry;
 mod snapshots;
 mod voting;
@@ -331,8 +332,8 @@ impl<S: StateMachine> Replica<S> {
         self.applied += 1;
         self.log.push(batch.bytes(), self.integrity.history);
         self.integrity.extend(batch);
-        if self.has_algorithm() && batch.origin() == self.incarnation {
-            self.close_offers(batch.number());
+        if self.has_algorithm() {
+            self.close_offers(batch);
         }
         if !batch.has_commands() {
             match (batch.changes(), batch.charter()) {
@@ -340,7 +341,7 @@ impl<S: StateMachine> Replica<S> {
                     return self.apply_change(members);
                 }
                 // The leader has proposed it more than once.
-                (Some(_), _) => {}
+                (Some(_), _) => self.renew_segment(),
                 (None, Some(charter)) => self.apply_charter(charter),
                 (None, None) => match batch.marker() {
                     Some(marker) => self.apply_marker(marker, batch.origin()),

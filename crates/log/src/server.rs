@@ -296,6 +296,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.connections.flush(clients);
         self.operate(clients);
         self.forward(clients);
+        if self.replica.has_algorithm() {
+            self.relay(clients);
+        }
         self.ask_for_reads(clients);
         if self.now >= self.peers.ask_at
             && (self.replica.has_left_epoch() || !self.replica.is_member())

@@ -69,6 +69,10 @@ mod sequencer {
                 s[i].log.starts_with(&s[j].log) || s[j].log.starts_with(&s[i].log)
             })
         }
+        #[property]
+        pub fn append_only(old: &System<Self>, new: &System<Self>) -> bool {
+            new.forall(|i| new[i].log.starts_with(&old[i].log))
+        }
     }
 }
 

@@ -16,7 +16,7 @@ mod peer;
 mod report;
 mod roster;
 
-pub use history::agreed_stream;
+pub use history::{agreed_stream, claims_append_only};
 pub use report::{Exclusion, Health, Notice};
 
 use crate::limits::{HEARTBEAT_INTERVAL, MISSED_HEARTBEATS};

@@ -90,9 +90,9 @@ pub use app::{App, Join, NoApp};
 pub use config::{Config, ProposeError, RecoverError, StartError, Timing};
 pub use counters::Counters;
 pub use evidence::{Evidence, EvidenceError, Keys, Signature, statement_sort};
-#[doc(hidden)]
-pub use guard::agreed_stream;
 pub use guard::{Exclusion, Health, Notice};
+#[doc(hidden)]
+pub use guard::{agreed_stream, claims_append_only};
 pub use hosted::{Engine, Hosted};
 pub use instance::Status;
 pub use long_lived::{Attempt, LongLived, Offer};

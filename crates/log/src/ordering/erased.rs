@@ -2,6 +2,7 @@
 //! `Raft<Batches>` becomes a `dyn Algorithm`, which makes a `dyn SegmentNode` for each segment.
 
 use super::batches::Batches;
+use heardof_algorithms::{Raft, StableLog};
 use heardof_core::ir::SpecKind;
 use heardof_core::spec::Spec;
 use heardof_core::{Described, Pid, Process};
@@ -16,12 +17,18 @@ const INSTANCE: InstanceId = 0;
 /// The entries of a node's journal, with their keys.
 pub(crate) type Entries<'a> = &'a mut dyn Iterator<Item = (u64, Entry)>;
 
+pub(super) type LogOf<P> = fn(&P) -> Vec<Batches>;
+
 pub(crate) trait Algorithm: Send + Sync {
     /// Whether its `#[resilience]` functions allow so many processes.
     fn allows(&self, n: usize) -> bool;
 
     /// A node that has not started. It continues from `stored`, or from `init` if that is empty.
     fn node(&self, config: Config, stored: Entries<'_>) -> Result<Box<dyn SegmentNode>, String>;
+
+    /// The requests that one of its nodes has accepted, in the order of the log. `None` if that is
+    /// unknown: `ReplicatedLog` speaks only of the committed ones.
+    fn log(&self, node: &dyn SegmentNode) -> Option<Vec<Batches>>;
 
     /// Runs the recorded rounds of each process in lock-step, and counts them.
     #[cfg(any(test, feature = "testing"))]
@@ -45,11 +52,13 @@ pub(crate) trait SegmentNode: Engine {
     fn visit_committed(&self, from: usize, visit: &mut dyn FnMut(&Batches)) -> usize;
     /// Visits all requests in the state, in the order of its fields.
     fn visit_state(&self, visit: &mut dyn FnMut(&Batches));
+    fn state(&self) -> Option<&dyn Any>;
 }
 
 pub(super) struct Compiled<P: Process> {
     pub(super) parameters: P::Parameters,
     pub(super) settings: LongLived,
+    pub(super) log: Option<LogOf<P>>,
 }
 
 impl<P: Described<Request = Batches, Input = ()>> Algorithm for Compiled<P> {
@@ -72,6 +81,11 @@ impl<P: Described<Request = Batches, Input = ()>> Algorithm for Compiled<P> {
         Ok(Box::new(Hosted { node, app: NoApp }))
     }
 
+    fn log(&self, node: &dyn SegmentNode) -> Option<Vec<Batches>> {
+        let state = node.state()?;
+        self.log.map_or_else(|| catalogue_log(state), |log| state.downcast_ref().map(log))
+    }
+
     #[cfg(any(test, feature = "testing"))]
     fn replay(&self, recordings: &[Option<String>]) -> Result<usize, String> {
         use heardof_core::trace::{Header, Trace, replay};
@@ -88,6 +102,13 @@ impl<P: Described<Request = Batches, Input = ()>> Algorithm for Compiled<P> {
         let replay = replay::<P>(&traces, 0).map_err(|error| error.to_string())?;
         replay.mismatches.first().map_or(Ok(replay.process_rounds), |first| Err(first.to_string()))
     }
+}
+
+fn catalogue_log(state: &dyn Any) -> Option<Vec<Batches>> {
+    if let Some(raft) = state.downcast_ref::<Raft<Batches>>() {
+        return Some(raft.log.iter().map(|entry| entry.command.clone()).collect());
+    }
+    state.downcast_ref::<StableLog<Batches>>().map(|state| state.log.clone())
 }
 
 fn requests(visit: &mut dyn FnMut(&Batches)) -> impl FnMut(&dyn Any) {
@@ -139,5 +160,9 @@ impl<P: Process<Request = Batches>> SegmentNode for Hosted<P, NoApp> {
 
     fn visit_state(&self, visit: &mut dyn FnMut(&Batches)) {
         self.node.state(INSTANCE).inspect(|state| state.visit(&mut requests(visit)));
+    }
+
+    fn state(&self) -> Option<&dyn Any> {
+        self.node.state(INSTANCE).map(|state| state as _)
     }
 }

@@ -4,7 +4,7 @@
 use super::offers::Offers;
 use super::recovery::Participation;
 use super::{Replica, WINDOW};
-use crate::batch::Batch;
+use crate::batch::{Batch, Record};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::segment::{Marker, OrderingId, Segment, Support};
@@ -87,11 +87,35 @@ impl<S: StateMachine> Replica<S> {
     #[must_use]
     pub(crate) fn commit(&mut self, slot: u64, batch: Batch) -> bool {
         let Some(k) = slot.checked_sub(self.applied) else {
-            let applied = self.log_from(slot).and_then(|mut later| later.next());
-            return applied.is_none_or(|applied| applied == batch.bytes());
+            return !self.contradicts(slot, &batch);
         };
         self.put_decision(k as usize, batch);
         true
+    }
+
+    /// Whether the retained log has another batch in this slot.
+    pub(crate) fn contradicts(&self, slot: u64, batch: &Batch) -> bool {
+        let applied = self.log_from(slot).and_then(|mut later| later.next());
+        applied.is_some_and(|applied| applied != batch.bytes())
+    }
+
+    /// Whether a batch has a command that was not executed.
+    pub(crate) fn has_new_commands(&mut self, batch: &Batch) -> bool {
+        let mut place = self.sessions.of(batch.origin());
+        batch.records().any(|record| {
+            if let Record::Origin(incarnation) = record {
+                place = self.sessions.of(incarnation);
+            }
+            self.sessions.is_new(place, &record)
+        })
+    }
+
+    /// The slot that was applied last names members, which ends the segment of an algorithm.
+    pub(super) fn renew_segment(&mut self) {
+        if self.has_algorithm() {
+            let next = Segment { first: self.applied, ..self.segment().clone() };
+            self.enter_segment(next, self.applied - 1);
+        }
     }
 
     /// The slot that was applied last has this marker, from the incarnation `origin`.

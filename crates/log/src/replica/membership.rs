@@ -13,7 +13,6 @@ use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::members::{Member, Members};
-use crate::segment::Segment;
 use crate::standing::{Standing, Ticket};
 use heardof_core::Pid;
 use std::net::SocketAddr;
@@ -132,10 +131,7 @@ impl<S: StateMachine> Replica<S> {
         *proposed = None;
         self.leadership.begin_epoch(self.applied);
         self.set_members(members, self.applied - 1);
-        if self.has_algorithm() {
-            let next = Segment { first: self.applied, ..self.segment().clone() };
-            self.enter_segment(next, self.applied - 1);
-        }
+        self.renew_segment();
     }
 
     /// Takes the members of a slot or a snapshot. Until then the slots before `applied` were

@@ -8,12 +8,15 @@
 //! A batch stays until it is applied, also through a seal. To apply one twice does no harm: sessions
 //! drop its commands, and a barrier only comes later.
 
+use super::relay::Relay;
 use super::retry::Route;
 use super::{MOST, Replica, WINDOW};
 use crate::batch::Batch;
 use crate::machine::StateMachine;
+use crate::ordering::Batches;
 use crate::segment::Marker;
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
 
 /// A request with so many bytes or batches takes no more commands.
 const MAX_REQUEST_BYTES: usize = (1 << 20) - MOST;
@@ -25,10 +28,11 @@ const MAX_BARRIERS: usize = 256;
 pub(super) struct Offers {
     /// Own batches that are not applied, by number.
     open: VecDeque<Batch>,
-    /// The number of the last one that this segment has committed.
-    committed: u64,
-    /// One of them ends the segment.
+    /// The last of them ends the segment.
     is_sealing: bool,
+    /// For each origin, the number of the last batch that this segment has committed.
+    committed: BTreeMap<u64, u64>,
+    relay: Relay,
     /// The questions of reads, own and foreign, that need a barrier.
     pub(super) barriers: BTreeSet<u64>,
     /// An incarnation that has lost its votes, and waits for a seal.
@@ -41,30 +45,91 @@ impl Offers {
     /// Prepares the open batches for the next segment.
     pub(super) fn carry_over(&mut self) {
         self.open.retain(|batch| !batch.ends_segment());
-        self.committed = 0;
+        self.committed.clear();
         self.is_sealing = false;
+        self.relay.next_segment();
+    }
+
+    fn is_committed(&self, batch: &Batch) -> bool {
+        self.committed.get(&batch.origin()).is_some_and(|last| batch.number() <= *last)
     }
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// The batches that the algorithm has yet to commit.
-    pub(crate) fn request(&self) -> impl DoubleEndedIterator<Item = &Batch> {
-        let Offers { open, committed, .. } = &self.membership.chain.offers;
-        open.range(open.partition_point(|batch| batch.number() <= *committed)..)
+    /// The own batches that the algorithm has yet to commit.
+    pub(crate) fn request(&self) -> impl Iterator<Item = &Batch> {
+        let offers = &self.membership.chain.offers;
+        offers.open.range(offers.open.partition_point(|batch| offers.is_committed(batch))..)
+    }
+
+    /// The same, after those that it [carries](super::relay) for other members.
+    pub(crate) fn uncommitted(&self) -> impl Iterator<Item = &Batch> {
+        let offers = &self.membership.chain.offers;
+        offers.relay.carried().filter(|batch| !offers.is_committed(batch)).chain(self.request())
+    }
+
+    /// All of these as one request. Its last batch shows which member has offered it.
+    pub(crate) fn whole_request(&self) -> Batches {
+        let mut batches: Vec<Batch> = self.uncommitted().cloned().collect();
+        if self.request().next().is_none() {
+            batches.push(Batch::new(self.incarnation, 0, None, 0, &[]));
+        }
+        Batches(Arc::new(batches))
+    }
+
+    /// The algorithm has committed this request.
+    pub(crate) fn note_request(&mut self, request: &Batches) {
+        if request.0.last().is_some_and(|last| last.origin() == self.incarnation) {
+            self.membership.chain.offers.relay.is_needed = false;
+        }
     }
 
     /// The algorithm has committed a batch, so the next request need not wait for the disk.
     pub(crate) fn note_committed(&mut self, batch: &Batch) {
-        if batch.origin() == self.incarnation {
-            let offers = &mut self.membership.chain.offers;
-            offers.committed = offers.committed.max(batch.number());
+        let last = self.membership.chain.offers.committed.entry(batch.origin()).or_default();
+        *last = batch.number().max(*last);
+    }
+
+    /// The first open batches, if the other members are to carry them now. They include committed
+    /// ones: a crash may revoke that commit, and a request must have no gap.
+    pub(crate) fn batches_to_relay(&mut self, timeout: u64, max_bytes: usize) -> Vec<Batch> {
+        let waits = self.request().next().is_some() && !self.voters().is_empty();
+        let Offers { open, relay, .. } = &mut self.membership.chain.offers;
+        let oldest = open.front().filter(|_| waits).map(Batch::number);
+        if !relay.turn(oldest, self.leadership.timer.awake, timeout) {
+            return vec![];
+        }
+
+        let mut bytes = 0;
+        let fitting = open.iter().take_while(|batch| {
+            bytes += batch.bytes().len();
+            bytes <= max_bytes
+        });
+        fitting.cloned().collect()
+    }
+
+    /// Another member has relayed these batches in the segment with this first slot.
+    pub(crate) fn carry(&mut self, first: u64, batches: Vec<Batch>) {
+        // A seal is valid only in the segment for which it was made.
+        if self.has_algorithm() && self.is_member() && self.segment().first == first {
+            self.membership.chain.offers.relay.carry(batches, self.leadership.timer.awake);
         }
     }
 
-    /// An own batch is being applied. A request has no gaps, so the earlier ones were applied, too.
-    pub(super) fn close_offers(&mut self, number: u64) {
+    /// Whether the algorithm leaves an own batch uncommitted for long, although a majority answers.
+    pub(crate) fn has_stalled(&self, timeout: u64) -> bool {
+        self.membership.chain.offers.relay.has_stalled(self.leadership.timer.awake, timeout)
+    }
+
+    /// A batch is being applied. A request has no gaps, so the earlier ones were applied, too.
+    pub(super) fn close_offers(&mut self, applied: &Batch) {
+        self.note_committed(applied);
+        if applied.origin() != self.incarnation {
+            return;
+        }
+
         let open = &mut self.membership.chain.offers.open;
-        open.drain(..open.partition_point(|batch| batch.number() <= number));
+        open.drain(..open.partition_point(|batch| batch.number() <= applied.number()));
 
         // The algorithm takes requests here again, whereas the relay may be gone.
         if std::mem::take(&mut self.commands.retry.route) != Route::Direct {
@@ -84,7 +149,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// Adds what waits to the [request](Replica::request). `is_full`: the segment is due for a seal.
     pub(crate) fn extend_request(&mut self, is_full: bool) {
-        if self.membership.chain.offers.is_sealing {
+        if self.membership.chain.offers.is_sealing && !self.withdraw_seal() {
             return;
         }
 
@@ -110,6 +175,20 @@ impl<S: StateMachine> Replica<S> {
             self.push_offer(|origin, number| Batch::new(origin, number, None, time, &[]));
         }
         self.offer_seal(is_full, time);
+    }
+
+    /// Stops offering a change of the members or the ordering that is no longer wanted. An algorithm
+    /// that has read it may still commit it.
+    fn withdraw_seal(&mut self) -> bool {
+        let chain = &mut self.membership.chain;
+        let is_withdrawn = |seal: &mut Batch| match seal.marker() {
+            Some(Marker::Seal { next, .. }) => {
+                next != chain.segment.ordering && chain.switch != Some(next)
+            }
+            _ => self.membership.proposed.is_none(),
+        };
+        chain.offers.is_sealing = chain.offers.open.pop_back_if(is_withdrawn).is_none();
+        !chain.offers.is_sealing
     }
 
     fn offer_commands(&mut self, time: u64) {

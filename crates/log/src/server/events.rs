@@ -4,7 +4,7 @@ use super::{Protocol, Server};
 use crate::disk::Disk;
 use crate::events::{Event, EventSink};
 use crate::machine::StateMachine;
-use crate::segment::OrderingId;
+use crate::segment::{OrderingId, Segment};
 use heardof_core::Pid;
 
 /// Where events go, and what was reported last.
@@ -15,6 +15,7 @@ pub(super) struct Events {
     full_disk: u64,
     failed_snapshots: u64,
     ordering: OrderingId,
+    has_stalled: bool,
 }
 
 impl Events {
@@ -27,7 +28,18 @@ impl Events {
             full_disk: 0,
             failed_snapshots,
             ordering: OrderingId::Slots,
+            has_stalled: false,
         }
+    }
+
+    pub(super) fn report_stall(&mut self, has_stalled: bool, segment: &Segment) {
+        if has_stalled && !self.has_stalled {
+            let why = "a majority answers, but the algorithm commits nothing; it may need a member \
+                       that is down or lacks it (see `Builder::accepting`), or else a recovery";
+            let event = Event::warn("ordering_stalled").with("ordering", &segment.ordering);
+            self.emit(&event.with("why", why));
+        }
+        self.has_stalled = has_stalled;
     }
 
     pub(super) fn emit(&self, event: &Event) {

@@ -415,7 +415,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let has_majority = is_majority(voters, self.replica.place().1);
         // A learner with a disk is about to be added, or was removed.
         let is_in_transit = self.replica.is_learner() && self.disk.is_some();
+        let has_stalled = self.replica.has_stalled(self.timing.timeout());
+        self.events.report_stall(has_stalled, self.replica.segment());
+        let awaits_disk = self.replica.has_algorithm() && !self.has_durable_state();
         let is_ready = self.replica.knows_log()
+            && !has_stalled
+            && !awaits_disk
             && !self.catch_up.is_fetching()
             && has_majority
             && !is_in_transit;

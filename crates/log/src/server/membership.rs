@@ -115,7 +115,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             Ok(None) => self.replica.members().to_string(),
             Ok(Some(next)) if !self.ordering_allows(&next) => {
                 let name = self.replica.segment().ordering.name();
-                format!("error the `#[resilience]` of {name} excludes {} members", next.list.len())
+                format!(
+                    "error the `#[resilience]` of {name} excludes {} members; to pass through \
+                     that size, switch to the slots first",
+                    next.list.len()
+                )
             }
             Ok(Some(next)) => {
                 // Without a majority of the present members the change could be decided long after

@@ -61,6 +61,8 @@ pub(crate) mod kind {
     /// `0 8 │ reason`: this replica cannot copy its state now. A replica of an earlier release closes
     /// the connection, and so turns to another one, too.
     pub const NO_COPY: u8 = 20;
+    /// `segment 8 │ batches`: to be offered to the algorithm of that segment.
+    pub const CARRY: u8 = 21;
 }
 
 pub(crate) fn frame(out: &mut Vec<u8>, kind: u8, parts: &[&[u8]]) {

@@ -22,6 +22,7 @@ use crate::progress::Heartbeat;
 use crate::replica::{ForwardReason, Replica};
 use crate::settings::{Listen, Settings};
 use heardof_core::Pid;
+use heardof_core::value::{decode_all, encoded};
 use heardof_net::{Address, ClientId, Endpoint};
 
 /// How long a replica may owe an answer before it is called anew, in nanoseconds. After a while
@@ -218,6 +219,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                     self.send(from, kind::REACHED, &[&word.to_le_bytes(), &reach.to_le_bytes()]);
                 }
             }
+            kind::CARRY => self.replica.carry(word, decode_all(body).ok()?),
             kind::WHERE => self.answer_where(from),
             kind::MEMBERS => {
                 let text = std::str::from_utf8(body).ok()?;
@@ -323,6 +325,17 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             if let Some(link) = self.link(to.index(), clients) {
                 clients.send(link, &out);
             }
+        }
+    }
+
+    /// Sends the other voters the batches that the algorithm does not commit when it gets them here.
+    pub(super) fn relay(&mut self, clients: &mut impl Network) {
+        let batches = self.replica.batches_to_relay(self.timing.timeout(), MAX_MESSAGE_BYTES / 2);
+        if !batches.is_empty() {
+            let voters = self.replica.voters().to_vec();
+            let others = self.others().filter(|who| voters.contains(&Pid::new(*who)));
+            let first = self.replica.segment().first.to_le_bytes();
+            self.ask(others, clients, kind::CARRY, &[&first, &encoded(&batches)]);
         }
     }
 

@@ -11,13 +11,12 @@ use crate::disk::Disk;
 use crate::injected_bug::{Bug, injected};
 use crate::journal::{RoundEntry, Seat};
 use crate::machine::StateMachine;
-use crate::ordering::{Batches, SegmentNode};
+use crate::ordering::SegmentNode;
 use crate::replica::Replica;
 use heardof_core::Pid;
 use heardof_core::trace::Record;
 use heardof_node::{Attempt, Offer, Output};
 use std::collections::VecDeque;
-use std::sync::Arc;
 
 /// An entry counts with so many bytes besides its batches: the algorithm and the journal keep it in
 /// memory, too.
@@ -29,6 +28,12 @@ const MIN_ENTRIES_PER_MEMBER: usize = 2;
 /// after one round for each so many bytes of its size, but not before [`MIN_ROUNDS`].
 const BYTES_PER_ROUND: u64 = 64;
 const MIN_ROUNDS: u64 = 256;
+/// A segment is also full when its journal has this multiple of its size. An algorithm may repeat
+/// its entries in every message, or keep requests that it does not commit.
+const JOURNAL_FACTOR: u64 = 4;
+/// A run that is behind the log and commits nothing for so many nanoseconds asks for a new segment.
+/// Not every algorithm lets a process catch up.
+const MAX_LAG: u64 = 5_000_000_000;
 
 /// Why a run cannot go on.
 #[derive(Debug, thiserror::Error)]
@@ -41,11 +46,9 @@ pub(super) enum RunError {
     Shrunk { from: usize, to: usize },
 }
 
-/// The request that the node has, by the numbers of its batches.
-#[derive(Clone, Copy)]
+/// The request that the node has, by the ids of its batches.
 struct Offered {
-    first: u64,
-    last: u64,
+    ids: Vec<(u64, u64)>,
     attempt: Attempt,
 }
 
@@ -55,6 +58,9 @@ pub(super) struct SegmentRun {
     /// The server's time at which that of the node is 0.
     started_at: u64,
     max_bytes: u64,
+    journal_bytes: u64,
+    /// The node's time since which the run is behind the log without progress.
+    lags_since: Option<u64>,
     offered: Option<Offered>,
     /// How many committed entries were read, and their size.
     entries: usize,
@@ -78,6 +84,8 @@ impl SegmentRun {
             node,
             started_at: now,
             max_bytes,
+            journal_bytes: 0,
+            lags_since: None,
             offered: None,
             entries: 0,
             bytes: 0,
@@ -138,6 +146,8 @@ impl SegmentRun {
         let from = self.entries;
         self.entries = self.node.visit_committed(from, &mut |request| {
             self.bytes += ENTRY_BYTES;
+            self.lags_since = None;
+            replica.note_request(request);
             for batch in request.0.iter() {
                 if self.is_sealed && !injected(Bug::AppliedAfterSeal) {
                     return;
@@ -180,33 +190,40 @@ impl SegmentRun {
     pub(super) fn offer<S: StateMachine>(&mut self, replica: &mut Replica<S>, now: u64) {
         let now = now - self.started_at;
         let is_waiting = self.node.offer() == Offer::Waiting;
-        let open = self.offered.filter(|_| replica.request().next().is_some());
-        let is_retry = open.is_some() && self.node.is_retry_due(now);
+        let open = self
+            .offered
+            .as_ref()
+            .filter(|offered| replica.uncommitted().any(|batch| offered.ids.contains(&batch.id())));
+        // An algorithm may queue every copy, and without a majority no seal would free them.
+        let is_retry =
+            open.is_some() && self.node.is_retry_due(now) && !replica.voters().is_empty();
         if self.is_sealed || open.is_some() && !is_waiting && !is_retry {
             return;
         }
 
+        let lags = replica.applied() > self.next_slot + self.committed.len() as u64;
+        let is_stranded = lags && now > *self.lags_since.get_or_insert(now) + MAX_LAG;
         replica.extend_request(false);
-        if self.is_full(replica) {
+        if is_stranded || self.is_full(replica) {
             replica.extend_request(true);
         }
-        let ends = replica.request().next().zip(replica.request().next_back());
-        let Some((first, last)) = ends.map(|(first, last)| (first.number(), last.number())) else {
+
+        let ids = || replica.uncommitted().map(Batch::id);
+        if ids().next().is_none() {
             if self.offered.take().is_some() && is_waiting {
                 self.node.handle_offer(now, None, Attempt::Retry);
             }
             return;
-        };
+        }
 
         let attempt = match open {
             None => Attempt::First,
             Some(_) if is_retry => Attempt::Retry,
-            Some(open) if (open.first, open.last) == (first, last) => return,
+            Some(open) if ids().eq(open.ids.iter().copied()) => return,
             Some(open) => open.attempt,
         };
-        self.offered = Some(Offered { first, last, attempt });
-        let request = Batches(Arc::new(replica.request().cloned().collect()));
-        self.node.handle_offer(now, Some(request), attempt);
+        self.offered = Some(Offered { ids: ids().collect(), attempt });
+        self.node.handle_offer(now, Some(replica.whole_request()), attempt);
     }
 
     /// A member with a request seals, so that it has the first request of the next segment, too.
@@ -218,8 +235,9 @@ impl SegmentRun {
         if replica.request().next().is_none() {
             return rounds >= 2 * max_rounds && replica.leader() == me;
         }
+        let bytes = self.bytes.max(self.journal_bytes / JOURNAL_FACTOR);
         rounds >= max_rounds
-            || self.bytes >= self.max_bytes && self.entries >= MIN_ENTRIES_PER_MEMBER * n
+            || bytes >= self.max_bytes && self.entries >= MIN_ENTRIES_PER_MEMBER * n
     }
 
     /// Passes the node's entries to the next write of the disk.
@@ -231,6 +249,7 @@ impl SegmentRun {
             match output {
                 Output::Persist { round, bytes } => {
                     let disk = disk.as_mut().expect("only a node with a disk keeps a journal");
+                    self.journal_bytes += bytes.len() as u64;
                     disk.store_round(&self.seat, RoundEntry { key, round, bytes });
                     self.unconfirmed.push((key, round));
                 }

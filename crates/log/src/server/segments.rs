@@ -217,8 +217,8 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
         } else if injected(Bug::DeletedSegmentVotes)
             && self.server.replica.has_algorithm()
             // Each answer is a late frame for others, so answering all of them would never end.
-&& self.server.env.system.random().is_multiple_of(32)
-&& let Some(current) = self.run.take()
+            && self.server.env.system.random().is_multiple_of(32)
+            && let Some(current) = self.run.take()
         {
             self.start_run(Segment { first, ..self.server.replica.segment().clone() }, false, now);
             self.run.iter_mut().for_each(|run| _ = run.handle_frame(now, from, frame));
@@ -316,9 +316,12 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
 
     fn patience(&self) -> Duration {
         let Some(run) = &self.run else { return self.server.patience() };
-        self.server
-            .patience()
-            .min(Duration::from_nanos(run.due_at().saturating_sub(self.server.now)))
+        let mut pause = run.due_at().saturating_sub(self.server.now);
+        if self.server.replica.request().next().is_some() {
+            // The replica's timers count longer pauses as a suspension of the process.
+            pause = pause.min(self.server.timing.election_timeout() / 2);
+        }
+        self.server.patience().min(Duration::from_nanos(pause))
     }
 
     fn extensions(&mut self) -> Extensions {

@@ -71,6 +71,28 @@ fn is_prefix_agreement(typed: &Typed, e: &Expr, stream: &str) -> bool {
     false
 }
 
+/// Whether a property is `new.forall(|i| new[i].stream.starts_with(old[i].stream))`. **No stable
+/// API.**
+#[doc(hidden)]
+pub fn claims_append_only(typed: &Typed, stream: &str) -> bool {
+    let place = |e| match &state_of(typed, e, stream)?.node {
+        Node::Index(system, process) => system.variable().zip(process.variable()),
+        _ => None,
+    };
+    typed.specs.iter().filter(|spec| spec.kind == SpecKind::Property).any(|spec| {
+        if let ([old, new], Ok(body)) = (&spec.function.params[..], &spec.function.body)
+            && let Some([_, closure]) = unbraced(body).call_of(SystemOp::Forall)
+            && let Some(closure) = closure.closure()
+            && let [(Pattern::Bind(i), _)] = &closure.params[..]
+            && let Node::Builtin(op, operands) = &unbraced(&closure.body).node
+        {
+            return op.name() == "starts_with"
+                && operands.iter().map(place).eq([Some((new, i)), Some((old, i))]);
+        }
+        false
+    })
+}
+
 /// `i`, if `e` is the stream of `s[i]`.
 fn stream_owner<'a>(typed: &Typed, e: &'a Expr, stream: &str) -> Option<&'a Variable> {
     let Node::Index(_, process) = &state_of(typed, e, stream)?.node else { return None };

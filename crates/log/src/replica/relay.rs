@@ -1,0 +1,75 @@
+//! Requests that the algorithm does not commit where they are offered. For example, textbook Raft
+//! reads requests only at its leader.
+//!
+//! A member whose batches stay open sends them to all others, which *carry* them in their own
+//! requests. From then on it sends new batches at once, until a request of its own is committed.
+
+use crate::batch::Batch;
+use std::collections::BTreeMap;
+
+/// Open batches are sent after so many time-outs. The pause then doubles, up to the maximum.
+const MIN_PAUSE_TIMEOUTS: u64 = 3;
+const MAX_PAUSE_TIMEOUTS: u64 = 32;
+/// A batch is carried for so many time-outs. Its sender may have withdrawn it, or may be gone.
+const CARRY_TIMEOUTS: u64 = 2 * MAX_PAUSE_TIMEOUTS;
+/// The algorithm has stalled if a batch is open for so many time-outs although a majority answers.
+const STALL_TIMEOUTS: u64 = 200;
+
+#[derive(Default)]
+pub(super) struct Relay {
+    pub(super) is_needed: bool,
+    oldest: Option<Oldest>,
+    /// By origin.
+    carried: BTreeMap<u64, Carried>,
+}
+
+/// The oldest own batch that is open.
+struct Oldest {
+    number: u64,
+    since: u64,
+    send_at: u64,
+}
+
+struct Carried {
+    batches: Vec<Batch>,
+    since: u64,
+}
+
+impl Relay {
+    pub(super) fn next_segment(&mut self) {
+        *self = Relay { is_needed: self.is_needed, ..Relay::default() };
+    }
+
+    /// Returns whether to send the open batches now. `oldest` is the number of the first.
+    pub(super) fn turn(&mut self, oldest: Option<u64>, now: u64, timeout: u64) -> bool {
+        self.carried.retain(|_, carried| now - carried.since < CARRY_TIMEOUTS * timeout);
+        self.oldest.take_if(|known| Some(known.number) != oldest);
+        let Some(number) = oldest else { return false };
+
+        let min_pause = MIN_PAUSE_TIMEOUTS * timeout;
+        let send_at = if self.is_needed { now } else { now + min_pause };
+        let oldest = self.oldest.get_or_insert(Oldest { number, since: now, send_at });
+        if now < oldest.send_at {
+            return false;
+        }
+
+        oldest.send_at = now + (now - oldest.since).clamp(min_pause, MAX_PAUSE_TIMEOUTS * timeout);
+        self.is_needed = true;
+        true
+    }
+
+    pub(super) fn has_stalled(&self, now: u64, timeout: u64) -> bool {
+        self.oldest.as_ref().is_some_and(|oldest| now - oldest.since > STALL_TIMEOUTS * timeout)
+    }
+
+    /// Replaces what is carried for the origin of these batches.
+    pub(super) fn carry(&mut self, batches: Vec<Batch>, now: u64) {
+        if let Some(first) = batches.first() {
+            self.carried.insert(first.origin(), Carried { batches, since: now });
+        }
+    }
+
+    pub(super) fn carried(&self) -> impl Iterator<Item = &Batch> {
+        self.carried.values().flat_map(|carried| &carried.batches)
+    }
+}
