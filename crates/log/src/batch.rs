@@ -232,12 +232,9 @@ impl Batch {
 
     pub(crate) fn to_hex(&self) -> String {
         const DIGITS: &[u8; 16] = b"0123456789abcdef";
-        let mut text = String::with_capacity(2 * self.0.len());
-        for &byte in self.0.iter() {
-            text.push(DIGITS[usize::from(byte >> 4)].into());
-            text.push(DIGITS[usize::from(byte & 15)].into());
-        }
-        text
+        let pair = |byte: &u8| [byte >> 4, byte & 15].map(|digit| DIGITS[usize::from(digit)]);
+        let pairs: Vec<[u8; 2]> = self.0.iter().map(pair).collect();
+        String::from_utf8(pairs.into_flattened()).expect("digits are ASCII")
     }
 
     pub(crate) fn from_hex(text: &str) -> Option<Batch> {

@@ -398,7 +398,7 @@ impl Disk {
         // The journal that ends for a snapshot first gets all decisions: the snapshot may fail.
         let may_end = self.needs_snapshot();
         let Some((journal, _)) = &mut self.current else { return Ok(vec![]) };
-        let is_continuous = journal.note(replica);
+        let is_continuous = journal.note_with_rounds(replica, &mut self.rounds);
         let had_rounds = journal.has_new_rounds();
         let is_last = self.is_closing && replica.snapshot_slot() < replica.applied();
         let commits = is_continuous

@@ -91,7 +91,8 @@ pub(crate) enum ReplicaError {
     #[error(
         "the state of {0} holds uncommitted requests of several members. A lost member may have \
          acknowledged them, in an order that only the algorithm knows. Recover with \
-         `Ordering::with_log`, which names the algorithm's log. The stored data is intact"
+         `Ordering::with_log`, and return the algorithm's log from its first entry on, or nothing \
+         to give up these requests. The stored data is intact"
     )]
     UnorderedRequests(OrderingId),
     #[error("the algorithm of {segment} has failed: {why}; the stored data is intact")]

@@ -199,6 +199,15 @@ impl Journal {
     /// Collects the replica's new entries. Returns false if it has installed another replica's
     /// state, which only a snapshot can store.
     pub fn note<S: StateMachine>(&mut self, replica: &mut Replica<S>) -> bool {
+        self.note_with_rounds(replica, &mut StoredRounds::default())
+    }
+
+    /// The same with the rounds that this journal has, so that their values are not written again.
+    pub(crate) fn note_with_rounds<S: StateMachine>(
+        &mut self,
+        replica: &mut Replica<S>,
+        rounds: &mut StoredRounds,
+    ) -> bool {
         if self.epoch != replica.epoch() {
             self.epoch = replica.epoch();
             self.waits.clear();
@@ -215,7 +224,9 @@ impl Journal {
         }
         let Some(batches) = replica.log_from(self.noted) else { return false };
         for batch in batches {
-            if self.votes.remove(&self.noted).is_none_or(|kept| kept.x.bytes() != batch) {
+            if self.votes.remove(&self.noted).is_none_or(|kept| kept.x.bytes() != batch)
+                && !rounds.write_reference(self.noted, batch, &mut self.log)
+            {
                 self.size += batch.len();
                 self.log.put_parts(self.noted, None, &[batch]);
             }
@@ -284,6 +295,31 @@ mod tests {
     use heardof_core::Pid;
     use heardof_node::{App, Join};
     use std::ops::Range;
+
+    #[test]
+    fn a_value_in_the_rounds_is_written_once_and_outlasts_them() {
+        let owner = Owner { cluster: 1, fingerprint: 2, process: Pid::new(0) };
+        let seat = Seat { segment: Default::default(), me: Pid::new(0), n: 3 };
+        let mut replica = Replica::new(Pid::new(0), 3, 7, Plain::default());
+        let (mut journal, first) = Journal::new(&owner, &replica, BTreeMap::new());
+        let mut rounds = StoredRounds::default();
+
+        // The second value is in no round, and the last one is beyond the search.
+        let batches = [1, 2, 3, 4].map(|number| Batch::new(8, number, None, 0, &[]));
+        let [a, _, c, d] = batches.each_ref().map(Batch::bytes);
+        let entry = RoundEntry { key: 0, round: 0, bytes: [b"head", a, c, &[0; 600], d].concat() };
+        journal.put_round(&seat, &entry);
+        rounds.push(&seat, entry);
+        (0..).zip(batches.clone()).for_each(|(slot, batch)| replica.learn(slot, batch));
+        assert!(journal.note_with_rounds(&mut replica, &mut rounds));
+        journal.put_round(&seat, &RoundEntry::default());
+
+        let file = [first.bytes, journal.write(&replica).unwrap().bytes].concat();
+        let copies = |batch: &Batch| file.windows(a.len()).filter(|w| *w == batch.bytes()).count();
+        assert_eq!(batches.each_ref().map(copies), [1, 1, 1, 2]);
+        let past = Past::read(&owner, None, [&file[..]]).unwrap();
+        assert_eq!(past.decided, (0..).zip(batches).collect());
+    }
 
     #[test]
     fn who_waits_in_an_epoch_does_not_go_on_in_the_next() {

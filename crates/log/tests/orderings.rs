@@ -1,11 +1,13 @@
 //! Real replicas with an algorithm in the place of the slots, and the algorithms that they refuse.
 
-use crate::cluster::{Counters, add, configs};
+use crate::cluster::{Command, Counters, add, configs};
 use crate::members::{folder, with_disks};
 use heardof_algorithms::StableLog;
 use heardof_log::admin::{Access, Admin};
 use heardof_log::{Batches, Builder, Config, Error, Log, OperationError, Ordering};
 use sequencer::{Sequencer, Variant};
+use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::time::Duration;
 
 mod sequencer {
     use heardof::prelude::*;
@@ -16,15 +18,18 @@ mod sequencer {
         pub min_processes: usize,
         /// Every process commits its own requests, which violates prefix agreement.
         pub is_wrong: bool,
+        /// The requests are held for ever.
+        pub stalls: bool,
     }
 
-    /// One process reads requests, and commits them without a quorum.
+    /// The last process reads requests, and commits them without a quorum.
     #[derive(State)]
     #[parameters(Variant)]
     #[requests(C)]
     pub struct Sequencer<C> {
         #[output]
         pub log: Vec<C>,
+        pub held: Option<C>,
     }
 
     #[process]
@@ -33,7 +38,7 @@ mod sequencer {
         type Rounds = (Announce,);
         const TRANSFERABLE: bool = false;
         fn init(_input: (), _ctx: &Context<Variant, C>) -> Self {
-            Self { log: Vec::new() }
+            Self { log: Vec::new(), held: None }
         }
         fn faults(p: &Variant) -> Faults {
             if p.liars > 0 { Faults::Byzantine { at_most: p.liars } } else { Faults::Benign }
@@ -49,9 +54,14 @@ mod sequencer {
             broadcast(p.log.clone())
         }
         fn update(p: &mut Sequencer<C>, mailbox: &Mailbox<Vec<C>>, ctx: &Context<Variant, C>) {
-            if ctx.id() == Pid::new(0) || ctx.parameters().is_wrong {
+            let last = Pid::new(ctx.n() - 1);
+            if ctx.parameters().stalls {
+                if let Some(request) = ctx.request() {
+                    p.held = Some(request.clone());
+                }
+            } else if ctx.id() == last || ctx.parameters().is_wrong {
                 p.log.extend(ctx.request().cloned());
-            } else if let Some(log) = mailbox.from(Pid::new(0)) {
+            } else if let Some(log) = mailbox.from(last) {
                 p.log = log.clone();
             }
         }
@@ -76,7 +86,7 @@ mod sequencer {
     }
 }
 
-const CORRECT: Variant = Variant { liars: 0, min_processes: 1, is_wrong: false };
+const CORRECT: Variant = Variant { liars: 0, min_processes: 1, is_wrong: false, stalls: false };
 
 fn sequencer(variant: Variant) -> Ordering {
     Ordering::with_parameters::<Sequencer<Batches>>(variant)
@@ -138,16 +148,50 @@ fn a_byzantine_ordering_is_refused_before_a_directory_is_made() {
 #[test]
 #[ignore = "slow"]
 fn members_whose_requests_the_algorithm_ignores_are_served_and_its_resilience_is_kept() {
-    let configs = with_disks(3, &folder("sequencer"));
+    let configs = with_disks(4, &folder("sequencer"));
     let ordering = sequencer(Variant { min_processes: 3, ..CORRECT });
     let logs = open(&configs, |builder| builder.ordering(ordering.clone())).unwrap();
     await_ordering(&logs[1], "sequencer");
     assert_eq!([add(&logs[1], "a", 1), count(&logs[2])], [Ok(1), Ok(1)]);
 
-    let removal = logs[0].remove_member(&configs[2].peer_addresses[2].to_string()).wait();
+    // The first member proposes a change, and only the last can commit it.
+    let remove = |who: usize| logs[0].remove_member(&configs[0].peer_addresses[who].to_string());
+    remove(1).wait().unwrap();
+    assert_eq!(add(&logs[0], "a", 1), Ok(2));
+    let removal = remove(2).wait();
     assert!(
         matches!(removal, Err(OperationError::Refused(why)) if why.contains("excludes 2 members"))
     );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_stall_is_reported_and_a_recovery_does_not_guess_the_order_of_requests() {
+    static HAS_STALLED: AtomicBool = AtomicBool::new(false);
+    const STALLING: Variant = Variant { stalls: true, ..CORRECT };
+    let mut configs = with_disks(2, &folder("stalled"));
+    configs.iter_mut().for_each(|config| config.timeout = Duration::from_millis(20));
+    configs[0].on_event =
+        |event| _ = HAS_STALLED.fetch_or(event.event == "ordering_stalled", SeqCst);
+    let logs = open(&configs, |builder| builder.ordering(sequencer(STALLING))).unwrap();
+    logs.iter().for_each(|log| await_ordering(log, "sequencer"));
+
+    let _open = [0, 1].map(|who| logs[who].propose(Command::Add("a".into(), 1)));
+    heardof_test_support::wait_until("the stall is reported", || {
+        HAS_STALLED.load(SeqCst) && !logs[0].status().health.is_ready
+    });
+    for closing in [0, 1].map(|who| logs[who].close()) {
+        closing.wait().unwrap();
+    }
+
+    let recover =
+        |ordering| Builder::new(configs[0].clone()).ordering(ordering).recover(Counters::default());
+    let message = recover(sequencer(STALLING)).unwrap_err().to_string();
+    assert!(message.contains("Ordering::with_log"), "{message}");
+
+    let log = |state: &Sequencer<Batches>| state.held.iter().cloned().collect();
+    recover(Ordering::with_log(STALLING, log)).unwrap();
+    assert_eq!(count(&open(&configs[..1], |builder| builder).unwrap()[0]), Ok(2));
 }
 
 #[test]
@@ -177,7 +221,7 @@ fn the_kit_tests_the_algorithm_too() {
     let run = |ordering| {
         let kit =
             heardof_log::testing::Kit::state(Counters::default).ordering(ordering).seeds(0..1);
-        kit.generate(|random| crate::cluster::Command::Add("a".into(), random.below(9))).run()
+        kit.generate(|random| Command::Add("a".into(), random.below(9))).run()
     };
     assert!(run(Ordering::of::<StableLog<Batches>>()).unwrap().segments > 1);
 

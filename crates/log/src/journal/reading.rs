@@ -81,7 +81,10 @@ impl Reading {
                 self.has_two_charters |=
                     earlier.is_some_and(|earlier| self.standing.charter != Some(earlier));
             }
-            (ROUNDS, Some(round)) => self.rounds.read(round, bytes)?,
+            (ROUNDS, Some(number)) => match self.rounds.resolve(bytes) {
+                Some(batch) => _ = self.entries.insert(number, SlotEntry::Decided(batch)),
+                None => self.rounds.read(number, bytes)?,
+            },
             (MARK | LIVES, _) => return None,
             (_, Some(round)) => {
                 _ = self.entries.insert(slot, SlotEntry::Voted(read_vote(round, bytes)?))

@@ -4,16 +4,23 @@
 //! ```text
 //!   1 │ key 8 │ the entry
 //!   1 │ 0   8 │ process 2 │ members 2 │ "segment FIRST ORDERING\n" │ a checkpoint
+//!   2 │ entry 8 │ start 8 │ end 8
 //! ```
 //!
+//! The last form is a decided slot whose value is in an earlier entry, counted from the checkpoint.
 //! A checkpoint replaces all earlier entries. So the start of a segment deletes the one before it.
 
+use crate::batch::Batch;
 use crate::segment::Segment;
 use heardof_core::Pid;
-use heardof_core::value::{Value, encoded};
+use heardof_core::value::{Value, decode_all, encoded};
 use heardof_node::storage::{Entry, Log};
 
 const FORMAT: u8 = 1;
+const REFERENCE: u8 = 2;
+/// The value of a slot is sought in so many of the last entries, and at so many places of each.
+const SEARCHED_ENTRIES: usize = 8;
+const SEARCHED_BYTES: usize = 512;
 const CHECKPOINT: u64 = 0;
 /// What an entry takes in a file besides its bytes, roughly.
 const ENTRY_HEAD_BYTES: u64 = 40;
@@ -39,6 +46,8 @@ pub(crate) struct RoundEntry {
 pub(crate) struct StoredRounds {
     pub(crate) seat: Option<Seat>,
     entries: Vec<RoundEntry>,
+    /// The entry and the byte at which the last referenced value ends. The next one usually follows.
+    cursor: (usize, usize),
 }
 
 impl StoredRounds {
@@ -51,6 +60,7 @@ impl StoredRounds {
         if entry.key == CHECKPOINT {
             self.seat = Some(seat.clone());
             self.entries.clear();
+            self.cursor = (0, 0);
         }
         assert_eq!(seat.segment.first, self.first(), "a segment begins with a checkpoint");
         self.entries.push(entry);
@@ -69,6 +79,31 @@ impl StoredRounds {
         if let Some(seat) = &self.seat {
             self.entries.iter().for_each(|entry| entry.write(seat, log));
         }
+    }
+
+    /// Writes a decided slot as a reference. Returns false if its value was not found.
+    pub(super) fn write_reference(&mut self, slot: u64, value: &[u8], log: &mut Log) -> bool {
+        let first = self.cursor.0.max(self.entries.len().saturating_sub(SEARCHED_ENTRIES));
+        let found = (first..self.entries.len()).find_map(|index| {
+            let from = if index == self.cursor.0 { self.cursor.1 } else { 0 };
+            let mut places =
+                self.entries[index].bytes[from..].windows(value.len()).take(SEARCHED_BYTES);
+            let offset = places.position(|place| place[0] == value[0] && place == value)?;
+            Some((index, from + offset))
+        });
+        let Some((index, start)) = found else { return false };
+
+        self.cursor = (index, start + value.len());
+        let place = encoded(&(index as u64, start as u64, self.cursor.1 as u64));
+        log.put_parts(super::ROUNDS, Some(slot), &[&[REFERENCE], &place]);
+        true
+    }
+
+    /// The value that an entry of a file refers to. `None` unless it is a valid reference.
+    pub(super) fn resolve(&self, bytes: &[u8]) -> Option<Batch> {
+        let place: (u64, u64, u64) = decode_all(bytes.strip_prefix(&[REFERENCE])?).ok()?;
+        let [index, start, end] = <[u64; 3]>::from(place).map(|word| usize::try_from(word).ok());
+        Batch::from_bytes(self.entries.get(index?)?.bytes.get(start?..end?)?).ok()
     }
 
     /// Takes an entry of a file. `None` if it is malformed.

@@ -77,6 +77,11 @@ impl<S: StateMachine> Replica<S> {
         Batches(Arc::new(batches))
     }
 
+    /// The algorithm has read the request here.
+    pub(crate) fn note_read(&mut self) {
+        self.membership.chain.offers.relay.note_read();
+    }
+
     /// The algorithm has committed this request.
     pub(crate) fn note_request(&mut self, request: &Batches) {
         if request.0.last().is_some_and(|last| last.origin() == self.incarnation) {
@@ -93,6 +98,7 @@ impl<S: StateMachine> Replica<S> {
     /// The first open batches, if the other members are to carry them now. They include committed
     /// ones: a crash may revoke that commit, and a request must have no gap.
     pub(crate) fn batches_to_relay(&mut self, timeout: u64, max_bytes: usize) -> Vec<Batch> {
+        self.withdraw_seal();
         let waits = self.request().next().is_some() && !self.voters().is_empty();
         let Offers { open, relay, .. } = &mut self.membership.chain.offers;
         let oldest = open.front().filter(|_| waits).map(Batch::number);
@@ -149,7 +155,8 @@ impl<S: StateMachine> Replica<S> {
 
     /// Adds what waits to the [request](Replica::request). `is_full`: the segment is due for a seal.
     pub(crate) fn extend_request(&mut self, is_full: bool) {
-        if self.membership.chain.offers.is_sealing && !self.withdraw_seal() {
+        self.withdraw_seal();
+        if self.membership.chain.offers.is_sealing {
             return;
         }
 
@@ -179,16 +186,16 @@ impl<S: StateMachine> Replica<S> {
 
     /// Stops offering a change of the members or the ordering that is no longer wanted. An algorithm
     /// that has read it may still commit it.
-    fn withdraw_seal(&mut self) -> bool {
+    fn withdraw_seal(&mut self) {
         let chain = &mut self.membership.chain;
         let is_withdrawn = |seal: &mut Batch| match seal.marker() {
             Some(Marker::Seal { next, .. }) => {
                 next != chain.segment.ordering && chain.switch != Some(next)
             }
-            _ => self.membership.proposed.is_none(),
+            _ => self.membership.proposed != seal.changes(),
         };
-        chain.offers.is_sealing = chain.offers.open.pop_back_if(is_withdrawn).is_none();
-        !chain.offers.is_sealing
+        chain.offers.is_sealing =
+            chain.offers.is_sealing && chain.offers.open.pop_back_if(is_withdrawn).is_none();
     }
 
     fn offer_commands(&mut self, time: u64) {

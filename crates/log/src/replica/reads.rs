@@ -211,7 +211,7 @@ impl<S: StateMachine> Replica<S> {
 
     fn answer_or_ask(&mut self, now: u64, patience: u64) {
         let (n, me, is_member) = (self.membership.n, self.me, self.is_member());
-        let has_algorithm = self.has_algorithm();
+        let has_algorithm = self.has_algorithm() && !injected(Bug::ReadWithoutMarker);
         let patience =
             if has_algorithm && is_member { OWN_MARKER_TIMEOUTS * patience } else { patience };
 
@@ -247,9 +247,7 @@ impl<S: StateMachine> Replica<S> {
         let has_majority = self.reads.question.answered.len() + usize::from(is_member) > n / 2
             || injected(Bug::ReadAtOnce);
         let is_reached = has_majority && self.applied >= self.reads.question.reach;
-        if self.reads.question.is_marked
-            || is_reached && (!has_algorithm || injected(Bug::ReadWithoutMarker))
-        {
+        if self.reads.question.is_marked || is_reached && !has_algorithm {
             self.answer_reads();
         }
     }

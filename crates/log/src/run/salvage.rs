@@ -27,11 +27,14 @@ pub(super) fn apply_last_rounds<S: StateMachine>(
 
     if let Some(log) = orderings.find(&segment.ordering).and_then(|known| known.log(&*node)) {
         let log: Vec<Batch> = log.iter().flat_map(|request| request.0.iter()).cloned().collect();
-        // Otherwise a later leader has replaced its end.
         if log.starts_with(&committed) {
             apply_from(replica, segment.first, &log);
+            return Ok(());
         }
-        return Ok(());
+        // A later leader has replaced its end. With another first entry it may not be the log.
+        if log.is_empty() || log.first() == committed.first() {
+            return Ok(());
+        }
     }
 
     let mut open = vec![];

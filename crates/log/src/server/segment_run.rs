@@ -194,6 +194,10 @@ impl SegmentRun {
             .offered
             .as_ref()
             .filter(|offered| replica.uncommitted().any(|batch| offered.ids.contains(&batch.id())));
+        if open.is_some() && !is_waiting {
+            replica.note_read();
+        }
+
         // An algorithm may queue every copy, and without a majority no seal would free them.
         let is_retry =
             open.is_some() && self.node.is_retry_due(now) && !replica.voters().is_empty();

@@ -40,6 +40,7 @@ mod tests {
             "rollouts with both orderings",
             "rollouts without the old ordering",
             "rounds of segments replayed",
+            "crashes at the start of a segment",
             "joins",
             "removals",
         ];

@@ -154,6 +154,28 @@ impl World {
         }
     }
 
+    /// Crashes a member, or all, just after it has entered a segment by a seal or by a snapshot.
+    fn crash_at_seal(&mut self, pending_removals: usize) {
+        let members = self.members();
+        let host = self.random.pick(&members);
+        if members.len() >= 3 && pending_removals == 0 && self.random.one_in(8) {
+            self.make_whole();
+            self.leave_behind(host, Crash::Power);
+            self.task_delay = TIMEOUT;
+            self.start(host);
+        }
+
+        let first = self.hosts[host].view().segment.first;
+        if self.run_until(10 * TIMEOUT, |world| world.hosts[host].view().segment.first > first) {
+            self.count("crashes at the start of a segment");
+            let delay = self.random.pick(&[0, MS, 5 * MS]);
+            self.run_for(delay);
+            let crashed = if self.random.one_in(3) { members } else { vec![host] };
+            crashed.iter().for_each(|host| self.crash(*host, Crash::Power));
+            crashed.iter().for_each(|host| self.start(*host));
+        }
+    }
+
     /// `pending_removals` were requested without success, and may still be decided.
     fn strike(&mut self, fault: Fault, pending_removals: &mut usize) {
         let members = self.members();
@@ -294,6 +316,9 @@ impl World {
             self.run_for(pause);
             if self.orderings.len() > 1 && self.random.one_in(4) {
                 self.change_ordering(pending_removals);
+            }
+            if !self.orderings.is_empty() && self.shape.has_disks && self.random.one_in(10) {
+                self.crash_at_seal(pending_removals);
             }
             self.strike(fault, &mut pending_removals);
             self.run_for(pause);
