@@ -1,14 +1,14 @@
 //! Real processes under load, which end only by `kill -9`. The cluster goes from the slots to `raft`
 //! and to `stable_log`, replaces a lost disk under each, and grows from three members to five.
 //!
-//! A member is this test program again. It reads `KEY AMOUNT` from its input, where 0 is a read, and
-//! prints `answer SUM ORDERING MEMBERS TAKES_PART`.
+//! A member is this test program again. It reads `INDEX KEY AMOUNT` from its input, where 0 is a read,
+//! and prints `answer INDEX SUM ORDERING MEMBERS TAKES_PART`.
 
 use crate::cluster::{Counters, add, configs};
 use crate::members::folder;
 use heardof_algorithms::{Raft, StableLog};
 use heardof_linear::{Object, Operation, broken};
-use heardof_log::{Address, Batches, Builder, Config, Start};
+use heardof_log::{Address, Batches, Builder, Config, Log, Start};
 use heardof_test_support::wait_until;
 use std::io::{BufRead, BufReader, Write};
 use std::path::PathBuf;
@@ -21,9 +21,11 @@ const TEST: &str = "processes::switches_lost_disks_and_growth_lose_no_write";
 /// Makes the test a member: `ORDERING ID PEERS CLIENTS CONTACT`.
 const MEMBER: &str = "HEARDOF_TEST_MEMBER";
 const FOUNDERS: usize = 3;
-const KEYS: u64 = 8;
+const KEYS: u64 = 32;
+/// The open requests at each member.
+const IN_FLIGHT: u64 = 4;
 /// After each step, every member has to give so many answers. They cover all keys.
-const ANSWERS: u64 = 4 * KEYS;
+const ANSWERS: u64 = 2 * KEYS;
 
 #[derive(Clone, Debug)]
 struct Counter;
@@ -56,17 +58,28 @@ fn serve(arguments: &str) {
     };
     let log = builder.open(Counters::default()).wait().unwrap();
 
-    for line in std::io::stdin().lines().map_while(Result::ok) {
-        let (key, amount) = line.split_once(' ').unwrap();
+    std::thread::scope(|scope| (0..IN_FLIGHT).for_each(|_| _ = scope.spawn(|| answer(&log))));
+}
+
+fn answer(log: &Log<Counters>) {
+    let next_line = || std::io::stdin().lines().next()?.ok();
+    while let Some(line) = next_line() {
+        let [index, key, amount] = line.split(' ').collect::<Vec<_>>()[..] else {
+            panic!("expected three words, found `{line}`")
+        };
         let key = key.to_string();
         let sum = match amount.parse().unwrap() {
             0 => log.read(move |state| state.counts.get(&key).copied().unwrap_or(0)).wait(),
-            amount => add(&log, &key, amount),
+            amount => add(log, &key, amount),
         };
-        let sum = sum.map_or("unknown".into(), |sum| sum.to_string());
+        let sum = match sum {
+            Ok(sum) => sum.to_string(),
+            Err(heardof_log::Error::Unknown) => "unknown".into(),
+            Err(error) => panic!("{error}"),
+        };
         let status = log.status();
         println!(
-            "answer {sum} {} {} {}",
+            "answer {index} {sum} {} {} {}",
             status.health.ordering(),
             status.replicas,
             status.takes_part
@@ -81,10 +94,13 @@ struct History {
 }
 
 impl History {
-    fn call(&mut self, key: u64, input: u64) -> usize {
+    /// Returns the line of the request. Each write has an amount of its own, so that one without an
+    /// answer cannot stand in for a lost one.
+    fn call(&mut self, key: u64, is_read: bool) -> String {
         self.clock += 1;
+        let input = if is_read { 0 } else { self.clock };
         self.operations.push(Operation { key, input, called: self.clock, returned: None });
-        self.operations.len() - 1
+        format!("{} {key} {input}\n", self.operations.len() - 1)
     }
 
     fn answer(&mut self, index: usize, sum: u64) {
@@ -111,16 +127,17 @@ fn client(
     let lines = BufReader::new(output).lines().map_while(Result::ok);
     let mut answers = lines.filter_map(|line| Some(line.split_once("answer ")?.1.to_string()));
     for k in 0_u64.. {
-        let key = k % KEYS;
-        let amount = u64::from(!k.is_multiple_of(3));
-        let index = history.lock().unwrap().call(key, amount);
-        let answer = writeln!(input, "{key} {amount}").ok().and_then(|()| answers.next());
-        let Some((sum, status)) = answer.as_ref().and_then(|answer| answer.split_once(' ')) else {
-            return;
-        };
+        let request = history.lock().unwrap().call(k % KEYS, k.is_multiple_of(3));
+        // The answers of a killed member count, too. Its output ends after them.
+        let _ = input.write_all(request.as_bytes());
+        if k + 1 < IN_FLIGHT {
+            continue;
+        }
 
+        let Some(answer) = answers.next() else { return };
+        let [index, sum, status] = answer.splitn(3, ' ').collect::<Vec<_>>()[..] else { return };
         if let Ok(sum) = sum.parse() {
-            history.lock().unwrap().answer(index, sum);
+            history.lock().unwrap().answer(index.parse().unwrap(), sum);
             let mut seen = seen.lock().unwrap();
             seen.answers += 1;
             seen.status = status.into();
@@ -203,6 +220,11 @@ impl Cluster {
 
     fn await_all(&self, end: &str) {
         self.members.iter().flatten().for_each(|member| member.await_status(end));
+        let operations = self.history.lock().unwrap().operations.len();
+        println!(
+            "{} members report `{end}` after {operations} calls",
+            self.members.iter().flatten().count()
+        );
     }
 
     fn roll_out(&mut self, ordering: &str, n: usize) {
@@ -211,6 +233,16 @@ impl Cluster {
             self.await_all("true");
         }
         self.await_all(&format!("{ordering} {n} true"));
+    }
+
+    /// Kills each founder in turn, and so the algorithm's leader, too. The others have to go on.
+    fn kill_each(&mut self, ordering: &str) {
+        for id in 0..FOUNDERS {
+            self.members[id] = None;
+            self.await_all("true");
+            self.start(id, ordering);
+            self.await_all("true");
+        }
     }
 
     fn lose_disk(&mut self, id: usize, ordering: &str) {
@@ -239,13 +271,15 @@ fn switches_lost_disks_and_growth_lose_no_write() {
     cluster.await_all("slots 3 true");
 
     cluster.roll_out("raft", FOUNDERS);
+    cluster.kill_each("raft");
     cluster.lose_disk(1, "raft");
     for id in FOUNDERS..5 {
         cluster.start(id, "raft");
         cluster.await_all(&format!("raft {} true", id + 1));
     }
     cluster.roll_out("stable_log", 5);
-    cluster.lose_disk(2, "stable_log");
+    cluster.kill_each("stable_log");
+    cluster.lose_disk(0, "stable_log");
 
     // A lost write shows in the sums after this.
     cluster.members = Default::default();
@@ -256,5 +290,10 @@ fn switches_lost_disks_and_growth_lose_no_write() {
     let mut history = cluster.history.lock().unwrap().operations.clone();
     history.retain(|operation| operation.returned.is_some() || operation.input > 0);
     assert_eq!(broken(&history), None, "a key whose history is not linearizable");
+    println!("{} operations are linearizable", history.len());
+
+    // The check notices if a single acknowledged write has no effect.
+    history.push(Operation { key: 0, input: 1 << 40, called: 0, returned: Some((0, 1 << 40)) });
+    assert_eq!(broken(&history), Some(0));
     std::fs::remove_dir_all(&cluster.directory).unwrap();
 }
