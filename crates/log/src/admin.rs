@@ -7,11 +7,11 @@ mod operations;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use operations::read_answers;
 
-use crate::Location;
 use crate::config::redacted;
 use crate::members::{CHANGE_TIMEOUT, Change, Member, Members};
 use crate::progress::{Heartbeat, Progress};
 use crate::server::{frame, hello, kind};
+use crate::{Config, Location};
 use heardof_net::{Address, Deadline, NetError};
 use std::fmt;
 use std::io;
@@ -107,6 +107,18 @@ impl Admin {
     /// Creates a client without connecting.
     pub fn new(access: &Access, address: Address) -> Admin {
         Admin { access: access.clone(), address }
+    }
+
+    /// Like [`new`](Admin::new), with the secret and the certificates of a configuration. It also
+    /// accepts the certificates of a [cluster file](Config::from_cluster_file), which name no hosts.
+    ///
+    /// # Errors
+    /// If there is no certificate.
+    pub fn of(config: &Config, address: Address) -> Result<Admin, NetError> {
+        let mut access = Access::of(&config.secret, config.certificates.as_deref())?;
+        let server = config.certificate_holder_at(&address);
+        access.certificate = access.certificate.map(|tls| tls.expecting(server));
+        Ok(Admin { access, address })
     }
 
     /// The members, as that replica knows them.

@@ -23,6 +23,7 @@
 //! Cheap to clone: rounds and the archive of the node share the bytes.
 
 use crate::cluster::Charter;
+use crate::hex::{from_hex, to_hex};
 use crate::members::Members;
 use crate::segment::Marker;
 use heardof_core::datum::{Datum, Sort};
@@ -231,17 +232,11 @@ impl Batch {
     }
 
     pub(crate) fn to_hex(&self) -> String {
-        const DIGITS: &[u8; 16] = b"0123456789abcdef";
-        let pair = |byte: &u8| [byte >> 4, byte & 15].map(|digit| DIGITS[usize::from(digit)]);
-        let pairs: Vec<[u8; 2]> = self.0.iter().map(pair).collect();
-        String::from_utf8(pairs.into_flattened()).expect("digits are ASCII")
+        to_hex(&self.0)
     }
 
     pub(crate) fn from_hex(text: &str) -> Option<Batch> {
-        let digits: Vec<u8> =
-            text.chars().map(|c| c.to_digit(16).map(|d| d as u8)).collect::<Option<_>>()?;
-        let bytes: Vec<u8> = digits.chunks_exact(2).map(|pair| pair[0] << 4 | pair[1]).collect();
-        Batch::from_bytes(&bytes).ok()
+        Batch::from_bytes(&from_hex(text)?).ok()
     }
 
     fn word(&self, at: usize) -> u64 {

@@ -2,7 +2,7 @@
 
 use crate::environment::Environment;
 use crate::erased::BoxedMachine;
-use crate::handle::Launcher;
+use crate::handle::{Launcher, Machine};
 use crate::settings::Settings;
 use crate::{
     Address, Batches, Config, Error, Event, LocalReplica, Log, Ordering, Pending, Protocol,
@@ -151,17 +151,21 @@ impl Builder {
         file: impl AsRef<Path>,
         state: S,
     ) -> Result<Restored, RestoreError> {
-        let settings = self.settings.clone();
-        let restored = crate::handle::with_machine(&settings, state, |machine| {
-            Ok::<_, Infallible>(self.restore_machine(file, machine))
-        });
-        restored.unwrap_or_else(|panic| {
-            Err(RestoreError::Failed(if let Error::Failed(why) = panic {
-                why
-            } else {
-                panic.to_string()
-            }))
-        })
+        self.offline(state, |machine| self.clone().restore_machine(file, machine))
+    }
+
+    /// Gives `work` the machine of this state, and reports its panic as an error.
+    pub(crate) fn offline<S: Replicated, T>(
+        &self,
+        state: S,
+        work: impl FnOnce(Machine<S>) -> Result<T, RestoreError>,
+    ) -> Result<T, RestoreError> {
+        let work = |machine| Ok::<_, Infallible>(work(machine));
+        match crate::handle::with_machine(&self.settings, state, work) {
+            Ok(result) => result,
+            Err(Error::Failed(panic)) => Err(RestoreError::Failed(panic)),
+            Err(other) => Err(RestoreError::Failed(other.to_string())),
+        }
     }
 
     /// Like [`restore`](Builder::restore), for a machine that is to be [run](Builder::run).

@@ -1,11 +1,11 @@
 //! How a replica is set up.
 
 use crate::{Event, Location};
-use heardof_net::{Address, Cluster, Endpoint, SharedThread, TransportKind};
+use heardof_net::{Address, SharedThread};
 use std::fmt;
 use std::io::Write;
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 /// The settings of one replica, and the addresses of all.
@@ -92,32 +92,16 @@ impl Config {
         config.locations().map(|_| config)
     }
 
-    /// Process `me` of a cluster file, with this data directory. It takes the addresses and the round
-    /// time-out. Both addresses of a replica share the port of its process.
-    ///
-    /// # Errors
-    /// A message, if the file is invalid, lacks that process, or names another transport than TCP.
-    pub fn from_cluster_file(
-        file: impl AsRef<Path>,
-        me: usize,
-        storage: impl Into<PathBuf>,
-    ) -> Result<Config, String> {
-        let cluster = Cluster::read(file.as_ref()).map_err(|error| error.to_string())?;
-        cluster.process(me).map_err(|error| error.to_string())?;
-        if cluster.transport != TransportKind::Tcp {
-            let problem = "expected transport = \"tcp\"; for TLS, set `Config::certificates`";
-            return Err(cluster.problem(problem.into()).to_string());
+    /// The same with only this replica in the lists, as a restore and an import need it.
+    #[must_use]
+    pub fn alone(&self) -> Config {
+        Config {
+            me: 0,
+            peer_addresses: self.peer_addresses.get(self.me).cloned().into_iter().collect(),
+            client_addresses: self.client_addresses.get(self.me).cloned().into_iter().collect(),
+            names: self.names.get(self.me).cloned().into_iter().collect(),
+            ..self.clone()
         }
-
-        let list = |service: &str| {
-            let at = |id: usize| {
-                let named = cluster.endpoints.get(id).and_then(Endpoint::address);
-                format!("{}/{service}", named.unwrap_or_else(|| cluster.addresses[id].into()))
-            };
-            (0..cluster.n()).map(at).collect::<Vec<_>>().join(",")
-        };
-        let config = Config::parse(me, &list("votes"), &list("log"))?;
-        Ok(Config { timeout: cluster.round_timeout, storage: Some(storage.into()), ..config })
     }
 
     /// The names and addresses of the replicas.

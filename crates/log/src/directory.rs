@@ -62,7 +62,7 @@ impl Location {
     pub(crate) fn check(&self) -> Result<(), String> {
         let is_name = |name: &str| {
             (1..=512).contains(&name.len())
-                && name.bytes().all(|c| c.is_ascii_alphanumeric() || b"-._:/[]%".contains(&c))
+                && name.bytes().all(|c| c.is_ascii_alphanumeric() || b"-._:/[]%@".contains(&c))
         };
         match &self.name {
             Some(name) if !is_name(name) => Err(format!(
@@ -85,7 +85,11 @@ impl Location {
     /// The names in its certificate: its identity, and the hosts to which clients connect.
     pub fn certificate_names(&self) -> Vec<String> {
         let mut names = vec![
-            holder(self.identity()),
+            // The replica `p0@demo` is a process of a cluster file.
+            match self.name.as_ref().and_then(|name| name.split_once('@')) {
+                Some((process, cluster)) => format!("{process}.{cluster}"),
+                None => holder(self.identity()),
+            },
             self.clients.host(),
             self.peers.host(),
             "localhost".into(),

@@ -48,6 +48,7 @@ pub(crate) use fault::{StateFault, StorageStep};
 pub(crate) use launcher::machine_at_rest;
 pub(crate) use launcher::{Launcher, with_machine};
 pub use local::LocalReplica;
+pub(crate) use machine::Machine;
 pub use operations::Operation;
 pub use pending::Pending;
 pub use queue::MAX_QUEUED;

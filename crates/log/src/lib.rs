@@ -76,6 +76,7 @@
 //! | `cluster`, `standing` | the identity of the cluster, and the place of a data directory in it |
 //! | `environment`, `fs`, `network` | the traits behind which the operating system is; `simulation` implements them, too |
 //! | `testing` | the test kit for your state, with the cargo feature of that name |
+//! | `cluster_file`, `import` | a configuration and commands that come from a runtime |
 //! | [`admin`] | requests of an operator |
 //! | `operation`, `backup` | what a handle or an operator asks of a running replica; the file of a backup |
 
@@ -84,6 +85,7 @@ mod backup;
 pub mod batch;
 mod builder;
 mod cluster;
+mod cluster_file;
 mod config;
 mod directory;
 mod disk;
@@ -95,6 +97,8 @@ pub mod events;
 mod frozen;
 mod fs;
 mod handle;
+mod hex;
+mod import;
 #[cfg(feature = "canaries")]
 pub mod injected_bug;
 #[cfg(not(feature = "canaries"))]

@@ -7,8 +7,8 @@ mod salvage;
 pub(crate) use admission::Admission;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use admission::Contact;
-pub(crate) use restore::restore;
 pub use restore::{RestoreError, Restored};
+pub(crate) use restore::{found_cluster, restore, vacant_place};
 
 use crate::cluster::Fork;
 use crate::disk::Purpose;
@@ -19,9 +19,7 @@ use crate::injected_bug::{Bug, injected};
 use crate::operation::CloseOnDrop;
 use crate::server::{Ending, Parts, Segmented};
 use crate::settings::Settings;
-use crate::{
-    Config, Disk, Event, Location, Members, Protocol, Server, Setup, StateMachine, directory,
-};
+use crate::{Config, Disk, Event, Location, Members, Protocol, Server, Setup, StateMachine};
 use heardof_core::Pid;
 use heardof_net::{Address, Cluster, NetError, Scheduler, Served, TransportKind, serve_on};
 use std::io;
@@ -274,7 +272,7 @@ fn cluster(
     if let Some(folder) = &config.certificates {
         (cluster.transport, cluster.certificates) = (TransportKind::Tls, folder.clone());
         cluster.holders =
-            members.list.iter().map(|member| directory::holder(member.peer)).collect();
+            members.list.iter().map(|member| config.certificate_holder(member.peer)).collect();
     }
     Ok(cluster)
 }

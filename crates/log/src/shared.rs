@@ -7,6 +7,7 @@ use serde::{Serialize, de::DeserializeOwned};
 use std::sync::{Mutex, MutexGuard};
 
 pub use crate::handle::Waiters;
+pub use crate::hex::{from_hex, to_hex};
 
 /// Gives the answer of a [`Pending`]. If it is dropped, the answer is [`Error::Unknown`].
 pub type Sender<T> = oneshot::Sender<Result<T, Error>>;

@@ -5,6 +5,7 @@ mod cluster;
 mod commands;
 mod divergence;
 mod idle;
+mod import;
 mod limits;
 #[cfg(unix)]
 mod local;
@@ -15,6 +16,7 @@ mod operations;
 mod orderings;
 mod processes;
 mod requests;
+mod service;
 mod sharing;
 mod subscriptions;
 mod versions;

@@ -11,7 +11,10 @@ use std::time::Duration;
 
 /// The credentials for a TLS connection.
 #[derive(Clone, Debug)]
-pub struct Access(Arc<ClientConfig>);
+pub struct Access {
+    config: Arc<ClientConfig>,
+    server: Option<String>,
+}
 
 impl Access {
     /// Loads any one certificate and key from this folder, and the certificate of the authority.
@@ -19,7 +22,13 @@ impl Access {
     /// # Errors
     /// If there is none.
     pub fn open(folder: &Path) -> Result<Access, NetError> {
-        tls::anybody(folder).map(Access)
+        tls::anybody(folder).map(|config| Access { config, server: None })
+    }
+
+    /// Requires the server's certificate to be for this name; with `None`, for its host.
+    #[must_use]
+    pub fn expecting(self, server: Option<String>) -> Access {
+        Access { server, ..self }
     }
 }
 
@@ -83,8 +92,9 @@ pub fn ask_for_stream(
     socket.set_write_timeout(Some(patience))?;
     match access {
         None => send(socket, question),
-        Some(Access(config)) => {
-            let name = ServerName::try_from(address.host()).map_err(io::Error::other)?;
+        Some(Access { config, server }) => {
+            let name = server.clone().unwrap_or_else(|| address.host());
+            let name = ServerName::try_from(name).map_err(io::Error::other)?;
             let session = ClientConnection::new(config.clone(), name).map_err(io::Error::other)?;
             send(StreamOwned::new(session, socket), question)
         }

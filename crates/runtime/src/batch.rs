@@ -9,10 +9,14 @@
 //! `origin` is a random number of the running process, which numbers its commands from 0. A batch
 //! begins at the first command that its origin has not seen in the stream. So a stream may repeat
 //! commands, but has no gaps.
+//!
+//! `end 1` is the [seal](crate::seal): a batch without commands, whose `first` is `u64::MAX` and whose
+//! `origin` is a process id. Earlier releases take it for a gap and stop, so they acknowledge no
+//! later command either.
 
 use crate::payload::{Content, opaque};
 use heardof_core::value::{DecodeError, Value, take};
-use heardof_core::{Datum, Sort};
+use heardof_core::{Datum, Pid, Sort};
 use std::marker::PhantomData;
 use std::sync::Arc;
 
@@ -69,6 +73,14 @@ impl RawBatch {
             end += 1;
         }
         RawBatch { origin, first, end, bytes: Arc::new(bytes) }
+    }
+
+    pub(crate) fn seal(by: Pid) -> RawBatch {
+        RawBatch::new(by.index() as u64, u64::MAX, std::iter::empty())
+    }
+
+    pub(crate) fn is_seal(&self) -> bool {
+        self.first == u64::MAX
     }
 
     /// The command at `position`, which then moves to the next one. `None` at the end.

@@ -6,6 +6,7 @@ use crate::batch::RawBatch;
 use crate::commands::{Feed, Run};
 use crate::inbox::{Ticket, timed_out};
 use crate::payload::Content;
+use crate::seal::Seal;
 use heardof_log::Error;
 use heardof_node::Attempt;
 use std::collections::{BTreeMap, VecDeque};
@@ -41,6 +42,7 @@ pub(crate) struct Batcher {
     count: u64,
     pub(crate) feed: Arc<Feed>,
     appliers: Vec<Applier>,
+    pub(crate) seal: Seal,
 }
 
 impl Batcher {
@@ -59,6 +61,7 @@ impl Batcher {
             count: 0,
             feed,
             appliers: vec![],
+            seal: Seal::default(),
         }
     }
 
@@ -75,8 +78,11 @@ impl Batcher {
         self.feed.end(error);
     }
 
-    pub(crate) fn push(&mut self, command: Vec<u8>, ticket: Ticket<u64>) {
-        self.queue.push_back((command, ticket));
+    pub(crate) fn push(&mut self, command: Vec<u8>, mut ticket: Ticket<u64>) {
+        match self.seal.refusal() {
+            Some(refusal) => ticket.answer(Err(refusal)),
+            None => self.queue.push_back((command, ticket)),
+        }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -106,8 +112,11 @@ impl Batcher {
         self.uncommitted > REPEATED_AT_ONCE
     }
 
-    /// The oldest commands as a batch, or else the barrier.
+    /// The seal, or else the oldest commands as a batch, or else the barrier.
     pub(crate) fn batch(&mut self) -> Option<(RawBatch, Attempt)> {
+        if let Some(seal) = self.seal.batch() {
+            return Some(seal);
+        }
         if self.is_in_doubt() && self.streamed < self.read {
             return Some((
                 RawBatch::new(self.origin, self.streamed, std::iter::empty()),
@@ -136,6 +145,9 @@ impl Batcher {
     /// Whether a batch that waits to be read should be replaced. It grows by a quarter at least, so
     /// that copying stays linear.
     pub(crate) fn outdates(&self, batch: &RawBatch) -> bool {
+        if batch.is_seal() {
+            return self.seal.batch().is_none();
+        }
         if batch.origin != self.origin {
             return !self.is_barrier(batch) || self.unstreamed().next().is_some();
         }
@@ -147,7 +159,12 @@ impl Batcher {
     }
 
     pub(crate) fn was_read(&mut self, batch: &RawBatch) {
-        self.read = self.read.max(batch.end);
+        if batch.is_seal() {
+            return self.seal.was_read();
+        }
+        if !self.seal.is_committed() {
+            self.read = self.read.max(batch.end);
+        }
         if self.is_barrier(batch) {
             self.barrier = Some((batch.clone(), Attempt::Retry));
         } else if self.streamed < batch.end {
@@ -158,7 +175,9 @@ impl Batcher {
     /// Notes the next batch of the stream, before it is durable. The next batch of this process can
     /// then share that sync. It leaves no gap, because no peer hears of it before the sync.
     pub(crate) fn note_streamed(&mut self, batch: &RawBatch) {
-        if batch.origin == self.origin {
+        if batch.is_seal() {
+            self.seal.note_streamed();
+        } else if batch.origin == self.origin {
             self.uncommitted = 0;
             self.streamed = self.streamed.max(batch.end);
         } else if self.is_barrier(batch) {
@@ -166,9 +185,29 @@ impl Batcher {
         }
     }
 
-    /// Takes the batches that were noted and are durable now, publishes their new commands, and
-    /// then answers those of this process.
-    pub(crate) fn commit(&mut self, batches: Vec<RawBatch>) -> Result<(), Error> {
+    /// Takes the batches that were noted and are durable now.
+    pub(crate) fn commit(&mut self, mut batches: Vec<RawBatch>) -> Result<(), Error> {
+        if self.seal.is_committed() {
+            return Ok(());
+        }
+        let Some(at) = batches.iter().position(RawBatch::is_seal) else {
+            return self.publish(batches);
+        };
+
+        let by = batches[at].origin;
+        batches.truncate(at);
+        self.publish(batches)?;
+        self.feed.seal(self.count);
+        self.seal.commit(by);
+
+        // All processes ignore what follows the seal, so even an offered command is not executed.
+        self.offered = self.first;
+        self.abort(&self.seal.refusal().expect("the seal is committed"));
+        Ok(())
+    }
+
+    /// Publishes the new commands of these batches, and then answers those of this process.
+    fn publish(&mut self, batches: Vec<RawBatch>) -> Result<(), Error> {
         let mut runs = vec![];
         for batch in batches {
             let next = self.next.entry(batch.origin).or_default();
@@ -209,6 +248,8 @@ impl Batcher {
     /// Answers the overdue commands. One that was in a batch stays queued, because the later ones
     /// must not leave a gap.
     pub(crate) fn expire(&mut self, now: u64) {
+        self.seal.expire(now);
+
         let mut kept = self.offered - self.first;
         self.queue.retain_mut(|(_, ticket)| {
             let was_offered = kept > 0;
@@ -224,6 +265,7 @@ impl Batcher {
     /// Answers all commands: no further one will be committed here.
     pub(crate) fn abort(&mut self, error: &Error) {
         self.drop_barrier();
+        self.seal.abort();
         for (number, (_, mut ticket)) in (self.first..).zip(self.queue.drain(..)) {
             ticket.answer(Err(if number < self.offered { Error::Unknown } else { error.clone() }));
         }
@@ -238,6 +280,7 @@ impl Batcher {
 mod tests {
     use super::*;
     use crate::inbox::Inbox;
+    use heardof_core::Pid;
 
     fn with_command(bytes: usize) -> Batcher {
         let (mut batcher, inbox, mut tickets) = (Batcher::new(7), Inbox::new(1), vec![]);
@@ -297,6 +340,24 @@ mod tests {
         attempt(&mut batcher);
         batcher.abort(&Error::Closed);
         assert_eq!(batcher.batch(), None);
+    }
+
+    #[test]
+    fn a_seal_is_repeated_until_one_is_committed_and_nothing_counts_after_that() {
+        let mut batcher = with_command(10);
+        let late = attempt(&mut batcher);
+        let inbox = Inbox::new(1);
+        let sealed = inbox.push(0, None, |ticket| batcher.seal.request(Pid::new(0), ticket));
+        let own = attempt(&mut batcher);
+        assert_eq!(batcher.batch(), Some((own.clone(), Attempt::Retry)));
+
+        let early = RawBatch::new(8, 0, [&b"early"[..]].into_iter());
+        for batches in [vec![early, RawBatch::seal(Pid::new(1)), late.clone()], vec![late, own]] {
+            batches.iter().for_each(|batch| batcher.note_streamed(batch));
+            batcher.commit(batches).unwrap();
+            assert_eq!((batcher.count, batcher.batch(), batcher.is_empty()), (1, None, true));
+        }
+        assert!(sealed.wait().is_err_and(|error| error.to_string().contains("p1 has sealed")));
     }
 
     #[test]

@@ -125,7 +125,7 @@ impl<P: Described> Builder<P> {
         );
         extensions.long_lived = Some(LongLived::of_typed(&typed).with_deferred_syncs());
         extensions.recording = self.recording.clone().map(|file| (file, header));
-        let driver = long_lived::Driver::new(typed, parameters, input, random_number());
+        let driver = long_lived::Driver::new(me, typed, parameters, input, random_number());
         let feed = driver.batcher.feed.clone();
         self.spawn(me, options, extensions, driver, feed)
     }

@@ -17,6 +17,8 @@ struct State {
     runs: Vec<Run>,
     readers: Waiters,
     end: Option<Error>,
+    /// The number of commands before the seal, if there is one.
+    sealed_at: Option<u64>,
 }
 
 /// The new commands of a batch.
@@ -41,6 +43,10 @@ impl Feed {
         let mut state = lock(&self.0);
         state.runs.extend_from_slice(runs);
         Wakeup(std::mem::take(&mut state.readers))
+    }
+
+    pub(crate) fn seal(&self, count: u64) {
+        lock(&self.0).sealed_at = Some(count);
     }
 
     pub(crate) fn end(&self, error: &Error) -> Wakeup {
@@ -133,6 +139,22 @@ impl<T: Serialize + DeserializeOwned> Commands<T> {
         })?;
         (*position, self.index) = (after, index + 1);
         Ok(Some((index, command)))
+    }
+
+    /// The remaining commands of a [sealed](crate::Runtime::seal) runtime, for
+    /// [`heardof_log::Builder::import`]. The process may be closed.
+    ///
+    /// # Errors
+    /// If this process knows of no seal, because the commands could then be incomplete. An item is
+    /// an error if its command cannot be decoded as `T`.
+    pub fn until_seal(mut self) -> Result<impl Iterator<Item = Result<T, Error>>, Error> {
+        let end = lock(&self.feed.0).sealed_at.ok_or_else(|| {
+            Error::Refused("this process knows of no seal; call `Runtime::seal` first".into())
+        })?;
+        Ok((self.index..end).map(move |_| {
+            let (_, command) = self.try_next()?.expect("the feed has all commands before the seal");
+            Ok(command)
+        }))
     }
 
     fn find(&self) -> Result<Option<(Run, usize)>, Error> {

@@ -222,6 +222,22 @@ impl<T: Serialize + DeserializeOwned + 'static, P: Process<Request = Batch<T>>>
         Commands::new(self.owner.feed.clone())
     }
 
+    /// Ends the commands of the whole cluster for ever, in order to
+    /// [carry them over](Commands::until_seal) to a log. Every command that any process acknowledges
+    /// precedes the seal, and later ones are refused. It needs a majority.
+    ///
+    /// It succeeds at one process only, so that only one creates the log. There it can be repeated,
+    /// also after a restart.
+    ///
+    /// # Errors
+    /// [`Error::Refused`](crate::Error::Refused) names the process that has sealed first. After
+    /// [`Error::Unknown`](crate::Error::Unknown), call it again.
+    pub fn seal(&self) -> Pending<()> {
+        let pending = self.owner.inbox.push(0, Some(self.timeout), Job::Seal);
+        self.owner.inbox.wake();
+        pending
+    }
+
     /// Calls `apply` with each committed command and its index, from index `first` on. It runs on
     /// the thread of the process, before the command's `submit` completes, and must not block.
     ///

@@ -18,7 +18,7 @@
 //! | the algorithm | start it with | then call |
 //! |---|---|---|
 //! | runs for ever | [`Builder::start`] | [`request`](Runtime::request), [`outputs`](Runtime::outputs), [`read`](Runtime::read), [`wait_for`](Runtime::wait_for) |
-//! | is a log of [`Batch`]es | [`Builder::start`] | also [`submit`](Runtime::submit), [`commands`](Runtime::commands), [`apply`](Runtime::apply) |
+//! | is a log of [`Batch`]es | [`Builder::start`] | also [`submit`](Runtime::submit), [`commands`](Runtime::commands), [`apply`](Runtime::apply), [`seal`](Runtime::seal) |
 //! | decides once | [`Builder::start_instances`] | [`propose`](Runtime::propose) |
 //!
 //! The process runs in a thread of its own. It reports only what is durable, if it has
@@ -36,6 +36,7 @@ mod instances;
 mod long_lived;
 mod outputs;
 mod payload;
+mod seal;
 mod service;
 
 pub use batch::Batch;

@@ -29,6 +29,7 @@ pub enum Job<P: Process> {
     Command(Vec<u8>, Ticket<u64>, Wrap<P>),
     Watch(Box<dyn Watch<P>>),
     Apply(Applier),
+    Seal(Ticket<()>),
 }
 
 pub struct Wrap<P: Process>(pub(crate) fn(RawBatch) -> P::Request);
@@ -90,6 +91,7 @@ enum Slot {
 }
 
 pub(crate) struct Driver<P: Process> {
+    me: Pid,
     /// The program, the parameters and the input, until the instance starts.
     initial: Option<(Typed, P::Parameters, P::Input)>,
     requests: VecDeque<(P::Request, Ticket<()>)>,
@@ -110,6 +112,7 @@ pub(crate) struct Driver<P: Process> {
 
 impl<P: Process> Driver<P> {
     pub(crate) fn new(
+        me: Pid,
         typed: Typed,
         parameters: P::Parameters,
         input: P::Input,
@@ -118,6 +121,7 @@ impl<P: Process> Driver<P> {
         let (initial, batcher, slot) =
             (Some((typed, parameters, input)), Batcher::new(origin), Slot::Free);
         Driver {
+            me,
             initial,
             requests: VecDeque::new(),
             batcher,
@@ -237,6 +241,12 @@ impl<P: Process> Driver<P> {
     }
 }
 
+fn needs_stream(method: &str) -> Error {
+    Error::Refused(format!(
+        "`{method}` needs an `#[output]` field that is a `Vec` with the batches"
+    ))
+}
+
 impl<P: Process> App<P> for Driver<P> {
     fn join(&mut self, _: InstanceId) -> Join<P> {
         Join::No
@@ -276,15 +286,17 @@ impl<P: Process> Work<P> for Driver<P> {
             Job::Command(_, mut ticket, _)
                 if node.state(INSTANCE).is_some_and(|state| state.heardof_stream().is_none()) =>
             {
-                ticket.answer(Err(Error::Refused(
-                    "`submit` needs an `#[output]` field that is a `Vec` with the batches".into(),
-                )));
+                ticket.answer(Err(needs_stream("submit")));
             }
             Job::Command(command, mut ticket, wrap) => {
                 ticket.is_overdue(now);
                 self.wrap = Some(wrap);
                 self.batcher.push(command, ticket);
             }
+            Job::Seal(mut ticket) if self.wrap.is_none() => {
+                ticket.answer(Err(needs_stream("seal")))
+            }
+            Job::Seal(ticket) => self.batcher.seal.request(self.me, ticket),
             Job::Apply(applier) => self.batcher.add_applier(applier),
             Job::Watch(watch) => {
                 self.watched = None;
@@ -372,7 +384,9 @@ impl<P: Process> Work<P> for Driver<P> {
         self.abort_requests(error);
         for job in unaccepted {
             match job {
-                Job::Request(_, mut ticket) => ticket.answer(Err(error.clone())),
+                Job::Request(_, mut ticket) | Job::Seal(mut ticket) => {
+                    ticket.answer(Err(error.clone()))
+                }
                 Job::Command(_, mut ticket, _) => ticket.answer(Err(error.clone())),
                 Job::Watch(watch) => self.watches.push(watch),
                 Job::Apply(mut applier) => applier.fail(error.clone()),

@@ -57,26 +57,12 @@ pub(crate) trait Content: Sized {
     fn bytes(&self) -> &[u8];
 
     fn to_datum(&self) -> Datum {
-        let digit = |nibble: u8| char::from(b"0123456789abcdef"[usize::from(nibble)]);
-        Datum::Text(
-            self.bytes()
-                .iter()
-                .flat_map(|byte| [digit(byte >> 4), digit(byte & 15)])
-                .collect::<String>()
-                .into(),
-        )
+        Datum::Text(shared::to_hex(self.bytes()).into())
     }
 
     fn from_datum(datum: &Datum) -> Option<Self> {
         let Datum::Text(text) = datum else { return None };
-        let (pairs, []) = text.as_bytes().as_chunks::<2>() else { return None };
-        let nibble = |digit: u8| char::from(digit).to_digit(16).map(|nibble| nibble as u8);
-        Self::parse(
-            pairs
-                .iter()
-                .map(|[high, low]| Some(nibble(*high)? << 4 | nibble(*low)?))
-                .collect::<Option<_>>()?,
-        )
+        Self::parse(shared::from_hex(text)?)
     }
 
     fn encode(&self, out: &mut Vec<u8>) {

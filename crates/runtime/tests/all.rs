@@ -1,6 +1,7 @@
 //! Runtimes on loopback.
 
 mod byzantine;
+mod carry_over;
 mod instances;
 mod log;
 mod requests;

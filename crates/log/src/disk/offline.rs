@@ -36,8 +36,8 @@ pub(crate) enum Purpose {
 #[derive(Debug, thiserror::Error)]
 enum Obstacle {
     #[error(
-        "the restore of a backup has not finished; remove the data directory and any state on \
-         disk, and restore again"
+        "the restore of a backup has not finished (or an import, which counts as one); remove the \
+         data directory and any state on disk, and restore again"
     )]
     Restore,
     #[error(
@@ -52,6 +52,11 @@ enum Obstacle {
     UnknownRecovery,
     #[error("another process has used the data directory meanwhile")]
     Used,
+    #[error(
+        "this is the data directory of a runtime (`{0}`), so a log would start without its \
+         commands; import them into another directory: see \"From a runtime to a log\" in the manual"
+    )]
+    Runtime(String),
 }
 
 impl Files {
@@ -59,11 +64,16 @@ impl Files {
         NetError::File { path: self.directory.clone(), error }
     }
 
-    /// Refuses a directory with an unfinished operation, or prepares the repetition of a recovery.
-    /// The directory must be locked.
+    /// Refuses a directory of a runtime or with an unfinished operation, or prepares the repetition
+    /// of a recovery. The directory must be locked.
     pub(super) fn check_unfinished(&self, owner: &Owner, purpose: Purpose) -> io::Result<()> {
         if self.env.files.read(&self.directory.join(RESTORING))?.is_some() {
             return Err(io::Error::other(Obstacle::Restore));
+        }
+        if let Some(file) = self.file_of_runtime()?
+            && self.numbers("journal")?.is_empty()
+        {
+            return Err(io::Error::other(Obstacle::Runtime(file)));
         }
         match (self.unfinished_fork()?, purpose) {
             (None, _) => Ok(()),
@@ -71,6 +81,18 @@ impl Files {
             (Some(_), Purpose::Run) => Err(io::Error::other(Obstacle::Recovery)),
             (Some(fork), Purpose::Recover) => self.remove_journal_of(&fork, owner),
         }
+    }
+
+    /// A file such as `p0.log`. Without `p0.length` or `p0.lock` it could be the output of a program.
+    fn file_of_runtime(&self) -> io::Result<Option<String>> {
+        let names = self.env.files.list(&self.directory)?;
+        let is_of_runtime = |name: &&String| {
+            let id = name.strip_prefix('p').and_then(|rest| rest.strip_suffix(".log"));
+            id.and_then(|id| id.parse::<usize>().ok()).is_some_and(|id| {
+                ["length", "lock"].iter().any(|kind| names.contains(&format!("p{id}.{kind}")))
+            })
+        };
+        Ok(names.iter().filter(is_of_runtime).min().cloned())
     }
 
     fn unfinished_fork(&self) -> io::Result<Option<Fork>> {

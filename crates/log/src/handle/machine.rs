@@ -16,7 +16,7 @@ use super::requests::Requests;
 use super::state::Entry;
 use super::warnings::Warnings;
 use crate::cluster::SKIPPED_SLOTS;
-use crate::encoding::{Format, command_format, decode_command};
+use crate::encoding::{Format, command_format, decode_command, encode_cbor_command};
 use crate::environment::Environment;
 use crate::events::EventSink;
 use crate::injected_bug::{Bug, injected};
@@ -88,6 +88,30 @@ impl<S: Replicated> Machine<S> {
             Err(fault) => machine.fault.set(fault),
         }
         machine
+    }
+
+    /// No replica of an earlier release will read the imported state.
+    pub(crate) fn begin_import(&mut self) {
+        self.requests.borrow_mut().format = Format::Cbor;
+    }
+
+    /// Executes a command that precedes the log.
+    pub(crate) fn import(
+        &mut self,
+        command: &S::Command,
+        number: u64,
+        time: u64,
+    ) -> Result<(), String> {
+        let mut bytes = vec![];
+        encode_cbor_command(command, &mut bytes).map_err(|error| error.to_string())?;
+
+        let id = CommandId { incarnation: 0, number };
+        let entry = Entry { time: Duration::from_millis(time), version: S::Executor::VERSION };
+        match self.executor.apply(&bytes, Execution { id, entry, answers: 0 }, &mut |_| ()) {
+            Ok(_) => Ok(()),
+            Err(Failure::Panicked(message)) => Err(format!("it has panicked: {message}")),
+            Err(Failure::Fault(fault)) => Err(fault.to_string()),
+        }
     }
 
     /// The executor has a state that precedes the current slot, and this is its head.

@@ -10,7 +10,7 @@
 //! | is of another cluster | stops when the members say so | refused |
 
 use super::Start;
-use crate::admin::{Access, Admin};
+use crate::admin::Admin;
 use crate::cluster::Mismatch;
 use crate::directory::Directory;
 use crate::disk::Purpose;
@@ -52,10 +52,7 @@ impl Admission {
     ) -> Result<Admission, ReplicaError> {
         let mut admission = Admission::new(env, config, start, None)?;
         if let Start::Join(address) | Start::Learner(address) = start {
-            let admin = Admin::new(
-                &Access::of(&config.secret, config.certificates.as_deref())?,
-                address.clone(),
-            );
+            let admin = Admin::of(config, address.clone())?;
             admission.contact = Some(
                 admin
                     .heartbeat()

@@ -1,4 +1,4 @@
-//! Makes a backup the data directory of the only member of a new cluster.
+//! Makes a backup or an imported state the data directory of the only member of a new cluster.
 //!
 //! Each restore draws a [`Fork`] of its own. Further members join.
 
@@ -8,7 +8,7 @@ use crate::environment::Environment;
 use crate::erased::BoxedMachine;
 use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
-use crate::{Config, Disk, Location, Replica, StateMachine};
+use crate::{Batch, Config, Disk, Location, Replica, StateMachine};
 use heardof_core::Pid;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -23,8 +23,8 @@ pub struct Restored {
     pub backup: Backup,
 }
 
-/// Why a backup was not restored. Only [`Failed`](RestoreError::Failed) may have changed the data
-/// directory.
+/// Why a backup was not restored, or commands were not imported. Only
+/// [`Failed`](RestoreError::Failed) may have changed the data directory.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum RestoreError {
@@ -61,6 +61,14 @@ pub enum RestoreError {
         /// The reason that the state machine gives.
         why: String,
     },
+    /// A command of an [import](crate::Builder::import) is unreadable, or has panicked.
+    #[error("command {index} cannot be imported: {why}")]
+    Command {
+        /// How many commands precede it.
+        index: u64,
+        /// The error or the message of the panic.
+        why: String,
+    },
     /// The storage has failed, or the state machine has panicked. No replica starts from what was
     /// written.
     #[error("the restore has failed: {0}")]
@@ -71,13 +79,13 @@ fn failed(error: impl ToString) -> RestoreError {
     RestoreError::Failed(error.to_string())
 }
 
-/// Restores the backup in `file`, whose name is `path`.
-pub(crate) fn restore(
+/// The only member of a new cluster, and its data directory. Neither that nor the machine's own
+/// storage may have any data.
+pub(crate) fn vacant_place<'a>(
     env: &Environment,
-    config: &Config,
-    (file, path): (impl Read, &Path),
-    machine: BoxedMachine<'_>,
-) -> Result<Restored, RestoreError> {
+    config: &'a Config,
+    machine: &dyn StateMachine,
+) -> Result<(Location, &'a Path), RestoreError> {
     let locations = config.locations().map_err(RestoreError::Config)?;
     let [own]: [Location; 1] =
         locations.try_into().map_err(|all: Vec<_>| RestoreError::SeveralMembers(all.len()))?;
@@ -85,19 +93,44 @@ pub(crate) fn restore(
         .storage
         .as_deref()
         .ok_or_else(|| RestoreError::Config("a restore needs a data directory".into()))?;
-    let mut replica = Replica::new(Pid::new(0), 1, env.system.random(), machine);
+
     // A state on disk may keep its own files in the data directory.
-    let found = Disk::first_file(env, directory, replica.has_own_storage());
+    let found = Disk::first_file(env, directory, machine.own_storage().is_some());
     if let Some(file) =
         found.map_err(|error| failed(format_args!("{}: {error}", directory.display())))?
     {
         return Err(RestoreError::DirectoryNotEmpty { directory: directory.into(), file });
     }
-    replica.resume_storage();
-    if replica.applied() > 0 {
+    if machine.own_storage().is_some_and(|committed| committed.slot > 0) {
         return Err(RestoreError::StateNotEmpty);
     }
-    replica.take_failure().map_or(Ok(()), |failure| Err(failed(failure)))?;
+    machine.fault().map_or(Ok((own, directory)), |fault| Err(failed(fault)))
+}
+
+/// Stores the state of `machine` as the first one of a new cluster, whose clock starts at `time`.
+pub(crate) fn found_cluster(
+    env: &Environment,
+    (own, directory): (Location, &Path),
+    machine: BoxedMachine<'_>,
+    time: u64,
+) -> Result<(), RestoreError> {
+    let mut replica = Replica::new(Pid::new(0), 1, env.system.random(), machine);
+    replica.replay([(0, Batch::new(0, 0, None, time, &[]))].into());
+    let fork = fork_of(env, &mut replica).map_err(failed)?;
+
+    let disk = Disk::begin_restore(env, directory, own.owner()).map_err(failed)?;
+    store(disk, &mut replica, &own, &fork)
+}
+
+/// Restores the backup in `file`, whose name is `path`.
+pub(crate) fn restore(
+    env: &Environment,
+    config: &Config,
+    (file, path): (impl Read, &Path),
+    machine: BoxedMachine<'_>,
+) -> Result<Restored, RestoreError> {
+    let (own, directory) = vacant_place(env, config, &machine)?;
+    let mut replica = Replica::new(Pid::new(0), 1, env.system.random(), machine);
 
     let (mut reader, mut is_readable) = (replica.machine().snapshot_reader(), true);
     let (backup, head) =
@@ -117,11 +150,20 @@ pub(crate) fn restore(
         }
     };
 
-    let mut disk = marked.map_or_else(begin, Ok)?;
-    replica.begin_history(own.member(0), &fork);
-    disk.replace(&mut replica).map_err(failed)?;
-    disk.end_restore().map_err(failed)?;
+    store(marked.map_or_else(begin, Ok)?, &mut replica, &own, &fork)?;
     Ok(Restored { cluster: fork.charter.id, backup })
+}
+
+/// Writes the beginning of the new history to a marked directory, and then removes the mark.
+fn store(
+    mut disk: Disk,
+    replica: &mut Replica<BoxedMachine<'_>>,
+    own: &Location,
+    fork: &Fork,
+) -> Result<(), RestoreError> {
+    replica.begin_history(own.member(0), fork);
+    disk.replace(replica).map_err(failed)?;
+    disk.end_restore().map_err(failed)
 }
 
 /// The fork of a replica that was given a backup, or why it rejects that.

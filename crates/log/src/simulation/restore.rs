@@ -36,13 +36,16 @@ fn restore_typed<S: Replicated>(
     restored.expect("it does not panic")
 }
 
+fn alone(host: usize) -> Config {
+    let config = Config::new(0, vec![address(PEER_PORT, host)], vec![address(CLIENT_PORT, host)]);
+    Config { storage: Some("data".into()), ..config }
+}
+
 impl World {
     /// Restores a backup onto the volume of a stopped host.
     fn restore(&mut self, host: usize, file: &[u8]) -> Result<Restored, RestoreError> {
         let (env, file) = (self.tool(&self.hosts[host].volume.clone()), (file, Path::new(BACKUP)));
-        let config =
-            Config::new(0, vec![address(PEER_PORT, host)], vec![address(CLIENT_PORT, host)]);
-        let config = Config { storage: Some("data".into()), ..config };
+        let config = alone(host);
         PROGRAM.set(Program::Repaired);
         match self.shape {
             Shape { has_store: true, .. } => {
@@ -50,6 +53,20 @@ impl World {
             }
             Shape { is_typed: true, .. } => restore_typed(&env, &config, file, Ledger::default()),
             _ => restore(&env, &config, file, BoxedMachine::new(Ledger::default())),
+        }
+    }
+
+    /// Imports the commands with these ids into a typed state on the stopped host 0.
+    #[cfg(test)]
+    fn import(&mut self, ids: &[u32]) -> Result<u64, RestoreError> {
+        let env = self.tool(&self.hosts[0].volume.clone());
+        let command =
+            |&id| Ok::<_, Infallible>(Command { id, key: 0, amount: 1, is_poisoned: false });
+        let builder = crate::Builder::new(alone(0));
+        if self.shape.has_store {
+            builder.import_in(&env, self.open_store(0), ids.iter().map(command))
+        } else {
+            builder.import_in(&env, Ledger::default(), ids.iter().map(command))
         }
     }
 

@@ -19,6 +19,9 @@ use crate::{Backup, SubscriptionError};
 pub(super) enum Source {
     Backup(Vec<u8>),
     Directory(Box<Content>),
+    /// The ids of commands to import.
+    #[cfg(test)]
+    Commands(&'static [u32]),
 }
 
 /// The number of disk operations after which a process dies, and how.
@@ -47,6 +50,10 @@ impl World {
 
     /// Runs the restore or the recovery once.
     fn attempt_fork(&mut self, source: &Source) -> Result<(), String> {
+        #[cfg(test)]
+        if let Source::Commands(ids) = source {
+            return self.import(ids).map(drop).map_err(|error| error.to_string());
+        }
         if let Source::Backup(file) = source {
             return self.restore(0, file).map(drop).map_err(|error| error.to_string());
         }
@@ -71,6 +78,8 @@ impl World {
     pub(super) fn fork(&mut self, source: &Source, kills: &[Kill]) -> usize {
         let (original, advice) = match source {
             Source::Backup(_) => (&Content::default(), "and restore again"),
+            #[cfg(test)]
+            Source::Commands(_) => (&Content::default(), "and restore again"),
             Source::Directory(content) => (&**content, "and recover again"),
         };
         self.crash(0, Crash::Process);
@@ -94,7 +103,7 @@ impl World {
                 Err(error) => {
                     assert!(error.ends_with(advice), "no advice after {kills:?}: {error}");
                     self.count("starts refused after an interrupted restore or recovery");
-                    if let Source::Backup(_) = source {
+                    if !matches!(source, Source::Directory(_)) {
                         self.mount(0, original);
                     }
                 }

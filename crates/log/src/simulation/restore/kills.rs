@@ -113,6 +113,15 @@ fn a_restore_is_killed_at_every_step() {
 
 #[test]
 #[ignore = "slow"]
+fn an_import_is_killed_at_every_step() {
+    for shape in shapes(1).into_iter().filter(|shape| shape.is_typed) {
+        let source = Source::Commands(&COMMANDS);
+        for_each_kill(shape, |world, kill| fork_survives(world, &source, &[kill]));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_recovery_and_its_repetition_are_killed_at_every_step() {
     for shape in shapes(3) {
         let source = Source::Directory(cluster(shape).stop_all(Crash::Power).remove(0).into());

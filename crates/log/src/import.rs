@@ -1,0 +1,58 @@
+//! Creates a log from the commands of another system, for example
+//! `builder.import(state, runtime.commands().until_seal()?)`.
+
+use crate::environment::Environment;
+use crate::erased::BoxedMachine;
+use crate::run::{found_cluster, vacant_place};
+use crate::{Builder, Config, Disk, Replicated, RestoreError};
+use std::fmt::Display;
+
+impl Builder {
+    /// Applies commands to `state`, and makes the result the data of the only member of a new
+    /// cluster. Blocks until that is durable, and returns the number of commands. They all get the
+    /// present [time](crate::Entry::time).
+    ///
+    /// The rules are those of [`restore`](Builder::restore): the configuration lists this replica
+    /// [alone](Config::alone), with an empty data directory, and the others join afterwards.
+    /// No replica starts from a part of the commands. A state on disk gets them in one batch.
+    ///
+    /// # Errors
+    /// If an item is an error, a command panics, or the replica has data already.
+    pub fn import<S: Replicated, E: Display>(
+        self,
+        state: S,
+        commands: impl IntoIterator<Item = Result<S::Command, E>>,
+    ) -> Result<u64, RestoreError> {
+        self.import_in(&Environment::os(), state, commands)
+    }
+
+    pub(crate) fn import_in<S: Replicated, E: Display>(
+        self,
+        env: &Environment,
+        state: S,
+        commands: impl IntoIterator<Item = Result<S::Command, E>>,
+    ) -> Result<u64, RestoreError> {
+        let time = env.system.unix_time();
+        self.offline(state, |mut machine| {
+            let place = vacant_place(env, &self.settings, &machine)?;
+            machine.begin_import();
+
+            let mut index = 0;
+            for command in commands {
+                command
+                    .map_err(|error| error.to_string())
+                    .and_then(|command| machine.import(&command, index, time))
+                    .map_err(|why| RestoreError::Command { index, why })?;
+                index += 1;
+            }
+            found_cluster(env, place, BoxedMachine::new(machine), time).map(|()| index)
+        })
+    }
+}
+
+impl Config {
+    /// Whether the data directory has a log, so that an [import](Builder::import) is no longer due.
+    pub fn has_log(&self) -> bool {
+        self.storage.as_ref().is_some_and(|directory| Disk::exists(&Environment::os(), directory))
+    }
+}
