@@ -1,5 +1,5 @@
 //! The key-value service under load, while its processes are killed and restarted: the history is
-//! linearizable, and the recordings replay. `KILLS=100` makes a campaign of it.
+//! linearizable. `KILLS=100` makes a campaign of it.
 
 use crate::http::{PATIENCE, Servers, Stop, ask, await_start, now};
 use heardof_linear::{Object, Operation, broken};
@@ -97,17 +97,18 @@ fn configure(data: &Path) -> Vec<SocketAddr> {
     http.to_vec()
 }
 
-fn spawn(data: &Path, http: &[SocketAddr], id: usize) -> Child {
+fn spawn(data: &Path, http: &[SocketAddr], id: usize, option: &[&str]) -> Child {
     let words = ["cluster.toml", &id.to_string(), ".", &http[id].to_string()];
     Command::new(env!("CARGO_BIN_EXE_kv"))
         .args(words)
+        .args(option)
         .current_dir(data)
         .stdout(Stdio::piped())
         .spawn()
         .expect("it starts")
 }
 
-fn replay(data: &Path) -> String {
+fn replay(data: &Path) {
     let mut replay = Command::new(env!("CARGO_BIN_EXE_kv-tools"));
     let replay = replay
         .args(["replay", "p0.trace", "p1.trace", "p2.trace"])
@@ -118,34 +119,57 @@ fn replay(data: &Path) -> String {
         .map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
         .concat();
     assert!(replay.status.success() && report.contains(" 0 mismatches"), "{report}");
-    report
 }
 
 #[test]
 #[ignore = "slow"]
-fn the_data_of_af242cfa_opens() {
+fn the_data_of_af242cfa_opens_and_is_carried_over() {
     let data = heardof_test_support::Sample::unpack("af242cfa", "kv");
     let http = configure(&data);
-    let mut servers = Servers((0..3).map(|id| spawn(&data, &http, id)).collect());
+    let mut servers = Servers((0..3).map(|id| spawn(&data, &http, id, &[])).collect());
     servers.0.iter_mut().for_each(await_start);
 
-    for (k, server) in http.into_iter().enumerate() {
-        assert_eq!(ask(server, "GET", &format!("/key{k}"), ""), Some((200, format!("value {k}"))));
-    }
-    drop(servers);
+    let assert_has = |count: usize| {
+        for k in 0..count {
+            let answer = ask(http[k % 3], "GET", &format!("/key{k}"), "");
+            assert_eq!(answer, Some((200, format!("value {k}"))));
+        }
+    };
+    let put = |id: usize, k: usize| {
+        ask(http[id], "PUT", &format!("/key{k}"), &format!("value {k}")).map(|(status, _)| status)
+    };
+    let mut restart = |id: usize, option: &[&str]| {
+        servers.0[id].kill().expect("it runs");
+        servers.0[id].wait().expect("it ends");
+        servers.0[id] = spawn(&data, &http, id, option);
+        await_start(&mut servers.0[id]);
+    };
+    assert_has(3);
+    assert_eq!(put(2, 3), Some(200));
+
+    restart(1, &["--carry-over"]);
+    assert_eq!([put(0, 4), put(1, 4)], [Some(503), Some(200)]);
+    restart(0, &["--join", "1"]);
+    restart(2, &["--join", "1"]);
+    assert_has(5);
+
+    // Neither a forgotten option nor the earlier files bring the earlier data back.
+    restart(1, &["--carry-over"]);
+    restart(0, &[]);
+    assert_has(5);
     replay(&data);
 }
 
 #[test]
 #[ignore = "slow"]
-fn kills_and_restarts_lose_nothing_and_the_recordings_replay() {
+fn kills_and_restarts_lose_nothing() {
     let kills: usize =
         std::env::var("KILLS").map_or(4, |kills| kills.parse().expect("KILLS is a number"));
     let data =
         PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(format!("kv-{}", std::process::id()));
     std::fs::create_dir_all(&data).unwrap();
     let http = &configure(&data);
-    let start = |id| spawn(&data, http, id);
+    let start = |id| spawn(&data, http, id, &[]);
     let mut servers = Servers((0..3).map(start).collect());
     servers.0.iter_mut().for_each(await_start);
     let (began, stop) = (now(), &AtomicBool::new(false));
@@ -187,7 +211,6 @@ fn kills_and_restarts_lose_nothing_and_the_recordings_replay() {
     );
     assert_eq!(broken(&history), None);
 
-    let report = replay(&data);
-    println!("{kills} kills, {answered} of {} operations answered\n{report}", history.len());
+    println!("{kills} kills, {answered} of {} operations answered", history.len());
     std::fs::remove_dir_all(data).unwrap();
 }

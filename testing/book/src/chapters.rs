@@ -13,6 +13,7 @@ chapters! {
     Addresses = "../../../docs/book/src/addresses.md";
     Bench = "../../../docs/book/src/bench.md";
     Byzantine = "../../../docs/book/src/byzantine.md";
+    CarryOver = "../../../docs/book/src/carry-over.md";
     Catalogue = "../../../docs/book/src/catalogue.md";
     Check = "../../../docs/book/src/check.md";
     Choose = "../../../docs/book/src/choose.md";

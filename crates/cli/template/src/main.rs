@@ -3,22 +3,26 @@
 
 mod algorithm;
 
-use heardof_log::{Batches, Builder, Config, Entry, Log, State};
+use heardof_log::{Batches, Builder, Config, Entry, Log, Start, State};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::process::ExitCode;
 use std::thread;
+use std::time::Duration;
 
 const USAGE: &str = "expected one of these commands:
   starter serve ID ADDRESS            runs process ID of cluster.toml, with its state in data/ID, \
                      for clients on ADDRESS
+  starter serve ID ADDRESS --join ID  the same for a new process, which the second one lets in
   starter send ADDRESS set KEY VALUE
   starter send ADDRESS get KEY";
 
 /// The longest request, in bytes.
 const MAX_REQUEST: u64 = 64 * 1024;
+/// How long a request waits for a majority.
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
@@ -49,26 +53,38 @@ fn answer(log: &Log<Store>, client: &TcpStream) -> Result<String> {
     let line = request.strip_suffix('\n').ok_or("the request is incomplete or too long")?;
     match line.trim().splitn(3, ' ').collect::<Vec<_>>()[..] {
         ["set", key, value] => {
-            log.propose(Command::Set { key: key.into(), value: value.into() }).wait()?;
+            let command = Command::Set { key: key.into(), value: value.into() };
+            log.submit(command).timeout(TIMEOUT).wait()?;
             Ok("ok".into())
         }
         ["get", key] => {
             let key = key.to_string();
-            let value = log.read(move |store| store.values.get(&key).cloned()).wait()?;
+            let value =
+                log.read(move |store| store.values.get(&key).cloned()).timeout(TIMEOUT).wait()?;
             Ok(value.map_or("not found".into(), |value| format!("value: {value}")))
         }
         _ => Err("expected `set KEY VALUE` or `get KEY`".into()),
     }
 }
 
-fn serve(id: &str, address: &str) -> Result<()> {
+fn configure(id: &str) -> Result<Config> {
     let id: usize =
         id.parse().map_err(|_| format!("expected the id of a process, found `{id}`"))?;
-    let config = Config::from_cluster_file("cluster.toml", id, format!("data/{id}"))?;
+    Ok(Config::from_cluster_file("cluster.toml", id, format!("data/{id}"))?)
+}
+
+fn serve(id: &str, address: &str, contact: Option<&str>) -> Result<()> {
+    let config = configure(id)?;
+    let start = match contact {
+        Some(contact) => Start::Join(config.client_addresses[configure(contact)?.me].clone()),
+        None => Start::Member,
+    };
+
     let listener = TcpListener::bind(address)
         .map_err(|error| format!("cannot listen on {address}: {error}"))?;
     let log = Builder::new(config)
         .ordered_by::<algorithm::ReplicatedLog<Batches>>()
+        .start(start)
         .on_event(|event| eprintln!("{event}"))
         .open(Store::default())
         .wait()?;
@@ -108,7 +124,8 @@ fn send(address: &str, request: &[&str]) -> Result<()> {
 fn main() -> ExitCode {
     let words: Vec<String> = std::env::args().skip(1).collect();
     let result = match words.iter().map(String::as_str).collect::<Vec<_>>()[..] {
-        ["serve", id, address] => serve(id, address),
+        ["serve", id, address] => serve(id, address, None),
+        ["serve", id, address, "--join", contact] => serve(id, address, Some(contact)),
         ["send", address, ref request @ ..] => send(address, request),
         _ => Err(USAGE.into()),
     };

@@ -1,4 +1,4 @@
-//! Replays the recordings of the service:
+//! Replays the recordings that the service writes while it has the data of an earlier version:
 //! `cargo run --release --features tools --bin kv-tools -- replay data/p?.trace`.
 
 use heardof_algorithms::{Raft, StableLog};
