@@ -216,7 +216,8 @@ impl Builder {
     /// [`Log::recover`] does.
     ///
     /// # Errors
-    /// Those of that function.
+    /// Those of that function. Also if the builder lacks the current algorithm, or needs
+    /// [`Ordering::with_log`] to order the uncommitted requests.
     pub fn recover<S: Replicated>(self, state: S) -> Result<u64, Error> {
         crate::handle::with_machine(&self.settings, state, |machine| {
             self.clone().recover_machine(machine)

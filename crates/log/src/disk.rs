@@ -107,7 +107,7 @@ struct Snapshots {
     uses_reserve: bool,
     /// The replica has taken the state of another one, which no snapshot on this disk has yet.
     is_missing: bool,
-    /// A full disk has kept decisions before this slot out of the journals. Their votes are there.
+    /// The journals lack decisions before this slot, for example after a full disk.
     gap_end: Option<u64>,
     /// How many slots are applied in the one that the job writes, in the last durable one of this
     /// run, and in one that an operator waits for.
@@ -315,6 +315,11 @@ impl Disk {
 
     fn begin_journal<S: StateMachine>(&mut self, replica: &mut Replica<S>) -> io::Result<()> {
         let is_new = self.is_new();
+        if !is_new {
+            // A killed process may have left its last write in the cache. This journal builds on it.
+            let last = self.files.path("journal", self.filled.end - 1);
+            self.files.open(&last, Mode::Write)?.sync_data()?;
+        }
         self.files.create_reserve()?;
         // No client waits yet for a replica on its first start.
         let sizes = [JOURNAL_BYTES, RESTART_JOURNAL_BYTES].map(|size| self.files.env.scaled(size));

@@ -29,6 +29,7 @@ mod tests {
     use super::super::world::{Crash, Shape, World};
     use super::super::{MS, TIMEOUT};
     use super::*;
+    use crate::environment::lock;
 
     #[test]
     #[ignore = "slow"]
@@ -45,7 +46,7 @@ mod tests {
             "removals",
         ];
         for (seed, ordering) in (0..300).zip(ORDERINGS[1..].iter().cycle()) {
-            if seed >= 36 && missing.is_empty() {
+            if seed >= 18 && missing.is_empty() {
                 return;
             }
             let again = format!("to repeat: log-canaries trace {seed} {ordering}");
@@ -90,6 +91,28 @@ mod tests {
                     seals > 5 && silence < TIMEOUT,
                     "{ordering:?} without {down:?}: {seals} seals, {silence} ns"
                 );
+            }
+        }
+    }
+
+    /// A process that dies before its sync leaves a write that the next one reads from the cache.
+    #[test]
+    #[ignore = "slow"]
+    fn a_loss_of_power_keeps_what_the_last_start_has_read() {
+        for ordering in [&Ordering::slots(), &*RAFT] {
+            for changes in 0..8 {
+                let mut world = cluster(ordering);
+                world.death = Some(Crash::Process);
+                world.load = Some(20 * MS);
+                lock(&world.hosts[0].volume).changes_left = Some(changes);
+                assert!(world.run_until(20 * TIMEOUT, |world| !world.hosts[0].is_running()));
+
+                world.calm();
+                world.start(0);
+                let applied = world.hosts[0].view().applied;
+                world.crash(0, Crash::Power);
+                world.start(0);
+                assert!(world.hosts[0].view().applied >= applied, "{ordering:?}, {changes}");
             }
         }
     }

@@ -206,9 +206,10 @@ impl World {
     /// the second attempt.
     pub(super) fn lose_log(&mut self, host: usize) {
         self.crash(host, Crash::Process);
+        let is_blank = self.open_store(host).is_blank();
         let own = std::mem::take(&mut self.hosts[host].volume);
         let store = lock(&own).store.clone();
-        if store.last().is_some() {
+        if !is_blank {
             self.count("stores without their data directory");
             lock(&self.hosts[host].volume).store = store;
             for _ in 0..2 {

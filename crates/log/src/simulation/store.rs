@@ -69,6 +69,11 @@ impl Store {
         }))
     }
 
+    /// Whether it has committed no slot.
+    pub(super) fn is_blank(&self) -> bool {
+        self.committed.index == 0
+    }
+
     pub(super) fn open(mount: Mount) -> Result<Store, StorageError> {
         let bytes = mount.content()?.store.last();
         let committed: Version =
