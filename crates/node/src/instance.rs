@@ -10,6 +10,7 @@
 //! | [`byzantine`], [`retry`] | what it does if processes may lie, and if a forged value makes `update` panic |
 //! | [`finish`] | how it retires, and how it adopts the decision of another process |
 //! | [`recorded`], [`recovered`] | what it writes for a replay, and for a restart |
+//! | [`rotation`] | in which phase it begins |
 //! | [`signed`] | what only an instance with signatures does |
 //! | [`paced`], [`journalled`] | what only a long-lived instance does |
 //!
@@ -28,12 +29,14 @@ mod receive;
 mod recorded;
 mod recovered;
 mod retry;
+mod rotation;
 mod rounds;
 mod signed;
 
 pub(crate) use journalled::INCONSISTENT;
 pub use life::Status;
 pub(crate) use recovered::{Ended, Remembered};
+pub(crate) use rotation::allows_rotation;
 
 use crate::InstanceId;
 use crate::clock::RoundClock;
@@ -305,7 +308,12 @@ impl<P: Process> Instance<P> {
             Some(Awaits::Peers | Awaits::Disk) if turn.shared.pacing.is_some() => {
                 self.resume_paced(turn, false)
             }
-            Some(Awaits::Peers) => self.next(turn, false),
+            Some(Awaits::Peers) => {
+                if turn.shared.rotates {
+                    self.rotate(turn);
+                }
+                self.next(turn, false)
+            }
             // A recovered instance has read its state from the disk.
             Some(Awaits::Disk) => self.resume::<false>(turn, false),
             Some(Awaits::Messages | Awaits::Turn | Awaits::Work | Awaits::Quorum) | None => return,

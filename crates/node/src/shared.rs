@@ -84,6 +84,8 @@ pub(crate) struct Shared {
     pub(crate) journal: Option<Box<Journal>>,
     /// `None` unless the algorithm has signatures.
     pub(crate) signing: Option<Box<Signing>>,
+    /// See [`Node::rotate_first_coordinator`](crate::Node::rotate_first_coordinator).
+    pub(crate) rotates: bool,
 }
 
 impl Shared {
@@ -111,6 +113,7 @@ impl Shared {
             pacing: None,
             journal: None,
             signing: None,
+            rotates: false,
             config,
         }
     }

@@ -17,6 +17,7 @@ mod mutate;
 #[path = "../examples/hostile/record.rs"]
 mod record;
 mod recovery;
+mod rotation;
 mod rounds;
 mod signatures;
 mod support;

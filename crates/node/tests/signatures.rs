@@ -10,6 +10,7 @@ use heardof_node::storage::Entry;
 use heardof_node::{
     Config, Evidence, EvidenceError, Keys, LongLived, NoApp, Node, Output, Signature, Timing,
 };
+use std::cell::Cell;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
@@ -120,12 +121,20 @@ type Disk = BTreeMap<u64, Entry>;
 /// Runs HotStuff until all have decided. After every `period` frames, a process restarts from its
 /// disk.
 fn decide(new: &dyn Fn(usize) -> Replica, period: usize) -> (Vec<Replica>, Vec<Disk>) {
+    decide_instance(0, new, period)
+}
+
+fn decide_instance(
+    id: u64,
+    new: &dyn Fn(usize) -> Replica,
+    period: usize,
+) -> (Vec<Replica>, Vec<Disk>) {
     let (mut disks, mut frames, mut now) = (vec![Disk::new(); N], VecDeque::new(), 0);
     let start = |p: usize, disk: &Disk, now| {
         let mut node = new(p);
         disk.iter().for_each(|(key, entry)| node.recover(*key, entry, &mut NoApp).unwrap());
         if disk.is_empty() {
-            node.handle_propose(now, 0, Faulty { f: 1 }, p as u64, &mut NoApp).unwrap();
+            node.handle_propose(now, id, Faulty { f: 1 }, p as u64, &mut NoApp).unwrap();
         }
         node.handle_start(now, &mut NoApp);
         node
@@ -145,7 +154,7 @@ fn decide(new: &dyn Fn(usize) -> Replica, period: usize) -> (Vec<Replica>, Vec<D
                 frames.push_back((Pid::new(p), to.index(), frame.clone()));
             }
         }
-        if nodes.iter().all(|node| node.state(0).is_some_and(|state| state.decision.is_some())) {
+        if nodes.iter().all(|node| node.state(id).is_some_and(|state| state.decision.is_some())) {
             return (nodes, disks);
         }
         if step % period == 0 {
@@ -185,16 +194,45 @@ fn certificates_survive_restarts_from_records_and_from_journals() {
     }
 }
 
+#[test]
+#[ignore = "slow"]
+fn processes_agree_whichever_of_them_rotate_before_and_after_a_restart() {
+    const INSTANCE: u64 = 7;
+    for (rotating, period) in (0..1 << N).flat_map(|set| [(set, usize::MAX), (set, 29)]) {
+        let settings = Cell::new(rotating);
+        let new = |p: usize| {
+            let mut node = with_keys(Node::new(config(p)).unwrap(), p);
+            node.rotate_first_coordinator(settings.get() >> p & 1 == 1);
+            settings.set(settings.get() ^ 1 << p);
+            node
+        };
+
+        let (nodes, _) = decide_instance(INSTANCE, &new, period);
+        let decisions: Set<_> =
+            nodes.iter().map(|node| node.state(INSTANCE).unwrap().decision).collect();
+        assert_eq!(decisions.len(), 1, "{rotating:04b}, {period}");
+        assert!(nodes.iter().all(|node| node.counters().messages_malformed == 0));
+        match (rotating, period) {
+            (0b0000, usize::MAX) => assert!(decisions.contains(&Some(0))),
+            (0b1111, usize::MAX) => assert!(decisions.contains(&Some(3))),
+            _ => {}
+        }
+    }
+}
+
 /// HotStuff's first round sends to the leader, so the others would learn of the instance only when
 /// the leader announces its round.
 #[test]
 fn a_leader_that_proposes_calls_the_others_at_once() {
-    let mut leader = with_keys(Node::new(Config { park: false, ..config(0) }).unwrap(), 0);
-    leader.handle_start(0, &mut NoApp);
-    leader.handle_propose(0, 0, Faulty { f: 1 }, 7, &mut NoApp).unwrap();
-    let called: Vec<usize> =
-        std::iter::from_fn(|| leader.poll_transmit(&mut vec![])).map(Pid::index).collect();
-    assert_eq!(called.len(), N - 1, "{called:?}");
+    for p in 0..N {
+        let mut leader = with_keys(Node::new(Config { park: false, ..config(p) }).unwrap(), p);
+        leader.rotate_first_coordinator(true);
+        leader.handle_start(0, &mut NoApp);
+        leader.handle_propose(0, p as u64, Faulty { f: 1 }, 7, &mut NoApp).unwrap();
+        let called: Vec<usize> =
+            std::iter::from_fn(|| leader.poll_transmit(&mut vec![])).map(Pid::index).collect();
+        assert_eq!(called.len(), N - 1, "{called:?}");
+    }
 }
 
 #[test]

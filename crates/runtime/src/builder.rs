@@ -16,7 +16,7 @@ use heardof_core::{Pid, Process};
 use heardof_log::shared::{channel, known, panic_message, random_number, thread};
 use heardof_log::{Error, MAX_QUEUED, Pending};
 use heardof_net::{Cluster, Extensions, ServeOptions, TransportKind, behaviour, serve};
-use heardof_node::LongLived;
+use heardof_node::{LongLived, Node};
 use std::fmt::Display;
 use std::marker::PhantomData;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -35,6 +35,7 @@ pub struct Builder<P> {
     storage: Option<PathBuf>,
     recording: Option<PathBuf>,
     queue_limit: usize,
+    rotates: bool,
     on_event: Box<dyn FnMut(&Event) + Send>,
     algorithm: PhantomData<fn() -> P>,
 }
@@ -56,6 +57,7 @@ impl<P: Described> Runtime<P> {
             storage: None,
             recording: None,
             queue_limit: MAX_QUEUED,
+            rotates: true,
             on_event,
             algorithm: PhantomData,
         }
@@ -92,6 +94,13 @@ impl<P: Described> Builder<P> {
     /// [`MAX_QUEUED`].
     pub fn queue_limit(self, bytes: usize) -> Self {
         Builder { queue_limit: bytes.max(1), ..self }
+    }
+
+    /// Begins every [instance](Builder::start_instances) with the same coordinator. By default the
+    /// processes take turns, where the algorithm allows that. Processes with different settings work
+    /// together, but more slowly.
+    pub fn without_rotation(self) -> Self {
+        Builder { rotates: false, ..self }
     }
 
     /// Reports events to this function, on the thread of the process. The default prints them to
@@ -152,11 +161,12 @@ impl<P: Described> Builder<P> {
             Err(error) => return known(Err(error)),
         };
         extensions.withholds_outputs = !passes_on(&typed.source);
+        let rotates = self.rotates && Node::<P>::allows_rotation(&typed);
         self.spawn(
             me,
             options,
             extensions,
-            instances::Driver::new(parameters, Box::new(join)),
+            instances::Driver::new(parameters, Box::new(join), rotates),
             Arc::default(),
         )
     }

@@ -20,6 +20,7 @@ pub(crate) type JoinWith<P> = Box<dyn FnMut(InstanceId) -> Option<<P as Process>
 pub(crate) struct Driver<P: Process> {
     parameters: P::Parameters,
     join_with: JoinWith<P>,
+    rotates: bool,
     waiting: BTreeMap<InstanceId, Vec<Ticket<P>>>,
     /// The instances that must never start again, as inclusive ranges.
     finished: BTreeMap<InstanceId, InstanceId>,
@@ -28,10 +29,15 @@ pub(crate) struct Driver<P: Process> {
 }
 
 impl<P: Process> Driver<P> {
-    pub(crate) fn new(parameters: P::Parameters, join_with: JoinWith<P>) -> Driver<P> {
+    pub(crate) fn new(
+        parameters: P::Parameters,
+        join_with: JoinWith<P>,
+        rotates: bool,
+    ) -> Driver<P> {
         Driver {
             parameters,
             join_with,
+            rotates,
             waiting: BTreeMap::new(),
             finished: BTreeMap::new(),
             halted: vec![],
@@ -96,7 +102,8 @@ impl<P: Process> App<P> for Driver<P> {
 impl<P: Process> Work<P> for Driver<P> {
     type Job = Proposal<P>;
 
-    fn begin(&mut self, _: &mut Node<P>) -> Result<(), Error> {
+    fn begin(&mut self, node: &mut Node<P>) -> Result<(), Error> {
+        node.rotate_first_coordinator(self.rotates);
         Ok(())
     }
 

@@ -9,6 +9,7 @@ use heardof_net::{FaultyOptions, Options, make_certificates, run_faulty};
 use heardof_node::faulty::{Behaviour, Lie};
 use heardof_runtime::TransportKind;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::time::Duration;
 
 const INSTANCES: u64 = 8;
 
@@ -29,7 +30,7 @@ fn site(name: &str) -> Site {
     site
 }
 
-/// The faulty member is p0, the first coordinator.
+/// The faulty member is p0, the coordinator of phase 0.
 fn agree_beside_a_faulty_member<P: Described<Input = u64>>(
     name: &str,
     decision: fn(&P) -> Option<u64>,
@@ -79,6 +80,23 @@ fn hotstuff_agrees_beside_a_faulty_member() {
 #[test]
 fn tendermint_agrees_beside_a_faulty_member() {
     agree_beside_a_faulty_member::<Tendermint<u64>>("tendermint", |state| state.decision);
+}
+
+#[test]
+fn the_members_take_turns_as_the_first_leader() {
+    for (rotates, expected) in [(true, [0, 1, 2, 3, 0]), (false, [0; 5])] {
+        let mut site = site(&format!("rotates-{rotates}"));
+        // No leader loses its turn on a busy machine.
+        site.cluster.round_timeout = Duration::from_secs(5);
+        let members = site.all(|id| {
+            let builder = site.in_memory::<Hotstuff<u64>>(id);
+            let builder = if rotates { builder } else { builder.without_rotation() };
+            builder.start_instances(move |_| Some(id as u64))
+        });
+
+        let winners = [0, 1, 2, 3, 4].map(|k| members[2].propose(k, 2).wait().unwrap().decision);
+        assert_eq!(winners, expected.map(Some));
+    }
 }
 
 #[test]

@@ -11,6 +11,7 @@ use crate::injected_bug::{Bug, injected};
 use crate::liveness::promises_outputs;
 use crate::plan::{Plan, Swarm};
 use crate::requests;
+use crate::rotation::Rotation;
 use crate::run::{ProgressTest, Setup, Task};
 use crate::task::is_true;
 use crate::told::first;
@@ -18,8 +19,8 @@ use heardof_core::process::{Faults, Process, State};
 use heardof_core::spec::{Spec, Specified};
 use heardof_core::typed::Typed;
 use heardof_core::{Bounds, Datum, Map, Pid, Set, Sort, System, Value, ir};
-use heardof_node::LongLived;
 use heardof_node::faulty::Lie;
+use heardof_node::{LongLived, Node};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
@@ -31,6 +32,7 @@ pub struct Choices<P: Specified> {
     /// What has to hold of the inputs of all processes together.
     initial: Vec<Spec<P>>,
     passes_on: bool,
+    may_rotate: bool,
     pub(crate) promises_outputs: bool,
     /// The settings of the nodes, if the algorithm is long-lived.
     pub(crate) long_lived: Option<LongLived>,
@@ -152,6 +154,7 @@ impl<P: Specified> Choices<P> {
             of_size,
             initial,
             passes_on: true,
+            may_rotate: false,
             promises_outputs: promises_outputs::<P>(text.as_ref()),
             long_lived,
             rounds: DEFAULT_ROUNDS,
@@ -161,12 +164,15 @@ impl<P: Specified> Choices<P> {
         }
     }
     /// Forwards outputs to stragglers only if the algorithm's properties state that outputs are
-    /// equal, or do not depend on it.
+    /// equal, or do not depend on it. Rotates the first coordinator in some runs, if the algorithm
+    /// allows that.
     pub fn heeding_text(self) -> Choices<P> {
         // An algorithm whose IR cannot be read is refused when it is registered.
-        let passes_on = Typed::of::<P>().is_none_or(|typed| typed.forwards_outputs())
-            || injected(Bug::AlwaysPassedOn);
-        Choices { passes_on, ..self }
+        let typed = Typed::of::<P>();
+        let may_rotate = typed.as_ref().is_some_and(Node::<P>::allows_rotation);
+        let passes_on =
+            typed.is_none_or(|typed| typed.forwards_outputs()) || injected(Bug::AlwaysPassedOn);
+        Choices { passes_on, may_rotate, ..self }
     }
     /// Runs the first instance of a long-lived algorithm for this many rounds under faults. Its
     /// other instances run for a few phases.
@@ -265,6 +271,7 @@ impl<P: Specified> Choices<P> {
         let requests = self.requests.get(&plan.n).map_or(&[][..], Vec::as_slice);
         Setup {
             passes_on: self.passes_on,
+            rotation: if self.may_rotate { Rotation::of(plan) } else { Rotation::Nowhere },
             promises_outputs: self.promises_outputs,
             long_lived: self.long_lived,
             rounds: self.rounds,

@@ -5,6 +5,7 @@
 
 use crate::keys;
 use crate::machine::{Member, node};
+use crate::rotation::Rotation;
 use heardof_core::process::Process;
 use heardof_node::faulty::{Behaviour, FaultyMember, Inputs, Lie};
 use heardof_node::storage::Entry;
@@ -20,6 +21,7 @@ pub fn member<'a, P: Process>(
     parameters: &P::Parameters,
     inputs: &'a [Vec<P::Input>],
     long_lived: Option<LongLived>,
+    rotation: Rotation,
 ) -> FaultyMember<'a> {
     let me = config.me.index();
     let inputs: Inputs<'a, P> = Rc::new(move |instance, twin| {
@@ -28,7 +30,7 @@ pub fn member<'a, P: Process>(
     });
     let config = Config { max_finished: 1 << 20, ..config.clone() };
     let Ok(mut member) = FaultyMember::new(&config, behaviour, parameters, inputs, &|config| {
-        Ok::<_, Infallible>(node::<P>(config, long_lived))
+        Ok::<_, Infallible>(node::<P>(config, long_lived, rotation))
     });
     member.set_keys(keys::of(behaviour.accomplices.clone()));
     member

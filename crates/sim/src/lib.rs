@@ -53,6 +53,7 @@ mod network;
 pub mod oracle;
 pub mod plan;
 mod requests;
+mod rotation;
 pub mod run;
 mod service;
 mod task;

@@ -8,6 +8,7 @@ use crate::keys;
 use crate::oracle::Recording;
 use crate::plan::Plan;
 use crate::requests::Requests;
+use crate::rotation::Rotation;
 use crate::task::Task;
 use heardof_core::process::Process;
 use heardof_core::trace::Record;
@@ -63,6 +64,7 @@ pub struct Inputs<'a, P: Process> {
     me: usize,
     task: &'a Task<P>,
     passes_on: bool,
+    rotation: Rotation,
     decided: Vec<bool>,
     /// How many are not.
     open: usize,
@@ -76,10 +78,11 @@ pub fn member<'a, P: Process>(
     plan: &Plan,
     task: &'a Task<P>,
     passes_on: bool,
+    rotation: Rotation,
     pool: &'a [P::Request],
     k: usize,
 ) -> Box<dyn Member + 'a> {
-    let node = node(Config { passes_on, ..config(plan, k, 0) }, None);
+    let node = node(Config { passes_on, ..config(plan, k, 0) }, None, rotation);
     let (open, requests) =
         (plan.slots as usize, Requests::new(plan, k, pool, plan.burst * plan.slots));
     Box::new(Hosted {
@@ -88,6 +91,7 @@ pub fn member<'a, P: Process>(
             me: k,
             task,
             passes_on,
+            rotation,
             decided: vec![false; open],
             open,
             halted: Set::new(),
@@ -137,7 +141,8 @@ impl<P: Process> Member for Hosted<P, Inputs<'_, P>> {
         self.node.recover(instance, entry, &mut self.app)
     }
     fn forget(&mut self, config: Config) {
-        self.node = node(Config { passes_on: self.app.passes_on, ..config }, None);
+        self.node =
+            node(Config { passes_on: self.app.passes_on, ..config }, None, self.app.rotation);
         self.app.decided.fill(false);
         self.app.halted = Set::new();
         self.app.open = self.app.decided.len();
@@ -398,7 +403,12 @@ impl<'a> Machine<'a> {
 }
 
 /// A node with the key of its process.
-pub fn node<P: Process>(config: Config, long_lived: Option<LongLived>) -> Node<P> {
+pub fn node<P: Process>(
+    config: Config,
+    long_lived: Option<LongLived>,
+    rotation: Rotation,
+) -> Node<P> {
+    let rotates = rotation.includes(&config);
     let keys = keys::of(Set::of([config.me]));
     let node = match long_lived {
         Some(settings) => Node::long_lived(config, settings),
@@ -406,6 +416,7 @@ pub fn node<P: Process>(config: Config, long_lived: Option<LongLived>) -> Node<P
     };
     let mut node = node.expect("a plan has processes and a time-out");
     node.set_keys(keys);
+    node.rotate_first_coordinator(rotates);
     node
 }
 

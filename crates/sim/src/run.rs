@@ -9,6 +9,7 @@ mod progress;
 mod schedule;
 mod stall;
 
+use crate::rotation::Rotation;
 pub use crate::task::Task;
 pub use progress::MAX_PROGRESS_MEMBERS;
 pub(crate) use progress::{Defect, ProgressTest};
@@ -110,6 +111,7 @@ enum Event {
 pub(crate) struct Setup<'a, P: Process> {
     /// See [`heardof_node::Config::passes_on`].
     pub(crate) passes_on: bool,
+    pub(crate) rotation: Rotation,
     /// See [`promises_outputs`].
     pub(crate) promises_outputs: bool,
     /// The settings of the nodes, if the algorithm is long-lived.
@@ -125,6 +127,7 @@ impl<P: Process> Setup<'_, P> {
     fn without_requests(promises_outputs: bool) -> Self {
         Setup {
             passes_on: true,
+            rotation: Rotation::Nowhere,
             promises_outputs,
             long_lived: None,
             rounds: 0,
@@ -221,7 +224,7 @@ fn run_members<P: Specified>(
     }
     let (liars, mut lies) = (&setup.liars, Coverage::default());
     let member = |k: usize| match liars.members.contains(&Pid::new(k)) {
-        false => member(plan, task, setup.passes_on, setup.requests, k),
+        false => member(plan, task, setup.passes_on, setup.rotation, setup.requests, k),
         true => {
             let config = Config { passes_on: setup.passes_on, ..config(plan, k, 0) };
             Box::new(faulty::member::<P>(
@@ -230,6 +233,7 @@ fn run_members<P: Specified>(
                 &task.parameters,
                 &task.inputs,
                 None,
+                setup.rotation,
             ))
         }
     };

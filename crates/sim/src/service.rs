@@ -10,6 +10,7 @@ use crate::faulty;
 use crate::machine::{Member, config, node};
 use crate::plan::Plan;
 use crate::requests::Requests;
+use crate::rotation::Rotation;
 use crate::workload::Client;
 use heardof_core::value::digest;
 use heardof_core::{Pid, Process, Value};
@@ -35,7 +36,7 @@ impl<P: Process> Service<'_, P> {
     /// The node of a log is guarded, so a peer that it refuses by mistake shows as a stall.
     fn node(&self, config: Config) -> Node<P> {
         let incarnation = config.seed;
-        let mut node = node(config, Some(self.settings));
+        let mut node = node(config, Some(self.settings), Rotation::Nowhere);
         if let Source::Client(client, _) = self.source {
             node.guard(incarnation);
             node.guard_stream(client.agreed_field());
@@ -108,6 +109,7 @@ pub fn members<'a, P: Process>(
                 parameters,
                 inputs,
                 Some(settings),
+                Rotation::Nowhere,
             );
             member.propose(0, INSTANCE);
             return Box::new(member);

@@ -145,11 +145,16 @@ impl<P: Process> Instance<P> {
         }
     }
 
+    /// Whether a single straggler can count on f + 1 equal decisions.
+    pub(super) fn can_adopt(&self, shared: &Shared) -> bool {
+        shared.passes_on::<P>() && self.ctx.n() > 3 * usize::from(self.faulty)
+    }
+
     /// Notes that one process is in `round`. A helping instance joins that phase if the process
     /// cannot count on f + 1 equal decisions. Only the next rounds count, so that a liar has to
     /// send a message for each phase that it causes.
     pub(super) fn note_call(&mut self, shared: &Shared, round: u64) {
-        let is_needed = !shared.passes_on::<P>() || self.ctx.n() <= 3 * usize::from(self.faulty);
+        let is_needed = !self.can_adopt(shared);
         if is_needed && round <= self.round - u64::from(self.k) + P::Rounds::len() as u64 {
             let called_to = &mut self.extra.get_or_insert_default().called_to;
             *called_to = round.max(*called_to);

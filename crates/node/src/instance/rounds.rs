@@ -286,9 +286,13 @@ impl<P: Process> Instance<P> {
             self.advance_context(turn);
         }
         // An instance that does not retire when decided may run for ever, so its round number must
-        // not raise the time-out.
-        let patience =
-            if turn.shared.config.retire_when_decided { patience(self.round) } else { 1 };
+        // not raise the time-out. Neither do the rounds that a rotation has skipped.
+        let patience = match patience(self.round) {
+            2.. if turn.shared.config.retire_when_decided => {
+                patience(self.round.saturating_sub(self.first_round(turn.shared)))
+            }
+            _ => 1,
+        };
         if PACED && !injected(Bug::RoundTripIgnored) {
             self.adapt_clock(turn, by_deadline, patience, paced == Some(Asks::Muted));
         } else {
@@ -309,7 +313,9 @@ impl<P: Process> Instance<P> {
             // Those that it sends nothing may not know of the instance, and its announcement would
             // come only after a pause.
             (None, false)
-                if self.has_pacemaker() && self.round == 0 && self.ctx.is_coordinator() =>
+                if self.has_pacemaker()
+                    && (self.round == 0 || self.round == self.first_round(turn.shared))
+                    && self.ctx.is_coordinator() =>
             {
                 Asks::Everybody
             }

@@ -5,6 +5,7 @@ use crate::clock::Pace;
 use crate::evidence::Keys;
 use crate::wire::Opening;
 use heardof_core::Pid;
+use heardof_core::ir::typed::Typed;
 use heardof_core::process::Process;
 use heardof_core::trace::Received;
 use heardof_core::value::digest_bytes;
@@ -40,6 +41,20 @@ impl<P: Process> Node<P> {
     /// for it, where the algorithm allows that.
     pub fn suspect(&mut self, peer: Pid) {
         self.shared.pacing.iter_mut().for_each(|pacing| pacing.suspect(peer));
+    }
+
+    /// Whether the source of `P` lets an instance begin in any phase. **No stable API.**
+    #[doc(hidden)]
+    pub fn allows_rotation(typed: &Typed) -> bool {
+        crate::instance::allows_rotation(typed)
+    }
+
+    /// Lets instance k begin in phase k mod n, so that the processes take turns as the first
+    /// coordinator. The algorithm must [allow](Node::allows_rotation) that. Peers and earlier
+    /// incarnations need not have the same setting. **No stable API.**
+    #[doc(hidden)]
+    pub fn rotate_first_coordinator(&mut self, rotates: bool) {
+        self.shared.rotates = rotates;
     }
 
     /// Changes the [round time-out](crate::Timing::round_timeout) for rounds that begin from now
