@@ -43,6 +43,9 @@ fn each_has_a_text() {
         ("raft_membership_early_change", 5),
         ("raft_no_previous_term", 5),
         ("raft_stale_candidate", 5),
+        ("segment_chain_after_seal", 6),
+        ("segment_chain_deleted_vote", 6),
+        ("segment_chain_early_start", 6),
         ("short_last_voting_slow", 3),
         ("tendermint_stale_polka", 3),
         ("two_phase_commit_published", 3),
@@ -103,7 +106,7 @@ const FOUND: [(&str, bool, usize, &str); 18] = [
 
 /// Errors that need bounds of their own: the name, n, the phases, the values, and the property that
 /// breaks.
-const BOUNDED: [(&str, usize, usize, usize, &str); 8] = [
+const BOUNDED: [(&str, usize, usize, usize, &str); 11] = [
     ("abd_reused_tag", 3, 2, 2, "unique_tags"),
     ("hotstuff_unchecked_step", 2, 2, 2, "agreement"),
     ("multi_paxos_any_vote", 3, 3, 2, "agreement"),
@@ -112,6 +115,9 @@ const BOUNDED: [(&str, usize, usize, usize, &str); 8] = [
     ("raft_membership_early_change", 4, 5, 1, "leader_completeness"),
     ("raft_no_previous_term", 3, 3, 1, "state_machine_safety"),
     ("raft_stale_candidate", 3, 3, 1, "state_machine_safety"),
+    ("segment_chain_after_seal", 2, 3, 1, "agreement"),
+    ("segment_chain_deleted_vote", 2, 3, 1, "agreement"),
+    ("segment_chain_early_start", 2, 3, 1, "durability"),
 ];
 
 /// Errors that need a Byzantine process: the name, n, the phases, and the property that breaks.
