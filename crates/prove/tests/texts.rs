@@ -17,7 +17,7 @@ fn published_variants_are_covered() {
         .filter(|e| e.wrong.is_some())
         .map(|e| e.machine.algorithm())
         .collect();
-    assert_eq!(wrong.len(), 35);
+    assert_eq!(wrong.len(), 38);
     for algorithm in wrong {
         let problem = lower(algorithm);
         assert_eq!(problem.uncovered, Vec::<String>::new(), "{}", algorithm.name);
