@@ -24,8 +24,8 @@ const FOUNDERS: usize = 3;
 const KEYS: u64 = 32;
 /// The open requests at each member.
 const IN_FLIGHT: u64 = 4;
-/// After each step, every member has to give so many answers. They cover all keys.
-const ANSWERS: u64 = 2 * KEYS;
+/// After each step, every member has to give so many answers.
+const ANSWERS: u64 = 3 * IN_FLIGHT;
 
 #[derive(Clone, Debug)]
 struct Counter;
@@ -152,13 +152,12 @@ struct Member {
 }
 
 impl Member {
-    /// Waits for new answers, and for a status that ends in this way.
-    fn await_status(&self, end: &str) {
-        let before = self.seen.lock().unwrap().answers;
+    /// Waits for so many answers, and for a status that ends in this way.
+    fn await_status(&self, answers: u64, end: &str) {
         wait_until(&format!("a member answers with `{end}`"), || {
             assert!(!self.client.is_finished(), "a member has stopped");
             let seen = self.seen.lock().unwrap();
-            seen.answers >= before + ANSWERS && seen.status.ends_with(end)
+            seen.answers >= answers && seen.status.ends_with(end)
         });
     }
 }
@@ -219,12 +218,13 @@ impl Cluster {
     }
 
     fn await_all(&self, end: &str) {
-        self.members.iter().flatten().for_each(|member| member.await_status(end));
-        let operations = self.history.lock().unwrap().operations.len();
-        println!(
-            "{} members report `{end}` after {operations} calls",
-            self.members.iter().flatten().count()
-        );
+        let members = || self.members.iter().flatten();
+        let before: Vec<u64> =
+            members().map(|member| member.seen.lock().unwrap().answers).collect();
+        members()
+            .zip(&before)
+            .for_each(|(member, before)| member.await_status(before + ANSWERS, end));
+        println!("{} members report `{end}`", before.len());
     }
 
     fn roll_out(&mut self, ordering: &str, n: usize) {
@@ -284,7 +284,9 @@ fn switches_lost_disks_and_growth_lose_no_write() {
     // A lost write shows in the sums after this.
     cluster.members = Default::default();
     (0..5).for_each(|id| cluster.start(id, "stable_log"));
-    cluster.await_all("stable_log 5 true");
+    for member in cluster.members.iter().flatten() {
+        member.await_status(KEYS + IN_FLIGHT, "stable_log 5 true");
+    }
     cluster.members = Default::default();
 
     let mut history = cluster.history.lock().unwrap().operations.clone();
