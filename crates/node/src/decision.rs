@@ -31,6 +31,8 @@ pub(crate) struct Decision<'a, P> {
 
 const NO_REPLY: u8 = 1;
 const HELPS: u8 = 2;
+/// How many decisions are not shortened after one that could not be.
+const SKIPPED_SHORTENINGS: u16 = 1023;
 
 /// What a section shows about its sender.
 #[derive(PartialEq, Eq)]
@@ -77,7 +79,9 @@ impl<P: Process> Decision<'_, P> {
             .push(if self.wants_reply { 0 } else { NO_REPLY } | if self.helps { HELPS } else { 0 });
         self.outputs.encode(&mut payload);
         if payload.len() > shared.send_queues.limit()
-            && let Some(outputs) = only_outputs(self.outputs)
+            && let Some(outputs) = with_backoff(&mut shared.send_queues.shortenings_to_skip, || {
+                only_outputs(self.outputs)
+            })
         {
             payload.truncate(1);
             outputs.encode(&mut payload);
@@ -86,6 +90,21 @@ impl<P: Process> Decision<'_, P> {
         shared.send(to, SectionKind::Decision, self.id, self.round, &payload);
         shared.scratch = payload;
     }
+}
+
+/// Shortening converts the whole state, and always fails if a field has no empty value, as in a slot
+/// of the log. To try it for every message of a straggler would make this process fall behind, too.
+fn with_backoff<T>(to_skip: &mut u16, shorten: impl FnOnce() -> Option<T>) -> Option<T> {
+    if *to_skip > 0 {
+        *to_skip -= 1;
+        return None;
+    }
+
+    let shortened = shorten();
+    if shortened.is_none() {
+        *to_skip = SKIPPED_SHORTENINGS;
+    }
+    shortened
 }
 
 /// `state` with all fields emptied that are not outputs.
@@ -111,4 +130,24 @@ pub(crate) fn decode<P: Process>(shared: &mut Shared, payload: &[u8]) -> Option<
     });
     shared.counters.decisions_malformed += u64::from(decoded.is_none());
     decoded
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_shortening_that_fails_is_rarely_repeated() {
+        for (result, expected) in [(Some(()), 2048), (None, 2)] {
+            let mut to_skip = 0;
+            let mut attempts = 0;
+            for _ in 0..2048 {
+                with_backoff(&mut to_skip, || {
+                    attempts += 1;
+                    result
+                });
+            }
+            assert_eq!(attempts, expected);
+        }
+    }
 }

@@ -248,6 +248,8 @@ pub(crate) struct SendQueues {
     /// Sections that each leave in a frame of their own, and the sum of their lengths.
     express: VecDeque<(Pid, Vec<u8>)>,
     express_bytes: usize,
+    /// How many more decisions above the limit get no attempt to shorten them.
+    pub(crate) shortenings_to_skip: u16,
 }
 
 impl SendQueues {
@@ -269,6 +271,7 @@ impl SendQueues {
             outgoing,
             express: VecDeque::new(),
             express_bytes: 0,
+            shortenings_to_skip: 0,
         }
     }
 
