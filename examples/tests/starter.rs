@@ -14,11 +14,12 @@ const CLUSTER: &str = include_str!("../../crates/cli/template/cluster.toml");
 struct Server(Child);
 
 impl Server {
-    fn start(directory: &Path, id: usize, clients: SocketAddr) -> Server {
+    fn start(directory: &Path, id: usize, clients: SocketAddr, option: &[&str]) -> Server {
         let words = ["serve".to_string(), id.to_string(), clients.to_string()];
         Server(
             Command::new(PROGRAM)
                 .args(words)
+                .args(option)
                 .current_dir(directory)
                 .stdout(Stdio::piped())
                 .spawn()
@@ -69,7 +70,7 @@ fn three_processes_answer_and_survive_kills() {
     fs::write(directory.join("cluster.toml"), cluster).expect("the directory is writable");
     let start = |ids: &[usize]| {
         let mut servers: Vec<Server> =
-            ids.iter().map(|id| Server::start(&directory, *id, clients[*id])).collect();
+            ids.iter().map(|id| Server::start(&directory, *id, clients[*id], &[])).collect();
         servers.iter_mut().for_each(Server::wait_until_ready);
         servers
     };
@@ -91,6 +92,15 @@ fn three_processes_answer_and_survive_kills() {
     assert_eq!(send(clients[0], "get greeting"), "value: goodbye");
 
     drop(servers);
-    let _majority = start(&[0, 2]);
+    let majority = start(&[0, 2]);
     assert_eq!(send(clients[2], "get greeting"), "value: goodbye");
+
+    drop(majority);
+    let recovery = Command::new(PROGRAM).args(["recover", "2"]).current_dir(&directory).status();
+    assert!(recovery.expect("it runs").success());
+    let _survivor = start(&[2]);
+    fs::remove_dir_all(directory.join("data/1")).expect("p1 has data");
+    let mut joiner = Server::start(&directory, 1, clients[1], &["--join", "2"]);
+    joiner.wait_until_ready();
+    assert_eq!(send(clients[1], "get greeting"), "value: goodbye");
 }

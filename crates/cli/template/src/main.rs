@@ -16,6 +16,7 @@ const USAGE: &str = "expected one of these commands:
   starter serve ID ADDRESS            runs process ID of cluster.toml, with its state in data/ID, \
                      for clients on ADDRESS
   starter serve ID ADDRESS --join ID  the same for a new process, which the second one lets in
+  starter recover ID                  makes a stopped process the only member of a new cluster
   starter send ADDRESS set KEY VALUE
   starter send ADDRESS get KEY";
 
@@ -24,6 +25,7 @@ const MAX_REQUEST: u64 = 64 * 1024;
 /// How long a request waits for a majority.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
+type Algorithm = algorithm::ReplicatedLog<Batches>;
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
 /// What every process holds. Snapshots of it replace the old commands.
@@ -83,7 +85,7 @@ fn serve(id: &str, address: &str, contact: Option<&str>) -> Result<()> {
     let listener = TcpListener::bind(address)
         .map_err(|error| format!("cannot listen on {address}: {error}"))?;
     let log = Builder::new(config)
-        .ordered_by::<algorithm::ReplicatedLog<Batches>>()
+        .ordered_by::<Algorithm>()
         .start(start)
         .on_event(|event| eprintln!("{event}"))
         .open(Store::default())
@@ -108,6 +110,14 @@ fn serve(id: &str, address: &str, contact: Option<&str>) -> Result<()> {
     }
 }
 
+/// The last resort if a majority is lost, or the algorithm commits nothing. Writes that only other
+/// processes have stored are lost.
+fn recover(id: &str) -> Result<()> {
+    let slots = Builder::new(configure(id)?).ordered_by::<Algorithm>().recover(Store::default())?;
+    println!("recovered {slots} slots; start p{id}, and let the others join it without their data");
+    Ok(())
+}
+
 fn send(address: &str, request: &[&str]) -> Result<()> {
     let mut server = TcpStream::connect(address)
         .map_err(|error| format!("cannot connect to {address}: {error}"))?;
@@ -126,6 +136,7 @@ fn main() -> ExitCode {
     let result = match words.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         ["serve", id, address] => serve(id, address, None),
         ["serve", id, address, "--join", contact] => serve(id, address, Some(contact)),
+        ["recover", id] => recover(id),
         ["send", address, ref request @ ..] => send(address, request),
         _ => Err(USAGE.into()),
     };
