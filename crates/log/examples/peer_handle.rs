@@ -2,13 +2,16 @@
 //! their answers.
 //!
 //! The replica runs on the thread of these tasks. With `--own-thread` it has a thread of its own.
-//! With `--stable-log` the catalogue's `stable_log` orders the commands.
+//! With `--stable-log` the catalogue's `stable_log` orders the commands. With `--threads` the clients
+//! are served as in `peer_runtime.rs`, without tasks.
 
 #[path = "harness/drive.rs"]
 mod drive;
 mod harness;
 #[path = "harness/payload.rs"]
 mod payload;
+#[path = "harness/threads.rs"]
+mod threads;
 
 use drive::drive;
 use harness::{ASK_DIGEST, ASK_LEADER, Fold, NOT_LEADER};
@@ -28,6 +31,24 @@ impl State for Fold {
     type Answer = ();
     fn apply(&mut self, command: Payload, _: &Entry) {
         self.add(&command.0);
+    }
+}
+
+impl threads::Replica for Log<Fold> {
+    type Answer = ();
+
+    fn leads(&self) -> Option<bool> {
+        Some(self.status().leads)
+    }
+
+    fn digest(&self) -> Option<u64> {
+        self.read(|state| state.fold ^ state.count).wait().ok()
+    }
+
+    fn submit(&self, commands: impl Iterator<Item = Payload>) -> Vec<Pending<()>> {
+        let mut answers = self.propose_all(commands);
+        answers.reverse();
+        answers
     }
 }
 
@@ -95,6 +116,12 @@ async fn serve() -> Result<(), Box<dyn std::error::Error>> {
     if std::env::args().any(|word| word == "--stable-log") {
         builder = builder.ordered_by::<StableLog<Batches>>();
     }
+    if std::env::args().any(|word| word == "--threads") {
+        let listener = listener.into_std()?;
+        listener.set_nonblocking(false)?;
+        return Ok(threads::serve(&builder.open(Fold::default()).await?, &listener)?);
+    }
+
     let log = if std::env::args().any(|word| word == "--own-thread") {
         builder.open(Fold::default()).await?
     } else {

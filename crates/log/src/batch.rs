@@ -218,8 +218,10 @@ impl Batch {
     }
 
     /// Whether it ends the segment of an algorithm.
+    #[inline]
     pub(crate) fn ends_segment(&self) -> bool {
-        matches!(self.marker(), Some(Marker::Seal { .. })) || self.changes().is_some()
+        !self.has_commands()
+            && (matches!(self.marker(), Some(Marker::Seal { .. })) || self.changes().is_some())
     }
 
     #[inline]

@@ -296,7 +296,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.connections.flush(clients);
         self.operate(clients);
         self.forward(clients);
-        if self.replica.has_algorithm() {
+        if self.replica.has_offers() {
             self.relay(clients);
         }
         self.ask_for_reads(clients);

@@ -13,10 +13,8 @@ use super::retry::Route;
 use super::{MOST, Replica, WINDOW};
 use crate::batch::Batch;
 use crate::machine::StateMachine;
-use crate::ordering::Batches;
 use crate::segment::Marker;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::sync::Arc;
 
 /// A request with so many bytes or batches takes no more commands.
 const MAX_REQUEST_BYTES: usize = (1 << 20) - MOST;
@@ -57,9 +55,10 @@ impl Offers {
 
 impl<S: StateMachine> Replica<S> {
     /// The own batches that the algorithm has yet to commit.
+    #[inline]
     pub(crate) fn request(&self) -> impl Iterator<Item = &Batch> {
         let offers = &self.membership.chain.offers;
-        offers.open.range(offers.open.partition_point(|batch| offers.is_committed(batch))..)
+        offers.open.iter().skip_while(|batch| offers.is_committed(batch))
     }
 
     /// The same, after those that it [carries](super::relay) for other members.
@@ -69,12 +68,12 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// All of these as one request. Its last batch shows which member has offered it.
-    pub(crate) fn whole_request(&self) -> Batches {
+    pub(crate) fn whole_request(&self) -> Vec<Batch> {
         let mut batches: Vec<Batch> = self.uncommitted().cloned().collect();
         if self.request().next().is_none() {
             batches.push(Batch::new(self.incarnation, 0, None, 0, &[]));
         }
-        Batches(Arc::new(batches))
+        batches
     }
 
     /// The algorithm has read the request here.
@@ -83,8 +82,8 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// The algorithm has committed this request.
-    pub(crate) fn note_request(&mut self, request: &Batches) {
-        if request.0.last().is_some_and(|last| last.origin() == self.incarnation) {
+    pub(crate) fn note_request(&mut self, request: &[Batch]) {
+        if request.last().is_some_and(|last| last.origin() == self.incarnation) {
             self.membership.chain.offers.relay.is_needed = false;
         }
     }
@@ -93,6 +92,13 @@ impl<S: StateMachine> Replica<S> {
     pub(crate) fn note_committed(&mut self, batch: &Batch) {
         let last = self.membership.chain.offers.committed.entry(batch.origin()).or_default();
         *last = batch.number().max(*last);
+    }
+
+    /// Whether it has open batches, or has had some since the last turn of the relay.
+    #[inline]
+    pub(crate) fn has_offers(&self) -> bool {
+        let offers = &self.membership.chain.offers;
+        !offers.open.is_empty() || !offers.relay.is_idle()
     }
 
     /// The first open batches, if the other members are to carry them now. They include committed
@@ -135,7 +141,7 @@ impl<S: StateMachine> Replica<S> {
         }
 
         let open = &mut self.membership.chain.offers.open;
-        open.drain(..open.partition_point(|batch| batch.number() <= applied.number()));
+        while open.pop_front_if(|batch| batch.number() <= applied.number()).is_some() {}
 
         // The algorithm takes requests here again, whereas the relay may be gone.
         if std::mem::take(&mut self.commands.retry.route) != Route::Direct {
@@ -165,7 +171,9 @@ impl<S: StateMachine> Replica<S> {
         let starts_clock = leads && self.clock.is_guessing();
         let time = if starts_clock { self.clock.time } else { self.clock.known().unwrap_or(0) };
 
-        if self.request().count() < MAX_REQUEST_BATCHES {
+        if !self.membership.chain.offers.barriers.is_empty()
+            && self.request().count() < MAX_REQUEST_BATCHES
+        {
             for question in std::mem::take(&mut self.membership.chain.offers.barriers) {
                 self.push_offer(|origin, number| {
                     Batch::with_marker(origin, number, time, &Marker::Barrier { question })

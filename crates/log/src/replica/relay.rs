@@ -43,6 +43,11 @@ impl Relay {
         *self = Relay { is_needed: self.is_needed, ..Relay::default() };
     }
 
+    #[inline]
+    pub(super) fn is_idle(&self) -> bool {
+        self.oldest.is_none() && self.carried.is_empty()
+    }
+
     /// Returns whether to send the open batches now. `oldest` is the number of the first.
     pub(super) fn turn(&mut self, oldest: Option<u64>, now: u64, timeout: u64) -> bool {
         self.carried.retain(|_, carried| now - carried.since < CARRY_TIMEOUTS * timeout);

@@ -11,7 +11,7 @@ use crate::disk::Disk;
 use crate::injected_bug::{Bug, injected};
 use crate::journal::{RoundEntry, Seat};
 use crate::machine::StateMachine;
-use crate::ordering::SegmentNode;
+use crate::ordering::{Batches, SegmentNode};
 use crate::replica::Replica;
 use heardof_core::Pid;
 use heardof_core::trace::Record;
@@ -62,6 +62,7 @@ pub(super) struct SegmentRun {
     /// The node's time since which the run is behind the log without progress.
     lags_since: Option<u64>,
     offered: Option<Offered>,
+    scanned_round: Option<u64>,
     /// How many committed entries were read, and their size.
     entries: usize,
     bytes: u64,
@@ -87,6 +88,7 @@ impl SegmentRun {
             journal_bytes: 0,
             lags_since: None,
             offered: None,
+            scanned_round: None,
             entries: 0,
             bytes: 0,
             is_sealed: false,
@@ -114,21 +116,25 @@ impl SegmentRun {
         self.node.handle_start(0);
     }
 
+    #[inline]
     pub(super) fn handle_frame(&mut self, now: u64, from: Pid, bytes: &[u8]) -> bool {
         self.node.accept_frame(now - self.started_at, from, bytes)
     }
 
+    #[inline]
     pub(super) fn handle_timer(&mut self, now: u64) {
         if self.timer() <= now {
             self.node.handle_timer(now - self.started_at);
         }
     }
 
+    #[inline]
     fn timer(&self) -> u64 {
         self.node.poll_timer().map_or(u64::MAX, |at| at.saturating_add(self.started_at))
     }
 
     /// When it needs its next turn.
+    #[inline]
     pub(super) fn due_at(&self) -> u64 {
         if self.durable > 0 { 0 } else { self.timer() }
     }
@@ -138,8 +144,11 @@ impl SegmentRun {
         &mut self,
         replica: &mut Replica<S>,
     ) -> Result<(), RunError> {
-        if self.node.round().is_none() {
-            // After a panic the state may be half updated. `store` reports the cause.
+        // After a panic the state may be half updated. `store` reports the cause.
+        let Some(round) = self.node.round() else { return Ok(()) };
+        // Only the end of a round changes the state, but a receipt may come at any time.
+        if self.scanned_round.replace(round) == Some(round) {
+            self.note_durable();
             return Ok(());
         }
 
@@ -147,7 +156,7 @@ impl SegmentRun {
         self.entries = self.node.visit_committed(from, &mut |request| {
             self.bytes += ENTRY_BYTES;
             self.lags_since = None;
-            replica.note_request(request);
+            replica.note_request(&request.0);
             for batch in request.0.iter() {
                 if self.is_sealed && !injected(Bug::AppliedAfterSeal) {
                     return;
@@ -168,15 +177,17 @@ impl SegmentRun {
     }
 
     /// The proof covers only states that a crash does not undo.
+    #[inline]
     fn note_durable(&mut self) {
-        if self.node.is_stream_durable() {
+        if self.durable < self.committed.len() && self.node.is_stream_durable() {
             self.durable = self.committed.len();
         }
     }
 
     /// Applies the durable batches. The error is the slot before which they differ from the log.
     pub(super) fn apply<S: StateMachine>(&mut self, replica: &mut Replica<S>) -> Result<(), u64> {
-        for batch in self.committed.drain(..std::mem::take(&mut self.durable)) {
+        for _ in 0..std::mem::take(&mut self.durable) {
+            let batch = self.committed.pop_front().expect("a durable batch is committed");
             let agrees = replica.commit(self.next_slot, batch);
             self.next_slot += 1;
             if !agrees {
@@ -227,7 +238,7 @@ impl SegmentRun {
             Some(open) => open.attempt,
         };
         self.offered = Some(Offered { ids: ids().collect(), attempt });
-        self.node.handle_offer(now, Some(replica.whole_request()), attempt);
+        self.node.handle_offer(now, Some(Batches(replica.whole_request().into())), attempt);
     }
 
     /// A member with a request seals, so that it has the first request of the next segment, too.
@@ -278,6 +289,7 @@ impl SegmentRun {
     }
 
     /// The next frame. [`store`](SegmentRun::store) must have been called since the last event.
+    #[inline]
     pub(super) fn poll_transmit(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
         if self.is_sealed {
             // No later message will take the lingering ones along.

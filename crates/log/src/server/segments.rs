@@ -13,6 +13,7 @@
 use super::segment_run::{RunError, SegmentRun};
 use super::{Protocol, Server};
 use crate::batch::Batch;
+use crate::cluster::ClusterId;
 use crate::disk::Disk;
 use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
@@ -72,11 +73,16 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
     fn cluster(&mut self) -> Option<&(String, u64)> {
         if self.cluster.is_none() {
             let id = self.server.replica.charter()?.id;
-            let name = format!("{} {id} segments 1", self.server.members.cluster());
-            let digest = digest_bytes(name.as_bytes());
-            self.cluster = Some((name, digest));
+            self.name_cluster(id);
         }
         self.cluster.as_ref()
+    }
+
+    #[cold]
+    fn name_cluster(&mut self, id: ClusterId) {
+        let name = format!("{} {id} segments 1", self.server.members.cluster());
+        let digest = digest_bytes(name.as_bytes());
+        self.cluster = Some((name, digest));
     }
 
     /// Lets the run take a step, if there is one. An error stops the replica.

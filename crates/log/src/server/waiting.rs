@@ -45,6 +45,7 @@ impl Waiting {
     }
 
     /// In how long a client has to be woken.
+    #[inline]
     pub(super) fn patience(&self, now: u64) -> Duration {
         match self.ends.first() {
             _ if !self.next.is_empty() || !self.turned.is_empty() => Duration::ZERO,

@@ -14,6 +14,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let appeared = self.replica.appeared(!self.waiting.clients.is_empty());
         self.waiting.next.extend_from_slice(&appeared);
         self.waiting.recent = appeared;
+        if self.waiting.clients.is_empty() && self.waiting.next.is_empty() {
+            return false;
+        }
+
         let (ready, over) = (self.waiting.ready(), self.waiting.over(self.now));
         over.iter().for_each(|client| self.wake(*client, Wake::Over));
         ready.iter().for_each(|client| self.wake(*client, Wake::Ready));

@@ -453,8 +453,10 @@ impl World {
             world.hosts.iter().all(|host| matches!(host.error, Some(ReplicaError::Conflict { .. })))
         };
         // An idle replica may first have to catch up, and each stays to report the conflict.
+        // An algorithm may wait for the replica of the other history in each phase before that.
+        let patience = if self.orderings.is_empty() { 30 * TIMEOUT } else { 100 * TIMEOUT };
         assert!(
-            self.run_until(30 * TIMEOUT, has_stopped),
+            self.run_until(patience, has_stopped),
             "two histories go unnoticed:\n{}",
             self.describe()
         );

@@ -94,7 +94,7 @@ impl Cluster {
             TcpListener::bind(address)
                 .with_context(|| format!("cannot listen at {address}: choose another --port"))?;
         }
-        let (program, argument) = system.command();
+        let (program, arguments) = system.command();
         ensure!(program.exists(), "{} is not built", program.display());
         let dir = parent.join(format!("peerbench-{}", std::process::id()));
         fs::create_dir(&dir).with_context(|| format!("cannot create {}", dir.display()))?;
@@ -106,7 +106,7 @@ impl Cluster {
         };
         for id in 1..=REPLICAS {
             let mut command = scheduling.command(&program);
-            command.args(argument).args([
+            command.args(arguments).args([
                 "--id",
                 &id.to_string(),
                 "--peers",

@@ -17,8 +17,10 @@ pub enum System {
     /// The catalogue's `stable_log` in heardof-runtime.
     #[value(alias = "raft")]
     StableLog,
-    /// The same algorithm as the ordering of the handle.
+    /// The same algorithm as the ordering of a log, with the same threads for the clients.
     Segments,
+    /// That log with the tasks and the local replica of `handle`.
+    SegmentsLocal,
     /// Replication without consensus.
     Floor,
     /// OmniPaxos 0.2.4.
@@ -34,23 +36,24 @@ enum Program {
 }
 
 impl System {
-    /// The program of a replica, and its first argument.
-    pub fn command(self) -> (PathBuf, Option<&'static str>) {
+    /// The program of a replica, and its first arguments.
+    pub fn command(self) -> (PathBuf, &'static [&'static str]) {
         let path = match self.program() {
             Program::Example { name, .. } => project().join("target/release/examples").join(name),
             Program::Own { name, .. } => own().join("target/release").join(name),
         };
-        let argument = match self {
-            System::HandleThread => Some("--own-thread"),
-            System::Segments => Some("--stable-log"),
-            _ => None,
+        let arguments: &[&str] = match self {
+            System::HandleThread => &["--own-thread"],
+            System::Segments => &["--stable-log", "--threads"],
+            System::SegmentsLocal => &["--stable-log"],
+            _ => &[],
         };
-        (path, argument)
+        (path, arguments)
     }
 
     fn program(self) -> Program {
         match self {
-            System::Handle | System::HandleThread | System::Segments => {
+            System::Handle | System::HandleThread | System::Segments | System::SegmentsLocal => {
                 Program::Example { package: "heardof-log", name: "peer_handle" }
             }
             System::Bare => Program::Example { package: "heardof-log", name: "peer" },
@@ -71,7 +74,8 @@ impl fmt::Display for System {
             System::HandleThread => "handle, own thread",
             System::Bare => "bare replica",
             System::StableLog => "stable_log",
-            System::Segments => "handle, stable_log",
+            System::Segments => "segments",
+            System::SegmentsLocal => "segments, local",
             System::Floor => "no consensus",
             System::Omnipaxos => "OmniPaxos",
             System::Openraft => "openraft",
