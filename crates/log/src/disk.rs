@@ -404,6 +404,7 @@ impl Disk {
         let may_end = self.needs_snapshot();
         let Some((journal, _)) = &mut self.current else { return Ok(vec![]) };
         let is_continuous = journal.note_with_rounds(replica, &mut self.rounds);
+        replica.note_journaled();
         let had_rounds = journal.has_new_rounds();
         let is_last = self.is_closing && replica.snapshot_slot() < replica.applied();
         let commits = is_continuous

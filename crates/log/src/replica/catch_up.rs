@@ -82,6 +82,13 @@ impl<S: StateMachine> Replica<S> {
         self.log.retained = (min_bytes.max(state_bytes / SHARE) as usize) << usize::from(is_sent);
     }
 
+    /// The journal has read the log. Later slots are retained until the next call: an algorithm may
+    /// commit more at once than is usually retained.
+    #[inline]
+    pub(crate) fn note_journaled(&mut self) {
+        self.log.unjournaled = Some(0);
+    }
+
     /// Another replica has sent what a slot has decided.
     pub fn learn(&mut self, slot: u64, batch: Batch) {
         if let Some(k) = slot.checked_sub(self.applied).filter(|k| *k < 4 * WINDOW) {

@@ -107,11 +107,13 @@ pub(super) struct Log {
     slots: usize,
     /// How many bytes are kept.
     pub retained: usize,
+    /// How many of the last slots a journal has yet to read. They are kept whatever their size.
+    pub(super) unjournaled: Option<usize>,
 }
 
 impl Default for Log {
     fn default() -> Log {
-        Log { blocks: VecDeque::new(), slots: 0, retained: RETAINED }
+        Log { blocks: VecDeque::new(), slots: 0, retained: RETAINED, unjournaled: None }
     }
 }
 
@@ -135,7 +137,9 @@ impl Log {
         let block = BLOCK.min(self.retained / MIN_BLOCKS);
         if self.blocks.back().is_none_or(|last| last.bytes.len() + slot.len() > block) {
             let mut next = Block::default();
-            while self.blocks.len() > self.retained / block {
+            while self.blocks.len() > self.retained / block
+                && self.slots - self.blocks[0].ends.len() >= self.unjournaled.unwrap_or(0)
+            {
                 next = self.blocks.pop_front().expect("there are some");
                 self.slots -= next.ends.len();
                 next.bytes.clear();
@@ -150,6 +154,7 @@ impl Log {
         last.ends.push(last.bytes.len() as u32);
         last.histories.push(before);
         self.slots += 1;
+        self.unjournaled = self.unjournaled.map(|count| count + 1);
     }
 
     /// The hash of the log without its last `back` slots, if these are retained.
@@ -190,6 +195,17 @@ impl Block {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn slots_stay_until_the_journal_has_them() {
+        let mut log = Log { retained: 1600, unjournaled: Some(0), ..Log::default() };
+        (0..50).for_each(|_| log.push(&[0; 100], None));
+        assert_eq!(log.len(), 50);
+
+        log.unjournaled = Some(0);
+        log.push(&[0; 100], None);
+        assert_eq!(log.len(), 17);
+    }
 
     #[test]
     fn the_log_is_the_last_slots() {
