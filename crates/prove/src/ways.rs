@@ -53,6 +53,39 @@ impl FromStr for Way {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::condition::{Condition, ConditionKind, Problem};
+    use crate::prove::{Settings, Verdict, prove};
+    use crate::solver::{Choice, locate};
+    use crate::term::Terms;
+
+    #[test]
+    #[ignore = "slow"]
+    fn no_way_proves_a_false_condition() {
+        if let Err(error) = locate(&Choice::Z3) {
+            return heardof_test_support::not_tested(error);
+        }
+        let ways: Ways = known()
+            .map(|(attempt, shares)| (format!("{attempt:?}"), Way { attempt, shares, pass: 0 }))
+            .collect();
+        let mut terms = Terms::new();
+        let goal = terms.bool(false);
+        let condition = |name: &String| Condition {
+            name: name.clone(),
+            kind: ConditionKind::Property,
+            hypotheses: vec![],
+            goal,
+            steps: vec![],
+            missing: vec![],
+        };
+        let conditions = ways.keys().map(condition).collect();
+        let problem = Problem { terms, conditions, assumed: vec![], uncovered: vec![], ways };
+        let settings =
+            Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads: 1 };
+
+        for proof in prove(&problem, &settings, &|_| ()).expect("the solver answers") {
+            assert!(matches!(proof.verdict, Verdict::Refuted(_)), "{}", proof.name);
+        }
+    }
 
     #[test]
     fn a_way_is_a_line() {

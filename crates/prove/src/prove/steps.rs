@@ -35,6 +35,11 @@ impl<'a> Steps<'a> {
         settings: &Settings,
         solvers: &mut [Solver; 2],
     ) -> Result<Result<Verdict, String>, SolverError> {
+        // A remembered way may ask for the steps of a condition that has none.
+        if steps.is_empty() {
+            return Ok(Err("the condition has no steps".into()));
+        }
+
         let mut proofs = vec![None; steps.len()];
         for waits in [false, true] {
             for (step, proof) in steps.iter().zip(&mut proofs).filter(|(_, proof)| proof.is_none())
