@@ -449,6 +449,7 @@ impl World {
         write(self, 1);
         let kept = data_files(&lock(&self.hosts[0].volume));
         self.start(0);
+        let before = self.hosts[0].view();
         let has_stopped = |world: &World| {
             world.hosts.iter().all(|host| matches!(host.error, Some(ReplicaError::Conflict { .. })))
         };
@@ -461,11 +462,18 @@ impl World {
             self.describe()
         );
         let after = lock(&self.hosts[0].volume).files();
-        assert!(
-            after.contains_key("diverged")
-                && kept.iter().all(|(name, data)| after.get(name) == Some(data)),
-            "a history is not kept"
-        );
+        assert!(after.contains_key("diverged"), "a conflict is not recorded");
+        if kept.iter().all(|(name, data)| after.get(name) == Some(data)) {
+            return;
+        }
+
+        // The rounds of an algorithm have filled the journal, and a snapshot has replaced the files.
+        self.count("snapshots before a conflict");
+        lock(&self.hosts[0].volume).set_file("diverged", None);
+        self.start(0);
+        let after = self.hosts[0].view();
+        assert!(self.hosts[0].is_running() && after.history.is_some(), "a history is lost");
+        assert_eq!((after.applied, after.history), (before.applied, before.history));
     }
 }
 

@@ -9,6 +9,7 @@ use crate::segment::{Marker, Segment};
 use crate::{Applied, Batch, Entry, Member, Members, Replica, RequestId, StateMachine};
 use heardof_linear::{Object, Operation, broken};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::num::NonZeroU64;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -20,6 +21,8 @@ pub type Coverage = BTreeMap<&'static str, u64>;
 pub(super) struct View {
     pub(super) incarnation: u64,
     pub(super) applied: u64,
+    /// The hash of the applied slots.
+    pub(super) history: Option<NonZeroU64>,
     pub(super) epoch: u64,
     pub(super) votes: bool,
     pub(super) leader: usize,
@@ -35,6 +38,7 @@ impl View {
         View {
             incarnation: replica.incarnation(),
             applied: replica.applied(),
+            history: replica.history_before(replica.applied()),
             epoch: replica.epoch(),
             votes: replica.is_member() && !replica.has_left_epoch(),
             leader: replica
