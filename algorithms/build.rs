@@ -9,8 +9,15 @@
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
+const IS_MINIMAL: bool = cfg!(all(feature = "minimal", not(feature = "all")));
+
 fn main() {
     println!("cargo:rerun-if-changed=src");
+    println!("cargo:rustc-check-cfg=cfg(minimal)");
+    if IS_MINIMAL {
+        println!("cargo:rustc-cfg=minimal");
+    }
+
     let source =
         PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("cargo says where the package is"))
             .join("src");
@@ -20,10 +27,7 @@ fn main() {
     for folder in ["newcomer", "published"] {
         let mut modules = String::new();
         for (name, path) in files(&source.join(folder), "rs") {
-            modules += &format!(
-                "#[path = {path:?}]\npub mod {name};\npub use {name}::{};\n",
-                type_of(&name)
-            );
+            modules += &declaration(&name, &path);
             texts.push((format!("{folder}/{name}"), path));
         }
         for (name, patch) in files(&source.join(folder), "patch") {
@@ -35,10 +39,7 @@ fn main() {
             write(&path, &text);
             let module = target.join(format!("{name}.module.rs"));
             write(&module, &format!("{text}\n{items}"));
-            modules += &format!(
-                "#[path = {module:?}]\npub mod {name};\npub use {name}::{};\n",
-                type_of(&name)
-            );
+            modules += &declaration(&name, &module);
             texts.push((format!("{folder}/{name}"), path));
         }
         write(&target.join(format!("{folder}.rs")), &modules);
@@ -54,6 +55,21 @@ fn main() {
              &str)] = &[\n{rows}];\n"
         ),
     );
+}
+
+/// Declares the module of a wrong variant. A minimal build has only its constant `WHY`.
+fn declaration(name: &str, path: &Path) -> String {
+    if !IS_MINIMAL {
+        let algorithm = type_of(name);
+        return format!("#[path = {path:?}]\npub mod {name};\npub use {name}::{algorithm};\n");
+    }
+
+    let text = read(path);
+    let (why, _) = text
+        .split_once("pub const WHY")
+        .and_then(|(_, rest)| rest.split_once("\";"))
+        .unwrap_or_else(|| panic!("{name}: expected `pub const WHY: &str = \"..\";`"));
+    format!("#[doc(hidden)]\npub mod {name} {{ pub const WHY{why}\"; }}\n")
 }
 
 /// The text of the variant `name`.

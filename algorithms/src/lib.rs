@@ -1,113 +1,135 @@
 //! Every algorithm written once, each file with its specification and invariants. The catalogue
 //! makes a program of them.
 
-pub mod abd;
-pub mod ate;
-pub mod ben_or;
-pub mod bosco;
-pub mod bracha_broadcast;
-pub mod byzantine_ben_or;
-pub mod chandra_toueg;
-pub mod coordinated_uniform_voting;
-pub mod eager_broadcast;
-pub mod eig_byz;
-pub mod failure_detector;
-pub mod flood_min;
-pub mod flood_set;
-pub mod flooding_commit;
-pub mod game_of_life;
+// The log and the program `heardof` link these. Of the others they need at most the texts.
 pub mod hotstuff;
-pub mod k_set_collect;
-pub mod k_set_early_stopping;
-pub mod k_set_flood_min;
-pub mod k_set_smallest;
-pub mod kafka_replication;
 pub mod last_voting;
-pub mod lattice_agreement;
-pub mod leader_election;
-pub mod midpoint;
-pub mod multi_paxos;
-pub mod new_algorithm;
 pub mod newcomer;
 pub mod one_third_rule;
-pub mod or_set;
-pub mod pbft_normal;
-pub mod pbft_view_change;
-pub mod phase_king;
 pub mod published;
 pub mod raft;
-pub mod raft_membership;
-pub mod recover_by_quorum;
-pub mod segment_chain;
-pub mod select_mean;
-pub mod short_last_voting;
-pub mod simple_coordinated_voting;
 pub mod slot_voting;
 pub mod stable_log;
+
+#[cfg(not(minimal))]
+pub mod abd;
+#[cfg(not(minimal))]
+pub mod ate;
+#[cfg(not(minimal))]
+pub mod ben_or;
+#[cfg(not(minimal))]
+pub mod bosco;
+#[cfg(not(minimal))]
+pub mod bracha_broadcast;
+#[cfg(not(minimal))]
+pub mod byzantine_ben_or;
+#[cfg(not(minimal))]
+pub mod chandra_toueg;
+#[cfg(not(minimal))]
+pub mod coordinated_uniform_voting;
+#[cfg(not(minimal))]
+pub mod eager_broadcast;
+#[cfg(not(minimal))]
+pub mod eig_byz;
+#[cfg(not(minimal))]
+pub mod failure_detector;
+#[cfg(not(minimal))]
+pub mod flood_min;
+#[cfg(not(minimal))]
+pub mod flood_set;
+#[cfg(not(minimal))]
+pub mod flooding_commit;
+#[cfg(not(minimal))]
+pub mod game_of_life;
+#[cfg(not(minimal))]
+pub mod k_set_collect;
+#[cfg(not(minimal))]
+pub mod k_set_early_stopping;
+#[cfg(not(minimal))]
+pub mod k_set_flood_min;
+#[cfg(not(minimal))]
+pub mod k_set_smallest;
+#[cfg(not(minimal))]
+pub mod kafka_replication;
+#[cfg(not(minimal))]
+pub mod lattice_agreement;
+#[cfg(not(minimal))]
+pub mod leader_election;
+#[cfg(not(minimal))]
+pub mod midpoint;
+#[cfg(not(minimal))]
+pub mod multi_paxos;
+#[cfg(not(minimal))]
+pub mod new_algorithm;
+#[cfg(not(minimal))]
+pub mod or_set;
+#[cfg(not(minimal))]
+pub mod pbft_normal;
+#[cfg(not(minimal))]
+pub mod pbft_view_change;
+#[cfg(not(minimal))]
+pub mod phase_king;
+#[cfg(not(minimal))]
+pub mod raft_membership;
+#[cfg(not(minimal))]
+pub mod recover_by_quorum;
+#[cfg(not(minimal))]
+pub mod segment_chain;
+#[cfg(not(minimal))]
+pub mod select_mean;
+#[cfg(not(minimal))]
+pub mod short_last_voting;
+#[cfg(not(minimal))]
+pub mod simple_coordinated_voting;
+#[cfg(not(minimal))]
 pub mod tendermint;
+#[cfg(not(minimal))]
 pub mod terminating_broadcast;
+#[cfg(not(minimal))]
 pub mod theta_clock;
+#[cfg(not(minimal))]
 pub mod three_phase_commit;
+#[cfg(not(minimal))]
 pub mod token_ring;
+#[cfg(not(minimal))]
 pub mod two_phase_commit;
+#[cfg(not(minimal))]
 pub mod uniform_voting;
+#[cfg(not(minimal))]
 pub mod ute;
+#[cfg(not(minimal))]
 pub mod vector_consensus;
+#[cfg(not(minimal))]
 pub mod viewstamped_replication;
+#[cfg(not(minimal))]
 pub mod zab;
 
-pub use abd::Abd;
-pub use ate::Ate;
-pub use ben_or::BenOr;
-pub use bosco::Bosco;
-pub use bracha_broadcast::BrachaBroadcast;
-pub use byzantine_ben_or::ByzantineBenOr;
-pub use chandra_toueg::ChandraToueg;
-pub use coordinated_uniform_voting::CoordinatedUniformVoting;
-pub use eager_broadcast::EagerBroadcast;
-pub use eig_byz::EigByz;
-pub use failure_detector::FailureDetector;
-pub use flood_min::FloodMin;
-pub use flood_set::FloodSet;
-pub use flooding_commit::FloodingCommit;
-pub use game_of_life::GameOfLife;
 pub use hotstuff::Hotstuff;
-pub use k_set_collect::KSetCollect;
-pub use k_set_early_stopping::KSetEarlyStopping;
-pub use k_set_flood_min::KSetFloodMin;
-pub use k_set_smallest::KSetSmallest;
-pub use kafka_replication::KafkaReplication;
 pub use last_voting::LastVoting;
-pub use lattice_agreement::LatticeAgreement;
-pub use leader_election::LeaderElection;
-pub use midpoint::Midpoint;
-pub use multi_paxos::MultiPaxos;
-pub use new_algorithm::NewAlgorithm;
 pub use one_third_rule::OneThirdRule;
-pub use or_set::OrSet;
-pub use pbft_normal::PbftNormal;
-pub use pbft_view_change::PbftViewChange;
-pub use phase_king::PhaseKing;
 pub use raft::Raft;
-pub use raft_membership::RaftMembership;
-pub use recover_by_quorum::RecoverByQuorum;
-pub use segment_chain::SegmentChain;
-pub use select_mean::SelectMean;
-pub use short_last_voting::ShortLastVoting;
-pub use simple_coordinated_voting::SimpleCoordinatedVoting;
 pub use slot_voting::SlotVoting;
 pub use stable_log::StableLog;
-pub use tendermint::Tendermint;
-pub use terminating_broadcast::TerminatingBroadcast;
-pub use theta_clock::ThetaClock;
-pub use three_phase_commit::ThreePhaseCommit;
-pub use token_ring::TokenRing;
-pub use two_phase_commit::TwoPhaseCommit;
-pub use uniform_voting::UniformVoting;
-pub use ute::Ute;
-pub use vector_consensus::VectorConsensus;
-pub use viewstamped_replication::ViewstampedReplication;
-pub use zab::Zab;
+
+#[cfg(not(minimal))]
+pub use {
+    abd::Abd, ate::Ate, ben_or::BenOr, bosco::Bosco, bracha_broadcast::BrachaBroadcast,
+    byzantine_ben_or::ByzantineBenOr, chandra_toueg::ChandraToueg,
+    coordinated_uniform_voting::CoordinatedUniformVoting, eager_broadcast::EagerBroadcast,
+    eig_byz::EigByz, failure_detector::FailureDetector, flood_min::FloodMin, flood_set::FloodSet,
+    flooding_commit::FloodingCommit, game_of_life::GameOfLife, k_set_collect::KSetCollect,
+    k_set_early_stopping::KSetEarlyStopping, k_set_flood_min::KSetFloodMin,
+    k_set_smallest::KSetSmallest, kafka_replication::KafkaReplication,
+    lattice_agreement::LatticeAgreement, leader_election::LeaderElection, midpoint::Midpoint,
+    multi_paxos::MultiPaxos, new_algorithm::NewAlgorithm, or_set::OrSet, pbft_normal::PbftNormal,
+    pbft_view_change::PbftViewChange, phase_king::PhaseKing, raft_membership::RaftMembership,
+    recover_by_quorum::RecoverByQuorum, segment_chain::SegmentChain, select_mean::SelectMean,
+    short_last_voting::ShortLastVoting, simple_coordinated_voting::SimpleCoordinatedVoting,
+    tendermint::Tendermint, terminating_broadcast::TerminatingBroadcast, theta_clock::ThetaClock,
+    three_phase_commit::ThreePhaseCommit, token_ring::TokenRing, two_phase_commit::TwoPhaseCommit,
+    uniform_voting::UniformVoting, ute::Ute, vector_consensus::VectorConsensus,
+    viewstamped_replication::ViewstampedReplication, zab::Zab,
+};
 
 include!(concat!(env!("OUT_DIR"), "/texts.rs"));
 

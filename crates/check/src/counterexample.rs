@@ -16,6 +16,7 @@ use crate::step::{Draw, Draws, Obstacle, Situation, Stepper, Viewed, sort_free};
 use heardof_core::machine::{Machine, Moment, Stuck};
 use heardof_core::mailbox::{Mailbox, Tape};
 use heardof_core::{Datum, Map, Phase, Pid, Set};
+use heardof_lean::LeanSort;
 use std::cell::Cell;
 
 /// A run that ends in a violation.
@@ -354,7 +355,7 @@ impl Stepper<'_> {
                     });
                 }
             }
-            mine.sort_by_key(|a| std::cmp::Reverse(a.calm(byzantine)));
+            mine.lean_sort_by_key(|a| std::cmp::Reverse(a.calm(byzantine)));
             let independent = rule.rule.is_local() && !self.set.facts.uses_kernel;
             if independent {
                 let mut seen = vec![];

@@ -9,6 +9,7 @@ use crate::scope::{Scope, describe, ranges};
 use crate::text::Facts;
 use heardof_core::ir::{Algorithm, schedule};
 use heardof_core::{Bounds, Datum, Sort};
+use heardof_lean::LeanCollect;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
@@ -171,11 +172,13 @@ fn within_or_among(sort: &Sort, bounds: &Bounds, values: &[&Datum]) -> Vec<Strin
 
     let mut found: BTreeMap<String, BTreeSet<i128>> = BTreeMap::new();
     for sort in number_sorts(sort) {
-        found
-            .insert(sort.to_string(), domain::enumerated(&sort, bounds).take(MAX_VALUES).collect());
+        found.insert(
+            sort.to_string(),
+            domain::enumerated(&sort, bounds).take(MAX_VALUES).lean_collect(),
+        );
     }
     if sort.has_vec() {
-        found.insert(LENGTHS.into(), (0..=bounds.length() as i128).collect());
+        found.insert(LENGTHS.into(), (0..=bounds.length() as i128).lean_collect());
     }
     for value in values {
         visit(value, sort, &mut |part, sort| {

@@ -8,6 +8,7 @@ use crate::step::{Stepper, StuckAt};
 use heardof_core::ir::SpecKind;
 use heardof_core::machine::Stuck;
 use heardof_core::{Datum, Pid};
+use heardof_lean::LeanCollect;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -227,7 +228,7 @@ pub fn explore(
         .enumerate()
         .filter(|(k, _)| explored.admitted >> k & 1 == 1)
         .flat_map(|(_, specs)| specs);
-    explored.examined = of_states.chain(of_steps).copied().collect();
+    explored.examined = of_states.chain(of_steps).copied().lean_collect();
     explored.depth = depths.iter().copied().max().unwrap_or(0) as usize;
     Ok(Some(explored))
 }

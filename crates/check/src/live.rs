@@ -28,6 +28,7 @@ use crate::step::Stepper;
 use cycle::recurring;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::typed::Constructor;
+use heardof_lean::LeanSort;
 use std::collections::BTreeSet;
 
 /// The rules of a good phase, one for each stage, round by round; and of any phase.
@@ -501,7 +502,7 @@ impl Liveness {
         if self.blocked[0] == 0 && !uses_round {
             self.blocked[0] = told;
         }
-        untold.sort_by_key(|(_, certain)| !certain);
+        untold.lean_sort_by_key(|(_, certain)| !certain);
         for (state, certain) in untold {
             for spec in terminations {
                 if !all_hold(

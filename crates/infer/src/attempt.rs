@@ -9,6 +9,7 @@ use crate::budget::Budget;
 use crate::naming::Function;
 use crate::source::{extended, joined};
 use heardof_core::ir::Algorithm;
+use heardof_lean::LeanCollect;
 use heardof_prove::condition::{Condition, Hypothesis};
 use heardof_prove::lower::lower_within;
 use heardof_prove::origin::Origin;
@@ -71,7 +72,7 @@ impl<'a> Prover<'a> {
             .filter_map(|requirement| Some((requirement, inferred(&requirement.name)?)));
         let owners: BTreeMap<&str, &Function> = owners
             .flat_map(|(r, function)| r.conditions.iter().map(move |c| (c.as_str(), function)))
-            .collect();
+            .lean_collect();
         let key = |condition: &Condition| {
             let body = owners.get(condition.name.as_str()).map(|function| function.body.clone());
             (condition.name.clone(), body.unwrap_or_default())

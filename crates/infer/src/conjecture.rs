@@ -7,6 +7,7 @@ use crate::finite::Size;
 use crate::rows::Literal;
 use crate::search::{ClauseId, Item, Level, Search};
 use crate::system::{MAX_PROCESSES, System};
+use heardof_lean::{LeanCollect, LeanSort};
 use heardof_prove::condition::ConditionKind;
 use heardof_prove::lower::open::OpenGoal;
 use std::collections::{BTreeMap, BTreeSet};
@@ -51,7 +52,7 @@ impl Conjecture {
             .filter(|(_, items)| !items.is_empty())
             .flat_map(|(names, _)| names)
             .map(String::as_str)
-            .collect()
+            .lean_collect()
     }
 }
 
@@ -93,7 +94,9 @@ impl<'a> Conjecturer<'a> {
             }
         }
         // Definedness comes first, because the formulas of a round say nothing true without it.
-        groups.sort_by_key(|((is_liveness, requirement), _)| (*is_liveness, requirement.is_some()));
+        groups.lean_sort_by_key(|((is_liveness, requirement), _)| {
+            (*is_liveness, requirement.is_some())
+        });
         Conjecturer {
             system,
             budget,
@@ -192,6 +195,6 @@ impl<'a> Conjecturer<'a> {
             .goals
             .iter()
             .filter(|goal| goal.condition.kind != ConditionKind::Liveness && !is_implied(goal));
-        goals.map(|goal| goal.requirement.clone()).collect()
+        goals.map(|goal| goal.requirement.clone()).lean_collect()
     }
 }

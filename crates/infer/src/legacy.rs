@@ -1,5 +1,5 @@
 //! The parts of a search by templates. Nothing in the project calls them; they remain because they
-//! are public API.
+//! are public API. Their functions are `#[inline]`, so that only a caller compiles them.
 
 pub mod arena;
 mod build;

@@ -15,6 +15,7 @@ use crate::naming::{self, Function};
 use crate::rows::{Allowed, Grammar, Literal};
 use crate::system::System;
 use heardof_core::ir::Algorithm;
+use heardof_lean::LeanSort;
 use heardof_prove::lower::open::OpenGoal;
 use heardof_prove::origin::Origin;
 use heardof_prove::term::Term;
@@ -118,7 +119,7 @@ impl Search<'_> {
                 lemmas.push(self.exclude(instance, *round, limit, &condition.name)?);
             }
         }
-        lemmas.sort_by_key(|lemma| self.grammar.cost(lemma));
+        lemmas.lean_sort_by_key(|lemma| self.grammar.cost(lemma));
         for position in (0..lemmas.len()).rev() {
             let lemma = lemmas.remove(position);
             if !self

@@ -11,6 +11,7 @@ use crate::rows::Literal;
 use crate::rust::{self, mentions};
 use heardof_core::describe::snake_case;
 use heardof_core::ir::Algorithm;
+use heardof_lean::LeanCollect;
 use layout::Body;
 use std::collections::BTreeSet;
 
@@ -145,7 +146,7 @@ impl<'a> Clause<'a> {
             }
         }
         let definitions: BTreeSet<&String> =
-            self.conclusions.iter().filter_map(|(atom, _)| atom.definition.as_ref()).collect();
+            self.conclusions.iter().filter_map(|(atom, _)| atom.definition.as_ref()).lean_collect();
         definitions.into_iter().for_each(|definition| body.wrap(definition));
         body
     }

@@ -17,6 +17,7 @@ use crate::source::{extended, joined};
 use crate::system::System;
 use crate::{End, Found, Left, Settings};
 use heardof_core::ir::Algorithm;
+use heardof_lean::LeanCollect;
 use heardof_prove::solver::SolverError;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -172,7 +173,8 @@ impl Refiner<'_> {
 
     /// Tells the search what the prover could not prove. Returns whether that changes anything.
     fn feed_back(&mut self, candidate: &Candidate) -> bool {
-        let sizes: BTreeSet<u32> = candidate.open.iter().filter_map(|open| open.refuted).collect();
+        let sizes: BTreeSet<u32> =
+            candidate.open.iter().filter_map(|open| open.refuted).lean_collect();
         if sizes.into_iter().any(|n| self.conjecturer.enlarge(n)) {
             return true;
         }

@@ -8,6 +8,7 @@
 //! Example: with the atoms a, b, c, the clause `!a || c` excludes the row 110 and allows 010
 //! and 111.
 
+use heardof_lean::LeanSort;
 use rustc_hash::FxHashSet;
 
 /// The most branches of the search for one row. Beyond them it answers with the best clause so far.
@@ -177,7 +178,7 @@ impl<'a> Target<'a> {
             sizes.push((size, other));
         }
         *work += (allowed.rows.len() * (4 + permitted.len()) / 16) as u64;
-        sizes.sort_by_key(|(size, _)| *size);
+        sizes.lean_sort_by_key(|(size, _)| *size);
         let mut differences = Vec::with_capacity(sizes.len() * permitted.len());
         sizes
             .into_iter()

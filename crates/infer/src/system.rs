@@ -9,6 +9,7 @@ use crate::rows::{Grammar, Literal};
 use crate::rust;
 use heardof_core::ir::{Algorithm, SpecText};
 use heardof_core::typed::Typed;
+use heardof_lean::LeanSort;
 use heardof_prove::lower::open::{Open, open};
 use heardof_prove::term::{Sort, Term, TermNode};
 use std::collections::BTreeSet;
@@ -39,7 +40,7 @@ impl System {
         };
         let mut atoms = atoms(&typed, &open(algorithm, 0)?, span, &is_valid);
         if atoms.len() > MAX_ATOMS {
-            atoms.sort_by_key(|atom| {
+            atoms.lean_sort_by_key(|atom| {
                 atom.costs.iter().flatten().map(|(cost, tier)| (*tier, *cost)).min()
             });
             atoms.truncate(MAX_ATOMS);

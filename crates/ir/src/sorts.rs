@@ -28,6 +28,7 @@ mod ty;
 pub mod typing;
 mod written;
 
+use heardof_lean::LeanCollect;
 use heardof_model::datum::Sort;
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::ascription::{self, Ascription, Erased};
@@ -326,11 +327,11 @@ impl<'a> Inference<'a> {
                 .generics
                 .iter()
                 .map(|(name, _, sort)| (name.clone(), sort.clone()))
-                .collect(),
+                .lean_collect(),
             methods: callable(algorithm)
                 .filter(|f| f.params.first().is_some_and(|p| p == "self"))
                 .map(|f| f.name.clone())
-                .collect(),
+                .lean_collect(),
             ..Self::around(
                 [&algorithm.state, &algorithm.parameters, &algorithm.request],
                 solver,
@@ -342,7 +343,7 @@ impl<'a> Inference<'a> {
         inference.array_elements = sorts.flat_map(collections::array_elements).collect();
         inference.resolution.changing = callable(algorithm)
             .map(|f| (f.name.as_str(), reserved::changed_parameters(f)))
-            .collect();
+            .lean_collect();
         inference
     }
 
@@ -363,7 +364,7 @@ impl<'a> Inference<'a> {
                 parameters: Ty::of(parameters),
                 request: Ty::of(request),
             },
-            methods: signatures.keys().cloned().collect(),
+            methods: signatures.keys().cloned().lean_collect(),
             signatures,
             vars: vec![],
             function: String::new(),
@@ -391,7 +392,7 @@ impl<'a> Inference<'a> {
             .iter()
             .filter(|d| d.is == Demand::Order)
             .filter_map(|d| solver.sort(&d.of, &structs));
-        resolution.ordered = ordered.collect::<BTreeSet<Sort>>().into_iter().collect();
+        resolution.ordered = ordered.lean_collect::<BTreeSet<Sort>>().into_iter().collect();
         resolution.literals = literals.iter().map(|(_, ty, ..)| solver.settled(ty)).collect();
         Resolution { structs, ..resolution }
     }

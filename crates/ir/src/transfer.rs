@@ -51,6 +51,7 @@ use crate::typed::{
     Builtin, Effects, Expr, Function, Node, Pattern, Spec, SystemOp, Ty, Typed, Variable,
 };
 use handed::{Alternative, alternatives};
+use heardof_lean::LeanCollect;
 use heardof_model::ir::{Algorithm, Boundary, Op, Speaks, SpecKind, SpecText};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -194,7 +195,7 @@ impl<'a> Reading<'a> {
         let fields = typed.source.fields.iter().map(|f| f.name);
         let constant = fields
             .filter(|f| !typed.rounds.iter().any(|r| assigns(&r.update, &state, f)))
-            .collect();
+            .lean_collect();
         let (mut once, mut growing) = (BTreeMap::new(), BTreeMap::new());
         for spec in
             typed.specs.iter().filter(|s| s.kind == SpecKind::Property && s.speaks == Speaks::Step)

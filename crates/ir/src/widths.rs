@@ -13,6 +13,7 @@
 #![allow(deprecated, reason = "these functions use each other")]
 
 use crate::sorts::{SortError, calculates, resolve};
+use heardof_lean::LeanCollect;
 use heardof_model::datum::Sort;
 use heardof_model::ir::ascription::Ascription;
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Op};
@@ -46,7 +47,12 @@ pub fn with_widths(algorithm: &Algorithm) -> Result<Option<Algorithm>, SortError
 pub fn calculated(algorithm: &Algorithm) -> Result<BTreeSet<Sort>, SortError> {
     let resolution = resolve(algorithm)?;
     let results = calculations(algorithm, usize::MAX)?.into_iter().filter_map(|(_, sort)| sort);
-    Ok(resolution.literals.iter().filter_map(|ty| resolution.sort(ty)).chain(results).collect())
+    Ok(resolution
+        .literals
+        .iter()
+        .filter_map(|ty| resolution.sort(ty))
+        .chain(results)
+        .lean_collect())
 }
 
 /// Whether a process may count without a practical bound: it adds in a word of 32 bits or more.

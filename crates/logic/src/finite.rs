@@ -41,6 +41,7 @@ use crate::keys::{self, Classes};
 use crate::solver::{Answer, Solver, SolverError};
 use crate::term::{Fun, Sort, Term, TermNode, Terms};
 use expand::{Expander, Scope, Short};
+use heardof_lean::{LeanCollect, LeanSort};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::ops::Range;
@@ -184,7 +185,7 @@ pub fn resume(
 fn universes(terms: &Terms, formulas: &[Term], sizes: &Sizes) -> Vec<Scope> {
     let mut all: Vec<Scope> =
         (sizes.from.max(1)..=sizes.to).flat_map(|n| scopes(terms, formulas, n)).collect();
-    all.sort_by_key(|scope| scope.short.as_ref().map_or(i64::MAX, |short| short.longest));
+    all.lean_sort_by_key(|scope| scope.short.as_ref().map_or(i64::MAX, |short| short.longest));
     all
 }
 
@@ -250,9 +251,9 @@ fn scopes(terms: &Terms, formulas: &[Term], n: u32) -> Vec<Scope> {
             }
         })
         .collect();
-    let mut numbers: BTreeSet<i64> = (-1..=i64::from(n) + 1).collect();
+    let mut numbers: BTreeSet<i64> = (-1..=i64::from(n) + 1).lean_collect();
     numbers.extend(mentioned.numerals.iter().flat_map(|&k| [k - 1, k, k + 1]));
-    let numbers: BTreeSet<i64> = numbers.into_iter().take(MOST_NUMBERS).collect();
+    let numbers: BTreeSet<i64> = numbers.into_iter().take(MOST_NUMBERS).lean_collect();
     let scope = |opaque: Vec<u32>, bounded: bool| {
         // Of numbers, values of the system only: what is counted follows from them.
         let symbol = |fun: &&Fun| terms.symbol(**fun);
@@ -284,7 +285,7 @@ fn scopes(terms: &Terms, formulas: &[Term], n: u32) -> Vec<Scope> {
             // limits of types.
             let largest =
                 numbers.range(..=MOST_SHORT_NUMBER).last().copied().unwrap_or(0).max(longest + 1);
-            short.frame.numbers = (-1..=largest).collect();
+            short.frame.numbers = (-1..=largest).lean_collect();
             scopes.push(short);
         }
     }

@@ -45,6 +45,7 @@ use crate::solver::{Answer, Solver, SolverError};
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use count::LastResort;
 use emit::Emitter;
+use heardof_lean::{LeanCollect, LeanSort};
 use instances::{Bounds, Instance, Instances, Rank};
 use model::{Model, Value};
 pub use needed::{needed, needed_parts};
@@ -365,7 +366,7 @@ impl<'a> Engine<'a> {
 
     /// The false instances of the lowest cost.
     fn assert_instances(&mut self, mut falsified: Vec<(Rank, Instance)>) {
-        falsified.sort();
+        falsified.lean_sort();
         let lowest = falsified[0].0;
         let mut of_clause: BTreeMap<usize, usize> = BTreeMap::new();
         for (_, instance) in falsified.into_iter().take_while(|&(cost, _)| cost == lowest) {
@@ -454,7 +455,9 @@ fn number(sort: Sort, text: &str, numbers: &mut BTreeMap<(Sort, String), Value>)
 /// Symbols with the name of another and a mark behind it are its copies after the round.
 fn unprimed(terms: &Terms) -> BTreeMap<Fun, Fun> {
     let primed = terms.symbols().filter(|(_, s)| s.role == Role::Primed);
-    primed.filter_map(|(fun, s)| Some((fun, terms.find(s.name.trim_end_matches('_'))?))).collect()
+    primed
+        .filter_map(|(fun, s)| Some((fun, terms.find(s.name.trim_end_matches('_'))?)))
+        .lean_collect()
 }
 
 /// The classes of the numbers in the clauses, if there are collections.

@@ -10,6 +10,7 @@
 //! and `term` are another.
 
 use crate::term::{Fun, Role, Sort, Symbol, Term, TermNode, Terms, Var};
+use heardof_lean::LeanCollect;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Whether a collection occurs in the formulas.
@@ -96,7 +97,7 @@ impl Classes {
     }
 
     fn join(&mut self, places: impl IntoIterator<Item = Place>) -> Option<Place> {
-        let roots: BTreeSet<Place> = places.into_iter().map(|place| self.of(place)).collect();
+        let roots: BTreeSet<Place> = places.into_iter().map(|place| self.of(place)).lean_collect();
         let first = *roots.first()?;
         self.parents.extend(roots.into_iter().skip(1).map(|root| (root, first)));
         Some(first)

@@ -100,7 +100,7 @@ impl Reasons {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::mutants::{Kill, KillKind, Row};
+    use crate::{Kill, KillKind, Row};
 
     fn row(id: &str, killed: bool, undecided: bool) -> Row {
         let kills = if killed {

@@ -28,6 +28,7 @@ use crate::clause::Clauses;
 use crate::condition::Condition;
 use crate::ground::{Fact, Lemma, Why, probe};
 use crate::term::{Fun, Role, Symbol, Term, TermNode, Terms, Var};
+use heardof_lean::LeanCollect;
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
@@ -124,7 +125,7 @@ fn names(terms: &Terms, clauses: Option<&Clauses>) -> BTreeMap<Fun, String> {
         *k += 1;
         (fun, format!("{stem}{}", *k - 1))
     };
-    first.into_iter().chain(second).map(&mut name).collect()
+    first.into_iter().chain(second).map(&mut name).lean_collect()
 }
 
 /// The name of the probe in certificates.

@@ -22,6 +22,7 @@ use crate::limit::Limits;
 use crate::solver::{self, Choice, Solver, SolverError};
 use crate::term::{Term, Terms};
 use crate::ways::Way;
+use heardof_lean::LeanSort;
 use queue::{Queue, Turn};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -300,7 +301,7 @@ fn longest_first(problem: &Problem) -> Vec<usize> {
         problem.ways.get(&condition.name).map_or(Duration::ZERO, |way| way.time())
     };
     let mut order: Vec<usize> = (0..problem.conditions.len()).collect();
-    order.sort_by_key(|&k| Reverse(time(&problem.conditions[k])));
+    order.lean_sort_by_key(|&k| Reverse(time(&problem.conditions[k])));
     order
 }
 

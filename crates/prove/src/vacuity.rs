@@ -15,6 +15,7 @@ use crate::prove::{self, Settings, Verdict};
 use crate::solver::{self, Solver, SolverError};
 use crate::term::Term;
 use crate::ways::Ways;
+use heardof_lean::LeanSort;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -63,7 +64,7 @@ pub fn consistency(
         own.iter().map(|c| c.hypotheses.iter().map(|h| h.formula).collect()).collect()
     };
     let mut sets: Vec<BTreeSet<Term>> = problem.conditions.iter().flat_map(parts).collect();
-    sets.sort_by(|a, b| b.len().cmp(&a.len()).then_with(|| a.cmp(b)));
+    sets.lean_sort_by(|a, b| b.len().cmp(&a.len()).then_with(|| a.cmp(b)));
     sets.dedup();
     let mut known: Vec<(BTreeSet<Term>, Consistency)> = vec![];
     let mut solver = Solver::start(&settings.solver, &options(settings))?;

@@ -25,6 +25,7 @@ use crate::requirement::{Requirement, Status};
 use heardof_core::ir::{SpecKind, schedule};
 use heardof_core::typed::Effects;
 use heardof_core::{Datum, Interpreted, Machine, Pid};
+use heardof_lean::LeanSort;
 use model::{Fuel, Model, STATE, TIME};
 use starts::Start;
 use std::fmt;
@@ -353,7 +354,7 @@ fn beyond_network(model: &Model<'_>) -> Vec<String> {
 /// A run through the good phases.
 fn good_run(model: &Model<'_>, effort: usize) -> Result<Witness, Missing> {
     let mut sizes = starts::sizes(model, effort);
-    sizes.sort_by_key(|n| (*n == 1, *n != SMALL_SIZE));
+    sizes.lean_sort_by_key(|n| (*n == 1, *n != SMALL_SIZE));
 
     let mut missing = Missing::GoodPhases;
     let mut searched = 0;

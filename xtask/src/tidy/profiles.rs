@@ -14,9 +14,9 @@ const ANALYSES: [&str; 5] =
 
 /// The crates that run in no event loop and no search. They may be unoptimised.
 const COLD: &str = "annotate-snippets axum axum-core clap_builder clap_complete console deranged futures-util \
-    heardof-cli heardof-compare heardof-explorer heardof-harness heardof-reader heardof-syntax \
-    http hyper indicatif proc-macro2 quote rcgen strsim syn time toml toml_parser unicode-ident \
-    winnow yasna";
+    heardof-cli heardof-compare heardof-explorer heardof-harness heardof-mutate heardof-reader \
+    heardof-syntax http hyper indicatif proc-macro2 quote rcgen strsim syn time toml toml_parser \
+    unicode-ident winnow yasna";
 
 /// The findings in one manifest.
 pub fn check(file: &str, manifest: &str) -> Vec<Finding> {

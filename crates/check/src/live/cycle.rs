@@ -14,6 +14,7 @@ use crate::explore::{Explored, Halt};
 use crate::hash::{FastMap, States};
 use crate::joint::Numbered;
 use crate::step::{Stepper, distinct};
+use heardof_lean::LeanCollect;
 use std::collections::BTreeSet;
 
 /// A good phase that comes again and again: the state before it, and the rows after each of its
@@ -45,7 +46,7 @@ pub fn recurring(
         let stays = |(from, all): &(usize, &Vec<usize>)| {
             all.iter().any(|to| components[*to] == components[*from])
         };
-        edges.iter().enumerate().filter(stays).map(|(from, _)| components[from]).collect()
+        edges.iter().enumerate().filter(stays).map(|(from, _)| components[from]).lean_collect()
     };
     let containing: Vec<BTreeSet<usize>> = good.iter().map(inside).collect();
     let first = good

@@ -13,6 +13,7 @@ use crate::work::CALL;
 use heardof_core::ir::schedule;
 use heardof_core::signatures::Claim;
 use heardof_core::{Datum, Sort};
+use heardof_lean::LeanCollect;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
@@ -149,7 +150,7 @@ impl Stepper<'_> {
             originals.iter().map(|m| self.messages.value(m - 1).clone()).collect();
 
         // The signatures of the originals are valid, and a Byzantine process signs anything.
-        let claims: BTreeSet<Claim<'_>> = originals.iter().flat_map(Claim::all_in).collect();
+        let claims: BTreeSet<Claim<'_>> = originals.iter().flat_map(Claim::all_in).lean_collect();
         let is_supported = |claim: &Claim<'_>| match claim {
             Claim::Signed(signer, _) if fault.byzantine >> signer.index() & 1 == 1 => true,
             _ => claims.contains(claim),

@@ -13,6 +13,7 @@ use crate::finite::subterms;
 use crate::rust;
 use heardof_core::Sort as Data;
 use heardof_core::ir::Algorithm;
+use heardof_lean::LeanCollect;
 use heardof_prove::condition::ConditionKind;
 use heardof_prove::lower::open::Open;
 use heardof_prove::term::linear::{difference, linear};
@@ -142,7 +143,7 @@ fn quotients(open: &Open) -> BTreeMap<Term, (i64, Term)> {
     definitions
         .flat_map(|definition| open.terms.children(definition))
         .filter_map(quotient)
-        .collect()
+        .lean_collect()
 }
 
 fn add(sum: &mut Sum, factor: i64, other: &Sum) {

@@ -5,6 +5,7 @@
 //! same wires, as `≥ 3` and `≥ 6`.
 
 use super::circuit::{Circuit, Wire};
+use heardof_lean::LeanCollect;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::rc::Rc;
@@ -107,7 +108,8 @@ impl Number {
     }
     /// The number of the case whose condition holds. Exactly one does.
     pub fn select(circuit: &mut Circuit, cases: &[(Wire, Number)]) -> Number {
-        let values: BTreeSet<i64> = cases.iter().flat_map(|(_, number)| number.values()).collect();
+        let values: BTreeSet<i64> =
+            cases.iter().flat_map(|(_, number)| number.values()).lean_collect();
         let mut step = |value: i64| {
             let wires: Vec<(Wire, Wire)> = cases
                 .iter()

@@ -58,11 +58,13 @@ impl Arena {
     ///
     /// # Errors
     /// When there is no solver.
+    #[inline]
     pub fn new(a: &Algorithm, solver: &Choice, seed: u32) -> Result<Arena, SolverError> {
         Arena::of(a, heardof_prove::lower::lower(a), solver, seed)
     }
 
     /// The same, given the conditions.
+    #[inline]
     pub(crate) fn of(
         a: &Algorithm,
         Problem { terms, conditions, .. }: Problem,
@@ -85,6 +87,7 @@ impl Arena {
         Ok(arena)
     }
 
+    #[inline]
     fn take(&mut self, a: &Algorithm, condition: Condition) {
         let parts: Vec<&str> = condition.name.split('/').collect();
         let round = |name: &str| a.rounds.iter().position(|r| r.name == name);
@@ -117,6 +120,7 @@ impl Arena {
     }
 
     /// An item without a formula is true, or says what another says: nothing is lost with it.
+    #[inline]
     fn only_known(&mut self) {
         let here = &self.here;
         let stages = self.rounds.iter_mut().flatten().chain([&mut self.first]);
@@ -124,11 +128,13 @@ impl Arena {
     }
 
     /// The items that have a formula.
+    #[inline]
     pub fn items(&self) -> BTreeSet<Item> {
         self.here.keys().copied().collect()
     }
 
     /// Demands these properties no longer.
+    #[inline]
     pub fn abandon(&mut self, properties: &[String]) {
         self.rounds
             .iter_mut()
@@ -137,6 +143,7 @@ impl Arena {
     }
 
     /// A counterexample with n processes in first states to one of the items.
+    #[inline]
     pub fn refute_first(
         &mut self,
         items: &BTreeSet<Item>,
@@ -149,6 +156,7 @@ impl Arena {
 
     /// A counterexample with n processes in round k: all `assumed` items due before it hold, and
     /// not all `wanted` ones after it.
+    #[inline]
     pub fn refute_round(
         &mut self,
         k: usize,
@@ -169,6 +177,7 @@ impl Arena {
     /// A counterexample with n processes to what follows from the `chosen` items due before round
     /// k: that the `wanted` ones are kept, and with `demands`, what is demanded there. It breaks
     /// one of the `others` due before the round, if there are any: one can then be added.
+    #[inline]
     pub fn refute_chosen(
         &mut self,
         k: usize,
@@ -197,12 +206,14 @@ impl Arena {
         Ok(None)
     }
 
+    #[inline]
     fn hypotheses(&self, k: usize, stage: usize, assumed: &BTreeSet<Item>) -> Vec<Term> {
         let due =
             assumed.iter().filter(|(_, round)| *round == k).filter_map(|item| self.here.get(item));
         self.rounds[k][stage].common.iter().chain(due).copied().collect()
     }
 
+    #[inline]
     fn refute(
         &mut self,
         mut formulas: Vec<Term>,
@@ -230,6 +241,7 @@ impl Arena {
 
     /// Which of these items do not hold after the round (or, without a round, in the first state)
     /// of a counterexample.
+    #[inline]
     pub fn broken_after(
         &self,
         k: Option<usize>,
@@ -244,6 +256,7 @@ impl Arena {
     }
 
     /// Which of these items do not hold before round k in a counterexample.
+    #[inline]
     pub fn broken_before(
         &self,
         k: usize,

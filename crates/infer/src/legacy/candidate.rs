@@ -24,6 +24,7 @@ pub type Item = (usize, usize);
 
 /// All instances of all templates; of equal formulas the first. A name that the specification has
 /// already gets a tail.
+#[inline]
 pub fn candidates(bare: &Algorithm, words: &Vocabulary) -> Vec<Candidate> {
     let mut out: Vec<Candidate> = vec![];
     for (template, shape) in TEMPLATES.iter().enumerate() {
@@ -40,6 +41,7 @@ pub fn candidates(bare: &Algorithm, words: &Vocabulary) -> Vec<Candidate> {
 
 /// What a formula costs: its nodes, and a surcharge for every cardinality, which is the hardest
 /// thing to prove with. Of two formulas that do the same the cheaper one is taken.
+#[inline]
 pub fn cost(formula: &Expr) -> usize {
     let mut cost = 0;
     formula.walk(&mut |e| {
@@ -57,6 +59,7 @@ const COUNTING: usize = 40;
 
 /// Whether a function of the specification argues rather than demands: those are taken out before
 /// anything is inferred.
+#[inline]
 fn argues(kind: &SpecKind) -> bool {
     matches!(
         kind,
@@ -69,6 +72,7 @@ fn argues(kind: &SpecKind) -> bool {
 }
 
 /// The algorithm without invariants and without liveness.
+#[inline]
 pub fn bare(a: &Algorithm) -> Algorithm {
     let mut a = a.clone();
     a.specs.retain(|s| !argues(&s.kind));
@@ -76,11 +80,13 @@ pub fn bare(a: &Algorithm) -> Algorithm {
 }
 
 /// The name of an item as an invariant.
+#[inline]
 pub fn name_of((candidate, round): Item) -> String {
     format!("c{candidate}r{round}")
 }
 
 /// The item of this name.
+#[inline]
 pub fn item_of(name: &str) -> Option<Item> {
     let (candidate, round) = name.strip_prefix('c')?.split_once('r')?;
     Some((candidate.parse().ok()?, round.parse().ok()?))
@@ -91,6 +97,7 @@ pub fn item_of(name: &str) -> Option<Item> {
 ///
 /// # Errors
 /// A template whose formula has no sort here: a defect of the template.
+#[inline]
 pub fn with_items(
     bare: &Algorithm,
     candidates: &[Candidate],
@@ -108,6 +115,7 @@ pub fn with_items(
 }
 
 /// A specification function over one state.
+#[inline]
 fn invariant(name: String, boundary: Boundary, formula: Expr) -> SpecText {
     let function = Function { name: name.clone(), params: vec!["s".into()], body: Ok(formula) };
     SpecText {
@@ -121,6 +129,7 @@ fn invariant(name: String, boundary: Boundary, formula: Expr) -> SpecText {
 }
 
 /// Items as a person would write them: one function for each formula, with all its boundaries.
+#[inline]
 pub fn merged(bare: &Algorithm, candidates: &[Candidate], items: &BTreeSet<Item>) -> Vec<SpecText> {
     let mut rounds: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
     items.iter().for_each(|(c, k)| rounds.entry(*c).or_default().push(*k));
@@ -139,6 +148,7 @@ pub fn merged(bare: &Algorithm, candidates: &[Candidate], items: &BTreeSet<Item>
 }
 
 /// A specification function as source, with its mark.
+#[inline]
 pub fn source(spec: &SpecText) -> String {
     let mark = match &spec.kind {
         SpecKind::Invariant(Boundary::Phase) => "#[invariant]".to_string(),

@@ -15,6 +15,7 @@ use std::collections::BTreeSet;
 ///
 /// # Errors
 /// When the solver is gone.
+#[inline]
 pub fn fixpoint(
     arena: &mut Arena,
     mut alive: BTreeSet<Item>,

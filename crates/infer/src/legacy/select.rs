@@ -27,6 +27,7 @@ pub struct Choice<'a> {
 ///
 /// # Errors
 /// When the solver is gone.
+#[inline]
 pub fn select(
     arena: &mut Arena,
     choice: &Choice<'_>,
@@ -62,12 +63,14 @@ pub fn select(
 }
 
 /// The chosen items due after round k.
+#[inline]
 fn due(chosen: &BTreeSet<Item>, k: usize, rounds: usize) -> BTreeSet<Item> {
     chosen.iter().filter(|(_, round)| *round == (k + 1) % rounds).copied().collect()
 }
 
 impl Choice<'_> {
     /// The lower the better.
+    #[inline]
     fn cost(&self, item: Item, chosen: &BTreeSet<Item>) -> (usize, usize, Item) {
         let failed = self.failures.iter().filter(|f| **f == item).count();
         let known = chosen.iter().any(|(c, _)| *c == item.0);
@@ -76,6 +79,7 @@ impl Choice<'_> {
 }
 
 /// Takes out whole functions, the most expensive first, as long as the rest does.
+#[inline]
 fn reduce(
     arena: &mut Arena,
     choice: &Choice<'_>,
@@ -101,6 +105,7 @@ fn reduce(
 }
 
 /// Whether these items do in these rounds.
+#[inline]
 fn does(
     arena: &mut Arena,
     choice: &Choice<'_>,

@@ -13,6 +13,7 @@ const WIDTH: usize = 110;
 
 /// A formula as the body of a function, its alternatives on lines of their own where one line would
 /// be too wide.
+#[inline]
 pub fn body(formula: &Expr, indent: usize) -> String {
     let text = line(formula);
     let pad = " ".repeat(indent);
@@ -28,6 +29,7 @@ pub fn body(formula: &Expr, indent: usize) -> String {
 }
 
 /// A formula on one line.
+#[inline]
 pub fn line(formula: &Expr) -> String {
     with_references(formula, 0, &operation)
 }

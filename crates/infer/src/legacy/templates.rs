@@ -73,6 +73,7 @@ pub const TEMPLATES: [Template; 10] = [
 
 impl Template {
     /// Its instances for these words.
+    #[inline]
     pub fn fill(&self, words: &Vocabulary) -> Vec<Filled> {
         (self.fill)(words)
     }
@@ -91,6 +92,7 @@ pub(crate) enum Mark<'a> {
 
 impl Mark<'_> {
     /// That process `i` has done it.
+    #[inline]
     pub(crate) fn of(self, i: Expr) -> Expr {
         match self {
             Mark::Holds(option) => method(OptionOp::IsSome, at(i, option), []),
@@ -99,12 +101,14 @@ impl Mark<'_> {
         }
     }
     /// That it has not.
+    #[inline]
     pub(crate) fn not_of(self, i: Expr) -> Expr {
         match self {
             Mark::Holds(option) => method(OptionOp::IsNone, at(i, option), []),
             mark => not(mark.of(i)),
         }
     }
+    #[inline]
     pub(crate) fn name(self) -> String {
         match self {
             Mark::Holds(name) | Mark::Raised(name) => name.into(),
@@ -113,6 +117,7 @@ impl Mark<'_> {
     }
 }
 
+#[inline]
 pub(crate) fn marks(words: &Vocabulary) -> Vec<Mark<'_>> {
     let holds = words.options.iter().map(|o| Mark::Holds(o));
     let raised = words.flags.iter().map(|f| Mark::Raised(f));
@@ -120,6 +125,7 @@ pub(crate) fn marks(words: &Vocabulary) -> Vec<Mark<'_>> {
 }
 
 /// Two different marks, in both orders.
+#[inline]
 fn couples(words: &Vocabulary) -> Vec<(Mark<'_>, Mark<'_>)> {
     let marks = marks(words);
     let others = |a: Mark<'_>| {
@@ -128,22 +134,27 @@ fn couples(words: &Vocabulary) -> Vec<(Mark<'_>, Mark<'_>)> {
     marks.iter().flat_map(|&a| others(a).into_iter().map(move |b| (a, b))).collect()
 }
 
+#[inline]
 pub(crate) fn i() -> Expr {
     var("i")
 }
+#[inline]
 fn j() -> Expr {
     var("j")
 }
+#[inline]
 fn coordinator() -> Expr {
     of_s(SystemOp::Coordinator)
 }
 
 /// That the option of process `i`, if it holds one, satisfies `test`, which speaks of its value
 /// `w`.
+#[inline]
 fn option(i: Expr, field: &str, test: Expr) -> Expr {
     method(OptionOp::IsNoneOr, at(i, field), [crate::legacy::build::lambda(&[("w", None)], test)])
 }
 
+#[inline]
 fn nobody(words: &Vocabulary) -> Vec<Filled> {
     marks(words)
         .into_iter()
@@ -151,6 +162,7 @@ fn nobody(words: &Vocabulary) -> Vec<Filled> {
         .collect()
 }
 
+#[inline]
 fn stamped(words: &Vocabulary) -> Vec<Filled> {
     let compared = |stamp: &String, name: &str, than: Op| {
         let body =
@@ -164,6 +176,7 @@ fn stamped(words: &Vocabulary) -> Vec<Filled> {
         .collect()
 }
 
+#[inline]
 fn only(words: &Vocabulary) -> Vec<Filled> {
     let led = marks(words).into_iter().filter(|_| words.coordinator);
     led.map(|mark| {
@@ -175,6 +188,7 @@ fn only(words: &Vocabulary) -> Vec<Filled> {
     .collect()
 }
 
+#[inline]
 fn also(words: &Vocabulary) -> Vec<Filled> {
     let mut out: Vec<Filled> = marks(words)
         .into_iter()
@@ -194,6 +208,7 @@ fn also(words: &Vocabulary) -> Vec<Filled> {
     out
 }
 
+#[inline]
 fn own(words: &Vocabulary) -> Vec<Filled> {
     let mut out = vec![];
     for (option, value) in
@@ -214,6 +229,7 @@ fn own(words: &Vocabulary) -> Vec<Filled> {
     out
 }
 
+#[inline]
 fn quorum(words: &Vocabulary) -> Vec<Filled> {
     let mut out = vec![];
     for &(k, m) in &words.thresholds {
@@ -232,6 +248,7 @@ fn quorum(words: &Vocabulary) -> Vec<Filled> {
     out
 }
 
+#[inline]
 fn same(words: &Vocabulary) -> Vec<Filled> {
     let mut out = vec![];
     for (k, a) in words.options.iter().enumerate() {
@@ -244,6 +261,7 @@ fn same(words: &Vocabulary) -> Vec<Filled> {
     out
 }
 
+#[inline]
 fn together(words: &Vocabulary) -> Vec<Filled> {
     let once = |a: Mark<'_>, what: Expr| implies(over(SystemOp::Exists, "i", a.of(i())), what);
     let marked = couples(words)
@@ -256,6 +274,7 @@ fn together(words: &Vocabulary) -> Vec<Filled> {
     marked.chain(values).collect()
 }
 
+#[inline]
 fn inputs(words: &Vocabulary) -> Vec<Filled> {
     let Some(input) = &words.input else { return vec![] };
     if words.binary {
@@ -277,6 +296,7 @@ fn inputs(words: &Vocabulary) -> Vec<Filled> {
 
 /// With two values only, every value held is an input unless all inputs are the same; then all hold
 /// that one.
+#[inline]
 fn unanimous(words: &Vocabulary, input: &str) -> Vec<Filled> {
     let both = || {
         and([
@@ -305,6 +325,7 @@ fn unanimous(words: &Vocabulary, input: &str) -> Vec<Filled> {
 }
 
 /// A threshold in a name.
+#[inline]
 pub(crate) fn share(threshold: (u64, u64)) -> String {
     match threshold {
         (2, 1) => "majority".into(),
@@ -314,6 +335,7 @@ pub(crate) fn share(threshold: (u64, u64)) -> String {
 }
 
 /// `s.exists_value(|v: &V| body)`
+#[inline]
 pub(crate) fn some_value(words: &Vocabulary, body: Expr) -> Expr {
     method(
         SystemOp::ExistsValue,

@@ -38,6 +38,7 @@ pub struct Vocabulary {
 impl Vocabulary {
     /// Reads the rounds, `init` and the safety predicates; no invariant is looked at. An ill-typed
     /// algorithm has no words.
+    #[inline]
     pub fn of(a: &Algorithm) -> Vocabulary {
         let Ok(typed) = Typed::new(a) else { return Vocabulary::default() };
         let safety =
@@ -59,6 +60,7 @@ impl Vocabulary {
         words.thresholds.dedup();
         words
     }
+    #[inline]
     fn field(&mut self, field: &Field, value: &Sort) {
         let name = field.name.to_string();
         match &field.sort {
@@ -75,6 +77,7 @@ impl Vocabulary {
 }
 
 /// The field that `init` sets to its first parameter.
+#[inline]
 fn input_field(typed: &Typed) -> Option<String> {
     let (parameter, body) = (typed.init.params.first()?, typed.init.body.as_ref().ok()?);
     let mut found = None;
@@ -88,6 +91,7 @@ fn input_field(typed: &Typed) -> Option<String> {
 }
 
 /// `k * e > m * n` with numbers k and m; either side may come first.
+#[inline]
 fn threshold(e: &Expr) -> Option<(u64, u64)> {
     let Node::Op(op, a, b) = &e.node else { return None };
     let (large, small) = match op {
@@ -115,6 +119,7 @@ fn threshold(e: &Expr) -> Option<(u64, u64)> {
 }
 
 /// `k * e` as (k, e).
+#[inline]
 fn multiple(e: &Expr) -> (u64, &Expr) {
     match &e.node {
         Node::Op(Op::Mul, k, of) if let Node::Nat(k) = k.node => (k, of),

@@ -2,6 +2,7 @@
 
 use super::{ClauseId, Goal, Item, Search};
 use crate::finite::Outcome;
+use heardof_lean::LeanSort;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +19,7 @@ impl Search<'_> {
         let round = self.round(goal);
         let mut doubtful: Vec<ClauseId> =
             core.iter().copied().filter(|clause| !kept.contains(clause)).collect();
-        doubtful.sort_by_key(|clause| {
+        doubtful.lean_sort_by_key(|clause| {
             (
                 goal == Goal::After(round, *clause),
                 self.established.contains(&(round, *clause)),
@@ -52,7 +53,7 @@ impl Search<'_> {
         let items = self.items(conditions);
         let mut clauses: Vec<ClauseId> =
             items.iter().map(|(_, clause)| *clause).collect::<BTreeSet<_>>().into_iter().collect();
-        clauses.sort_by_key(|clause| Reverse(self.cost(*clause)));
+        clauses.lean_sort_by_key(|clause| Reverse(self.cost(*clause)));
         for clause in clauses {
             if go_on(self) {
                 self.remove(conditions, clause);

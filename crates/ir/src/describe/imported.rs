@@ -5,6 +5,7 @@
 //! `(variant Role::Leader ())`.
 
 use super::{DescribeError, names};
+use heardof_lean::LeanCollect;
 use heardof_model::datum::Sort;
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Pat};
 use std::collections::BTreeMap;
@@ -15,7 +16,7 @@ pub fn qualify(algorithm: &mut Algorithm) -> Result<(), DescribeError> {
         names::types(algorithm)?
             .into_iter()
             .map(|(name, sort)| (name.to_string(), sort.clone()))
-            .collect(),
+            .lean_collect(),
     );
     // `#[pure] use` declares each as a native function without a reason.
     let imports = algorithm.functions.extract_if(.., |f| {

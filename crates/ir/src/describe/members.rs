@@ -8,6 +8,7 @@ use super::pool::{self, TextReader};
 use super::{DescribeError, Passage, names};
 use crate::sorts::resolution::Resolution;
 use crate::sorts::{self, Ty};
+use heardof_lean::LeanCollect;
 use heardof_model::datum::Sort;
 use heardof_model::declarations::{Declarations, Member};
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Function, Pos};
@@ -96,7 +97,7 @@ pub fn spell_out_sequences(algorithm: &mut Algorithm) -> Result<(), DescribeErro
     let mut types: BTreeMap<String, Sort> = names::types(algorithm)?
         .into_iter()
         .map(|(name, sort)| (name.into(), sort.clone()))
-        .collect();
+        .lean_collect();
     types.insert("Self".into(), algorithm.state.clone());
     for body in algorithm.all_functions_mut().filter_map(|function| function.body.as_mut().ok()) {
         body.walk_mut(&mut |e| {
@@ -142,7 +143,7 @@ pub fn keep_called(algorithm: &mut Algorithm, offered: &[String]) -> Result<(), 
         .filter(|f| !algorithm.functions.iter().any(|g| std::ptr::eq(*f, g)))
         .collect();
     pending.extend(algorithm.functions.iter().filter(|function| !offered.contains(&function.name)));
-    let mut unused: BTreeSet<&String> = offered.iter().collect();
+    let mut unused: BTreeSet<&String> = offered.iter().lean_collect();
     while let Some(function) = pending.pop() {
         let callees = pool::callees(function, &algorithm.functions, &|e| called(&resolution, e));
         pending.extend(callees.into_iter().filter(|callee| unused.remove(&callee.name)));

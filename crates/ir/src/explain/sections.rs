@@ -7,6 +7,7 @@ use super::layout::{Doc, cat, text};
 use super::steps::Listing;
 use super::{of_helper, of_spec, round_number};
 use crate::typed::{Effects, Function, Node, Typed};
+use heardof_lean::LeanSort;
 use heardof_model::ir::{Boundary, SpecKind, SpecText};
 use std::collections::BTreeSet;
 
@@ -200,7 +201,7 @@ fn invariants(listing: &mut Listing, typed: &Typed) {
         return;
     }
     let place = |name: &String| typed.source.rounds.iter().position(|r| r.name == *name);
-    groups.sort_by_key(|(rounds, _)| rounds.iter().map(place).collect::<Vec<_>>());
+    groups.lean_sort_by_key(|(rounds, _)| rounds.iter().map(place).collect::<Vec<_>>());
     listing.line(0, text("Invariants"));
     if !always.is_empty() {
         listing.line(1, text("always:"));

@@ -8,6 +8,7 @@
 
 use super::{Inference, Inferred, instances};
 use crate::injected_bug::{Bug, injected};
+use heardof_lean::LeanCollect;
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::ascription::{Ascription, Erased};
 use heardof_model::ir::{Algorithm, Expr};
@@ -28,8 +29,11 @@ pub(crate) fn ascribe_literals(
 ) -> Inferred<()> {
     let running = unify_all(algorithm)?;
     let is_open = |e| running.resolution.ty(e).is_some_and(|ty| running.solver.is_integer(ty));
-    let open: BTreeSet<Literal> =
-        literals(algorithm).into_iter().filter(|(_, e)| is_open(e)).map(|(id, _)| id).collect();
+    let open: BTreeSet<Literal> = literals(algorithm)
+        .into_iter()
+        .filter(|(_, e)| is_open(e))
+        .map(|(id, _)| id)
+        .lean_collect();
     if open.is_empty() || injected(Bug::DroppedCodeUntyped) {
         return Ok(());
     }
@@ -69,7 +73,7 @@ fn literal_types(
         let hidden = inference.alias_of(ty).map(str::to_string);
         Some((id, hidden.unwrap_or_else(|| inference.solver.settled(ty).to_string())))
     };
-    let types = literals(complete).into_iter().filter_map(written).collect();
+    let types = literals(complete).into_iter().filter_map(written).lean_collect();
 
     instances::check(complete, &inference.finish(), declarations)?;
     Ok(types)

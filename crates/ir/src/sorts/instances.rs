@@ -14,6 +14,7 @@ use super::typing::Signature;
 use super::written::Generics;
 use super::{Inference, Inferred, SortError, Ty, callable};
 use heardof_builtins::{Builtin, Owner};
+use heardof_lean::LeanCollect;
 use heardof_model::datum::Sort;
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::ascription::{Ascription, Erased};
@@ -123,7 +124,7 @@ fn generic_types(
             .collect();
         (!open.is_empty()).then_some((name, open))
     };
-    structs.values().filter_map(one).collect()
+    structs.values().filter_map(one).lean_collect()
 }
 
 impl<'a> Inference<'a> {

@@ -3,6 +3,7 @@
 
 use super::{Arg, Inference, Inferred, SortError, Ty};
 use heardof_builtins::current::{Builtin, Derived, DerivedOwner, Owner};
+use heardof_lean::LeanSort;
 use heardof_model::ir::Expr;
 
 /// What is done with a value.
@@ -122,7 +123,7 @@ impl<'a> Inference<'a> {
             _ => None,
         };
         let mut candidates: Vec<(Ty, Ty)> = self.pending.iter().filter_map(assumed).collect();
-        candidates.sort_by_key(|(_, ty)| *ty != Ty::System);
+        candidates.lean_sort_by_key(|(_, ty)| *ty != Ty::System);
         candidates.first().is_some_and(|(receiver, ty)| self.solver.unify(receiver, ty))
     }
 

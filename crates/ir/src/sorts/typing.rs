@@ -11,6 +11,7 @@
 
 use super::ty::Solver;
 use super::{Callee, Demand, Inference, Inferred, SortError, Ty, collect, exhaustive};
+use heardof_lean::LeanCollect;
 use heardof_model::datum::Sort;
 use heardof_model::ir::{Arm, Expr, ExprNode, Function, Pat, Pos};
 use std::collections::BTreeMap;
@@ -33,7 +34,7 @@ impl Signature {
             return self;
         }
         let unknowns: BTreeMap<&str, Ty> =
-            self.generics.iter().map(|name| (name.as_str(), solver.fresh())).collect();
+            self.generics.iter().map(|name| (name.as_str(), solver.fresh())).lean_collect();
         let with = |ty: &Ty| ty.with(&|name| unknowns.get(name).cloned());
         Signature {
             params: self.params.iter().map(with).collect(),

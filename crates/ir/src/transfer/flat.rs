@@ -11,6 +11,7 @@
 use crate::typed::{
     Effects, Expr, Function, Lambda, Member, Node, Pattern, Ty, Typed, Variable, VecOp,
 };
+use heardof_lean::LeanCollect;
 use std::collections::BTreeMap;
 
 /// The most nodes of a flat formula. Substitution can double the size at each `let` or call.
@@ -112,7 +113,7 @@ impl Flattener<'_> {
             Node::Call(callee, args) => {
                 let function = self.typed.function(*callee);
                 let values = self.all(args, scope)?;
-                let arguments = function.params.iter().cloned().zip(values.clone()).collect();
+                let arguments = function.params.iter().cloned().zip(values.clone()).lean_collect();
                 return Ok(after(values, self.body(function, &arguments)?));
             }
             Node::Block(items) => return self.block(e, items, scope),

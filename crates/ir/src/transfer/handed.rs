@@ -14,6 +14,7 @@ use super::{Look, Read, Reading, applied, flat};
 use crate::typed::{
     Builtin, Expr, FunctionOp, Node, OptionOp, SetOp, Spec, SystemOp, Typed, Variable,
 };
+use heardof_lean::LeanCollect;
 use heardof_model::ir::{Boundary, Op, Sort, Speaks, SpecKind};
 use std::collections::BTreeSet;
 
@@ -24,7 +25,7 @@ pub(super) fn forwarded(typed: &Typed) -> BTreeSet<&'static str> {
     if !typed.source.transferable || !outputs().all(|f| matches!(f.sort, Sort::Option(_))) {
         return BTreeSet::new();
     }
-    outputs().map(|f| f.name).collect()
+    outputs().map(|f| f.name).lean_collect()
 }
 
 /// The outputs that are handed on although no claim of the text says that they are the same for
@@ -45,7 +46,7 @@ pub(super) fn unequal(typed: &Typed) -> BTreeSet<&'static str> {
         .iter()
         .filter(|output| !bodies.iter().any(|body| equal(body, output, &outputs)))
         .copied()
-        .collect()
+        .lean_collect()
 }
 
 /// Those of them that a claim relies on: it may be false once processes are told the outputs of

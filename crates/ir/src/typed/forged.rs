@@ -13,6 +13,7 @@ use super::{
     AdapterOp, Bound, Builtin, Constructor, ConsumerOp, Effects, Expr, Function, FunctionOp,
     MailboxOp, NewOp, Node, Parameter, Pattern, PhaseOp, SourceOp, Ty, Type, Typed, WordOp,
 };
+use heardof_lean::LeanCollect;
 use heardof_model::Sort;
 use heardof_model::ir::Op;
 use std::collections::{BTreeMap, BTreeSet};
@@ -136,7 +137,7 @@ impl Taint {
     fn record(parts: impl IntoIterator<Item = (usize, Taint)>) -> Taint {
         Taint {
             whole: Origins::new(),
-            parts: parts.into_iter().filter(|(_, part)| part.is_forged()).collect(),
+            parts: parts.into_iter().filter(|(_, part)| part.is_forged()).lean_collect(),
         }
     }
 
@@ -161,13 +162,13 @@ impl Taint {
                     .iter()
                     .flat_map(|(_, fields)| fields)
                     .flat_map(|(_, s)| of(s).all())
-                    .collect(),
+                    .lean_collect(),
             ),
         }
     }
 
     fn all(&self) -> Origins {
-        self.whole.iter().cloned().chain(self.parts.values().flat_map(Taint::all)).collect()
+        self.whole.iter().cloned().chain(self.parts.values().flat_map(Taint::all)).lean_collect()
     }
 
     fn join(&mut self, other: &Taint) {
@@ -216,11 +217,11 @@ impl Analysis<'_> {
     /// any of its arguments.
     fn run(&mut self, function: &Function, arguments: Vec<Taint>) -> (Taint, Taint) {
         let Ok(body) = &function.body else {
-            let any = Taint::flat(arguments.iter().flat_map(Taint::all).collect());
+            let any = Taint::flat(arguments.iter().flat_map(Taint::all).lean_collect());
             return (any.clone(), any);
         };
         let mut variables: Variables =
-            function.params.iter().map(|param| param.id).zip(arguments).collect();
+            function.params.iter().map(|param| param.id).zip(arguments).lean_collect();
         loop {
             let before = variables.clone();
             let result = self.eval(body, &mut variables);
@@ -344,7 +345,7 @@ impl Analysis<'_> {
     /// Notes that `e` calculates with these operands, and returns the taint of its result.
     fn calculation(&mut self, e: &Expr, operands: &[Taint]) -> Taint {
         let origins: Origins =
-            operands.iter().flat_map(Taint::all).chain(self.repeats.iter().cloned()).collect();
+            operands.iter().flat_map(Taint::all).chain(self.repeats.iter().cloned()).lean_collect();
         if !origins.is_empty() {
             let is_forged = |operand: Option<&Taint>| {
                 !self.repeats.is_empty() || operand.is_some_and(Taint::is_forged)
@@ -433,7 +434,7 @@ impl Analysis<'_> {
 
     /// The taint of a result that does not follow from the signature.
     fn result(&mut self, e: &Expr, op: Builtin, operands: &[Taint]) -> Option<Taint> {
-        let all = || operands.iter().flat_map(Taint::all).collect::<Origins>();
+        let all = || operands.iter().flat_map(Taint::all).lean_collect::<Origins>();
         match op {
             Builtin::Word(WordOp::CountOnes) => None,
             Builtin::Word(_) | Builtin::Integer(_) | Builtin::Consumer(ConsumerOp::Sum) => {

@@ -9,6 +9,7 @@
 //! `Self { x: 1, ..p.clone() }` does not.
 
 use super::{Constructor, Effects, Expr, Function, Lambda, Node, Pattern, Ty, Typed};
+use heardof_lean::LeanCollect;
 use heardof_model::ir::{Op, Pos};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -65,7 +66,9 @@ pub fn leaks(typed: &Typed) -> Vec<Leak> {
         return vec![];
     }
     let own = |k: usize| {
-        Value::of(Sources(fields[k].ghost.then_some((k, Pos::default())).into_iter().collect()))
+        Value::of(Sources(
+            fields[k].ghost.then_some((k, Pos::default())).into_iter().lean_collect(),
+        ))
     };
     let state = Value::record((0..fields.len()).map(|k| (k, own(k))));
     let (mut found, mut analysis) = (vec![], Analysis { typed, calls: BTreeMap::new() });
@@ -135,7 +138,7 @@ impl Value {
         Value {
             whole: Sources::default(),
             parts: Rc::new(
-                parts.into_iter().filter(|(_, part)| *part != Value::default()).collect(),
+                parts.into_iter().filter(|(_, part)| *part != Value::default()).lean_collect(),
             ),
         }
     }
@@ -369,7 +372,7 @@ impl Analysis<'_> {
             return known.clone();
         }
         let mut variables =
-            function.params.iter().map(|param| param.id).zip(key.1.iter().cloned()).collect();
+            function.params.iter().map(|param| param.id).zip(key.1.iter().cloned()).lean_collect();
         let result = self.eval(body, &mut variables, &Sources::default());
         self.calls.insert(key, result.clone());
         result

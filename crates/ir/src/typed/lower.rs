@@ -8,6 +8,7 @@ use super::{
 };
 use crate::sorts::resolution::{self, Binder};
 use crate::sorts::{SortError, callable};
+use heardof_lean::{LeanCollect, LeanSort};
 use heardof_model::Sort;
 use heardof_model::ir::reserved::{self, LoopSyntax};
 use heardof_model::ir::{self, ExprNode, Pat, Pos};
@@ -72,7 +73,7 @@ pub(super) fn algorithm<'a>(
     let mut this = Lowering {
         source,
         resolution,
-        by_name: callable.iter().enumerate().map(|(k, f)| (f.name.as_str(), k)).collect(),
+        by_name: callable.iter().enumerate().map(|(k, f)| (f.name.as_str(), k)).lean_collect(),
         helpers: callable.iter().map(|_| Helper::Waiting).collect(),
         callable,
         variables: BTreeMap::new(),
@@ -120,8 +121,8 @@ pub(super) fn algorithm<'a>(
         rounds,
         helpers,
         specs,
-        ordered: ordered.collect::<BTreeSet<Sort>>().into_iter().collect(),
-        numbers: numbers.iter().filter_map(|ty| resolution.sort(ty)).collect(),
+        ordered: ordered.lean_collect::<BTreeSet<Sort>>().into_iter().collect(),
+        numbers: numbers.iter().filter_map(|ty| resolution.sort(ty)).lean_collect(),
         structs: resolution.structs.clone(),
         forwarding_terminates: Default::default(),
     })
@@ -211,7 +212,7 @@ impl<'a> Lowering<'a> {
             self.changed.iter().filter(is_changed_parameter).copied().collect();
         let mut originals: Vec<(Variable, Binder)> =
             binders.into_iter().map(|binder| (self.variables[&binder].clone(), binder)).collect();
-        originals.sort();
+        originals.lean_sort();
         let mut statements = vec![];
         for (original, binder) in &originals {
             let copy = self.builder.variable(&original.name);

@@ -10,6 +10,7 @@
 use super::evaluate::{Evaluation, Obstacle};
 use super::model::{Element, Model};
 use crate::term::{Sort, Term, TermNode, Terms, Var, Wording};
+use heardof_lean::{LeanCollect, LeanSort};
 use std::collections::BTreeMap;
 
 /// How many choices for `∃` are explained.
@@ -111,7 +112,7 @@ fn names(terms: &Terms, formula: Term) -> BTreeMap<Var, String> {
         }
         pending.extend(terms.children(term));
     }
-    bound.sort();
+    bound.lean_sort();
     bound.dedup();
     let mut taken: BTreeMap<&str, usize> = BTreeMap::new();
     let mut name = |var: Var| {
@@ -120,7 +121,7 @@ fn names(terms: &Terms, formula: Term) -> BTreeMap<Var, String> {
         *count += 1;
         if *count == 1 { stem.to_string() } else { format!("{stem}{count}") }
     };
-    bound.into_iter().map(|var| (var, name(var))).collect()
+    bound.into_iter().map(|var| (var, name(var))).lean_collect()
 }
 
 struct Search<'a> {
@@ -203,7 +204,7 @@ impl<'a> Search<'a> {
             ranked.push(((occurs, search.true_parts(body)?), choice.clone()));
             Ok(false)
         })?;
-        ranked.sort_by_key(|(rank, _)| std::cmp::Reverse(*rank));
+        ranked.lean_sort_by_key(|(rank, _)| std::cmp::Reverse(*rank));
         let occurring = ranked.iter().filter(|((occurs, _), _)| *occurs).count();
         let shown =
             ranked.iter().take(if occurring == 0 { 1 } else { occurring.min(MOST_CHOICES) });

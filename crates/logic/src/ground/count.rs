@@ -10,6 +10,7 @@ use super::sets::Counting;
 use super::{Engine, Lemma, LemmaKey, Why};
 use crate::solver::{Answer, SolverError};
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
+use heardof_lean::{LeanCollect, LeanSort};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What one model's cardinalities are about.
@@ -99,7 +100,7 @@ impl Engine<'_> {
     /// Keeps, of the known elements, only memberships that follow from the relevant literals: for
     /// each pair of sets only these block a witness, not what the model happens to say of the rest.
     fn weaken_known(&mut self, model: &mut Model, relevant: &Relevant, counted: &mut Counted) {
-        let literals: BTreeSet<(Term, bool)> = relevant.literals.iter().copied().collect();
+        let literals: BTreeSet<(Term, bool)> = relevant.literals.iter().copied().lean_collect();
         let known: Vec<Term> =
             relevant.terms.get(&Sort::Process).into_iter().flatten().map(|(&t, _)| t).collect();
         counted.blocking = known
@@ -199,7 +200,7 @@ impl Engine<'_> {
         let types = elements
             .iter()
             .map(|(_, of)| of.clone())
-            .collect::<BTreeSet<Type>>()
+            .lean_collect::<BTreeSet<Type>>()
             .into_iter()
             .collect();
         let n = self.terms.n();
@@ -345,7 +346,7 @@ impl Engine<'_> {
                 }
             }
         }
-        candidates.sort();
+        candidates.lean_sort();
         for (_, both, a, b) in candidates {
             let mut coefficients = vec![0; counted.cards.len()];
             coefficients[a] = 1;

@@ -19,6 +19,7 @@
 
 use super::lp::{self, Bound};
 use super::rows::{Row, Unknown};
+use heardof_lean::LeanCollect;
 use std::collections::BTreeSet;
 
 /// Which sets an element is in.
@@ -127,9 +128,9 @@ fn constraints(task: &Task<'_>, used: &[usize], layout: &Layout) -> Vec<lp::Row>
     }
     // The multipliers combine the rows to Σ a·|S| − b·n ≥ ..: every other unknown cancels.
     let unknowns: BTreeSet<Unknown> =
-        task.rows.iter().flat_map(|r| r.coefficients.keys().copied()).collect();
+        task.rows.iter().flat_map(|r| r.coefficients.keys().copied()).lean_collect();
     let own = (0..used.len()).map(|k| Unknown::Card(used[k])).chain([Unknown::Size]);
-    for unknown in unknowns.into_iter().chain(own).collect::<BTreeSet<Unknown>>() {
+    for unknown in unknowns.into_iter().chain(own).lean_collect::<BTreeSet<Unknown>>() {
         let mut coefficients: Vec<(usize, f64)> = Vec::new();
         for (l, row) in task.rows.iter().enumerate() {
             if let Some(&c) = row.coefficients.get(&unknown) {

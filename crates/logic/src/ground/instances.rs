@@ -16,6 +16,7 @@ use crate::clause::{Clause, Clauses};
 use crate::effort::Meter;
 use crate::keys::Classes;
 use crate::term::{Sort, Term, TermNode, Terms, Var};
+use heardof_lean::LeanCollect;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -104,11 +105,11 @@ impl Instances {
             self.plans.push(plan::steps(terms, k, clause, classes, bounds.counted));
         }
         let domains: BTreeSet<Domain> =
-            self.plans.iter().flatten().map(|step| step.domain).collect();
+            self.plans.iter().flatten().map(|step| step.domain).lean_collect();
         let pools = domains
             .into_iter()
             .map(|domain| (domain, self.pool(terms, model, relevant, bounds, domain)))
-            .collect();
+            .lean_collect();
         let found = Found { falsified: Vec::new(), counting: Vec::new() };
         let mut search = Search {
             terms,
@@ -412,8 +413,11 @@ fn horn_pattern(terms: &Terms, clause: &Clause) -> Option<Vec<Term>> {
 
 /// Keeps the first term of each value.
 fn one_each(pool: &mut Vec<Candidate>) {
-    let keys: BTreeSet<Value> =
-        pool.iter().filter(|candidate| candidate.is_key).map(|candidate| candidate.value).collect();
+    let keys: BTreeSet<Value> = pool
+        .iter()
+        .filter(|candidate| candidate.is_key)
+        .map(|candidate| candidate.value)
+        .lean_collect();
     let mut seen = BTreeSet::new();
     pool.retain(|candidate| seen.insert(candidate.value));
     pool.iter_mut().for_each(|candidate| candidate.is_key = keys.contains(&candidate.value));

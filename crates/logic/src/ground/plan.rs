@@ -9,6 +9,7 @@ use crate::clause::Clause;
 use crate::keys::{Classes, Place};
 use crate::term::linear::linear;
 use crate::term::{Role, Sort, Term, TermNode, Terms, Var};
+use heardof_lean::LeanSort;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The sort of a variable and, where there are collections, its class.
@@ -40,7 +41,9 @@ pub fn steps(
     counted: u32,
 ) -> Vec<Step> {
     let mut order = clause.variables.clone();
-    order.sort_by_key(|&variable| classes.is_some() && terms.variable_sort(variable).is_number());
+    order.lean_sort_by_key(|&variable| {
+        classes.is_some() && terms.variable_sort(variable).is_number()
+    });
     let mut made = BTreeMap::new();
     made_from(terms, clause.matrix, counted, &mut made);
     let mut parts = vec![];

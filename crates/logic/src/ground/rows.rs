@@ -5,6 +5,7 @@
 
 use super::model::Model;
 use crate::term::{Sort, Term, TermNode, Terms};
+use heardof_lean::LeanCollect;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// `Σ coefficient·unknown ≥ at_least`.
@@ -69,7 +70,7 @@ pub fn connected(rows: &[Row]) -> Vec<Row> {
         .iter()
         .flat_map(|r| r.coefficients.keys().copied())
         .filter(|u| matches!(u, Unknown::Card(_)))
-        .collect();
+        .lean_collect();
     loop {
         let before = active.len();
         for row in rows {
@@ -103,7 +104,7 @@ fn bounds(terms: &mut Terms, model: &mut Model, atom: Term, positive: bool) -> V
     let mut up = (BTreeMap::new(), 0);
     linear(terms, model, b, 1, &mut up);
     linear(terms, model, a, -1, &mut up);
-    let down = (up.0.iter().map(|(&t, &k)| (t, -k)).collect(), -up.1);
+    let down = (up.0.iter().map(|(&t, &k)| (t, -k)).lean_collect(), -up.1);
     match (terms.node(atom), positive) {
         (TermNode::Le(..), true) => vec![(up, 0)],
         (TermNode::Le(..), false) => vec![(down, 1)],

@@ -18,6 +18,7 @@ use super::sets::Counting;
 use super::{Engine, Lemma, LemmaKey, Why, count};
 use crate::solver::SolverError;
 use crate::term::{Role, Sort, Term};
+use heardof_lean::{LeanCollect, LeanSort};
 use std::collections::BTreeSet;
 
 /// The sets of one sort of values that count in a model.
@@ -45,7 +46,7 @@ impl Engine<'_> {
         level: u32,
     ) -> Result<bool, SolverError> {
         let elements: BTreeSet<Sort> =
-            relevant.sets.keys().filter_map(|&set| self.terms.sort(set).element()).collect();
+            relevant.sets.keys().filter_map(|&set| self.terms.sort(set).element()).lean_collect();
         for element in elements.into_iter().filter(|&e| e != Sort::Process) {
             let of = self.sets_of(element, model, relevant, level);
             for candidate in self.value_candidates(&of, model, relevant) {
@@ -85,7 +86,7 @@ impl Engine<'_> {
         model: &mut Model,
         relevant: &Relevant,
     ) -> Vec<LemmaKey> {
-        let literals: BTreeSet<(Term, bool)> = relevant.literals.iter().copied().collect();
+        let literals: BTreeSet<(Term, bool)> = relevant.literals.iter().copied().lean_collect();
         let mut inside: Vec<Vec<Option<bool>>> = Vec::new();
         for &set in &of.counting.sets {
             let members: Vec<Term> =
@@ -124,7 +125,7 @@ impl Engine<'_> {
                 }
             }
         }
-        found.sort();
+        found.lean_sort();
         found.into_iter().map(|(_, key)| key).collect()
     }
 

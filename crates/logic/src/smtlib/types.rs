@@ -10,6 +10,7 @@
 use super::{Result, wrong};
 use crate::sexp::{Place, Sexp};
 use crate::term::{Fun, Role, Sort, Term, Terms};
+use heardof_lean::LeanCollect;
 use std::collections::BTreeMap;
 
 /// The type of a term.
@@ -157,8 +158,12 @@ impl Types {
         constructor: usize,
     ) -> Result<Vec<Type>> {
         let datatype = &self.data[data];
-        let parameters =
-            datatype.parameters.iter().map(String::as_str).zip(arguments.iter().cloned()).collect();
+        let parameters = datatype
+            .parameters
+            .iter()
+            .map(String::as_str)
+            .zip(arguments.iter().cloned())
+            .lean_collect();
         datatype.constructors[constructor]
             .fields
             .iter()

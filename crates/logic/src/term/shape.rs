@@ -2,6 +2,7 @@
 //! variable before it is put below another binder of i.
 
 use super::{Term, TermNode, Terms, Var};
+use heardof_lean::LeanCollect;
 use std::collections::{BTreeMap, BTreeSet};
 
 impl Terms {
@@ -21,7 +22,7 @@ impl Terms {
     pub fn renamed(&mut self, t: Term) -> Term {
         // A variable may be free in one part and bound in another.
         let free = self.free(t).to_vec();
-        let mut map = free.into_iter().map(|v| self.var(v)).map(|v| (v, v)).collect();
+        let mut map = free.into_iter().map(|v| self.var(v)).map(|v| (v, v)).lean_collect();
         self.rename(t, &mut map)
     }
     /// The same formula, in which no binder has one of `variables`.

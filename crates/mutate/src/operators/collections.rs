@@ -44,7 +44,7 @@ const OPPOSITES: [(Operation, Operation); 10] = {
 
 pub(super) fn propose(e: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
     if let ExprNode::Call(name, args) = &e.node
-        && name == super::super::surface::FOR
+        && name == crate::surface::FOR
     {
         return repetition(name, args, out);
     }
@@ -90,8 +90,7 @@ fn opposite(e: &Expr, op: Operation, out: &mut Vec<Change>) {
     if let ExprNode::Call(name, _) | ExprNode::Method(name, ..) = &mut new {
         *name = other.name().into();
     }
-    let [from, to] =
-        [op, other].map(|op| super::super::surface::operator(op.name()).unwrap_or(op.name()));
+    let [from, to] = [op, other].map(|op| crate::surface::operator(op.name()).unwrap_or(op.name()));
     out.push(change(
         "opposite",
         format!("{from} to {to}"),

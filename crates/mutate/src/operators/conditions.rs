@@ -1,7 +1,7 @@
 //! Comparisons, thresholds, connectives, conditions.
 
-use super::super::surface::surface;
 use super::{Change, Role, Scope, boxed, chained, change, has_let, is_statement, operands};
+use crate::surface::surface;
 use heardof_core::ir::{Expr, ExprNode, Op};
 use heardof_core::typed::source::call;
 use heardof_core::typed::{Builtin, ContextOp, OptionOp, PhaseOp, Ty};

@@ -1,7 +1,7 @@
 //! Assignments, their order, whole bodies, and what is sent.
 
-use super::super::scope::{Part, variable};
 use super::{Change, Role, Scope, boxed, change};
+use crate::scope::{Part, variable};
 use heardof_core::ir::{Expr, ExprNode};
 use heardof_core::typed::source::call;
 use heardof_core::typed::{Builtin, ContextOp, FunctionOp, PhaseOp, ValueOp};

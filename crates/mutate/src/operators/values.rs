@@ -1,7 +1,7 @@
 //! Values: options, truth values, and one operand for another of its sort.
 
-use super::super::surface::surface;
 use super::{Change, Role, Scope, boxed, change};
+use crate::surface::surface;
 use heardof_core::Sort;
 use heardof_core::ir::{Expr, ExprNode};
 use heardof_core::typed::source::option;

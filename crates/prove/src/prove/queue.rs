@@ -4,6 +4,7 @@
 //! counterexample does not wait for a slow proof. An idle thread may run ahead. What it finds
 //! beyond the stage of a refutation is discarded, so that no verdict depends on the threads.
 
+use heardof_lean::LeanCollect;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -29,7 +30,7 @@ struct State<T> {
 impl<T> Queue<T> {
     pub fn new(turns: impl IntoIterator<Item = Turn>) -> Queue<T> {
         Queue(Mutex::new(State {
-            waiting: turns.into_iter().map(|turn| (turn, None)).collect(),
+            waiting: turns.into_iter().map(|turn| (turn, None)).lean_collect(),
             refuted: BTreeMap::new(),
         }))
     }

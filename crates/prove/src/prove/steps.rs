@@ -3,6 +3,7 @@
 use crate::condition::{Condition, Problem};
 use crate::prove::{Context, Method, Proof, Settings, Verdict, one};
 use crate::solver::{Solver, SolverError};
+use heardof_lean::LeanCollect;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, TryLockError};
 use std::time::Duration;
@@ -24,7 +25,7 @@ impl<'a> Steps<'a> {
             let same = known.entry(&step.name).or_insert(step);
             assert!(*same == step, "there are two steps {}", step.name);
         }
-        Steps(known.into_keys().map(|name| (name, Mutex::new(None))).collect())
+        Steps(known.into_keys().map(|name| (name, Mutex::new(None))).lean_collect())
     }
 
     /// Proofs of all these, or which of them has none. What another thread is at comes last.

@@ -17,6 +17,7 @@ use crate::origin::Origin;
 use crate::portfolio::SHARE;
 use crate::solver::{Solver, SolverError};
 use crate::term::{Term, Terms};
+use heardof_lean::LeanCollect;
 use heardof_logic::keys;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -131,7 +132,7 @@ fn search(
         Ok(conditions()
             .filter(|(_, condition)| refutes(&terms, &model, condition))
             .map(|(k, condition)| (k, proof(condition)))
-            .collect())
+            .lean_collect())
     });
     match outcome {
         Ok(Err(error)) if SolverError::is_limit(&error) => Ok(BTreeMap::new()),

@@ -6,6 +6,7 @@
 use crate::finite::{Element, Model};
 use crate::lower::record::Reserved;
 use crate::term::{Sort, Terms};
+use heardof_lean::LeanCollect;
 use std::borrow::Cow;
 
 /// A model of the same formulas in which `index_of` is the identity, if they mention it.
@@ -31,7 +32,7 @@ pub(super) fn numbered<'m>(terms: &Terms, model: &'m Model) -> Cow<'m, Model> {
                 .map(|(argument, sort)| renamed(argument, *sort, &indices));
             (arguments.collect(), renamed(value, symbol.result, &indices))
         };
-        *table = table.iter().map(entry).collect();
+        *table = table.iter().map(entry).lean_collect();
     }
     Cow::Owned(numbered)
 }

@@ -13,6 +13,7 @@ use crate::legacy::vocabulary::Vocabulary;
 use heardof_core::ir::{Expr, Op};
 use heardof_core::typed::{OptionOp, SystemOp};
 
+#[inline]
 pub(super) fn locked(words: &Vocabulary) -> Vec<Filled> {
     let mut out = vec![];
     for decision in &words.outputs {
@@ -33,6 +34,7 @@ pub(super) fn locked(words: &Vocabulary) -> Vec<Filled> {
 }
 
 /// The decision alone, and with one more mark.
+#[inline]
 fn marked<'a>(words: &'a Vocabulary, decision: &'a str) -> Vec<(String, Vec<Mark<'a>>)> {
     let own = Mark::Holds(decision);
     let others =
@@ -44,6 +46,7 @@ fn marked<'a>(words: &'a Vocabulary, decision: &'a str) -> Vec<(String, Vec<Mark
 /// Puts a lock on v around what is said of each process `i`.
 type Lock = Box<dyn Fn(Vec<Expr>) -> Expr>;
 
+#[inline]
 fn locks(words: &Vocabulary) -> Vec<(String, Lock)> {
     let mut out: Vec<(String, Lock)> = vec![];
     for x in &words.values {
@@ -69,6 +72,7 @@ fn locks(words: &Vocabulary) -> Vec<(String, Lock)> {
 }
 
 /// A quorum carries stamps of some phase t or later, and every process with such a stamp holds v.
+#[inline]
 fn since(x: &str, stamp: &str, quorum: (u64, u64)) -> Lock {
     let (x, stamp) = (x.to_string(), stamp.to_string());
     Box::new(move |said| {
@@ -81,6 +85,7 @@ fn since(x: &str, stamp: &str, quorum: (u64, u64)) -> Lock {
 }
 
 /// The claims about process `i`: if it has set these options, they hold v.
+#[inline]
 fn speakers(words: &Vocabulary, decision: &str) -> Vec<(String, Vec<Expr>)> {
     let is = |o: &str| method(OptionOp::Is, at(i(), o), [var("v")]);
     let says = |o: &str| implies(Mark::Holds(o).of(i()), is(o));

@@ -1,6 +1,7 @@
 use super::*;
 use crate::legacy::surface::line;
 
+#[inline]
 fn words() -> Vocabulary {
     let own = |names: &[&str]| names.iter().map(ToString::to_string).collect::<Vec<_>>();
     Vocabulary {
@@ -18,6 +19,7 @@ fn words() -> Vocabulary {
 }
 
 #[test]
+#[inline]
 fn instances_are_named_and_printed() {
     let table = [
         ("nobody", "no_vote", "s.forall(|i| s[i].vote.is_none())"),
@@ -92,6 +94,7 @@ fn instances_are_named_and_printed() {
 }
 
 #[test]
+#[inline]
 fn with_two_values_inputs_are_unanimous_or_anything() {
     let words = Vocabulary { value: "bool".into(), binary: true, ..words() };
     let both = "s.exists(|i| s.initially(i).x) && s.exists(|i| !s.initially(i).x)";
@@ -103,11 +106,13 @@ fn with_two_values_inputs_are_unanimous_or_anything() {
     assert_eq!(filled[0], ("unanimous_x".to_string(), expected));
 }
 
+#[inline]
 fn names(filled: &[Filled]) -> Vec<&String> {
     filled.iter().map(|(name, _)| name).collect()
 }
 
 #[test]
+#[inline]
 fn names_are_unique() {
     let filled: Vec<Filled> = TEMPLATES.iter().flat_map(|t| t.fill(&words())).collect();
     let mut names = names(&filled);
@@ -118,6 +123,7 @@ fn names_are_unique() {
 }
 
 #[test]
+#[inline]
 fn without_words_there_is_nothing_to_say() {
     for template in TEMPLATES {
         assert!(template.fill(&Vocabulary::default()).is_empty(), "{}", template.name);

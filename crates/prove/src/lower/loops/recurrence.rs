@@ -20,6 +20,7 @@ use crate::lower::substitute::{Substitution, as_terms, defined, for_some, substi
 use crate::lower::words::literal;
 use crate::term::{Sort, Term, TermNode, Terms, Var};
 use heardof_core::ir::Pos;
+use heardof_lean::LeanCollect;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A loop that runs to the end of its segment.
@@ -286,7 +287,7 @@ impl Eval<'_, '_> {
         let flags: BTreeMap<_, _> = varying
             .iter()
             .filter_map(|cell| Some((*cell, recurrence.flag(self.terms(), *cell)?)))
-            .collect();
+            .lean_collect();
         let mut is_flag: BTreeSet<usize> = flags.keys().copied().collect();
         solved.extend(flags);
         // Cells that share a winner are related by its axiom, so the largest group comes first.

@@ -9,6 +9,7 @@
 //! and `b − c ≤ −1` decide `a < c`.
 
 use crate::term::{Fun, Sort, Term, TermNode, Terms, Var};
+use heardof_lean::LeanCollect;
 use std::collections::BTreeMap;
 
 /// How many terms one test may evaluate.
@@ -73,7 +74,7 @@ impl Case {
             .iter()
             .filter(|(_, value)| value.is_ok())
             .map(|(t, value)| (*t, value.clone()))
-            .collect();
+            .lean_collect();
         let mut case = Case { truths: self.truths.clone(), bounds: self.bounds.clone(), values };
         let (x, y, c) = match atom {
             Atom::Unknown(name) => {

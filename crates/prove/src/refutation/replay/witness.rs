@@ -15,6 +15,7 @@ use heardof_core::machine::{Machine, Moment, Subject};
 use heardof_core::mailbox::{Mailbox, Tape};
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Map, Phase, Pid, Set, Sort};
+use heardof_lean::LeanCollect;
 use std::collections::BTreeSet;
 
 /// The state of a counterexample, and its round. What no formula mentions has the least value of
@@ -61,7 +62,7 @@ pub fn witness(
 ) -> Result<Witness, String> {
     let algorithm = machine.algorithm();
     let assumed: BTreeSet<&str> =
-        condition.hypotheses.iter().filter_map(|h| h.origin().round()).collect();
+        condition.hypotheses.iter().filter_map(|h| h.origin().round()).lean_collect();
     if assumed.len() > 1 {
         return Err("it shows several rounds".into());
     }
