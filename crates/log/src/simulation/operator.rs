@@ -13,7 +13,8 @@ use crate::members::Change;
 use crate::operation::Action;
 use crate::replica::WINDOW;
 use heardof_net::NetError;
-use std::collections::BTreeMap;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// How long a cluster may take to recover once nothing goes wrong any more.
 pub(super) const RECOVERY_TIME: u64 = 30_000 * MS;
@@ -449,8 +450,10 @@ impl World {
         write(self, 1);
         let kept = data_files(&lock(&self.hosts[0].volume));
         self.start(0);
-        let before = self.hosts[0].view();
+        // Until the next heartbeat, it may append slots of the other history to its own.
+        let histories = RefCell::new(BTreeSet::new());
         let has_stopped = |world: &World| {
+            histories.borrow_mut().extend(world.hosts[0].view().history);
             world.hosts.iter().all(|host| matches!(host.error, Some(ReplicaError::Conflict { .. })))
         };
         // An idle replica may first have to catch up, and each stays to report the conflict.
@@ -471,9 +474,9 @@ impl World {
         self.count("snapshots before a conflict");
         lock(&self.hosts[0].volume).set_file("diverged", None);
         self.start(0);
-        let after = self.hosts[0].view();
-        assert!(self.hosts[0].is_running() && after.history.is_some(), "a history is lost");
-        assert_eq!((after.applied, after.history), (before.applied, before.history));
+        let history = self.hosts[0].view().history.filter(|_| self.hosts[0].is_running());
+        let is_kept = history.is_some_and(|history| histories.borrow().contains(&history));
+        assert!(is_kept, "a history is not kept");
     }
 }
 
