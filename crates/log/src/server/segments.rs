@@ -176,9 +176,11 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
         let (name, _) = self.cluster().expect("the charter precedes the first seal").clone();
         let Server { replica, disk, peers, timing, env, .. } = &mut *self.server;
         let config = Config {
+            // The node measures its links itself. It would keep the server's current time-out, which
+            // one slow answer can raise, as its minimum for the whole segment.
             timing: Timing {
-                round_timeout: timing.timeout(),
-                grace: timing.timeout() / 4,
+                round_timeout: timing.configured,
+                grace: timing.configured / 4,
                 gather: 0,
             },
             seed: env.system.random(),

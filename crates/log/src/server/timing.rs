@@ -20,7 +20,7 @@ const WALL_CLOCK_PERIOD: u64 = 1_000_000;
 
 /// All times are in nanoseconds.
 pub(super) struct Timing {
-    configured: u64,
+    pub(super) configured: u64,
     /// The round trip to the farthest replica that answers.
     pub(super) round_trip: u64,
     /// The time-out that the node has.

@@ -119,6 +119,29 @@ mod tests {
 
     #[test]
     #[ignore = "slow"]
+    fn a_segment_that_begins_on_slow_links_fails_over_quickly_on_fast_ones() {
+        for down in 0..3 {
+            let mut world = cluster(&STABLE_LOG);
+            world.network.borrow_mut().weather.min_delay = 200 * MS;
+            world.load = Some(100 * MS);
+            world.run_for(200 * TIMEOUT);
+            let first = world.hosts[0].view().segment.first;
+            let has_sealed = |world: &World| world.hosts[0].view().segment.first > first;
+            assert!(world.run_until(400 * TIMEOUT, has_sealed));
+
+            world.calm();
+            world.load = None;
+            world.run_for(40 * TIMEOUT);
+            world.crash(down, Crash::Power);
+            world.load = Some(10 * MS);
+            let applied = |world: &World| world.hosts[(down + 1) % 3].view().applied;
+            let before = applied(&world);
+            assert!(world.run_until(60 * TIMEOUT, |world| applied(world) > before), "{down}");
+        }
+    }
+
+    #[test]
+    #[ignore = "slow"]
     fn an_idle_segment_ends_after_its_rounds() {
         let mut world = cluster(&STABLE_LOG);
         let first = world.hosts[1].view().segment.first;
