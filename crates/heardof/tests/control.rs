@@ -14,7 +14,7 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-const CASES: usize = 84;
+const CASES: usize = 86;
 const STATES: usize = 120;
 
 struct Random(u64);

@@ -188,6 +188,9 @@ impl Round<Control> for Step {
             81 => if let Role::Leader { next, term } = &mut p.role { next.push(bump(term)); },
             82 => { let mut k = p.a; let mut lists = vec![vec![0]; 5]; lists[k].push(bump(&mut k)); p.v = lists[p.a].clone(); }
             83 => p.m.retain(|k, x| *x > 0 && *k != p.a),
+            // A map keeps the last value of a key, but its items are computed from the first on.
+            84 => p.m = p.v.iter().map(|k| (6 / k, *k)).skip(1).collect(),
+            85 => { let later = p.v.iter().map(|k| (6 / k, *k)).skip(1); p.m.extend(later); }
             _ => {}
         }
     }

@@ -110,6 +110,13 @@ impl Site<'_> {
 
     /// A node that is no derived operation and no call of a helper.
     pub(super) fn primitive(mut self, e: Expr) -> Expanded {
+        if let Node::Let(Pattern::Bind(variable), chain) = &e.node
+            && chain.ty.as_iterator().is_some()
+            && self.depends_on_direction(chain)
+        {
+            self.builder.directed.push(variable.clone());
+        }
+
         let Expr { ty, at, .. } = &e;
         let (ty, at) = (ty.clone(), *at);
         let result = match e.node {

@@ -11,6 +11,8 @@ use heardof_model::ir::{Op, Pos};
 #[derive(Default)]
 pub(in crate::typed) struct Builder {
     next_id: u32,
+    /// The variables with an iterator that [depends on its direction](Site::depends_on_direction).
+    pub(super) directed: Vec<Variable>,
     /// The variants whose fields are places, with the types of these fields.
     pub(super) variants: Vec<(Constructor, Vec<(Member, Ty)>)>,
     /// The types whose order an expansion depends on.

@@ -44,16 +44,39 @@ impl Site<'_> {
                 _ if inner.as_sequence().is_some() => self.call(ConsumerOp::ToVec, [items]),
                 Ty::Set(_) => self.call(ConsumerOp::ToSet, [items]),
                 _ => {
-                    let items = if ty.as_btree().is_some() {
-                        self.call(AdapterOp::Rev, [items])
-                    } else {
-                        items
-                    };
+                    let items =
+                        if ty.as_btree().is_some() { self.all_backwards(items) } else { items };
                     self.call_as(ConsumerOp::ToMap, vec![items], inner.clone())
                 }
             }
         };
         Ok(if ty.as_btree().is_some() { self.btree(collected) } else { collected })
+    }
+
+    /// The items of a chain that Rust consumes forwards, from the last to the first.
+    pub(super) fn all_backwards(&mut self, mut items: Expr) -> Expr {
+        if self.depends_on_direction(&items) {
+            let all = self.call(ConsumerOp::ToVec, [items]);
+            items = self.call(SourceOp::Vec, [all]);
+        }
+        self.call(AdapterOp::Rev, [items])
+    }
+
+    /// Whether the reversed chain may call its closures for other items, and so miss a panic.
+    pub(super) fn depends_on_direction(&self, chain: &Expr) -> bool {
+        let may_call = |e: &Expr| {
+            e.closure().is_some() || e.variable().is_some() && e.ty.as_iterator().is_some()
+        };
+        chain.any(&|e| match &e.node {
+            Node::Var(variable) => self.builder.directed.contains(variable),
+            Node::Builtin(
+                Builtin::Adapter(
+                    AdapterOp::Skip | AdapterOp::Take | AdapterOp::StepBy | AdapterOp::Zip,
+                ),
+                _,
+            ) => e.any(&may_call),
+            _ => false,
+        })
     }
 
     /// A statement whose value is dropped. An iterator is made, but yields nothing.

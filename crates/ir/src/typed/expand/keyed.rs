@@ -62,7 +62,7 @@ impl Site<'_> {
                 let mut more = self.contents(arg());
                 if more.ty != map().ty {
                     let entries = self.iterate(more)?;
-                    let latest_first = self.call(AdapterOp::Rev, [entries]);
+                    let latest_first = self.all_backwards(entries);
                     more = self.collect(latest_first, &map().ty)?;
                 }
                 self.call(MapOp::Merge, [more, map()])
